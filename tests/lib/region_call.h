@@ -54,4 +54,13 @@ static inline const char *region_call(struct fixture *f, uint32_t node, const ch
     return region_answer(op);
 }
 
+/* Fails the test unless the answer contains `part`. */
+static inline void region_expect(struct fixture *f, uint32_t node, const char *operation,
+                                 const char *body, const char *part)
+{
+    const char *answer = region_call(f, node, operation, body);
+    if (!strstr(answer, part))
+        fail_msg("%s %s\n  %s, not %s", operation, body, answer, part);
+}
+
 #endif

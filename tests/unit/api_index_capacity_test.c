@@ -154,6 +154,20 @@ static void collections_are_those_of_local_indexes(void **state)
     RUN(*state, calls);
 }
 
+static void each_item_read_for_a_local_index_is_rounded_up(void **state)
+{
+#define SMALL(sk)                                                                                  \
+    "{\"TableName\":\"tab\",\"Item\":{" S("pk", "p") "," S("sk", sk) "," S("l", "l") "}}"
+    static const struct call calls[] = {
+        {"PutItem", SMALL("1"), "{}"},
+        {"PutItem", SMALL("2"), "{}"},
+        {"PutItem", SMALL("3"), "{}"},
+        {"Query", READ("lsi", "\"Select\":\"ALL_ATTRIBUTES\",", "pk", "p"),
+         CONSUMED("2.0", "1.5", LOCALS(IN("lsi", "0.5")))},
+    };
+    RUN(*state, calls);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -162,6 +176,7 @@ int main(void)
         TEST(batches_are_charged_by_table),
         TEST(reads_charge_the_index),
         TEST(collections_are_those_of_local_indexes),
+        TEST(each_item_read_for_a_local_index_is_rounded_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -76,14 +76,6 @@ static void expect_shown(struct fixture *f, const char *expected)
     assert_string_equal(shown(region_call(f, 0, "DescribeTable", TAB "}")), expected);
 }
 
-static void expect_error(struct fixture *f, const char *operation, const char *body,
-                         const char *name)
-{
-    const char *answer = region_call(f, 0, operation, body);
-    if (!strstr(answer, name))
-        fail_msg("%s %s\n  %s, not %s", operation, body, answer, name);
-}
-
 static void an_index_comes_with_its_table(void **state)
 {
     (void)state;
@@ -137,21 +129,21 @@ static void a_later_index_goes_through_all_phases(void **state)
     assert_string_equal(shown(region_call(&f, 0, "UpdateTable", create)),
                         "UPDATING CREATING false");
     expect_shown(&f, "UPDATING CREATING false");
-    expect_error(&f, "UpdateTable", MORE_UNITS, IN_USE);
-    expect_error(&f, "UpdateTable", SWITCH_STREAM, IN_USE);
-    expect_error(&f, "UpdateTable", UPDATE("", DROP("gsi")), IN_USE);
-    expect_error(&f, "DeleteTable", TAB "}", IN_USE);
+    region_expect(&f, 0, "UpdateTable", MORE_UNITS, IN_USE);
+    region_expect(&f, 0, "UpdateTable", SWITCH_STREAM, IN_USE);
+    region_expect(&f, 0, "UpdateTable", UPDATE("", DROP("gsi")), IN_USE);
+    region_expect(&f, 0, "DeleteTable", TAB "}", IN_USE);
     /* It reads the items now, and gets no answer. */
     f.nodes[0].hold_reads = true;
     fixture_advance(&f, 2 * ALLOCATION_MS);
     expect_shown(&f, "ACTIVE CREATING true");
-    expect_error(&f, "UpdateTable",
-                 UPDATE(A, "{\"Create\":" INDEX("two", HASH("a"), ALL "," UNITS("1", "1")) "}"),
-                 "#LimitExceededException");
-    expect_error(&f, "DeleteTable", TAB "}", IN_USE);
+    region_expect(&f, 0, "UpdateTable",
+                  UPDATE(A, "{\"Create\":" INDEX("two", HASH("a"), ALL "," UNITS("1", "1")) "}"),
+                  "#LimitExceededException");
+    region_expect(&f, 0, "DeleteTable", TAB "}", IN_USE);
     assert_non_null(strstr(region_call(&f, 0, "UpdateTable", MORE_UNITS), "TableDescription"));
-    expect_error(&f, "Scan", SCAN("gsi"),
-                 "Cannot read from backfilling global secondary index: gsi");
+    region_expect(&f, 0, "Scan", SCAN("gsi"),
+                  "Cannot read from backfilling global secondary index: gsi");
     f.nodes[0].hold_reads = false;
     fixture_release_reads(&f, 0);
     fixture_run(&f);
@@ -162,9 +154,9 @@ static void a_later_index_goes_through_all_phases(void **state)
     assert_string_equal(shown(region_call(&f, 0, "UpdateTable", UPDATE("", DROP("gsi")))),
                         "UPDATING DELETING");
     expect_shown(&f, "UPDATING DELETING");
-    expect_error(&f, "UpdateTable", TAB "," ON_DEMAND "}", IN_USE);
-    expect_error(&f, "UpdateTable", TAB "," UNITS("8", "8") "}", IN_USE);
-    expect_error(&f, "DeleteTable", TAB "}", IN_USE);
+    region_expect(&f, 0, "UpdateTable", TAB "," ON_DEMAND "}", IN_USE);
+    region_expect(&f, 0, "UpdateTable", TAB "," UNITS("8", "8") "}", IN_USE);
+    region_expect(&f, 0, "DeleteTable", TAB "}", IN_USE);
     f.nodes[0].hold_reads = false;
     fixture_release_reads(&f, 0);
     fixture_run(&f);
@@ -352,6 +344,84 @@ static void strong_tables_have_global_indexes(void **state)
     fixture_deinit(&f);
 }
 
+static void an_index_may_lag_behind_a_strong_read(void **state)
+{
+    (void)state;
+    struct fixture f;
+    begin(&f, 3, ON_DEMAND DEFINED(PK) "," GLOBAL(INDEX("gsi", HASH("pk"), ALL)));
+    assert_int_equal(
+        fixture_do(&f, 0, fixture_strong(&f, "tab", "eu-west-1", "ap-northeast-1", NULL)), API_OK);
+    fixture_advance(&f, 5000);
+    fixture_step(&f, 0, &(struct region_input){.kind = REGION_INDEX_DELAY, .ms = 1000});
+    assert_string_equal(region_call(&f, 0, "PutItem", PUT_TAB(S("pk", "p"))), "{}");
+    region_expect(&f, 0, "Scan", TAB ",\"ConsistentRead\":true}", "\"Count\":1");
+    region_expect(&f, 0, "Scan", SCAN("gsi"), "\"Count\":0");
+    fixture_advance(&f, 2000);
+    region_expect(&f, 0, "Scan", SCAN("gsi"), "\"Count\":1");
+    fixture_deinit(&f);
+}
+
+/* One Region has finished while the other still backfills. A deletion ends that backfill. */
+static void each_region_builds_its_own_index(void **state)
+{
+    (void)state;
+    struct fixture f;
+    begin(&f, 2, ON_DEMAND DEFINED(PK));
+    region_call(&f, 0, "PutItem", PUT_TAB(S("pk", "p") "," S("a", "x")));
+    assert_int_equal(fixture_do(&f, 0, fixture_replica(&f, "tab", true, "eu-west-1")), API_OK);
+    fixture_advance(&f, 2000);
+    f.nodes[0].hold_reads = true;
+    region_call(&f, 1, "UpdateTable", UPDATE(A, ADD("gsi", HASH("a"))));
+    fixture_advance(&f, 2000);
+    assert_string_equal(shown(region_call(&f, 1, "DescribeTable", TAB "}")), "ACTIVE ACTIVE");
+    expect_shown(&f, "ACTIVE CREATING true");
+
+    region_expect(&f, 0, "UpdateTable", UPDATE("", DROP("gsi")), "DELETING");
+    f.nodes[0].hold_reads = false;
+    fixture_release_reads(&f, 0);
+    fixture_advance(&f, 2000);
+    for (uint32_t node = 0; node < 2; node++)
+        assert_string_equal(shown(region_call(&f, node, "DescribeTable", TAB "}")), "ACTIVE");
+    fixture_deinit(&f);
+}
+
+/* ---- Throughput ---- */
+
+#define SMALL(name) INDEX(name, HASH("pk"), ALL "," UNITS("1", "1"))
+#define RAISE(name, units) "{\"Update\":{\"IndexName\":\"" name "\"," UNITS(units, units) "}}"
+
+static void the_table_stays_active_while_an_index_is_updated(void **state)
+{
+    (void)state;
+    struct fixture f;
+    begin(&f, 1, PROVISIONED DEFINED(PK) "," GLOBAL(SMALL("gsi")));
+    f.nodes[0].hold_disk = true;
+    struct op *first = region_parse(&f, 0, "UpdateTable", UPDATE("", RAISE("gsi", "2")));
+    fixture_send(&f, 0, first);
+    fixture_run(&f);
+    region_expect(&f, 0, "UpdateTable", UPDATE("", RAISE("gsi", "3")), IN_USE);
+    f.nodes[0].hold_disk = false;
+    fixture_sync(&f, 0, UINT32_MAX);
+    assert_string_equal(shown(region_answer(first)), "ACTIVE UPDATING");
+    expect_shown(&f, "ACTIVE ACTIVE");
+    fixture_deinit(&f);
+}
+
+static void other_indexes_are_updated_beside_a_creation(void **state)
+{
+    (void)state;
+    struct fixture f;
+    begin(&f, 1, PROVISIONED DEFINED(PK) "," GLOBAL(SMALL("one") "," SMALL("two")));
+    const char *body =
+        UPDATE(PK, RAISE("one", "2") ",{\"Create\":" SMALL("gsi") "}," RAISE("two", "3"));
+    assert_string_equal(shown(region_call(&f, 0, "UpdateTable", body)), "UPDATING CREATING false");
+    fixture_advance(&f, 2 * ALLOCATION_MS);
+    expect_shown(&f, "ACTIVE ACTIVE");
+    region_expect(&f, 0, "DescribeTable", TAB "}", "\"WriteCapacityUnits\":2}");
+    region_expect(&f, 0, "DescribeTable", TAB "}", "\"WriteCapacityUnits\":3}");
+    fixture_deinit(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -365,6 +435,10 @@ int main(void)
         cmocka_unit_test(every_region_has_the_index),
         cmocka_unit_test(every_region_has_its_throughput),
         cmocka_unit_test(strong_tables_have_global_indexes),
+        cmocka_unit_test(an_index_may_lag_behind_a_strong_read),
+        cmocka_unit_test(each_region_builds_its_own_index),
+        cmocka_unit_test(the_table_stays_active_while_an_index_is_updated),
+        cmocka_unit_test(other_indexes_are_updated_beside_a_creation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -112,6 +112,8 @@ static void keys_of_tables_and_local_indexes(void **state)
         {"CreateTable",
          CREATE(PK "," SK, TABLE, LOCAL(INDEX("lsi", RANGE("pk") "," HASH("sk"), ALL))),
          REFUSED("Invalid KeySchema: The first KeySchemaElement is not a HASH key type")},
+        {"CreateTable", CREATE(PK "," DEFINE("pk", "N"), HASH("pk"), "\"Tags\":[]"),
+         REFUSED("Attribute Name is duplicated: pk")},
         {"CreateTable", CREATE(PK "," PK, HASH("pk"), GLOBAL(INDEX("gsi", HASH("pk"), ALL))),
          REFUSED("Attribute Name is duplicated: pk")},
     };

@@ -392,6 +392,24 @@ static void start_keys(void **state)
     RUN(*state, calls);
 }
 
+static void select_works_on_each_kind_of_index(void **state)
+{
+#define PROJECTED "\"Select\":\"ALL_PROJECTED_ATTRIBUTES\",\"Limit\":1,"
+    static const struct call calls[] = {
+        {"Query", ON("gsi", PROJECTED IN_A), "~" S("x", "x2")},
+        {"Query", ON("keys", PROJECTED IN_P),
+         "~[{" N("l", "-1") "," S("pk", "p") "," S("sk", "2") "}]"},
+        {"Query", ON("gsi", "\"Select\":\"COUNT\"," IN_A), "{\"Count\":3,\"ScannedCount\":3}"},
+        {"Scan", ON("gsi", "\"Select\":\"ALL_ATTRIBUTES\",\"ProjectionExpression\":\"x\""),
+         REFUSED("Cannot specify the ProjectionExpression when choosing to get ALL_ATTRIBUTES")},
+        /* The filter of a Scan sees the entry, even when the answer comes from the table. */
+        {"Scan",
+         ON("keys", "\"Select\":\"ALL_ATTRIBUTES\",\"FilterExpression\":\"attribute_exists(y)\""),
+         "{\"Items\":[],\"Count\":0,\"ScannedCount\":3}"},
+    };
+    RUN(*state, calls);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -407,6 +425,7 @@ int main(void)
         TEST(segments_divide_an_index),
         TEST(what_is_refused),
         TEST(start_keys),
+        TEST(select_works_on_each_kind_of_index),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

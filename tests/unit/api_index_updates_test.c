@@ -216,6 +216,20 @@ static void a_table_has_at_most_20_global_indexes(void **state)
                         "Number of global secondary indexes exceeds per-table limit of 20\"}");
 }
 
+static void an_index_is_not_created_beside_throughput_or_a_stream(void **state)
+{
+#define BESIDE(member)                                                                             \
+    "{\"TableName\":\"tab\",\"AttributeDefinitions\":[" A "]," member                              \
+    ",\"GlobalSecondaryIndexUpdates\":[" ADD("gsi", HASH("a")) "]}"
+    static const struct call calls[] = {
+        {"UpdateTable", BESIDE(UNITS("5", "5")),
+         REFUSED(INVALID "You cannot create or delete index while updating table IOPS")},
+        {"UpdateTable", BESIDE("\"StreamSpecification\":{\"StreamEnabled\":false}"),
+         REFUSED(INVALID "You cannot create or delete index while changing stream status")},
+    };
+    RUN(*state, calls);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -225,6 +239,7 @@ int main(void)
         TEST(updates_meet_the_table),
         TEST(indexes_change_one_after_the_other),
         TEST(a_table_has_at_most_20_global_indexes),
+        TEST(an_index_is_not_created_beside_throughput_or_a_stream),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -252,6 +252,10 @@ static void what_is_refused(void **state)
          "{\"StreamArn\":\"" ARN "\",\"ShardId\":\"shardId-00000000000000000001-00000000\","
          "\"ShardIteratorType\":\"LATEST\",\"SequenceNumber\":\"100000000000000000001\"}",
          VALIDATION "SequenceNumber must not be specified with ShardIteratorType LATEST\"}"},
+        {"GetShardIterator",
+         "{\"StreamArn\":\"0123456789012345678901234567890123456789\",\"ShardId\":\"shardId-"
+         "00000000000000000001-00000000\",\"ShardIteratorType\":\"LATEST\"}",
+         VALIDATION "Invalid StreamArn\"}"},
         {"GetRecords", "{\"ShardIterator\":\"x\"}", VALIDATION "Invalid ShardIterator\"}"},
         {"GetRecords", "{\"ShardIterator\":\"x\",\"Limit\":1001}",
          VALIDATION
@@ -379,6 +383,65 @@ static void replicated_records_are_like_others(void **state)
     fixture_deinit(&f);
 }
 
+/* ---- Positions and limits ---- */
+
+static const char *iterate_from(struct fixture *f, const char *type, const char *number)
+{
+    char shard[TEXT_MAX];
+    take(ask(f, "DescribeStream", "{\"StreamArn\":\"" ARN "\"}"), "ShardId", shard);
+    return ask(
+        f, "GetShardIterator",
+        "{\"StreamArn\":\"" ARN
+        "\",\"ShardId\":\"%s\",\"ShardIteratorType\":\"%s_SEQUENCE_NUMBER\",\"SequenceNumber\":%s}",
+        shard, type, number);
+}
+
+static void an_iterator_starts_at_or_after_a_number(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *type, *first;
+    } starts[] = {{"AT", "100000000000000000002"}, {"AFTER", "100000000000000000003"}};
+    struct fixture f;
+    char iterator[TEXT_MAX], number[TEXT_MAX];
+    begin(&f, 1, STREAM("KEYS_ONLY"));
+    assert_int_equal(fixture_do(&f, 0, fixture_batch(&f, "tab", 3, "1")), API_OK);
+    for (size_t i = 0; i < array_len(starts); i++) {
+        const char *type = starts[i].type;
+        take(iterate_from(&f, type, "\"100000000000000000002\""), "ShardIterator", iterator);
+        for (int use = 0; use < 2; use++) {
+            take(ask(&f, "GetRecords", "{\"ShardIterator\":\"%s\"}", iterator), "SequenceNumber",
+                 number);
+            assert_string_equal(number, starts[i].first);
+        }
+        assert_non_null(strstr(iterate_from(&f, type, "null"), VALIDATION));
+        assert_non_null(strstr(iterate_from(&f, type, "\"10000000000000000000x\""), VALIDATION));
+    }
+    fixture_deinit(&f);
+}
+
+static void an_answer_has_at_most_1000_records(void **state)
+{
+    (void)state;
+    struct fixture f;
+    char iterator[TEXT_MAX];
+    begin(&f, 1, STREAM("KEYS_ONLY"));
+    for (int i = 0; i < 41; i++)
+        assert_int_equal(fixture_do(&f, 0, fixture_batch(&f, "tab", 25, i % 2 ? "1" : "2")),
+                         API_OK);
+    iterate(&f, "TRIM_HORIZON", iterator);
+    const char *answer = ask(&f, "GetRecords", "{\"ShardIterator\":\"%s\"}", iterator);
+    assert_non_null(strstr(answer, "\"100000000000000001000\""));
+    assert_null(strstr(answer, "\"100000000000000001001\""));
+    take(answer, "NextShardIterator", iterator);
+    answer = ask(&f, "GetRecords", "{\"ShardIterator\":\"%s\"}", iterator);
+    assert_non_null(strstr(answer, "\"100000000000000001001\""));
+    assert_non_null(strstr(answer, "\"100000000000000001025\""));
+    answer = ask(&f, "GetRecords", "{\"Limit\":0,\"ShardIterator\":\"%s\"}", iterator);
+    assert_non_null(strstr(answer, "Value '0' at 'limit'"));
+    fixture_deinit(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -391,6 +454,8 @@ int main(void)
         cmocka_unit_test(iterators_are_short),
         cmocka_unit_test(global_tables_have_streams),
         cmocka_unit_test(replicated_records_are_like_others),
+        cmocka_unit_test(an_iterator_starts_at_or_after_a_number),
+        cmocka_unit_test(an_answer_has_at_most_1000_records),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -236,6 +236,34 @@ static void all_that_the_items_show_is_told(void **state)
     RUN(*state, calls);
 }
 
+/* Only the first wrong index key is reported, and the false condition before it is not. */
+static void index_keys_are_checked_before_conditions(void **state)
+{
+#define OTHER(pk) S("pk", pk) "," S("sk", "s")
+#define FALSE_CHECK                                                                                \
+    ON("ConditionCheck", "tab",                                                                    \
+       "\"Key\":{" OTHER("q") "},\"ConditionExpression\":\"attribute_exists(pk)\"")
+#define AROUND(action) ITEMS(FALSE_CHECK "," action "," PUT_TAB(OTHER("r") "," N("l", "1")))
+#define MISMATCH                                                                                   \
+    REASON(INVALID "Type mismatch for Index Key g Expected: S Actual: N IndexName: gsi")
+    static const char second[] =
+        CANCELLED("None, ValidationError, None", NONE "," MISMATCH "," NONE);
+    static const struct call calls[] = {
+        {"TransactWriteItems", AROUND(PUT_TAB(KEY "," N("g", "1"))), second},
+        {"TransactWriteItems", AROUND(UPDATE_TAB("SET g = :v", VALUES(N(":v", "1")))), second},
+    };
+    RUN(*state, calls);
+}
+
+static void a_value_that_is_too_deep_refuses_the_request(void **state)
+{
+#define TOO_DEEP "\":v\":" LISTS_16(LISTS_16(LISTS_4("")))
+    const char *answer = language_call(*state, "TransactWriteItems",
+                                       ITEMS(UPDATE_TAB("SET x = :v", VALUES(TOO_DEEP))));
+    assert_non_null(strstr(answer, VALIDATION));
+    assert_non_null(strstr(answer, "Nesting Levels have exceeded supported limits"));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -247,6 +275,8 @@ int main(void)
         TEST(items_that_are_too_large),
         TEST(items_that_are_too_deep),
         TEST(all_that_the_items_show_is_told),
+        TEST(index_keys_are_checked_before_conditions),
+        TEST(a_value_that_is_too_deep_refuses_the_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -161,6 +161,78 @@ static void local_indexes_change_with_the_item(void **state)
     fixture_deinit(&f);
 }
 
+static void global_indexes_may_follow_later(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_init(&f, 1);
+    region_call(
+        &f, 0, "CreateTable",
+        "{\"TableName\":\"tbl\",\"BillingMode\":\"PAY_PER_REQUEST\",\"AttributeDefinitions\":[" PK
+        "],\"KeySchema\":[" HASH("pk") "]," GLOBAL(INDEX("gsi", HASH("pk"), ALL)) "}");
+    fixture_step(&f, 0, &(struct region_input){.kind = REGION_INDEX_DELAY, .ms = 1000});
+    expect(&f, "TransactWriteItems", ITEMS(PUT("a", "1") "," PUT("b", "1")), "{}");
+    static const char scan[] = "{\"TableName\":\"tbl\",\"IndexName\":\"gsi\"}";
+    region_expect(&f, 0, "Scan", scan, "\"Count\":0");
+    fixture_advance(&f, 2000);
+    region_expect(&f, 0, "Scan", scan, "\"Count\":2");
+    fixture_deinit(&f);
+}
+
+static void a_token_counts_from_the_end_of_its_transaction(void **state)
+{
+    (void)state;
+    struct fixture f;
+    static const char body[] = TOKEN("held", PUT("a", "1"));
+    begin(&f, 1);
+    fixture_step(&f, 0, &(struct region_input){.kind = REGION_HOLD, .ms = 5000});
+    fixture_send(&f, 0, region_parse(&f, 0, "TransactWriteItems", body));
+    fixture_advance(&f, 6000);
+    fixture_step(&f, 0, &(struct region_input){.kind = REGION_HOLD, .ms = 0});
+    f.wall_ms += 597 * 1000; /* 603 s after the start, 598 s after the end */
+    expect(&f, "TransactWriteItems", body, CONSUMED("Read", "2.0"));
+    f.wall_ms += 4000;
+    expect(&f, "TransactWriteItems", body, CONSUMED("Write", "2.0"));
+    fixture_deinit(&f);
+}
+
+static void conditions_see_the_local_copy_only(void **state)
+{
+    (void)state;
+    struct fixture f;
+    static const char absent[] =
+        ITEMS("{\"ConditionCheck\":{\"TableName\":\"tbl\",\"Key\":{\"pk\":{\"S\":\"a\"}},"
+              "\"ConditionExpression\":\"attribute_not_exists(pk)\"}}");
+    fixture_init(&f, 2);
+    fixture_global(&f);
+    fixture_cut(&f, 1, 0, true);
+    assert_int_equal(fixture_do(&f, 1, fixture_put(&f, "tbl", "a", "1")), API_OK);
+    expect(&f, "TransactWriteItems", absent, "{}");
+    fixture_cut(&f, 1, 0, false);
+    fixture_advance(&f, 5000);
+    region_expect(&f, 0, "TransactWriteItems", absent, "[ConditionalCheckFailed]");
+    fixture_deinit(&f);
+}
+
+/* Items a and b lie in different partitions. The other Region's disk takes one batch at a time. */
+static void another_region_may_show_half_of_a_transaction(void **state)
+{
+    (void)state;
+    struct fixture f;
+    static const char scan[] = "{\"TableName\":\"tbl\"}";
+    fixture_init(&f, 2);
+    fixture_global(&f);
+    f.nodes[1].hold_disk = true;
+    expect(&f, "TransactWriteItems", ITEMS(PUT("a", "1") "," PUT("b", "1")), "{}");
+    fixture_advance(&f, 100);
+    while (f.nodes[1].batches && strstr(region_call(&f, 1, "Scan", scan), "\"Count\":0"))
+        fixture_sync(&f, 1, 1);
+    region_expect(&f, 1, "Scan", scan, "\"Count\":1");
+    fixture_sync(&f, 1, UINT32_MAX);
+    region_expect(&f, 1, "Scan", scan, "\"Count\":2");
+    fixture_deinit(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -169,6 +241,10 @@ int main(void)
         cmocka_unit_test(without_a_token_nothing_is_remembered),
         cmocka_unit_test(a_repetition_is_charged_as_reads),
         cmocka_unit_test(local_indexes_change_with_the_item),
+        cmocka_unit_test(global_indexes_may_follow_later),
+        cmocka_unit_test(a_token_counts_from_the_end_of_its_transaction),
+        cmocka_unit_test(conditions_see_the_local_copy_only),
+        cmocka_unit_test(another_region_may_show_half_of_a_transaction),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -233,6 +233,45 @@ static void items_are_charged_one_by_one(void **state)
         strstr(language_call(language, "TransactGetItems", body), CONSUMED("Read", "6.0") "}"));
 }
 
+static void each_table_has_its_own_charge(void **state)
+{
+#define PUT_TWO ON("Put", "two", "\"Item\":{" S("pk", "a") "}")
+#define CHARGE(table, units) "{\"TableName\":\"" table "\"," UNITS("Write", units) "}"
+    assert_string_equal(
+        language_call(*state, "TransactWriteItems",
+                      COSTS PUT_ONE("a", "") "," PUT_TWO "," PUT_ONE("b", "") "]}"),
+        "{\"ConsumedCapacity\":[" CHARGE("one", "4.0") "," CHARGE("two", "2.0") "]}");
+}
+
+/* A reason has an item only if its own condition failed and its action asked for the item. */
+static void a_cancellation_reports_no_capacity_and_no_unasked_item(void **state)
+{
+#define IF_NEW ",\"ConditionExpression\":\"attribute_not_exists(pk)\""
+#define RETURNING(what) ",\"ReturnValuesOnConditionCheckFailure\":\"" what "\""
+    assert_string_equal(put_many(*state, 3, 1, ""), "{}");
+    const char *answer = language_call(
+        *state, "TransactWriteItems",
+        COSTS PUT_ONE("0", IF_NEW) "," PUT_ONE("1", IF_NEW RETURNING("NONE")) "," PUT_ONE(
+            "2", RETURNING("ALL_OLD")) "]}");
+    assert_non_null(strstr(answer, "[ConditionalCheckFailed, ConditionalCheckFailed, None]"));
+    assert_null(strstr(answer, "\"Item\""));
+    assert_null(strstr(answer, "ConsumedCapacity"));
+}
+
+static void tables_are_of_this_account_and_region(void **state)
+{
+#define PUT_AT(place)                                                                              \
+    ITEMS(ON("Put", "arn:aws:dynamodb:" place ":table/one", "\"Item\":{" S("pk", "a") "}"))
+    static const struct call calls[] = {
+        {"TransactWriteItems", PUT_AT("us-east-1:000000000000"), "{}"},
+        {"TransactWriteItems", PUT_AT("eu-west-1:000000000000"), "~Exception"},
+        {"TransactWriteItems", PUT_AT("us-east-1:111122223333"), "~Exception"},
+    };
+    struct language *language = *state;
+    RUN(language, calls);
+    assert_int_equal(language->writes, 1);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -243,6 +282,9 @@ int main(void)
         TEST(sizes_are_checked_last),
         TEST(large_items_may_be_deleted_together),
         TEST(items_are_charged_one_by_one),
+        TEST(each_table_has_its_own_charge),
+        TEST(a_cancellation_reports_no_capacity_and_no_unasked_item),
+        TEST(tables_are_of_this_account_and_region),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -64,7 +64,9 @@ static bool check_change(const struct region *region, struct op *op, const struc
     if (current.len > 0 && control->expiry_enabled)
         return op_fail(op, API_VALIDATION, "TimeToLive is already enabled");
     uint64_t changed_ms = hlc_ms(d->settings[SETTING_EXPIRY].stamp.time);
-    if (changed_ms > 0 && region->wall_ms < changed_ms + region->config.expiry_change_ms)
+    uint64_t wait_ms = region->config.expiry_change_ms;
+    /* A limit of 0 refuses nothing, even if the last change is ahead of this Region's clock. */
+    if (wait_ms > 0 && changed_ms > 0 && region->wall_ms < changed_ms + wait_ms)
         return op_fail(op, API_VALIDATION,
                        "Time to live has been modified multiple times within a fixed interval");
     return true;

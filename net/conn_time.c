@@ -53,8 +53,7 @@ void conn_sweep(struct conn *conn)
     const struct server_limits *limits = &conn->server->limits;
     conn_update_time(conn);
     uint64_t age_ms = conn->host.now_ms - conn->state_ms;
-    if (tcp_queued(&conn->tcp) &&
-        uv_now(&conn->server->loop->uv) - conn->tcp.progress_ms > limits->idle_ms_max) {
+    if (tcp_stalled_ms(&conn->tcp) > limits->idle_ms_max) {
         time_out(conn); /* a client that does not read its answers */
         return;
     }

@@ -40,7 +40,6 @@ static void write_done(uv_write_t *write, int status)
     loop_give_buf(tcp->loop, &tcp->writing);
     if (tcp->closing)
         return;
-    tcp->progress_ms = uv_now(&tcp->loop->uv);
     if (status < 0) {
         tcp->owner->failed(tcp, uv_strerror(status));
         return;
@@ -62,7 +61,7 @@ static bool write_rest(struct tcp *tcp, size_t sent)
         return false;
     }
     tcp->write_busy = true;
-    tcp->progress_ms = uv_now(&tcp->loop->uv);
+    tcp->busy_since_ms = uv_now(&tcp->loop->uv);
     return true;
 }
 
@@ -115,7 +114,6 @@ void tcp_init(struct tcp *tcp, struct loop *loop, const struct tcp_owner *owner)
     *tcp = (struct tcp){.loop = loop, .owner = owner};
     check(uv_tcp_init(&loop->uv, &tcp->handle) == 0);
     loop_task_init(&tcp->flush, flush_task);
-    tcp->progress_ms = uv_now(&loop->uv);
 }
 
 static void connect_done(uv_connect_t *connect, int status)

@@ -48,7 +48,7 @@ struct tcp {
     uv_shutdown_t shutdown;
     uv_connect_t connect;
     bool write_busy, reading, finishing, shut, closing;
-    uint64_t progress_ms; /* uv_now of the last byte that left, or of the first that could not */
+    uint64_t busy_since_ms; /* uv_now when write_busy was set */
 };
 
 void tcp_init(struct tcp *tcp, struct loop *loop, const struct tcp_owner *owner);
@@ -66,6 +66,12 @@ void tcp_close(struct tcp *tcp);
 static inline size_t tcp_queued(const struct tcp *tcp)
 {
     return tcp->out.len + (tcp->write_busy ? tcp->handle.write_queue_size : 0);
+}
+
+/* How long the kernel has refused bytes. Output that was not offered to it yet does not count. */
+static inline uint64_t tcp_stalled_ms(const struct tcp *tcp)
+{
+    return tcp->write_busy ? uv_now(&tcp->loop->uv) - tcp->busy_since_ms : 0;
 }
 
 /* "127.0.0.1:80", "[::1]:80", "localhost:80". Waits while a name is looked up: only for what

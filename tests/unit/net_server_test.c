@@ -158,7 +158,9 @@ static void test_a_slow_handler_is_not_the_clients_fault(void **state)
     assert_false(raw->ended);
     assert_false(exchange_gone(f.held[0]));
     answer_held(&f);
-    raw_until(&f.loop, raw_has(raw, "/wait"));
+    uv_sleep(20); /* the next sweep comes before the answer is sent */
+    raw_until(&f.loop, raw_has(raw, "/wait") || raw->ended);
+    assert_true(raw_has(raw, "/wait"));
     raw_close(raw);
     raw_close(other);
     stop(&f);

@@ -355,7 +355,7 @@ static void dispatch(struct region *region, const struct region_input *in)
         streams_split(region, in->bytes);
         return;
     case REGION_HOLD:
-        region->config.transaction_hold_ms = in->ms;
+        transaction_set_hold(region, in->ms);
         return;
     case REGION_TIMEOUT:
         take_timeout(region);

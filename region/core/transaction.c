@@ -76,6 +76,19 @@ static void set_alarm(struct region *region, struct transaction *transaction, ui
     list_append(at->next, &transaction->alarm);
 }
 
+void transaction_set_hold(struct region *region, uint64_t ms)
+{
+    region->config.transaction_hold_ms = ms;
+    list_each(link, spare, &region->alarms)
+    {
+        struct transaction *held = container_of(link, struct transaction, alarm);
+        if (held->ring != ask_items || held->alarm_ns <= region->mono_ns + ms * NS_PER_MS)
+            continue;
+        list_remove(&held->alarm);
+        set_alarm(region, held, ms, ask_items);
+    }
+}
+
 uint64_t transaction_deadline(const struct region *region)
 {
     if (list_empty(&region->alarms))

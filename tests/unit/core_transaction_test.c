@@ -248,6 +248,25 @@ static void set_hold(struct fixture *f, uint64_t ms)
     fixture_step(f, 0, &in);
 }
 
+static void a_shorter_hold_frees_transactions_under_way(void **state)
+{
+    (void)state;
+    struct fixture f;
+    begin(&f, 1);
+    set_hold(&f, 60000);
+    struct op *write = put_three(&f, "1", 0);
+    fixture_send(&f, 0, write);
+    fixture_advance(&f, 100);
+    set_hold(&f, 500);
+    fixture_advance(&f, 100);
+    assert_int_equal(fixture_replied(&f, write), 0);
+    set_hold(&f, 0);
+    fixture_advance(&f, 10);
+    assert_int_not_equal(fixture_replied(&f, write), 0);
+    expect_values(&f, 0, "1");
+    fixture_deinit(&f);
+}
+
 static void a_hold_stretches_transactions(void **state)
 {
     (void)state;
@@ -456,6 +475,7 @@ int main(void)
         cmocka_unit_test(a_cancellation_that_rests_on_a_void_write_is_taken_back),
         cmocka_unit_test(a_read_shows_one_instant),
         cmocka_unit_test(a_hold_stretches_transactions),
+        cmocka_unit_test(a_shorter_hold_frees_transactions_under_way),
         cmocka_unit_test(each_changed_item_has_a_stream_record),
         cmocka_unit_test(a_table_does_not_become_strong_meanwhile),
         cmocka_unit_test(other_regions_get_the_items),

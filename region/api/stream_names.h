@@ -8,7 +8,7 @@
  *   label       2026-01-31T23:59:59.999                         when it was switched on, in UTC
  *   stream      arn:PARTITION:dynamodb:REGION:ACCOUNT:table/T/stream/LABEL
  *   shard       shardId-00000001735045200000-1a2b3c4d           when it was opened, its mark
- *   record      100000000000000000001                           10^20 and its number
+ *   record      100000000000000000001                           10^20 plus its sequence number
  *   iterator    STREAM|1|hexadecimal digits                     a position, with a checksum
  */
 

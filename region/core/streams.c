@@ -164,20 +164,18 @@ static void list_shards(const struct region *region, struct op *op, const struct
     struct op_stream *ask = op->stream;
     uint32_t cap = 0;
     for (uint32_t i = 0; i < stream->table->d.table.partition_count; i++) {
-        struct op_shard before = {0};
-        bool has_before = false;
+        uint64_t base = i * STREAM_SEQUENCE_SPAN;
         for (uint32_t j = 0; j < stream->parts[i].count; j++) {
             struct shard_view view;
             if (!stream_shard_view(region, stream, i, j, &view))
                 continue;
             struct op_shard shard = {.name = name_of(region, view.shard, i),
-                                     .parent = before.name,
-                                     .has_parent = has_before,
+                                     .has_parent = j > 0,
                                      .closed = view.closed,
-                                     .first = view.shard->first,
-                                     .last = view.last};
-            has_before = true;
-            before = shard;
+                                     .first = base + view.shard->first,
+                                     .last = base + view.last};
+            if (shard.has_parent)
+                shard.parent = name_of(region, &stream->parts[i].shards[j - 1], i);
             if (ask->children && !(shard.has_parent && same_shard(shard.parent, ask->shard)))
                 continue;
             ask->shards = arena_grow(op->arena, ask->shards, ask->shard_count, &cap, sizeof(shard));
@@ -247,11 +245,13 @@ static bool get_iterator(struct region *region, struct op *op, uint64_t token)
     case ITERATOR_AFTER_SEQUENCE_NUMBER:
         break;
     }
-    if (ask->number < place.view.shard->first || ask->number > place.view.last + 1)
+    uint64_t number = ask->number % STREAM_SEQUENCE_SPAN;
+    if (ask->number / STREAM_SEQUENCE_SPAN != place.partition || number < place.view.shard->first ||
+        number > place.view.last + 1)
         return op_fail(op, API_VALIDATION, "Invalid SequenceNumber");
-    if (ask->number < horizon_of(&place))
+    if (number < horizon_of(&place))
         return op_fail(op, API_TRIMMED_DATA, "%s", trimmed);
-    iterator->next = ask->number + (ask->type == ITERATOR_AFTER_SEQUENCE_NUMBER);
+    iterator->next = number + (ask->type == ITERATOR_AFTER_SEQUENCE_NUMBER);
     return false;
 }
 
@@ -286,6 +286,7 @@ static bool get_records(struct region *region, struct op *op, uint64_t token)
     table->users++;
     uint64_t id, first = iterator->next;
     struct read *read = read_new(region, take_records, request, table, &id);
+    read->index = place.partition;
     read->seq = first;
     read->owner_id = place.view.closed ? last : 0;
     uint32_t number = table->d.table.number;
@@ -355,7 +356,7 @@ static void take_records(struct region *region, const struct read *read,
     } else if (in->rows->count == 0 || !keyspace_history_number(in->rows->at[0].key, &number) ||
                number != read->seq) {
         request_fail(request, API_TRIMMED_DATA, trimmed); /* since it was asked for */
-    } else if (!collect(request->op, in->rows, read->seq)) {
+    } else if (!collect(request->op, in->rows, read->index * STREAM_SEQUENCE_SPAN + read->seq)) {
         request_fail(request, API_INTERNAL, read_failure(STORE_CORRUPT));
     } else {
         ask->iterator.next = read->seq + ask->record_count;

@@ -401,17 +401,24 @@ bool stream_shard_view(const struct region *region, const struct stream *stream,
 
 /* ---- What is too old ---- */
 
+/* When the row of a shard may go; UINT64_MAX if that is not known yet. Its child names it as the
+ * parent, and the child is listed until a day after the grandchild was opened. */
+static uint64_t shard_due_ms(const struct stream_part *part, uint32_t index)
+{
+    uint32_t grandchild = index + 2;
+    if (grandchild >= part->count || !part->shards[grandchild].shown)
+        return UINT64_MAX;
+    return part->shards[grandchild].opened_ms + STREAM_KEPT_MS;
+}
+
 uint64_t stream_due_ms(const struct stream *stream)
 {
     uint64_t due_ms = UINT64_MAX;
     if (stream->off_ms != 0)
         return stream->off_ms + STREAM_KEPT_MS;
-    /* The first shard of the window has no row, so it goes with the row of the second. */
     for (uint32_t i = 0; i < stream->table->d.table.partition_count; i++) {
-        const struct stream_part *part = &stream->parts[i];
-        if (part->count > 2 && part->shards[2].shown &&
-            part->shards[2].opened_ms + STREAM_KEPT_MS < due_ms)
-            due_ms = part->shards[2].opened_ms + STREAM_KEPT_MS;
+        uint64_t shard_ms = shard_due_ms(&stream->parts[i], 1);
+        due_ms = shard_ms < due_ms ? shard_ms : due_ms;
     }
     return due_ms;
 }
@@ -428,8 +435,7 @@ static void delete_shard(struct region *region, struct batch *batch, const struc
 static uint32_t old_shards(const struct region *region, const struct stream_part *part)
 {
     uint32_t count = 0;
-    while (count + 2 < part->count && part->shards[count + 2].shown &&
-           too_old(region, part->shards[count + 2].opened_ms))
+    while (shard_due_ms(part, count + 1) <= region->wall_ms)
         count++;
     return count;
 }
@@ -442,9 +448,9 @@ void stream_expire(struct region *region, struct stream *stream, bool whole, bat
     batch->owner_seq = whole;
     table->users++;
     for (uint32_t i = 0; i < table->d.table.partition_count; i++) {
-        const struct stream_part *part = &stream->parts[i];
-        uint32_t old = whole ? part->count - 1 : old_shards(region, part);
-        for (uint32_t j = 1; j <= old; j++)
+        struct stream_part *part = &stream->parts[i];
+        part->expiring = whole ? part->count - 1 : old_shards(region, part);
+        for (uint32_t j = 1; j <= part->expiring; j++)
             delete_shard(region, batch, stream, i, j);
     }
     if (whole)
@@ -462,9 +468,8 @@ void stream_expired(struct region *region, const struct batch *batch, bool durab
         remove_stream(stream);
     for (uint32_t i = 0; durable && !whole && i < table->d.table.partition_count; i++) {
         struct stream_part *part = &stream->parts[i];
-        uint32_t old = old_shards(region, part);
-        part->count -= old;
-        memmove(part->shards + 1, part->shards + 1 + old,
+        part->count -= part->expiring;
+        memmove(part->shards + 1, part->shards + 1 + part->expiring,
                 sizeof(*part->shards) * (part->count - 1));
     }
     table_release(region, table);

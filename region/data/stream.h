@@ -30,6 +30,7 @@ struct stream_part {
     uint64_t first, last; /* last: once the stream is off; first - 1 if there is no record */
     struct shard *shards; /* the first begins with the window and has no row of its own */
     uint32_t count, cap;
+    uint32_t expiring; /* shards behind the first whose rows the batch of stream_expire deletes */
 };
 
 struct stream {

@@ -23,6 +23,11 @@ enum iterator_type {
     ITERATOR_AFTER_SEQUENCE_NUMBER
 };
 
+/* Records are counted in each partition. A sequence number is the partition's index times this
+ * span plus that count, so no two records of a stream have the same one. */
+#define STREAM_SEQUENCE_SPAN UINT64_C(100000000000000000)
+_Static_assert(TABLE_PARTITIONS_MAX <= UINT64_MAX / STREAM_SEQUENCE_SPAN, "all spans fit");
+
 struct stream_name {
     struct bytes table;
     uint64_t label_ms;
@@ -43,13 +48,14 @@ struct shard_iterator {
 
 struct op_shard {
     struct shard_name name, parent;
-    bool has_parent; /* that is still there */
+    bool has_parent; /* the parent may be too old to be listed */
     bool closed;
-    uint64_t first, last; /* last: of a closed one */
+    uint64_t first, last; /* sequence numbers; last: of a closed one */
 };
 
 struct op_record {
-    uint64_t number, ms;
+    uint64_t number; /* its sequence number */
+    uint64_t ms;
     bool expired;          /* deleted by Time to Live */
     struct bytes new, old; /* items; empty for none */
     size_t size;           /* of all that the stream's view shows */
@@ -66,7 +72,7 @@ struct op_stream {
     bool children;           /* ShardFilter: only those of `shard` */
     struct shard_name shard;
     enum iterator_type type;
-    uint64_t number; /* of the record that SequenceNumber names */
+    uint64_t number; /* SequenceNumber */
     struct shard_iterator iterator;
 
     /* The answer. */

@@ -3,6 +3,7 @@
 """DynamoDB Streams as consumers use them: boto3's own client, unchanged but for the endpoint; shards in the
 order of their lineage; each acknowledged write exactly once, through kill -9, restarts and splits."""
 
+import itertools
 import os
 import random
 import threading
@@ -148,6 +149,21 @@ class Streams(StreamsTest):
         self.assertRegex(one["dynamodb"]["SequenceNumber"], r"^\d{21}$")
         self.assertLess(abs(one["dynamodb"]["ApproximateCreationDateTime"].timestamp() - time.time()), 3600)
         self.assertNotIn("userIdentity", one)
+
+    def test_sequence_numbers_belong_to_one_shard(self):
+        client = self.client()
+        client.create(self.table, StreamSpecification=BOTH)
+        for number in range(40):
+            client.put(self.table, pk=f"k{number}")
+        consumer = self.consumer()
+        numbers = {record["dynamodb"]["SequenceNumber"] for record in consumer.drain()}
+        self.assertEqual(len(numbers), 40)
+        starts = {s["ShardId"]: s["SequenceNumberRange"]["StartingSequenceNumber"] for s in consumer.shards()}
+        self.assertLessEqual(set(starts.values()), numbers)
+        for shard, other in itertools.permutations(starts, 2):
+            self.refused("ValidationException", "Invalid SequenceNumber", client.call,
+                         "DynamoDBStreams_20120810.GetShardIterator", StreamArn=consumer.arn, ShardId=shard,
+                         ShardIteratorType="AFTER_SEQUENCE_NUMBER", SequenceNumber=starts[other])
 
     def test_views(self):
         client = self.client()

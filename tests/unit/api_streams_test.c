@@ -125,9 +125,54 @@ static void a_child_outlives_its_parent(void **state)
     assert_non_null(strstr(answer, "ParentShardId"));
     jump(&f, 25);
     answer = ask(&f, "DescribeStream", "{\"StreamArn\":\"" ARN "\"}");
-    assert_null(strstr(answer, "ParentShardId"));
+    assert_non_null(strstr(answer, "ParentShardId"));
     assert_null(strstr(answer, "100000000000000000001"));
     assert_non_null(strstr(answer, "\"StartingSequenceNumber\":\"100000000000000000002\""));
+    fixture_deinit(&f);
+}
+
+/* Six shards, each opened five hours after its parent. */
+static void begin_six_shards(struct fixture *f)
+{
+    begin(f, 1, STREAM("KEYS_ONLY"));
+    for (int i = 0; i < 6; i++) {
+        jump(f, i > 0 ? 5 : 0);
+        ask(f, "PutItem", PUT_TAB(S("pk", "%d")), i);
+    }
+}
+
+static void the_last_shard_keeps_the_name_of_its_parent(void **state)
+{
+    (void)state;
+    struct fixture f;
+    char parent[TEXT_MAX], named[TEXT_MAX];
+    begin_six_shards(&f);
+    jump(&f, 23);
+    take(ask(&f, "DescribeStream", "{\"StreamArn\":\"" ARN "\"}"), "ShardId", parent);
+    jump(&f, 100);
+    fixture_restart(&f, 0);
+    take(ask(&f, "DescribeStream", "{\"StreamArn\":\"" ARN "\"}"), "ParentShardId", named);
+    assert_string_equal(named, parent);
+    fixture_deinit(&f);
+}
+
+/* A further shard becomes too old while the removal of the first is written. If its row stayed
+ * behind without a stream, the next start would refuse the store. */
+static void no_row_of_a_shard_outlives_its_stream(void **state)
+{
+    (void)state;
+    struct fixture f;
+    begin_six_shards(&f);
+    f.nodes[0].hold_disk = true;
+    jump(&f, 15);
+    f.wall_ms += 5 * HOUR_MS;
+    f.nodes[0].hold_disk = false;
+    fixture_sync(&f, 0, UINT32_MAX);
+    ask(&f, "UpdateTable",
+        "{\"TableName\":\"tab\",\"StreamSpecification\":{\"StreamEnabled\":false}}");
+    jump(&f, 25);
+    fixture_restart(&f, 0);
+    assert_non_null(strstr(ask(&f, "Scan", "{\"TableName\":\"tab\"}"), "\"Count\":6"));
     fixture_deinit(&f);
 }
 
@@ -447,6 +492,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(streams_are_described),
         cmocka_unit_test(a_child_outlives_its_parent),
+        cmocka_unit_test(the_last_shard_keeps_the_name_of_its_parent),
+        cmocka_unit_test(no_row_of_a_shard_outlives_its_stream),
         cmocka_unit_test(a_table_is_kept_while_its_stream_changes),
         cmocka_unit_test(records_are_told_whole),
         cmocka_unit_test(a_set_in_another_order_is_no_change),

@@ -43,7 +43,9 @@ static void put_value(json_t *value, const char *none, bool brief, struct buf *t
 static void render_side(const char *name, json_t *side, bool brief, struct buf *to)
 {
     buf_printf(to, "  %-6s  %s  %s  ", name, text(side, "region"), text(side, "version"));
-    put_value(json_object_get(side, "item"), "(deleted)", brief, to);
+    bool expired = json_is_true(json_object_get(side, "expired"));
+    put_value(json_object_get(side, "item"), expired ? "(deleted by Time to Live)" : "(deleted)",
+              brief, to);
     buf_append_text(to, "\n");
 }
 

@@ -350,6 +350,8 @@ static json_t *side(json_t *row, const char *name)
     copy(to, from, "region");
     copy(to, from, "version");
     copy(to, from, "item");
+    if (json_object_get(from, "expired"))
+        copy(to, from, "expired");
     return to;
 }
 

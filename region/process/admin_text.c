@@ -332,6 +332,8 @@ static void write_side(struct buf *to, const struct record *record)
         buf_append_text(to, "null");
     else
         item_write_json(to, record->item);
+    if (record->kind == RECORD_TTL_DELETE)
+        buf_append_text(to, ",\"expired\":true");
     buf_append_u8(to, '}');
 }
 

@@ -21,12 +21,14 @@ class Expiry(ClusterTest):
     def setting(self, region=USA):
         return self.client(region).call("DescribeTimeToLive", TableName=self.table)["TimeToLiveDescription"]
 
-    def global_table(self):
-        self.cluster.make_global(self.table)
+    def switch_everywhere(self):
         self.switch()
         for region in REGIONS:
             wait_until(f"{region} knows of it", lambda: self.setting(region) == {
                 "TimeToLiveStatus": "ENABLED", "AttributeName": "expires"})
+
+    def conflicts(self, *options):
+        return self.cluster.command("conflicts", "--table", self.table, *options)
 
     def records(self, region):
         client = self.client(region)
@@ -43,12 +45,14 @@ class Expiry(ClusterTest):
         return found
 
     def test_an_item_goes_everywhere(self):
-        self.global_table()
+        self.cluster.make_global(self.table)
         europe = self.client(EUROPE)
         europe.put(self.table, pk="soon", expires=int(time.time()) + 1)
         europe.put(self.table, pk="later", expires=int(time.time()) + 3600)
         europe.put(self.table, pk="saved", expires=int(time.time()) + 1)
         europe.update(self.table, {"pk": "saved"}, "SET expires = :later", {"later": int(time.time()) + 3600})
+        self.cluster.wait_converged(self.table)
+        self.switch_everywhere()
         for region in REGIONS:
             wait_until(f"it is gone in {region}", lambda: self.client(region).get(self.table, pk="soon") is None)
         removed = {region: [record for record in self.records(region) if record["eventName"] == "REMOVE"]
@@ -64,14 +68,15 @@ class Expiry(ClusterTest):
         self.assertEqual(self.deleted(USA), 0)
 
     def test_another_region_takes_over(self):
-        self.global_table()
+        self.cluster.make_global(self.table)
         self.client(EUROPE).put(self.table, pk="orphan", expires=int(time.time()) + 1)
         wait_until("it is everywhere", lambda: self.client().get(self.table, pk="orphan"))
         self.cluster.command("region", "kill", EUROPE)
+        self.switch()
         wait_until("it is gone", lambda: self.client().get(self.table, pk="orphan") is None)
         self.cluster.command("region", "restart", EUROPE)
         wait_until("it is gone there, too", lambda: self.client(EUROPE).get(self.table, pk="orphan") is None)
-        self.assertEqual(self.cluster.conflicts(), [])
+        self.assertEqual(self.conflicts("--json"), [])
 
     def deleted(self, region):
         status, _, text = self.client(region).http("GET", "/metrics")
@@ -109,6 +114,21 @@ class Expiry(ClusterTest):
             writer.join(60)
         left = {found["pk"]["S"] for found in usa.scan(self.table)}
         self.assertEqual(left, {f"i{n}" for n in range(0, 2000, 2)} | {f"r{n}" for n in renewed})
+
+    def test_a_renewal_that_loses_is_in_the_ledger(self):
+        self.cluster.make_global(self.table, (USA, EUROPE))
+        self.client().put(self.table, pk="session", expires=int(time.time()) - 1)
+        self.cluster.wait_converged(self.table, (USA, EUROPE))
+        self.cluster.cut_both(USA, EUROPE)
+        self.client(EUROPE).put(self.table, pk="session")
+        self.cluster.set_clock(USA, 100)  # its deletion is the later write
+        self.addCleanup(self.cluster.set_clock, USA, 0)
+        self.switch()
+        wait_until("it has expired", lambda: not self.client().get(self.table, pk="session"))
+        self.cluster.heal_both(USA, EUROPE)
+        row, = wait_until("the loss is noticed", lambda: self.conflicts("--json"))
+        self.assertEqual((row["winner"].get("expired"), row["loser"].get("expired")), (True, None))
+        self.assertIn("(deleted by Time to Live)", self.conflicts())
 
     def test_rules(self):
         usa = self.client()

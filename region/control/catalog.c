@@ -174,6 +174,7 @@ void table_free(struct table_state *table)
         free(container_of(link, struct parked, link));
     }
     index_life_free(table);
+    buf_deinit(&table->erase_cursor);
     description_deinit(&table->d);
     if (table->stash)
         description_deinit(table->stash);

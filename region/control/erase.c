@@ -68,7 +68,8 @@ static struct bytes shed_begin(struct buf *to, enum keyspace_tag tag, uint32_t n
     }
 }
 
-static void erase_read(struct region *region, struct table_state *table)
+/* Reads a page of the rows of this step, from `cursor` on if that is not empty. */
+static void erase_read_from(struct region *region, struct table_state *table, struct bytes cursor)
 {
     uint32_t number = table->d.table.number;
     enum keyspace_tag tag = erase_order[table->erase_step];
@@ -83,7 +84,13 @@ static void erase_read(struct region *region, struct table_state *table)
     }
     uint64_t id;
     read_new(region, take_page, table, NULL, &id);
-    read_emit_range(region, id, from, to, false, ERASE_ROWS_MAX, ERASE_BYTES_MAX);
+    read_emit_range(region, id, cursor.len > 0 ? cursor : from, to, false, ERASE_ROWS_MAX,
+                    ERASE_BYTES_MAX);
+}
+
+static void erase_read(struct region *region, struct table_state *table)
+{
+    erase_read_from(region, table, BYTES_NONE);
 }
 
 /* Every batch that the groups have sent on its way is done. */
@@ -224,6 +231,7 @@ static void take_page(struct region *region, const struct read *read, const stru
     struct batch *batch = batch_begin(region, NULL, take_end, table);
     for (uint32_t i = 0; i < in->rows->count; i++)
         store_batch_delete(&batch->bytes, in->rows->at[i].key);
+    read_pass_page(&table->erase_cursor, in->rows);
     batch_emit(region, batch);
 }
 
@@ -240,6 +248,6 @@ static void take_end(struct region *region, const struct batch *batch, bool dura
         table->free_next = region->freed;
         region->freed = table;
     } else {
-        erase_read(region, table);
+        erase_read_from(region, table, buf_view(&table->erase_cursor));
     }
 }

@@ -16,6 +16,11 @@ static batch_done take_page_end, take_last_end;
 enum { DROP_ROWS_MAX = 512, DROP_BYTES_MAX = 256 * 1024 };
 static const uint64_t DROP_RETRY_NS = (uint64_t)1000 * NS_PER_MS;
 
+static void rewind_cursor(struct index_drop *drop)
+{
+    keyspace_index(&drop->cursor, drop->table->d.table.number, drop->number, BYTES_NONE);
+}
+
 void index_drop_add(struct table_state *table, const struct table_index *index,
                     struct schema *schema, uint32_t at)
 {
@@ -30,12 +35,14 @@ void index_drop_add(struct table_state *table, const struct table_index *index,
         drop->shown.status = INDEX_DELETING;
         drop->shown.backfilling = false;
     }
+    rewind_cursor(drop);
     list_append(&table->index_drops, &drop->link);
 }
 
 void index_drop_free(struct index_drop *drop)
 {
     schema_unref(drop->schema);
+    buf_deinit(&drop->cursor);
     list_remove(&drop->link);
     free(drop);
 }
@@ -75,12 +82,12 @@ static void take_page_end(struct region *region, const struct batch *batch, bool
     struct table_state *table = drop->table;
     uint32_t number = table->d.table.number;
     if (!durable) {
+        rewind_cursor(drop);
         pause(region, drop);
     } else if (!table->d.dropped) { /* else all of its rows go */
         uint64_t id;
         read_new(region, take_page, drop, table, &id);
-        read_emit_range(region, id,
-                        keyspace_index(&region->key_scratch, number, drop->number, BYTES_NONE),
+        read_emit_range(region, id, buf_view(&drop->cursor),
                         keyspace_index(&region->end_scratch, number, drop->number + 1, BYTES_NONE),
                         false, DROP_ROWS_MAX, DROP_BYTES_MAX);
     }
@@ -108,6 +115,8 @@ static void take_page(struct region *region, const struct read *read, const stru
         store_batch_delete(
             &batch->bytes,
             keyspace_index_state(&region->key_scratch, drop->table->d.table.number, drop->number));
+    else
+        read_pass_page(&drop->cursor, in->rows);
     batch_emit(region, batch);
 }
 

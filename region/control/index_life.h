@@ -54,7 +54,8 @@ struct index_drop {
     struct schema *schema; /* that had the index; NULL: not known since the start */
     uint32_t at;           /* in that schema */
     struct index_shown shown;
-    bool busy; /* a read or a batch is under way */
+    struct buf cursor; /* store key: the next page begins here */
+    bool busy;         /* a read or a batch is under way */
     uint64_t resume_ns;
 };
 void index_drop_add(struct table_state *table, const struct table_index *index,

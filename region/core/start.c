@@ -257,11 +257,8 @@ static void take_page(struct region *region, const struct read *read, const stru
                    "a newer release of Tidemark wrote this store; start it with that release");
     }
     if (in->rows->more) {
-        struct buf *next = &region->key_scratch;
-        buf_reset(next);
-        buf_append_bytes(next, in->rows->at[in->rows->count - 1].key);
-        buf_append_u8(next, 0);
-        read_from(region, buf_view(next));
+        read_pass_page(&region->key_scratch, in->rows);
+        read_from(region, buf_view(&region->key_scratch));
         return;
     }
     if (region->meta.region == REGION_ID_NONE) {

@@ -62,6 +62,14 @@ void read_emit_numbered(struct region *region, uint64_t id, struct bytes begin, 
     region->effects[region->effect_count - 1].read.exact = exact;
 }
 
+void read_pass_page(struct buf *cursor, const struct store_rows *page)
+{
+    check(page->count > 0);
+    buf_reset(cursor);
+    buf_append_bytes(cursor, page->at[page->count - 1].key);
+    buf_append_u8(cursor, 0);
+}
+
 void read_done(struct region *region, const struct region_input *in)
 {
     uint32_t slot = (uint32_t)in->id;

@@ -33,6 +33,9 @@ void read_emit_numbered(struct region *region, uint64_t id, struct bytes begin, 
                         uint64_t first, uint64_t last, uint32_t rows_max, uint64_t bytes_max);
 void read_emit_range(struct region *region, uint64_t id, struct bytes begin, struct bytes end,
                      bool reverse, uint32_t rows_max, uint64_t bytes_max);
+/* Sets `cursor` to the first key behind a page that has rows. Code that deletes pages reads on from
+ * there too, because the store steps over deleted rows until it has cleared them away. */
+void read_pass_page(struct buf *cursor, const struct store_rows *page);
 void read_done(struct region *region, const struct region_input *in);
 const char *read_failure(enum store_outcome outcome);
 

@@ -108,6 +108,7 @@ struct table_state {
     uint32_t lanes;           /* of its keys, kept ones too */
     bool erasing;             /* a read or a batch of it is under way */
     uint32_t erase_step;
+    struct buf erase_cursor; /* store key behind the page that was deleted last */
     uint64_t erase_after_ns;
     bool followed; /* it has an index, expiry, or a history: changes of its items have consequences
                     */

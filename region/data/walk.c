@@ -87,11 +87,8 @@ static void take_page(struct region *region, const struct read *read, const stru
         if (walk->visitor->wants(region, walk, key, rows->at[i].value))
             lane_set_add(region, &walk->lanes, walk->table, key);
     }
-    if (rows->count > 0) {
-        buf_reset(&walk->cursor);
-        buf_append_bytes(&walk->cursor, rows->at[rows->count - 1].key);
-        buf_append_u8(&walk->cursor, 0);
-    }
+    if (rows->count > 0)
+        read_pass_page(&walk->cursor, rows);
     lane_set_ask(region, &walk->lanes);
 }
 

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the simulator does not come by: an item that a strong table replaces although its row cannot
- * be read, and writes between Regions that know different indexes. */
+ * be read, writes between Regions that know different indexes, and removals of many pages. */
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
 
+#include "conflict/base/check.h"
 #include "region/op/op_wire.h"
 #include "region/store/keyspace.h"
 #include "tests/lib/core/fixture.h"
@@ -143,9 +145,54 @@ static void the_leader_checks_by_the_indexes_of_the_origin(void **state)
     fixture_deinit(&f);
 }
 
+/* ---- Removal in pages ---- */
+
+static uint32_t pages, pages_from_the_front;
+
+static enum store_outcome read_counted(struct store *store, const struct store_read *read,
+                                       struct store_rows *ret)
+{
+    enum store_outcome outcome = whole->read(store, read, ret);
+    pages += ret->count > 1;
+    pages_from_the_front += ret->count > 1 && read->begin.len <= KEYSPACE_INDEX_PREFIX;
+    return outcome;
+}
+
+/* LevelDB steps over deleted rows, so pages that all begin at the front take quadratic time. */
+static void removal_reads_on_behind_the_last_page(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_init(&f, 1);
+    assert_int_equal(fixture_do(&f, 0, fixture_create(&f, "tbl")), API_OK);
+    assert_int_equal(fixture_do(&f, 0, create_index(&f, "tbl", VALUE_S)), API_OK);
+    fixture_advance(&f, 5000);
+    for (int i = 0; i < 1200; i++) {
+        char key[16];
+        snprintf(key, sizeof(key), "k%d", i);
+        assert_int_equal(fixture_do(&f, 0, fixture_put(&f, "tbl", key, "v")), API_OK);
+    }
+    whole = f.nodes[0].store->ops;
+    struct store_ops counting = *whole;
+    counting.read = read_counted;
+    f.nodes[0].store->ops = &counting;
+    struct op *removals[] = {create_index(&f, "tbl", VALUE_S),
+                             fixture_op(&f, OP_DELETE_TABLE, "tbl")};
+    removals[0]->control->index_updates[0].kind = INDEX_UPDATE_DELETE;
+    for (size_t i = 0; i < array_len(removals); i++) {
+        pages = pages_from_the_front = 0;
+        assert_int_equal(fixture_do(&f, 0, removals[i]), API_OK);
+        fixture_advance(&f, 1000);
+        assert_int_equal(pages, 3);
+        assert_int_equal(pages_from_the_front, 1);
+    }
+    fixture_deinit(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(removal_reads_on_behind_the_last_page),
         cmocka_unit_test(an_unreadable_item_leaves_no_entry_behind),
         cmocka_unit_test(the_leader_checks_by_the_indexes_of_the_origin),
     };

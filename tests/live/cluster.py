@@ -8,6 +8,7 @@ cluster stops, no process of it may be left and no sanitizer may have spoken.
 """
 
 import http.client
+import itertools
 import json
 import os
 import re
@@ -439,10 +440,12 @@ class ClusterTest(unittest.TestCase):
         self.addCleanup(self._heal)
 
     def _heal(self):
-        for a in self.regions:
-            for b in self.regions:
-                if a != b:
-                    self.cluster.heal(a, b)
+        """By the control API: a sanitized `tidemark link heal` for each link takes longer than most tests."""
+        control = Client(None, self.cluster.control_port)
+        for a, b in itertools.permutations(self.regions, 2):
+            status, _, content = control.http("POST", f"/v1/links/{a}/{b}/heal")
+            assert status == 200, content
+        control.close()
 
     def client(self, region=USA, **options):
         return self.cluster.client(region, **options)

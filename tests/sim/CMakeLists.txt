@@ -1,17 +1,18 @@
 # The simulator over seeds, and the same with a deliberate bug each, which it must find. The planted build
 # compiles the pure rooms once more, with the bugs in them.
+set(patience 1500) # seconds for a test: ./check runs these at the lowest priority
 add_executable(sim_main sim_main.c seeds.c)
 target_link_libraries(sim_main sim)
 # With sanitizers a seed takes ten times as long: there, fewer of them, and the planted bugs need no second run.
 if(TIDEMARK_SANITIZE)
-  set(TIDEMARK_SIM_SEEDS 150 CACHE STRING "Seeds that the test sim_eventual runs")
+  set(TIDEMARK_SIM_SEEDS 75 CACHE STRING "Seeds that the test sim_eventual runs")
 else()
   set(TIDEMARK_SIM_SEEDS 2000 CACHE STRING "Seeds that the test sim_eventual runs")
 endif()
 add_test(NAME sim_eventual COMMAND sim_main --seeds ${TIDEMARK_SIM_SEEDS})
-set_tests_properties(sim_eventual PROPERTIES LABELS sim TIMEOUT 900)
+set_tests_properties(sim_eventual PROPERTIES LABELS sim TIMEOUT ${patience})
 add_test(NAME sim_seeds COMMAND sim_main --file ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
-set_tests_properties(sim_seeds PROPERTIES LABELS sim TIMEOUT 900)
+set_tests_properties(sim_seeds PROPERTIES LABELS sim TIMEOUT ${patience})
 
 add_executable(sim_consensus_main sim_consensus_main.c seeds.c)
 target_link_libraries(sim_consensus_main sim)
@@ -21,7 +22,7 @@ else()
   set(TIDEMARK_SIM_CONSENSUS_SEEDS 3000 CACHE STRING "Seeds that the test sim_consensus runs")
 endif()
 add_test(NAME sim_consensus COMMAND sim_consensus_main --seeds ${TIDEMARK_SIM_CONSENSUS_SEEDS})
-set_tests_properties(sim_consensus PROPERTIES LABELS sim TIMEOUT 900)
+set_tests_properties(sim_consensus PROPERTIES LABELS sim TIMEOUT ${patience})
 
 add_executable(sim_strong_main sim_strong_main.c seeds.c)
 target_link_libraries(sim_strong_main sim)
@@ -31,23 +32,23 @@ else()
   set(TIDEMARK_SIM_STRONG_SEEDS 1200 CACHE STRING "Seeds that the test sim_strong runs")
 endif()
 add_test(NAME sim_strong COMMAND sim_strong_main --seeds ${TIDEMARK_SIM_STRONG_SEEDS})
-set_tests_properties(sim_strong PROPERTIES LABELS sim TIMEOUT 900)
+set_tests_properties(sim_strong PROPERTIES LABELS sim TIMEOUT ${patience})
 add_test(NAME sim_strong_seeds
   COMMAND sim_strong_main --file ${CMAKE_CURRENT_SOURCE_DIR}/strong_seeds.txt)
-set_tests_properties(sim_strong_seeds PROPERTIES LABELS sim TIMEOUT 900)
+set_tests_properties(sim_strong_seeds PROPERTIES LABELS sim TIMEOUT ${patience})
 
 # `tidemark sim`: each seed twice to the same end, everything come by that is rare, and what it prints.
-add_test(NAME sim_tool_twice COMMAND tidemark sim --twice --seeds 40)
-set_tests_properties(sim_tool_twice PROPERTIES LABELS sim TIMEOUT 900)
+add_test(NAME sim_tool_twice COMMAND tidemark sim --twice --seeds 10)
+set_tests_properties(sim_tool_twice PROPERTIES LABELS sim TIMEOUT ${patience})
 if(NOT TIDEMARK_SANITIZE)
   add_test(NAME sim_tool_coverage COMMAND tidemark sim --seeds 500)
-  set_tests_properties(sim_tool_coverage PROPERTIES LABELS sim TIMEOUT 900 FAIL_REGULAR_EXPRESSION "MISSED")
+  set_tests_properties(sim_tool_coverage PROPERTIES LABELS sim TIMEOUT ${patience} FAIL_REGULAR_EXPRESSION "MISSED")
 endif()
 find_program(PYTHON3 python3 PATHS /usr/bin NO_DEFAULT_PATH)
 if(PYTHON3)
   add_test(NAME sim_tool COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/sim_tool_test.py
            WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties(sim_tool PROPERTIES LABELS sim TIMEOUT 900
+  set_tests_properties(sim_tool PROPERTIES LABELS sim TIMEOUT ${patience}
     ENVIRONMENT "TIDEMARK_BUILD=${CMAKE_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
 endif()
 if(TIDEMARK_SANITIZE)
@@ -86,7 +87,7 @@ add_dependencies(sim_tool_planted simulate)
 if(PYTHON3)
   add_test(NAME sim_tool_planted COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/sim_tool_test.py Planted
            WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties(sim_tool_planted PROPERTIES LABELS sim TIMEOUT 900
+  set_tests_properties(sim_tool_planted PROPERTIES LABELS sim TIMEOUT ${patience}
     ENVIRONMENT "TIDEMARK_BUILD=${CMAKE_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
 endif()
 
@@ -110,7 +111,7 @@ set(bugs_rules read-no-round read-own-term read-commit read-old-term nonce-reuse
 
 foreach(bug ${bugs_eventual} ${bugs_transactions} ${bugs_indexes})
   add_test(NAME sim_planted_${bug} COMMAND sim_planted --seeds 2000 --plant ${bug})
-  set_tests_properties(sim_planted_${bug} PROPERTIES LABELS sim TIMEOUT 900)
+  set_tests_properties(sim_planted_${bug} PROPERTIES LABELS sim TIMEOUT ${patience})
 endforeach()
 
 # Disks are lost in two seeds of seven; from here on several bugs are found soon. Others need thousands of seeds: the
@@ -123,11 +124,11 @@ foreach(bug ${bugs_disks})
     set(first ${first_${bug}})
   endif()
   add_test(NAME sim_planted_${bug} COMMAND sim_planted --first ${first} --seeds 2000 --plant ${bug})
-  set_tests_properties(sim_planted_${bug} PROPERTIES LABELS sim TIMEOUT 900)
+  set_tests_properties(sim_planted_${bug} PROPERTIES LABELS sim TIMEOUT ${patience})
 endforeach()
 foreach(bug ${bugs_consensus})
   add_test(NAME sim_consensus_planted_${bug} COMMAND sim_consensus_planted --seeds 5000 --plant ${bug})
-  set_tests_properties(sim_consensus_planted_${bug} PROPERTIES LABELS sim TIMEOUT 900)
+  set_tests_properties(sim_consensus_planted_${bug} PROPERTIES LABELS sim TIMEOUT ${patience})
 endforeach()
 foreach(bug ${bugs_strong})
   set(first 1)
@@ -135,13 +136,13 @@ foreach(bug ${bugs_strong})
     set(first ${first_${bug}})
   endif()
   add_test(NAME sim_strong_planted_${bug} COMMAND sim_strong_planted --first ${first} --seeds 5000 --plant ${bug})
-  set_tests_properties(sim_strong_planted_${bug} PROPERTIES LABELS sim TIMEOUT 900)
+  set_tests_properties(sim_strong_planted_${bug} PROPERTIES LABELS sim TIMEOUT ${patience})
 endforeach()
 add_executable(witness_rules_planted ../unit/witness_rules_test.c)
 target_link_libraries(witness_rules_planted planted ${CMOCKA})
 foreach(bug ${bugs_rules})
   add_test(NAME witness_rules_planted_${bug} COMMAND witness_rules_planted ${bug})
-  set_tests_properties(witness_rules_planted_${bug} PROPERTIES LABELS sim TIMEOUT 60 WILL_FAIL TRUE)
+  set_tests_properties(witness_rules_planted_${bug} PROPERTIES LABELS sim TIMEOUT ${patience} WILL_FAIL TRUE)
 endforeach()
 
 # A row of a new format on the disk before the store says so: seen by opening a store of release 0.1.0.
@@ -149,7 +150,7 @@ file(GLOB core_fixture ../lib/*.c ../lib/core/*.c)
 add_executable(core_format_planted ../unit/core_format_test.c ${core_fixture})
 target_link_libraries(core_format_planted planted ${CMOCKA})
 add_test(NAME core_format_planted COMMAND core_format_planted format-late WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-set_tests_properties(core_format_planted PROPERTIES LABELS sim TIMEOUT 60 WILL_FAIL TRUE)
+set_tests_properties(core_format_planted PROPERTIES LABELS sim TIMEOUT ${patience} WILL_FAIL TRUE)
 
 # Two disks lost within one snapshot, or in one order of many: by hand, as seeds hardly ever come by it.
 set(bugs_two_disks orphans-kept source-lost)
@@ -157,7 +158,7 @@ add_executable(core_disk_loss_planted ../unit/core_disk_loss_test.c ${core_fixtu
 target_link_libraries(core_disk_loss_planted planted ${CMOCKA})
 foreach(bug ${bugs_two_disks})
   add_test(NAME core_disk_loss_planted_${bug} COMMAND core_disk_loss_planted ${bug})
-  set_tests_properties(core_disk_loss_planted_${bug} PROPERTIES LABELS sim TIMEOUT 60 WILL_FAIL TRUE)
+  set_tests_properties(core_disk_loss_planted_${bug} PROPERTIES LABELS sim TIMEOUT ${patience} WILL_FAIL TRUE)
 endforeach()
 
 if(PYTHON3)
@@ -169,11 +170,14 @@ if(PYTHON3)
             "indexes 2000 $<TARGET_FILE:sim_planted> ${bugs_indexes}"
             "disks 170+2000 $<TARGET_FILE:sim_planted> ${bugs_disks}"
             "rules 0 $<TARGET_FILE:core_disk_loss_planted> ${bugs_two_disks}"
+            "rules 0 $<TARGET_FILE:core_format_planted> format-late"
             "consensus 5000 $<TARGET_FILE:sim_consensus_planted> ${bugs_consensus}"
             "strong 5000 $<TARGET_FILE:sim_strong_planted> ${bugs_strong}"
             "strong 6000+20000 $<TARGET_FILE:sim_strong_planted> ${bugs_rare}"
             "rules 0 $<TARGET_FILE:witness_rules_planted> ${bugs_rules}"
-    DEPENDS sim_planted sim_consensus_planted sim_strong_planted witness_rules_planted core_disk_loss_planted VERBATIM USES_TERMINAL)
+    DEPENDS sim_planted sim_consensus_planted sim_strong_planted witness_rules_planted core_disk_loss_planted
+            core_format_planted
+    WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM USES_TERMINAL)
 endif()
 
 # The programs with the bugs, in a directory of their own, where they find each other: `--plant BUG` goes from

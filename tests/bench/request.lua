@@ -31,10 +31,14 @@ bodies["query-own"] = function(t, key)
    return '{"TableName":"' .. t .. '","KeyConditionExpression":"pk = :p","Limit":20,"ExpressionAttributeValues":{":p":{"S":"' ..
       key .. '"}}}'
 end
+bodies["query-owner"] = function(t, key)
+   local by_owner = '"#o = :p","IndexName":"by-owner","ExpressionAttributeNames":{"#o":"owner"}'
+   return (bodies["query-own"](t, key):gsub('"pk = :p"', by_owner))
+end
 bodies["query-index"] = function(t, key)
    return (bodies.query(t, key):gsub('"Limit"', '"IndexName":"by-number","Limit"'))
 end
-local targets = { get = "GetItem", put = "PutItem", update = "UpdateItem", query = "Query", ["query-index"] = "Query", ["query-own"] = "Query" }
+local targets = { get = "GetItem", put = "PutItem", update = "UpdateItem" }
 
 function init(arguments)
    local operation, table_name, region, keys = arguments[1], arguments[2], arguments[3], tonumber(arguments[4])
@@ -50,7 +54,7 @@ function init(arguments)
    end
    local headers = {
       ["Content-Type"] = "application/x-amz-json-1.0",
-      ["X-Amz-Target"] = "DynamoDB_20120810." .. targets[operation],
+      ["X-Amz-Target"] = "DynamoDB_20120810." .. (targets[operation] or "Query"),
       ["X-Amz-Date"] = "20260101T000000Z",
       ["Authorization"] = "AWS4-HMAC-SHA256 Credential=AKIDEXAMPLE/20260101/" .. region ..
          "/dynamodb/aws4_request, SignedHeaders=host;x-amz-date;x-amz-target, Signature=" .. string.rep("0", 64),

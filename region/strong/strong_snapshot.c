@@ -163,8 +163,13 @@ static void put_records(struct region *region, struct strong *strong, struct pie
     }
     if (piece->mark > meta->history_mark)
         meta->history_mark = piece->mark;
-    incoming->busy = true;
-    strong_use(strong);
+    if (planted(PLANT_INSTALL_AT_ONCE) && piece->covers) { /* the rows wait for no batch */
+        batch->done = NULL;
+        incoming->recorded = true;
+    } else {
+        incoming->busy = true;
+        strong_use(strong);
+    }
     batch_emit(region, batch);
 }
 
@@ -200,11 +205,12 @@ void strong_install(struct region *region, struct strong *strong)
         incoming->id = 0;
         answer(region, strong, CONSENSUS_SNAPSHOT_STAGED, id,
                piece_offset_of(recorded_upto(strong)));
-    } else if (!incoming->recorded) {
-        put_records(region, strong, &piece);
-    } else {
-        read_own(region, strong);
+        return;
     }
+    if (!incoming->recorded)
+        put_records(region, strong, &piece);
+    if (!incoming->busy)
+        read_own(region, strong);
 }
 
 /* Rows of the piece from where it has got to, up to `upto` (empty: all), merged with our own. */

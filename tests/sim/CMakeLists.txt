@@ -104,8 +104,6 @@ set(bugs_consensus read-own-term read-commit nonce-reused mark-early claim-unsyn
     trim-committed append-twice any-term unknown-as-failed fail-at-once evaluate-stale applied-apart)
 set(bugs_strong persisted-early stable-early read-unstable evaluate-on-lane index-apart install-keeps
     seal-ignored seal-ahead first-again batch-undone reply-early snapshot-no-records walk-beside-install)
-# No seed below 6000 comes by it, so only the target `mutations` looks for it.
-set(bugs_rare install-at-once)
 set(bugs_rules read-no-round read-own-term read-commit read-old-term nonce-reused round-reused mark-early mark-kept
     mark-old-term claim-unsynced leader-unsynced figure-8 vote-not-persisted cut-matching damage-as-torn old-life)
 
@@ -145,21 +143,24 @@ foreach(bug ${bugs_rules})
   set_tests_properties(witness_rules_planted_${bug} PROPERTIES LABELS sim TIMEOUT ${patience} WILL_FAIL TRUE)
 endforeach()
 
-# A row of a new format on the disk before the store says so: seen by opening a store of release 0.1.0.
+# Bugs that seeds do not come by are caught by unit tests of the core, with schedules made by hand.
 file(GLOB core_fixture ../lib/*.c ../lib/core/*.c)
-add_executable(core_format_planted ../unit/core_format_test.c ${core_fixture})
-target_link_libraries(core_format_planted planted ${CMOCKA})
-add_test(NAME core_format_planted COMMAND core_format_planted format-late WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-set_tests_properties(core_format_planted PROPERTIES LABELS sim TIMEOUT ${patience} WILL_FAIL TRUE)
-
-# Two disks lost within one snapshot, or in one order of many: by hand, as seeds hardly ever come by it.
-set(bugs_two_disks orphans-kept source-lost)
-add_executable(core_disk_loss_planted ../unit/core_disk_loss_test.c ${core_fixture})
-target_link_libraries(core_disk_loss_planted planted ${CMOCKA})
-foreach(bug ${bugs_two_disks})
-  add_test(NAME core_disk_loss_planted_${bug} COMMAND core_disk_loss_planted ${bug})
-  set_tests_properties(core_disk_loss_planted_${bug} PROPERTIES LABELS sim TIMEOUT ${patience} WILL_FAIL TRUE)
-endforeach()
+add_library(planted_fixture STATIC ${core_fixture})
+target_link_libraries(planted_fixture PUBLIC planted ${CMOCKA})
+add_custom_target(planted_tests)
+macro(caught_by_hand test) # and the bugs
+  add_executable(${test}_planted ../unit/${test}_test.c)
+  target_link_libraries(${test}_planted planted_fixture)
+  add_dependencies(planted_tests ${test}_planted)
+  foreach(bug ${ARGN})
+    add_test(NAME ${test}_planted_${bug} COMMAND ${test}_planted ${bug} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+    set_tests_properties(${test}_planted_${bug} PROPERTIES LABELS sim TIMEOUT ${patience} WILL_FAIL TRUE)
+    list(APPEND by_hand "rules 0 $<TARGET_FILE:${test}_planted> ${bug}")
+  endforeach()
+endmacro()
+caught_by_hand(core_format format-late)
+caught_by_hand(core_disk_loss orphans-kept source-lost)
+caught_by_hand(core_strong_snapshot install-at-once)
 
 if(PYTHON3)
   add_custom_target(mutations
@@ -169,14 +170,11 @@ if(PYTHON3)
             "transactions 2000 $<TARGET_FILE:sim_planted> ${bugs_transactions}"
             "indexes 2000 $<TARGET_FILE:sim_planted> ${bugs_indexes}"
             "disks 170+2000 $<TARGET_FILE:sim_planted> ${bugs_disks}"
-            "rules 0 $<TARGET_FILE:core_disk_loss_planted> ${bugs_two_disks}"
-            "rules 0 $<TARGET_FILE:core_format_planted> format-late"
+            ${by_hand}
             "consensus 5000 $<TARGET_FILE:sim_consensus_planted> ${bugs_consensus}"
             "strong 5000 $<TARGET_FILE:sim_strong_planted> ${bugs_strong}"
-            "strong 6000+20000 $<TARGET_FILE:sim_strong_planted> ${bugs_rare}"
             "rules 0 $<TARGET_FILE:witness_rules_planted> ${bugs_rules}"
-    DEPENDS sim_planted sim_consensus_planted sim_strong_planted witness_rules_planted core_disk_loss_planted
-            core_format_planted
+    DEPENDS sim_planted sim_consensus_planted sim_strong_planted witness_rules_planted planted_tests
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM USES_TERMINAL)
 endif()
 

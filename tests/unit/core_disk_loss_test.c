@@ -10,9 +10,9 @@
 #include <cmocka.h>
 
 #include "conflict/base/check.h"
-#include "conflict/base/plant.h"
 #include "region/store/keyspace.h"
 #include "tests/lib/core/fixture.h"
+#include "tests/lib/plant_argument.h"
 
 enum { NODES = 3, ITEMS = 60, S = 1000 };
 
@@ -201,15 +201,7 @@ static void a_table_on_its_way_back_is_not_missing(void **state)
 
 int main(int argc, char **argv)
 {
-#ifdef TIDEMARK_PLANTED
-#define PLANT(enumerator, name)                                                                    \
-    if (argc > 1 && strcmp(argv[1], name) == 0)                                                    \
-        plant_active = PLANT_##enumerator;
-    PLANT_MAP(PLANT)
-#undef PLANT
-#endif
-    (void)argc;
-    (void)argv;
+    plant_argument(argc, argv);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(two_that_wait_for_each_other_are_filled),
         cmocka_unit_test(rows_of_half_a_snapshot_reach_all),

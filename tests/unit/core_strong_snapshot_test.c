@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A snapshot reaches a member of a strong table whose disk has stalled. The simulator's disks are
+ * too quick for that, so the schedule is made by hand. */
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "tests/lib/core/fixture_strong.h"
+#include "tests/lib/plant_argument.h"
+
+enum { SLOW = 2 };
+
+static void isolate(struct fixture *f, bool cut)
+{
+    for (uint32_t other = 0; other < SLOW; other++) {
+        fixture_cut(f, SLOW, other, cut);
+        fixture_cut(f, other, SLOW, cut);
+    }
+}
+
+static void a_snapshot_removes_an_item_that_was_on_its_way_to_the_disk(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_init(&f, 3);
+    f.config.partitions_per_table = 1;
+    f.config.strong.log_bytes_max = 2000;
+    f.config.strong.trim_entries = 1;
+    for (uint32_t node = 0; node < 3; node++)
+        fixture_restart(&f, node);
+    make(&f, false);
+    f.nodes[SLOW].hold_disk = true;
+    assert_int_equal(put(&f, 0, "deleted", "1"), API_OK);
+    fixture_sync(&f, SLOW, 1); /* its entry in the log, and not its row */
+    fixture_advance(&f, 200);
+    isolate(&f, true);
+    accept(&f, 0, fixture_delete(&f, "tbl", "deleted"));
+    for (int i = 0; i < 100; i++)
+        assert_int_equal(put(&f, 0, "kept", i % 2 ? "2" : "1"), API_OK);
+    isolate(&f, false);
+    fixture_advance(&f, 3000);
+    f.nodes[SLOW].hold_disk = false;
+    fixture_sync(&f, SLOW, UINT32_MAX);
+    assert_string_equal(strong_value(&f, SLOW, "kept"), "2");
+    assert_int_equal(rows(&f, SLOW, KEYSPACE_ITEM), 1);
+    fixture_deinit(&f);
+}
+
+int main(int argc, char **argv)
+{
+    plant_argument(argc, argv);
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_snapshot_removes_an_item_that_was_on_its_way_to_the_disk),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* junit.xml: a scenario is a suite; its cases are the run itself, each checker and each
  * expectation. What is wrong is a failure, with the smallest counterexample in full; what kept the
- * run from being one is an error; what nobody can tell is skipped, as it is neither. */
+ * run from being one is an error; what nobody can tell is skipped, as it is neither.
+ * The file is valid by junit-10.xsd of Jenkins' xUnit plugin, which skips any other file. */
 
 #include "chaos/report/report.h"
 
@@ -193,12 +194,11 @@ static void put_property(const char *name, const char *value, struct buf *to)
     buf_append_text(to, "\"/>\n");
 }
 
+/* The schema allows these on <testsuites> and <testsuite>, and `skipped` only on the second. */
 static void put_totals(const struct suite *suite, struct buf *to)
 {
-    buf_printf(to,
-               " tests=\"%" PRIu32 "\" failures=\"%" PRIu32 "\" errors=\"%" PRIu32
-               "\" skipped=\"%" PRIu32 "\" time=\"",
-               suite->tests, suite->failures, suite->errors, suite->skipped);
+    buf_printf(to, " tests=\"%" PRIu32 "\" failures=\"%" PRIu32 "\" errors=\"%" PRIu32 "\" time=\"",
+               suite->tests, suite->failures, suite->errors);
     put_seconds(suite->outcome->ended_ns - suite->outcome->began_ns, to);
     buf_append_u8(to, '"');
 }
@@ -217,7 +217,7 @@ void report_junit(const struct outcome *outcome, struct buf *to)
     put_totals(&suite, to);
     buf_append_text(to, ">\n  <testsuite name=\"");
     put_text(outcome->scenario->name, to);
-    buf_append_u8(to, '"');
+    buf_printf(to, "\" skipped=\"%" PRIu32 "\"", suite.skipped);
     put_totals(&suite, to);
     struct buf date = {0};
     text_date(outcome->began_wall_ms, &date); /* JUnit knows no fractions and no zone */

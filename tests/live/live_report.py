@@ -35,6 +35,17 @@ PALE = """
             return [(Math.max(a, b) + .05) / (Math.min(a, b) + .05), e.outerHTML.slice(0, 120)]; })
         .filter(([ratio]) => ratio < 4.5).map(String);"""
 
+# What Jenkins' xUnit plugin allows (junit-10.xsd): required attributes, optional attributes, children.
+JUNIT = {
+    "testsuites": ("", "name time tests failures errors", "testsuite"),
+    "testsuite": ("name tests failures errors", "time skipped timestamp", "properties testcase system-out"),
+    "properties": ("", "", "property"),
+    "property": ("name value", "", ""),
+    "testcase": ("name", "time classname", "skipped error failure system-out"),
+    "system-out": ("", "", ""),
+    **dict.fromkeys(("skipped", "error", "failure"), ("", "type message", "")),
+}
+
 
 class Outline(html.parser.HTMLParser):
     """What a screen reader goes by."""
@@ -90,6 +101,17 @@ class Markup(Report):
             with self.subTest(kind):
                 xml.etree.ElementTree.fromstring(self.read(kind))
                 xml.etree.ElementTree.fromstring(self.read(kind, "junit.xml").encode())
+
+    def test_jenkins_takes_the_junit_file(self):
+        for kind in KINDS:
+            with self.subTest(kind):
+                root = xml.etree.ElementTree.fromstring(self.read(kind, "junit.xml").encode())
+                for element in root.iter():
+                    required, optional, children = (set(words.split()) for words in JUNIT[element.tag])
+                    self.assertEqual(set(element.attrib) - optional, required, element.tag)
+                    self.assertLessEqual({child.tag for child in element}, children)
+                    self.assertRegex(element.get("time", "0.000"), r"^\d+\.\d{3}$")
+                self.assertEqual(int(root[0].get("skipped")), len(list(root.iter("skipped"))))
 
     def test_outline(self):
         for kind in KINDS:

@@ -238,8 +238,8 @@ static void junit_tells_wrong_from_broken_from_unknown(void **state)
     for (size_t i = 0; i < array_len(cases); i++) {
         char totals[128];
         junit_of(cases[i].kind, &text);
-        snprintf(totals, sizeof(totals), "failures=\"%u\" errors=\"%u\" skipped=\"%u\"",
-                 cases[i].failures, cases[i].errors, cases[i].skipped);
+        snprintf(totals, sizeof(totals), "failures=\"%u\" errors=\"%u\"", cases[i].failures,
+                 cases[i].errors);
         const char *name = outcomes_name(cases[i].kind);
         if (count_of(&text, totals) != 2 || count_of(&text, "<failure ") != cases[i].failures ||
             count_of(&text, "<error ") != cases[i].errors ||

@@ -15,6 +15,7 @@
 #include "region/control/index_life.h"
 #include "region/control/membership.h"
 #include "region/data/change.h"
+#include "region/data/log_figures.h"
 #include "region/data/meta.h"
 #include "region/data/stream.h"
 #include "region/strong/strong.h"
@@ -305,6 +306,8 @@ void change_write(struct region *region, struct change_op *change)
 
 static void drop(struct region *region, struct table_state *table)
 {
+    if (!table->witness)
+        log_figures_keep(region, &table->d.table);
     group_close(region, table);
     remove_name(region, table);
     list_append(&region->erasing, &table->link);

@@ -39,17 +39,9 @@ bool region_lag(const struct region *region, const struct table *table, uint16_t
     return true;
 }
 
-bool region_log_at(const struct region *region, const struct table *table, uint32_t partition,
-                   struct region_log *ret)
+bool region_was_strong(const struct table *table)
 {
-    (void)region;
-    check(partition < table->partition_count);
-    const struct partition *at = &table_of(table)->partitions[partition];
-    if (!at->replica)
-        return false;
-    *ret =
-        (struct region_log){at->seq_durable, replica_vv_durable(at->replica), at->meta.tombstones};
-    return true;
+    return table_of(table)->d.strong.epoch > 0;
 }
 
 uint64_t region_expired(const struct table *table)

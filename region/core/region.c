@@ -14,6 +14,7 @@
 #include "region/core/transaction.h"
 #include "region/data/fetch.h"
 #include "region/data/history.h"
+#include "region/data/log_figures.h"
 #include "region/data/purge.h"
 #include "region/data/replicate.h"
 #include "region/strong/strong.h"
@@ -149,6 +150,7 @@ struct region *region_free(struct region *region)
     free(region->reports);
     free(region->rows);
     free(region->replicator_rows);
+    log_figures_free(region);
     free(region);
     return NULL;
 }

@@ -22,15 +22,29 @@ const struct table *region_table_find(const struct region *region, struct bytes 
 /* Replication of one table to one peer; mono_ns is now. False when they are not joined. */
 bool region_lag(const struct region *region, const struct table *table, uint16_t peer,
                 uint64_t mono_ns, struct replication_lag *ret);
-/* How far one partition of a shared table is: its own log, and what is here of the others'. False
- * when it is not shared. */
+/* How far the logs of one partition are. False for a strong table, which has groups instead. */
 struct region_log {
-    uint64_t last;       /* own, durable */
-    const struct vv *vv; /* of the others, durable */
+    uint64_t last; /* own, durable */
+    struct vv vv;  /* of all Regions and epochs, durable */
+    bool partial;  /* an unfinished snapshot has brought items that vv does not cover */
     uint64_t tombstones;
 };
-bool region_log_at(const struct region *region, const struct table *table, uint32_t partition,
+bool region_log_at(const struct table *table, uint16_t own, uint32_t partition,
                    struct region_log *ret);
+/* Whether the table is strong or has been. Writes of that time have no number in these logs. */
+bool region_was_strong(const struct table *table);
+
+/* A table that was deleted here, or whose replica here was removed, with its logs as they ended. */
+struct region_removed {
+    char name[TABLE_NAME_MAX + 1];
+    uint8_t group_id[TABLE_ID_LEN];
+    uint32_t log_count;
+    struct region_log logs[]; /* by partition */
+};
+enum { REGION_REMOVED_MAX = 256 };
+/* They are numbered from 0 at each start of the Region. The last REGION_REMOVED_MAX are kept. */
+uint64_t region_removed_count(const struct region *region);
+const struct region_removed *region_removed_get(const struct region *region, uint64_t number);
 
 /* The consensus groups held here, of strong tables and of witnesses. */
 struct region_group {

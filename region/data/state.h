@@ -196,6 +196,8 @@ struct region {
     bool tables_changed; /* since peers were told */
     size_t told_bytes;   /* of what they were told */
     uint64_t gossip_rounds;
+    struct region_removed *removed[REGION_REMOVED_MAX]; /* a ring; log_figures.c */
+    uint64_t removed_count;
 
     struct {
         uint32_t first_window; /* no row lies in an earlier one */

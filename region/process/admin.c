@@ -18,6 +18,8 @@
 #include "net/cors.h"
 
 enum { CONFLICTS_LIMIT = 100, CONFLICTS_LIMIT_MAX = 1000, CLOCK_BODY_MAX = 4096 };
+enum { ITEMS_LIMIT = 1000, ITEMS_LIMIT_MAX = 10000 };
+#define BAD_TOKEN "after: expected the token of a page before, or nothing"
 
 void admin_respond(struct exchange *exchange, int status, const char *type, const struct buf *body)
 {
@@ -66,7 +68,7 @@ static struct bytes query_value(struct bytes path, const char *name)
     return BYTES_NONE;
 }
 
-static bool parse_count(struct bytes text, uint32_t max, uint32_t *ret)
+static bool parse_count(struct bytes text, uint32_t min, uint32_t max, uint32_t *ret)
 {
     uint64_t value = 0;
     if (text.len == 0 || text.len > 9)
@@ -76,7 +78,7 @@ static bool parse_count(struct bytes text, uint32_t max, uint32_t *ret)
             return false;
         value = value * 10 + (text.at[i] - '0');
     }
-    if (value == 0 || value > max)
+    if (value < min || value > max)
         return false;
     *ret = (uint32_t)value;
     return true;
@@ -165,9 +167,15 @@ static void handle_health(const struct admin *admin, struct exchange *exchange)
 
 static void handle_status(const struct admin *admin, struct exchange *exchange)
 {
+    struct bytes from_text = query_value(exchange_request(exchange)->path, "removed_from");
+    uint32_t from = UINT32_MAX;
+    if (from_text.len > 0 && !parse_count(from_text, 0, UINT32_MAX, &from)) {
+        admin_respond_error(exchange, 400, "removed_from: expected a number of up to nine digits");
+        return;
+    }
     struct buf body cleanup(buf_deinit);
     buf_init(&body);
-    admin_write_status(admin, &body);
+    admin_write_status(admin, from, &body);
     admin_respond(exchange, 200, "application/json", &body);
 }
 
@@ -187,7 +195,7 @@ static void handle_conflicts(const struct admin *admin, struct exchange *exchang
     uint32_t limit = CONFLICTS_LIMIT;
     bool newest = newest_text.len > 0;
     if ((newest || limit_text.len > 0) &&
-        !parse_count(newest ? newest_text : limit_text, CONFLICTS_LIMIT_MAX, &limit)) {
+        !parse_count(newest ? newest_text : limit_text, 1, CONFLICTS_LIMIT_MAX, &limit)) {
         admin_respond_error(exchange, 400,
                             newest ? "newest: expected a number from 1 to 1000"
                                    : "limit: expected a number from 1 to 1000");
@@ -199,8 +207,37 @@ static void handle_conflicts(const struct admin *admin, struct exchange *exchang
                : admin_write_conflicts(admin, query_value(path, "after"), limit, &body))
         admin_respond(exchange, 200, "application/json", &body);
     else
-        admin_respond_error(exchange, 400,
-                            "after: expected the token of a page before, or nothing");
+        admin_respond_error(exchange, 400, BAD_TOKEN);
+}
+
+static void handle_items(const struct admin *admin, struct exchange *exchange)
+{
+    struct bytes path = exchange_request(exchange)->path;
+    struct bytes limit_text = query_value(path, "limit"), name = query_value(path, "table");
+    uint32_t limit = ITEMS_LIMIT;
+    if (limit_text.len > 0 && !parse_count(limit_text, 1, ITEMS_LIMIT_MAX, &limit)) {
+        admin_respond_error(exchange, 400, "limit: expected a number from 1 to 10000");
+        return;
+    }
+    const struct table *table = name.len > 0 ? admin_find_table(admin, name) : NULL;
+    if (!table) {
+        admin_respond_error(exchange, name.len > 0 ? 404 : 400,
+                            "table: expected the id or the name of a table in this Region");
+        return;
+    }
+    struct buf body cleanup(buf_deinit) = {0};
+    switch (admin_write_items(admin, table, query_value(path, "after"), limit, &body)) {
+    case ADMIN_PAGE_OK:
+        admin_respond(exchange, 200, "application/json", &body);
+        return;
+    case ADMIN_PAGE_BAD_TOKEN:
+        admin_respond_error(exchange, 400, BAD_TOKEN);
+        return;
+    case ADMIN_PAGE_DAMAGED:
+        admin_respond_error(exchange, 500, "a row of the table cannot be read");
+        return;
+    }
+    unreachable();
 }
 
 bool admin_handle(struct admin *admin, struct exchange *exchange)
@@ -223,13 +260,16 @@ bool admin_handle(struct admin *admin, struct exchange *exchange)
         handle_status(admin, exchange);
     else if (get && bytes_is(path, "/tidemark/conflicts"))
         handle_conflicts(admin, exchange);
+    else if (get && bytes_is(path, "/tidemark/items"))
+        handle_items(admin, exchange);
     else if (bytes_is(request->method, "PUT") && bytes_is(path, "/tidemark/clock"))
         handle_clock(admin, exchange);
     else if (!admin_handle_faults(admin, exchange, path))
         admin_respond_error(
             exchange, 404,
-            "no such route: GET /metrics, GET /tidemark/status, GET /tidemark/conflicts, PUT "
-            "/tidemark/clock, GET or PUT /tidemark/faults, PUT /tidemark/transfer, PUT "
+            "no such route: GET /metrics, GET /tidemark/status, GET /tidemark/conflicts, "
+            "GET /tidemark/items, PUT /tidemark/clock, "
+            "GET or PUT /tidemark/faults, PUT /tidemark/transfer, PUT "
             "/tidemark/stream-split, PUT /tidemark/transaction-hold, PUT /tidemark/index-delay");
     return true;
 }

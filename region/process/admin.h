@@ -45,8 +45,16 @@ void admin_respond_error(struct exchange *exchange, int status, const char *text
 /* The request was made by a web page: what changes something refuses it. */
 bool admin_from_a_page(const struct http_request *request);
 
-/* The parts, as text. */
-void admin_write_status(const struct admin *admin, struct buf *to);
+static inline const char *admin_boolean(bool value)
+{
+    return value ? "true" : "false";
+}
+void admin_write_hex(struct buf *to, struct bytes from);
+/* The member "id" of an object, after a comma. */
+void admin_write_id(struct buf *to, const uint8_t group_id[TABLE_ID_LEN]);
+
+/* The parts, as text. The status lists removed tables from the number `removed_from` on. */
+void admin_write_status(const struct admin *admin, uint64_t removed_from, struct buf *to);
 void admin_write_metrics(const struct admin *admin, struct buf *to);
 /* Their parts on strong tables: a JSON array, and families of metrics (admin_groups.c). */
 void admin_write_groups(const struct region *core, struct buf *to);
@@ -57,5 +65,12 @@ bool admin_write_conflicts(const struct admin *admin, struct bytes after, uint32
                            struct buf *to);
 /* Its last rows, newest winner first. */
 bool admin_write_newest_conflicts(const struct admin *admin, uint32_t limit, struct buf *to);
+
+const struct table *admin_find_table(const struct admin *admin, struct bytes id_or_name);
+/* A page of a table's rows after this token. A row that cannot be read fails the page: a list with
+ * a gap would look like a lost item. */
+enum admin_page { ADMIN_PAGE_OK, ADMIN_PAGE_BAD_TOKEN, ADMIN_PAGE_DAMAGED };
+enum admin_page admin_write_items(const struct admin *admin, const struct table *table,
+                                  struct bytes after, uint32_t limit, struct buf *to);
 
 #endif

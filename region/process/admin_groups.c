@@ -18,15 +18,11 @@ static const char *const standing_names[] = {
     [CONSENSUS_REBUILDING] = "rebuilding",
 };
 
-static const char *true_or_false(bool value)
-{
-    return value ? "true" : "false";
-}
-
 static void write_group(const struct region_group *group, struct buf *to)
 {
     buf_append_text(to, "{\"table\":");
     json_write_string(to, bytes_text(group->table->name));
+    admin_write_id(to, group->table->group_id);
     buf_printf(to,
                ",\"partition\":%u,\"members\":[\"%s\",\"%s\",\"%s\"],\"leader\":", group->partition,
                region_id_name(group->members[0]), region_id_name(group->members[1]),
@@ -40,10 +36,10 @@ static void write_group(const struct region_group *group, struct buf *to)
         ",\"leads\":%s,\"serving\":%s,\"witness\":%s,\"standing\":\"%s\",\"quiet\":%s,"
         "\"term\":%" PRIu64 ",\"commit\":%" PRIu64 ",\"applied\":%" PRIu64 ",\"durable\":%" PRIu64
         ",\"last\":%" PRIu64 ",\"log_bytes\":%" PRIu64 ",\"log_full\":%s,\"pending\":%" PRIu64 "}",
-        true_or_false(group->leads), true_or_false(group->serving), true_or_false(group->witness),
-        standing_names[group->standing], true_or_false(group->quiet), group->term, group->commit,
+        admin_boolean(group->leads), admin_boolean(group->serving), admin_boolean(group->witness),
+        standing_names[group->standing], admin_boolean(group->quiet), group->term, group->commit,
         group->applied, group->durable, group->last, group->log_bytes,
-        true_or_false(group->log_full), group->pending);
+        admin_boolean(group->log_full), group->pending);
 }
 
 void admin_write_groups(const struct region *core, struct buf *to)

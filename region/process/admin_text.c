@@ -11,19 +11,11 @@
 #include "conflict/region_id.h"
 #include "region/item/item_json.h"
 
-/* A page of the ledger holds whole items, so it is bounded in bytes too. */
-enum { CONFLICTS_BYTES_MAX = 4 * 1024 * 1024, TOKEN_LEN_MAX = 512 };
-
 /* ---- Status ---- */
 
 static const char *const table_status_names[] = {"CREATING", "ACTIVE", "UPDATING", "DELETING"};
 static const char *const replica_status_names[] = {"CREATING", "ACTIVE", "UPDATING", "DELETING",
                                                    "CREATION_FAILED"};
-
-static const char *true_or_false(bool value)
-{
-    return value ? "true" : "false";
-}
 
 static void write_lag(struct buf *to, const char *region, const struct replication_lag *lag)
 {
@@ -33,34 +25,86 @@ static void write_lag(struct buf *to, const char *region, const struct replicati
                ",\"lag_p50_ms\":%.3f,\"lag_p99_ms\":%.3f,\"count\":%" PRIu64
                ",\"connected\":%s,\"stalled\":%s}",
                region, lag->pending, lag->pending_bytes, lag->oldest_ms, lag->p50_ms, lag->p99_ms,
-               lag->count, true_or_false(lag->connected), true_or_false(lag->stalled));
+               lag->count, admin_boolean(lag->connected), admin_boolean(lag->stalled));
+}
+
+void admin_write_id(struct buf *to, const uint8_t group_id[TABLE_ID_LEN])
+{
+    buf_append_text(to, ",\"id\":\"");
+    admin_write_hex(to, bytes_make(group_id, TABLE_ID_LEN));
+    buf_append_u8(to, '"');
 }
 
 /* Places in logs, for whoever counts what a Region had that others have not. */
-static void write_logs(const struct admin *admin, const struct table *table, struct buf *to)
+static void write_log(uint32_t partition, const struct region_log *log, struct buf *to)
 {
-    const struct region *core = driver_core(admin->driver);
-    struct region_log log;
-    uint64_t tombstones = 0;
+    const struct vv *vv = &log->vv;
     const char *comma = "";
-    buf_append_text(to, ",\"logs\":[");
-    for (uint32_t i = 0; i < table->partition_count; i++) {
-        if (!region_log_at(core, table, i, &log))
-            continue;
-        buf_printf(to, "%s{\"partition\":%u,\"last\":%" PRIu64 ",\"of\":{", comma, i, log.last);
-        const char *between = "";
-        for (uint32_t j = 0; j < log.vv->count; j++) {
-            uint16_t origin = log.vv->at[j].origin;
-            if (j + 1 < log.vv->count && log.vv->at[j + 1].origin == origin)
-                continue; /* an earlier epoch */
-            buf_printf(to, "%s\"%s\":%" PRIu64, between, region_id_name(origin), log.vv->at[j].seq);
-            between = ",";
-        }
-        buf_append_text(to, "}}");
-        tombstones += log.tombstones;
+    buf_printf(to, "%s{\"partition\":%u,\"last\":%" PRIu64 ",\"of\":{", partition ? "," : "",
+               partition, log->last);
+    for (uint32_t i = 0; i < vv->count; i++) {
+        if (i + 1 < vv->count && vv->at[i + 1].origin == vv->at[i].origin)
+            continue; /* an earlier epoch */
+        buf_printf(to, "%s\"%s\":%" PRIu64, comma, region_id_name(vv->at[i].origin), vv->at[i].seq);
         comma = ",";
     }
+    buf_printf(to, "},\"epoch\":%" PRIu64 ",\"known\":[", version_epoch(log->last));
+    for (uint32_t i = 0; i < vv->count; i++) {
+        uint64_t epoch = version_epoch(vv->at[i].seq);
+        buf_printf(to, "%s{\"region\":\"%s\",\"epoch\":%" PRIu64 ",\"count\":%" PRIu64 "}",
+                   i ? "," : "", region_id_name(vv->at[i].origin), epoch,
+                   vv->at[i].seq - version_epoch_base(epoch));
+    }
+    buf_printf(to, "],\"partial\":%s}", admin_boolean(log->partial));
+}
+
+static void write_logs(const struct admin *admin, const struct table *table, struct buf *to)
+{
+    struct region_log log;
+    uint64_t tombstones = 0;
+    buf_append_text(to, ",\"logs\":[");
+    for (uint32_t i = 0; i < table->partition_count; i++) {
+        if (!region_log_at(table, admin->config->core.region, i, &log))
+            break;
+        write_log(i, &log, to);
+        tombstones += log.tombstones;
+    }
     buf_printf(to, "],\"tombstones\":%" PRIu64, tombstones);
+}
+
+static void write_removed(const struct region *core, uint64_t from, struct buf *to)
+{
+    uint64_t count = region_removed_count(core);
+    if (count > REGION_REMOVED_MAX && from < count - REGION_REMOVED_MAX)
+        from = count - REGION_REMOVED_MAX;
+    buf_printf(to, ",\"removed_count\":%" PRIu64 ",\"removed\":[", count);
+    for (uint64_t number = from; number < count; number++) {
+        const struct region_removed *removed = region_removed_get(core, number);
+        buf_printf(to, "%s{\"name\":", number > from ? "," : "");
+        json_write_string(to, bytes_text(removed->name));
+        admin_write_id(to, removed->group_id);
+        buf_append_text(to, ",\"logs\":[");
+        for (uint32_t i = 0; i < removed->log_count; i++)
+            write_log(i, &removed->logs[i], to);
+        buf_append_text(to, "]}");
+    }
+    buf_append_u8(to, ']');
+}
+
+static void write_identity(const struct table *table, struct buf *to)
+{
+    static const char *const modes[] = {
+        [TABLE_REGIONAL] = "regional", [TABLE_EVENTUAL] = "eventual", [TABLE_STRONG] = "strong"};
+    const struct key_schema *key = &table->schema->key;
+    admin_write_id(to, table->group_id);
+    buf_append_text(to, ",\"key\":[");
+    json_write_string(to, bytes_text(key->hash_name));
+    if (key->has_range) {
+        buf_append_u8(to, ',');
+        json_write_string(to, bytes_text(key->range_name));
+    }
+    buf_printf(to, "],\"partitions\":%u,\"mode\":\"%s\",\"ever_strong\":%s", table->partition_count,
+               modes[table->mode], admin_boolean(region_was_strong(table)));
 }
 
 static void write_table(const struct admin *admin, const struct table *table, struct buf *to)
@@ -86,11 +130,12 @@ static void write_table(const struct admin *admin, const struct table *table, st
         comma = ",";
     }
     buf_append_u8(to, ']');
+    write_identity(table, to);
     write_logs(admin, table, to);
     buf_append_u8(to, '}');
 }
 
-void admin_write_status(const struct admin *admin, struct buf *to)
+void admin_write_status(const struct admin *admin, uint64_t removed_from, struct buf *to)
 {
     const struct region *core = driver_core(admin->driver);
     const struct config *config = admin->config;
@@ -99,7 +144,7 @@ void admin_write_status(const struct admin *admin, struct buf *to)
                "\"clock\":{\"mode\":\"%s\",\"offset_ms\":%" PRId64 ",\"rate_ppm\":%" PRId64
                "},\"tables\":[",
                region_id_name(config->core.region),
-               config->core.witness_only ? "witness" : "region", true_or_false(admin->ready),
+               config->core.witness_only ? "witness" : "region", admin_boolean(admin->ready),
                config->sync ? "fsync" : "os",
                config->core.clock_mode == HLC_HYBRID ? "hybrid" : "wall",
                clock_ahead_ms(admin->clock, admin->loop->mono_ns), admin->clock->rate_ppm);
@@ -110,6 +155,7 @@ void admin_write_status(const struct admin *admin, struct buf *to)
     }
     buf_append_text(to, "],\"groups\":");
     admin_write_groups(core, to);
+    write_removed(core, removed_from, to);
     struct region_counters counters = region_counters(core);
     buf_printf(to,
                ",\"conflicts\":{\"concurrent\":%" PRIu64 ",\"late\":%" PRIu64 ",\"rows\":%" PRIu64
@@ -280,189 +326,4 @@ void admin_write_metrics(const struct admin *admin, struct buf *to)
                  stats.requests);
     write_number(to, "tidemark_http_timeouts_total", "counter",
                  "Requests and connections closed for being slow.", stats.timeouts);
-}
-
-/* ---- Conflicts ---- */
-
-static void write_hex(struct buf *to, struct bytes from)
-{
-    for (size_t i = 0; i < from.len; i++)
-        buf_printf(to, "%02x", from.at[i]);
-}
-
-static bool read_hex(struct bytes from, struct buf *to)
-{
-    if (from.len % 2 != 0 || from.len > TOKEN_LEN_MAX)
-        return false;
-    for (size_t i = 0; i < from.len; i += 2) {
-        int byte = 0;
-        for (size_t j = i; j < i + 2; j++) {
-            int c = from.at[j];
-            int digit = c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-            if (digit < 0)
-                return false;
-            byte = byte * 16 + digit;
-        }
-        buf_append_u8(to, (uint8_t)byte);
-    }
-    return true;
-}
-
-/* Milliseconds, counter, Region, place in that Region's log. `order` holds the whole version, the
- * log's epoch included, and sorts as versions do. */
-static void write_version(struct buf *to, struct version version)
-{
-    uint64_t place = version.seq - version_epoch_base(version_epoch(version.seq));
-    buf_printf(to, "\"version\":\"%" PRIu64 ".%u-%s-%" PRIu64 "\",\"order\":\"",
-               hlc_ms(version.hlc), (unsigned)(version.hlc & 0xffff),
-               region_id_name(version.origin), place);
-    struct buf order cleanup(buf_deinit);
-    buf_init(&order);
-    version_encode(version, &order);
-    write_hex(to, buf_view(&order));
-    buf_append_u8(to, '"');
-}
-
-static void write_side(struct buf *to, const struct record *record)
-{
-    buf_printf(to, "{\"region\":\"%s\",", region_id_name(record->version.origin));
-    write_version(to, record->version);
-    buf_append_text(to, ",\"item\":");
-    if (record_is_tombstone(record))
-        buf_append_text(to, "null");
-    else
-        item_write_json(to, record->item);
-    buf_append_u8(to, '}');
-}
-
-/* Undoes key.h's escape: the partition key, up to its terminator. */
-static bool take_escaped(struct bytes *from, struct buf *to)
-{
-    uint8_t byte, mark;
-    while (bytes_take_u8(from, &byte)) {
-        if (byte == 0) {
-            if (!bytes_take_u8(from, &mark))
-                return false;
-            if (mark == 1)
-                return true;
-        }
-        buf_append_u8(to, byte);
-    }
-    return false;
-}
-
-static void write_key_attribute(struct buf *to, const char *name, enum value_type type,
-                                struct bytes payload)
-{
-    struct buf bytes cleanup(buf_deinit);
-    buf_init(&bytes);
-    value_write(&bytes, type, payload);
-    struct bytes rest = buf_view(&bytes);
-    struct value value;
-    json_write_string(to, bytes_text(name));
-    buf_append_u8(to, ':');
-    if (value_take(&rest, &value))
-        value_write_json(to, value);
-}
-
-/* The key's attributes; null when their names are not known. */
-static void write_key(struct buf *to, const struct key_schema *schema, struct bytes key)
-{
-    struct buf hash cleanup(buf_deinit);
-    buf_init(&hash);
-    struct bytes skipped;
-    if (!schema || !bytes_take(&key, sizeof(uint64_t), &skipped) || !take_escaped(&key, &hash)) {
-        buf_append_text(to, "null");
-        return;
-    }
-    buf_append_u8(to, '{');
-    write_key_attribute(to, schema->hash_name, schema->hash_type, buf_view(&hash));
-    if (schema->has_range) {
-        buf_append_u8(to, ',');
-        write_key_attribute(to, schema->range_name, schema->range_type, key);
-    }
-    buf_append_u8(to, '}');
-}
-
-static void write_conflict(const struct admin *admin, const struct ledger_row *row, struct buf *to)
-{
-    const struct ledger_entry *entry = &row->entry;
-    buf_append_text(to, "{\"table\":");
-    json_write_string(to, row->table_name);
-    buf_append_text(to, ",\"key\":");
-    write_key(to, row->key_known ? &row->key : NULL, entry->key);
-    buf_printf(to,
-               ",\"kind\":\"%s\",\"detected_in\":\"%s\",\"detected_at_ms\":%" PRIu64
-               ",\"clock_suspect\":%s,\"winner\":",
-               entry->relation == RESOLVE_LATE ? "late" : "concurrent",
-               region_id_name(admin->config->core.region), entry->detected_wall_ms,
-               true_or_false(entry->clock_suspect));
-    write_side(to, &entry->winner);
-    buf_append_text(to, ",\"loser\":");
-    write_side(to, &entry->loser);
-    buf_append_u8(to, '}');
-}
-
-static bool read_conflicts(const struct admin *admin, struct bytes after, uint32_t limit,
-                           bool newest, struct buf *scratch, struct store_rows *ret)
-{
-    struct store_read read = {0};
-    region_ledger_read(driver_core(admin->driver), after, limit, scratch, &read);
-    read.reverse = newest;
-    if (read.bytes_max > CONFLICTS_BYTES_MAX)
-        read.bytes_max = CONFLICTS_BYTES_MAX;
-    return admin->store->ops->read(admin->store, &read, ret) == STORE_OK;
-}
-
-static void write_conflict_rows(const struct admin *admin, const struct store_rows *rows,
-                                struct buf *to)
-{
-    const struct region *core = driver_core(admin->driver);
-    buf_append_text(to, "{\"conflicts\":[");
-    const char *comma = "";
-    for (uint32_t i = 0; i < rows->count; i++) {
-        struct ledger_row row;
-        if (!region_ledger_row(core, &rows->at[i], &row)) {
-            log_line(admin->log, TRACE_WARN, "a row of the ledger cannot be read and is left out");
-            continue;
-        }
-        buf_append_text(to, comma);
-        write_conflict(admin, &row, to);
-        comma = ",";
-    }
-}
-
-bool admin_write_conflicts(const struct admin *admin, struct bytes after, uint32_t limit,
-                           struct buf *to)
-{
-    struct buf token cleanup(buf_deinit);
-    struct buf scratch cleanup(buf_deinit);
-    struct store_rows rows = {0};
-    buf_init(&token);
-    buf_init(&scratch);
-    if (!read_hex(after, &token) ||
-        !read_conflicts(admin, buf_view(&token), limit, false, &scratch, &rows))
-        return false;
-    write_conflict_rows(admin, &rows, to);
-    buf_append_text(to, "],\"next\":");
-    if (rows.more && rows.count > 0) {
-        buf_append_u8(to, '"');
-        write_hex(to, rows.at[rows.count - 1].key);
-        buf_append_text(to, "\"}\n");
-    } else {
-        buf_append_text(to, "null}\n");
-    }
-    return true;
-}
-
-bool admin_write_newest_conflicts(const struct admin *admin, uint32_t limit, struct buf *to)
-{
-    struct buf scratch cleanup(buf_deinit);
-    struct store_rows rows = {0};
-    buf_init(&scratch);
-    if (!read_conflicts(admin, BYTES_NONE, limit, true, &scratch, &rows))
-        return false;
-    write_conflict_rows(admin, &rows, to);
-    buf_append_text(to, "],\"next\":null}\n");
-    return true;
 }

@@ -1,0 +1,272 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The routes that list rows of the store, page by page: the lost-write ledger, and the items of a
+ * table. A page's token is the key of its last row in hexadecimal. */
+
+#include "region/process/admin.h"
+
+#include <inttypes.h>
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#include "conflict/base/alloc.h"
+#include "conflict/region_id.h"
+#include "region/item/item_json.h"
+#include "region/item/key.h"
+#include "region/store/keyspace.h"
+
+/* Rows hold whole items, so a page is bounded in bytes too. */
+enum { ROWS_BYTES_MAX = 4 * 1024 * 1024, TOKEN_LEN_MAX = 2 * KEYSPACE_ROW_KEY_MAX };
+
+/* ---- Tokens, versions and keys ---- */
+
+void admin_write_hex(struct buf *to, struct bytes from)
+{
+    for (size_t i = 0; i < from.len; i++)
+        buf_printf(to, "%02x", from.at[i]);
+}
+
+static bool read_hex(struct bytes from, struct buf *to)
+{
+    if (from.len % 2 != 0 || from.len > TOKEN_LEN_MAX)
+        return false;
+    for (size_t i = 0; i < from.len; i += 2) {
+        int byte = 0;
+        for (size_t j = i; j < i + 2; j++) {
+            int c = from.at[j];
+            int digit = c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+            if (digit < 0)
+                return false;
+            byte = byte * 16 + digit;
+        }
+        buf_append_u8(to, (uint8_t)byte);
+    }
+    return true;
+}
+
+/* Milliseconds, counter, Region, place in that Region's log. `order` holds the whole version, the
+ * log's epoch included, and sorts as versions do. */
+static void write_version(struct buf *to, struct version version)
+{
+    uint64_t place = version.seq - version_epoch_base(version_epoch(version.seq));
+    buf_printf(to, "\"version\":\"%" PRIu64 ".%u-%s-%" PRIu64 "\",\"order\":\"",
+               hlc_ms(version.hlc), (unsigned)(version.hlc & 0xffff),
+               region_id_name(version.origin), place);
+    struct buf order cleanup(buf_deinit);
+    buf_init(&order);
+    version_encode(version, &order);
+    admin_write_hex(to, buf_view(&order));
+    buf_append_u8(to, '"');
+}
+
+static void write_side(struct buf *to, const struct record *record)
+{
+    buf_printf(to, "{\"region\":\"%s\",", region_id_name(record->version.origin));
+    write_version(to, record->version);
+    buf_append_text(to, ",\"item\":");
+    if (record_is_tombstone(record))
+        buf_append_text(to, "null");
+    else
+        item_write_json(to, record->item);
+    buf_append_u8(to, '}');
+}
+
+/* Undoes key.h's escape: the partition key, up to its terminator. */
+static bool take_escaped(struct bytes *from, struct buf *to)
+{
+    uint8_t byte, mark;
+    while (bytes_take_u8(from, &byte)) {
+        if (byte == 0) {
+            if (!bytes_take_u8(from, &mark))
+                return false;
+            if (mark == 1)
+                return true;
+        }
+        buf_append_u8(to, byte);
+    }
+    return false;
+}
+
+static void write_key_attribute(struct buf *to, const char *name, enum value_type type,
+                                struct bytes payload)
+{
+    struct buf bytes cleanup(buf_deinit);
+    buf_init(&bytes);
+    value_write(&bytes, type, payload);
+    struct bytes rest = buf_view(&bytes);
+    struct value value;
+    json_write_string(to, bytes_text(name));
+    buf_append_u8(to, ':');
+    if (value_take(&rest, &value))
+        value_write_json(to, value);
+}
+
+/* The key's attributes; null when their names are not known. */
+static void write_key(struct buf *to, const struct key_schema *schema, struct bytes key)
+{
+    struct buf hash cleanup(buf_deinit);
+    buf_init(&hash);
+    struct bytes skipped;
+    if (!schema || !bytes_take(&key, sizeof(uint64_t), &skipped) || !take_escaped(&key, &hash)) {
+        buf_append_text(to, "null");
+        return;
+    }
+    buf_append_u8(to, '{');
+    write_key_attribute(to, schema->hash_name, schema->hash_type, buf_view(&hash));
+    if (schema->has_range) {
+        buf_append_u8(to, ',');
+        write_key_attribute(to, schema->range_name, schema->range_type, key);
+    }
+    buf_append_u8(to, '}');
+}
+
+/* Ends a page. The token leaves out the first `skip` bytes of the key. */
+static void write_next(const struct store_rows *rows, size_t skip, struct buf *to)
+{
+    if (!rows->more || rows->count == 0) {
+        buf_append_text(to, "],\"next\":null}\n");
+        return;
+    }
+    struct bytes key = rows->at[rows->count - 1].key;
+    buf_append_text(to, "],\"next\":\"");
+    admin_write_hex(to, bytes_make(key.at + skip, key.len - skip));
+    buf_append_text(to, "\"}\n");
+}
+
+/* ---- Conflicts ---- */
+
+static void write_conflict(const struct admin *admin, const struct ledger_row *row, struct buf *to)
+{
+    const struct ledger_entry *entry = &row->entry;
+    buf_append_text(to, "{\"table\":");
+    json_write_string(to, row->table_name);
+    buf_append_text(to, ",\"key\":");
+    write_key(to, row->key_known ? &row->key : NULL, entry->key);
+    buf_printf(to,
+               ",\"kind\":\"%s\",\"detected_in\":\"%s\",\"detected_at_ms\":%" PRIu64
+               ",\"clock_suspect\":%s,\"winner\":",
+               entry->relation == RESOLVE_LATE ? "late" : "concurrent",
+               region_id_name(admin->config->core.region), entry->detected_wall_ms,
+               admin_boolean(entry->clock_suspect));
+    write_side(to, &entry->winner);
+    buf_append_text(to, ",\"loser\":");
+    write_side(to, &entry->loser);
+    buf_append_u8(to, '}');
+}
+
+static bool read_conflicts(const struct admin *admin, struct bytes after, uint32_t limit,
+                           bool newest, struct buf *scratch, struct store_rows *ret)
+{
+    struct store_read read = {0};
+    region_ledger_read(driver_core(admin->driver), after, limit, scratch, &read);
+    read.reverse = newest;
+    if (read.bytes_max > ROWS_BYTES_MAX)
+        read.bytes_max = ROWS_BYTES_MAX;
+    return admin->store->ops->read(admin->store, &read, ret) == STORE_OK;
+}
+
+static void write_conflict_rows(const struct admin *admin, const struct store_rows *rows,
+                                struct buf *to)
+{
+    const struct region *core = driver_core(admin->driver);
+    buf_append_text(to, "{\"conflicts\":[");
+    const char *comma = "";
+    for (uint32_t i = 0; i < rows->count; i++) {
+        struct ledger_row row;
+        if (!region_ledger_row(core, &rows->at[i], &row)) {
+            log_line(admin->log, TRACE_WARN, "a row of the ledger cannot be read and is left out");
+            continue;
+        }
+        buf_append_text(to, comma);
+        write_conflict(admin, &row, to);
+        comma = ",";
+    }
+}
+
+bool admin_write_conflicts(const struct admin *admin, struct bytes after, uint32_t limit,
+                           struct buf *to)
+{
+    struct buf token cleanup(buf_deinit);
+    struct buf scratch cleanup(buf_deinit);
+    struct store_rows rows = {0};
+    buf_init(&token);
+    buf_init(&scratch);
+    if (!read_hex(after, &token) ||
+        !read_conflicts(admin, buf_view(&token), limit, false, &scratch, &rows))
+        return false;
+    write_conflict_rows(admin, &rows, to);
+    write_next(&rows, 0, to);
+    return true;
+}
+
+bool admin_write_newest_conflicts(const struct admin *admin, uint32_t limit, struct buf *to)
+{
+    struct buf scratch cleanup(buf_deinit);
+    struct store_rows rows = {0};
+    buf_init(&scratch);
+    if (!read_conflicts(admin, BYTES_NONE, limit, true, &scratch, &rows))
+        return false;
+    write_conflict_rows(admin, &rows, to);
+    buf_append_text(to, "],\"next\":null}\n");
+    return true;
+}
+
+/* ---- Items ---- */
+
+const struct table *admin_find_table(const struct admin *admin, struct bytes id_or_name)
+{
+    const struct region *core = driver_core(admin->driver);
+    struct buf id cleanup(buf_deinit) = {0};
+    bool is_id = read_hex(id_or_name, &id) && id.len == TABLE_ID_LEN;
+    for (uint32_t i = 0; is_id && i < region_table_count(core); i++)
+        if (memcmp(region_table_at(core, i)->group_id, id.at, TABLE_ID_LEN) == 0)
+            return region_table_at(core, i);
+    return region_table_find(core, id_or_name);
+}
+
+static bool write_item(const struct table *table, const struct store_row *row, struct buf *to)
+{
+    struct bytes key = row->key, prefix;
+    struct record record;
+    if (!bytes_take(&key, KEYSPACE_ITEM_PREFIX, &prefix) || key.len < KEYSPACE_ROW_KEY_MIN ||
+        !record_decode_body(row->value, &record))
+        return false;
+    buf_append_text(to, "{\"key\":");
+    write_key(to, &table->schema->key, key);
+    buf_printf(to, ",\"partition\":%u,", key_partition(key, table->partition_count));
+    write_version(to, record.version);
+    if (record_is_tombstone(&record))
+        buf_append_text(to, ",\"digest\":null}");
+    else
+        buf_printf(to, ",\"digest\":\"%016" PRIx64 "\"}",
+                   (uint64_t)XXH3_64bits(record.item.at, record.item.len));
+    return true;
+}
+
+enum admin_page admin_write_items(const struct admin *admin, const struct table *table,
+                                  struct bytes after, uint32_t limit, struct buf *to)
+{
+    struct buf begin cleanup(buf_deinit) = {0};
+    struct buf end cleanup(buf_deinit) = {0};
+    (void)key_prefix_end(keyspace_item(&begin, table->number, BYTES_NONE), &end);
+    if (!read_hex(after, &begin))
+        return ADMIN_PAGE_BAD_TOKEN;
+    buf_append_u8(&begin, 0); /* the next key there can be */
+    const struct store_read read = {.range = true,
+                                    .begin = buf_view(&begin),
+                                    .end = buf_view(&end),
+                                    .rows_max = limit,
+                                    .bytes_max = ROWS_BYTES_MAX};
+    struct store_rows rows = {0};
+    if (admin->store->ops->read(admin->store, &read, &rows) != STORE_OK)
+        return ADMIN_PAGE_DAMAGED;
+    buf_append_text(to, "{\"items\":[");
+    for (uint32_t i = 0; i < rows.count; i++) {
+        if (i > 0)
+            buf_append_u8(to, ',');
+        if (!write_item(table, &rows.at[i], to))
+            return ADMIN_PAGE_DAMAGED;
+    }
+    write_next(&rows, KEYSPACE_ITEM_PREFIX, to);
+    return ADMIN_PAGE_OK;
+}

@@ -389,7 +389,7 @@ static void arm_disks(struct inject *inject)
         const char *loaded = getenv("LD_PRELOAD"), *asan = getenv("ASAN_OPTIONS");
         char *path = text_new("%s/%s.disk", cluster->data, place->site->name);
         char *directory = text_new("%s/%s", cluster->data, place->site->name);
-        journal_add_file(inject->journal, path);
+        undo_add_file(inject->undo, path);
         place->disk = disk_new(path, directory, rng_next(&inject->rng));
         if (place->disk == NULL)
             snprintf(inject->disk_trouble, sizeof(inject->disk_trouble),
@@ -435,7 +435,7 @@ struct inject *inject_new(const struct inject_config *config)
     check(inject->place_count == config->cluster->site_count);
     list_init(&inject->faults);
     rng_init(&inject->rng, config->seed);
-    inject->journal = config->journal == NULL ? NULL : journal_open(config->journal);
+    inject->undo = config->undo == NULL ? NULL : undo_open(config->undo);
     for (uint8_t i = 0; i < inject->place_count; i++)
         place_init(&inject->places[i], inject, i);
     if (inject_needs_disk(config->scenario))
@@ -473,11 +473,11 @@ void inject_free(struct inject *inject)
     uv_close((uv_handle_t *)inject->timer, on_timer_closed);
     for (uint32_t i = 0; i < inject->place_count; i++)
         place_deinit(&inject->places[i]);
-    journal_close(inject->journal);
+    undo_close(inject->undo);
     free(inject);
 }
 
-int inject_recover(const char *journal, struct buf *error)
+int inject_recover(const char *undo, struct buf *error)
 {
-    return journal_recover(journal, error);
+    return undo_recover(undo, error);
 }

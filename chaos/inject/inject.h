@@ -26,7 +26,7 @@ struct inject_config {
     struct cluster *cluster; /* its sites are the scenario's Regions, in order of place */
     const struct scenario *scenario;
     struct outcome *outcome; /* faults and events go there */
-    const char *journal;     /* path of the file with what is to be undone */
+    const char *undo;        /* path of the file with what is to be undone */
     uint64_t seed;
     uint64_t (*leaders)(void *context); /* bits: Regions that lead a group now */
     uint8_t (*leader_of)(void *context, const char *table); /* NULL: of most groups */
@@ -54,7 +54,7 @@ void inject_heal(struct inject *inject, uint64_t timeout_ns,
 void inject_serves(struct inject *inject, uint8_t region);
 /* How many hold, those included that somebody else has brought about by the control API. */
 uint32_t inject_active(struct inject *inject);
-/* Undoes what the journal of an earlier run names. Returns how many; -1: it cannot be read. */
-int inject_recover(const char *journal, struct buf *error);
+/* Undoes what the undo list of an earlier run names. Returns how many; -1: it cannot be read. */
+int inject_recover(const char *undo, struct buf *error);
 
 #endif

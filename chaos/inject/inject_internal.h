@@ -16,7 +16,7 @@
 
 #include "chaos/inject/disk.h"
 #include "chaos/inject/inject.h"
-#include "chaos/inject/journal.h"
+#include "chaos/inject/undo.h"
 #include "conflict/base/list.h"
 #include "conflict/base/rng.h"
 #include "net/client.h"
@@ -116,7 +116,7 @@ struct inject {
     uint32_t place_count;
     struct place places[PLACES_MAX];
     uint32_t cuts[PLACES_MAX][PLACES_MAX], refusals[PLACES_MAX][PLACES_MAX]; /* [from][to] */
-    struct journal *journal;
+    struct undo_list *undo;
     struct rng rng;
     uv_timer_t *timer;
     bool ticking;

@@ -35,7 +35,7 @@ static void pause_place(struct fault *fault, struct place *place)
     struct buf error;
     buf_init(&error);
     if (place->site->process != NULL)
-        journal_add_process(fault->inject->journal, process_pid(place->site->process));
+        undo_add_process(fault->inject->undo, process_pid(place->site->process));
     if (place->site->state == SITE_PAUSED || site_pause(place->site, &error)) {
         place->pauses++;
         fault->down |= bit_of(place);

@@ -84,7 +84,7 @@ static char *take_line(char **rest)
 static bool clear_leftovers(struct output *output, const char *home, struct buf *error)
 {
     char holder[HOLDER_MAX], *rest = holder;
-    int undone = access(output->journal, F_OK) == 0 ? inject_recover(output->journal, error) : 0;
+    int undone = access(output->undo, F_OK) == 0 ? inject_recover(output->undo, error) : 0;
     if (undone < 0)
         return false;
     if (undone > 0)
@@ -125,7 +125,7 @@ bool output_open(struct output *output, const char *home, const char *directory,
 {
     *output = (struct output){.directory = xstrdup(directory),
                               .data = text_new("%s/data", directory),
-                              .journal = text_new("%s/.undo", home),
+                              .undo = text_new("%s/.undo", home),
                               .lock = text_new("%s/.lock", home),
                               .lock_fd = -1};
     if (!claim_check(directory, error) || !make_directories(home, error) ||
@@ -180,6 +180,6 @@ void output_close(struct output *output, bool keep_data)
         close(output->lock_fd);
     free(output->directory);
     free(output->data);
-    free(output->journal);
+    free(output->undo);
     free(output->lock);
 }

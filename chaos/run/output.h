@@ -14,7 +14,7 @@
 struct output {
     char *directory;               /* of the reports */
     char *data;                    /* of the Regions: directory/data */
-    char *journal;                 /* home/.undo */
+    char *undo;                    /* home/.undo */
     char *lock;                    /* home/.lock */
     char mark[LEFTOVERS_MARK_MAX]; /* of the processes that we start from now on */
     int lock_fd;

@@ -196,7 +196,7 @@ static void open_parts(struct run *run)
                                          .cluster = &run->cluster,
                                          .scenario = run->scenario,
                                          .outcome = &run->outcome,
-                                         .journal = run->output.journal,
+                                         .undo = run->output.undo,
                                          .seed = run->options->seed,
                                          .leaders = leaders,
                                          .leader_of = leader_of,

@@ -4,7 +4,7 @@
 
 /* One run of a scenario on a cluster of its own, from the first process to the report. Whatever
  * happens, processes end, faults are undone and what is known is written; a run that was killed
- * leaves a journal, from which the next one in that place cleans up.
+ * leaves an undo list, from which the next one in that place cleans up.
  *
  *     start --all serve--> prepare --tables--> phases --over, stopped--> drain --answered--> heal
  *       --> settle --all equal, or time is over--> look, ledgers, scan (, age, scan again),
@@ -20,7 +20,7 @@ struct run_options {
     const char *file;          /* its name, for reports */
     struct bytes text;
     uint64_t seed;
-    const char *home;      /* directory of the lock and the journal; made */
+    const char *home;      /* directory of the lock and the undo list; made */
     const char *directory; /* of the reports, in home or the same; made */
     bool keep_data;        /* of the Regions, in directory/data */
     bool quiet;            /* nothing but the verdict */

@@ -394,7 +394,7 @@ static void processes_are_struck(void **state)
     assert_int_equal(sites[1].state, SITE_RUNNING);
     grounds_begin(&grounds, "freeze");
     assert_int_equal(sites[2].state, SITE_PAUSED);
-    assert_int_equal(access(grounds.journal, R_OK), 0);
+    assert_int_equal(access(grounds.undo, R_OK), 0);
     grounds_begin(&grounds, "thaw");
     grounds_run_until(&grounds, is_told, (void *)"freeze");
     assert_true(grounds_told(&grounds, "freeze")->effective);

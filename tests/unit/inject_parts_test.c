@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What needs no cluster: which links a fault means, what is done to files, what a journal undoes.
+/* What needs no cluster: which links a fault means, what is done to files, what an undo list
+ * undoes.
  */
 
 #include <errno.h>
@@ -215,33 +216,33 @@ static void rules_are_bounded(void **state)
     assert_int_equal(errno, ENOENT);
 }
 
-/* ---- The journal ---- */
+/* ---- The undo list ---- */
 
-static void a_journal_undoes_what_is_ours(void **state)
+static void an_undo_list_undoes_what_is_ours(void **state)
 {
     (void)state;
     struct buf error;
     char path[128], control[128], other[128];
     buf_init(&error);
-    path_of("journal", path);
+    path_of("undo", path);
     path_of("x.disk", control);
     path_of("other", other);
-    assert_int_equal(journal_recover(path, &error), 0); /* there is none */
+    assert_int_equal(undo_recover(path, &error), 0); /* there is none */
 
     struct disk *disk = disk_new(control, directory, 1);
     write_file("other", "precious");
-    struct journal *journal = journal_open(path);
-    journal_add_file(journal, control);
-    journal_add_file(journal, other);
-    journal_add_process(journal, getpid()); /* runs, and is no program of ours */
+    struct undo_list *undo = undo_open(path);
+    undo_add_file(undo, control);
+    undo_add_file(undo, other);
+    undo_add_process(undo, getpid()); /* runs, and is no program of ours */
     FILE *file = fopen(path, "ab");
     fputs("{\"undo\":\"process\",\"pid\":1,", file); /* torn */
     fclose(file);
-    assert_int_equal(journal_recover(path, &error), 1);
+    assert_int_equal(undo_recover(path, &error), 1);
     assert_int_not_equal(access(control, F_OK), 0);
     assert_int_equal(access(other, F_OK), 0);
     assert_int_not_equal(access(path, F_OK), 0);
-    journal_close(journal);
+    undo_close(undo);
     disk_free(disk);
     buf_deinit(&error);
 }
@@ -259,13 +260,13 @@ static void copy_program(const char *from, const char *to)
 }
 
 /* A stopped process of ours that has outlived its harness. */
-static void a_journal_ends_processes(void **state)
+static void an_undo_list_ends_processes(void **state)
 {
     (void)state;
     struct buf error;
     char path[128], program[128], text[32];
     buf_init(&error);
-    path_of("journal", path);
+    path_of("undo", path);
     path_of("tidemark-sleeper", program);
     copy_program("/bin/sleep", program);
     int ready[2];
@@ -278,18 +279,18 @@ static void a_journal_ends_processes(void **state)
     close(ready[1]);
     assert_int_equal(read(ready[0], text, sizeof(text)), 0); /* the program has begun */
     close(ready[0]);
-    struct journal *journal = journal_open(path);
-    journal_add_process(journal, pid);
+    struct undo_list *undo = undo_open(path);
+    undo_add_process(undo, pid);
     kill(pid, SIGSTOP);
-    assert_int_equal(journal_recover(path, &error), 1);
+    assert_int_equal(undo_recover(path, &error), 1);
     int status;
     assert_int_equal(waitpid(pid, &status, 0), pid);
     assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
-    journal_close(journal);
+    undo_close(undo);
     buf_deinit(&error);
 }
 
-static void what_is_no_journal_is_refused(void **state)
+static void what_is_no_undo_list_is_refused(void **state)
 {
     (void)state;
     static const char *const lines[] = {"hello\n",
@@ -300,12 +301,12 @@ static void what_is_no_journal_is_refused(void **state)
                                         "{\"undo\":\"process\",\"pid\":-5}\n",
                                         "\n"};
     char path[128];
-    path_of("journal", path);
+    path_of("undo", path);
     for (size_t i = 0; i < sizeof(lines) / sizeof(*lines); i++) {
         struct buf error;
         buf_init(&error);
-        write_file("journal", lines[i]);
-        assert_int_equal(journal_recover(path, &error), -1);
+        write_file("undo", lines[i]);
+        assert_int_equal(undo_recover(path, &error), -1);
         assert_true(error.len > 0);
         assert_int_equal(access(path, F_OK), 0); /* whatever it is, it stays */
         buf_deinit(&error);
@@ -322,10 +323,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_is_not_synced_is_lost, make_directory,
                                         remove_directory),
         cmocka_unit_test_setup_teardown(rules_are_bounded, make_directory, remove_directory),
-        cmocka_unit_test_setup_teardown(a_journal_undoes_what_is_ours, make_directory,
+        cmocka_unit_test_setup_teardown(an_undo_list_undoes_what_is_ours, make_directory,
                                         remove_directory),
-        cmocka_unit_test_setup_teardown(a_journal_ends_processes, make_directory, remove_directory),
-        cmocka_unit_test_setup_teardown(what_is_no_journal_is_refused, make_directory,
+        cmocka_unit_test_setup_teardown(an_undo_list_ends_processes, make_directory,
+                                        remove_directory),
+        cmocka_unit_test_setup_teardown(what_is_no_undo_list_is_refused, make_directory,
                                         remove_directory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -348,7 +348,7 @@ void grounds_open(struct grounds *grounds, const char *text, bool strong)
     outcome_init(&grounds->outcome, &grounds->scenario);
     snprintf(grounds->data, sizeof(grounds->data), "/tmp/tidemark-inject-XXXXXX");
     assert_non_null(mkdtemp(grounds->data));
-    snprintf(grounds->journal, sizeof(grounds->journal), "%s/journal", grounds->data);
+    snprintf(grounds->undo, sizeof(grounds->undo), "%s/undo", grounds->data);
     config_init(&grounds->config);
     grounds->config.port = 0;
     grounds->config.durability = (enum durability)grounds->scenario.cluster.durability;
@@ -368,7 +368,7 @@ void grounds_open(struct grounds *grounds, const char *text, bool strong)
                                    .cluster = &grounds->cluster,
                                    .scenario = &grounds->scenario,
                                    .outcome = &grounds->outcome,
-                                   .journal = grounds->journal,
+                                   .undo = grounds->undo,
                                    .seed = 1,
                                    .leaders = leaders,
                                    .leader_of = leader_of,
@@ -396,7 +396,7 @@ void grounds_close(struct grounds *grounds)
     cluster_stop(&grounds->cluster);
     grounds_run_until(grounds, all_stopped, grounds);
     inject_free(grounds->inject);
-    assert_int_not_equal(access(grounds->journal, F_OK), 0);
+    assert_int_not_equal(access(grounds->undo, F_OK), 0);
     cluster_deinit(&grounds->cluster);
     uv_timer_stop(&grounds->pulse);
     uv_close((uv_handle_t *)&grounds->pulse, NULL);

@@ -17,7 +17,7 @@ struct grounds {
     struct outcome outcome;
     struct cluster cluster;
     struct inject *inject;
-    char data[64], journal[128];
+    char data[64], undo[128];
     uv_timer_t pulse;
     bool load;
     struct {

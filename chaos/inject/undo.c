@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A process is known by its number and the time at which it began, as the kernel counts it, and by
  * the name of its program: numbers are used again. A file is removed only if it is a shim's control
- * file by its first bytes: a journal that somebody has edited is no way to remove others. */
+ * file by its first bytes: an undo list that somebody has edited is no way to remove others. */
 
-#include "chaos/inject/journal.h"
+#include "chaos/inject/undo.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -19,33 +19,33 @@
 #include "chaos/shim/disk.h"
 #include "conflict/base/alloc.h"
 
-enum { JOURNAL_BYTES_MAX = 1 << 20 };
+enum { UNDO_BYTES_MAX = 1 << 20 };
 
-struct journal {
+struct undo_list {
     FILE *file;
     char *path;
 };
 
-struct journal *journal_open(const char *path)
+struct undo_list *undo_open(const char *path)
 {
     FILE *file = fopen(path, "we");
     if (file == NULL)
         return NULL;
     setvbuf(file, NULL, _IOLBF, 0);
-    struct journal *journal = xcalloc(1, sizeof(*journal));
-    journal->file = file;
-    journal->path = xstrdup(path);
-    return journal;
+    struct undo_list *undo = xcalloc(1, sizeof(*undo));
+    undo->file = file;
+    undo->path = xstrdup(path);
+    return undo;
 }
 
-void journal_close(struct journal *journal)
+void undo_close(struct undo_list *undo)
 {
-    if (journal == NULL)
+    if (undo == NULL)
         return;
-    fclose(journal->file);
-    unlink(journal->path);
-    free(journal->path);
-    free(journal);
+    fclose(undo->file);
+    unlink(undo->path);
+    free(undo->path);
+    free(undo);
 }
 
 /* Of a live process, in ticks since the machine came up; 0: there is none. */
@@ -65,25 +65,25 @@ static uint64_t began(pid_t pid)
     return at == NULL ? 0 : strtoull(at, NULL, 10);
 }
 
-static void add(struct journal *journal, json_t *line)
+static void add(struct undo_list *undo, json_t *line)
 {
-    json_dumpf(line, journal->file, JSON_COMPACT);
-    fputc('\n', journal->file);
-    fflush(journal->file);
+    json_dumpf(line, undo->file, JSON_COMPACT);
+    fputc('\n', undo->file);
+    fflush(undo->file);
     json_decref(line);
 }
 
-void journal_add_process(struct journal *journal, pid_t pid)
+void undo_add_process(struct undo_list *undo, pid_t pid)
 {
-    if (journal != NULL)
-        add(journal, json_pack("{s:s, s:I, s:I}", "undo", "process", "pid", (json_int_t)pid,
-                               "began", (json_int_t)began(pid)));
+    if (undo != NULL)
+        add(undo, json_pack("{s:s, s:I, s:I}", "undo", "process", "pid", (json_int_t)pid, "began",
+                            (json_int_t)began(pid)));
 }
 
-void journal_add_file(struct journal *journal, const char *path)
+void undo_add_file(struct undo_list *undo, const char *path)
 {
-    if (journal != NULL)
-        add(journal, json_pack("{s:s, s:s}", "undo", "file", "path", path));
+    if (undo != NULL)
+        add(undo, json_pack("{s:s, s:s}", "undo", "file", "path", path));
 }
 
 /* ---- Recovering ---- */
@@ -114,7 +114,7 @@ static bool undo_file(const char *path)
 }
 
 /* 1: undone; 0: there was nothing to undo; -1: not a line of ours. */
-static int undo(const char *line, size_t len)
+static int undo_line(const char *line, size_t len)
 {
     json_t *root = json_loadb(line, len, JSON_REJECT_DUPLICATES, NULL);
     const char *what = json_string_value(json_object_get(root, "undo"));
@@ -130,7 +130,7 @@ static int undo(const char *line, size_t len)
     return result;
 }
 
-int journal_recover(const char *path, struct buf *error)
+int undo_recover(const char *path, struct buf *error)
 {
     int count = 0, number = 0;
     FILE *file = fopen(path, "re");
@@ -140,18 +140,19 @@ int journal_recover(const char *path, struct buf *error)
         buf_printf(error, "%s cannot be read: %s", path, strerror(errno));
         return -1;
     }
-    char *text = xmalloc(JOURNAL_BYTES_MAX);
-    size_t len = fread(text, 1, JOURNAL_BYTES_MAX, file);
+    char *text = xmalloc(UNDO_BYTES_MAX);
+    size_t len = fread(text, 1, UNDO_BYTES_MAX, file);
     fclose(file);
     for (size_t at = 0; at < len && count >= 0;) {
         const char *end = memchr(text + at, '\n', len - at);
         if (end == NULL) /* torn by the crash: what it tells of had not been done yet */
             break;
         size_t line_len = (size_t)(end - (text + at));
-        int undone = undo(text + at, line_len);
+        int undone = undo_line(text + at, line_len);
         number++;
         if (undone < 0)
-            buf_printf(error, "%s:%d: not a journal of faults: remove it if you know it is not one",
+            buf_printf(error,
+                       "%s:%d: not a list of faults to undo: remove it if you know it is not one",
                        path, number);
         count = undone < 0 ? -1 : count + undone;
         at += line_len + 1;

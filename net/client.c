@@ -106,6 +106,17 @@ static void format_request(const struct client *client, const struct client_call
 }
 /* ---- The line ---- */
 
+/* The connection that has been idle longest is the last of the list. */
+static void close_stale(struct client *client)
+{
+    while (!list_empty(&client->idle)) {
+        struct client_conn *conn = container_of(client->idle.prev, struct client_conn, idle);
+        if (client_now_ms(client) <= conn->idle_since_ms + client->config.idle_ms_max)
+            return;
+        client_conn_close(conn);
+    }
+}
+
 void client_serve_waiting(struct client *client)
 {
     while (!list_empty(&client->waiting) && !client->closing) {
@@ -190,6 +201,8 @@ struct client *client_new(struct loop *loop, const struct client_config *config)
         client->config.connect_ms_max = 2000;
     if (!config->answer_bytes_max)
         client->config.answer_bytes_max = 32 << 20;
+    if (!config->idle_ms_max)
+        client->config.idle_ms_max = 30000;
     list_init(&client->conns);
     list_init(&client->idle);
     list_init(&client->waiting);
@@ -227,8 +240,14 @@ struct client_request *client_send(struct client *client, const struct client_ca
         client->swept_ms = client_now_ms(client);
         uv_timer_start(&client->sweep, sweep, SWEEP_MS, SWEEP_MS);
     }
+    close_stale(client);
     client_serve_waiting(client);
     return request;
+}
+
+bool client_waits(const struct client_request *request)
+{
+    return !request->conn && !request->failure;
 }
 
 void client_cancel(struct client_request *request)

@@ -21,6 +21,9 @@ struct client_config {
     uint32_t waiting_max;      /* 10000; beyond it a request fails at once */
     uint64_t connect_ms_max;   /* 2000; includes looking up a name, which each connection does */
     uint64_t answer_bytes_max; /* 32 MiB */
+    /* 30000; a connection that was idle for longer is not used again. The server may be about to
+     * close it, and a request that is sent only once would then fail. */
+    uint64_t idle_ms_max;
 };
 
 struct http_answer {     /* borrowed for the callback */
@@ -53,6 +56,8 @@ struct client_call {
 struct client_request *client_send(struct client *client, const struct client_call *call,
                                    void (*done)(void *context, const struct http_answer *answer),
                                    void *context);
+/* It is in line because all connections are busy. */
+bool client_waits(const struct client_request *request);
 /* done is not called any more; the connection is closed. */
 void client_cancel(struct client_request *request);
 

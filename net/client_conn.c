@@ -180,6 +180,7 @@ static void finish_answer(struct client_conn *conn)
     void *context = request->context;
     conn->request = NULL;
     conn->used = true;
+    conn->idle_since_ms = client_now_ms(client);
     client_request_free(request);
     if (conn->keep_alive) {
         http_parser_pause(&conn->parser, 0);
@@ -242,6 +243,7 @@ static void connected(struct tcp *tcp)
 {
     struct client_conn *conn = conn_of(tcp);
     conn->connect_ms = UINT64_MAX;
+    conn->idle_since_ms = client_now_ms(conn->client);
     if (conn->request)
         client_conn_carry(conn, conn->request);
     else

@@ -36,6 +36,7 @@ struct client_conn {
     struct lookup *lookup;          /* NULL: none is under way */
     struct head head;
     struct buf body;
+    uint64_t idle_since_ms;
     uint64_t connect_ms; /* deadline; UINT64_MAX once connected */
     bool in_value, head_done;
     bool used;  /* has answered before: it may have gone stale */

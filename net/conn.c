@@ -149,12 +149,30 @@ static bool pump_tls(struct conn *conn)
     }
 }
 
+static void host_abandoned(struct http_host *host, struct exchange *exchange)
+{
+    const struct server *server = conn_of_host(host)->server;
+    if (server->handler.abandoned && !server->closing)
+        server->handler.abandoned(server->handler.context, exchange);
+}
+
+static void abandon_line(struct conn *conn)
+{
+    list_each(link, spare, &conn->h1.line)
+    {
+        struct exchange *exchange = container_of(link, struct exchange, link);
+        if (exchange->life.state == EXCHANGE_HANDED)
+            host_abandoned(&conn->host, exchange);
+    }
+}
+
 static void client_ended(struct conn *conn)
 {
     conn->ended = true;
     switch ((enum conn_state)conn->life.state) {
     case CONN_HTTP1:
         h1_ended(&conn->h1); /* half-closed: answers that are due still go out */
+        abandon_line(conn);
         break;
     case CONN_HANDSHAKE:
     case CONN_SNIFF:
@@ -448,6 +466,7 @@ void conn_accept(struct server *server, uv_stream_t *listener)
         .limits = &server->limits,
         .pool = &server->pool,
         .request = host_request,
+        .abandoned = host_abandoned,
         .refuse = host_refuse,
         .grpc = server->handler.grpc ? host_grpc : NULL,
         .has_room = host_has_room,

@@ -173,6 +173,8 @@ void exchange_lose(struct exchange *exchange)
     list_remove(&exchange->link);
     if (exchange->life.state != EXCHANGE_HANDED)
         exchange_release(exchange);
+    else if (exchange->host->abandoned)
+        exchange->host->abandoned(exchange->host, exchange);
 }
 
 /* Makes the pool pay for memory that the body's buffer has or is about to have. */

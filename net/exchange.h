@@ -63,6 +63,7 @@ struct http_host {
     uint32_t exchanges; /* alive */
     bool draining;      /* ask clients to close */
     void (*request)(struct http_host *host, struct exchange *exchange);
+    void (*abandoned)(struct http_host *host, struct exchange *exchange); /* may be NULL */
     void (*refuse)(struct http_host *host, int status, struct buf *body, const char **ret_type);
     bool (*grpc)(struct http_host *host, struct grpc_call *call, struct bytes path);
     /* Whether an answer of so many bytes may wait with all the others. NULL: always. */

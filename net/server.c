@@ -121,6 +121,8 @@ void server_conn_added(struct server *server, struct conn *conn)
 
 void server_conn_gone(struct server *server, struct conn *conn)
 {
+    if (server->handler.ended && !server->closing && conn->host.number > 0)
+        server->handler.ended(server->handler.context, conn->host.number, conn->tcp.reset);
     list_remove(&conn->link);
     server->stats.connections--;
     if (!list_empty(&server->conns))
@@ -273,6 +275,11 @@ bool exchange_gone(const struct exchange *exchange)
         return true;
     const struct conn *conn = container_of(exchange->host, const struct conn, host);
     return conn->life.state == CONN_CLOSED;
+}
+
+bool exchange_abandoned(const struct exchange *exchange)
+{
+    return exchange_gone(exchange) || container_of(exchange->host, const struct conn, host)->ended;
 }
 
 static void respond(struct exchange *exchange, int status, const struct http_header *headers,

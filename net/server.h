@@ -66,6 +66,15 @@ struct server_handler {
     /* A gRPC call begins (POST, content-type application/grpc). Return false to answer
      * UNIMPLEMENTED. Set its events with grpc_call_on. May be NULL. */
     bool (*grpc)(void *context, struct grpc_call *call, struct bytes path);
+    /* exchange_abandoned has become true of a request that has no answer yet. If the client has
+     * only closed its sending side, this comes again when the connection goes. The handler may
+     * abort this exchange, and no other. Not called after server_close. May be NULL. */
+    void (*abandoned)(void *context, struct exchange *exchange);
+    /* The connection with this number (exchange_connection) has ended. Comes once, after
+     * `abandoned` for its requests. `reset`: the client has reset it, as Linux does for a process
+     * that closes a socket with an unread answer in it. Not called after server_close. May be NULL.
+     */
+    void (*ended)(void *context, uint64_t connection, bool reset);
     void *context;
 };
 
@@ -99,6 +108,9 @@ bool exchange_is_local(const struct exchange *exchange);
 /* Its connection's number among those of the server: the newest is server_stats().accepted. */
 uint64_t exchange_connection(const struct exchange *exchange);
 bool exchange_gone(const struct exchange *exchange); /* its connection has closed */
+/* It is gone, or the client has closed its sending side. A client that gives up does that, but so
+ * do a few that still read the answer, such as nc. TCP does not tell the two apart. */
+bool exchange_abandoned(const struct exchange *exchange);
 
 /* Sends the answer: content-length is added, headers and body are copied or written at once. The
  * exchange is gone afterwards. */

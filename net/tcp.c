@@ -32,6 +32,12 @@ void tcp_close(struct tcp *tcp)
     uv_close((uv_handle_t *)&tcp->handle, handle_closed);
 }
 
+static void fail(struct tcp *tcp, int status)
+{
+    tcp->reset = status == UV_ECONNRESET || status == UV_EPIPE;
+    tcp->owner->failed(tcp, uv_strerror(status));
+}
+
 static void write_done(uv_write_t *write, int status)
 {
     struct tcp *tcp = container_of(write, struct tcp, write);
@@ -42,7 +48,7 @@ static void write_done(uv_write_t *write, int status)
         return;
     tcp->progress_ms = uv_now(&tcp->loop->uv);
     if (status < 0) {
-        tcp->owner->failed(tcp, uv_strerror(status));
+        fail(tcp, status);
         return;
     }
     tcp_wake(tcp);
@@ -58,7 +64,7 @@ static bool write_rest(struct tcp *tcp, size_t sent)
     uv_buf_t run = uv_buf_init((char *)tcp->writing.at + sent, (unsigned)(tcp->writing.len - sent));
     int status = uv_write(&tcp->write, (uv_stream_t *)&tcp->handle, &run, 1, write_done);
     if (status < 0) {
-        tcp->owner->failed(tcp, uv_strerror(status));
+        fail(tcp, status);
         return false;
     }
     tcp->write_busy = true;
@@ -74,7 +80,7 @@ static bool write_out(struct tcp *tcp)
     if (sent == UV_EAGAIN)
         sent = 0;
     if (sent < 0) {
-        tcp->owner->failed(tcp, uv_strerror(sent));
+        fail(tcp, sent);
         return false;
     }
     if ((size_t)sent < tcp->out.len)
@@ -125,7 +131,7 @@ static void connect_done(uv_connect_t *connect, int status)
         return;
     loop_refresh_time(tcp->loop);
     if (status < 0) {
-        tcp->owner->failed(tcp, uv_strerror(status));
+        fail(tcp, status);
         return;
     }
     tcp_start(tcp);
@@ -137,7 +143,7 @@ void tcp_connect(struct tcp *tcp, const struct sockaddr *address)
 {
     int status = uv_tcp_connect(&tcp->connect, &tcp->handle, address, connect_done);
     if (status < 0)
-        tcp->owner->failed(tcp, uv_strerror(status));
+        fail(tcp, status);
 }
 
 static void give_space(uv_handle_t *handle, size_t suggested, uv_buf_t *run)
@@ -159,7 +165,7 @@ static void read_done(uv_stream_t *stream, ssize_t len, const uv_buf_t *run)
         uv_read_stop(stream);
         tcp->owner->ended(tcp);
     } else if (len < 0) {
-        tcp->owner->failed(tcp, uv_strerror((int)len));
+        fail(tcp, (int)len);
     } else if (len > 0) {
         tcp->owner->received(tcp, (size_t)len);
     }
@@ -182,7 +188,7 @@ void tcp_read(struct tcp *tcp, bool on)
     }
     int status = uv_read_start((uv_stream_t *)&tcp->handle, give_space, read_done);
     if (status < 0)
-        tcp->owner->failed(tcp, uv_strerror(status));
+        fail(tcp, status);
 }
 
 void tcp_wake(struct tcp *tcp)

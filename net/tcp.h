@@ -48,6 +48,7 @@ struct tcp {
     uv_shutdown_t shutdown;
     uv_connect_t connect;
     bool write_busy, reading, finishing, shut, closing;
+    bool reset;           /* it has failed because the other side reset it */
     uint64_t progress_ms; /* uv_now of the last byte that left, or of the first that could not */
 };
 

@@ -129,8 +129,14 @@ static bool listen_on_ports(struct node *node, char *error, size_t error_len)
 {
     const struct config *config = node->config;
     bool separate = config->separate_ports;
-    struct server_handler clients = {on_request, on_refuse, separate ? refuse_peer : on_grpc, node};
-    struct server_handler peers = {separate ? refuse_client : on_request, on_refuse, on_grpc, node};
+    struct server_handler clients = {.request = on_request,
+                                     .refuse = on_refuse,
+                                     .grpc = separate ? refuse_peer : on_grpc,
+                                     .context = node};
+    struct server_handler peers = {.request = separate ? refuse_client : on_request,
+                                   .refuse = on_refuse,
+                                   .grpc = on_grpc,
+                                   .context = node};
     struct server_tls tls = {config->tls_certificate, config->tls_key};
     node->server = server_listen(node->loop, config->listen, &config->server, &tls, &clients, error,
                                  error_len);

@@ -188,7 +188,8 @@ static int setup(void **state)
     loop_init(&fixture->loop);
     fixture->log = (struct log){open("/dev/null", O_WRONLY | O_CLOEXEC), TRACE_ERROR, "us-east-1"};
     fixture->config.server = server_limits_default();
-    struct server_handler handler = {on_request, on_refuse, on_grpc, fixture};
+    struct server_handler handler = {
+        .request = on_request, .refuse = on_refuse, .grpc = on_grpc, .context = fixture};
     fixture->server = server_listen(&fixture->loop, "127.0.0.1:0", &fixture->config.server, NULL,
                                     &handler, error, sizeof(error));
     check(fixture->server != NULL);

@@ -54,10 +54,39 @@ static void set_default(struct environment *environment, const char *name, const
         set(environment, name, value);
 }
 
+static bool user_has(const char *name)
+{
+    const char *value = getenv(name);
+    return value != NULL && *value != 0;
+}
+
+static void set_endpoints(const struct drive *drive, struct environment *environment)
+{
+    char url[300];
+    snprintf(url, sizeof(url), "http://%s", drive->config.door ? drive->config.door : "");
+    set(environment, "TIDEMARK_ENDPOINT", url);
+    set(environment, "AWS_ENDPOINT_URL_DYNAMODB", url);
+    set(environment, "AWS_ENDPOINT_URL_DYNAMODB_STREAMS", url);
+    /* With `true` here or in the AWS config file, an SDK would go to the real AWS. */
+    set(environment, "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "false");
+    if (drive->workload->endpoint == SCENARIO_ENDPOINT_ALL && !user_has("AWS_ENDPOINT_URL"))
+        set(environment, "AWS_ENDPOINT_URL", url);
+}
+
+/* The cluster takes any key. But SDKs prefer a key in the environment to a profile or a role, which
+ * the program may need for other services. */
+static void set_credentials(const struct drive *drive, struct environment *environment)
+{
+    if (drive->workload->endpoint == SCENARIO_ENDPOINT_DYNAMODB &&
+        (user_has("AWS_PROFILE") || user_has("AWS_ROLE_ARN")))
+        return;
+    set_default(environment, "AWS_ACCESS_KEY_ID", "tidemark");
+    set_default(environment, "AWS_SECRET_ACCESS_KEY", "tidemark");
+}
+
 static void build(const struct drive *drive, struct environment *environment)
 {
     const struct scenario_cluster *cluster = &drive->config.scenario->cluster;
-    const char *door = drive->config.door ? drive->config.door : "";
     char text[300], seed[24];
     struct buf names cleanup(buf_deinit);
     buf_init(&names);
@@ -69,13 +98,10 @@ static void build(const struct drive *drive, struct environment *environment)
         set(environment, name, equals + 1);
         free(name);
     }
-    snprintf(text, sizeof(text), "http://%s", door);
-    set(environment, "AWS_ENDPOINT_URL", text);
-    set(environment, "AWS_ENDPOINT_URL_DYNAMODB", text);
+    set_endpoints(drive, environment);
+    set_credentials(drive, environment);
     set(environment, "AWS_REGION", cluster->region[0].name);
     set(environment, "AWS_DEFAULT_REGION", cluster->region[0].name); /* older SDKs */
-    set_default(environment, "AWS_ACCESS_KEY_ID", "tidemark");       /* any will do */
-    set_default(environment, "AWS_SECRET_ACCESS_KEY", "tidemark");
     snprintf(text, sizeof(text), "http://%s", drive->config.control ? drive->config.control : "");
     set(environment, "TIDEMARK_CONTROL", text);
     for (uint8_t place = 0; place < drive->data_count; place++)

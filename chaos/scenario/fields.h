@@ -125,6 +125,7 @@ enum workload_key {
     WORKLOAD_TIMEOUT,
     WORKLOAD_ITEM_SIZE,
     WORKLOAD_WRITERS,
+    WORKLOAD_ENDPOINT,
     WORKLOAD_EXEC
 };
 enum phase_key {

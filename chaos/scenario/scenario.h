@@ -131,6 +131,7 @@ enum scenario_workload_kind {
 };
 
 enum scenario_key_choice { SCENARIO_KEYS_UNIFORM, SCENARIO_KEYS_ZIPFIAN };
+enum scenario_endpoint { SCENARIO_ENDPOINT_ALL, SCENARIO_ENDPOINT_DYNAMODB };
 
 struct scenario_mix { /* sums to 1 */
     double write, read_strong, read_eventual, erase, scan;
@@ -139,6 +140,7 @@ struct scenario_mix { /* sums to 1 */
 struct scenario_workload {
     uint8_t kind;        /* enum scenario_workload_kind */
     uint8_t keys_chosen; /* enum scenario_key_choice */
+    uint8_t endpoint;    /* EXEC: enum scenario_endpoint */
     bool open_loop;      /* operations are due by the rate, whether the last was answered or not */
     uint8_t writers;     /* set of Regions whose clients write: bit of its place */
     uint64_t keys;

@@ -57,6 +57,8 @@ static const struct choice workloads[] = {
     SCENARIO_WORKLOAD_MAP(WORKLOAD)
 #undef WORKLOAD
         {NULL, 0}};
+static const struct choice endpoints[] = {
+    {"all", SCENARIO_ENDPOINT_ALL}, {"dynamodb", SCENARIO_ENDPOINT_DYNAMODB}, {NULL, 0}};
 static const struct choice key_choices[] = {
     {"uniform", SCENARIO_KEYS_UNIFORM}, {"zipfian", SCENARIO_KEYS_ZIPFIAN}, {NULL, 0}};
 
@@ -220,6 +222,12 @@ static const struct field workload_fields[] = {
                           .type = FIELD_REGIONS,
                           OF(scenario_workload, writers),
                           .help = "Regions whose clients write; all, if none is named"},
+    [WORKLOAD_ENDPOINT] = {.key = "endpoint",
+                           .type = FIELD_CHOICE,
+                           OF(scenario_workload, endpoint),
+                           .choices = endpoints,
+                           .standard = "all",
+                           .help = "Which AWS services of your program go to the cluster"},
     [WORKLOAD_EXEC] = {.key = "exec",
                        .type = FIELD_CUSTOM,
                        .read = scenario_read_exec,

@@ -63,6 +63,8 @@ static void finish_kind(struct reader *reader, const struct node *node, uint64_t
         reader_fail(reader, node, "kind exec needs the key 'exec': the program to run");
     if (workload->kind != SCENARIO_EXEC && workload->exec != NULL)
         reader_fail(reader, node, "'exec' is for `kind: exec`: leave out one of them");
+    if (workload->kind != SCENARIO_EXEC && (given & KEY_BIT(WORKLOAD_ENDPOINT)) != 0)
+        reader_fail(reader, node, "'endpoint' is for `kind: exec`: leave it out");
 }
 
 static void finish_mix(struct reader *reader, const struct node *node, bool has_mix)

@@ -32,7 +32,7 @@ class Shop(ClusterTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        os.environ["AWS_ENDPOINT_URL"] = cls.cluster.endpoint()
+        os.environ["AWS_ENDPOINT_URL_DYNAMODB"] = cls.cluster.endpoint()
         cls.day = subprocess.run(["/usr/bin/python3", DAY, *REGIONS, "--seconds", "5"], cwd=ROOT, text=True,
                                  capture_output=True, timeout=5 * DEADLINE, check=False)
 

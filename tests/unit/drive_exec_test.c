@@ -85,6 +85,41 @@ static void test_exec(void **state)
                   "us-east-1,eu-west-1,ap-northeast-1 77\noh\n");
 }
 
+static void expect_environment(struct regions *regions, const char *more, const char *expected)
+{
+    char command[400], all[300];
+    int code;
+    snprintf(
+        command, sizeof(command),
+        "'echo $TIDEMARK_ENDPOINT $AWS_ENDPOINT_URL_DYNAMODB $AWS_ENDPOINT_URL_DYNAMODB_STREAMS "
+        "$AWS_IGNORE_CONFIGURED_ENDPOINT_URLS ${AWS_ENDPOINT_URL-none} "
+        "${AWS_ACCESS_KEY_ID-none}'%s",
+        more);
+    unsetenv("AWS_ACCESS_KEY_ID");
+    setenv("AWS_PROFILE", "mine", 1);
+    setenv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "true", 1);
+    setenv("AWS_ENDPOINT_URL_DYNAMODB", "http://127.0.0.1:1", 1);
+    open_exec(regions, command);
+    drive_phase(regions->drive, &regions->scenario.phases[0]);
+    unsetenv("AWS_ENDPOINT_URL");
+    while (!drive_exited(regions->drive, &code))
+        uv_run(&regions->loop.uv, UV_RUN_ONCE);
+    const char *door = "http://127.0.0.1:8000";
+    snprintf(all, sizeof(all), "%s %s %s false %s\n", door, door, door, expected);
+    expect_output(all);
+}
+
+static void test_exec_keeps_the_users_endpoint(void **state)
+{
+    setenv("AWS_ENDPOINT_URL", "http://127.0.0.1:4566", 1);
+    expect_environment(*state, "", "http://127.0.0.1:4566 tidemark");
+}
+
+static void test_exec_leaves_other_services_alone(void **state)
+{
+    expect_environment(*state, ", endpoint: dynamodb", "none none");
+}
+
 static void test_exec_is_ended(void **state)
 {
     struct regions *regions = *state;
@@ -290,8 +325,11 @@ static void test_keeper_is_killed(void **state)
 
 int main(void)
 {
+    unsetenv("AWS_ENDPOINT_URL");
     const struct CMUnitTest tests[] = {
         TEST(test_exec),
+        TEST(test_exec_keeps_the_users_endpoint),
+        TEST(test_exec_leaves_other_services_alone),
         TEST(test_exec_is_ended),
         TEST(test_exec_goes_with_the_drive),
         TEST(test_exec_is_not_there),

@@ -11,7 +11,8 @@ from botocore.exceptions import BotoCoreError, ClientError
 
 HOME, OTHER = os.environ["TIDEMARK_REGIONS"].split(",")
 SETTINGS = Config(connect_timeout=0.2, read_timeout=0.5, retries={"max_attempts": 0})
-CLIENTS = [boto3.client("dynamodb", region_name=region, endpoint_url=os.environ["AWS_ENDPOINT_URL"], config=SETTINGS)
+ENDPOINT = os.environ["AWS_ENDPOINT_URL_DYNAMODB"]
+CLIENTS = [boto3.client("dynamodb", region_name=region, endpoint_url=ENDPOINT, config=SETTINGS)
            for region in (HOME, OTHER)]
 
 

@@ -22,11 +22,12 @@ SETTINGS = Config(connect_timeout=1, read_timeout=3, retries={"max_attempts": 1}
 
 def connect(region: str, service: str = "dynamodb") -> Any:
     """A client of the Region. On AWS the variable is not set, and the SDK knows the address."""
-    return boto3.client(service, region_name=region, endpoint_url=os.environ.get("AWS_ENDPOINT_URL"), config=SETTINGS)
+    return boto3.client(service, region_name=region, endpoint_url=os.environ.get("AWS_ENDPOINT_URL_DYNAMODB"),
+                        config=SETTINGS)
 
 
 def table_in(region: str, name: str = NAME) -> Any:
-    return boto3.resource("dynamodb", region_name=region, endpoint_url=os.environ.get("AWS_ENDPOINT_URL"),
+    return boto3.resource("dynamodb", region_name=region, endpoint_url=os.environ.get("AWS_ENDPOINT_URL_DYNAMODB"),
                           config=SETTINGS).Table(name)
 
 

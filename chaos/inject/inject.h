@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "chaos/live/cluster.h"
+#include "chaos/live/door.h"
 #include "chaos/run/outcome.h"
 #include "chaos/scenario/scenario.h"
 #include "net/loop.h"
@@ -23,6 +24,7 @@ struct inject;
 
 struct inject_config {
     struct loop *loop;
+    struct door *door;       /* NULL: the cluster has none */
     struct cluster *cluster; /* its sites are the scenario's Regions, in order of place */
     const struct scenario *scenario;
     struct outcome *outcome; /* faults and events go there */

@@ -57,6 +57,7 @@ struct fault {
     struct { /* hits that the Region's process has counted; those of processes that are gone */
         uint64_t now, before;
         uint64_t closed_now, closed_before; /* link.corrupt: streams that ended by it */
+        uint64_t door;                      /* client.block: counted by the front door */
     } hits[PLACES_MAX];
     int8_t rule[PLACES_MAX]; /* of the disk; -1: none */
     uint8_t asked; /* bits: Regions whose clock was told with its share in it, not read back */

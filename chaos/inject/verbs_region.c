@@ -63,7 +63,8 @@ static json_t *rule_of(const struct fault *fault, uint8_t place)
 {
     enum scenario_verb verb = fault->spec->verb;
     if (verb == VERB_CLIENT_BLOCK)
-        return json_pack("{s:s, s:s}", "kind", "clients", "how", how_name(fault->spec->how));
+        return json_pack("{s:s, s:s, s:b}", "kind", "clients", "how", how_name(fault->spec->how),
+                         "direct", true);
     if (verb == VERB_API_THROTTLE)
         return error_rule(fault, "ProvisionedThroughputExceededException");
     if (verb == VERB_API_ERROR)
@@ -109,23 +110,47 @@ bool fault_places_settled(struct fault *fault)
     return true;
 }
 
-static bool rule_begin(struct fault *fault)
+static void take_door_hits(struct fault *fault, struct place *place)
 {
-    fault_change_places(fault, place_changed);
-    return true;
+    const struct door *door = fault->inject->config.door;
+    uint64_t hits = door == NULL ? 0 : door_block_hits(door, place->site, fault->spec->id);
+    if (hits > 0)
+        fault->hits[place->index].door = hits;
 }
 
-static void rule_end(struct fault *fault)
+static void tell_door(struct fault *fault, struct place *place)
 {
+    struct door *door = fault->inject->config.door;
+    if (door == NULL)
+        return;
+    take_door_hits(fault, place); /* the door forgets a rule that ends */
+    json_t *rules = region_faults(place);
+    char *text = json_dumps(rules, JSON_COMPACT);
+    door_block(door, place->site, bytes_text(text));
+    free(text);
+    json_decref(rules);
+}
+
+static void rule_changed(struct fault *fault)
+{
+    if (fault->spec->verb == VERB_CLIENT_BLOCK)
+        fault_each_place(fault, tell_door);
     fault_change_places(fault, place_changed);
+}
+
+static bool rule_begin(struct fault *fault)
+{
+    rule_changed(fault);
+    return true;
 }
 
 static void rule_evidence(struct fault *fault)
 {
     enum scenario_verb verb = fault->spec->verb;
     uint64_t hits = 0, closed = 0;
+    fault_each_place(fault, take_door_hits);
     for (uint8_t i = 0; i < fault->inject->place_count; i++) {
-        hits += fault->hits[i].now + fault->hits[i].before;
+        hits += fault->hits[i].now + fault->hits[i].before + fault->hits[i].door;
         closed += fault->hits[i].closed_now + fault->hits[i].closed_before;
     }
     bool of_api = verb == VERB_API_ERROR || verb == VERB_API_THROTTLE;
@@ -147,7 +172,7 @@ static void rule_evidence(struct fault *fault)
 }
 
 const struct verb verb_rule = {.begin = rule_begin,
-                               .end = rule_end,
+                               .end = rule_changed,
                                .settled = fault_places_settled,
                                .evidence = rule_evidence};
 

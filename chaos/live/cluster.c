@@ -16,7 +16,7 @@
 #include "conflict/base/check.h"
 #include "conflict/base/plant.h"
 
-enum { STOP_GRACE_MS = 5000, NAME_MAX_LEN = 96, KEPT_MAX = 2 + SETTING_COUNT };
+enum { STOP_GRACE_MS = 5000, NAME_MAX_LEN = 96, KEPT_MAX = 2 + SETTING_COUNT, VARIABLES_MAX = 8 };
 
 static const char *const state_names[] = {"starting", "running", "paused", "dead"};
 
@@ -103,6 +103,20 @@ static size_t limit_arguments(const char *limits, char *ret[CONFIG_LIMITS_MAX])
     return count;
 }
 
+static struct process *start_process(struct site *site, char *const argv[])
+{
+    const struct cluster *cluster = site->cluster;
+    const struct process_events events = {on_ready, on_exited, site, cluster->log_fd};
+    char word[sizeof(DOOR_WORD_VARIABLE "=") + DOOR_WORD_LEN];
+    snprintf(word, sizeof(word), DOOR_WORD_VARIABLE "=%s", cluster->door_word);
+    const char *environment[VARIABLES_MAX + 1] = {word};
+    for (size_t i = 0; site->environment != NULL && site->environment[i] != NULL; i++) {
+        check(i + 1 < VARIABLES_MAX);
+        environment[i + 1] = site->environment[i];
+    }
+    return process_start_with(cluster->loop, argv, environment, &events);
+}
+
 static bool site_start(struct site *site)
 {
     struct cluster *cluster = site->cluster;
@@ -162,10 +176,9 @@ static bool site_start(struct site *site)
     }
 #endif
     argv[count] = NULL;
-    const struct process_events events = {on_ready, on_exited, site, cluster->log_fd};
     site->end_expected = false;
     site->starts++;
-    site->process = process_start_with(cluster->loop, argv, site->environment, &events);
+    site->process = start_process(site, argv);
     while (owned > 0)
         free(own[--owned]);
     site->state = site->process == NULL ? SITE_DEAD : SITE_STARTING;
@@ -348,6 +361,9 @@ bool cluster_init(struct cluster *cluster, struct loop *loop, const struct confi
                                 .changed_context = changed_context};
     uint32_t count = config->region_count + config->witness_count;
     check(config->region_count > 0);
+    unsigned long long word; /* not from the seed, which clients know */
+    check(uv_random(NULL, NULL, &word, sizeof(word), 0, NULL) == 0);
+    snprintf(cluster->door_word, sizeof(cluster->door_word), "%0*llx", DOOR_WORD_LEN, word);
     check(uv_timer_init(&loop->uv, &cluster->stop_timer) == 0);
     cluster->stop_timer.data = cluster;
     proxy_set_init(&cluster->proxies, loop, config->seed);

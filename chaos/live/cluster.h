@@ -17,6 +17,7 @@
 #include "conflict/base/list.h"
 #include "net/client.h"
 #include "net/loop.h"
+#include "region/api/door_word.h"
 
 enum region_state { SITE_STARTING, SITE_RUNNING, SITE_PAUSED, SITE_DEAD };
 
@@ -65,6 +66,7 @@ struct cluster {
     uint32_t link_count;
     struct proxy_set proxies; /* links first, then those that users make */
     int log_fd;               /* what the processes log goes there; 0: to our standard error */
+    char door_word[DOOR_WORD_LEN + 1];
     bool stopping, killing;
     uv_timer_t stop_timer;
     void (*changed)(void *context, struct site *site, const char *line);

@@ -7,6 +7,10 @@
  * region and the answer says so. Request and answer pass unchanged. A dead region drops the
  * connection and a paused one hangs, as they would without the door.
  *
+ * The door never sends a request twice (RFC 9110, 9.2.2): if the connection to the Region breaks,
+ * the door closes the client's. It applies `client.block` itself, because its clients share the
+ * connections to a Region, and the Region cannot tell old clients from new ones.
+ *
  * Only programs on a region's own machine may change its clock and faults. To the region, all that
  * comes through the door comes from that machine, so the door does not pass on those routes. */
 
@@ -20,19 +24,11 @@ struct door *door_open(struct cluster *cluster, const char *address, struct buf 
 uint16_t door_port(const struct door *door);
 void door_close(struct door *door);
 
-enum door_choice {
-    DOOR_FOUND,
-    DOOR_ASSUMED,
-    DOOR_MISMATCH,
-    DOOR_UNKNOWN,
-    DOOR_WITNESS,
-    DOOR_ADMIN /* /tidemark/...: only a region's own port has these routes */
-};
-
-/* Where a request goes. `signed_for` and `named` are the regions that the signature and the Host
- * name. */
-enum door_choice door_choose(struct cluster *cluster, const struct http_request *request,
-                             struct bytes *ret_signed_for, struct bytes *ret_named,
-                             struct site **ret);
+/* Replaces the rules for this Region's clients. `rules` is a body of `PUT /tidemark/faults`; the
+ * door applies those of kind `clients`. A list that a Region refuses changes nothing here either.
+ */
+void door_block(struct door *door, const struct site *site, struct bytes rules);
+/* Requests and answers that the rule has kept back; 0 if it does not hold now. */
+uint64_t door_block_hits(const struct door *door, const struct site *site, const char *id);
 
 #endif

@@ -195,6 +195,7 @@ static void open_parts(struct run *run)
     const struct inject_config inject = {.loop = &run->loop,
                                          .cluster = &run->cluster,
                                          .scenario = run->scenario,
+                                         .door = run->door,
                                          .outcome = &run->outcome,
                                          .undo = run->output.undo,
                                          .seed = run->options->seed,

@@ -88,6 +88,10 @@ void write_begin(struct region *region, struct op *op, uint64_t token)
     for (uint32_t i = 0; i < op->key_count; i++)
         table_of(op->keys[i].table)->users++;
     for (uint32_t i = 0, count = op->key_count; i < count; i++) {
+        if (op->keys[i].unprocessed) { /* struck by a fault */
+            request_settle(region, request);
+            continue;
+        }
         if (op->keys[i].table->mode == TABLE_STRONG) {
             strong_write(region, request, i);
             continue;

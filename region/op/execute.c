@@ -53,7 +53,7 @@ static void execute_batch_get(struct op *op, struct op_key *key, struct bytes it
     (void)ret;
     const struct op_group *group = &op->groups[key->group];
     size_t size = item_size(item);
-    if (op->batch_bytes + size > BATCH_GET_BYTES_MAX ||
+    if (key->unprocessed || op->batch_bytes + size > BATCH_GET_BYTES_MAX ||
         partition_bytes(op, key) + size > BATCH_GET_PARTITION_BYTES_MAX) {
         key->unprocessed = true;
         return;

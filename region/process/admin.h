@@ -10,10 +10,10 @@
 #include <stdint.h>
 
 #include "net/server.h"
+#include "region/api/faults.h"
 #include "region/process/clock.h"
 #include "region/process/config.h"
 #include "region/process/driver.h"
-#include "region/process/faults.h"
 #include "region/process/log.h"
 #include "region/process/metrics.h"
 #include "region/process/peers.h"

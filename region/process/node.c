@@ -10,10 +10,11 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "net/server.h"
+#include "region/api/door_word.h"
+#include "region/api/faults.h"
 #include "region/process/admin.h"
 #include "region/process/clock.h"
 #include "region/process/driver.h"
-#include "region/process/faults.h"
 #include "region/process/metrics.h"
 #include "region/process/peers.h"
 #include "region/process/serve.h"
@@ -199,6 +200,7 @@ struct node *node_open(struct loop *loop, const struct config *config, const str
     node->serve = serve_new(config, loop, &node->metrics, seeds[1]);
     node->peers = peers_new(loop, config, log, seeds[2]);
     faults_init(&node->faults, seeds[3]);
+    serve_set_door_word(node->serve, getenv(DOOR_WORD_VARIABLE));
     serve_set_faults(node->serve, &node->faults);
     peers_set_faults(node->peers, &node->faults);
 

@@ -9,9 +9,9 @@
 
 #include "net/grpc.h"
 #include "net/loop.h"
+#include "region/api/faults.h"
 #include "region/process/config.h"
 #include "region/process/driver.h"
-#include "region/process/faults.h"
 #include "region/process/log.h"
 
 struct peers;

@@ -10,8 +10,8 @@
 #include "conflict/base/list.h"
 #include "net/cors.h"
 #include "region/api/api.h"
+#include "region/api/door_word.h"
 #include "region/api/json.h"
-#include "region/op/transact.h"
 
 #define CONTENT_TYPE "application/x-amz-json-1.0"
 
@@ -35,6 +35,7 @@ struct serve {
     struct loop *loop;
     struct metrics *metrics;
     bool witness;
+    struct bytes door_word;   /* empty: there is no front door */
     struct driver *driver;    /* NULL: not ready */
     uint64_t id_high, id_low; /* of request ids */
     struct list spares, pending;
@@ -145,14 +146,24 @@ static void hold(struct serve *serve, struct request *request, struct op *op)
     serve->held_count++;
 }
 
+static bool has_faults(const struct serve *serve)
+{
+    return serve->faults && serve->faults->count > 0;
+}
+
+static enum faults_verdict strike_client(struct serve *serve, const struct exchange *exchange)
+{
+    struct bytes value = http_request_header(exchange_request(exchange), DOOR_WORD_HEADER);
+    return faults_client(serve->faults, exchange_connection(exchange),
+                         door_word_digit(serve->door_word, value) != DOOR_WORD_ABSENT);
+}
+
 /* Whether a fault has seen to the request. */
 static bool strike_request(struct serve *serve, struct exchange *exchange)
 {
-    struct bytes target = http_request_header(exchange_request(exchange), "x-amz-target");
-    enum api_error error = API_OK;
-    switch (faults_request(serve->faults, exchange_connection(exchange), target, &error)) {
+    switch (strike_client(serve, exchange)) {
     case FAULTS_PASS:
-        return false;
+        break;
     case FAULTS_DROP:
         exchange_abort(exchange);
         return true;
@@ -162,32 +173,17 @@ static bool strike_request(struct serve *serve, struct exchange *exchange)
         hold(serve, request, NULL);
         return true;
     }
-    case FAULTS_FAIL:
+    }
+    struct bytes target = http_request_header(exchange_request(exchange), "x-amz-target");
+    enum api_error error = faults_request(serve->faults, target);
+    if (error != API_OK)
         answer_all(serve, exchange, error, faults_error_text(error));
-        return true;
-    }
-    unreachable();
-}
-
-/* Whether a fault has cancelled the transaction. */
-static bool strike_actions(struct serve *serve, struct op *op)
-{
-    bool cancelled = false;
-    for (uint32_t i = 0; i < op->key_count; i++) {
-        enum api_error error = faults_action(serve->faults, op->kind);
-        if (error == API_OK)
-            continue;
-        op_fail(&op->transaction->actions[i].op, error, "%s", faults_error_text(error));
-        cancelled = true;
-    }
-    if (cancelled)
-        transact_cancel(op);
-    return cancelled;
+    return error != API_OK;
 }
 
 void serve_request(struct serve *serve, struct exchange *exchange)
 {
-    if (serve->faults && serve->faults->count > 0 && strike_request(serve, exchange))
+    if (has_faults(serve) && strike_request(serve, exchange))
         return;
     if (cors_is_preflight(exchange_request(exchange))) {
         buf_reset(&serve->body);
@@ -225,8 +221,7 @@ void serve_request(struct serve *serve, struct exchange *exchange)
     }
     struct op *op = api_parse(&serve->api, &api, &request->arena);
     if (op->result.error != API_OK || op->answered ||
-        (serve->faults && serve->faults->count > 0 && op_shape(op->kind) == OP_SHAPE_TRANSACTION &&
-         strike_actions(serve, op))) {
+        (has_faults(serve) && !faults_admit(serve->faults, op))) {
         finish(serve, request, op);
         return;
     }
@@ -240,9 +235,8 @@ void serve_request(struct serve *serve, struct exchange *exchange)
 /* An answer on its way out, past the faults. */
 static void give(struct serve *serve, struct request *request, struct op *op)
 {
-    enum faults_verdict verdict = FAULTS_PASS;
-    if (serve->faults && serve->faults->count > 0)
-        verdict = faults_answer(serve->faults, exchange_connection(request->exchange));
+    enum faults_verdict verdict =
+        has_faults(serve) ? strike_client(serve, request->exchange) : FAULTS_PASS;
     if (verdict == FAULTS_DROP)
         drop(serve, request);
     else if (verdict == FAULTS_HOLD)
@@ -270,13 +264,18 @@ void serve_release(struct serve *serve)
         struct exchange *exchange = request->exchange;
         if (request->op) {
             give(serve, request, request->op);
-        } else if (exchange_gone(exchange)) {
+        } else if (exchange_abandoned(exchange)) {
             drop(serve, request); /* nobody waits for it any more: it is not carried out */
         } else {
             request_recycle(serve, request);
             serve_request(serve, exchange);
         }
     }
+}
+
+void serve_set_door_word(struct serve *serve, const char *word)
+{
+    serve->door_word = word ? bytes_text(word) : BYTES_NONE;
 }
 
 void serve_set_faults(struct serve *serve, struct faults *faults)

@@ -9,9 +9,9 @@
 #include <stdbool.h>
 
 #include "net/server.h"
+#include "region/api/faults.h"
 #include "region/process/config.h"
 #include "region/process/driver.h"
-#include "region/process/faults.h"
 #include "region/process/metrics.h"
 
 struct serve;
@@ -26,6 +26,8 @@ struct serve *serve_new(const struct config *config, struct loop *loop, struct m
                         uint64_t seed);
 void serve_free(struct serve *serve);
 
+/* See region/api/door_word.h. Borrowed; NULL, as at first: no request is from the front door. */
+void serve_set_door_word(struct serve *serve, const char *word);
 /* What clients meet on the way in and out; NULL, as at first: nothing. */
 void serve_set_faults(struct serve *serve, struct faults *faults);
 /* The faults have changed: what they held back goes on, unless they still hold it. */

@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "conflict/base/check.h"
-#include "region/process/faults.h"
+#include "region/api/faults.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -14,7 +14,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct faults faults;
     struct buf text;
-    enum api_error error = API_OK;
     buf_init(&text);
     faults_init(&faults, size);
     bool good = faults_set(&faults, bytes_make(data, size), 5, &text);
@@ -23,9 +22,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check(faults.count <= FAULTS_MAX);
     for (uint64_t i = 0; i < 10; i++) {
         (void)faults_message(&faults, (uint16_t)i);
-        if (faults_request(&faults, i, bytes_make(data, size), &error) == FAULTS_FAIL)
-            check(error != API_OK && faults_error_text(error) != NULL);
-        (void)faults_answer(&faults, i);
+        check(faults_error_text(faults_request(&faults, bytes_make(data, size))) != NULL);
+        (void)faults_client(&faults, i, i % 2 == 0);
     }
     faults_write(&faults, &text);
     buf_deinit(&text);

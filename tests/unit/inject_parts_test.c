@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What needs no cluster: which links a fault means, what is done to files, what an undo list
- * undoes.
- */
+ * undoes. */
 
 #include <errno.h>
 #include <fcntl.h>

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "chaos/live/control.h"
-#include "chaos/live/door.h"
+#include "chaos/live/door_route.h"
 #include "chaos/live/render.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "conflict/region_id.h"
-#include "region/process/faults.h"
+#include "region/api/faults.h"
 
 static struct faults faults;
 
@@ -199,8 +199,7 @@ static void strikes_come_in_runs(void **state)
 
 static enum faults_verdict ask(uint64_t connection)
 {
-    enum api_error error;
-    return faults_request(&faults, connection, bytes_text("DynamoDB_20120810.PutItem"), &error);
+    return faults_client(&faults, connection, false);
 }
 
 static void clients_are_struck(void **state)
@@ -209,7 +208,7 @@ static void clients_are_struck(void **state)
     assert_true(set("{\"faults\":[{\"id\":\"c\",\"kind\":\"clients\",\"how\":\"refuse\"}]}", 7));
     assert_int_equal(ask(7), FAULTS_PASS);
     assert_int_equal(ask(8), FAULTS_DROP);
-    assert_int_equal(faults_answer(&faults, 8), FAULTS_DROP);
+    assert_int_equal(faults_client(&faults, 8, true), FAULTS_DROP);
     /* The same one again, later: it is still that of before. */
     assert_true(set("{\"faults\":[{\"id\":\"c\",\"kind\":\"clients\",\"how\":\"refuse\"}]}", 20));
     assert_int_equal(ask(8), FAULTS_DROP);
@@ -228,26 +227,24 @@ static void clients_are_struck(void **state)
 static void requests_are_struck(void **state)
 {
     (void)state;
-    enum api_error error = API_OK;
     assert_true(
         set("{\"faults\":[{\"id\":\"e\",\"kind\":\"error\",\"error\":\"ThrottlingException\","
             "\"operations\":[\"PutItem\",\"Query\"]}]}",
             0));
     static const struct {
         const char *target;
-        enum faults_verdict verdict;
+        enum api_error error;
     } requests[] = {
-        {"DynamoDB_20120810.PutItem", FAULTS_FAIL},
-        {"DynamoDB_20120810.Query", FAULTS_FAIL},
-        {"DynamoDB_20120810.GetItem", FAULTS_PASS},
-        {"PutItem", FAULTS_PASS},
-        {"", FAULTS_PASS},
-        {"DynamoDB_20120810.", FAULTS_PASS},
+        {"DynamoDB_20120810.PutItem", API_THROTTLING},
+        {"DynamoDB_20120810.Query", API_THROTTLING},
+        {"DynamoDB_20120810.GetItem", API_OK},
+        {"PutItem", API_OK},
+        {"", API_OK},
+        {"DynamoDB_20120810.", API_OK},
     };
     for (size_t i = 0; i < sizeof(requests) / sizeof(*requests); i++)
-        assert_int_equal(faults_request(&faults, 1, bytes_text(requests[i].target), &error),
-                         requests[i].verdict);
-    assert_int_equal(error, API_THROTTLING);
+        assert_int_equal(faults_request(&faults, bytes_text(requests[i].target)),
+                         requests[i].error);
     assert_int_equal(faults.rules[0].hits, 2);
     for (enum api_error each = API_OK + 1; each < API_ERROR_COUNT; each++)
         assert_true(strlen(faults_error_text(each)) > 10);

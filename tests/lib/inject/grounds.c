@@ -364,7 +364,10 @@ void grounds_open(struct grounds *grounds, const char *text, bool strong)
     if (!cluster_init(&grounds->cluster, &grounds->loop, &grounds->config, programs, grounds->data,
                       on_changed, grounds, &error))
         fail_msg("%.*s", (int)error.len, (const char *)error.at);
+    grounds->door = door_open(&grounds->cluster, "127.0.0.1:0", &error);
+    assert_non_null(grounds->door);
     struct inject_config config = {.loop = &grounds->loop,
+                                   .door = grounds->door,
                                    .cluster = &grounds->cluster,
                                    .scenario = &grounds->scenario,
                                    .outcome = &grounds->outcome,
@@ -397,6 +400,7 @@ void grounds_close(struct grounds *grounds)
     grounds_run_until(grounds, all_stopped, grounds);
     inject_free(grounds->inject);
     assert_int_not_equal(access(grounds->undo, F_OK), 0);
+    door_close(grounds->door);
     cluster_deinit(&grounds->cluster);
     uv_timer_stop(&grounds->pulse);
     uv_close((uv_handle_t *)&grounds->pulse, NULL);

@@ -16,6 +16,7 @@ struct grounds {
     struct scenario scenario;
     struct outcome outcome;
     struct cluster cluster;
+    struct door *door;
     struct inject *inject;
     char data[64], undo[128];
     uv_timer_t pulse;

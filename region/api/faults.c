@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* See faults.h. The body is a list of rules; a table says which members each kind has. Rules apply
- * in their order: of requests, the first that strikes decides; messages meet all of them. */
+/* Reads and writes the list of rules; faults_strike.c applies them. A list is taken whole or not at
+ * all. */
 
-#include "region/process/faults.h"
+#include "region/api/faults.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -84,6 +84,23 @@ static bool read_share(const json_t *json, double *ret)
     return (!share || json_is_number(share)) && *ret > 0 && *ret <= 1;
 }
 
+static bool read_direct(const json_t *json, bool *ret)
+{
+    const json_t *direct = json_object_get(json, "direct");
+    *ret = json_is_true(direct);
+    return !direct || json_is_boolean(direct);
+}
+
+static bool read_table(const json_t *json, struct fault_rule *rule)
+{
+    const json_t *table = json_object_get(json, "table");
+    size_t len = json_string_length(table);
+    if (len == 0 || len > TABLE_NAME_MAX)
+        return !table;
+    memcpy(rule->table, json_string_value(table), len);
+    return true;
+}
+
 static const char *read_message(const json_t *json, struct fault_rule *rule)
 {
     const char *peer = text_of(json, "peer");
@@ -119,12 +136,14 @@ static const char *read_body(const json_t *json, struct fault_rule *rule)
         if (!read_choice(json, "how", how_names, sizeof(how_names) / sizeof(*how_names), &how))
             return "how is to be cut, blackhole, refuse or reset";
         rule->how = (enum faults_how)how;
-        return NULL;
+        return read_direct(json, &rule->direct) ? NULL : "direct is to be true or false";
     case FAULTS_ERROR:
         if (!read_error(json, &rule->error))
             return "error is to be an error's name, such as InternalServerError";
         if (!read_operations(json, &rule->operations))
             return "operations is to be a list of operations' names, such as PutItem";
+        if (!read_table(json, rule))
+            return "table is to be a text of 1 to 255 bytes";
         return read_share(json, &rule->share) ? NULL : "share is to be above 0 and at most 1";
     }
     return "unknown";
@@ -133,8 +152,9 @@ static const char *read_body(const json_t *json, struct fault_rule *rule)
 /* NULL, or what is wrong. */
 static const char *read_rule(const json_t *json, struct fault_rule *rule)
 {
-    static const char *const members[] = {"id",       "kind", "how",   "error",      "operations",
-                                          "delay_ms", "peer", "share", "correlation"};
+    static const char *const members[] = {"id",          "kind",     "how",  "error",
+                                          "operations",  "delay_ms", "peer", "share",
+                                          "correlation", "direct",   "table"};
     const char *id = text_of(json, "id");
     size_t known = 0;
     unsigned kind;
@@ -231,184 +251,4 @@ void faults_write(const struct faults *faults, struct buf *to)
     buf_append_text(to, "],\"ended\":[");
     write_rules(faults->ended, faults->ended_count, to);
     buf_append_text(to, "]}\n");
-}
-
-/* ---- Striking ---- */
-
-/* With a correlation, strikes come in runs: a chain of two states, in which the share of those that
- * are struck stays what it is and each resembles the one before so much. (netem mixes the draws
- * instead, and then no longer strikes as often as it was told to.) */
-static bool strikes(struct faults *faults, struct fault_rule *rule)
-{
-    double share = rule->share;
-    if (rule->begun && rule->struck)
-        share += rule->correlation * (1 - share);
-    else if (rule->begun)
-        share -= rule->correlation * share;
-    rule->struck = share >= 1 || rng_unit(&faults->rng) < share;
-    rule->begun = true;
-    rule->hits += rule->struck;
-    return rule->struck;
-}
-
-/* What a rule on clients does to one of them. */
-static enum faults_verdict meet(struct fault_rule *rule, uint64_t connection)
-{
-    bool concerned = rule->how == FAULTS_REFUSE  ? connection > rule->since
-                     : rule->how == FAULTS_RESET ? connection <= rule->since
-                                                 : true;
-    if (!concerned)
-        return FAULTS_PASS;
-    rule->hits++;
-    return rule->how == FAULTS_BLACKHOLE ? FAULTS_HOLD : FAULTS_DROP;
-}
-
-enum faults_verdict faults_answer(struct faults *faults, uint64_t connection)
-{
-    enum faults_verdict verdict = FAULTS_PASS;
-    for (uint32_t i = 0; i < faults->count && verdict == FAULTS_PASS; i++) {
-        if (faults->rules[i].kind == FAULTS_CLIENTS)
-            verdict = meet(&faults->rules[i], connection);
-    }
-    return verdict;
-}
-
-static enum op_kind kind_of(struct bytes target)
-{
-    const uint8_t *dot = target.len > 0 ? memchr(target.at, '.', target.len) : NULL;
-    return dot ? op_find(bytes_make(dot + 1, target.len - (size_t)(dot + 1 - target.at)))
-               : OP_KIND_COUNT;
-}
-
-static bool concerns(const struct fault_rule *rule, enum op_kind kind)
-{
-    return rule->kind == FAULTS_ERROR &&
-           (rule->operations == 0 ||
-            (kind != OP_KIND_COUNT && (rule->operations >> kind & 1) != 0));
-}
-
-/* Of a transaction some errors are told as the reason why one of its actions has cancelled it. */
-static bool cancels(enum op_kind kind, enum api_error error)
-{
-    return kind != OP_KIND_COUNT && op_shape(kind) == OP_SHAPE_TRANSACTION &&
-           (error == API_THROTTLED || error == API_THROTTLING || error == API_CONDITION_FAILED ||
-            error == API_TRANSACTION_CONFLICT || error == API_COLLECTION_TOO_LARGE);
-}
-
-enum faults_verdict faults_request(struct faults *faults, uint64_t connection, struct bytes target,
-                                   enum api_error *ret_error)
-{
-    enum faults_verdict verdict = faults_answer(faults, connection);
-    enum op_kind kind = kind_of(target);
-    for (uint32_t i = 0; i < faults->count && verdict == FAULTS_PASS; i++) {
-        struct fault_rule *rule = &faults->rules[i];
-        if (!concerns(rule, kind) || cancels(kind, rule->error) || !strikes(faults, rule))
-            continue;
-        *ret_error = rule->error;
-        verdict = FAULTS_FAIL;
-    }
-    return verdict;
-}
-
-enum api_error faults_action(struct faults *faults, enum op_kind kind)
-{
-    for (uint32_t i = 0; i < faults->count; i++) {
-        struct fault_rule *rule = &faults->rules[i];
-        if (concerns(rule, kind) && cancels(kind, rule->error) && strikes(faults, rule))
-            return rule->error;
-    }
-    return API_OK;
-}
-
-struct faults_message faults_message(struct faults *faults, uint16_t peer)
-{
-    struct faults_message message = {.delay_ms = 0};
-    for (uint32_t i = 0; i < faults->count; i++) {
-        struct fault_rule *rule = &faults->rules[i];
-        if (rule->kind > FAULTS_REORDER || (rule->peer != REGION_ID_NONE && rule->peer != peer) ||
-            !strikes(faults, rule))
-            continue;
-        message.lost |= rule->kind == FAULTS_LOSS;
-        message.twice |= rule->kind == FAULTS_DUPLICATE;
-        message.corrupt |= rule->kind == FAULTS_CORRUPT;
-        if (rule->kind == FAULTS_CORRUPT)
-            message.luck = rng_next(&faults->rng);
-        if (rule->kind == FAULTS_REORDER && rule->delay_ms > message.delay_ms)
-            message.delay_ms = rule->delay_ms;
-    }
-    return message;
-}
-
-static void count_closed(struct fault_rule *rules, uint32_t count, uint16_t peer)
-{
-    for (uint32_t i = 0; i < count; i++)
-        if (rules[i].kind == FAULTS_CORRUPT && rules[i].hits > 0 &&
-            (rules[i].peer == REGION_ID_NONE || rules[i].peer == peer))
-            rules[i].closed++;
-}
-
-void faults_stream_closed(struct faults *faults, uint16_t peer)
-{
-    count_closed(faults->rules, faults->count, peer);
-    count_closed(faults->ended, faults->ended_count, peer);
-}
-
-/* ---- Words ---- */
-
-const char *faults_error_text(enum api_error error)
-{
-    switch (error) {
-    case API_THROTTLED:
-        return "The level of configured provisioned throughput for the table was exceeded. "
-               "Consider increasing your provisioning level with the UpdateTable API.";
-    case API_THROTTLING:
-        return "Throughput exceeds the current capacity of your table or index. DynamoDB is "
-               "automatically scaling your table or index so please try again shortly. If "
-               "exceptions persist, check if you have a hot key: "
-               "https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/"
-               "bp-partition-key-design.html";
-    case API_COLLECTION_TOO_LARGE:
-        return "Collection size exceeded.";
-    case API_INTERNAL:
-        return "Internal server error";
-    case API_UNAVAILABLE:
-        return "The service is currently unavailable or busy.";
-    case API_CONDITION_FAILED:
-        return "The conditional request failed";
-    case API_RESOURCE_NOT_FOUND:
-        return "Requested resource not found";
-    case API_REPLICATED_WRITE_CONFLICT:
-        return "One or more items in this request are being modified by a request in another "
-               "Region.";
-    case API_TRANSACTION_CONFLICT:
-        return "Transaction is ongoing for the item";
-    case API_TRANSACTION_IN_PROGRESS:
-        return "The transaction with the given request token is already in progress.";
-    case API_LIMIT_EXCEEDED:
-        return "Too many operations for a given subscriber.";
-    case API_UNRECOGNIZED_CLIENT:
-        return "The security token included in the request is invalid.";
-    case API_EXPIRED_ITERATOR:
-        return "The provided iterator exceeds the maximum age allowed.";
-    case API_TRIMMED_DATA:
-        return "The data you are trying to access has been trimmed.";
-    case API_OK:
-    case API_VALIDATION:
-    case API_SERIALIZATION:
-    case API_UNKNOWN_OPERATION:
-    case API_UNKNOWN_RESOURCE:
-    case API_MISSING_TOKEN:
-    case API_INCOMPLETE_SIGNATURE:
-    case API_INVALID_SIGNATURE:
-    case API_ACCESS_DENIED:
-    case API_REQUEST_TOO_LARGE:
-    case API_RESOURCE_IN_USE:
-    case API_TABLE_NOT_FOUND:
-    case API_GLOBAL_TABLE_NOT_FOUND:
-    case API_TRANSACTION_CANCELED:
-    case API_IDEMPOTENT_MISMATCH:
-    case API_ERROR_COUNT:
-        break;
-    }
-    return "The request was refused by a fault that was set on this Region.";
 }

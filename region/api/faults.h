@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef REGION_FAULTS_H
-#define REGION_FAULTS_H
+#ifndef API_FAULTS_H
+#define API_FAULTS_H
 
 /* Faults that no proxy and no signal can bring about, for they need to know what a message and what
  * a request is: messages to a peer lost, doubled, damaged or overtaken; clients kept out while
@@ -36,9 +36,11 @@ struct fault_rule {
     char id[FAULTS_ID_MAX + 1]; /* its owner's name for it */
     enum faults_kind kind;
     enum faults_how how;
+    bool direct; /* CLIENTS: not for requests of the front door, which has the rule itself */
     enum api_error error;
-    uint16_t peer;       /* REGION_ID_NONE: all */
-    uint64_t operations; /* bit of enum op_kind; 0: all requests */
+    char table[TABLE_NAME_MAX + 1]; /* ERROR: only requests and keys of this table; empty: all */
+    uint16_t peer;                  /* REGION_ID_NONE: all */
+    uint64_t operations;            /* bit of enum op_kind; 0: all requests */
     uint64_t delay_ms;
     double share;
     double correlation; /* of what becomes of one message with what became of the last */
@@ -63,15 +65,15 @@ bool faults_set(struct faults *faults, struct bytes body, uint64_t newest_connec
 /* {"faults": [{"id", "kind", "hits", of corrupt: "closed"}], "ended": [...]} */
 void faults_write(const struct faults *faults, struct buf *to);
 
-enum faults_verdict { FAULTS_PASS, FAULTS_DROP, FAULTS_HOLD, FAULTS_FAIL /* *ret_error */ };
-/* A request that has come on this connection; target is its x-amz-target. */
-enum faults_verdict faults_request(struct faults *faults, uint64_t connection, struct bytes target,
-                                   enum api_error *ret_error);
-/* What cancels one action of a transaction of this kind, or API_OK. faults_request leaves to this
- * what a cancellation gives as a reason, such as throttling. */
-enum api_error faults_action(struct faults *faults, enum op_kind kind);
-/* An answer that is ready: never FAIL. */
-enum faults_verdict faults_answer(struct faults *faults, uint64_t connection);
+enum faults_verdict { FAULTS_PASS, FAULTS_DROP, FAULTS_HOLD };
+/* A request has come on this connection, or its answer is ready. */
+enum faults_verdict faults_client(struct faults *faults, uint64_t connection, bool from_door);
+/* The error for a request that is not parsed yet, or API_OK; target is its x-amz-target. */
+enum api_error faults_request(struct faults *faults, struct bytes target);
+/* Applies the rules that need the parsed request: those for one table, and those that strike single
+ * keys. A struck key of a batch becomes `unprocessed`; a struck action cancels its transaction.
+ * False: op->result holds an error, and nothing may be carried out. */
+bool faults_admit(struct faults *faults, struct op *op);
 /* What AWS says with that error. */
 const char *faults_error_text(enum api_error error);
 

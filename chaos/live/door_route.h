@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef LIVE_DOOR_ROUTE_H
+#define LIVE_DOOR_ROUTE_H
+
+/* Which Region a request at the front door is for. The door answers by itself if there is none. */
+
+#include "chaos/live/cluster.h"
+#include "net/server.h"
+
+struct door_route {
+    struct cluster *cluster;
+    uint64_t answers; /* numbers the request ids of our own answers */
+};
+
+/* NULL: the exchange is answered. *ret_assumed: the request names no Region. */
+struct site *door_route(struct door_route *route, struct exchange *exchange, bool *ret_assumed);
+/* server_handler.refuse */
+void door_route_refuse(void *context, int status, struct buf *body, const char **ret_content_type);
+
+enum door_choice {
+    DOOR_FOUND,
+    DOOR_ASSUMED,
+    DOOR_MISMATCH,
+    DOOR_UNKNOWN,
+    DOOR_WITNESS,
+    DOOR_SERVICE, /* for another service of AWS */
+    DOOR_ADMIN    /* /tidemark/...: only a region's own port has these routes */
+};
+
+/* Where a request goes. `signed_for` and `named` are the regions that the signature and the Host
+ * name. */
+enum door_choice door_choose(struct cluster *cluster, const struct http_request *request,
+                             struct bytes *ret_signed_for, struct bytes *ret_named,
+                             struct site **ret);
+
+#endif

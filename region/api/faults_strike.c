@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the rules of faults.h do to requests and messages. Rules apply in their order. The first
+ * rule that strikes a request, or a key, decides about it. A message meets all rules. */
+
+#include "region/api/faults.h"
+
+#include "conflict/region_id.h"
+#include "region/op/op_stream.h"
+#include "region/op/transact.h"
+
+/* ---- Striking ---- */
+
+/* With a correlation, strikes come in runs: a chain of two states, in which the share of those that
+ * are struck stays what it is and each resembles the one before so much. (netem mixes the draws
+ * instead, and then no longer strikes as often as it was told to.) */
+static bool draw(struct faults *faults, struct fault_rule *rule)
+{
+    double share = rule->share;
+    if (rule->begun && rule->struck)
+        share += rule->correlation * (1 - share);
+    else if (rule->begun)
+        share -= rule->correlation * share;
+    rule->struck = share >= 1 || rng_unit(&faults->rng) < share;
+    rule->begun = true;
+    return rule->struck;
+}
+
+static bool strikes(struct faults *faults, struct fault_rule *rule)
+{
+    bool struck = draw(faults, rule);
+    rule->hits += struck;
+    return struck;
+}
+
+/* What a rule on clients does to one of them. */
+static enum faults_verdict meet(struct fault_rule *rule, uint64_t connection)
+{
+    bool concerned = rule->how == FAULTS_REFUSE  ? connection > rule->since
+                     : rule->how == FAULTS_RESET ? connection <= rule->since
+                                                 : true;
+    if (!concerned)
+        return FAULTS_PASS;
+    rule->hits++;
+    return rule->how == FAULTS_BLACKHOLE ? FAULTS_HOLD : FAULTS_DROP;
+}
+
+enum faults_verdict faults_client(struct faults *faults, uint64_t connection, bool from_door)
+{
+    enum faults_verdict verdict = FAULTS_PASS;
+    for (uint32_t i = 0; i < faults->count && verdict == FAULTS_PASS; i++) {
+        if (faults->rules[i].kind == FAULTS_CLIENTS && !(from_door && faults->rules[i].direct))
+            verdict = meet(&faults->rules[i], connection);
+    }
+    return verdict;
+}
+
+static enum op_kind kind_of(struct bytes target)
+{
+    const uint8_t *dot = target.len > 0 ? memchr(target.at, '.', target.len) : NULL;
+    return dot ? op_find(bytes_make(dot + 1, target.len - (size_t)(dot + 1 - target.at)))
+               : OP_KIND_COUNT;
+}
+
+static bool concerns(const struct fault_rule *rule, enum op_kind kind)
+{
+    return rule->kind == FAULTS_ERROR &&
+           (rule->operations == 0 ||
+            (kind != OP_KIND_COUNT && (rule->operations >> kind & 1) != 0));
+}
+
+/* Whether AWS tells this error key by key: in a transaction as the reason for its cancellation, in
+ * a batch by giving the key back. Other errors, such as a denied access, fail the whole request. */
+static bool is_of_keys(enum op_kind kind, enum api_error error)
+{
+    bool busy =
+        error == API_THROTTLED || error == API_THROTTLING || error == API_TRANSACTION_CONFLICT;
+    if (kind == OP_BATCH_GET_ITEM || kind == OP_BATCH_WRITE_ITEM)
+        return busy || error == API_INTERNAL || error == API_UNAVAILABLE ||
+               error == API_REPLICATED_WRITE_CONFLICT;
+    return kind != OP_KIND_COUNT && op_shape(kind) == OP_SHAPE_TRANSACTION &&
+           (busy || error == API_CONDITION_FAILED || error == API_COLLECTION_TOO_LARGE);
+}
+
+enum api_error faults_request(struct faults *faults, struct bytes target)
+{
+    enum op_kind kind = kind_of(target);
+    for (uint32_t i = 0; i < faults->count; i++) {
+        struct fault_rule *rule = &faults->rules[i];
+        if (concerns(rule, kind) && rule->table[0] == 0 && !is_of_keys(kind, rule->error) &&
+            strikes(faults, rule))
+            return rule->error;
+    }
+    return API_OK;
+}
+
+static bool fail(struct op *op, enum api_error error)
+{
+    return op_fail(op, error, "%s", faults_error_text(error));
+}
+
+static bool names_table(const struct op *op, const char *table)
+{
+    for (uint32_t i = 0; i < op->group_count; i++)
+        if (bytes_is(op->groups[i].table_name, table))
+            return true;
+    bool of_stream = op->stream && op->kind != OP_LIST_STREAMS;
+    return bytes_is(of_stream ? op->stream->name.table : op->table_name, table);
+}
+
+/* Draws for each key that no earlier rule has struck. Returns how many this rule strikes. */
+static uint32_t strike_keys(struct faults *faults, struct fault_rule *rule, struct op *op)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < op->key_count; i++) {
+        struct op_key *key = &op->keys[i];
+        struct op *action = op->transaction ? &op->transaction->actions[i].op : NULL;
+        if ((action ? action->result.error != API_OK : key->unprocessed) ||
+            (rule->table[0] != 0 && !bytes_is(key->table_name, rule->table)) || !draw(faults, rule))
+            continue;
+        if (action)
+            fail(action, rule->error);
+        else
+            key->unprocessed = true;
+        count++;
+    }
+    rule->hits += count > 0;
+    return count;
+}
+
+bool faults_admit(struct faults *faults, struct op *op)
+{
+    uint32_t struck = 0;
+    for (uint32_t i = 0; i < faults->count; i++) {
+        struct fault_rule *rule = &faults->rules[i];
+        if (!concerns(rule, op->kind))
+            continue;
+        if (is_of_keys(op->kind, rule->error)) {
+            struck += strike_keys(faults, rule, op);
+            if (!op->transaction && struck == op->key_count)
+                return fail(op, rule->error);
+        } else if (rule->table[0] != 0 && names_table(op, rule->table) && strikes(faults, rule)) {
+            return fail(op, rule->error);
+        }
+    }
+    if (!op->transaction || struck == 0)
+        return true;
+    transact_cancel(op);
+    return false;
+}
+
+struct faults_message faults_message(struct faults *faults, uint16_t peer)
+{
+    struct faults_message message = {.delay_ms = 0};
+    for (uint32_t i = 0; i < faults->count; i++) {
+        struct fault_rule *rule = &faults->rules[i];
+        if (rule->kind > FAULTS_REORDER || (rule->peer != REGION_ID_NONE && rule->peer != peer) ||
+            !strikes(faults, rule))
+            continue;
+        message.lost |= rule->kind == FAULTS_LOSS;
+        message.twice |= rule->kind == FAULTS_DUPLICATE;
+        message.corrupt |= rule->kind == FAULTS_CORRUPT;
+        if (rule->kind == FAULTS_CORRUPT)
+            message.luck = rng_next(&faults->rng);
+        if (rule->kind == FAULTS_REORDER && rule->delay_ms > message.delay_ms)
+            message.delay_ms = rule->delay_ms;
+    }
+    return message;
+}
+
+static void count_closed(struct fault_rule *rules, uint32_t count, uint16_t peer)
+{
+    for (uint32_t i = 0; i < count; i++)
+        if (rules[i].kind == FAULTS_CORRUPT && rules[i].hits > 0 &&
+            (rules[i].peer == REGION_ID_NONE || rules[i].peer == peer))
+            rules[i].closed++;
+}
+
+void faults_stream_closed(struct faults *faults, uint16_t peer)
+{
+    count_closed(faults->rules, faults->count, peer);
+    count_closed(faults->ended, faults->ended_count, peer);
+}
+
+/* ---- Words ---- */
+
+const char *faults_error_text(enum api_error error)
+{
+    switch (error) {
+    case API_THROTTLED:
+        return "The level of configured provisioned throughput for the table was exceeded. "
+               "Consider increasing your provisioning level with the UpdateTable API.";
+    case API_THROTTLING:
+        return "Throughput exceeds the current capacity of your table or index. DynamoDB is "
+               "automatically scaling your table or index so please try again shortly. If "
+               "exceptions persist, check if you have a hot key: "
+               "https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/"
+               "bp-partition-key-design.html";
+    case API_COLLECTION_TOO_LARGE:
+        return "Collection size exceeded.";
+    case API_INTERNAL:
+        return "Internal server error";
+    case API_UNAVAILABLE:
+        return "The service is currently unavailable or busy.";
+    case API_CONDITION_FAILED:
+        return "The conditional request failed";
+    case API_RESOURCE_NOT_FOUND:
+        return "Requested resource not found";
+    case API_REPLICATED_WRITE_CONFLICT:
+        return "One or more items in this request are being modified by a request in another "
+               "Region.";
+    case API_TRANSACTION_CONFLICT:
+        return "Transaction is ongoing for the item";
+    case API_TRANSACTION_IN_PROGRESS:
+        return "The transaction with the given request token is already in progress.";
+    case API_LIMIT_EXCEEDED:
+        return "Too many operations for a given subscriber.";
+    case API_UNRECOGNIZED_CLIENT:
+        return "The security token included in the request is invalid.";
+    case API_EXPIRED_ITERATOR:
+        return "The provided iterator exceeds the maximum age allowed.";
+    case API_TRIMMED_DATA:
+        return "The data you are trying to access has been trimmed.";
+    case API_OK:
+    case API_VALIDATION:
+    case API_SERIALIZATION:
+    case API_UNKNOWN_OPERATION:
+    case API_UNKNOWN_RESOURCE:
+    case API_MISSING_TOKEN:
+    case API_INCOMPLETE_SIGNATURE:
+    case API_INVALID_SIGNATURE:
+    case API_ACCESS_DENIED:
+    case API_REQUEST_TOO_LARGE:
+    case API_RESOURCE_IN_USE:
+    case API_TABLE_NOT_FOUND:
+    case API_GLOBAL_TABLE_NOT_FOUND:
+    case API_TRANSACTION_CANCELED:
+    case API_IDEMPOTENT_MISMATCH:
+    case API_ERROR_COUNT:
+        break;
+    }
+    return "The request was refused by a fault that was set on this Region.";
+}

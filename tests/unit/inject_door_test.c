@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* client.block as the clients of the front door meet it, on a real cluster. */
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "tests/lib/inject/grounds.h"
+#include "tests/lib/net_raw.h"
+
+static struct grounds grounds;
+
+static int open_all(void **state)
+{
+    (void)state;
+    grounds_open(
+        &grounds,
+        "name: door\n"
+        "cluster: {mode: eventual, durability: os, regions: [us-east-1, us-east-2]}\n"
+        "phases:\n"
+        "  - name: all\n"
+        "    for: 1h\n"
+        "    faults:\n"
+        "      - {at: 0s, id: cut, do: client.block, region: us-east-1, how: cut}\n"
+        "      - {at: 0s, id: refuse, do: client.block, region: us-east-1, how: refuse}\n"
+        "      - {at: 0s, id: reset, do: client.block, region: us-east-1, how: reset}\n"
+        "      - {at: 0s, id: hold, do: client.block, region: us-east-1, how: blackhole}\n",
+        false);
+    grounds.load = false;
+    return 0;
+}
+
+static int close_all(void **state)
+{
+    (void)state;
+    grounds_close(&grounds);
+    return 0;
+}
+
+static struct raw *visit(void)
+{
+    return raw_open(&grounds.loop, door_port(grounds.door));
+}
+
+/* Each request tries to pass for one of the door's. */
+static struct raw *put_in(struct raw *raw, const char *region, const char *key)
+{
+    char body[100], text[500];
+    int len = snprintf(body, sizeof(body),
+                       "{\"TableName\":\"tab\",\"Item\":{\"pk\":{\"S\":\"%s\"}}}", key);
+    snprintf(text, sizeof(text),
+             "POST / HTTP/1.1\r\nHost: %s.localhost\r\nX-Amz-Target: DynamoDB_20120810.PutItem\r\n"
+             "Content-Type: application/x-amz-json-1.0\r\nContent-Length: %d\r\n"
+             "X-Tidemark-Journal: 00000000000000000\r\n\r\n%s",
+             region, len, body);
+    buf_reset(&raw->in);
+    raw_send(raw, text);
+    return raw;
+}
+
+static struct raw *put(struct raw *raw, const char *key)
+{
+    return put_in(raw, "us-east-1", key);
+}
+
+static bool served(struct raw *raw)
+{
+    raw_until(&grounds.loop, raw->ended || raw_has(raw, "\r\n\r\n{"));
+    assert_true(raw->in.len == 0 || raw_has(raw, "200 OK"));
+    return raw->in.len > 0;
+}
+
+static bool stored(const char *key)
+{
+    char body[100];
+    snprintf(body, sizeof(body), "{\"TableName\":\"tab\",\"Key\":{\"pk\":{\"S\":\"%s\"}}}", key);
+    assert_int_equal(grounds_api(&grounds, 0, "GetItem", body), 200);
+    return strstr(grounds.body, key) != NULL;
+}
+
+/* Returns when the Region has the rule, too. */
+static void block(const char *id)
+{
+    grounds_begin(&grounds, id);
+    do
+        assert_int_equal(grounds_ask(&grounds, 0, "GET", "/tidemark/faults", NULL, ""), 200);
+    while (strstr(grounds.body, "\"faults\":[]") != NULL);
+}
+
+static uint64_t held(void)
+{
+    return door_block_hits(grounds.door, &grounds.cluster.sites[0], "hold");
+}
+
+static void old_and_new_clients_are_told_apart(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *id, *evidence;
+        bool old_served, new_served;
+    } cases[] = {
+        {"refuse", "2 requests kept back", true, false},
+        {"reset", "1 request kept back", false, true},
+        {"cut", "3 requests kept back", false, false},
+    };
+    for (size_t i = 0; i < array_len(cases); i++) {
+        struct raw *old = visit();
+        assert_true(served(put(old, "before")));
+        block(cases[i].id);
+        struct raw *fresh = visit();
+        struct raw *direct = raw_open(&grounds.loop, grounds.cluster.sites[0].address.port);
+        assert_true(served(put_in(fresh, "us-east-2", "elsewhere")));
+        assert_int_equal(served(put(old, "old")), cases[i].old_served);
+        assert_int_equal(served(put(fresh, "fresh")), cases[i].new_served);
+        assert_int_equal(served(put(direct, "direct")), cases[i].new_served);
+        assert_string_equal(grounds_undo(&grounds, cases[i].id)->evidence, cases[i].evidence);
+        raw_close(old);
+        raw_close(fresh);
+        raw_close(direct);
+    }
+}
+
+static void a_held_request_is_dropped_with_its_client(void **state)
+{
+    (void)state;
+    block("hold");
+    struct raw *patient = put(visit(), "patient"), *hasty = put(visit(), "hasty");
+    raw_until(&grounds.loop, held() == 2);
+    tcp_finish(&hasty->tcp);
+    assert_false(served(hasty));
+    assert_int_equal(patient->in.len, 0);
+    assert_true(grounds_undo(&grounds, "hold")->effective);
+    assert_true(served(patient));
+    assert_true(stored("patient"));
+    assert_false(stored("hasty"));
+    raw_close(patient);
+    raw_close(hasty);
+}
+
+static void an_answer_on_its_way_is_held(void **state)
+{
+    (void)state;
+    struct buf error cleanup(buf_deinit) = {0};
+    struct site *site = &grounds.cluster.sites[0];
+    assert_true(site_pause(site, &error));
+    /* Two requests in one write: when the first is answered, the door has passed on the second. */
+    struct raw *raw = put(put_in(visit(), "us-east-2", "first"), "second");
+    assert_true(served(raw));
+    buf_reset(&raw->in);
+    grounds_begin(&grounds, "hold");
+    assert_true(site_resume(site, &error));
+    raw_until(&grounds.loop, held() == 1);
+    grounds_await(&grounds, 1, "Scan", "{\"TableName\":\"tab\"}", "second");
+    assert_int_equal(raw->in.len, 0);
+    grounds_undo(&grounds, "hold");
+    assert_true(served(raw));
+    raw_close(raw);
+}
+
+static void a_client_that_has_stopped_sending_is_answered(void **state)
+{
+    (void)state;
+    struct raw *raw = put(visit(), "half");
+    tcp_finish(&raw->tcp);
+    assert_true(served(raw));
+    raw_close(raw);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(old_and_new_clients_are_told_apart),
+        cmocka_unit_test(a_held_request_is_dropped_with_its_client),
+        cmocka_unit_test(an_answer_on_its_way_is_held),
+        cmocka_unit_test(a_client_that_has_stopped_sending_is_answered),
+    };
+    return cmocka_run_group_tests(tests, open_all, close_all);
+}

@@ -33,6 +33,9 @@ enum option_key {
     KEY_LIMITS,
     KEY_DISCARD,
     KEY_TABLE,
+    KEY_ERROR,
+    KEY_OPERATIONS,
+    KEY_PERCENT,
 };
 
 /* `up` reads its file first, whatever the order of the options. */
@@ -40,6 +43,7 @@ struct arguments {
     bool json, discard;
     const char *control, *regions, *port, *data, *witness, *durability, *clock, *listen, *config,
         *seed, *log_level, *mrsc_conflict, *limits, *table;
+    const char *error, *operations, *percent;
 };
 
 static const struct argp_option options[] = {
@@ -49,8 +53,13 @@ static const struct argp_option options[] = {
      "127.0.0.1:8474); for up: where it and the console in a browser listen, port 0 for any",
      1},
     {"json", KEY_JSON, NULL, 0, "Print JSON", 1},
-    {NULL, 0, NULL, 0, "For conflicts:", 4},
-    {"table", KEY_TABLE, "NAME", 0, "Only those of this table", 4},
+    {NULL, 0, NULL, 0, "For conflicts and api:", 4},
+    {"table", KEY_TABLE, "NAME", 0, "Only this table", 4},
+    {NULL, 0, NULL, 0, "For api:", 5},
+    {"error", KEY_ERROR, "NAME", 0,
+     "Default: InternalServerError; for throttle, ProvisionedThroughputExceededException", 5},
+    {"operations", KEY_OPERATIONS, "A,B", 0, "Only these, such as PutItem,Query", 5},
+    {"percent", KEY_PERCENT, "N", 0, "Of the requests, or of a batch's keys (default: 100)", 5},
     {NULL, 0, NULL, 0, "For up and region restart:", 3},
     {"discard-damaged-store", KEY_DISCARD, NULL, 0,
      "If a region's store is damaged, set it aside and start empty", 3},
@@ -97,6 +106,9 @@ static const char doc[] =
     "  region kill|restart R     end the process of R; start it again\n"
     "  region pause|resume R     freeze it; let it run on\n"
     "  region isolate|rejoin R   cut all its links, not its clients; heal them\n"
+    "  region wipe R             end the process of R and delete its data\n"
+    "  api fail|throttle R       R answers requests with an error\n"
+    "  api heal R                end that; with options, only faults that match\n"
     "  index delay R MS          global indexes of R follow so late; 0 ends it\n"
     "  stream split R TABLE      close the open shards of the table's stream in R\n"
     "  transaction hold R MS     transactions in R take at least so long; 0 ends it\n"
@@ -133,6 +145,9 @@ static const struct option_slot slots[] = {
     TEXT(KEY_LIMITS, limits),
     TRUTH(KEY_DISCARD, discard),
     TEXT(KEY_TABLE, table),
+    TEXT(KEY_ERROR, error),
+    TEXT(KEY_OPERATIONS, operations),
+    TEXT(KEY_PERCENT, percent),
 };
 
 static const struct option_command tidemark = {"tidemark",       options,   slots,
@@ -186,7 +201,7 @@ static int run_up(const struct arguments *arguments, const struct option_words *
         fprintf(stderr, "tidemark: up takes options only; came '%s'. `tidemark help` lists them.\n",
                 words->at[1]);
     else if (arguments->table != NULL)
-        fputs("tidemark: --table is for `tidemark conflicts` only\n", stderr);
+        fputs("tidemark: --table is for `tidemark conflicts` and `tidemark api` only\n", stderr);
     else if (!configure(&config, arguments, &error))
         tell_lines(buf_view(&error));
     else
@@ -239,9 +254,20 @@ int main(int argc, char **argv)
         option_help(&tidemark, asked ? stdout : stderr);
         return asked ? EXIT_DONE : EXIT_USAGE;
     }
+    if (strcmp(command, "api") != 0 &&
+        (arguments.error != NULL || arguments.operations != NULL || arguments.percent != NULL)) {
+        fputs("tidemark: --error, --operations and --percent are for `tidemark api` only\n",
+              stderr);
+        return EXIT_USAGE;
+    }
     if (strcmp(command, "up") == 0)
         return run_up(&arguments, &words);
-    const struct command_options asked = {arguments.control, arguments.json, arguments.discard,
-                                          arguments.table};
+    const struct command_options asked = {.control = arguments.control,
+                                          .json = arguments.json,
+                                          .discard_damaged_store = arguments.discard,
+                                          .table = arguments.table,
+                                          .error = arguments.error,
+                                          .operations = arguments.operations,
+                                          .percent = arguments.percent};
     return command_run(&asked, words.at, words.count);
 }

@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "chaos/live/paths.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -241,15 +242,6 @@ uint64_t disk_truncate(const char *directory, uint32_t files, uint64_t size)
 /* nftw has no context of its own. */
 static _Thread_local int wiped;
 
-static int remove_one(const char *path, const struct stat *status, int type, struct FTW *where)
-{
-    (void)status, (void)type;
-    if (where->level == 0) /* the directory itself stays */
-        return 0;
-    wiped++;
-    return remove(path);
-}
-
 static int count_one(const char *path, const struct stat *status, int type, struct FTW *where)
 {
     (void)path, (void)status, (void)type;
@@ -272,12 +264,12 @@ int disk_set_aside(struct disk *disk, const char *directory, const char *aside)
 
 int disk_wipe(struct disk *disk, const char *directory)
 {
-    wiped = 0;
-    if (nftw(directory, remove_one, 16, FTW_DEPTH | FTW_PHYS) != 0)
+    int removed = paths_empty(directory);
+    if (removed < 0)
         return -1;
     for (int i = 0; disk != NULL && i < DISK_FILES_MAX; i++)
         disk->control->files[i].used = 0;
-    return wiped;
+    return removed;
 }
 
 static bool copy_file(const char *from, const char *to)

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What others have done to the cluster meanwhile, by its control API, which is open to whoever
- * looks in: links cut, slowed or struck by toxics, Regions isolated, stopped or told to lag. None
- * of it is a fault of the scenario, and "all faults undone" has to be true when a run heals. So
- * healing undoes it, too, and says what it was: what it did before stays explained, and the run
- * comes to its end. Whoever wants a cut that outlasts healing wants a fault of the scenario. */
+ * looks in: links cut, slowed or struck by toxics, Regions isolated, stopped, told to lag or to
+ * fail requests. None of it is a fault of the scenario, and "all faults undone" has to be true when
+ * a run heals. So healing undoes it, too, and says what it was: what it did before stays explained,
+ * and the run comes to its end. Whoever wants a cut that outlasts healing wants a fault of the
+ * scenario. */
 
 #include <string.h>
 
@@ -53,6 +54,7 @@ uint32_t foreign_count(struct inject *inject)
     uint32_t count = 0;
     for (uint32_t i = 0; i < inject->place_count; i++) {
         count += inject->places[i].site->isolated || is_stopped(&inject->places[i]);
+        count += inject->places[i].site->api.faults.count;
         for (uint32_t j = 0; j < SETTING_COUNT; j++)
             count += is_set(&inject->places[i], j);
         for (uint32_t j = 0; j < inject->place_count; j++)
@@ -83,6 +85,11 @@ void foreign_heal(struct inject *inject)
         if (place->site->isolated) {
             note(inject, i, "%s was isolated%s", place->site->name, "");
             site_isolate(place->site, false);
+        }
+        if (place->site->api.faults.count > 0) {
+            note(inject, i, "%s was told %s", place->site->name, "to fail requests");
+            place->site->api.faults.count = 0;
+            place->site->api.untold = true; /* place_tick tells it */
         }
         if (is_stopped(place)) {
             struct buf error = {0};

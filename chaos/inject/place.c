@@ -65,7 +65,7 @@ bool place_settled(const struct place *place)
     return !place_running(place) ||
            (place->starts == place->site->starts && place->told == place->version &&
             place->clock_told == place->clock_version && settings_told(place) &&
-            place->request == NULL);
+            place->request == NULL && site_api_settled(place->site));
 }
 
 void place_changed(struct place *place)
@@ -366,6 +366,7 @@ void place_tick(struct place *place, uint64_t now_ns)
         return;
     if (place->starts != place->site->starts)
         meet_process(place);
+    site_api_tell(place->site, NULL);
     uint32_t setting = 0;
     while (setting < SETTING_COUNT &&
            place->setting_told[setting] == place->setting_version[setting])

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "chaos/live/paths.h"
 #include "chaos/live/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -109,12 +110,17 @@ static struct process *start_process(struct site *site, char *const argv[])
     const struct process_events events = {on_ready, on_exited, site, cluster->log_fd};
     char word[sizeof(DOOR_WORD_VARIABLE "=") + DOOR_WORD_LEN];
     snprintf(word, sizeof(word), DOOR_WORD_VARIABLE "=%s", cluster->door_word);
-    const char *environment[VARIABLES_MAX + 1] = {word};
+    char *rules = api_fault_rules(&site->api.faults);
+    char *faults = text_new(FAULTS_STANDING_VARIABLE "=%s", rules);
+    const char *environment[2 + VARIABLES_MAX + 1] = {word, faults};
     for (size_t i = 0; site->environment != NULL && site->environment[i] != NULL; i++) {
-        check(i + 1 < VARIABLES_MAX);
-        environment[i + 1] = site->environment[i];
+        check(i < VARIABLES_MAX);
+        environment[2 + i] = site->environment[i];
     }
-    return process_start_with(cluster->loop, argv, environment, &events);
+    struct process *process = process_start_with(cluster->loop, argv, environment, &events);
+    free(faults);
+    free(rules);
+    return process;
 }
 
 static bool site_start(struct site *site)
@@ -176,7 +182,7 @@ static bool site_start(struct site *site)
     }
 #endif
     argv[count] = NULL;
-    site->end_expected = false;
+    site->end_expected = site->wiped = false;
     site->starts++;
     site->process = start_process(site, argv);
     while (owned > 0)
@@ -251,6 +257,16 @@ bool site_restart(struct site *site, struct buf *error)
     return false;
 }
 
+bool site_wipe(struct site *site)
+{
+    check(site->process == NULL);
+    /* With the dot, a directory that is a link to another disk is emptied too. */
+    char *directory = text_new("%s/%s/.", site->cluster->data, site->name);
+    site->wiped = paths_empty(directory) >= 0;
+    free(directory);
+    return site->wiped;
+}
+
 /* ---- The whole ---- */
 
 struct site *cluster_find(struct cluster *cluster, struct bytes name)
@@ -282,6 +298,7 @@ static bool site_init(struct site *site, struct buf *error)
     struct cluster *cluster = site->cluster;
     const struct config *config = cluster->config;
     list_init(&site->waits);
+    list_init(&site->api.waits);
     site->state = SITE_DEAD;
     site->discard_damaged = config->discard_damaged_store;
     site->hold_fd = site->peer_hold_fd = -1;

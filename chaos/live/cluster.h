@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "chaos/live/api_fault.h"
 #include "chaos/live/config.h"
 #include "chaos/live/process.h"
 #include "chaos/live/proxy.h"
@@ -33,6 +34,7 @@ struct site {
     int hold_fd, peer_hold_fd;   /* keep its ports while it is dead */
     enum region_state state;
     bool isolated;
+    bool wiped;              /* by site_wipe, and not started since */
     bool restarting;         /* start again once it has ended */
     bool discard_damaged;    /* the next start may set a damaged store aside */
     bool end_expected;       /* we killed it, or are stopping */
@@ -46,6 +48,12 @@ struct site {
     struct client *door;  /* for clients' requests */
     struct client *admin; /* for our own, never behind theirs */
     struct list waits;    /* struct cluster_wait */
+    struct {              /* `tidemark api` */
+        struct api_fault_list faults;
+        bool untold; /* set by whoever changes the list, who then calls site_api_tell */
+        bool telling;
+        struct list waits;
+    } api;
 };
 
 struct cluster_link {
@@ -109,6 +117,12 @@ bool site_resume(struct site *site, struct buf *error);
 bool site_restart(struct site *site, struct buf *error);
 /* `wait` is the caller's until done. */
 void site_wait(struct site *site, struct cluster_wait *wait);
+/* Deletes the data of a region that is dead. False: errno. */
+bool site_wipe(struct site *site);
+/* Sends site->api.faults to the region, if it lacks them. `wait` may be NULL; it is done when the
+ * region has them or gives no answer. Its member `wanted` is not read. */
+void site_api_tell(struct site *site, struct cluster_wait *wait);
+bool site_api_settled(const struct site *site);
 void site_isolate(struct site *site, bool isolated);
 
 /* The names of the toxics that are a link's own shape. */

@@ -3,6 +3,7 @@
  * comes when the thing is done, not when it was asked for: a killed region has been reaped, a
  * restarted one serves, a cut names the instant from which nothing passes. */
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -26,6 +27,10 @@ json_t *cluster_api_site(const struct site *site)
         if (site->settings_ms[i] > 0)
             json_object_set_new(told, setting_info(i)->field,
                                 json_integer((json_int_t)site->settings_ms[i]));
+    if (site->api.faults.count > 0)
+        json_object_set_new(told, "api_faults", api_fault_json(&site->api.faults));
+    if (site->wiped)
+        json_object_set_new(told, "wiped", json_true());
     return told;
 }
 
@@ -127,13 +132,6 @@ static void serve_link(struct control_request *request)
 
 /* ---- Regions ---- */
 
-struct region_answer {
-    struct cluster_wait wait;
-    struct control *control;
-    struct exchange *exchange;
-    struct site *site;
-};
-
 static void on_reached(struct cluster_wait *wait, bool reached)
 {
     struct region_answer *answer = container_of(wait, struct region_answer, wait);
@@ -146,15 +144,42 @@ static void on_reached(struct cluster_wait *wait, bool reached)
     free(answer);
 }
 
-static void answer_when(struct control_request *request, struct site *site,
-                        enum region_state wanted)
+struct cluster_wait *cluster_api_wait(struct control_request *request, struct site *site,
+                                      enum region_state wanted,
+                                      void (*done)(struct cluster_wait *wait, bool reached))
 {
     struct region_answer *answer = xcalloc(1, sizeof(*answer));
-    *answer = (struct region_answer){.wait = {.wanted = wanted, .done = on_reached},
+    *answer = (struct region_answer){.wait = {.wanted = wanted, .done = done},
                                      .control = request->control,
                                      .exchange = request->exchange,
                                      .site = site};
-    site_wait(site, &answer->wait);
+    return &answer->wait;
+}
+
+static void wipe_when_dead(struct cluster_wait *wait, bool reached)
+{
+    struct region_answer *answer = container_of(wait, struct region_answer, wait);
+    if (site_wipe(answer->site)) {
+        on_reached(wait, reached);
+        return;
+    }
+    control_fail(answer->control, answer->exchange, 500,
+                 "region %s is dead, but its data could not all be deleted: %s", answer->site->name,
+                 strerror(errno));
+    free(answer);
+}
+
+static void serve_wipe(struct control_request *request, struct site *site)
+{
+    struct buf error cleanup(buf_deinit) = {0};
+    if (request->control->run != NULL) {
+        control_fail(request->control, request->exchange, 409,
+                     "a chaos run can count only the losses that its scenario causes: use `do: "
+                     "disk.wipe` there");
+        return;
+    }
+    (void)site_kill(site, &error); /* it may be dead already */
+    site_wait(site, cluster_api_wait(request, site, SITE_DEAD, wipe_when_dead));
 }
 
 /* Rejoining undoes isolating and nothing else, so it says what else keeps links cut. */
@@ -215,6 +240,10 @@ static void serve_region(struct control_request *request)
     const char *verb = request->path[3];
     if (site_api(request, site))
         return;
+    if (strcmp(verb, "wipe") == 0) {
+        serve_wipe(request, site);
+        return;
+    }
     if (strcmp(verb, "isolate") == 0 || strcmp(verb, "rejoin") == 0) {
         answer_isolated(request, site, verb[0] == 'i');
         return;
@@ -234,14 +263,15 @@ static void serve_region(struct control_request *request)
         else if (acts[i].reaches == SITE_PAUSED)
             control_answer(request->control, request->exchange, 200, cluster_api_site(site));
         else
-            answer_when(request, site, acts[i].reaches);
+            site_wait(site, cluster_api_wait(request, site, acts[i].reaches, on_reached));
         buf_deinit(&error);
         return;
     }
     control_fail(
         request->control, request->exchange, 404,
         "'%.32s' can't be done to a region: expected kill, pause, resume, restart, isolate, "
-        "rejoin, index-delay, stream-split or transaction-hold",
+        "rejoin, wipe, api-fail, api-throttle, api-heal, index-delay, stream-split or "
+        "transaction-hold",
         verb);
 }
 

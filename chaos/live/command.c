@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "chaos/live/address.h"
+#include "chaos/live/api_fault.h"
 #include "chaos/live/config.h"
 #include "chaos/live/render.h"
 #include "chaos/live/setting.h"
@@ -61,7 +62,7 @@ static void keep_table(json_t *conflicts, const char *table)
 
 static void print_answer(struct asking *asking, const struct http_answer *answer, json_t *json)
 {
-    const char *table = asking->options->table;
+    const char *table = json_is_array(json) ? asking->options->table : NULL;
     if (table != NULL)
         keep_table(json, table);
     struct bytes note = http_answer_header(answer, "x-tidemark-note");
@@ -234,13 +235,11 @@ static int run_link(const struct command_options *options, const char *const *wo
     return ask(options, "POST", path, body, render_link);
 }
 
-static int run_region(const struct command_options *options, const char *const *words, int count)
+/* Of `tidemark NOUN VERB REGION`. */
+static int check_verb_and_region(const char *form, bool verb_known, const char *const *words,
+                                 int count)
 {
-    static const char *const verbs[] = {"kill", "pause", "resume", "restart", "isolate", "rejoin"};
-    static const char form[] = "tidemark region kill|pause|resume|restart|isolate|rejoin REGION";
-    static const char discard[] = "{\"discard_damaged_store\":true}";
-    char path[PATH_MAX_LEN];
-    if (count >= 2 && !among(words[1], verbs, array_len(verbs)))
+    if (count >= 2 && !verb_known)
         return usage(form, words[1]);
     if (count < 3)
         return usage_missing(form, words, count);
@@ -248,8 +247,84 @@ static int run_region(const struct command_options *options, const char *const *
         return usage(form, words[3]);
     if (!plain(words[2]))
         return usage("the name of a region, such as us-east-1", words[2]);
+    return EXIT_DONE;
+}
+
+static int run_region(const struct command_options *options, const char *const *words, int count)
+{
+    static const char *const verbs[] = {"kill",    "pause",  "resume", "restart",
+                                        "isolate", "rejoin", "wipe"};
+    static const char form[] =
+        "tidemark region kill|pause|resume|restart|isolate|rejoin|wipe REGION";
+    static const char discard[] = "{\"discard_damaged_store\":true}";
+    char path[PATH_MAX_LEN];
+    int code = check_verb_and_region(form, count >= 2 && among(words[1], verbs, array_len(verbs)),
+                                     words, count);
+    if (code != EXIT_DONE)
+        return code;
     snprintf(path, sizeof(path), "/v1/regions/%s/%s", words[2], words[1]);
     return ask(options, "POST", path, options->discard_damaged_store ? discard : "", render_region);
+}
+
+/* Text that is not UTF-8 becomes null, which api_fault_read refuses. */
+static json_t *word_json(const char *word, size_t len)
+{
+    json_t *text = json_stringn(word, len);
+    return text != NULL ? text : json_null();
+}
+
+static json_t *percent_json(const char *word)
+{
+    size_t len = strlen(word);
+    json_t *number =
+        json_loadb(word, len - (len > 0 && word[len - 1] == '%'), JSON_DECODE_ANY, NULL);
+    return number != NULL ? number : word_json(word, len);
+}
+
+static json_t *api_body(const struct command_options *options)
+{
+    json_t *body = json_object();
+    if (options->error != NULL)
+        json_object_set_new(body, "error", word_json(options->error, strlen(options->error)));
+    if (options->table != NULL)
+        json_object_set_new(body, "table", word_json(options->table, strlen(options->table)));
+    if (options->percent != NULL)
+        json_object_set_new(body, "percent", percent_json(options->percent));
+    if (options->operations == NULL)
+        return body;
+    json_t *names = json_array();
+    for (const char *at = options->operations; *at != 0; at += strspn(at, ", ")) {
+        size_t len = strcspn(at, ", ");
+        json_array_append_new(names, word_json(at, len));
+        at += len;
+    }
+    json_object_set_new(body, "operations", names);
+    return body;
+}
+
+static int run_api(const struct command_options *options, const char *const *words, int count)
+{
+    enum api_fault_verb verb = API_FAULT_FAIL;
+    int code =
+        check_verb_and_region("tidemark api fail|throttle|heal REGION",
+                              count >= 2 && api_fault_find_verb(words[1], &verb), words, count);
+    if (code != EXIT_DONE)
+        return code;
+    char path[PATH_MAX_LEN];
+    struct api_fault fault;
+    struct buf error cleanup(buf_deinit) = {0};
+    json_t *body = api_body(options);
+    if (api_fault_read(verb, body, &error, &fault)) {
+        char *text = json_dumps(body, JSON_COMPACT);
+        snprintf(path, sizeof(path), "/v1/regions/%s/api-%s", words[2], words[1]);
+        code = ask(options, "POST", path, text, render_api_faults);
+        free(text);
+    } else {
+        fail("%.*s", (int)error.len, (const char *)error.at);
+        code = EXIT_USAGE;
+    }
+    json_decref(body);
+    return code;
 }
 
 /* What only a Region itself can do: `tidemark NOUN VERB REGION MS|TABLE`. */
@@ -301,8 +376,10 @@ int command_run(const struct command_options *options, const char *const *words,
         return usage(
             "--discard-damaged-store with tidemark up or tidemark region restart REGION only",
             command);
+    if (strcmp(command, "api") == 0)
+        return run_api(options, words, word_count);
     if (options->table != NULL && strcmp(command, "conflicts") != 0)
-        return usage("--table with tidemark conflicts only", command);
+        return usage("--table with tidemark conflicts or tidemark api only", command);
     if (options->table != NULL && !table_name_allowed(options->table))
         return usage(TABLE_NAME_EXPECTED, options->table);
     if (strcmp(command, "link") == 0)
@@ -314,7 +391,7 @@ int command_run(const struct command_options *options, const char *const *words,
             return run_site_command(options, &site_commands[i], words, word_count);
     bool status = strcmp(command, "status") == 0;
     if (!status && strcmp(command, "conflicts") != 0)
-        return usage("one of up, status, conflicts, link, region, index, stream, transaction, "
+        return usage("one of up, status, conflicts, link, region, api, index, stream, transaction, "
                      "chaos, sim, version, help",
                      command);
     if (word_count > 1)

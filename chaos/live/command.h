@@ -12,8 +12,9 @@ struct command_options {
     const char
         *control; /* "host:port" or "http://host:port"; NULL: TIDEMARK_CONTROL, or the default */
     bool json;
-    bool discard_damaged_store; /* region restart only */
-    const char *table;          /* conflicts only: those of this table; NULL: of all */
+    bool discard_damaged_store;               /* region restart only */
+    const char *table;                        /* conflicts and api only; NULL: all tables */
+    const char *error, *operations, *percent; /* api only; NULL: not given */
 };
 
 /* words[0] is the command. Returns the exit code; messages go to standard error. */

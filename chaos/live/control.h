@@ -42,6 +42,14 @@ struct control_request {
     char body_error[160];
 };
 
+/* An answer that waits for a region. Its `done` frees it. */
+struct region_answer {
+    struct cluster_wait wait;
+    struct control *control;
+    struct exchange *exchange;
+    struct site *site;
+};
+
 /* NULL: error says why. */
 struct control *control_open(struct cluster *cluster, const char *address, struct buf *error);
 void control_close(struct control *control);
@@ -77,6 +85,10 @@ json_t *report_merge(json_t *const *rows_of, uint32_t region_count);
 
 /* A setting (setting.h) is in it only while it is above 0. */
 json_t *cluster_api_site(const struct site *site);
+/* The `wait` of a new region_answer. */
+struct cluster_wait *cluster_api_wait(struct control_request *request, struct site *site,
+                                      enum region_state wanted,
+                                      void (*done)(struct cluster_wait *wait, bool reached));
 json_t *cluster_api_link(const struct cluster_link *link);
 
 #endif

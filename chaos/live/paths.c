@@ -3,6 +3,8 @@
 #include "chaos/live/paths.h"
 
 #include <errno.h>
+#include <ftw.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -39,4 +41,21 @@ bool paths_make(const char *path, mode_t mode)
     free(copy);
     errno = reason;
     return good;
+}
+
+static _Thread_local int removed; /* nftw passes no context */
+
+static int remove_one(const char *path, const struct stat *status, int type, struct FTW *where)
+{
+    (void)status, (void)type;
+    if (where->level == 0) /* the directory itself stays */
+        return 0;
+    removed++;
+    return remove(path);
+}
+
+int paths_empty(const char *directory)
+{
+    removed = 0;
+    return nftw(directory, remove_one, 16, FTW_DEPTH | FTW_PHYS) == 0 ? removed : -1;
 }

@@ -13,5 +13,7 @@ char *paths_programs(void);
 /* Makes the directory and those above it that are missing, with that mode. False: errno says why.
  */
 bool paths_make(const char *path, mode_t mode);
+/* Removes all that is in the directory, following no link. Returns how many entries; -1: errno. */
+int paths_empty(const char *directory);
 
 #endif

@@ -94,6 +94,10 @@ static void cell_notes(struct table *table, json_t *region)
     if (strcmp(text(region, "state"), "running") == 0 &&
         json_is_null(json_object_get(region, "conflicts")))
         buf_printf(&notes, "%sgives no answer", notes.len > 0 ? " " : "");
+    if (json_is_true(json_object_get(region, "wiped"))) {
+        comma(&notes);
+        buf_append_text(&notes, "data deleted");
+    }
     if (delay_ms > 0) {
         comma(&notes);
         buf_printf(&notes, "indexes %" JSON_INTEGER_FORMAT " ms late", delay_ms);
@@ -345,6 +349,20 @@ static void render_strong(json_t *groups, struct buf *to)
     json_decref(by_table);
 }
 
+static void render_failing(json_t *regions, struct buf *to)
+{
+    size_t i, before = to->len;
+    json_t *region;
+    json_array_foreach(regions, i, region)
+    {
+        if (json_object_get(region, "api_faults") == NULL)
+            continue;
+        if (to->len == before)
+            buf_append_text(to, "\nAPI ERRORS\n");
+        render_api_faults(region, to);
+    }
+}
+
 void render_status(json_t *status, struct buf *to)
 {
     json_t *groups = json_object_get(status, "groups");
@@ -352,6 +370,7 @@ void render_status(json_t *status, struct buf *to)
     json_t *links = json_object_get(status, "links");
     json_t *replication = json_object_get(status, "replication");
     render_regions(json_object_get(status, "regions"), to);
+    render_failing(json_object_get(status, "regions"), to);
     if (json_array_size(links) > 0) {
         buf_append_text(to, "\n");
         render_links(links, to);

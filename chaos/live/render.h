@@ -19,5 +19,7 @@ void render_region(json_t *region, struct buf *to);
 void render_index_delay(json_t *region, struct buf *to);
 void render_transaction_hold(json_t *region, struct buf *to);
 void render_stream_split(json_t *region, struct buf *to);
+/* One line for each fault of `tidemark api`, or one that says that there is none. */
+void render_api_faults(json_t *region, struct buf *to);
 
 #endif

@@ -119,12 +119,36 @@ void render_region(json_t *region, struct buf *to)
         buf_printf(to, ", process %" JSON_INTEGER_FORMAT, json_integer_value(pid));
     if (isolated)
         buf_append_text(to, ", isolated");
+    if (json_is_true(json_object_get(region, "wiped")))
+        buf_append_text(to, ", its data is deleted");
     if (json_object_get(region, "effective_ms") != NULL) {
         buf_append_text(to, isolated ? ": nothing passes on its links since " : ", rejoined at ");
         instant(region, "effective_ms", to);
     }
     buf_append_text(to, "\n");
     render_cut(json_object_get(region, "cut"), to);
+}
+
+void render_api_faults(json_t *region, struct buf *to)
+{
+    size_t i, j;
+    json_t *faults = json_object_get(region, "api_faults"), *fault, *operation;
+    if (json_array_size(faults) == 0)
+        buf_printf(to, "%s: no API errors are set\n", text(region, "name"));
+    json_array_foreach(faults, i, fault)
+    {
+        buf_printf(to, "%s: %s for %g%% of", text(region, "name"), text(fault, "error"),
+                   json_number_value(json_object_get(fault, "percent")));
+        json_array_foreach(json_object_get(fault, "operations"), j, operation)
+        {
+            buf_printf(to, "%s %s", j == 0 ? "" : ",",
+                       json_is_string(operation) ? json_string_value(operation) : "-");
+        }
+        buf_append_text(to, " requests");
+        if (json_object_get(fault, "table") != NULL)
+            buf_printf(to, " to table %s", text(fault, "table"));
+        buf_append_text(to, "\n");
+    }
 }
 
 void render_index_delay(json_t *region, struct buf *to)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What only a Region itself can do: let its indexes lag, split a stream, hold its transactions. The
- * control API checks what came, asks the Region at its own port, and answers once the Region has.
- */
+/* What only a Region itself can do: let its indexes lag, split a stream, hold its transactions,
+ * fail requests. The control API checks what came, asks the Region at its own port, and answers
+ * once the Region has. */
 
 #include "chaos/live/control.h"
 #include "chaos/scenario/table_name.h"
@@ -144,9 +144,61 @@ static void ask_region(const struct site_ask *from, const char *route, json_t *b
     json_decref(body);
 }
 
+/* ---- Errors of the API ---- */
+
+static void on_told(struct cluster_wait *wait, bool told)
+{
+    struct region_answer *answer = container_of(wait, struct region_answer, wait);
+    if (told)
+        control_answer(answer->control, answer->exchange, 200, cluster_api_site(answer->site));
+    else
+        control_fail(answer->control, answer->exchange, 503,
+                     "region %s gave no answer, so the change may not hold yet: ask again",
+                     answer->site->name);
+    free(answer);
+}
+
+static bool read_fault(struct control_request *request, enum api_fault_verb verb,
+                       struct api_fault *ret)
+{
+    struct buf error cleanup(buf_deinit) = {0};
+    if (exchange_request(request->exchange)->body.len == 0)
+        request->body = json_object();
+    if (api_fault_read(verb, request->body, &error, ret))
+        return true;
+    control_fail(request->control, request->exchange, 400, "%.*s", (int)error.len,
+                 (const char *)error.at);
+    return false;
+}
+
+static void change_faults(struct control_request *request, struct site *site,
+                          enum api_fault_verb verb)
+{
+    struct api_fault fault;
+    bool at_next_start = site->state == SITE_DEAD && !site->witness;
+    if (!read_fault(request, verb, &fault) || (!at_next_start && !can_answer(request, site)))
+        return;
+    if (verb == API_FAULT_HEAL) {
+        api_fault_heal(&site->api.faults, &fault);
+    } else if (!api_fault_add(&site->api.faults, &fault)) {
+        control_fail(
+            request->control, request->exchange, 409,
+            "region %s has %d such faults, which is the limit: `tidemark api heal %s` ends them",
+            site->name, FAULTS_STANDING_MAX, site->name);
+        return;
+    }
+    site->api.untold = true;
+    site_api_tell(site, cluster_api_wait(request, site, SITE_RUNNING, on_told));
+}
+
 bool site_api(struct control_request *request, struct site *site)
 {
     const char *verb = request->path[3];
+    enum api_fault_verb change;
+    if (strncmp(verb, "api-", 4) == 0 && api_fault_find_verb(verb + 4, &change)) {
+        change_faults(request, site, change);
+        return true;
+    }
     struct site_ask ask = {.control = request->control,
                            .exchange = request->exchange,
                            .site = site,

@@ -7,7 +7,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/file.h>
@@ -114,15 +113,9 @@ static bool open_data(struct up *up, struct buf *error)
            make_data(up, up->config->witnesses, up->config->witness_count, error);
 }
 
-static int remove_one(const char *path, const struct stat *status, int type, struct FTW *where)
-{
-    (void)status, (void)type, (void)where;
-    return remove(path);
-}
-
 static void close_data(struct up *up)
 {
-    if (up->data_is_ours && nftw(up->data, remove_one, 16, FTW_DEPTH | FTW_PHYS) != 0)
+    if (up->data_is_ours && (paths_empty(up->data) < 0 || rmdir(up->data) != 0))
         fprintf(stderr, "tidemark: the temporary directory %s could not be removed: %s\n", up->data,
                 strerror(errno));
     if (up->lock_fd >= 0)

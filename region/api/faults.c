@@ -46,16 +46,12 @@ static bool read_choice(const json_t *rule, const char *name, const char *const 
     return false;
 }
 
-static bool read_error(const json_t *json, enum api_error *ret)
+enum api_error faults_find_error(const char *name)
 {
-    const char *text = text_of(json, "error");
-    for (enum api_error error = API_OK + 1; text && error < API_ERROR_COUNT; error++) {
-        if (strcmp(text, api_error_name(error)) == 0) {
-            *ret = error;
-            return true;
-        }
-    }
-    return false;
+    for (enum api_error error = API_OK + 1; name && error < API_ERROR_COUNT; error++)
+        if (strcmp(name, api_error_name(error)) == 0)
+            return error;
+    return API_OK;
 }
 
 static bool read_operations(const json_t *json, uint64_t *ret)
@@ -138,7 +134,8 @@ static const char *read_body(const json_t *json, struct fault_rule *rule)
         rule->how = (enum faults_how)how;
         return read_direct(json, &rule->direct) ? NULL : "direct is to be true or false";
     case FAULTS_ERROR:
-        if (!read_error(json, &rule->error))
+        rule->error = faults_find_error(text_of(json, "error"));
+        if (rule->error == API_OK)
             return "error is to be an error's name, such as InternalServerError";
         if (!read_operations(json, &rule->operations))
             return "operations is to be a list of operations' names, such as PutItem";
@@ -186,25 +183,27 @@ static struct fault_rule *find(struct fault_rule *rules, uint32_t count,
 static void replace(struct faults *faults, struct fault_rule *rules, uint32_t count,
                     uint64_t newest_connection)
 {
+    uint32_t old_count = faults->count - faults->standing_count;
     faults->ended_count = 0;
     for (uint32_t i = 0; i < count; i++) {
-        const struct fault_rule *before = find(faults->rules, faults->count, &rules[i]);
+        const struct fault_rule *before = find(faults->rules, old_count, &rules[i]);
         rules[i].since = before ? before->since : newest_connection;
         rules[i].hits = before ? before->hits : 0;
         rules[i].closed = before ? before->closed : 0;
     }
-    for (uint32_t i = 0; i < faults->count; i++) {
+    for (uint32_t i = 0; i < old_count; i++) {
         if (!find(rules, count, &faults->rules[i]))
             faults->ended[faults->ended_count++] = faults->rules[i];
     }
+    memmove(faults->rules + count, faults->rules + old_count,
+            faults->standing_count * sizeof(*rules));
     memcpy(faults->rules, rules, count * sizeof(*rules));
-    faults->count = count;
+    faults->count = count + faults->standing_count;
 }
 
-bool faults_set(struct faults *faults, struct bytes body, uint64_t newest_connection,
-                struct buf *error)
+static bool read_rules(struct bytes body, struct buf *error, struct fault_rule rules[FAULTS_MAX],
+                       uint32_t *ret_count)
 {
-    struct fault_rule rules[FAULTS_MAX];
     json_t *root = json_loadb((const char *)body.at, body.len, JSON_REJECT_DUPLICATES, NULL), *at;
     const json_t *list = json_object_get(root, "faults");
     const char *wrong = NULL;
@@ -227,8 +226,37 @@ bool faults_set(struct faults *faults, struct bytes body, uint64_t newest_connec
     if (wrong)
         buf_append_text(error, wrong);
     else
-        replace(faults, rules, (uint32_t)count, newest_connection);
+        *ret_count = (uint32_t)count;
     return !wrong;
+}
+
+bool faults_set(struct faults *faults, struct bytes body, uint64_t newest_connection,
+                struct buf *error)
+{
+    struct fault_rule rules[FAULTS_MAX];
+    uint32_t count = 0;
+    if (!read_rules(body, error, rules, &count))
+        return false;
+    replace(faults, rules, count, newest_connection);
+    return true;
+}
+
+bool faults_set_standing(struct faults *faults, struct bytes body, struct buf *error)
+{
+    struct fault_rule rules[FAULTS_MAX];
+    uint32_t count = 0, first = faults->count - faults->standing_count;
+    if (!read_rules(body, error, rules, &count))
+        return false;
+    for (uint32_t i = 0; i < count; i++) {
+        if (i == FAULTS_STANDING_MAX || rules[i].kind != FAULTS_ERROR) {
+            buf_printf(error, "expected at most %d faults, all of kind error", FAULTS_STANDING_MAX);
+            return false;
+        }
+    }
+    memcpy(faults->rules + first, rules, count * sizeof(*rules));
+    faults->standing_count = count;
+    faults->count = first + count;
+    return true;
 }
 
 static void write_rules(const struct fault_rule *rules, uint32_t count, struct buf *to)
@@ -247,7 +275,7 @@ static void write_rules(const struct fault_rule *rules, uint32_t count, struct b
 void faults_write(const struct faults *faults, struct buf *to)
 {
     buf_append_text(to, "{\"faults\":[");
-    write_rules(faults->rules, faults->count, to);
+    write_rules(faults->rules, faults->count - faults->standing_count, to);
     buf_append_text(to, "],\"ended\":[");
     write_rules(faults->ended, faults->ended_count, to);
     buf_append_text(to, "]}\n");

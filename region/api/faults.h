@@ -15,7 +15,10 @@
 #include "conflict/base/rng.h"
 #include "region/op/op.h"
 
-enum { FAULTS_MAX = 64, FAULTS_ID_MAX = 64, FAULTS_BODY_MAX = 65536 };
+/* Holds the body for faults_set_standing with which a Region starts. */
+#define FAULTS_STANDING_VARIABLE "TIDEMARK_STANDING_FAULTS"
+
+enum { FAULTS_MAX = 64, FAULTS_STANDING_MAX = 16, FAULTS_ID_MAX = 64, FAULTS_BODY_MAX = 65536 };
 
 enum faults_kind {
     FAULTS_LOSS,      /* share of the messages to `peer` are dropped */
@@ -53,7 +56,8 @@ struct fault_rule {
 struct faults {
     struct rng rng;
     uint32_t count, ended_count;
-    struct fault_rule rules[FAULTS_MAX];
+    uint32_t standing_count; /* the last of the `count` rules */
+    struct fault_rule rules[FAULTS_MAX + FAULTS_STANDING_MAX];
     struct fault_rule ended[FAULTS_MAX]; /* those that the last change has ended */
 };
 
@@ -62,6 +66,9 @@ void faults_init(struct faults *faults, uint64_t seed);
  * nothing has changed, and error says what was expected. */
 bool faults_set(struct faults *faults, struct bytes body, uint64_t newest_connection,
                 struct buf *error);
+/* Replaces a second list, of errors only, which faults_set and faults_write leave alone. It holds
+ * what `tidemark api` has asked for, so that commands and a scenario do not undo each other. */
+bool faults_set_standing(struct faults *faults, struct bytes body, struct buf *error);
 /* {"faults": [{"id", "kind", "hits", of corrupt: "closed"}], "ended": [...]} */
 void faults_write(const struct faults *faults, struct buf *to);
 
@@ -74,6 +81,8 @@ enum api_error faults_request(struct faults *faults, struct bytes target);
  * keys. A struck key of a batch becomes `unprocessed`; a struck action cancels its transaction.
  * False: op->result holds an error, and nothing may be carried out. */
 bool faults_admit(struct faults *faults, struct op *op);
+/* The error with this name; API_OK if there is none, or name is NULL. */
+enum api_error faults_find_error(const char *name);
 /* What AWS says with that error. */
 const char *faults_error_text(enum api_error error);
 

@@ -36,14 +36,15 @@ static void tell_faults(struct admin *admin, struct exchange *exchange)
     admin_respond(exchange, 200, "application/json", &body);
 }
 
-static void put_faults(struct admin *admin, struct exchange *exchange)
+static void put_faults(struct admin *admin, struct exchange *exchange, bool standing)
 {
     struct buf error cleanup(buf_deinit);
     buf_init(&error);
     if (!guard(exchange, FAULTS_BODY_MAX))
         return;
-    if (!faults_set(admin->faults, exchange_request(exchange)->body,
-                    server_stats(admin->server).accepted, &error)) {
+    struct bytes body = exchange_request(exchange)->body;
+    if (standing ? !faults_set_standing(admin->faults, body, &error)
+                 : !faults_set(admin->faults, body, server_stats(admin->server).accepted, &error)) {
         buf_append_u8(&error, 0);
         admin_respond_error(exchange, 400, (const char *)error.at);
         return;
@@ -162,7 +163,9 @@ bool admin_handle_faults(struct admin *admin, struct exchange *exchange, struct 
     if (bytes_is(path, "/tidemark/faults") && bytes_is(method, "GET"))
         tell_faults(admin, exchange);
     else if (bytes_is(path, "/tidemark/faults") && put)
-        put_faults(admin, exchange);
+        put_faults(admin, exchange, false);
+    else if (bytes_is(path, "/tidemark/standing-faults") && put)
+        put_faults(admin, exchange, true);
     else if (bytes_is(path, "/tidemark/transfer") && put)
         put_transfer(admin, exchange);
     else if (bytes_is(path, "/tidemark/index-delay") && put)

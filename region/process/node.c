@@ -183,6 +183,17 @@ static void start_driver(struct node *node)
     peers_start(node->peers, node->driver);
 }
 
+static bool take_standing_faults(struct node *node, char *error, size_t error_len)
+{
+    const char *body = getenv(FAULTS_STANDING_VARIABLE);
+    struct buf reason cleanup(buf_deinit) = {0};
+    if (!body || faults_set_standing(&node->faults, bytes_text(body), &reason))
+        return true;
+    snprintf(error, error_len, FAULTS_STANDING_VARIABLE ": %.*s", (int)reason.len,
+             (const char *)reason.at);
+    return false;
+}
+
 struct node *node_open(struct loop *loop, const struct config *config, const struct log *log,
                        const struct node_events *events, char *error, size_t error_len)
 {
@@ -212,7 +223,7 @@ struct node *node_open(struct loop *loop, const struct config *config, const str
                                    ? STORE_DISCARD_DAMAGE
                                    : STORE_REFUSE_DAMAGE;
     /* The port first: whoever finds it taken must not touch the data. */
-    if (!listen_on_ports(node, error, error_len) ||
+    if (!take_standing_faults(node, error, error_len) || !listen_on_ports(node, error, error_len) ||
         !(node->store = store_open(&store, damage, log, error, error_len))) {
         node_close(node);
         node_free(node);

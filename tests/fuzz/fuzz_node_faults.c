@@ -20,6 +20,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check(good == (text.len == 0));
     check(good || faults.count == 0);
     check(faults.count <= FAULTS_MAX);
+    if (faults_set_standing(&faults, bytes_make(data, size), &text))
+        check(faults.count == 2 * faults.standing_count);
     for (uint64_t i = 0; i < 10; i++) {
         (void)faults_message(&faults, (uint16_t)i);
         check(faults_error_text(faults_request(&faults, bytes_make(data, size))) != NULL);

@@ -211,7 +211,7 @@ class Regions(ClusterTest):
                 (("status", "now"), 2, "came 'now'"),
                 (("region", "kill", USA, "--discard-damaged-store"), 2, "up or tidemark region restart"),
                 (("status", "--discard-damaged-store"), 2, "up or tidemark region restart"),
-                (("status", "--table", "orders"), 2, "expected --table with tidemark conflicts only"),
+                (("status", "--table", "orders"), 2, "expected --table with tidemark conflicts or tidemark api"),
                 (("conflicts", "--table", "a b"), 2, "3 to 255 characters"),
                 (("frobnicate",), 2, "came 'frobnicate'"),
                 ((), 2, "Usage")):

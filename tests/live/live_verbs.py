@@ -1,12 +1,15 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """What a test can ask of a Region, so that an application meets it: indexes that lag, shards of a stream that end,
-transactions that take their time. Each is asked for by the command that people use, and seen by the public API."""
+transactions that take their time, errors, a lost disk.
+Each is asked for by the command that people use, and seen by the public API."""
 
 import json
+import os
 import subprocess
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import EUROPE, USA, ApiError, Client, ClusterTest, item, main, wait_until
 
@@ -139,6 +142,79 @@ class Transactions(Verbs):
             self.cluster.command("region", "restart", USA)
             self.assertIn(f"transactions held {HOLD_MS} ms", self.cluster.command("status"))
             wait_until("the Region serves", lambda: self.client().get(self.table, pk="a"))
+
+
+class Outages(Verbs):
+    def setUp(self):
+        super().setUp()
+        self.addCleanup(self.post, "api-heal", "")
+
+    def post(self, verb, body):
+        return Client(USA, self.cluster.control_port).http("POST", f"/v1/regions/{USA}/{verb}", body)[0]
+
+    def put(self, table):
+        """The error that a write through the front door meets, or None."""
+        try:
+            self.client(through_door=True).put(table, pk="a")
+        except ApiError as error:
+            return error.type
+        return None
+
+    def test_errors_hold_until_they_are_healed(self):
+        table, other = self.client().create("orders"), self.client().create("other")
+        line = f"{USA}: InternalServerError for 100% of PutItem, Scan requests to table orders\n"
+        self.assertEqual(self.tell("api", "fail", USA, "--table", table, "--operations", "PutItem,Scan"), line)
+        self.assertEqual((self.put(table), self.put(other)), ("InternalServerError", None))
+        self.assertIsNone(self.client().get(table, pk="a"))
+        self.tell("region", "kill", USA)
+        self.tell("api", "throttle", USA, "--table", other)
+        self.tell("region", "restart", USA)
+        # A scenario sets its own rules in this way.
+        for rules in ([{"id": "0", "kind": "loss", "peer": "sa-east-1"}], []):
+            self.assertEqual(self.client().http("PUT", "/tidemark/faults", json.dumps({"faults": rules}))[0], 200)
+        self.assertIn(line, self.tell("status"))
+        self.assertEqual(self.put(table), "InternalServerError")
+        self.tell("api", "throttle", USA, "--table", other, "--percent", "50%")
+        self.assertEqual({self.put(other) for _ in range(50)}, {None, "ProvisionedThroughputExceededException"})
+        self.assertEqual(self.tell("api", "heal", USA, "--table", other), line)
+        self.assertEqual(self.tell("api", "heal", USA), f"{USA}: no API errors are set\n")
+        self.assertIsNone(self.put(table))
+
+    def test_changes_at_the_same_time_all_hold_up_to_the_limit(self):
+        def fail(n):
+            return self.post("api-fail", json.dumps({"table": f"table-{n}"})), self.put(f"table-{n}")
+        with ThreadPoolExecutor(17) as pool:
+            self.assertCountEqual(pool.map(fail, range(17)),
+                                  [(200, "InternalServerError")] * 16 + [(409, "ResourceNotFoundException")])
+
+    def test_bad_words_change_nothing(self):
+        for verb, option, word in (("fail", "--error", "Oops"), ("throttle", "--error", "InternalServerError"),
+                                   ("fail", "--operations", "PutItem,put"), ("fail", "--operations", ""),
+                                   ("fail", "--table", b"\xff\xfe\xfd"), ("fail", "--percent", "0"),
+                                   ("fail", "--percent", "nan"), ("heal", "--percent", "5")):
+            self.refused(2, "expected", "api", verb, USA, option, word)
+        self.refused(2, "for `tidemark api` only", "region", "wipe", USA, "--percent", "5")
+        self.refused(1, "holds a witness", "api", "fail", WITNESS)
+        for body in ("{", "[]", '{"tabel": "orders"}', '{"percent": 101}', '{"operations": "PutItem"}'):
+            self.assertEqual(self.post("api-fail", body), 400, body)
+        self.assertNotIn("API", self.tell("status"))
+
+    def test_a_wiped_region_gets_back_only_what_others_have(self):
+        self.cluster.make_global(self.table)
+        europe = self.client(EUROPE)
+        europe.create("alone")
+        europe.put(self.table, pk="shared")
+        self.cluster.wait_converged(self.table)
+        self.tell("region", "isolate", EUROPE)
+        europe.put(self.table, pk="lost")
+        for _ in ("running", "dead"):
+            self.assertIn("its data is deleted", self.tell("region", "wipe", EUROPE))
+        self.assertEqual(os.listdir(os.path.join(self.cluster.data, "regions", EUROPE)), [])
+        self.assertIn("data deleted", self.tell("status"))
+        self.tell("region", "rejoin", EUROPE)
+        self.assertNotIn("deleted", self.tell("region", "restart", EUROPE))
+        self.assertEqual(self.cluster.wait_converged(self.table), [item(pk="shared")])
+        self.assertEqual(europe.call("ListTables")["TableNames"], [self.table])
 
 
 class Refusals(Verbs):

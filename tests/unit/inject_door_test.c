@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* client.block as the clients of the front door meet it, on a real cluster. */
+/* client.block and `tidemark api` as the clients of the front door meet it, on a real cluster. */
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "chaos/live/control.h"
 #include "tests/lib/inject/grounds.h"
 #include "tests/lib/net_raw.h"
 
@@ -169,6 +170,37 @@ static void a_client_that_has_stopped_sending_is_answered(void **state)
     raw_close(raw);
 }
 
+static void command(const struct control *control, const char *verb, const char *expected)
+{
+    char text[200];
+    snprintf(text, sizeof(text),
+             "POST /v1/regions/us-east-1/%s HTTP/1.1\r\nHost: 127.0.0.1:%u\r\n\r\n", verb,
+             control->address.port);
+    struct raw *raw = raw_open(&grounds.loop, control->address.port);
+    raw_send(raw, text);
+    raw_until(&grounds.loop, raw_has(raw, "}"));
+    assert_true(raw_has(raw, expected));
+    raw_close(raw);
+}
+
+static void a_run_heals_errors_of_commands_and_refuses_a_wipe(void **state)
+{
+    (void)state;
+    static const struct control_run run;
+    struct buf error cleanup(buf_deinit) = {0};
+    struct control *control = control_open(&grounds.cluster, "127.0.0.1:0", &error);
+    control->run = &run;
+    command(control, "wipe", "disk.wipe");
+    command(control, "api-fail", "InternalServerError");
+    block("cut");
+    grounds_undo(&grounds, "cut");
+    assert_int_equal(grounds_api(&grounds, 0, "ListTables", "{}"), 500);
+    assert_int_equal(inject_active(grounds.inject), 1);
+    grounds_heal(&grounds);
+    assert_int_equal(grounds_api(&grounds, 0, "ListTables", "{}"), 200);
+    control_close(control);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -176,6 +208,7 @@ int main(void)
         cmocka_unit_test(a_held_request_is_dropped_with_its_client),
         cmocka_unit_test(an_answer_on_its_way_is_held),
         cmocka_unit_test(a_client_that_has_stopped_sending_is_answered),
+        cmocka_unit_test(a_run_heals_errors_of_commands_and_refuses_a_wipe),
     };
     return cmocka_run_group_tests(tests, open_all, close_all);
 }

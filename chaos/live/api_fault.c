@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* See api_fault.h. An unknown member is refused: a misspelt `table` would strike all tables. */
+
+#include "chaos/live/api_fault.h"
+
+#include <stdio.h>
+
+#include "chaos/scenario/table_name.h"
+#include "conflict/base/check.h"
+
+#define PERCENT_MIN 0.001
+
+/* ---- Reading ---- */
+
+bool api_fault_find_verb(const char *word, enum api_fault_verb *ret)
+{
+    static const char *const verbs[] = {"fail", "throttle", "heal"};
+    for (enum api_fault_verb verb = API_FAULT_FAIL; verb < array_len(verbs); verb++) {
+        if (strcmp(word, verbs[verb]) == 0) {
+            *ret = verb;
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool refuse(struct buf *error, const char *expected, const json_t *came)
+{
+    char *text = json_dumps(came, JSON_ENCODE_ANY | JSON_ENSURE_ASCII | JSON_REAL_PRECISION(6));
+    buf_printf(error, "expected %s; came %.80s", expected, text != NULL ? text : "no JSON");
+    free(text);
+    return false;
+}
+
+static bool read_error(enum api_fault_verb verb, const json_t *name, struct buf *error,
+                       struct api_fault *fault)
+{
+    fault->error = faults_find_error(json_string_value(name));
+    if (verb == API_FAULT_THROTTLE && fault->error != API_THROTTLED &&
+        fault->error != API_THROTTLING)
+        return refuse(error, "ProvisionedThroughputExceededException or ThrottlingException", name);
+    return fault->error != API_OK ||
+           refuse(error, "an error's name, such as ServiceUnavailableException", name);
+}
+
+static bool read_operations(const json_t *names, struct buf *error, struct api_fault *fault)
+{
+    const json_t *name;
+    size_t i;
+    json_array_foreach(names, i, name)
+    {
+        enum op_kind kind =
+            op_find(bytes_text(json_is_string(name) ? json_string_value(name) : ""));
+        if (kind == OP_KIND_COUNT)
+            return refuse(error, "an operation's name, such as PutItem", name);
+        fault->operations |= UINT64_C(1) << kind;
+    }
+    return fault->operations != 0 || refuse(error, "a list of operations' names", names);
+}
+
+static bool read_table(const json_t *name, struct buf *error, struct api_fault *fault)
+{
+    if (!json_is_string(name) || !table_name_allowed(json_string_value(name)))
+        return refuse(error, TABLE_NAME_EXPECTED, name);
+    snprintf(fault->table, sizeof(fault->table), "%s", json_string_value(name));
+    return true;
+}
+
+static bool read_percent(enum api_fault_verb verb, const json_t *number, struct buf *error,
+                         struct api_fault *fault)
+{
+    if (verb == API_FAULT_HEAL)
+        return refuse(error, "no percent with heal", number);
+    fault->percent = json_number_value(number);
+    return (fault->percent >= PERCENT_MIN && fault->percent <= 100) ||
+           refuse(error, "a percent from 0.001 to 100", number);
+}
+
+bool api_fault_read(enum api_fault_verb verb, json_t *body, struct buf *error,
+                    struct api_fault *ret)
+{
+    static const enum api_error usual[] = {[API_FAULT_FAIL] = API_INTERNAL,
+                                           [API_FAULT_THROTTLE] = API_THROTTLED,
+                                           [API_FAULT_HEAL] = API_OK};
+    struct api_fault fault = {.error = usual[verb], .percent = 100};
+    json_t *name = NULL, *operations = NULL, *table = NULL, *percent = NULL;
+    if (json_unpack(body, "{s?o, s?o, s?o, s?o !}", "error", &name, "operations", &operations,
+                    "table", &table, "percent", &percent) != 0)
+        return refuse(error, "an object with any of error, operations, table and percent", body);
+    if ((name != NULL && !read_error(verb, name, error, &fault)) ||
+        (operations != NULL && !read_operations(operations, error, &fault)) ||
+        (table != NULL && !read_table(table, error, &fault)) ||
+        (percent != NULL && !read_percent(verb, percent, error, &fault)))
+        return false;
+    *ret = fault;
+    return true;
+}
+
+/* ---- The list ---- */
+
+static bool agrees(const struct api_fault *fault, const struct api_fault *like)
+{
+    return (like->error == API_OK || like->error == fault->error) &&
+           (like->operations == 0 || like->operations == fault->operations) &&
+           (like->table[0] == 0 || strcmp(like->table, fault->table) == 0);
+}
+
+bool api_fault_add(struct api_fault_list *list, const struct api_fault *fault)
+{
+    uint32_t at = 0;
+    while (at < list->count && !(agrees(&list->at[at], fault) && agrees(fault, &list->at[at])))
+        at++;
+    if (at == FAULTS_STANDING_MAX)
+        return false;
+    list->count += at == list->count;
+    memmove(list->at + 1, list->at, at * sizeof(*fault));
+    list->at[0] = *fault;
+    return true;
+}
+
+void api_fault_heal(struct api_fault_list *list, const struct api_fault *like)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < list->count; i++)
+        if (!agrees(&list->at[i], like))
+            list->at[kept++] = list->at[i];
+    list->count = kept;
+}
+
+/* ---- Writing ---- */
+
+/* Adds the members that a Region's rule and the control API have in common. */
+static json_t *describe(const struct api_fault *fault, json_t *object)
+{
+    json_object_set_new(object, "error", json_string(api_error_name(fault->error)));
+    if (fault->table[0] != 0)
+        json_object_set_new(object, "table", json_string(fault->table));
+    if (fault->operations == 0)
+        return object;
+    json_t *names = json_array();
+    for (enum op_kind kind = 0; kind < OP_KIND_COUNT; kind++)
+        if ((fault->operations >> kind & 1) != 0)
+            json_array_append_new(names, json_string(op_name(kind)));
+    json_object_set_new(object, "operations", names);
+    return object;
+}
+
+json_t *api_fault_json(const struct api_fault_list *list)
+{
+    json_t *all = json_array();
+    for (const struct api_fault *fault = list->at; fault < list->at + list->count; fault++)
+        json_array_append_new(all, describe(fault, json_pack("{s:f}", "percent", fault->percent)));
+    return all;
+}
+
+char *api_fault_rules(const struct api_fault_list *list)
+{
+    json_t *rules = json_array(), *body = json_pack("{s:o}", "faults", rules);
+    for (uint32_t i = 0; i < list->count; i++) {
+        json_t *rule = json_pack("{s:o, s:s, s:f}", "id", json_sprintf("%u", i), "kind", "error",
+                                 "share", list->at[i].percent / 100);
+        json_array_append_new(rules, describe(&list->at[i], rule));
+    }
+    char *text = json_dumps(body, JSON_COMPACT);
+    check(text != NULL);
+    json_decref(body);
+    return text;
+}

@@ -197,6 +197,30 @@ class Console(ClusterTest):
         self.assertFalse(self.region(EUROPE)["isolated"])
         self.assert_quiet()
 
+    def test_throttles_by_keyboard(self):
+        self.tab_to(f"Percent of requests to {USA}")
+        self.browser.press(BACKSPACE, *"25")
+        self.tab_to(f"Throttle the API of {USA}")
+        self.browser.press(ENTER)
+        self.see(self.card(USA), "ProvisionedThroughputExceededException for 25% of requests")
+        self.tab_to("Heal everything", holding=SHIFT)
+        self.browser.press(ENTER)
+        self.see("#log", f"{USA}: no API errors are set.")
+        self.assert_quiet()
+
+    def test_wipes_only_after_asking(self):
+        self.tab_to(f"Wipe {JAPAN}")
+        self.browser.press(ENTER)
+        self.assertEqual(self.browser.focused(), "Cancel")
+        self.browser.press(ENTER)
+        self.assertEqual(self.browser.focused(), f"Wipe {JAPAN}")
+        self.assertEqual(self.region(JAPAN)["state"], "running")
+        self.browser.press(ENTER, TAB, ENTER)
+        self.see("#log", f"The data of {JAPAN} is deleted.")
+        self.cluster.command("region", "restart", JAPAN)
+        self.cluster.wait_members(self.shared, REGIONS)
+        self.assert_quiet()
+
     def test_an_overruled_write_is_told(self):
         self.browser.run("performance.now = () => 100 * Date.now()")  # it reads the ledgers every other second
         for a, b in ((USA, EUROPE), (EUROPE, USA)):
@@ -215,7 +239,9 @@ class Console(ClusterTest):
         order = self.tab_to(f"Cut {JAPAN} to {EUROPE}")
         self.assertRegex(order.pop(2), "^loss, report of ")
         wanted = ["Skip to the regions", "Heal everything", "What happened"]
-        wanted += [f"{verb} {region}" for region in REGIONS for verb in ("Kill", "Pause", "Isolate")]
+        controls = ("Kill", "Pause", "Isolate", "Wipe", "Percent of requests to", "Fail the API of",
+                    "Throttle the API of", "Heal the API of")
+        wanted += [f"{control} {region}" for region in REGIONS for control in controls]
         for a in REGIONS:
             for b in REGIONS:
                 if a != b:

@@ -161,6 +161,35 @@ function regionAction(card, at, name, choose) {
   return button;
 }
 
+/** A wipe cannot be undone, so the button asks first. @param {string} name */
+function wipeButton(name) {
+  const button = make("button", { type: "button", "aria-label": `Wipe ${name}`, "aria-haspopup": "dialog" }, "Wipe…");
+  button.addEventListener("click", () => {
+    say($("wipe-title"), `Delete the data of ${name}?`);
+    $("wipe-yes").onclick = () => act(button, `To wipe ${name}`, [[regionPath(name, "wipe")]]);
+    $("wipe").showModal();
+  });
+  return button;
+}
+
+/** @param {string} name */
+function apiButtons(name) {
+  const percent = make("input", { type: "number", min: 0.001, max: 100, step: "any", required: "", value: 100,
+    "aria-label": `Percent of requests to ${name}` });
+  const buttons = ["Fail", "Throttle", "Heal"].map((word) => {
+    const verb = word.toLowerCase();
+    const button = make("button", { type: "button", "aria-label": `${word} the API of ${name}` }, word);
+    button.addEventListener("click", () => {
+      if (verb !== "heal" && !percent.reportValidity()) return;
+      const body = verb === "heal" ? {} : { percent: percent.valueAsNumber };
+      act(button, `To ${verb} the API of ${name}`, [[regionPath(name, `api-${verb}`), body]]);
+    });
+    return button;
+  });
+  return make("div", { class: "buttons api" }, make("p", { class: "soft" }, "API requests"),
+    make("span", { class: "soft" }, percent, "%"), ...buttons);
+}
+
 function makeRegion(region) {
   const name = region.name;
   const card = { fields: {}, buttons: [] };
@@ -178,7 +207,9 @@ function makeRegion(region) {
     make("div", { class: "buttons" },
       regionAction(card, 0, name, (now) => (now.state === "dead" ? "Restart" : "Kill")),
       regionAction(card, 1, name, (now) => (now.state === "paused" ? "Resume" : "Pause")),
-      regionAction(card, 2, name, (now) => (now.isolated ? "Rejoin" : "Isolate"))));
+      regionAction(card, 2, name, (now) => (now.isolated ? "Rejoin" : "Isolate")), wipeButton(name)));
+  card.errors = make("p", { class: "soft errors" });
+  if (region.kind === "region") card.node.append(apiButtons(name), card.errors);
   regionCards.set(name, card);
   $("regions").append(card.node);
 }
@@ -188,6 +219,7 @@ function showRegion(region) {
   const card = regionCards.get(region.name);
   mark(card.node, "data-tone", region.tone);
   say(card.state, region.condition);
+  say(card.errors, region.errors || "No API errors are set.");
   const said = region.stale ? "figures as last heard" : region.pid ? `process ${region.pid}` : "no process";
   say(card.address, `${region.kind === "witness" ? "witness · " : ""}${region.address} · ${said}`);
   for (const [, field, text] of regionFields) say(card.fields[field], text(region));
@@ -379,7 +411,7 @@ function show(next) {
   else log(`This page began to watch ${plural(view.regions.size, "region")}.`);
 }
 
-// What is undone: everything that this page can do. Regions first, so that they hear what the links then bring.
+// What is undone: all that this page can do but a wipe. Regions first, so that they hear what the links bring.
 $("heal-all").addEventListener("click", () => {
   if (!view) return;
   const requests = [];
@@ -387,6 +419,7 @@ $("heal-all").addEventListener("click", () => {
     if (region.state === "dead") requests.push([regionPath(region.name, "restart")]);
     if (region.state === "paused") requests.push([regionPath(region.name, "resume")]);
     if (region.isolated) requests.push([regionPath(region.name, "rejoin")]);
+    if (region.errors) requests.push([regionPath(region.name, "api-heal")]);
   }
   for (const link of view.links.values()) {
     if (link.state === "cut") requests.push([linkPath(link, "heal")]);

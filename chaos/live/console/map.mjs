@@ -73,7 +73,7 @@ function linkLabel(link, crowd) {
 }
 
 function regionNote(region) {
-  if (region.state === "running" && !region.isolated && region.heard)
+  if (region.condition === "running")
     return region.leads ? `leads ${formatCount(region.leads)}` : region.kind === "witness" ? "witness" : "";
   return region.condition;
 }

@@ -54,19 +54,27 @@ function leadsOf(groups, name) {
   return { leads, member };
 }
 
+/** @type {(fault: {error: string, percent: number, operations?: string[], table?: string}) => string} */
+const apiFaultText = ({ error, percent, operations, table }) =>
+  `${error} for ${percent}% of ${operations ? `${operations.join(", ")} ` : ""}requests` +
+  (table ? ` to table ${table}` : "");
+
 function regionOf(status, region, before) {
   const heard = region.conflicts !== null;
   const view = { ...region, heard, stale: false };
   if (heard) {
     if (region.kind === "region") Object.assign(view, replicationOf(status.replication, region.name));
     Object.assign(view, leadsOf(status.groups, region.name));
-  } else if (before && before.onlyHere !== undefined) {
+  } else if (before && before.onlyHere !== undefined && !region.wiped) {
     const { onlyHere, pending, conflicts, clock_offset_ms } = before;
     Object.assign(view, { onlyHere, pending, conflicts, clock_offset_ms, leads: 0, member: 0, stale: true });
   }
   view.condition = region.isolated && region.state !== "dead" ? `${region.state}, isolated` : region.state;
   if (region.state === "running" && !heard) view.condition = "running, silent";
-  const well = region.state === "running" && !region.isolated && heard;
+  view.errors = (region.api_faults ?? []).map(apiFaultText).join("; ");
+  if (view.condition === "running" && view.errors) view.condition = "running, API errors";
+  if (region.wiped) view.condition = "dead, wiped";
+  const well = view.condition === "running";
   view.tone = region.state === "dead" ? "bad" : well ? "good" : "warn";
   return view;
 }
@@ -162,6 +170,8 @@ export function changesBetween(before, after) {
     const was = before.regions.get(name);
     if (!was) continue;
     if (was.state !== region.state) told.push(regionSays[region.state]?.(name) ?? `${name} is ${region.state}.`);
+    if (region.wiped && !was.wiped) told.push(`The data of ${name} is deleted.`);
+    if (was.errors !== region.errors) told.push(`${name}: ${region.errors || "no API errors are set"}.`);
     if (was.isolated !== region.isolated) {
       turned.add(name);
       told.push(region.isolated ? `${name} is isolated: its links are cut.` : `${name} has joined again.`);

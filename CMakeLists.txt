@@ -100,7 +100,8 @@ tm_library(sim DIRS chaos/sim LINKS region_core witness check)
 tm_library(live DIRS chaos/live LINKS net region_api PkgConfig::JANSSON PkgConfig::CYAML m)
 tm_library(inject DIRS chaos/inject LINKS live scenario outcome PkgConfig::JANSSON)
 include(chaos/live/console/console.cmake)
-tm_library(run DIRS chaos/run EXCEPT chaos/run/outcome.c chaos/run/judge.c chaos/run/judge_sentence.c chaos/run/measure.c chaos/run/measure_data.c
+tm_library(run DIRS chaos/run EXCEPT chaos/run/outcome.c chaos/run/judge.c chaos/run/judge_sentence.c
+           chaos/run/judge_tables.c chaos/run/measure.c chaos/run/measure_data.c
            LINKS outcome drive inject report live)
 include(chaos/run/shipped.cmake)
 

@@ -47,6 +47,9 @@ static int entry_order(const void *a, const void *b)
 
 static bool wrong(struct judge *judge, const struct converge_item *item, const char *text)
 {
+    if (item->name != NULL && item->table < judge->options->table_count)
+        return verdict_worsen(judge->verdict, VERDICT_WRONG, "table %s, key %s: %s",
+                              judge->options->tables[item->table].name, item->name, text);
     if (item->element)
         return verdict_worsen(judge->verdict, VERDICT_WRONG,
                               "table %u, key %" PRIu32 ", element %" PRIu64 ": %s", item->table,
@@ -122,7 +125,10 @@ static void judge_item(struct judge *judge, const struct entry *entries, uint32_
             judge_value(judge, at->item, at->item->element, true);
     }
     judge->items++;
-    differs = differs || (holders[0] && holders[0] != judge->scanned) || !alike[0];
+    uint64_t replicas = judge->scanned;
+    if (item->table < judge->options->table_count)
+        replicas &= judge->options->tables[item->table].regions;
+    differs = differs || (holders[0] && holders[0] != replicas) || !alike[0];
     judge->different += differs;
     if (differs && wrong(judge, item, "the regions differ"))
         show(judge, entries, count);

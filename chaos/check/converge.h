@@ -14,6 +14,7 @@ struct converge_item {
     uint64_t element; /* of a set: which; else 0. An item is a (table, key, element) */
     uint32_t key;
     uint16_t table;
+    const char *name; /* of its key, for people; NULL: the number says it */
 };
 
 struct converge_scan {
@@ -22,11 +23,18 @@ struct converge_scan {
     uint8_t region;
 };
 
+struct converge_table {
+    const char *name;
+    uint64_t regions; /* bits: its replicas, among which alone it is compared */
+};
+
 struct converge_options {
     const struct converge_scan *scans; /* of each region that is alive, after settling */
     uint32_t scan_count;
     const struct converge_scan *rescans; /* the same after tombstones were purged; may be none */
     uint32_t rescan_count;
+    const struct converge_table *tables; /* by number; one beyond them is in every region */
+    uint32_t table_count;
 };
 
 /* Figures: regions, items, different (keys that some regions hold differently or not at all),

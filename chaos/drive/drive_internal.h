@@ -84,17 +84,11 @@ struct lane { /* of a look or a scan: one call at a time */
     bool done;
     uint32_t key, number; /* look: the item, and the client's number */
     uint32_t table;       /* scan: which of the tables */
-    bool described;       /* scan: of that table */
     bool expiry_known;    /* scan: of that table */
     char *expiry;         /* EXEC: the attribute of its Time to Live; NULL: it is off */
     struct history_op op;
     struct answer_list list;
     json_t *next; /* where the next page starts */
-};
-
-struct scan_table { /* EXEC */
-    char *name;
-    uint64_t members; /* Regions that have it or shall have it */
 };
 
 struct scan_result { /* owned items */
@@ -141,9 +135,9 @@ struct drive {
     struct scan_result scan_items[SCENARIO_REGIONS_MAX];
     struct converge_scan scans[SCENARIO_REGIONS_MAX];
     uint32_t scan_count;
-    struct scan_table *tables; /* EXEC: those that scans have met */
+    const struct drive_table *tables; /* EXEC */
     uint32_t table_count;
-    struct scan_number *numbers; /* EXEC: uthash, by digest of an item */
+    struct scan_number *numbers; /* EXEC: uthash, by digest of a key */
     uint64_t scan_until_s;       /* EXEC: items that expire by then are left out; 0: no scan yet */
 
     /* EXEC. */

@@ -32,6 +32,7 @@ static const char *const outcomes[] = {HISTORY_OUTCOMES(NAME_OF) NULL};
 static const char *const reasons[] = {HISTORY_REASONS(NAME_OF) NULL};
 static const char *const observations[] = {HISTORY_OBSERVATIONS(NAME_OF) NULL};
 static const char *const verbs[] = {SCENARIO_VERB_MAP(NAME_OF_VERB) NULL};
+static const char *const fates[] = {"kept", "deleted", "gone", "gone_alone", "unexplained", NULL};
 
 /* ---- Tables ---- */
 
@@ -74,6 +75,7 @@ static const struct line_field run_fields[] = {
     {OF(outcome, converged_ns), .type = LINE_MOMENT},
     {OF(outcome, region_rpo_count), .type = LINE_U64, .none = UINT64_MAX},
     {OF(outcome, region_rpo_why), .type = LINE_TEXT},
+    {OF(outcome, tables_unmet), .type = LINE_TEXT},
     {OF(outcome, asked_per_s), .type = LINE_U64},
     {OF(outcome, begun_per_s), .type = LINE_U64},
     {OF(outcome, exited), .type = LINE_BOOL},
@@ -114,6 +116,15 @@ static const struct line_field loss_fields[] = {
     {OF(outcome_loss, kept), .type = LINE_BOOL},
 };
 
+static const struct line_field table_fields[] = {
+    {OF(outcome_table, id), .type = LINE_TEXT, .required = true},
+    {OF(outcome_table, name), .type = LINE_TEXT, .required = true},
+    {OF(outcome_table, fate), .type = LINE_NAME, .names = fates, .required = true},
+    {OF(outcome_table, regions), .type = LINE_REGIONS},
+    {OF(outcome_table, missing), .type = LINE_REGIONS},
+    {OF(outcome_table, lost_count), .type = LINE_U64, .none = UINT64_MAX},
+};
+
 #define OF_SAMPLE(member)                                                                          \
     .key = #member, .offset = offsetof(struct outcome_sample, region[0].member) -                  \
                               offsetof(struct outcome_sample, region[0])
@@ -138,6 +149,7 @@ static const struct line_field row_fields[] = {
 static const struct line_field item_fields[] = {
     {OF(converge_item, table), .type = LINE_U16},
     {OF(converge_item, key), .type = LINE_U32, .required = true},
+    {OF(converge_item, name), .type = LINE_TEXT},
     {OF(converge_item, element), .type = LINE_U64},
     {OF(converge_item, value), .type = LINE_U64},
     {OF(converge_item, digest), .type = LINE_U64, .required = true},
@@ -149,6 +161,7 @@ static const struct line_shape phase_shape = LINE_SHAPE(phase_fields);
 static const struct line_shape fault_shape = LINE_SHAPE(fault_fields);
 static const struct line_shape event_shape = LINE_SHAPE(event_fields);
 static const struct line_shape loss_shape = LINE_SHAPE(loss_fields);
+static const struct line_shape table_shape = LINE_SHAPE(table_fields);
 static const struct line_shape sample_shape = LINE_SHAPE(sample_fields);
 static const struct line_shape row_shape = LINE_SHAPE(row_fields);
 static const struct line_shape item_shape = LINE_SHAPE(item_fields);
@@ -260,6 +273,8 @@ void saved_events_write(const struct outcome *outcome, struct saved_sink *sink)
         write_one(&lines, "event", &event_shape, &outcome->events[i], sink);
     for (uint32_t i = 0; i < outcome->disk_loss_count; i++)
         write_one(&lines, "loss", &loss_shape, &outcome->disk_losses[i], sink);
+    for (uint32_t i = 0; i < outcome->table_count; i++)
+        write_one(&lines, "table", &table_shape, &outcome->tables[i], sink);
     write_samples(outcome, &lines, sink);
     for (uint32_t i = 0; i < outcome->ledger_count; i++)
         write_one(&lines, "ledger", &row_shape, &outcome->ledger[i], sink);
@@ -381,6 +396,19 @@ static bool read_loss(struct saved_reader *reader, json_t *line, struct buf *why
             return fail(why, "a loss that is above, or kept in the place of one above");
     }
     outcome_lost(outcome, loss.at_ns, loss.region, (enum outcome_loss_why)loss.why, loss.kept);
+    return true;
+}
+
+static bool read_table(struct saved_reader *reader, json_t *line, struct buf *why)
+{
+    struct outcome_table table = {0};
+    if (reader->outcome->table_count == OUTCOME_TABLES_MAX)
+        return fail(why, "more tables than a run notes");
+    if (!line_read(&reader->lines, &table_shape, line, &table, why))
+        return false;
+    if (table.regions == 0 && table.fate != OUTCOME_TABLE_DELETED)
+        return fail(why, "regions: only a deleted table has none");
+    *outcome_table(reader->outcome) = table;
     return true;
 }
 
@@ -537,6 +565,8 @@ static bool dispatch(struct saved_reader *reader, const char *type, json_t *line
         return read_event(reader, line, why);
     if (strcmp(type, "loss") == 0)
         return read_loss(reader, line, why);
+    if (strcmp(type, "table") == 0)
+        return read_table(reader, line, why);
     if (strcmp(type, "sample") == 0)
         return read_sample(reader, line, why);
     if (strcmp(type, "ledger") == 0)
@@ -545,9 +575,8 @@ static bool dispatch(struct saved_reader *reader, const char *type, json_t *line
         return read_scan(reader, line, outcome->scans, &outcome->scan_count, why);
     if (strcmp(type, "rescan") == 0)
         return read_scan(reader, line, outcome->rescans, &outcome->rescan_count, why);
-    return fail(why,
-                "type: expected run, phase, fault, event, loss, sample, ledger, scan, rescan, item "
-                "or end");
+    return fail(why, "type: expected run, phase, fault, event, loss, table, sample, ledger, scan, "
+                     "rescan, item or end");
 }
 
 static json_t *parse(struct bytes line, struct buf *why)

@@ -134,24 +134,12 @@ static void judge_workload(struct judge *judge)
     unreachable();
 }
 
-/* A table that is nowhere any more is no error of the harness, but the worst that can be lost. */
-static void judge_tables(struct judge *judge)
+static void judge_fates(struct judge *judge)
 {
     struct outcome *outcome = judge->outcome;
-    struct buf names = {0};
-    if (outcome->gone_regions == 0)
+    if (outcome->gone_regions == 0 && outcome->table_count == 0 && outcome->tables_unmet == NULL)
         return;
-    for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++)
-        if (outcome->gone_regions >> i & 1)
-            buf_printf(&names, "%s%s", names.len == 0 ? "" : ", ",
-                       outcome->scenario->cluster.region[i].name);
-    struct verdict *verdict = begin(judge, "tables");
-    verdict_init(verdict);
-    verdict_figure(verdict, "gone_regions", (uint64_t)__builtin_popcountll(outcome->gone_regions));
-    verdict_worsen(verdict, VERDICT_WRONG, "the table itself is gone in %.*s%s", (int)names.len,
-                   names.len == 0 ? "" : (const char *)names.at,
-                   measure_all_gone(outcome) ? ": everything that was acknowledged is lost" : "");
-    buf_deinit(&names);
+    judge_tables(outcome, begin(judge, "tables"));
     end(judge);
 }
 
@@ -239,7 +227,14 @@ static void judge_copies(struct judge *judge)
     struct outcome *outcome = judge->outcome;
     if (outcome->scan_count < 2)
         return;
-    const struct converge_options options = {.scans = outcome->scans,
+    struct converge_table *tables =
+        arena_array(&outcome->arena, struct converge_table, outcome->table_count + 1);
+    for (uint32_t i = 0; i < outcome->table_count; i++)
+        tables[i] = (struct converge_table){outcome_table_text(outcome, &outcome->tables[i]),
+                                            outcome->tables[i].regions};
+    const struct converge_options options = {.tables = tables,
+                                             .table_count = outcome->table_count,
+                                             .scans = outcome->scans,
                                              .scan_count = outcome->scan_count,
                                              .rescans = outcome->rescans,
                                              .rescan_count = outcome->rescan_count};
@@ -399,7 +394,7 @@ void outcome_judge(struct outcome *outcome, uint64_t (*now_ns)(void))
                           .strong = outcome->scenario->cluster.mode == SCENARIO_STRONG,
                           .now_ns = now_ns};
     outcome->checks = arena_array(&outcome->arena, struct outcome_check, CHECKS_MAX);
-    judge_tables(&judge);
+    judge_fates(&judge);
     judge_workload(&judge);
     judge_losses(&judge);
     judge_copies(&judge);

@@ -12,5 +12,7 @@
 bool judge_excuses(const struct outcome *outcome, const struct outcome_fault *fault);
 /* One sentence, in the outcome's arena: what is worst, then what is known. */
 const char *judge_sentence(struct outcome *outcome);
+/* judge_tables.c: whether every table is where it must be. */
+void judge_tables(struct outcome *outcome, struct verdict *ret);
 
 #endif

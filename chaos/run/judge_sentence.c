@@ -166,6 +166,24 @@ static void say_loss(const struct outcome *outcome, struct buf *to)
     }
 }
 
+/* Follows the RPO. A table's own count is told where it is only a part of the RPO. */
+static void say_unreplicated(const struct outcome *outcome, struct buf *to)
+{
+    enum { NAMED_MAX = 3 };
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < outcome->table_count; i++) {
+        const struct outcome_table *table = &outcome->tables[i];
+        if (table->fate != OUTCOME_TABLE_GONE_ALONE || ++count > NAMED_MAX)
+            continue;
+        buf_printf(to, "%s table %s has no replica outside %s", count == 1 ? ":" : ",", table->name,
+                   outcome->scenario->cluster.region[__builtin_ctzll(table->regions)].name);
+        if (table->lost_count != UINT64_MAX && table->lost_count != outcome->region_rpo_count)
+            buf_printf(to, " (%" PRIu64 " write%s)", table->lost_count, plural(table->lost_count));
+    }
+    if (count > NAMED_MAX)
+        buf_printf(to, ", and %u more such table%s", count - NAMED_MAX, plural(count - NAMED_MAX));
+}
+
 /* Regions that came back with less than they had, or did not. Of a wiped disk the scenario tells by
  * itself. */
 static void say_disks(const struct outcome *outcome, struct buf *to)
@@ -223,6 +241,7 @@ static void say_facts(const struct outcome *outcome, struct buf *to)
 {
     double value;
     say_loss(outcome, to);
+    say_unreplicated(outcome, to);
     say_disks(outcome, to);
     if (number(outcome, METRIC_RTO, &value) && isinf(value))
         buf_append_text(to, ", RTO not seen");

@@ -39,7 +39,8 @@ bool measure_any_write(const struct outcome *outcome);
 uint64_t measure_lost(const struct outcome *outcome);
 /* When they did; the caller's to free. */
 struct rpo_death *measure_deaths(const struct outcome *outcome, uint32_t *ret_count);
-/* No Region had a table any more in the end, so everything is lost. */
+/* No Region had a table any more in the end, so everything is lost. Never true where
+ * outcome->tables tells of each table by itself. */
 bool measure_all_gone(const struct outcome *outcome);
 /* The check of that name, or NULL. */
 const struct outcome_check *measure_check(const struct outcome *outcome, const char *name);

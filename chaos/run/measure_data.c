@@ -132,7 +132,7 @@ static bool phantoms(const struct outcome *outcome, double *ret)
 bool measure_all_gone(const struct outcome *outcome)
 {
     uint64_t all = (UINT64_C(1) << outcome->scenario->cluster.data_count) - 1;
-    return (outcome->gone_regions & all) == all;
+    return outcome->table_count == 0 && (outcome->gone_regions & all) == all;
 }
 
 /* Everything that was acknowledged, where no checker knows the items. */
@@ -158,10 +158,19 @@ static bool rpo_of_all(const struct outcome *outcome, enum scenario_metric metri
     return outcome->scenario->workload.kind != SCENARIO_EXEC; /* of which there is no history */
 }
 
+/* Whether it is known which tables count, and what has become of each. */
+static bool tables_known(const struct outcome *outcome)
+{
+    for (uint32_t i = 0; i < outcome->table_count; i++)
+        if (outcome->tables[i].fate == OUTCOME_TABLE_UNEXPLAINED)
+            return false;
+    return outcome->tables_unmet == NULL;
+}
+
 static bool rpo(const struct outcome *outcome, enum scenario_metric metric, const char *name,
                 double *ret)
 {
-    if (!measure_any_write(outcome))
+    if (!measure_any_write(outcome) || !tables_known(outcome))
         return false;
     if (figure(outcome, "rpo", name, ret))
         return true;

@@ -97,6 +97,48 @@ bool outcome_fell_short(const struct outcome *outcome)
     return (double)outcome->begun_per_s < 0.9 * (double)outcome->asked_per_s;
 }
 
+/* ---- Tables ---- */
+
+struct outcome_table *outcome_table(struct outcome *outcome)
+{
+    if (outcome->table_count == OUTCOME_TABLES_MAX)
+        return NULL;
+    outcome->tables = arena_grow(&outcome->arena, outcome->tables, outcome->table_count,
+                                 &outcome->table_cap, sizeof(*outcome->tables));
+    outcome->tables[outcome->table_count] = (struct outcome_table){0};
+    return &outcome->tables[outcome->table_count++];
+}
+
+const char *outcome_regions_text(struct outcome *outcome, uint64_t regions)
+{
+    const struct scenario_cluster *cluster = &outcome->scenario->cluster;
+    const char *text = "";
+    for (uint8_t i = 0; i < cluster->data_count; i++)
+        if (regions >> i & 1)
+            text =
+                outcome_text(outcome, "%s%s%s", text, *text ? ", " : "", cluster->region[i].name);
+    return text;
+}
+
+bool outcome_has_namesake(const struct outcome *outcome, const struct outcome_table *table)
+{
+    for (uint32_t i = 0; i < outcome->table_count && table->fate == OUTCOME_TABLE_KEPT; i++) {
+        const struct outcome_table *other = &outcome->tables[i];
+        if (other != table && other->fate == OUTCOME_TABLE_KEPT &&
+            strcmp(other->name, table->name) == 0)
+            return true;
+    }
+    return false;
+}
+
+const char *outcome_table_text(struct outcome *outcome, const struct outcome_table *table)
+{
+    if (!outcome_has_namesake(outcome, table))
+        return table->name;
+    return outcome_text(outcome, "%s (%s)", table->name,
+                        outcome_regions_text(outcome, table->regions));
+}
+
 /* ---- Losses of disks ---- */
 
 void outcome_lost(struct outcome *outcome, uint64_t at_ns, uint8_t region,

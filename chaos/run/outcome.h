@@ -71,6 +71,26 @@ struct outcome_loss {
     bool kept;   /* what it had then is whole in DATA/REGION.lost (DISK_ASIDE), to be counted */
 };
 
+/* What has become of a table when the run ends. */
+enum outcome_fate {
+    OUTCOME_TABLE_KEPT,       /* a living Region has it */
+    OUTCOME_TABLE_DELETED,    /* by the program */
+    OUTCOME_TABLE_GONE,       /* all its replicas were lost */
+    OUTCOME_TABLE_GONE_ALONE, /* it had no replica, and its Region lost it */
+    OUTCOME_TABLE_UNEXPLAINED /* a Region came back without it; no loss or deletion was seen */
+};
+
+/* A table of the workload's program. Tables of one name are different tables if their ids differ.
+ */
+enum { OUTCOME_TABLES_MAX = UINT16_MAX };
+struct outcome_table {
+    const char *id, *name;
+    uint8_t fate;        /* enum outcome_fate */
+    uint64_t regions;    /* bits. KEPT: those that must have it; else those that lost it */
+    uint64_t missing;    /* bits. KEPT: those that must have it and do not */
+    uint64_t lost_count; /* its share of region_rpo_count; UINT64_MAX: not counted */
+};
+
 /* What the Regions said of themselves, every 100 ms. */
 struct outcome_sample {
     uint64_t at_ns;
@@ -136,13 +156,18 @@ struct outcome {
     uint32_t sample_count, sample_cap;
     struct outcome_loss *disk_losses; /* as they were noted */
     uint32_t disk_loss_count, disk_loss_cap;
+    /* Of exec: those that workload.tables does not leave out. Items of scans name them by index. */
+    struct outcome_table *tables;
+    uint32_t table_count, table_cap;
+    /* Why workload.tables does not fit the tables that the program made; NULL: it fits. */
+    const char *tables_unmet;
 
     struct ledgers_row *ledger; /* of all Regions that were alive at the end (eventual) */
     uint32_t ledger_count;
     uint64_t lost_ns;      /* the last of disk_losses; RPO_NEVER: there is none */
     uint64_t lost_regions; /* bits: of disk_losses */
     uint64_t down_regions; /* bits: those that were not running when the run ended */
-    uint64_t gone_regions; /* bits: those that ran in the end and had no table any more */
+    uint64_t gone_regions; /* bits: those where a table itself was gone in the end */
     uint64_t healed_ns;    /* the last heal; 0: none */
     uint64_t converged_ns; /* all Regions equal and quiet; 0: never seen */
     uint64_t
@@ -192,6 +217,14 @@ const char *outcome_loss_text(enum outcome_loss_why why);
 uint64_t outcome_death_ns(const struct outcome *outcome, uint8_t region, uint64_t now_ns);
 /* A new one, zeroed; the next call may move it. */
 struct outcome_sample *outcome_sample(struct outcome *outcome, uint64_t at_ns);
+/* Likewise. NULL: there are OUTCOME_TABLES_MAX. */
+struct outcome_table *outcome_table(struct outcome *outcome);
+/* "us-east-1, eu-west-1", in the arena. */
+const char *outcome_regions_text(struct outcome *outcome, uint64_t regions);
+/* Whether the table is kept, and another one of its name is too. */
+bool outcome_has_namesake(const struct outcome *outcome, const struct outcome_table *table);
+/* "orders", or "orders (us-east-1)" if it has a namesake. */
+const char *outcome_table_text(struct outcome *outcome, const struct outcome_table *table);
 
 /* judge.c: runs the checkers that the workload calls for, on what the outcome holds of the run, and
  * fills all from `checks` on. Pure. now_ns is called to time checkers; NULL: not timed. */

@@ -14,15 +14,15 @@
 #include "chaos/live/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "conflict/version.h"
 
 enum { ASK_MS = 10000, READY_MS = 20000 };
 #define NOWHERE "127.0.0.1:1" /* where no peer listens */
 
 struct recount {
     struct cluster *cluster;
-    const struct watch *watch;
-    uint8_t dead;
+    struct census *census;
+    struct outcome_loss loss;
+    uint64_t living;
     recount_done *done;
     void *context;
     struct address address;
@@ -33,7 +33,7 @@ struct recount {
     struct client_request *asking;
     uv_timer_t *timer; /* READY_MS are over */
     uint64_t count;
-    char error[200];
+    char error[512];
 };
 
 void recount_stop(struct recount *recount)
@@ -58,37 +58,6 @@ static void on_exited(void *context, int code, int signal)
     recount->done(recount->context, recount->count, recount->error);
 }
 
-static uint64_t whole(const json_t *object, const char *field)
-{
-    json_int_t value = json_integer_value(json_object_get(object, field));
-    return value < 0 ? 0 : (uint64_t)value;
-}
-
-/* What is beyond the others, of all partitions; UINT64_MAX: nobody has told how far they are. */
-static uint64_t count_beyond(const struct recount *recount, const json_t *said)
-{
-    uint64_t count = 0;
-    size_t i, j;
-    json_t *table, *log;
-    json_array_foreach(json_object_get(said, "tables"), i, table)
-    {
-        const char *name = json_string_value(json_object_get(table, "name"));
-        json_array_foreach(json_object_get(table, "logs"), j, log)
-        {
-            uint64_t last = whole(log, "last");
-            uint64_t known = watch_known_of(recount->watch, recount->dead, name == NULL ? "" : name,
-                                            whole(log, "partition"));
-            uint64_t base = version_epoch_base(version_epoch(last));
-            if (known == 0)
-                known = base; /* nothing of it had come to anyone */
-            if (version_epoch(known) != version_epoch(last) || known > last)
-                return UINT64_MAX;
-            count += last - known;
-        }
-    }
-    return count;
-}
-
 static void on_answer(void *context, const struct http_answer *answer)
 {
     struct recount *recount = context;
@@ -96,10 +65,16 @@ static void on_answer(void *context, const struct http_answer *answer)
     recount->asking = NULL;
     if (answer->status == 200)
         said = json_loadb((const char *)answer->body.at, answer->body.len, 0, NULL);
-    if (json_is_object(said))
-        recount->count = count_beyond(recount, said);
+    struct buf why cleanup(buf_deinit) = {0};
+    if (json_is_object(said)) {
+        census_read_disk(recount->census, &recount->loss, said);
+        recount->count = census_count_lost(recount->census, recount->living, &why);
+    } else {
+        buf_append_text(&why, "the logs of the lost data could not be read");
+    }
     if (recount->count == UINT64_MAX)
-        snprintf(recount->error, sizeof(recount->error), "the logs cannot be compared");
+        snprintf(recount->error, sizeof(recount->error), "%.*s", (int)why.len,
+                 (const char *)why.at);
     json_decref(said);
     recount_stop(recount);
 }
@@ -128,7 +103,7 @@ static void on_timer(uv_timer_t *timer)
 static bool start(struct recount *recount)
 {
     struct cluster *cluster = recount->cluster;
-    const struct site *site = &cluster->sites[recount->dead];
+    const struct site *site = &cluster->sites[recount->loss.region];
     char *argv[16 + 2 * REGION_ID_MAX], *own[3 + REGION_ID_MAX];
     size_t count = 0, owned = 0;
     argv[count++] = own[owned++] = text_new("%stidemark-region", cluster->programs);
@@ -141,7 +116,7 @@ static bool start(struct recount *recount)
     argv[count++] = "--log-level";
     argv[count++] = "error";
     for (uint32_t i = 0; i < cluster->site_count; i++) {
-        if (i == recount->dead)
+        if (i == recount->loss.region)
             continue;
         argv[count++] = "--peer";
         argv[count++] = own[owned++] = text_new("%s=" NOWHERE, cluster->sites[i].name);
@@ -154,13 +129,15 @@ static bool start(struct recount *recount)
     return recount->process != NULL;
 }
 
-struct recount *recount_begin(struct cluster *cluster, const struct watch *watch, uint8_t dead,
-                              recount_done *done, void *context)
+struct recount *recount_begin(struct cluster *cluster, struct census *census,
+                              const struct outcome_loss *loss, uint64_t living, recount_done *done,
+                              void *context)
 {
     struct recount *recount = xcalloc(1, sizeof(*recount));
     *recount = (struct recount){.cluster = cluster,
-                                .watch = watch,
-                                .dead = dead,
+                                .census = census,
+                                .loss = *loss,
+                                .living = living,
                                 .done = done,
                                 .context = context,
                                 .address = {.host = "127.0.0.1"},

@@ -163,6 +163,12 @@ void program_end(struct run *run);
 /* Says where its output is, and its end if it failed. */
 void program_conclude(const struct run *run);
 
+/* program_tables.c: of exec workloads only. `living`: bits of the data Regions that run. */
+/* Before the scans: notes the program's tables in the outcome, and tells the drive of them. */
+void program_tables_list(struct run *run, uint64_t living);
+/* After the recount, which may have found more on a lost disk: notes what has become of each. */
+void program_tables_conclude(struct run *run, uint64_t living);
+
 /* told.c: lets the control API tell of the run. */
 void told_init(struct run *run);
 

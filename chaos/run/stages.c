@@ -20,6 +20,11 @@ static bool is_strong(const struct run *run)
     return run->scenario->cluster.mode == SCENARIO_STRONG;
 }
 
+static bool is_exec(const struct run *run)
+{
+    return run->scenario->workload.kind == SCENARIO_EXEC;
+}
+
 static uint64_t running(const struct run *run, bool data_only)
 {
     uint64_t bits = 0;
@@ -94,8 +99,13 @@ static struct converge_scan *keep_scans(struct run *run, uint32_t *ret_count)
     struct converge_scan *to = arena_array(arena, struct converge_scan, *ret_count + 1);
     for (uint32_t i = 0; i < *ret_count; i++) {
         to[i] = from[i];
-        to[i].items = arena_copy(arena, from[i].count == 0 ? (const void *)"" : from[i].items,
-                                 from[i].count * sizeof(*from[i].items));
+        struct converge_item *items = arena_array(arena, struct converge_item, from[i].count + 1);
+        for (uint32_t j = 0; j < from[i].count; j++) {
+            items[j] = from[i].items[j];
+            if (items[j].name != NULL)
+                items[j].name = bytes_copy_text(arena, bytes_text(items[j].name));
+        }
+        to[i].items = items;
     }
     return to;
 }
@@ -120,6 +130,13 @@ static void on_scanned(void *context, bool good, const char *error)
         stage_enter(run, STAGE_RECOUNT);
 }
 
+static void end_recount(struct run *run)
+{
+    if (is_exec(run))
+        program_tables_conclude(run, running(run, true));
+    stage_enter(run, STAGE_END);
+}
+
 static void on_recounted(void *context, uint64_t count, const char *error)
 {
     struct run *run = context;
@@ -131,7 +148,7 @@ static void on_recounted(void *context, uint64_t count, const char *error)
     }
     run_end_loop(run);
     if (run->stage == STAGE_RECOUNT)
-        stage_enter(run, STAGE_END);
+        end_recount(run);
 }
 
 /* ---- What the faults have done for good ---- */
@@ -192,6 +209,8 @@ static void begin_look(struct run *run)
                  kind != SCENARIO_YCSB_F;
     if (running(run, true) == 0)
         run_fail(run, "no Region is running any more");
+    else if (watch_census(run->watch)->incomplete)
+        run_fail(run, "the Regions have told of too many tables, or of one that cannot be read");
     else if (knows)
         drive_look(run->drive, readable(run), LOOK_NS, on_looked, run);
     else
@@ -240,7 +259,7 @@ static void begin_recount(struct run *run)
     const struct outcome_loss *lost = NULL;
     uint32_t losses = 0;
     note_down(run);
-    for (uint32_t i = 0; i < outcome->disk_loss_count && !is_strong(run); i++)
+    for (uint32_t i = 0; i < outcome->disk_loss_count && (is_exec(run) || !is_strong(run)); i++)
         if (outcome->disk_losses[i].region < run->scenario->cluster.data_count) {
             lost = &outcome->disk_losses[i];
             losses++;
@@ -249,9 +268,10 @@ static void begin_recount(struct run *run)
     if (why != NULL)
         on_recounted(run, UINT64_MAX, why);
     else if (lost != NULL)
-        run->recount = recount_begin(&run->cluster, run->watch, lost->region, on_recounted, run);
+        run->recount = recount_begin(&run->cluster, watch_census(run->watch), lost,
+                                     running(run, true), on_recounted, run);
     if (run->recount == NULL && run->stage == STAGE_RECOUNT)
-        stage_enter(run, STAGE_END);
+        end_recount(run);
 }
 
 void stage_enter(struct run *run, enum run_stage stage)
@@ -294,6 +314,8 @@ void stage_enter(struct run *run, enum run_stage stage)
         return;
     case STAGE_SCAN:
     case STAGE_RESCAN:
+        if (stage == STAGE_SCAN && is_exec(run))
+            program_tables_list(run, running(run, true));
         drive_scan(run->drive, readable(run), age_is_wanted(run) ? AGE_S : EXPIRING_S, SCAN_NS,
                    on_scanned, run);
         return;
@@ -346,10 +368,12 @@ static void note_gone(struct run *run, uint64_t gone)
 static void tick_settle(struct run *run)
 {
     uint64_t now_ns = run->loop.mono_ns, since_ns = run->stage_ns;
-    bool there = is_strong(run)
+    bool there = is_strong(run) && !is_exec(run)
                      ? watch_caught_up(run->watch, since_ns) && watch_led(run->watch, since_ns)
                      : watch_converged(run->watch, since_ns);
-    uint64_t gone = watch_gone(run->watch, since_ns), waited_ns = now_ns - run->stage_ns;
+    /* A program may delete its tables, so the census says which of them are gone. */
+    uint64_t gone = is_exec(run) ? 0 : watch_gone(run->watch, since_ns);
+    uint64_t waited_ns = now_ns - run->stage_ns;
     if (gone != 0) { /* from the others it comes again; if all have lost it, nothing will */
         there = gone == running(run, true) && waited_ns >= GONE_NS;
         if (there || waited_ns >= SETTLE_NS)

@@ -5,9 +5,12 @@
 
 #include "chaos/run/watch.h"
 
+#include <inttypes.h>
 #include <jansson.h>
+#include <stdio.h>
 #include <string.h>
 
+#include "chaos/run/status.h"
 #include "chaos/run/watch_process.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -26,6 +29,7 @@ struct watched {
     uint64_t asked_ns;             /* the question that is out */
     uint64_t start;                /* of its processes, the one that what is here is of */
     uint64_t asked_start;          /* the question that is out went to this one */
+    uint64_t asked_dead;           /* the Regions that were dead then */
     uint64_t said_asked_ns;        /* when the answer was asked for; 0: there is none */
     json_t *said;
     bool had_tables;  /* some answer told of a table */
@@ -35,8 +39,8 @@ struct watched {
 };
 
 struct watch {
-    /* [dead][other]: what the other said while the one was dead. */
-    json_t *while_dead[SCENARIO_REGIONS_MAX][SCENARIO_REGIONS_MAX];
+    struct census census;
+    uint32_t losses_told;
     struct cluster *cluster;
     struct outcome *outcome;
     uint64_t ticks;
@@ -47,20 +51,21 @@ struct watch {
 
 /* ---- Reading a status ---- */
 
-static uint64_t whole(const json_t *object, const char *field)
+static bool is_counted(const struct watch *watch, const char *name)
 {
-    json_int_t value = json_integer_value(json_object_get(object, field));
-    return value < 0 ? 0 : (uint64_t)value;
+    return scenario_counts_table(watch->outcome->scenario, name);
 }
 
-static const char *text(const json_t *object, const char *field)
+/* The Regions that must hold this table of a status before all have settled. */
+static uint64_t members_of(const struct watch *watch, const json_t *shown)
 {
-    const char *value = json_string_value(json_object_get(object, field));
-    return value == NULL ? "" : value;
+    const struct census_table *table = census_find(&watch->census, status_text(shown, "id"));
+    return table != NULL && table->counted ? census_members(&watch->census, table, UINT64_MAX) : 0;
 }
 
 /* Over all tables and peers: writes that some Region lacks, and the age of the oldest. */
-static void read_lag(const json_t *said, uint64_t *ret_pending, uint64_t *ret_ms)
+static void read_lag(const struct watch *watch, const json_t *said, uint64_t *ret_pending,
+                     uint64_t *ret_ms)
 {
     size_t i, j;
     json_t *table, *peer;
@@ -68,9 +73,11 @@ static void read_lag(const json_t *said, uint64_t *ret_pending, uint64_t *ret_ms
     json_array_foreach(json_object_get(said, "tables"), i, table)
     {
         uint64_t most = 0;
+        if (!is_counted(watch, status_text(table, "name")))
+            continue;
         json_array_foreach(json_object_get(table, "replication"), j, peer)
         {
-            uint64_t ms = whole(peer, "oldest_ms"), count = whole(peer, "pending");
+            uint64_t ms = status_whole(peer, "oldest_ms"), count = status_whole(peer, "pending");
             oldest = ms > oldest ? ms : oldest;
             most = count > most ? count : most;
         }
@@ -80,59 +87,52 @@ static void read_lag(const json_t *said, uint64_t *ret_pending, uint64_t *ret_ms
     *ret_ms = oldest;
 }
 
-static uint32_t read_leads(const json_t *said)
+/* Every table is ACTIVE, connected to its other members, and has nothing for them. A strong table
+ * has groups in place of peers. */
+static bool is_settled(const struct watched *region)
 {
-    uint32_t count = 0;
-    size_t i;
-    json_t *group;
-    json_array_foreach(json_object_get(said, "groups"), i, group) count +=
-        json_is_true(json_object_get(group, "leads"));
-    return count;
-}
-
-/* A strong table has groups in place of peers. */
-static bool has_groups(const json_t *said, const json_t *table)
-{
-    size_t i;
-    json_t *group;
-    json_array_foreach(json_object_get(said, "groups"), i,
-                       group) if (strcmp(text(group, "table"), text(table, "name")) ==
-                                  0) return true;
-    return false;
-}
-
-/* Every table is ACTIVE, connected to all its peers, and has nothing for them. */
-static bool is_settled(const json_t *said)
-{
+    const struct watch *watch = region->watch;
     size_t i, j;
-    json_t *table, *peer, *tables = json_object_get(said, "tables");
-    json_array_foreach(tables, i, table)
+    json_t *table, *peer;
+    json_array_foreach(json_object_get(region->said, "tables"), i, table)
     {
-        json_t *peers = json_object_get(table, "replication");
-        size_t replicas = json_array_size(json_object_get(table, "replicas"));
-        if (strcmp(text(table, "status"), "ACTIVE") != 0 ||
-            (replicas > 1 && json_array_size(peers) + 1 < replicas && !has_groups(said, table)))
+        uint64_t members = members_of(watch, table);
+        uint64_t served = UINT64_C(1) << (region - watch->regions);
+        json_array_foreach(json_object_get(table, "replication"), j, peer)
+        {
+            if (status_whole(peer, "pending") == 0 &&
+                json_is_true(json_object_get(peer, "connected")))
+                served |= census_region(&watch->census, status_text(peer, "to"));
+        }
+        if (members != 0 && !status_is(table, "status", "ACTIVE"))
             return false;
-        json_array_foreach(
-            peers, j, peer) if (whole(peer, "pending") != 0 ||
-                                !json_is_true(json_object_get(peer, "connected"))) return false;
+        if ((members & ~served) != 0 && !status_is(table, "mode", "strong"))
+            return false;
     }
     return true;
 }
 
 /* ---- Asking ---- */
 
-/* What arrives of a dead Region's log arrives soon; what is known last is what there is. */
+static uint64_t dead_regions(const struct watch *watch)
+{
+    uint64_t dead = 0;
+    for (uint32_t i = 0; i < watch->count; i++) {
+        enum region_state state = watch->regions[i].site->state;
+        dead |= (uint64_t)(state == SITE_DEAD || state == SITE_STARTING) << i;
+    }
+    return dead;
+}
+
 static void remember(struct watched *region)
 {
     struct watch *watch = region->watch;
-    for (uint32_t i = 0; i < watch->count; i++) {
-        if (watch->regions[i].site->state != SITE_DEAD)
-            continue;
-        json_t **slot = &watch->while_dead[i][region - watch->regions];
-        json_decref(*slot);
-        *slot = json_incref(region->said);
-    }
+    const struct census_answer answer = {.status = region->said,
+                                         .region = (uint8_t)(region - watch->regions),
+                                         .start = region->start,
+                                         .asked_ns = region->asked_ns,
+                                         .dead = region->asked_dead & dead_regions(watch)};
+    census_hear(&watch->census, &answer);
 }
 
 static void on_answer(void *context, const struct http_answer *answer)
@@ -152,22 +152,26 @@ static void on_answer(void *context, const struct http_answer *answer)
     region->said_asked_ns = region->asked_ns;
     region->had_tables |= json_array_size(json_object_get(said, "tables")) > 0;
     remember(region);
-    region->settled = is_settled(said) ? region->settled + 1 : 0;
+    region->settled = is_settled(region) ? region->settled + 1 : 0;
 }
 
 static void ask(struct watched *region, uint64_t now_ns)
 {
+    char path[64];
+    snprintf(path, sizeof(path), "/tidemark/status?removed_from=%" PRIu64,
+             status_whole(region->said, "removed_count"));
     const struct http_header headers[] = {
         {bytes_literal("host"), bytes_text(region->site->dial)},
         {bytes_literal("accept"), bytes_literal("application/json")},
     };
     const struct client_call call = {.method = bytes_literal("GET"),
-                                     .path = bytes_literal("/tidemark/status"),
+                                     .path = bytes_text(path),
                                      .headers = headers,
                                      .header_count = array_len(headers),
                                      .timeout_ms = ASK_MS};
     region->asked_ns = now_ns;
     region->asked_start = region->start;
+    region->asked_dead = dead_regions(region->watch);
     region->asking = client_send(region->site->admin, &call, on_answer, region);
 }
 
@@ -195,7 +199,7 @@ static void tell_leaders(struct watch *watch, uint64_t now_ns)
 {
     uint64_t leaders = watch_leaders(watch);
     for (uint32_t i = 0; i < watch->count; i++) {
-        uint32_t leads = read_leads(watch->regions[i].said);
+        uint32_t leads = status_leads(watch->regions[i].said);
         if ((leaders & ~watch->leaders) >> i & 1)
             outcome_event(watch->outcome, now_ns, (uint8_t)i, "leader", "leads %u group%s", leads,
                           leads == 1 ? "" : "s");
@@ -215,15 +219,16 @@ static void note(struct watch *watch, uint64_t now_ns)
         if (!is_up(region, now_ns))
             continue;
         const json_t *clock = json_object_get(region->said, "clock");
-        read_lag(region->said, &pending, &oldest_ms);
+        read_lag(watch, region->said, &pending, &oldest_ms);
         sample->region[i].up = true;
-        sample->region[i].leads = read_leads(region->said);
+        sample->region[i].leads = status_leads(region->said);
         sample->region[i].pending = pending;
         sample->region[i].lag_ns =
             oldest_ms > UINT64_MAX / 1000000 ? UINT64_MAX : oldest_ms * 1000000;
         sample->region[i].clock_offset_ns =
             json_integer_value(json_object_get(clock, "offset_ms")) * 1000000;
-        sample->region[i].conflicts = whole(json_object_get(region->said, "conflicts"), "rows");
+        sample->region[i].conflicts =
+            status_whole(json_object_get(region->said, "conflicts"), "rows");
     }
 }
 
@@ -242,6 +247,9 @@ void watch_tick(struct watch *watch, uint64_t now_ns)
     watch->ticks++;
     note(watch, now_ns);
     tell_leaders(watch, now_ns);
+    while (watch->losses_told < watch->outcome->disk_loss_count)
+        census_tell_loss(&watch->census, &watch->outcome->disk_losses[watch->losses_told++], now_ns,
+                         watch->outcome);
 }
 
 struct watch *watch_new(struct cluster *cluster, struct outcome *outcome)
@@ -249,6 +257,7 @@ struct watch *watch_new(struct cluster *cluster, struct outcome *outcome)
     struct watch *watch = xcalloc(1, sizeof(*watch));
     watch->cluster = cluster;
     watch->outcome = outcome;
+    census_init(&watch->census, outcome->scenario);
     watch->count = cluster->site_count;
     check(watch->count <= SCENARIO_REGIONS_MAX);
     for (uint32_t i = 0; i < watch->count; i++)
@@ -264,10 +273,14 @@ void watch_free(struct watch *watch)
         if (watch->regions[i].asking != NULL)
             client_cancel(watch->regions[i].asking);
         json_decref(watch->regions[i].said);
-        for (uint32_t j = 0; j < watch->count; j++)
-            json_decref(watch->while_dead[i][j]);
     }
+    census_deinit(&watch->census);
     free(watch);
+}
+
+struct census *watch_census(struct watch *watch)
+{
+    return &watch->census;
 }
 
 /* ---- What holds ---- */
@@ -284,15 +297,6 @@ static bool all_known(const struct watch *watch, uint64_t since_ns)
         if (!is_known(&watch->regions[i], since_ns))
             return false;
     return true;
-}
-
-static const json_t *find_table(const json_t *said, const char *name)
-{
-    size_t i;
-    json_t *table;
-    json_array_foreach(json_object_get(said, "tables"), i,
-                       table) if (strcmp(text(table, "name"), name) == 0) return table;
-    return NULL;
 }
 
 uint64_t watch_gone(const struct watch *watch, uint64_t since_ns)
@@ -319,7 +323,7 @@ uint64_t watch_tombstones(const struct watch *watch, uint64_t since_ns)
         if (!is_known(region, since_ns))
             return UINT64_MAX;
         json_array_foreach(json_object_get(region->said, "tables"), j, table) count +=
-            whole(table, "tombstones");
+            status_whole(table, "tombstones");
     }
     return count;
 }
@@ -330,8 +334,9 @@ static const json_t *find_group(const struct watched *region, const json_t *grou
     size_t i;
     json_t *own;
     json_array_foreach(json_object_get(region->said, "groups"), i,
-                       own) if (strcmp(text(own, "table"), text(group, "table")) == 0 &&
-                                whole(own, "partition") == whole(group, "partition")) return own;
+                       own) if (status_is(own, "id", status_text(group, "id")) &&
+                                status_whole(own, "partition") ==
+                                    status_whole(group, "partition")) return own;
     return NULL;
 }
 
@@ -340,22 +345,30 @@ static bool member_caught_up(const struct watched *region, const json_t *own, ui
 {
     if (own == NULL)
         return region->site->witness;
-    if (strcmp(text(own, "standing"), "full") != 0)
+    if (strcmp(status_text(own, "standing"), "full") != 0)
         return false;
     return json_is_true(json_object_get(own, "witness")) ||
-           (whole(own, "applied") == last && *text(own, "leader") != 0);
+           (status_whole(own, "applied") == last && *status_text(own, "leader") != 0);
 }
 
 static bool group_caught_up(const struct watch *watch, const json_t *group)
 {
-    uint64_t last = 0;
+    uint64_t last = 0, members = 0;
+    size_t j;
+    json_t *member;
+    json_array_foreach(json_object_get(group, "members"), j, member)
+    {
+        if (json_is_string(member))
+            members |= census_region(&watch->census, json_string_value(member));
+    }
     for (uint32_t i = 0; i < watch->count; i++) {
         const json_t *own = find_group(&watch->regions[i], group);
-        if (own != NULL && whole(own, "last") > last)
-            last = whole(own, "last");
+        if (own != NULL && status_whole(own, "last") > last)
+            last = status_whole(own, "last");
     }
     for (uint32_t i = 0; i < watch->count; i++)
-        if (!member_caught_up(&watch->regions[i], find_group(&watch->regions[i], group), last))
+        if (members >> i & 1 &&
+            !member_caught_up(&watch->regions[i], find_group(&watch->regions[i], group), last))
             return false;
     return true;
 }
@@ -382,7 +395,7 @@ static bool all_groups(const struct watch *watch, uint64_t since_ns,
     for (uint32_t i = 0; i < watch->count; i++)
         json_array_foreach(json_object_get(watch->regions[i].said, "groups"), j, group)
         {
-            if (!holds(watch, group))
+            if (is_counted(watch, status_text(group, "table")) && !holds(watch, group))
                 return false;
         }
     return true;
@@ -401,18 +414,13 @@ bool watch_led(const struct watch *watch, uint64_t since_ns)
 /* Every Region that shall have the table has it, with as many items. */
 static bool table_converged(const struct watch *watch, const json_t *table)
 {
-    size_t j;
-    json_t *replica;
-    json_array_foreach(json_object_get(table, "replicas"), j, replica)
-    {
-        for (uint32_t i = 0; i < watch->count; i++) {
-            const struct watched *region = &watch->regions[i];
-            if (strcmp(region->site->name, text(replica, "region")) != 0)
-                continue;
-            const json_t *other = find_table(region->said, text(table, "name"));
-            if (other == NULL || whole(other, "items") != whole(table, "items"))
-                return false;
-        }
+    uint64_t members = members_of(watch, table);
+    for (uint32_t i = 0; i < watch->count; i++) {
+        if (!(members >> i & 1))
+            continue;
+        const json_t *other = status_find_table(watch->regions[i].said, status_text(table, "id"));
+        if (other == NULL || status_whole(other, "items") != status_whole(table, "items"))
+            return false;
     }
     return true;
 }
@@ -439,27 +447,6 @@ bool watch_converged(const struct watch *watch, uint64_t since_ns)
     return watch_caught_up(watch, since_ns) && watch_led(watch, since_ns);
 }
 
-/* ---- What the others have of a dead one ---- */
-
-uint64_t watch_known_of(const struct watch *watch, uint8_t dead, const char *table,
-                        uint64_t partition)
-{
-    const char *name = watch->regions[dead].site->name;
-    uint64_t most = 0;
-    for (uint32_t i = 0; i < watch->count; i++) {
-        size_t j;
-        json_t *log;
-        const json_t *found = i == dead ? NULL : find_table(watch->while_dead[dead][i], table);
-        json_array_foreach(json_object_get(found, "logs"), j, log)
-        {
-            uint64_t known = whole(json_object_get(log, "of"), name);
-            if (whole(log, "partition") == partition && known > most)
-                most = known;
-        }
-    }
-    return most;
-}
-
 /* ---- Leaders ---- */
 
 static bool may_lead(const struct watched *region)
@@ -471,7 +458,7 @@ uint64_t watch_leaders(const struct watch *watch)
 {
     uint64_t leaders = 0;
     for (uint32_t i = 0; i < watch->count; i++)
-        if (may_lead(&watch->regions[i]) && read_leads(watch->regions[i].said) > 0)
+        if (may_lead(&watch->regions[i]) && status_leads(watch->regions[i].said) > 0)
             leaders |= UINT64_C(1) << i;
     return leaders;
 }
@@ -488,7 +475,7 @@ uint8_t watch_leader_of(const struct watch *watch, const char *table)
             continue;
         json_array_foreach(json_object_get(watch->regions[i].said, "groups"), j, group) leads +=
             json_is_true(json_object_get(group, "leads")) &&
-            (table == NULL || strcmp(text(group, "table"), table) == 0);
+            (table == NULL || strcmp(status_text(group, "table"), table) == 0);
         if (leads > most) {
             most = leads;
             best = (uint8_t)i;

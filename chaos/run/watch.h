@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "chaos/live/cluster.h"
-#include "chaos/run/outcome.h"
+#include "chaos/run/census.h"
 
 struct watch;
 
@@ -19,8 +19,9 @@ struct watch *watch_new(struct cluster *cluster, struct outcome *outcome);
 void watch_free(struct watch *watch);
 /* Every 100 ms: notes a sample and asks again. */
 void watch_tick(struct watch *watch, uint64_t now_ns);
-/* Whether every table of every data Region is there, has nothing to send and as many items as
- * elsewhere, in two answers of each running; and strong ones are caught up and led. */
+/* Whether every counted table is in all its members (census_members), has nothing to send and as
+ * many items as elsewhere, in two answers of each data Region; and strong ones are caught up and
+ * led. A table that no Region has is not waited for. */
 bool watch_converged(const struct watch *watch, uint64_t since_ns);
 /* Bits of the data Regions that run and have no table any more, though they had some. */
 uint64_t watch_gone(const struct watch *watch, uint64_t since_ns);
@@ -30,10 +31,8 @@ bool watch_caught_up(const struct watch *watch, uint64_t since_ns);
 bool watch_led(const struct watch *watch, uint64_t since_ns);
 /* How many tombstones the data Regions hold together; UINT64_MAX: one has not said. */
 uint64_t watch_tombstones(const struct watch *watch, uint64_t since_ns);
-/* The place in the Region's own log, of a partition of a table, up to which some other Region had
- * it when it was last known dead; 0: nothing is known. */
-uint64_t watch_known_of(const struct watch *watch, uint8_t dead, const char *table,
-                        uint64_t partition);
+/* All tables that the Regions have told of, with their replicas and log numbers. */
+struct census *watch_census(struct watch *watch);
 /* Regions that lead, as bits. */
 uint64_t watch_leaders(const struct watch *watch);
 /* Who leads the table, or most groups (NULL); SCENARIO_REGION_NONE. */

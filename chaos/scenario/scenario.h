@@ -137,6 +137,11 @@ struct scenario_mix { /* sums to 1 */
     double write, read_strong, read_eventual, erase, scan;
 };
 
+struct scenario_texts {
+    const char *const *at;
+    uint32_t count;
+};
+
 struct scenario_workload {
     uint8_t kind;        /* enum scenario_workload_kind */
     uint8_t keys_chosen; /* enum scenario_key_choice */
@@ -149,12 +154,8 @@ struct scenario_workload {
     uint64_t timeout_ns; /* of an operation */
     uint64_t item_bytes; /* about, when written */
     struct scenario_mix mix;
-    const char *const *exec; /* EXEC: program and arguments, NULL at the end; else NULL */
-};
-
-struct scenario_texts {
-    const char *const *at;
-    uint32_t count;
+    struct scenario_texts tables; /* EXEC: names of those that are judged; none: all are */
+    const char *const *exec;      /* EXEC: program and arguments, NULL at the end; else NULL */
 };
 
 struct scenario_fault {
@@ -355,5 +356,8 @@ uint8_t scenario_swizzle(uint32_t count, uint64_t luck, uint32_t steps);
 /* "link.delay us-east-1 <-> eu-west-1 delay=80ms for 5s", for people. */
 void scenario_fault_print(const struct scenario_cluster *cluster,
                           const struct scenario_fault *fault, struct buf *to);
+
+/* Whether tables of this name count for limits and the verdict (workload.tables). */
+bool scenario_counts_table(const struct scenario *scenario, const char *name);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "chaos/scenario/table_name.h"
 #include "conflict/base/check.h"
 
 static const struct {
@@ -94,6 +95,25 @@ static void finish_mix(struct reader *reader, const struct node *node, bool has_
         reader_fail(reader, node, "the workload %s has no scans: only set has", kinds[kind].name);
 }
 
+static void finish_tables(struct reader *reader, const struct node *node)
+{
+    const struct scenario_workload *workload = &reader->scenario->workload;
+    if (workload->kind != SCENARIO_EXEC)
+        reader_fail(reader, node, "'tables' is for `kind: exec`: other workloads have one table");
+    for (uint32_t i = 0; i < workload->tables.count; i++)
+        if (!table_name_allowed(workload->tables.at[i]))
+            reader_fail(reader, node, "entry %u: expected " TABLE_NAME_EXPECTED, i + 1);
+}
+
+bool scenario_counts_table(const struct scenario *scenario, const char *name)
+{
+    const struct scenario_texts *tables = &scenario->workload.tables;
+    for (uint32_t i = 0; i < tables->count; i++)
+        if (strcmp(tables->at[i], name) == 0)
+            return true;
+    return tables->count == 0;
+}
+
 void scenario_read_workload(struct reader *reader, const struct node *node, void *into)
 {
     struct scenario_workload *workload = &((struct scenario *)into)->workload;
@@ -105,6 +125,8 @@ void scenario_read_workload(struct reader *reader, const struct node *node, void
     const struct node *mix = node_find(node, "mix");
     if ((bad & (KEY_BIT(WORKLOAD_KIND) | KEY_BIT(WORKLOAD_MIX))) == 0)
         finish_mix(reader, mix == NULL ? node : mix, (given & KEY_BIT(WORKLOAD_MIX)) != 0);
+    if ((given & KEY_BIT(WORKLOAD_TABLES)) != 0 && bad == 0)
+        finish_tables(reader, node_find(node, "tables"));
     if ((given & KEY_BIT(WORKLOAD_WRITERS)) == 0)
         workload->writers = (uint8_t)((1u << reader->scenario->cluster.data_count) - 1);
     if (workload->open_loop && workload->rate == 0 && (bad & KEY_BIT(WORKLOAD_RATE)) == 0)

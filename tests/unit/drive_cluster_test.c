@@ -16,6 +16,7 @@
 #include "chaos/check/register.h"
 #include "chaos/check/rpo.h"
 #include "chaos/check/set.h"
+#include "chaos/drive/request.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "tests/lib/drive/regions.h"
@@ -287,6 +288,8 @@ static void test_foreign_tables(void **state)
     uint32_t count, elements = drive_scans(regions->drive, &count)[0].count;
     assert_true(elements > 100);
     regions_drive(regions, "eventual", "{kind: exec, exec: [/bin/true]}");
+    const struct drive_table table = {REQUEST_TABLE, {"pk", "sk"}, ALL};
+    drive_set_tables(regions->drive, &table, 1);
     drive_scan(regions->drive, 5, 0, PATIENCE_NS, regions_on_done, regions);
     regions_await(regions);
     const struct converge_scan *scans = drive_scans(regions->drive, &count);
@@ -296,6 +299,7 @@ static void test_foreign_tables(void **state)
     const struct converge_options options = {.scans = scans, .scan_count = count};
     check_converge(&regions->history, &options, &verdict);
     assert_int_equal(scans[0].count, elements);
+    assert_non_null(strstr(scans[0].items[0].name, "\"},\"sk\":{\"N\":\""));
     assert_int_equal(verdict_get(&verdict, "items"), elements);
     assert_int_equal(verdict_get(&verdict, "different"), 0);
     expect_ok(regions, &verdict);

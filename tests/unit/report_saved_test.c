@@ -302,6 +302,8 @@ static const struct {
     {false, "{\"type\":\"end\",\"lines\":1}", "expected an end record"},
     {true, "{\"kind\":\"end\",\"lines\":0,\"crc32c\":1}", "its checksum differs"},
     {true, "{\"kind\":\"end\",\"lines\":0,\"crc32c\":0,\"x\":1}", "expected an end record"},
+    {false, "{\"type\":\"table\",\"id\":\"1\",\"name\":\"t\",\"fate\":\"gone_alone\"}",
+     "regions: only a deleted table has none"},
     {false, "{\"type\":\"strange\"}", "type: expected run, phase"},
     {false, "{\"type\":\"phase\",\"name\":\"a\",\"from_ns\":2,\"to_ns\":1}", "to_ns: is before"},
     {false, "{\"type\":\"phase\",\"name\":1,\"from_ns\":0,\"to_ns\":1}", "name: expected a text"},

@@ -104,6 +104,12 @@ static void workloads(void **state)
                 "and lww-conflict have\n");
     must_refuse(HEAD "workload: {kind: counter, mix: {write: 0.9, scan: 10%}}\n" PHASES,
                 "x.yaml:2: workload.mix: the workload counter has no scans: only set has\n");
+    must_refuse(HEAD "workload: {kind: set, tables: [orders]}\n" PHASES,
+                "x.yaml:2: workload.tables: 'tables' is for `kind: exec`: other workloads have one "
+                "table\n");
+    must_refuse(HEAD "workload: {exec: ls, tables: [orders, a b]}\n" PHASES,
+                "x.yaml:2: workload.tables: entry 2: expected the name of a table: 3 to 255 "
+                "characters of a-z, A-Z, 0-9, '_', '.' and '-'\n");
     must_refuse(HEAD "workload: {writers: [mars-1]}\n" PHASES,
                 "x.yaml:2: workload.writers[0]: expected a list of us-east-1, eu-west-1, "
                 "ap-northeast-1, but this is 'mars-1'\n");

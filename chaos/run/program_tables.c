@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A program makes its own tables, so the run knows them only from the census. This file hands them
+ * to the scans and to the judge. */
+
+#include <string.h>
+
+#include "chaos/run/run_internal.h"
+#include "conflict/base/alloc.h"
+
+enum { NAMES_BYTES_MAX = 300 }; /* a list of names in a message ends once it is longer */
+
+void program_tables_list(struct run *run, uint64_t living)
+{
+    const struct census *census = watch_census(run->watch);
+    struct outcome *outcome = &run->outcome;
+    census_conclude(census, living, outcome);
+    struct drive_table *tables =
+        arena_array(&outcome->arena, struct drive_table, outcome->table_count + 1);
+    for (uint32_t i = 0; i < outcome->table_count; i++) {
+        const struct outcome_table *noted = &outcome->tables[i];
+        const struct census_table *table = census_find(census, noted->id);
+        tables[i] = (struct drive_table){
+            table->name, {table->key[0], table->key[1]}, census_holders(table, living)};
+        if (outcome_has_namesake(outcome, noted))
+            outcome_event(outcome, run->loop.mono_ns, SCENARIO_REGION_NONE, "note",
+                          "table %s does not replicate with the table of that name elsewhere",
+                          outcome_table_text(outcome, noted));
+    }
+    drive_set_tables(run->drive, tables, outcome->table_count);
+}
+
+static const struct census_table *find_first(const struct census *census, const char *name)
+{
+    const struct census_table *table = census->tables;
+    while (table != NULL && strcmp(table->name, name) != 0)
+        table = table->hh.next;
+    return table;
+}
+
+static void note_unmet(const struct census *census, const char *name, struct outcome *outcome)
+{
+    struct buf made cleanup(buf_deinit) = {0};
+    const struct census_table *table = census->tables;
+    if (table == NULL)
+        buf_append_text(&made, "none");
+    for (; table != NULL && made.len < NAMES_BYTES_MAX; table = table->hh.next)
+        if (find_first(census, table->name) == table)
+            buf_printf(&made, "%s%s", made.len == 0 ? "" : ", ", table->name);
+    outcome->tables_unmet =
+        outcome_text(outcome, "workload.tables: the program made no table '%s'; it made %.*s%s",
+                     name, (int)made.len, (const char *)made.at, table != NULL ? ", ..." : "");
+}
+
+void program_tables_conclude(struct run *run, uint64_t living)
+{
+    const struct census *census = watch_census(run->watch);
+    const struct scenario_texts *wanted = &run->scenario->workload.tables;
+    struct outcome *outcome = &run->outcome;
+    census_conclude(census, living, outcome);
+    for (uint32_t i = 0; i < outcome->table_count; i++) {
+        const struct outcome_table *table = &outcome->tables[i];
+        if (table->fate == OUTCOME_TABLE_GONE || table->fate == OUTCOME_TABLE_GONE_ALONE)
+            outcome->gone_regions |= table->regions;
+        outcome->gone_regions |= table->missing;
+    }
+    for (uint32_t i = 0; i < wanted->count && outcome->tables_unmet == NULL; i++)
+        if (find_first(census, wanted->at[i]) == NULL)
+            note_unmet(census, wanted->at[i], outcome);
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef RUN_STATUS_H
+#define RUN_STATUS_H
+
+/* Members of a Region's status. One that is absent or of another type reads as 0 or as "". */
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
+
+static inline uint64_t status_whole(const json_t *object, const char *field)
+{
+    json_int_t value = json_integer_value(json_object_get(object, field));
+    return value < 0 ? 0 : (uint64_t)value;
+}
+
+static inline const char *status_text(const json_t *object, const char *field)
+{
+    const char *value = json_string_value(json_object_get(object, field));
+    return value == NULL ? "" : value;
+}
+
+static inline bool status_is(const json_t *object, const char *field, const char *text)
+{
+    return strcmp(status_text(object, field), text) == 0;
+}
+
+/* How many groups the Region leads. */
+static inline uint32_t status_leads(const json_t *said)
+{
+    uint32_t count = 0;
+    size_t i;
+    json_t *group;
+    json_array_foreach(json_object_get(said, "groups"), i, group) count +=
+        json_is_true(json_object_get(group, "leads"));
+    return count;
+}
+
+static inline const json_t *status_find_table(const json_t *said, const char *id)
+{
+    size_t i;
+    json_t *table;
+    json_array_foreach(json_object_get(said, "tables"), i,
+                       table) if (status_is(table, "id", id)) return table;
+    return NULL;
+}
+
+#endif

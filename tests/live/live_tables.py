@@ -1,0 +1,92 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Verdicts on programs with tables of one Region, tables that are created again, and tables that are
+deleted. The programs are in tables_program.py. The runs mostly wait, so several go on at a time."""
+
+import json
+import os
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+import tables_program
+from cluster import DEADLINE, EUROPE, TIDEMARK, USA, main
+
+
+def chaos(*words):
+    return subprocess.run([TIDEMARK, "chaos", *words], capture_output=True, text=True, timeout=10 * DEADLINE)
+
+
+def play(program, expect, loss_s=3, **workload):
+    """The run, its recheck and its result.json. The loss comes later if the machine was too slow for it."""
+    deadline = time.monotonic() + (loss_s or DEADLINE)
+    phase = {"name": "run", "for": "300s"}
+    if loss_s:
+        phase["faults"] = [{"at": f"{loss_s}s", "for": "300ms", "do": "disk.wipe", "region": USA}]
+    with tempfile.TemporaryDirectory(prefix="tidemark-tables-") as folder:
+        path, out = os.path.join(folder, "run.yaml"), os.path.join(folder, "out")
+        with open(path, "w") as file:
+            json.dump({"name": "run", "phases": [phase], "expect": expect,
+                       "cluster": {"mode": "eventual", "durability": "os", "regions": [USA, EUROPE],
+                                   "links": {"default": {"rtt": "2ms"}}},
+                       "workload": {"exec": [sys.executable, tables_program.__file__, program, str(deadline)],
+                                    **workload}}, file)
+        run = chaos("run", path, "--out", out)
+        if f"exit code {tables_program.LATE}" in run.stdout and 0 < loss_s < DEADLINE:
+            return play(program, expect, 2 * loss_s, **workload)
+        assert os.path.exists(os.path.join(out, "result.json")), run.stdout + run.stderr
+        with open(os.path.join(out, "result.json")) as file:
+            return run, chaos("recheck", out), json.load(file)
+
+
+class Tables(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        with ThreadPoolExecutor(4) as pool:
+            cls.runs = {
+                "changes": pool.submit(play, "changes_replicas", {"rpo_count": "<=17"}),
+                "again": pool.submit(play, "created_again", {"rpo_count": 0}),
+                "cleans": pool.submit(play, "cleans_up", {"converged": True}, tables=["orders", "scratch"]),
+                "alone": pool.submit(play, "no_replica", {"converged": True}),
+                "plain": pool.submit(play, "plain_beside_global", {"converged": True}, 0),
+                "typo": pool.submit(play, "plain_beside_global", {"rpo_count": 0}, 0, tables=["ordres"]),
+            }
+
+    def judged(self, name, code, *parts):
+        run, again, result = self.runs[name].result()
+        self.assertEqual((run.returncode, again.returncode), (code, code), run.stdout + run.stderr + again.stderr)
+        self.assertNotIn("Sanitizer", run.stderr + again.stderr)
+        for part in *parts, again.stdout.splitlines()[0]:
+            self.assertIn(part, run.stdout)
+        self.assertNotIn("did not become equal", run.stdout)
+        return {checker["name"]: checker for checker in result["checkers"]}
+
+    def test_table_without_a_replica(self):
+        self.judged("alone", 1, "wrong: tables: table orders was lost with us-east-1",
+                    "RPO 200 writes: table orders has no replica outside us-east-1")
+
+    def test_table_that_is_created_again(self):
+        checkers = self.judged("again", 1, "expected rpo_count 0, 267", "RPO 267 writes")
+        self.assertEqual(checkers["converge"]["figures"]["items"], 274)
+
+    def test_plain_tables_beside_a_global_one(self):
+        checkers = self.judged("plain", 0, "RPO 0 writes", "table sessions (eu-west-1) does not replicate")
+        self.assertEqual(checkers["converge"]["figures"]["items"], 16)
+
+    def test_clean_up_hides_no_loss(self):
+        checkers = self.judged("cleans", 0, "RPO 17 writes")
+        self.assertEqual(checkers["tables"]["text"], "2 tables: 0 kept, 2 deleted by the program, 0 lost")
+
+    def test_replica_removed_and_name_taken(self):
+        self.judged("changes", 0, "RPO 17 writes: table former has no replica outside us-east-1 (10 writes)",
+                    "table orders (us-east-1) does not replicate")
+
+    def test_table_that_the_program_never_made(self):
+        self.judged("typo", 3, "workload.tables: the program made no table 'ordres'; it made ", "RPO unknown")
+
+
+if __name__ == "__main__":
+    main()

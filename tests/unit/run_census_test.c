@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The orders of events that a live run cannot be made to take: what happens between two answers,
+ * and numbers that are given twice. us-east-1 (HOME) writes and loses its disk. */
+
+#include "tests/lib/outcome_make.h"
+
+#include "chaos/run/census.h"
+
+enum { HOME, OTHER, BOTH = 3, EPOCH = 7 };
+
+struct story {
+    struct made made;
+    struct census census;
+    uint64_t now_ns, dead, starts[2];
+};
+
+struct shown { /* the table orders, with one partition */
+    int count; /* of HOME's writes in EPOCH */
+    bool alone, partial, strong, refilled, removed, absent;
+};
+
+static json_t *status_of(uint8_t region, struct shown shown)
+{
+    json_t *table =
+        json_pack("{s:s, s:s, s:b, s:[{s:s}], s:[{s:i, s:b, s:[{s:s, s:i, s:i}]}]}", "name",
+                  "orders", "id", "0123456789abcdef0123456789abcdef", "ever_strong", shown.strong,
+                  "replicas", "region", region == HOME ? "eu-west-1" : "us-east-1", "logs", "epoch",
+                  EPOCH + shown.refilled, "partial", shown.partial, "known", "region", "us-east-1",
+                  "epoch", EPOCH, "count", shown.count);
+    json_t *status = json_pack("{s:b, s:[], s:[]}", "ready", true, "tables", "removed");
+    if (shown.alone)
+        json_object_del(table, "replicas");
+    if (!shown.absent)
+        json_array_append(json_object_get(status, shown.removed ? "removed" : "tables"), table);
+    json_decref(table);
+    return status;
+}
+
+static void hear(struct story *story, uint8_t region, struct shown shown)
+{
+    json_t *status = status_of(region, shown);
+    story->dead &= ~(UINT64_C(1) << region);
+    census_hear(&story->census, &(struct census_answer){status, region, story->starts[region],
+                                                        ++story->now_ns, story->dead});
+    json_decref(status);
+}
+
+static void wipe(struct story *story, uint8_t region)
+{
+    outcome_lost(&story->made.outcome, ++story->now_ns, region, OUTCOME_LOSS_WIPED, true);
+    story->dead |= UINT64_C(1) << region;
+    story->starts[region]++;
+}
+
+static void recount(struct story *story, struct shown disk)
+{
+    struct outcome *outcome = &story->made.outcome;
+    struct buf why = {0};
+    json_t *status = status_of(HOME, disk);
+    census_read_disk(&story->census, &outcome->disk_losses[0], status);
+    outcome->region_rpo_count = census_count_lost(&story->census, BOTH, &why);
+    if (why.len > 0)
+        outcome->region_rpo_why = bytes_copy_text(&outcome->arena, buf_view(&why));
+    buf_deinit(&why);
+    json_decref(status);
+}
+
+static void begin(struct story *story)
+{
+    *story = (struct story){0};
+    make_run(&story->made, "eventual", "{exec: [x]}", "{rpo_count: '<=100'}");
+    census_init(&story->census, &story->made.scenario);
+}
+
+static void begin_global(struct story *story, int replicated)
+{
+    begin(story);
+    hear(story, HOME, (struct shown){.count = 5});
+    hear(story, OTHER, (struct shown){.count = replicated});
+}
+
+static void end(struct story *story, enum outcome_exit exit, const char *part)
+{
+    census_conclude(&story->census, BOTH, &story->made.outcome);
+    census_deinit(&story->census);
+    judge(&story->made);
+    expect_exit(&story->made, exit, part);
+    free_run(&story->made);
+}
+
+static void test_last_answer_of_the_survivor(void **state)
+{
+    static const struct {
+        struct shown last;
+        enum outcome_exit exit;
+        const char *part;
+    } cases[] = {
+        {{.count = 8}, OUTCOME_PASS, "RPO 2 writes"},
+        {{.count = 7, .removed = true}, OUTCOME_PASS, "RPO 3 writes"},
+        {{.absent = true}, OUTCOME_UNKNOWN, "orders: a replica did not tell its last log numbers"},
+        {{.count = 8, .partial = true}, OUTCOME_UNKNOWN, "part of a snapshot"},
+        {{.count = 10, .partial = true}, OUTCOME_PASS, "RPO 0 writes"},
+        {{.count = 11}, OUTCOME_UNKNOWN, "a replica knows more"},
+        {{.count = 10, .strong = true}, OUTCOME_UNKNOWN, "a strong table"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct story story;
+        begin_global(&story, 4);
+        wipe(&story, HOME);
+        hear(&story, OTHER, cases[i].last);
+        bool deleted = cases[i].last.removed || cases[i].last.absent;
+        hear(&story, HOME, (struct shown){.count = 4, .refilled = true, .absent = deleted});
+        recount(&story, (struct shown){.count = 10});
+        end(&story, cases[i].exit, cases[i].part);
+    }
+}
+
+static void test_numbers_given_twice(void **state)
+{
+    (void)state;
+    for (int heard = 0; heard < 2; heard++) {
+        struct story story;
+        begin_global(&story, 0);
+        wipe(&story, HOME);
+        if (heard)
+            hear(&story, OTHER, (struct shown){.count = 0});
+        hear(&story, HOME, (struct shown){.count = 10});
+        hear(&story, OTHER, (struct shown){.count = 10});
+        recount(&story, (struct shown){.count = 10});
+        end(&story, heard ? OUTCOME_PASS : OUTCOME_UNKNOWN,
+            heard ? "RPO 10 writes" : "new writes got the numbers of lost ones");
+    }
+}
+
+static void test_back_before_any_answer(void **state)
+{
+    struct story story;
+    (void)state;
+    begin_global(&story, 4);
+    wipe(&story, HOME);
+    hear(&story, HOME, (struct shown){.count = 8, .refilled = true});
+    hear(&story, OTHER, (struct shown){.count = 8});
+    recount(&story, (struct shown){.count = 10});
+    end(&story, OUTCOME_PASS, "RPO 2 writes");
+}
+
+static void test_created_or_deleted_just_before_the_loss(void **state)
+{
+    const struct shown there = {.count = 3, .alone = true}, absent = {.absent = true};
+    (void)state;
+    for (int created = 0; created < 2; created++) {
+        struct story story;
+        begin(&story);
+        hear(&story, HOME, created ? absent : there);
+        wipe(&story, HOME);
+        hear(&story, HOME, absent);
+        recount(&story, created ? there : absent);
+        end(&story, OUTCOME_PASS, created ? "RPO 3 writes: table orders has no" : "RPO 0 writes,");
+    }
+}
+
+static void test_told_with_the_fault(void **state)
+{
+    struct story story;
+    struct outcome *outcome = &story.made.outcome;
+    (void)state;
+    begin(&story);
+    hear(&story, HOME, (struct shown){.count = 3, .alone = true});
+    wipe(&story, HOME);
+    census_tell_loss(&story.census, &outcome->disk_losses[0], story.now_ns, outcome);
+    assert_int_equal(outcome->event_count, 1);
+    assert_non_null(strstr(outcome->events[0].text, "it is lost, with at least 3 writes"));
+    hear(&story, HOME, (struct shown){.absent = true});
+    end(&story, OUTCOME_UNKNOWN, "RPO unknown: table orders has no replica outside us-east-1");
+}
+
+static void test_gone_without_a_deletion(void **state)
+{
+    struct story story;
+    (void)state;
+    for (int wiped = 0; wiped < 2; wiped++) {
+        begin_global(&story, 5);
+        for (uint8_t region = HOME; region <= OTHER; region++) {
+            if (wiped)
+                wipe(&story, region);
+            story.starts[region]++;
+            hear(&story, region, (struct shown){.absent = true});
+        }
+        end(&story, wiped ? OUTCOME_WRONG : OUTCOME_UNKNOWN,
+            wiped ? "table orders was lost with us-east-1, eu-west-1 (RPO unknown"
+                  : "may have deleted it just before (RPO unknown");
+    }
+    begin_global(&story, 5);
+    wipe(&story, HOME);
+    hear(&story, HOME, (struct shown){.absent = true});
+    end(&story, OUTCOME_WRONG, "table orders has not reached its replica in us-east-1");
+}
+
+static void test_difference_names_table_and_key(void **state)
+{
+    const struct converge_item item = {.digest = 1, .name = "{\"id\":{\"S\":\"a\"}}"};
+    struct converge_scan scans[] = {{&item, 1, HOME}, {NULL, 0, OTHER}};
+    struct story story;
+    (void)state;
+    begin_global(&story, 5);
+    story.made.outcome.scans = scans;
+    story.made.outcome.scan_count = 2;
+    end(&story, OUTCOME_WRONG, "table orders, key {\"id\":{\"S\":\"a\"}}: the regions differ");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_last_answer_of_the_survivor),
+        cmocka_unit_test(test_numbers_given_twice),
+        cmocka_unit_test(test_back_before_any_answer),
+        cmocka_unit_test(test_created_or_deleted_just_before_the_loss),
+        cmocka_unit_test(test_told_with_the_fault),
+        cmocka_unit_test(test_gone_without_a_deletion),
+        cmocka_unit_test(test_difference_names_table_and_key),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

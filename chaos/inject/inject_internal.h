@@ -16,7 +16,7 @@
 
 #include "chaos/inject/disk.h"
 #include "chaos/inject/inject.h"
-#include "chaos/inject/journal.h"
+#include "chaos/inject/undo.h"
 #include "conflict/base/list.h"
 #include "conflict/base/rng.h"
 #include "net/client.h"
@@ -57,6 +57,7 @@ struct fault {
     struct { /* hits that the Region's process has counted; those of processes that are gone */
         uint64_t now, before;
         uint64_t closed_now, closed_before; /* link.corrupt: streams that ended by it */
+        uint64_t door;                      /* client.block: counted by the front door */
     } hits[PLACES_MAX];
     int8_t rule[PLACES_MAX]; /* of the disk; -1: none */
     uint8_t asked; /* bits: Regions whose clock was told with its share in it, not read back */
@@ -116,7 +117,7 @@ struct inject {
     uint32_t place_count;
     struct place places[PLACES_MAX];
     uint32_t cuts[PLACES_MAX][PLACES_MAX], refusals[PLACES_MAX][PLACES_MAX]; /* [from][to] */
-    struct journal *journal;
+    struct undo_list *undo;
     struct rng rng;
     uv_timer_t *timer;
     bool ticking;

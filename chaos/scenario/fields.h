@@ -124,7 +124,9 @@ enum workload_key {
     WORKLOAD_MIX,
     WORKLOAD_TIMEOUT,
     WORKLOAD_ITEM_SIZE,
+    WORKLOAD_TABLES,
     WORKLOAD_WRITERS,
+    WORKLOAD_ENDPOINT,
     WORKLOAD_EXEC
 };
 enum phase_key {

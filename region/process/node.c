@@ -10,10 +10,11 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "net/server.h"
+#include "region/api/door_word.h"
+#include "region/api/faults.h"
 #include "region/process/admin.h"
 #include "region/process/clock.h"
 #include "region/process/driver.h"
-#include "region/process/faults.h"
 #include "region/process/metrics.h"
 #include "region/process/peers.h"
 #include "region/process/serve.h"
@@ -129,8 +130,14 @@ static bool listen_on_ports(struct node *node, char *error, size_t error_len)
 {
     const struct config *config = node->config;
     bool separate = config->separate_ports;
-    struct server_handler clients = {on_request, on_refuse, separate ? refuse_peer : on_grpc, node};
-    struct server_handler peers = {separate ? refuse_client : on_request, on_refuse, on_grpc, node};
+    struct server_handler clients = {.request = on_request,
+                                     .refuse = on_refuse,
+                                     .grpc = separate ? refuse_peer : on_grpc,
+                                     .context = node};
+    struct server_handler peers = {.request = separate ? refuse_client : on_request,
+                                   .refuse = on_refuse,
+                                   .grpc = on_grpc,
+                                   .context = node};
     struct server_tls tls = {config->tls_certificate, config->tls_key};
     node->server = server_listen(node->loop, config->listen, &config->server, &tls, &clients, error,
                                  error_len);
@@ -176,6 +183,17 @@ static void start_driver(struct node *node)
     peers_start(node->peers, node->driver);
 }
 
+static bool take_standing_faults(struct node *node, char *error, size_t error_len)
+{
+    const char *body = getenv(FAULTS_STANDING_VARIABLE);
+    struct buf reason cleanup(buf_deinit) = {0};
+    if (!body || faults_set_standing(&node->faults, bytes_text(body), &reason))
+        return true;
+    snprintf(error, error_len, FAULTS_STANDING_VARIABLE ": %.*s", (int)reason.len,
+             (const char *)reason.at);
+    return false;
+}
+
 struct node *node_open(struct loop *loop, const struct config *config, const struct log *log,
                        const struct node_events *events, char *error, size_t error_len)
 {
@@ -193,6 +211,7 @@ struct node *node_open(struct loop *loop, const struct config *config, const str
     node->serve = serve_new(config, loop, &node->metrics, seeds[1]);
     node->peers = peers_new(loop, config, log, seeds[2]);
     faults_init(&node->faults, seeds[3]);
+    serve_set_door_word(node->serve, getenv(DOOR_WORD_VARIABLE));
     serve_set_faults(node->serve, &node->faults);
     peers_set_faults(node->peers, &node->faults);
 
@@ -204,7 +223,7 @@ struct node *node_open(struct loop *loop, const struct config *config, const str
                                    ? STORE_DISCARD_DAMAGE
                                    : STORE_REFUSE_DAMAGE;
     /* The port first: whoever finds it taken must not touch the data. */
-    if (!listen_on_ports(node, error, error_len) ||
+    if (!take_standing_faults(node, error, error_len) || !listen_on_ports(node, error, error_len) ||
         !(node->store = store_open(&store, damage, log, error, error_len))) {
         node_close(node);
         node_free(node);

@@ -16,8 +16,9 @@ struct grounds {
     struct scenario scenario;
     struct outcome outcome;
     struct cluster cluster;
+    struct door *door;
     struct inject *inject;
-    char data[64], journal[128];
+    char data[64], undo[128];
     uv_timer_t pulse;
     bool load;
     struct {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef REGION_FAULTS_H
-#define REGION_FAULTS_H
+#ifndef API_FAULTS_H
+#define API_FAULTS_H
 
 /* Faults that no proxy and no signal can bring about, for they need to know what a message and what
  * a request is: messages to a peer lost, doubled, damaged or overtaken; clients kept out while
@@ -15,7 +15,10 @@
 #include "conflict/base/rng.h"
 #include "region/op/op.h"
 
-enum { FAULTS_MAX = 64, FAULTS_ID_MAX = 64, FAULTS_BODY_MAX = 65536 };
+/* Holds the body for faults_set_standing with which a Region starts. */
+#define FAULTS_STANDING_VARIABLE "TIDEMARK_STANDING_FAULTS"
+
+enum { FAULTS_MAX = 64, FAULTS_STANDING_MAX = 16, FAULTS_ID_MAX = 64, FAULTS_BODY_MAX = 65536 };
 
 enum faults_kind {
     FAULTS_LOSS,      /* share of the messages to `peer` are dropped */
@@ -36,9 +39,11 @@ struct fault_rule {
     char id[FAULTS_ID_MAX + 1]; /* its owner's name for it */
     enum faults_kind kind;
     enum faults_how how;
+    bool direct; /* CLIENTS: not for requests of the front door, which has the rule itself */
     enum api_error error;
-    uint16_t peer;       /* REGION_ID_NONE: all */
-    uint64_t operations; /* bit of enum op_kind; 0: all requests */
+    char table[TABLE_NAME_MAX + 1]; /* ERROR: only requests and keys of this table; empty: all */
+    uint16_t peer;                  /* REGION_ID_NONE: all */
+    uint64_t operations;            /* bit of enum op_kind; 0: all requests */
     uint64_t delay_ms;
     double share;
     double correlation; /* of what becomes of one message with what became of the last */
@@ -51,7 +56,8 @@ struct fault_rule {
 struct faults {
     struct rng rng;
     uint32_t count, ended_count;
-    struct fault_rule rules[FAULTS_MAX];
+    uint32_t standing_count; /* the last of the `count` rules */
+    struct fault_rule rules[FAULTS_MAX + FAULTS_STANDING_MAX];
     struct fault_rule ended[FAULTS_MAX]; /* those that the last change has ended */
 };
 
@@ -60,18 +66,23 @@ void faults_init(struct faults *faults, uint64_t seed);
  * nothing has changed, and error says what was expected. */
 bool faults_set(struct faults *faults, struct bytes body, uint64_t newest_connection,
                 struct buf *error);
+/* Replaces a second list, of errors only, which faults_set and faults_write leave alone. It holds
+ * what `tidemark api` has asked for, so that commands and a scenario do not undo each other. */
+bool faults_set_standing(struct faults *faults, struct bytes body, struct buf *error);
 /* {"faults": [{"id", "kind", "hits", of corrupt: "closed"}], "ended": [...]} */
 void faults_write(const struct faults *faults, struct buf *to);
 
-enum faults_verdict { FAULTS_PASS, FAULTS_DROP, FAULTS_HOLD, FAULTS_FAIL /* *ret_error */ };
-/* A request that has come on this connection; target is its x-amz-target. */
-enum faults_verdict faults_request(struct faults *faults, uint64_t connection, struct bytes target,
-                                   enum api_error *ret_error);
-/* What cancels one action of a transaction of this kind, or API_OK. faults_request leaves to this
- * what a cancellation gives as a reason, such as throttling. */
-enum api_error faults_action(struct faults *faults, enum op_kind kind);
-/* An answer that is ready: never FAIL. */
-enum faults_verdict faults_answer(struct faults *faults, uint64_t connection);
+enum faults_verdict { FAULTS_PASS, FAULTS_DROP, FAULTS_HOLD };
+/* A request has come on this connection, or its answer is ready. */
+enum faults_verdict faults_client(struct faults *faults, uint64_t connection, bool from_door);
+/* The error for a request that is not parsed yet, or API_OK; target is its x-amz-target. */
+enum api_error faults_request(struct faults *faults, struct bytes target);
+/* Applies the rules that need the parsed request: those for one table, and those that strike single
+ * keys. A struck key of a batch becomes `unprocessed`; a struck action cancels its transaction.
+ * False: op->result holds an error, and nothing may be carried out. */
+bool faults_admit(struct faults *faults, struct op *op);
+/* The error with this name; API_OK if there is none, or name is NULL. */
+enum api_error faults_find_error(const char *name);
 /* What AWS says with that error. */
 const char *faults_error_text(enum api_error error);
 

@@ -98,8 +98,9 @@ class Readme(unittest.TestCase):
         self.assertGreater(len(named), 5)
         for option in named:
             self.assertIn(option, told)
+        named += re.findall(r"`(--[a-z-]+)", README[README.index("### Commands"):README.index("### Options of `up`")])
         for option in re.findall(r"(--[a-z][a-z-]+)", told):
-            if option not in ("--help", "--usage", "--version", "--json", "--table"):
+            if option not in ("--help", "--usage", "--version"):
                 self.assertIn(option, named, "README leaves it out")
 
 

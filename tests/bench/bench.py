@@ -13,7 +13,8 @@ Strong tables are measured on both cores, as all of it is one system: three Regi
 load; what each process takes of the processor for a write tells what the limit is.
 
 `features` and `--beside` (compare.py) go by processor time alone. `growth` (growth.py) fills a table with ten
-million items, which takes minutes and 4 GB of disk. With `--judge` the exit status is 1 when a target is missed.
+million items, which takes a quarter of an hour and 2 GB of disk.
+With `--judge` the exit status is 1 when a target is missed.
 
     tests/bench/bench.py [--seconds N] [--runs N] [--only PART,...] [--profile] [--judge]
     tests/bench/bench.py --beside BUILD       # GetItem and PutItem, in turns with the programs in BUILD
@@ -298,6 +299,7 @@ def read_options() -> argparse.Namespace:
     parser.add_argument("--only", help=f"parts, with commas between them: {', '.join(PARTS)}")
     parser.add_argument("--beside", metavar="BUILD", help="compare with the programs in this build directory; the "
                         "other parts run only when --only names them")
+    parser.add_argument("--limits", default="", metavar="NAME=N,...", help="limits for the Regions of today's build")
     parser.add_argument("--profile", action="store_true", help="show where the time goes, by perf")
     parser.add_argument("--judge", action="store_true", help="exit with status 1 when a target is not met")
     options = parser.parse_args()
@@ -314,6 +316,7 @@ def read_options() -> argparse.Namespace:
 
 def main() -> None:
     options = read_options()
+    DiskCluster.limits = options.limits
     os.makedirs(WORK, exist_ok=True)
     tools = ["wrk", "taskset"] + (["h2load", "nginx", "npm"] if "single" in options.parts else [])
     missing = [tool for tool in tools if not shutil.which(tool)]

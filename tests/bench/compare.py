@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
 from load import PinnedCluster, Verdict, fill, filled_region, lags, processor_seconds, show, wrk
-from cluster import BUILD, REGIONS, USA, ApiError, Client, wait_until
+from cluster import REGIONS, USA, ApiError, Client, wait_until
 
 
 class Refused(Exception):
@@ -68,7 +68,7 @@ def beside(build: str, turns: int, seconds: int) -> list[Verdict]:
     operations = {"GetItem": "get", "PutItem": "put"}
     with contextlib.ExitStack() as stack:
         servers = {whose: Server(*stack.enter_context(filled_region("os", programs)))
-                   for whose, programs in (("today", BUILD), ("other", build))}
+                   for whose, programs in (("today", None), ("other", build))}
         costs = take_turns({f"{name}, {whose}": (server, operation) for name, operation in operations.items()
                             for whose, server in servers.items()}, turns, seconds)
     return show([as_cheap(costs, f"{name}, today / other", f"{name}, other", f"{name}, today", 0.95)

@@ -108,8 +108,11 @@ def processor_seconds(pid: int) -> float:
 class DiskCluster(Cluster):
     """A cluster whose data is on the disk of the tree. `build` is the directory of the programs it runs."""
 
+    limits = ""  # for `tidemark up --limits`, of today's build
+
     def __init__(self, regions: Iterable[str], durability: str, build: str | None = None) -> None:
-        super().__init__(regions, durability, tempfile.mkdtemp(dir=WORK))
+        options = ("--limits", self.limits) if self.limits and not build else ()
+        super().__init__(regions, durability, tempfile.mkdtemp(dir=WORK), options)
         self.own_data = True  # to be removed
         if build:
             self.program = os.path.join(os.path.abspath(build), "tidemark")

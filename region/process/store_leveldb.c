@@ -26,6 +26,7 @@
 
 enum {
     BLOOM_BITS_PER_KEY = 10,
+    BLOCK_BYTES = 8 * 1024, /* each block of an open file costs 40 bytes of heap for its index */
     OPEN_FILES_MAX = 500,
     SPARE_BYTES = 1024 * 1024,         /* beyond what spare_take counts */
     SCRATCH_KEPT_MAX = 4 * 1024 * 1024 /* a range's memory beyond this is given back */
@@ -154,7 +155,6 @@ static enum store_outcome read_range(struct store_leveldb *self, const struct st
     check(read->bytes_max > 0);
     leveldb_iterator_t *cursor = leveldb_create_iterator(self->db, self->read_options);
     range_seek(cursor, read);
-
     uint32_t count = 0;
     struct store_row row;
     bool found = range_row(cursor, read, &row);
@@ -239,8 +239,7 @@ static bool batch_is_there(struct store_leveldb *self, struct bytes batch)
 
 static char *spare_path(const struct store_leveldb *self)
 {
-    struct buf path;
-    buf_init(&path);
+    struct buf path = {0};
     buf_printf(&path, "%s/spare", self->directory);
     buf_append_u8(&path, 0);
     return (char *)path.at;
@@ -445,6 +444,7 @@ static void set_options(struct store_leveldb *self, const struct store_leveldb_c
     leveldb_options_set_filter_policy(self->options, self->filter);
     leveldb_options_set_cache(self->options, self->cache);
     leveldb_options_set_write_buffer_size(self->options, config->write_buffer_bytes);
+    leveldb_options_set_block_size(self->options, BLOCK_BYTES);
     leveldb_options_set_max_open_files(self->options, OPEN_FILES_MAX);
     leveldb_options_set_compression(self->options, leveldb_snappy_compression);
     self->read_options = leveldb_readoptions_create();

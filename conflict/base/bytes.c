@@ -232,12 +232,21 @@ size_t varint_encode(uint8_t *to, uint64_t value)
 
 size_t decimal_encode(char *to, uint64_t value)
 {
-    char digits[DECIMAL_LEN_MAX];
-    size_t len = 0;
-    do {
-        digits[sizeof(digits) - ++len] = (char)('0' + value % 10);
-        value /= 10;
-    } while (value);
-    memcpy(to, digits + sizeof(digits) - len, len);
+#define TENS(d) d "0" d "1" d "2" d "3" d "4" d "5" d "6" d "7" d "8" d "9"
+    static const char pairs[] = TENS("0") TENS("1") TENS("2") TENS("3") TENS("4") TENS("5")
+        TENS("6") TENS("7") TENS("8") TENS("9");
+#undef TENS
+    if (value < 10) {
+        *to = (char)('0' + value);
+        return 1;
+    }
+    char digits[DECIMAL_LEN_MAX], *end = digits + sizeof(digits), *at = end;
+    for (; value > 0; value /= 100) {
+        at -= 2;
+        memcpy(at, pairs + 2 * (value % 100), 2);
+    }
+    at += *at == '0';
+    size_t len = (size_t)(end - at);
+    memcpy(to, at, len);
     return len;
 }

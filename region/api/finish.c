@@ -134,10 +134,11 @@ static void write_request_id(uint64_t high, uint64_t low, char to[53])
     uint64_t words[4] = {mix(high ^ 0x9e3779b97f4a7c15), mix(low + 0x9e3779b97f4a7c15), 0, 0};
     words[2] = mix(words[0] + words[1]);
     words[3] = mix(words[2] ^ words[1]);
-    for (int i = 0; i < 52; i++) {
-        uint64_t *word = &words[i / 13];
-        to[i] = letters[*word & 31];
-        *word >>= 5;
+    for (int i = 0; i < 4; i++) {
+        uint64_t word = words[i];
+#pragma GCC unroll 13
+        for (int j = 0; j < 13; j++, word >>= 5)
+            to[13 * i + j] = letters[word & 31];
     }
     to[52] = 0;
 }

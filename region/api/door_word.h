@@ -4,7 +4,8 @@
 
 /* How a Region knows the requests of the front door. `tidemark` draws a random word and gives it to
  * each Region in its environment, because every user of the machine can read a command line. The
- * door sends the word, followed by one digit, in a header of each request. */
+ * door sends the word, followed by one digit, in a header of each request. The digit is an enum
+ * op_detail. If the answer has a tail (tail.h), a header of the same name gives its length. */
 
 #include <openssl/crypto.h>
 

@@ -54,13 +54,6 @@ enum faults_verdict faults_client(struct faults *faults, uint64_t connection, bo
     return verdict;
 }
 
-static enum op_kind kind_of(struct bytes target)
-{
-    const uint8_t *dot = target.len > 0 ? memchr(target.at, '.', target.len) : NULL;
-    return dot ? op_find(bytes_make(dot + 1, target.len - (size_t)(dot + 1 - target.at)))
-               : OP_KIND_COUNT;
-}
-
 static bool concerns(const struct fault_rule *rule, enum op_kind kind)
 {
     return rule->kind == FAULTS_ERROR &&
@@ -83,7 +76,7 @@ static bool is_of_keys(enum op_kind kind, enum api_error error)
 
 enum api_error faults_request(struct faults *faults, struct bytes target)
 {
-    enum op_kind kind = kind_of(target);
+    enum op_kind kind = op_find_target(target);
     for (uint32_t i = 0; i < faults->count; i++) {
         struct fault_rule *rule = &faults->rules[i];
         if (concerns(rule, kind) && rule->table[0] == 0 && !is_of_keys(kind, rule->error) &&

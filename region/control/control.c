@@ -468,6 +468,8 @@ void control_answer_change(struct region *region, struct change_op *change)
             shown->status = change->answer_status;
         indexes_show_change(op->control, shown);
         op->result.table = shown;
+        if (op->detail != OP_DETAIL_NONE)
+            op_note_table(op, shown);
         request_settle(region, change->request);
         change->request = NULL;
     }

@@ -22,29 +22,30 @@ const char *read_failure(enum store_outcome outcome)
                : "The store of this Region could not be read. See this Region's log.";
 }
 
-/* The live item of a record body; an empty run for a tombstone or no row. False: damaged. */
-static bool live_item(struct bytes body, struct bytes *ret)
+/* Item and version of a record body. The item is empty for a tombstone or no row. False: damaged.
+ */
+static bool live_item(struct bytes body, struct op_row *ret)
 {
     struct record record;
-    *ret = BYTES_NONE;
-    if (body.len == 0)
-        return true;
-    if (!record_decode_body(body, &record))
+    bool stored = body.len > 0;
+    if (stored && !record_decode_body(body, &record))
         return false;
-    *ret = record.item;
+    ret->item = stored ? record.item : BYTES_NONE;
+    ret->version = stored ? record.version : VERSION_NONE;
     return true;
 }
 
 static void execute(struct request *request, uint32_t index, struct bytes body)
 {
     struct op *op = request->op;
-    struct bytes item;
-    if (!live_item(body, &item)) {
+    struct record record, *stored = body.len > 0 ? &record : NULL;
+    if (stored && !record_decode_body(body, stored)) {
         request_fail(request, API_INTERNAL, read_failure(STORE_CORRUPT));
         return;
     }
     struct op_change change;
-    op_execute_key(op, index, item, &change);
+    op_key_found(&op->keys[index], stored);
+    op_execute_key(op, index, stored ? stored->item : BYTES_NONE, &change);
     check(change.kind == OP_CHANGE_NONE);
 }
 
@@ -203,9 +204,9 @@ static bool collect_rows(struct region *region, const struct store_rows *from, b
         struct bytes key = from->at[i].key;
         check(key.len > prefix);
         struct op_row *row = &region->rows[i];
-        row->key = bytes_make(key.at + prefix, key.len - prefix);
+        *row = (struct op_row){.key = bytes_make(key.at + prefix, key.len - prefix)};
         if (of_index ? !index_entry_decode(from->at[i].value, &row->item)
-                     : !live_item(from->at[i].value, &row->item))
+                     : !live_item(from->at[i].value, row))
             return false;
     }
     return true;
@@ -238,9 +239,9 @@ static void fetched(struct region *region, struct request *request)
 static void keep_fetched(struct request *request, uint32_t index, struct bytes body)
 {
     struct op *op = request->op;
-    struct bytes item;
-    if (live_item(body, &item))
-        op->fetches[index].item = bytes_copy(op->arena, item);
+    struct op_row row;
+    if (live_item(body, &row))
+        op->fetches[index].item = bytes_copy(op->arena, row.item);
     else
         request_fail(request, API_INTERNAL, read_failure(STORE_CORRUPT));
 }

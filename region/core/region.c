@@ -210,6 +210,8 @@ static void take_request(struct region *region, const struct region_input *in)
         streams_begin(region, op, in->token);
         return;
     }
+    if (op->detail != OP_DETAIL_NONE)
+        op_note_tables(op, catalog_find_usable, region);
     if (!op_plan(op, catalog_find_usable, region)) {
         /* Clients take a missing table for final, and try this again. */
         if (op->result.error == API_RESOURCE_NOT_FOUND && is_refilling(region))

@@ -202,6 +202,7 @@ static struct batch *write_changes(struct region *region, struct transaction *tr
         batch = turn_to(region, transaction, batch, write_partition(lane));
         write_add(region, batch, lane, exists ? &stored : NULL, &record,
                   ahead ? hlc_tick(&region->hlc, region->wall_ms, stored.version.hlc) : time);
+        op_key_wrote(&op->keys[i], record.version, record.item);
     }
     return batch;
 }
@@ -301,6 +302,7 @@ static bool look_at_items(const struct transaction *transaction, struct bytes *r
         if (body.len > 0 && !record_decode_body(body, &record))
             return false;
         ret_items[i] = record.item;
+        op_key_found(&op_of(transaction)->keys[i], body.len > 0 ? &record : NULL);
         if (batch && (!newest || batch->id > newest->id))
             newest = batch;
     }

@@ -50,6 +50,7 @@ static void write_key(struct region *region, struct request *request, uint32_t i
     } else {
         stored = body.len > 0 ? &stored_record : NULL;
         struct op_change change;
+        op_key_found(&op->keys[index], stored);
         op_execute_key(op, index, stored ? stored->item : BYTES_NONE, &change);
         struct batch *batch = lane_batch(lane);
         if (change.kind != OP_CHANGE_NONE) {
@@ -59,6 +60,7 @@ static void write_key(struct region *region, struct request *request, uint32_t i
                 record.item = change.item;
             }
             batch = write_record(region, lane, stored, &record);
+            op_key_wrote(&op->keys[index], record.version, record.item);
         }
         if (batch && !planted(PLANT_REPLY_EARLY)) {
             list_append(&batch->waiters, &request->waits[index].link);

@@ -292,8 +292,10 @@ static void settle_waiters(struct region *region, struct batch *batch, const cha
             result->error = API_OK;
             result->error_item = BYTES_NONE;
         }
-        if (failure)
+        if (failure) {
+            request->op->keys[wait->index].effect = OP_EFFECT_NONE;
             request_fail_undone(request, failure);
+        }
         request_settle(region, request);
     }
 }

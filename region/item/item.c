@@ -69,8 +69,9 @@ static bool is_continuation(uint8_t byte)
     return (byte & 0xc0) == 0x80;
 }
 
-/* Well-formed UTF-8 (Unicode 15, table 3-7): no surrogates, no overlong forms, at most U+10FFFF. */
-static bool utf8_check(struct bytes text)
+/* How many bytes at the front are well-formed UTF-8 (Unicode 15, table 3-7): no surrogates, no
+ * overlong forms, at most U+10FFFF. */
+static size_t utf8_len(struct bytes text)
 {
     size_t i = 0;
     while (i < text.len) {
@@ -83,24 +84,35 @@ static bool utf8_check(struct bytes text)
             i++;
         } else if (at[0] >= 0xc2 && at[0] <= 0xdf) {
             if (left < 2 || !is_continuation(at[1]))
-                return false;
+                return i;
             i += 2;
         } else if (at[0] >= 0xe0 && at[0] <= 0xef) {
             if (left < 3 || !is_continuation(at[1]) || !is_continuation(at[2]) ||
                 (at[0] == 0xe0 && at[1] < 0xa0) || (at[0] == 0xed && at[1] > 0x9f))
-                return false;
+                return i;
             i += 3;
         } else if (at[0] >= 0xf0 && at[0] <= 0xf4) {
             if (left < 4 || !is_continuation(at[1]) || !is_continuation(at[2]) ||
                 !is_continuation(at[3]) || (at[0] == 0xf0 && at[1] < 0x90) ||
                 (at[0] == 0xf4 && at[1] > 0x8f))
-                return false;
+                return i;
             i += 4;
         } else {
-            return false;
+            return i;
         }
     }
-    return true;
+    return i;
+}
+
+static bool utf8_check(struct bytes text)
+{
+    return utf8_len(text) == text.len;
+}
+
+struct bytes utf8_prefix(struct bytes text, size_t len_max)
+{
+    text.len = utf8_len(bytes_make(text.at, text.len < len_max ? text.len : len_max));
+    return text;
 }
 
 static bool scalar_check(enum value_type type, struct bytes payload)

@@ -116,6 +116,9 @@ bool item_check(struct bytes item);
 /* Takes a value off the front that could be an attribute's in such an item; else nothing. */
 bool value_take_checked(struct bytes *rest, struct value *ret);
 
+/* The longest beginning of a text that is well-formed UTF-8 and has at most len_max bytes. */
+struct bytes utf8_prefix(struct bytes text, size_t len_max);
+
 /* Levels of a value: 1, and one more per list or map around the deepest leaf. At most
  * ITEM_DEPTH_MAX for an attribute of an item. */
 uint32_t value_depth(struct value value);

@@ -36,6 +36,13 @@ enum op_kind op_find(struct bytes name)
     return kind;
 }
 
+enum op_kind op_find_target(struct bytes target)
+{
+    const uint8_t *dot = target.len > 0 ? memchr(target.at, '.', target.len) : NULL;
+    return dot ? op_find(bytes_make(dot + 1, target.len - (size_t)(dot + 1 - target.at)))
+               : OP_KIND_COUNT;
+}
+
 const char *op_name(enum op_kind kind)
 {
     return kind == OP_KIND_COUNT ? "Unknown" : row_of(kind)->name;
@@ -54,6 +61,15 @@ enum op_shape op_shape(enum op_kind kind)
 bool op_writes(enum op_kind kind)
 {
     return row_of(kind)->access == WRITE;
+}
+
+struct version op_version(const struct op *op)
+{
+    enum api_error error = op->result.error;
+    if ((error != API_OK && error != API_CONDITION_FAILED) || op->key_count != 1 ||
+        op->group_count > 0)
+        return VERSION_NONE;
+    return op_effect_writes(op->keys->effect) ? op->keys->version : op->keys->found;
 }
 
 static const char *format_message(struct arena *arena, const char *format, va_list args)

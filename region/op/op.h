@@ -14,6 +14,7 @@
 
 #include "conflict/base/arena.h"
 #include "conflict/base/bytes.h"
+#include "conflict/record.h"
 #include "region/expr/expr.h"
 #include "region/item/item.h"
 #include "region/op/error.h"
@@ -44,6 +45,8 @@ enum op_shape {
 
 /* The kind with that name on the wire, such as "PutItem", or OP_KIND_COUNT. */
 enum op_kind op_find(struct bytes name);
+/* The same for a value of X-Amz-Target, whatever service it names. */
+enum op_kind op_find_target(struct bytes target);
 
 const char *op_name(enum op_kind kind); /* "Unknown" for OP_KIND_COUNT */
 enum op_service op_service(enum op_kind kind);
@@ -75,6 +78,23 @@ enum {
     REQUEST_BYTES_MAX = 16 * 1024 * 1024
 };
 
+/* What an operation did with one item. */
+enum op_effect {
+    OP_EFFECT_NONE, /* it did not get to the item, or its write became void */
+    OP_EFFECT_READ, /* a read, a failed condition, or a write that changed nothing */
+    /* The same, and the item exists, but its version is not known: the leader of a strong table
+     * sends the item on which a condition failed without a version. */
+    OP_EFFECT_CHECK,
+    OP_EFFECT_PUT,
+    OP_EFFECT_DELETE,
+    OP_EFFECT_COUNT
+};
+
+static inline bool op_effect_writes(enum op_effect effect)
+{
+    return effect == OP_EFFECT_PUT || effect == OP_EFFECT_DELETE;
+}
+
 /* One key that an operation names: one for the single-item operations, many in a batch. */
 struct op_key {
     struct bytes table_name;
@@ -98,6 +118,44 @@ struct op_key {
     /* Set by the region core: how many bytes a write may add to the item collection. */
     bool collection_limited;
     uint64_t collection_room;
+    /* Set by the region core, through op_key_found and op_key_wrote: */
+    enum op_effect effect;
+    bool found_deleted;     /* `found` is the version of a deletion */
+    struct version found;   /* what the key held before; VERSION_NONE: no row */
+    struct version version; /* PUT and DELETE: the new version */
+    struct bytes written;   /* PUT: the new item, in the arena */
+};
+
+/* stored: the record that the key holds, or NULL. */
+static inline void op_key_found(struct op_key *key, const struct record *stored)
+{
+    key->effect = OP_EFFECT_READ;
+    key->found = stored ? stored->version : VERSION_NONE;
+    key->found_deleted = stored && record_is_tombstone(stored);
+}
+
+/* item: in the arena; empty for a deletion. */
+static inline void op_key_wrote(struct op_key *key, struct version version, struct bytes item)
+{
+    key->effect = item.len > 0 ? OP_EFFECT_PUT : OP_EFFECT_DELETE;
+    key->version = version;
+    key->written = item;
+}
+
+/* How much the front door wants to know of an operation for its journal (region/api/tail.h). */
+enum op_detail {
+    OP_DETAIL_NONE,
+    OP_DETAIL_ITEMS, /* tables and items; of Query, Scan and BatchGetItem only the item count */
+    OP_DETAIL_SAMPLE /* also the first OP_SAMPLE_MAX items of these three */
+};
+enum { OP_SAMPLE_MAX = 100 };
+
+/* A table as the operation found it. It is a copy, as the table may go before the answer does. */
+struct op_table {
+    const struct schema *schema; /* held by the arena; NULL: there was no such table */
+    uint8_t id[TABLE_ID_LEN];    /* its group_id */
+    enum table_mode mode;
+    uint32_t partition_count;
 };
 
 /* One table of a batch operation: keys[first] up to keys[first + count - 1]. The keys of a
@@ -127,6 +185,7 @@ struct op_range {
 struct op_row {
     struct bytes key;
     struct bytes item;
+    struct version version; /* VERSION_NONE for an entry of an index */
 };
 
 /* A page of a local index may want more of its items than the index holds. See op_page_rows. */
@@ -293,7 +352,30 @@ struct op {
     struct op_stream *stream;           /* OP_SHAPE_STREAM (op_stream.h); else NULL */
     struct op_transaction *transaction; /* OP_SHAPE_TRANSACTION (transact.h); else NULL */
     struct op_result result;
+
+    enum op_detail detail;
+    /* Unless OP_DETAIL_NONE: op_table_count of them. NULL: no table was looked for. */
+    struct op_table *tables;
+    struct op_key *sample; /* OP_DETAIL_SAMPLE: the first items of a page of a table */
+    uint32_t sample_count;
 };
+
+/* The tables that an operation names, in the order of its groups. */
+static inline uint32_t op_table_count(const struct op *op)
+{
+    return op->group_count > 0 ? op->group_count : op->table_name.len > 0;
+}
+static inline struct bytes op_table_name(const struct op *op, uint32_t index)
+{
+    return op->group_count > 0 ? op->groups[index].table_name : op->table_name;
+}
+
+/* The version that a finished GetItem, PutItem, UpdateItem or DeleteItem gave to its item, or else
+ * the version that it found. VERSION_NONE for other operations, and for errors other than a failed
+ * condition. */
+struct version op_version(const struct op *op);
+/* An item of only the key attributes, in the arena. `item` must have them. */
+struct bytes op_key_of_item(struct op *op, const struct key_schema *schema, struct bytes item);
 
 /* Sets result.error, a formatted message, and OP_OUTCOME_NOT_DONE. Always returns false, to be
  * returned. */
@@ -309,6 +391,10 @@ typedef const struct table *op_find_table(void *context, struct bytes name);
 /* First half: finds the tables, checks keys and everything else against the schema, fills each
  * key's row key or the range. False: result holds the error, nothing may be executed. */
 bool op_plan(struct op *op, op_find_table *find, void *context);
+
+/* Fills op.tables: before op_plan, or with the table that a control operation has changed. */
+void op_note_tables(struct op *op, op_find_table *find, void *context);
+void op_note_table(struct op *op, const struct table *table);
 
 enum op_change_kind { OP_CHANGE_NONE, OP_CHANGE_PUT, OP_CHANGE_DELETE };
 struct op_change {

@@ -17,8 +17,6 @@ extern const char op_no_schema_match[]; /* AWS's text for a key that is none of 
  * NULL or AWS's message. */
 const char *op_key_check(const struct op *op, const struct key_schema *schema,
                          struct bytes attributes, struct buf *row_key);
-/* The key attributes of a whole item, as an item in the arena. */
-struct bytes op_key_of_item(struct op *op, const struct key_schema *schema, struct bytes item);
 
 /* Checks a key, or a whole item, of key->table, and fills key->key. NULL or AWS's message. */
 const char *op_key_plan(struct op *op, struct op_key *key, bool whole_item);

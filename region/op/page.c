@@ -64,6 +64,20 @@ static void keep_item(struct op *op, struct bytes item)
     row->item = bytes_copy(op->arena, buf_view(&to));
 }
 
+static void keep_sample(struct op *op, const struct op_row *row)
+{
+    if (op->range.index || op->sample_count == OP_SAMPLE_MAX)
+        return;
+    if (!op->sample)
+        op->sample = arena_alloc(op->arena, sizeof(*op->sample) * OP_SAMPLE_MAX);
+    op->sample[op->sample_count++] = (struct op_key){
+        .attributes = op_key_of_item(op, &op->range_schema->key, row->item),
+        .key = bytes_copy(op->arena, row->key),
+        .effect = OP_EFFECT_READ,
+        .found = row->version,
+    };
+}
+
 static bool passes(const struct op *op, struct bytes item)
 {
     return !op->filter || expr_condition_holds(op->filter, item);
@@ -123,6 +137,8 @@ static bool take_rows(struct op *op, const struct op_row *rows, uint32_t count, 
         result->scanned_count++;
         op->page_bytes += item_size(item);
         if (passes(op, item)) {
+            if (op->detail == OP_DETAIL_SAMPLE)
+                keep_sample(op, &rows[i]);
             if (fetch)
                 keep_fetched(op, &rows[i], fetch++);
             else
@@ -167,8 +183,8 @@ static void wait_for_items(struct op *op, const struct op_row *rows, uint32_t co
     op->fetches = arena_array(op->arena, struct op_fetch, count);
     op->fetch_count = 0;
     for (uint32_t i = 0; i < count; i++) {
-        waiting->rows[i] = (struct op_row){bytes_copy(op->arena, rows[i].key),
-                                           bytes_copy(op->arena, rows[i].item)};
+        waiting->rows[i] = (struct op_row){.key = bytes_copy(op->arena, rows[i].key),
+                                           .item = bytes_copy(op->arena, rows[i].item)};
         if (rows[i].item.len > 0 && passes(op, rows[i].item))
             op->fetches[op->fetch_count++].key = row_key_of(op, rows[i].item);
     }

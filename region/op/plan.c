@@ -249,3 +249,27 @@ bool op_plan(struct op *op, op_find_table *find, void *context)
     }
     unreachable();
 }
+
+static void copy_table(struct op *op, const struct table *table, struct op_table *to)
+{
+    to->schema = schema_hold(table->schema, op->arena);
+    memcpy(to->id, table->group_id, TABLE_ID_LEN);
+    to->mode = table->mode;
+    to->partition_count = table->partition_count;
+}
+
+void op_note_tables(struct op *op, op_find_table *find, void *context)
+{
+    op->tables = arena_array(op->arena, struct op_table, op_table_count(op));
+    for (uint32_t i = 0; i < op_table_count(op); i++) {
+        const struct table *table = find(context, op_table_name(op, i));
+        if (table)
+            copy_table(op, table, &op->tables[i]);
+    }
+}
+
+void op_note_table(struct op *op, const struct table *table)
+{
+    op->tables = arena_new(op->arena, struct op_table);
+    copy_table(op, table, op->tables);
+}

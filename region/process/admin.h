@@ -49,7 +49,6 @@ static inline const char *admin_boolean(bool value)
 {
     return value ? "true" : "false";
 }
-void admin_write_hex(struct buf *to, struct bytes from);
 /* The member "id" of an object, after a comma. */
 void admin_write_id(struct buf *to, const uint8_t group_id[TABLE_ID_LEN]);
 

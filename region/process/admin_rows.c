@@ -10,7 +10,9 @@
 #include <xxhash.h>
 
 #include "conflict/base/alloc.h"
+#include "conflict/base/hex.h"
 #include "conflict/region_id.h"
+#include "conflict/version_text.h"
 #include "region/item/item_json.h"
 #include "region/item/key.h"
 #include "region/store/keyspace.h"
@@ -20,42 +22,24 @@ enum { ROWS_BYTES_MAX = 4 * 1024 * 1024, TOKEN_LEN_MAX = 2 * KEYSPACE_ROW_KEY_MA
 
 /* ---- Tokens, versions and keys ---- */
 
-void admin_write_hex(struct buf *to, struct bytes from)
-{
-    for (size_t i = 0; i < from.len; i++)
-        buf_printf(to, "%02x", from.at[i]);
-}
-
 static bool read_hex(struct bytes from, struct buf *to)
 {
-    if (from.len % 2 != 0 || from.len > TOKEN_LEN_MAX)
+    if (from.len > TOKEN_LEN_MAX || !hex_decode(from, buf_reserve(to, from.len / 2)))
         return false;
-    for (size_t i = 0; i < from.len; i += 2) {
-        int byte = 0;
-        for (size_t j = i; j < i + 2; j++) {
-            int c = from.at[j];
-            int digit = c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-            if (digit < 0)
-                return false;
-            byte = byte * 16 + digit;
-        }
-        buf_append_u8(to, (uint8_t)byte);
-    }
+    to->len += from.len / 2;
     return true;
 }
 
-/* Milliseconds, counter, Region, place in that Region's log. `order` holds the whole version, the
- * log's epoch included, and sorts as versions do. */
+/* `order` holds the whole version, the log's epoch included, and sorts as versions do. */
 static void write_version(struct buf *to, struct version version)
 {
-    uint64_t place = version.seq - version_epoch_base(version_epoch(version.seq));
-    buf_printf(to, "\"version\":\"%" PRIu64 ".%u-%s-%" PRIu64 "\",\"order\":\"",
-               hlc_ms(version.hlc), (unsigned)(version.hlc & 0xffff),
-               region_id_name(version.origin), place);
+    char text[VERSION_TEXT_MAX];
+    int len = (int)version_print(version, text);
+    buf_printf(to, "\"version\":\"%.*s\",\"order\":\"", len, text);
     struct buf order cleanup(buf_deinit);
     buf_init(&order);
     version_encode(version, &order);
-    admin_write_hex(to, buf_view(&order));
+    hex_encode(buf_view(&order), to);
     buf_append_u8(to, '"');
 }
 
@@ -129,7 +113,7 @@ static void write_next(const struct store_rows *rows, size_t skip, struct buf *t
     }
     struct bytes key = rows->at[rows->count - 1].key;
     buf_append_text(to, "],\"next\":\"");
-    admin_write_hex(to, bytes_make(key.at + skip, key.len - skip));
+    hex_encode(bytes_make(key.at + skip, key.len - skip), to);
     buf_append_text(to, "\"}\n");
 }
 

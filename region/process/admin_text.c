@@ -8,6 +8,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/hex.h"
 #include "conflict/region_id.h"
 #include "region/item/item_json.h"
 
@@ -31,7 +32,7 @@ static void write_lag(struct buf *to, const char *region, const struct replicati
 void admin_write_id(struct buf *to, const uint8_t group_id[TABLE_ID_LEN])
 {
     buf_append_text(to, ",\"id\":\"");
-    admin_write_hex(to, bytes_make(group_id, TABLE_ID_LEN));
+    hex_encode(bytes_make(group_id, TABLE_ID_LEN), to);
     buf_append_u8(to, '"');
 }
 

@@ -8,10 +8,12 @@
 #include "conflict/base/arena.h"
 #include "conflict/base/check.h"
 #include "conflict/base/list.h"
+#include "conflict/version_text.h"
 #include "net/cors.h"
 #include "region/api/api.h"
 #include "region/api/door_word.h"
 #include "region/api/json.h"
+#include "region/api/tail.h"
 
 #define CONTENT_TYPE "application/x-amz-json-1.0"
 
@@ -84,15 +86,23 @@ static void trim(struct buf *buf)
         buf_deinit(buf);
 }
 
-/* Sends what is in serve->body. */
-static void answer(struct serve *serve, struct exchange *exchange, enum api_error error)
+/* What the front door asks for with this value of its header. */
+static enum op_detail detail_of(const struct serve *serve, struct bytes value)
+{
+    int digit = door_word_digit(serve->door_word, value);
+    return digit > 0 && digit <= OP_DETAIL_SAMPLE ? (enum op_detail)digit : OP_DETAIL_NONE;
+}
+
+/* Sends what is in serve->body. tail may be NULL. */
+static void answer(struct serve *serve, struct exchange *exchange, enum api_error error,
+                   struct version version, const struct tail *tail)
 {
     struct bytes body = buf_view(&serve->body);
     struct bytes accept = http_request_header(exchange_request(exchange), "accept-encoding");
     struct api_answer answer;
     buf_reset(&serve->scratch);
     api_finish(error, accept, serve->id_high, ++serve->id_low, &body, &serve->scratch, &answer);
-    struct http_header headers[5 + CORS_HEADERS_MAX] = {
+    struct http_header headers[7 + CORS_HEADERS_MAX] = {
         {bytes_literal("server"), bytes_literal("tidemark")},
         {bytes_literal("content-type"), bytes_literal(CONTENT_TYPE)},
         {bytes_literal("x-amzn-requestid"), bytes_text(answer.request_id)},
@@ -102,18 +112,35 @@ static void answer(struct serve *serve, struct exchange *exchange, enum api_erro
     if (answer.content_encoding)
         headers[count++] = (struct http_header){bytes_literal("content-encoding"),
                                                 bytes_text(answer.content_encoding)};
+    char version_text[VERSION_TEXT_MAX], tail_len[DECIMAL_LEN_MAX];
+    if (!version_is_none(version))
+        headers[count++] =
+            (struct http_header){bytes_literal("x-tidemark-version"),
+                                 bytes_make(version_text, version_print(version, version_text))};
+    if (tail) {
+        struct buf *sent = answer.content_encoding ? &serve->scratch : &serve->body;
+        tail_encode(tail, sent);
+        headers[count++] = (struct http_header){
+            bytes_literal(DOOR_WORD_HEADER),
+            bytes_make(tail_len, decimal_encode(tail_len, sent->len - body.len))};
+        body = buf_view(sent);
+    }
     count += cors_headers(exchange_request(exchange), headers + count);
     exchange_respond(exchange, answer.status, headers, count, body);
     trim(&serve->body);
     trim(&serve->scratch);
 }
 
-static void finish(struct serve *serve, struct request *request, const struct op *op)
+static void finish(struct serve *serve, struct request *request, struct op *op)
 {
     enum api_error error = op->result.error;
     buf_reset(&serve->body);
     api_respond(op, &serve->body);
-    answer(serve, request->exchange, error);
+    bool recorded = op->detail != OP_DETAIL_NONE;
+    struct tail tail;
+    if (recorded)
+        tail = tail_of_op(op);
+    answer(serve, request->exchange, error, op_version(op), recorded ? &tail : NULL);
     metrics_request(serve->metrics, op->kind, error, uv_hrtime() - request->start_ns);
     request_recycle(serve, request);
 }
@@ -124,7 +151,10 @@ static void answer_all(struct serve *serve, struct exchange *exchange, enum api_
 {
     buf_reset(&serve->body);
     api_respond_error(error, text, &serve->body);
-    answer(serve, exchange, error);
+    struct bytes word = http_request_header(exchange_request(exchange), DOOR_WORD_HEADER);
+    const struct tail tail = tail_of_refusal(error, text);
+    answer(serve, exchange, error, VERSION_NONE,
+           detail_of(serve, word) != OP_DETAIL_NONE ? &tail : NULL);
     metrics_request(serve->metrics, OP_KIND_COUNT, error, 0);
 }
 
@@ -187,7 +217,7 @@ void serve_request(struct serve *serve, struct exchange *exchange)
         return;
     if (cors_is_preflight(exchange_request(exchange))) {
         buf_reset(&serve->body);
-        answer(serve, exchange, API_OK);
+        answer(serve, exchange, API_OK, VERSION_NONE, NULL);
         return;
     }
     if (serve->witness) {
@@ -204,6 +234,7 @@ void serve_request(struct serve *serve, struct exchange *exchange)
     request->start_ns = serve->loop->mono_ns;
     struct api_request api = {
         .method = http->method, .path = http->path, .host = http->host, .body = http->body};
+    enum op_detail detail = OP_DETAIL_NONE;
     /* One pass: the headers that matter are few among many. */
     for (uint32_t i = 0; i < http->header_count; i++) {
         struct bytes name = http->headers[i].name;
@@ -218,8 +249,11 @@ void serve_request(struct serve *serve, struct exchange *exchange)
             api.amz_date = value;
         else if (bytes_is(name, "x-amz-security-token"))
             api.amz_security_token = value;
+        else if (bytes_is(name, DOOR_WORD_HEADER))
+            detail = detail_of(serve, value);
     }
     struct op *op = api_parse(&serve->api, &api, &request->arena);
+    op->detail = detail;
     if (op->result.error != API_OK || op->answered ||
         (has_faults(serve) && !faults_admit(serve->faults, op))) {
         finish(serve, request, op);

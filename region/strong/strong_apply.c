@@ -102,29 +102,27 @@ void strong_apply(struct region *region, struct strong *strong,
 static void put_row(struct region *region, struct strong *strong, struct batch *batch,
                     const struct strong_apply *apply, const struct strong_payload *payload)
 {
-    struct bytes body, item = BYTES_NONE;
+    struct bytes body;
     bool known = lane_image(apply->lane, &body);
     check(known);
     struct record stored;
-    if (body.len > 0 && record_decode_body(body, &stored))
-        item = stored.item;
+    bool exists = body.len > 0 && record_decode_body(body, &stored);
+    /* The same bytes in every replica: the log's own order takes the place of a clock. */
+    struct version version = {.hlc = apply->index,
+                              .origin = strong_region_of(strong, apply->origin),
+                              .seq = apply->index};
     struct strong_call *call = apply->token ? strong_call_find(region, apply->token) : NULL;
     /* Else the client cannot be told what it asked for, only that nobody knows. */
     if (call && call->kind == STRONG_CALL_WRITE && apply->index > strong->ahead)
-        strong_execute(region, call, item);
+        strong_execute(call, exists ? &stored : NULL, version);
     strong_image_applied(strong, payload->key, apply->index);
     if (payload->kind == STRONG_DELETE) {
         if (body.len > 0)
             batch_item(region, batch, apply->lane, BYTES_NONE);
         return;
     }
-    /* The same bytes in every replica: the log's own order takes the place of a clock. */
-    struct record record = {.key = payload->key,
-                            .kind = RECORD_PUT,
-                            .version = {.hlc = apply->index,
-                                        .origin = strong_region_of(strong, apply->origin),
-                                        .seq = apply->index},
-                            .item = payload->item};
+    struct record record = {
+        .key = payload->key, .kind = RECORD_PUT, .version = version, .item = payload->item};
     buf_reset(&region->body_scratch);
     record_encode_body(&record, &region->body_scratch);
     batch_item(region, batch, apply->lane, buf_view(&region->body_scratch));

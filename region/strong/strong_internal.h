@@ -262,8 +262,8 @@ void strong_appended(struct strong *strong, uint64_t id, uint64_t index);
 void strong_role(struct region *region, struct strong *strong);
 void strong_reply(struct region *region, struct strong *strong,
                   const struct consensus_effect *effect);
-/* The entry of this call is about to be applied on this image. */
-void strong_execute(struct region *region, struct strong_call *call, struct bytes item);
+/* The entry of this call is about to replace `stored` (NULL: no row) with this version. */
+void strong_execute(struct strong_call *call, const struct record *stored, struct version version);
 void strong_image_applied(struct strong *strong, struct bytes key, uint64_t index);
 void strong_evaluations_drop(struct region *region, struct strong *strong);
 void strong_evaluations_wake(struct region *region, struct strong *strong);

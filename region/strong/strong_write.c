@@ -170,12 +170,14 @@ void strong_write(struct region *region, struct request *request, uint32_t index
         propose(region, strong, call);
 }
 
-void strong_execute(struct region *region, struct strong_call *call, struct bytes item)
+void strong_execute(struct strong_call *call, const struct record *stored, struct version version)
 {
-    (void)region;
+    struct op *op = call->request->op;
     check(!call->executed);
     struct op_change change;
-    op_execute_key(call->request->op, call->index, item, &change);
+    op_key_found(&op->keys[call->index], stored);
+    op_execute_key(op, call->index, stored ? stored->item : BYTES_NONE, &change);
+    op_key_wrote(&op->keys[call->index], version, change.item);
     call->executed = true;
 }
 
@@ -197,6 +199,8 @@ static void nothing_written(struct region *region, struct strong_call *call, str
             struct op_change change;
             op_execute_key(call->request->op, call->index, answer, &change);
             if (change.kind == OP_CHANGE_NONE) {
+                call->request->op->keys[call->index].effect =
+                    answer.len > 0 ? OP_EFFECT_CHECK : OP_EFFECT_READ;
                 region->counters.strong_committed++;
                 return;
             }

@@ -247,7 +247,7 @@ static inline bool language_read(struct language *language, struct op *op,
             more = true;
             break;
         }
-        rows[count++] = (struct op_row){key, buf_view(&entry->item)};
+        rows[count++] = (struct op_row){.key = key, .item = buf_view(&entry->item)};
     }
     bool complete = op_page_rows(op, rows, count, more);
     for (uint32_t i = 0; i < entry_count; i++) {

@@ -255,8 +255,8 @@ static void items_that_have_left_their_place_are_left_out(void **state)
     for (uint32_t i = 0; i < count; i++) {
         if (bytes_compare(buf_view(&entries[i].key), op->range.begin) >= 0 &&
             bytes_compare(buf_view(&entries[i].key), op->range.end) < 0)
-            rows[row_count++] =
-                (struct op_row){buf_view(&entries[i].key), buf_view(&entries[i].item)};
+            rows[row_count++] = (struct op_row){.key = buf_view(&entries[i].key),
+                                                .item = buf_view(&entries[i].item)};
     }
     assert_int_equal(row_count, 3);
     assert_false(op_page_rows(op, rows, row_count, false));

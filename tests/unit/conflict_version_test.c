@@ -11,6 +11,7 @@
 #include "conflict/base/rng.h"
 #include "conflict/region_id.h"
 #include "conflict/version.h"
+#include "conflict/version_text.h"
 
 static struct version draw(struct rng *rng)
 {
@@ -278,12 +279,38 @@ static void disorder_is_refused(void **state)
     }
 }
 
+static void the_text_is_read_back(void **state)
+{
+    (void)state;
+    char text[VERSION_TEXT_MAX];
+    struct version back;
+    for (uint16_t origin = 1; origin <= REGION_ID_MAX; origin++) {
+        struct version longest = {UINT64_MAX, origin, UINT64_MAX};
+        assert_true(version_parse(bytes_make(text, version_print(longest, text)), VERSION_EPOCH_MAX,
+                                  &back));
+        assert_int_equal(version_compare(longest, back), 0);
+    }
+    assert_true(version_parse(bytes_literal("5.2-eu-west-1-7"), 3, &back));
+    assert_int_equal(version_compare(back, (struct version){5 << 16 | 2, 9, (3ULL << 34) + 7}), 0);
+    const char *const wrong[] = {"",
+                                 "5.2-eu-west-1",
+                                 "5,2-eu-west-1-7",
+                                 "05.2-eu-west-1-7",
+                                 "5.65536-eu-west-1-7",
+                                 "5.2-eu-west-9-7",
+                                 "5.2-eu-west-1-17179869184",
+                                 "5.2-eu-west-1-7 "};
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)
+        assert_false(version_parse(bytes_text(wrong[i]), 3, &back));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(encoding_keeps_the_order),
         cmocka_unit_test(no_version_of_nowhere),
         cmocka_unit_test(what_follows_what),
+        cmocka_unit_test(the_text_is_read_back),
         cmocka_unit_test(vectors_are_maps),
         cmocka_unit_test(a_full_vector_refuses_one_more),
         cmocka_unit_test(a_later_epoch_says_nothing_of_an_earlier),

@@ -258,14 +258,14 @@ static void a_page_moves_its_range_past_deleted_rows(void **state)
     assert_int_equal(op->range.end.len, 0);
     assert_int_equal(op->range.rows_max, 2);
     uint8_t first[] = {1}, second[] = {2}, third[] = {3};
-    struct op_row rows[] = {{bytes_make(first, 1), BYTES_NONE},
-                            {bytes_make(second, 1), BYTES_NONE}};
+    struct op_row rows[] = {{.key = bytes_make(first, 1), .item = BYTES_NONE},
+                            {.key = bytes_make(second, 1), .item = BYTES_NONE}};
     assert_false(op_page_rows(op, rows, 2, true));
     first[0] = second[0] = 0xee; /* rows are lent for the call */
     static const uint8_t after[] = {2, 0};
     assert_true(bytes_equal(op->range.begin, bytes_make(after, 2)));
     assert_int_equal(op->range.rows_max, 2);
-    rows[0] = (struct op_row){bytes_make(third, 1), make_item(arena, "p", "s", "x")};
+    rows[0] = (struct op_row){.key = bytes_make(third, 1), .item = make_item(arena, "p", "s", "x")};
     assert_false(op_page_rows(op, rows, 1, true));
     assert_int_equal(op->range.rows_max, 1);
     assert_true(op_page_rows(op, rows, 0, false));
@@ -280,8 +280,8 @@ static void a_full_page_has_a_last_key(void **state)
     struct op *op = make_op(arena, OP_SCAN);
     op->limit = 1;
     assert_true(op_plan(op, find, NULL));
-    struct op_row rows[] = {{bytes_literal("k"), make_item(arena, "p", "s", "x")},
-                            {bytes_literal("l"), make_item(arena, "p", "t", "x")}};
+    struct op_row rows[] = {{.key = bytes_literal("k"), .item = make_item(arena, "p", "s", "x")},
+                            {.key = bytes_literal("l"), .item = make_item(arena, "p", "t", "x")}};
     assert_true(op_page_rows(op, rows, 2, false));
     assert_int_equal(op->result.row_count, 1);
     assert_true(op->result.last_key_given);

@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* From a finished operation to its tail. tail_wire.c has the bytes. */
+
+#include "region/api/tail.h"
+
+#include "region/item/key.h"
+#include "region/op/transact.h"
+
+/* Whether the operation was refused for its conditions, and for nothing else. */
+static bool only_conditions_failed(const struct op *op)
+{
+    if (!op->tables) /* a fault has made the error up */
+        return false;
+    if (op->result.error != API_TRANSACTION_CANCELED)
+        return op->result.error == API_CONDITION_FAILED;
+    for (uint32_t i = 0; i < op->key_count; i++) {
+        enum api_error error = op->transaction->actions[i].op.result.error;
+        if (error != API_OK && error != API_CONDITION_FAILED)
+            return false;
+    }
+    return true;
+}
+
+static uint32_t count_returned(const struct op *op)
+{
+    uint32_t count = op->result.count;
+    for (uint32_t i = 0; op->kind == OP_BATCH_GET_ITEM && i < op->key_count; i++)
+        count += op->keys[i].item.len > 0;
+    return count;
+}
+
+static struct tail_item item_of(struct op *op, const struct op_key *key, enum op_outcome outcome)
+{
+    const struct op_table *table = &op->tables[key->group];
+    struct tail_item item = {.key = op_key_of_item(op, &table->schema->key, key->attributes),
+                             .partition = key_partition(key->key, table->partition_count)};
+    if (outcome == OP_OUTCOME_NOT_DONE || key->unprocessed || key->effect == OP_EFFECT_NONE)
+        return item;
+    item.effect = key->effect;
+    item.found = key->found;
+    item.found_deleted = key->found_deleted;
+    if (op_effect_writes(key->effect)) {
+        item.version = key->version;
+        item.size = (uint32_t)item_size(key->written);
+    }
+    return item;
+}
+
+/* A key without a row key was refused: it does not fit its table. */
+static void add_items(struct op *op, const struct op_key *keys, uint32_t count, struct tail *tail)
+{
+    struct tail_item *next = arena_alloc(op->arena, sizeof(*next) * count);
+    for (uint32_t group = 0; group < tail->table_count; group++) {
+        struct tail_table *table = &tail->tables[group];
+        table->items = next;
+        for (uint32_t i = 0; i < count; i++) {
+            if (keys[i].group == group && keys[i].key.len > 0)
+                *next++ = item_of(op, &keys[i], tail->head.outcome);
+        }
+        table->item_count = (uint32_t)(next - table->items);
+        tail->head.has_items |= table->item_count > 0;
+    }
+}
+
+static void add_tables(struct op *op, struct tail *tail)
+{
+    tail->table_count = op_table_count(op);
+    tail->tables = arena_array(op->arena, struct tail_table, tail->table_count);
+    for (uint32_t i = 0; i < tail->table_count; i++) {
+        struct tail_table *table = &tail->tables[i];
+        table->name = utf8_prefix(op_table_name(op, i), TABLE_NAME_MAX);
+        table->consistent =
+            op->group_count > 0 ? op->groups[i].consistent_read : op->consistent_read;
+        if (!op->tables || !op->tables[i].schema)
+            continue;
+        const struct op_table *found = &op->tables[i];
+        table->identified = true;
+        memcpy(table->id, found->id, TABLE_ID_LEN);
+        table->mode = found->mode;
+    }
+}
+
+struct tail tail_of_refusal(enum api_error error, const char *message)
+{
+    return (struct tail){
+        .head = {.kind = OP_KIND_COUNT, .error = error, .outcome = OP_OUTCOME_NOT_DONE},
+        .message = message ? utf8_prefix(bytes_text(message), TAIL_MESSAGE_MAX) : BYTES_NONE};
+}
+
+struct tail tail_of_op(struct op *op)
+{
+    const struct op_result *result = &op->result;
+    struct tail tail = {.head = {.error = result->error, .outcome = OP_OUTCOME_DONE}};
+    if (result->error == API_OK) {
+        tail.count = count_returned(op);
+    } else if (!only_conditions_failed(op)) {
+        tail = tail_of_refusal(result->error, result->message);
+        tail.head.outcome = result->outcome;
+    }
+    tail.head.kind = op->kind;
+    if (op->answered) /* the parser may have stopped in the middle of the tables */
+        return tail;
+    add_tables(op, &tail);
+    if (op->sample_count > 0)
+        add_items(op, op->sample, op->sample_count, &tail);
+    else if (op->tables && (op->kind != OP_BATCH_GET_ITEM || op->detail == OP_DETAIL_SAMPLE))
+        add_items(op, op->keys, op->key_count, &tail);
+    return tail;
+}

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef API_TAIL_H
+#define API_TAIL_H
+
+/* The tail: what a Region tells the front door about one request, for the journal. The Region
+ * appends it to the answer's body, after compression and checksum. The door cuts it off and stores
+ * it as it is, so the door parses no JSON.
+ *
+ *   tail      operation u8 | error u8 | outcome u8 | has items u8 | message | count | table...
+ *   table     name | flags u8 | [id 16 | mode u8] | number of items | item...
+ *   item      key | partition | effect and flags u8 | [found 18] | [version 18 | size]
+ *
+ * Numbers are varints unless a width is given. Message, name and key are length-prefixed. */
+
+#include "region/op/op.h"
+
+enum {
+    TAIL_TABLES_MAX = 100,
+    TAIL_ITEMS_MAX = 100,       /* of one table */
+    TAIL_MESSAGE_MAX = 256,     /* a longer message is cut */
+    TAIL_BYTES_MAX = 512 * 1024 /* more than 100 tables with the longest names and keys take */
+};
+
+struct tail_item {
+    struct bytes key; /* an item (item.h) of the key attributes */
+    uint32_t partition;
+    enum op_effect effect;
+    bool found_deleted;
+    struct version found, version; /* as in struct op_key */
+    uint32_t size;                 /* PUT: of the new item, as AWS counts it */
+};
+
+struct tail_table {
+    struct bytes name;
+    bool identified;          /* id and mode are known */
+    uint8_t id[TABLE_ID_LEN]; /* the same in all replicas */
+    enum table_mode mode;
+    bool consistent; /* the request asked for ConsistentRead */
+    struct tail_item *items;
+    uint32_t item_count;
+};
+
+struct tail_head {
+    enum op_kind kind; /* OP_KIND_COUNT: not known */
+    enum api_error error;
+    enum op_outcome outcome; /* here a failed condition is DONE: the item was read */
+    bool has_items;
+};
+
+struct tail {
+    struct tail_head head;
+    struct bytes message; /* of an error other than a failed condition; UTF-8 */
+    uint32_t count;       /* Query, Scan, BatchGetItem: items returned */
+    struct tail_table *tables;
+    uint32_t table_count;
+};
+
+/* Of a finished operation; in its arena. */
+struct tail tail_of_op(struct op *op);
+/* Of a request that was refused before it was parsed. Borrows the message. */
+struct tail tail_of_refusal(enum api_error error, const char *message);
+
+void tail_encode(const struct tail *tail, struct buf *to);
+/* Takes only the first four bytes. */
+bool tail_take_head(struct bytes *from, struct tail_head *ret);
+/* Views into from; arrays are in the arena. False: malformed, or beyond a limit. */
+bool tail_decode(struct bytes from, struct arena *arena, struct tail *ret);
+/* Whether the versions and the size of an item suit its effect. */
+bool tail_item_check(const struct tail_item *item);
+
+#endif

@@ -92,12 +92,13 @@ tm_library(net DIRS net LINKS base PkgConfig::UV PkgConfig::NGHTTP2 PkgConfig::S
 tm_library(region_node DIRS region/process EXCEPT region/process/store_leveldb.c
            LINKS region_api region_leveldb net PkgConfig::CYAML)
 tm_library(check DIRS chaos/check LINKS conflict)
+tm_library(journal DIRS chaos/journal LINKS net region_api PkgConfig::JANSSON)
 tm_library(scenario DIRS chaos/scenario LINKS conflict PkgConfig::YAML PkgConfig::JANSSON m)
 tm_library(outcome FILES chaos/run/outcome.c chaos/run/judge*.c chaos/run/measure*.c LINKS check scenario m)
-tm_library(report DIRS chaos/report LINKS outcome PkgConfig::JANSSON PkgConfig::ZLIB m)
+tm_library(report DIRS chaos/report LINKS outcome journal PkgConfig::JANSSON PkgConfig::ZLIB m)
 tm_library(drive DIRS chaos/drive LINKS net check scenario PkgConfig::JANSSON m)
 tm_library(sim DIRS chaos/sim LINKS region_core witness check)
-tm_library(live DIRS chaos/live LINKS net region_api PkgConfig::JANSSON PkgConfig::CYAML m)
+tm_library(live DIRS chaos/live LINKS journal scenario net region_api PkgConfig::JANSSON PkgConfig::CYAML m)
 tm_library(inject DIRS chaos/inject LINKS live scenario outcome PkgConfig::JANSSON)
 include(chaos/live/console/console.cmake)
 tm_library(run DIRS chaos/run EXCEPT chaos/run/outcome.c chaos/run/judge.c chaos/run/judge_sentence.c

@@ -43,7 +43,7 @@ rule_arrows() { # an include may only go down (CONTRIBUTING.md, the map)
             if (match(path, /^region\/[a-z]+\//)) return substr(path, 8, RLENGTH - 8)
             if (path ~ /^region\//) return "process"
             if (path ~ /^chaos\/run\/(outcome|judge|judge_sentence|measure)\./) return "outcome"
-            if (match(path, /^chaos\/(check|scenario|drive|sim|live|shim|inject|report|run|simulate)\//))
+            if (match(path, /^chaos\/(check|journal|scenario|drive|sim|live|shim|inject|report|run|simulate)\//))
                 return substr(path, 7, RLENGTH - 7)
             sub(/\/.*/, "", path)
             return path
@@ -70,12 +70,13 @@ rule_arrows() { # an include may only go down (CONTRIBUTING.md, the map)
             below["scenario"] = "scenario names conflict base"
             below["drive"] = "drive net check scenario conflict base"
             below["sim"] = "sim check scenario " below["core"]
-            below["live"] = "live net scenario " below["api"]
+            below["journal"] = "journal net " below["api"]
+            below["live"] = "live journal net scenario " below["api"]
             below["shim"] = "shim"
-            below["outcome"] = "outcome check scenario conflict base"
+            below["outcome"] = "outcome journal check scenario conflict base"
             below["report"] = "report " below["outcome"]
             below["inject"] = "inject shim outcome check live net scenario " below["api"]
-            below["run"] = "run drive inject report outcome check live net scenario " below["api"]
+            below["run"] = "run journal drive inject report outcome check live net scenario " below["api"]
             below["simulate"] = "simulate sim report " below["run"]
             below["chaos"] = "chaos simulate sim " below["run"]
         }
@@ -98,7 +99,7 @@ openssl/ net/|region/api/|region/process/
 http_parser\.h net/
 leveldb/ region/process/store_leveldb
 protobuf-c/ replicator/replicator_wire|region/table/description|witness/consensus_wire
-jansson\.h region/api/|region/process/|chaos/(live|scenario|drive|inject|report|run|simulate)/|chaos/main
+jansson\.h region/api/|region/process/|chaos/(journal|live|scenario|drive|inject|report|run|simulate)/|chaos/main
 yaml\.h chaos/scenario/
 cyaml/ region/process/|chaos/live/|chaos/main
 TABLE

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "chaos/journal/block.h"
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#include "conflict/base/check.h"
+#include "conflict/region_id.h"
+
+enum { STORED_RESET = JOURNAL_OUTCOME_COUNT }; /* in the place of an outcome */
+
+struct __attribute__((packed)) stored_row {
+    uint64_t start_ns, end_ns, call;
+    uint32_t connection, tail_len;
+    uint16_t status;
+    uint8_t region, attempt, kind, outcome;
+};
+
+struct stored_rest {
+    uint64_t left_ns;
+    uint32_t request_len, kept_len;
+};
+
+_Static_assert(BLOCK_BYTES_FULL + sizeof(struct stored_row) + TAIL_BYTES_MAX +
+                       sizeof(struct stored_rest) + JOURNAL_REQUEST_MAX <=
+                   BLOCK_BYTES_MAX,
+               "the largest entry fits");
+_Static_assert(REGION_ID_MAX <= UINT8_MAX, "a Region is stored in a byte");
+
+/* Operations and errors are stored by their numbers. Their names go into the checksum, so a version
+ * of Tidemark that numbers them otherwise cannot misread a block. */
+static uint64_t checksum_of(struct bytes block)
+{
+#define NAME(enumerator, ...) " " #enumerator
+    static const char format[] = "journal 1" OP_MAP(NAME) API_ERROR_MAP(NAME);
+#undef NAME
+    return XXH3_64bits(format, sizeof(format)) ^
+           XXH3_64bits(block.at + sizeof(uint64_t), block.len - sizeof(uint64_t));
+}
+
+void block_begin(const struct block_head *head, struct buf *to)
+{
+    buf_reset(to);
+    buf_append(to, head, sizeof(*head));
+}
+
+void block_append_row(const struct journal_row *row, struct bytes tail, struct buf *to)
+{
+    check(tail.len <= TAIL_BYTES_MAX);
+    check(row->request.len <= JOURNAL_REQUEST_MAX);
+    const struct stored_row stored = {.start_ns = row->start_ns,
+                                      .end_ns = row->end_ns,
+                                      .call = row->call,
+                                      .connection = row->connection,
+                                      .tail_len = (uint32_t)tail.len,
+                                      .status = row->status,
+                                      .region = (uint8_t)row->region,
+                                      .attempt = row->attempt,
+                                      .kind = (uint8_t)row->kind,
+                                      .outcome = (uint8_t)row->outcome};
+    buf_append(to, &stored, sizeof(stored));
+    buf_append_bytes(to, tail);
+    if (row->outcome == JOURNAL_DONE)
+        return;
+    const struct stored_rest rest = {row->left_ns, row->request_len, (uint32_t)row->request.len};
+    buf_append(to, &rest, sizeof(rest));
+    buf_append_bytes(to, row->request);
+}
+
+void block_append_reset(uint32_t connection, uint64_t at_ns, struct buf *to)
+{
+    const struct stored_row stored = {
+        .end_ns = at_ns, .connection = connection, .outcome = STORED_RESET};
+    buf_append(to, &stored, sizeof(stored));
+}
+
+void block_seal(struct buf *block)
+{
+    check(block->len <= BLOCK_BYTES_MAX);
+    uint32_t len = (uint32_t)block->len;
+    memcpy(block->at + offsetof(struct block_head, len), &len, sizeof(len));
+    uint64_t checksum = checksum_of(buf_view(block));
+    memcpy(block->at, &checksum, sizeof(checksum));
+}
+
+static bool take_copy(struct bytes *from, void *to, size_t len)
+{
+    struct bytes taken;
+    if (!bytes_take(from, len, &taken))
+        return false;
+    memcpy(to, taken.at, len);
+    return true;
+}
+
+bool block_check(struct bytes block)
+{
+    struct block_head head;
+    struct bytes rest = block;
+    return take_copy(&rest, &head, sizeof(head)) && head.len == block.len &&
+           head.checksum == checksum_of(block);
+}
+
+bool block_take_entry(struct bytes *from, struct block_entry *ret)
+{
+    struct stored_row stored;
+    struct stored_rest rest = {0};
+    struct bytes tail, request = BYTES_NONE;
+    if (!take_copy(from, &stored, sizeof(stored)) || stored.outcome > STORED_RESET ||
+        stored.kind > OP_KIND_COUNT || stored.region > REGION_ID_MAX ||
+        stored.start_ns > stored.end_ns || stored.end_ns > INT64_MAX ||
+        !bytes_take(from, stored.tail_len, &tail))
+        return false;
+    if (stored.outcome != JOURNAL_DONE && stored.outcome != STORED_RESET &&
+        (!take_copy(from, &rest, sizeof(rest)) || rest.left_ns > stored.end_ns ||
+         rest.kept_len > JOURNAL_REQUEST_MAX || rest.kept_len > rest.request_len ||
+         !bytes_take(from, rest.kept_len, &request)))
+        return false;
+    *ret = (struct block_entry){.reset = stored.outcome == STORED_RESET,
+                                .row = {.start_ns = stored.start_ns,
+                                        .end_ns = stored.end_ns,
+                                        .left_ns = rest.left_ns,
+                                        .call = stored.call,
+                                        .connection = stored.connection,
+                                        .region = stored.region,
+                                        .status = stored.status,
+                                        .attempt = stored.attempt,
+                                        .kind = (enum op_kind)stored.kind,
+                                        .outcome = (enum journal_outcome)stored.outcome,
+                                        .request = request,
+                                        .request_len = rest.request_len},
+                                .tail = tail};
+    return true;
+}

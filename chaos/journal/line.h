@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef JOURNAL_LINE_H
+#define JOURNAL_LINE_H
+
+/* A row or a gap as a line of journal.ndjson.gz, and back. README.md lists the members. Reading a
+ * line and writing it again gives the same bytes. */
+
+#include <jansson.h>
+
+#include "chaos/journal/row.h"
+
+/* Each appends an object without its closing brace. Times are written as ns since began_ns. */
+void journal_line_row(const struct journal_row *row, const struct tail *tail, uint64_t began_ns,
+                      struct buf *to);
+void journal_line_gap(const struct journal_gap *gap, struct buf *to);
+
+/* Visits the row or gap of a line, which was parsed with JSON_ALLOW_NUL. False: `why` names the
+ * member that is wrong. */
+bool journal_line_read(const json_t *line, uint64_t began_ns, const struct journal_visitor *visitor,
+                       struct buf *why);
+
+/* The words of the format, by enumerator. Each list ends with NULL. */
+extern const char *const journal_outcome_words[],
+    *const journal_gap_words[], *const journal_effect_words[], *const journal_mode_words[];
+
+#endif

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A reset comes later in the journal than the answers that it puts in doubt. So the files are
+ * walked three times: to find the resets, to find the last request before each, and to visit. */
+
+#include "chaos/journal/reader.h"
+
+#include <unistd.h>
+#include <uthash.h>
+
+#include "chaos/journal/block.h"
+#include "chaos/journal/folder.h"
+#include "conflict/base/alloc.h"
+
+struct reset {
+    UT_hash_handle hh;
+    uint64_t key; /* life and connection */
+    uint64_t at_ns;
+    uint64_t gaps;     /* before it in the journal */
+    uint64_t heard_ns; /* start of the connection's last request */
+};
+
+/* Where a walk is. */
+struct place {
+    struct block_head expected; /* of the next block; its flags are those of the last one */
+    uint64_t lives, gaps;
+};
+
+struct reading {
+    struct folder_files files;
+    struct buf block;
+    struct place place;
+    void (*take)(struct reading *reading, struct block_entry *entry);
+    const struct journal_visitor *visitor; /* NULL but in the last walk */
+    struct reset *resets;                  /* uthash */
+    struct arena reset_arena, tail_arena;
+};
+
+/* ---- Walking ---- */
+
+static void tell_gap(const struct reading *reading, enum journal_gap_why why, uint64_t requests)
+{
+    if (reading->visitor != NULL)
+        reading->visitor->gap(reading->visitor->context, &(struct journal_gap){why, requests});
+}
+
+static void end_life(const struct reading *reading)
+{
+    if (!(reading->place.expected.flags & BLOCK_LAST))
+        tell_gap(reading, JOURNAL_GAP_OPEN, 0);
+}
+
+/* False: the block is a copy of one that was read. */
+static bool enter_block(struct reading *reading, const struct block_head *head)
+{
+    struct place *place = &reading->place;
+    struct block_head *expected = &place->expected;
+    if (place->lives == 0 || memcmp(&head->life, &expected->life, sizeof(head->life)) != 0) {
+        if (place->lives++ > 0)
+            end_life(reading);
+        *expected = (struct block_head){0};
+        if (reading->visitor != NULL && reading->visitor->life != NULL)
+            reading->visitor->life(reading->visitor->context, &head->life);
+    }
+    if (head->entries_before < expected->entries_before ||
+        head->rows_before < expected->rows_before)
+        return false;
+    if (head->entries_before > expected->entries_before) {
+        place->gaps++;
+        tell_gap(reading, head->flags & BLOCK_AFTER_FULL ? JOURNAL_GAP_FULL : JOURNAL_GAP_MISSING,
+                 head->rows_before - expected->rows_before);
+    }
+    *expected = *head;
+    return true;
+}
+
+static bool read_block(const struct folder_file *file, uint64_t offset, struct buf *to,
+                       struct block_head *ret)
+{
+    if (pread(file->fd, ret, sizeof(*ret), (off_t)offset) != sizeof(*ret) ||
+        ret->len > BLOCK_BYTES_MAX || ret->len > file->size - offset)
+        return false;
+    uint8_t *at = buf_reserve(to, ret->len);
+    return pread(file->fd, at, ret->len, (off_t)offset) == ret->len &&
+           block_check(bytes_make(at, ret->len));
+}
+
+static void walk_file(struct reading *reading, struct folder_file *file)
+{
+    struct block_head head;
+    uint64_t offset = 0;
+    for (; read_block(file, offset, &reading->block, &head); offset += head.len) {
+        struct bytes rest = bytes_make(reading->block.at + sizeof(head), head.len - sizeof(head));
+        struct block_entry entry;
+        if (!enter_block(reading, &head))
+            continue;
+        while (block_take_entry(&rest, &entry)) {
+            reading->place.expected.entries_before++;
+            reading->place.expected.rows_before += !entry.reset;
+            reading->take(reading, &entry);
+        }
+    }
+    /* A life begins with a file. Without its first block, nothing else would tell of it. */
+    if (offset == 0 && (reading->place.lives == 0 || (reading->place.expected.flags & BLOCK_LAST)))
+        tell_gap(reading, JOURNAL_GAP_OPEN, 0);
+    file->size = offset; /* later walks see the same, whatever is written meanwhile */
+}
+
+static void walk(struct reading *reading, void (*take)(struct reading *, struct block_entry *))
+{
+    reading->take = take;
+    reading->place = (struct place){0};
+    for (uint32_t i = 0; i < reading->files.count; i++)
+        walk_file(reading, &reading->files.at[i]);
+    end_life(reading);
+}
+
+/* ---- The three walks ---- */
+
+static uint64_t key_of(const struct reading *reading, const struct journal_row *row)
+{
+    return reading->place.lives << 32 | row->connection;
+}
+
+static struct reset *find_reset(const struct reading *reading, const struct journal_row *row)
+{
+    uint64_t key = key_of(reading, row);
+    struct reset *reset;
+    HASH_FIND(hh, reading->resets, &key, sizeof(key), reset);
+    return reset;
+}
+
+static void note_reset(struct reading *reading, struct block_entry *entry)
+{
+    if (!entry->reset || find_reset(reading, &entry->row) != NULL)
+        return;
+    struct reset *reset = arena_new(&reading->reset_arena, struct reset);
+    reset->key = key_of(reading, &entry->row);
+    reset->at_ns = entry->row.end_ns;
+    reset->gaps = reading->place.gaps;
+    HASH_ADD(hh, reading->resets, key, sizeof(reset->key), reset);
+}
+
+static void note_request(struct reading *reading, struct block_entry *entry)
+{
+    struct reset *reset = find_reset(reading, &entry->row);
+    if (reset != NULL && entry->row.start_ns > reset->heard_ns)
+        reset->heard_ns = entry->row.start_ns;
+}
+
+/* A gap between a row and the reset may hide later requests: then the reset says nothing of it. */
+static void apply_reset(const struct reading *reading, struct journal_row *row)
+{
+    const struct reset *reset = find_reset(reading, row);
+    if (reset == NULL || reset->gaps != reading->place.gaps || row->left_ns != 0 ||
+        (row->start_ns < reset->heard_ns && row->end_ns <= reset->heard_ns))
+        return;
+    row->left_ns = reset->at_ns;
+    if (row->outcome == JOURNAL_DONE)
+        row->outcome = JOURNAL_UNTOLD;
+}
+
+static void visit(struct reading *reading, struct block_entry *entry)
+{
+    struct tail tail = {0};
+    if (entry->reset)
+        return;
+    arena_reset(&reading->tail_arena);
+    if (entry->tail.len > 0 && !tail_decode(entry->tail, &reading->tail_arena, &tail)) {
+        tell_gap(reading, JOURNAL_GAP_MISSING, 1);
+        return;
+    }
+    apply_reset(reading, &entry->row);
+    reading->visitor->row(reading->visitor->context, &entry->row, &tail);
+}
+
+bool journal_read(const char *path, const struct journal_visitor *visitor, struct buf *error)
+{
+    struct reading reading = {0};
+    arena_init(&reading.reset_arena);
+    arena_init(&reading.tail_arena);
+    int failure = folder_files_open(&reading.files, path);
+    if (failure == 0) {
+        walk(&reading, note_reset);
+        if (reading.resets != NULL)
+            walk(&reading, note_request);
+        reading.visitor = visitor;
+        walk(&reading, visit);
+    } else {
+        buf_printf(error, "%s: cannot be read: %s\n", path, strerror(failure));
+    }
+    HASH_CLEAR(hh, reading.resets);
+    arena_deinit(&reading.reset_arena);
+    arena_deinit(&reading.tail_arena);
+    buf_deinit(&reading.block);
+    folder_files_close(&reading.files);
+    return failure == 0;
+}

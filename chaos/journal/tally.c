@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "chaos/journal/tally.h"
+
+#include <stdio.h>
+
+#include "chaos/journal/row.h"
+
+/* A message may quote the request, and the verdict goes to a terminal. */
+static void blank_controls(char *text)
+{
+    for (uint8_t *at = (uint8_t *)text; *at != 0; at++) {
+        if (at[0] == 0xc2 && at[1] >= 0x80 && at[1] < 0xa0) /* U+0080 to U+009F */
+            at[0] = at[1] = ' ';
+        else if (at[0] < ' ' || at[0] == 0x7f)
+            at[0] = ' ';
+    }
+}
+
+static void note_refusal(struct journal_tally *tally, const struct journal_row *row,
+                         const struct tail *tail)
+{
+    char *to = tally->refusal;
+    const char *name = row->kind == OP_KIND_COUNT ? "an unknown operation" : op_name(row->kind);
+    struct bytes message = tail->message.len > 0 ? tail->message : bytes_literal("");
+    if (tail->head.error != API_OK)
+        snprintf(to, TALLY_REFUSAL_MAX, "%s, %s%s%.*s", name, api_error_name(tail->head.error),
+                 message.len > 0 ? ": " : "", (int)message.len, (const char *)message.at);
+    else if (row->status != 0)
+        snprintf(to, TALLY_REFUSAL_MAX, "%s, HTTP status %u", name, row->status);
+    else
+        snprintf(to, TALLY_REFUSAL_MAX, "%s, no answer", name);
+    blank_controls(to);
+}
+
+static bool counts(const struct journal_tally *tally, struct bytes table)
+{
+    for (uint32_t i = 0; i < tally->table_count; i++) {
+        if (bytes_is(table, tally->tables[i]))
+            return true;
+    }
+    return tally->table_count == 0;
+}
+
+void journal_tally_row(struct journal_tally *tally, const struct journal_row *row,
+                       const struct tail *tail)
+{
+    enum api_error error = tail->head.error;
+    bool writes = row->kind != OP_KIND_COUNT && op_writes(row->kind);
+    bool done = row->outcome == JOURNAL_DONE, refused = row->outcome == JOURNAL_NOT_DONE;
+    tally->requests++;
+    tally->good +=
+        done || error == API_REPLICATED_WRITE_CONFLICT || error == API_TRANSACTION_CONFLICT;
+    tally->doubtful += writes && !done && !refused && op_shape(row->kind) != OP_SHAPE_CONTROL;
+    for (uint32_t i = 0; done && i < tail->table_count; i++) {
+        uint64_t *sum = counts(tally, tail->tables[i].name) ? &tally->promised : &tally->left_out;
+        for (uint32_t j = 0; j < tail->tables[i].item_count; j++)
+            *sum += op_effect_writes(tail->tables[i].items[j].effect);
+    }
+    if ((refused || error != API_OK) &&
+        (tally->refusal[0] == 0 || (writes && !tally->refusal_writes))) {
+        note_refusal(tally, row, tail);
+        tally->refusal_writes = writes;
+    }
+}
+
+void journal_tally_gap(struct journal_tally *tally, const struct journal_gap *gap)
+{
+    tally->has_gap = true;
+    tally->full |= gap->why == JOURNAL_GAP_FULL;
+    tally->missing += gap->requests;
+}

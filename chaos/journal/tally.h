@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef JOURNAL_TALLY_H
+#define JOURNAL_TALLY_H
+
+/* The journal in a few numbers: enough to say whether a program wrote anything, and if not, why. */
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct journal_gap;
+struct journal_row;
+struct tail;
+
+enum { TALLY_REFUSAL_MAX = 384 };
+
+struct journal_tally {
+    const char *const *tables; /* the names of those that count; none: all do */
+    uint32_t table_count;
+
+    uint64_t requests;
+    uint64_t good;     /* done, or refused for a write conflict */
+    uint64_t promised; /* items that got a new version by a request that was done */
+    uint64_t left_out; /* the same, in tables that do not count */
+    uint64_t doubtful; /* requests to write items that are untold or unknown */
+    bool has_gap, full;
+    uint64_t missing; /* requests in gaps, as far as that is known */
+    /* "CreateTable, ValidationException: ...", on one line; empty: nothing was refused. It is the
+     * first refused write, or else the first refused read: programs often ask for a table only to
+     * learn that they must create it. */
+    char refusal[TALLY_REFUSAL_MAX];
+    bool refusal_writes;
+};
+
+/* A tally begins all zero, but for its tables. */
+void journal_tally_row(struct journal_tally *tally, const struct journal_row *row,
+                       const struct tail *tail);
+void journal_tally_gap(struct journal_tally *tally, const struct journal_gap *gap);
+
+#endif

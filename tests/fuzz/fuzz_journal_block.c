@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Any bytes as a block, and as the entries of one. Each row that is accepted is stored again as the
+ * same bytes, and can be tallied and written as JSON. */
+
+#include "chaos/journal/block.h"
+#include "chaos/journal/line.h"
+#include "chaos/journal/tally.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void use_row(const struct block_entry *entry, struct bytes stored)
+{
+    struct arena arena cleanup(arena_deinit) = {0};
+    struct buf to cleanup(buf_deinit) = {0};
+    struct tail tail = {0};
+    if (entry->tail.len > 0 && !tail_decode(entry->tail, &arena, &tail))
+        return;
+    block_append_row(&entry->row, entry->tail, &to);
+    check(bytes_equal(buf_view(&to), stored));
+    journal_tally_row(&(struct journal_tally){0}, &entry->row, &tail);
+    journal_line_row(&entry->row, &tail, 1000, &to);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct bytes rest = bytes_make(data, size);
+    struct block_entry entry;
+    (void)block_check(rest);
+    for (const uint8_t *at = data; block_take_entry(&rest, &entry); at = rest.at) {
+        if (!entry.reset)
+            use_row(&entry, bytes_make(at, (size_t)(rest.at - at)));
+    }
+    return 0;
+}

@@ -31,6 +31,7 @@ enum option_key {
     KEY_LOG_LEVEL,
     KEY_MRSC_CONFLICT,
     KEY_LIMITS,
+    KEY_JOURNAL,
     KEY_DISCARD,
     KEY_TABLE,
     KEY_ERROR,
@@ -42,7 +43,7 @@ enum option_key {
 struct arguments {
     bool json, discard;
     const char *control, *regions, *port, *data, *witness, *durability, *clock, *listen, *config,
-        *seed, *log_level, *mrsc_conflict, *limits, *table;
+        *seed, *log_level, *mrsc_conflict, *limits, *journal, *table;
     const char *error, *operations, *percent;
 };
 
@@ -86,6 +87,9 @@ static const struct argp_option options[] = {
      "(default), or let it wait its turn",
      2},
     {"limits", KEY_LIMITS, "NAME=N[,...]", 0, "Limits of every region, such as ttl-delay-ms=5000",
+     2},
+    {"journal", KEY_JOURNAL, "SIZE|off", 0,
+     "How much of the newest requests the front door records, in DATA/journal (default: 256MiB)",
      2},
     {"config", KEY_CONFIG, "FILE", 0, "YAML with the same names, and links; options win", 2},
     {0},
@@ -143,6 +147,7 @@ static const struct option_slot slots[] = {
     TEXT(KEY_LOG_LEVEL, log_level),
     TEXT(KEY_MRSC_CONFLICT, mrsc_conflict),
     TEXT(KEY_LIMITS, limits),
+    TEXT(KEY_JOURNAL, journal),
     TRUTH(KEY_DISCARD, discard),
     TEXT(KEY_TABLE, table),
     TEXT(KEY_ERROR, error),
@@ -178,6 +183,7 @@ static bool configure(struct config *config, const struct arguments *arguments, 
         {arguments->seed, config_set_seed},
         {arguments->mrsc_conflict, config_set_mrsc_conflict},
         {arguments->limits, config_set_limits},
+        {arguments->journal, config_set_journal},
     };
     if (arguments->config != NULL && !config_load(config, arguments->config, error))
         return false;

@@ -7,7 +7,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "chaos/journal/writer.h"
 #include "chaos/live/address.h"
+#include "chaos/scenario/value.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/version.h"
@@ -39,7 +41,8 @@ static void replace(char **slot, const char *text)
 
 void config_init(struct config *config)
 {
-    *config = (struct config){.port = 8000, .seed = 1, .log_level = "warn"};
+    *config =
+        (struct config){.port = 8000, .seed = 1, .log_level = "warn", .journal_bytes = 256 << 20};
     static const char *const default_regions[] = {"us-east-1", "eu-west-1", "ap-northeast-1"};
     for (size_t i = 0; i < array_len(default_regions); i++)
         config->regions[config->region_count++] = region_id_find(bytes_text(default_regions[i]));
@@ -226,6 +229,19 @@ bool config_set_seed(struct config *config, const char *text, struct buf *error)
     buf_printf(error, "'%.64s' is no seed: expected a whole number from 0 to %llu", text,
                (unsigned long long)UINT64_MAX);
     return false;
+}
+
+bool config_set_journal(struct config *config, const char *text, struct buf *error)
+{
+    uint64_t size = 0;
+    if (strcmp(text, "off") != 0 &&
+        (!value_bytes(bytes_text(text), &size) || size < JOURNAL_RING_BYTES_MIN)) {
+        buf_printf(error, "'%.64s' is no size of the journal: expected off, or at least %dMiB",
+                   text, JOURNAL_RING_BYTES_MIN >> 20);
+        return false;
+    }
+    config->journal_bytes = size;
+    return true;
 }
 
 bool config_set_mrsc(struct config *config, uint32_t index, uint64_t value, struct buf *error)

@@ -34,8 +34,9 @@ struct config {
                       NULL */
     enum durability durability;
     enum clock_mode clock;
-    const char *log_level; /* of the regions; static */
-    uint64_t seed;         /* of jitter and toxicity */
+    const char *log_level;  /* of the regions; static */
+    uint64_t seed;          /* of jitter and toxicity */
+    uint64_t journal_bytes; /* of the front door's ring; 0: it is off */
     /* Of strong tables, by strong_limits.h's list; unset: the regions' default. */
     struct {
         bool set;
@@ -60,6 +61,7 @@ bool config_set_durability(struct config *config, const char *text, struct buf *
 bool config_set_clock(struct config *config, const char *text, struct buf *error);
 bool config_set_log_level(struct config *config, const char *text, struct buf *error);
 bool config_set_seed(struct config *config, const char *text, struct buf *error);
+bool config_set_journal(struct config *config, const char *text, struct buf *error);
 bool config_set_witness(struct config *config, const char *text, struct buf *error);
 bool config_set_limits(struct config *config, const char *text, struct buf *error);
 bool config_set_mrsc_conflict(struct config *config, const char *text, struct buf *error);

@@ -22,7 +22,7 @@ struct file_link {
 struct file {
     char **regions, **witness;
     uint32_t regions_count, witness_count;
-    char *port, *control, *listen, *data, *durability, *clock, *seed, *log_level, *limits;
+    char *port, *control, *listen, *data, *durability, *clock, *seed, *log_level, *limits, *journal;
     struct {
         char *conflict;
         uint64_t *limit[STRONG_LIMIT_COUNT];
@@ -79,6 +79,7 @@ static const cyaml_schema_field_t file_fields[] = {
     TEXT_FIELD(log_level),
     TEXT_FIELD(seed),
     TEXT_FIELD(limits),
+    TEXT_FIELD(journal),
     CYAML_FIELD_SEQUENCE("witness", CYAML_FLAG_POINTER | CYAML_FLAG_OPTIONAL, struct file, witness,
                          &region_value, 0, REGION_ID_MAX),
     CYAML_FIELD_MAPPING("mrsc", CYAML_FLAG_OPTIONAL, struct file, mrsc, mrsc_fields),
@@ -143,8 +144,8 @@ static void tell_refusal(const char *path, cyaml_err_t failed, const struct buf 
     buf_append_text(
         error,
         "expected: regions, witness, port, control, listen, data, durability, clock, log_level, "
-        "seed, limits, links [{from, to, delay_ms, jitter_ms}], mrsc {conflict, heartbeat_ms, "
-        "...}");
+        "seed, limits, journal, links [{from, to, delay_ms, jitter_ms}], mrsc {conflict, "
+        "heartbeat_ms, ...}");
 }
 
 static bool apply_links(struct config *config, const struct file *file, struct buf *error)
@@ -215,6 +216,7 @@ static bool apply(struct config *config, const struct file *file, struct buf *er
         {"clock", offsetof(struct file, clock), config_set_clock},
         {"log_level", offsetof(struct file, log_level), config_set_log_level},
         {"seed", offsetof(struct file, seed), config_set_seed},
+        {"journal", offsetof(struct file, journal), config_set_journal},
     };
     for (size_t i = 0; i < array_len(setters); i++) {
         const char *text = *(char *const *)(const void *)((const char *)file + setters[i].offset);

@@ -4,7 +4,8 @@
  * behind.
  *
  * A call meets the rules of client.block twice: admit() decides about its request, and give() about
- * its answer. Every call ends in call_answer or in call_drop. */
+ * its answer. Every call ends in call_answer or in call_withhold, which write its row of the
+ * journal. */
 
 #include "chaos/live/door.h"
 
@@ -22,6 +23,7 @@ enum { ASSUMED_LEN_MAX = 80 };
 
 struct door {
     struct door_route route;
+    struct door_recorder recorder;
     struct server *server;
     struct list calls;
     struct faults *blocks; /* by the index of the site */
@@ -41,6 +43,7 @@ struct door_call {
     bool held;                      /* by a rule: the answer if there is one, else the request */
     struct client_request *request; /* while the Region's answer is awaited */
     struct held_answer *answer;
+    struct door_record record;
 };
 
 struct held_answer {
@@ -92,13 +95,21 @@ static void call_end(struct door_call *call)
     free(call);
 }
 
-/* The client gets no answer. */
-static void call_drop(struct door_call *call)
+/* The client gets no answer, whatever the Region has said. */
+static void call_withhold(struct door_call *call, const struct http_answer *answer)
 {
+    door_record_leave(&call->record);
+    door_record_end(&call->door->recorder, &call->record, call->exchange, answer);
     if (call->request != NULL)
         client_cancel(call->request);
     exchange_abort(call->exchange);
     call_end(call);
+}
+
+static void call_drop(struct door_call *call)
+{
+    const struct http_answer none = {.sent = call->request != NULL && !client_waits(call->request)};
+    call_withhold(call, call->answer != NULL ? &call->answer->http : &none);
 }
 
 static void call_answer(struct door_call *call, const struct http_answer *answer)
@@ -118,7 +129,10 @@ static void call_answer(struct door_call *call, const struct http_answer *answer
         headers[count++] =
             (struct http_header){bytes_literal("x-tidemark-region"), bytes_text(assumed)};
     }
-    exchange_respond(call->exchange, answer->status, headers, count, answer->body);
+    if (exchange_abandoned(call->exchange))
+        door_record_leave(&call->record);
+    struct bytes body = door_record_end(&door->recorder, &call->record, call->exchange, answer);
+    exchange_respond(call->exchange, answer->status, headers, count, body);
     call_end(call);
 }
 
@@ -161,7 +175,7 @@ static void give(struct door_call *call, const struct http_answer *answer)
     if (verdict == FAULTS_PASS)
         call_answer(call, answer);
     else if (verdict == FAULTS_DROP)
-        call_drop(call);
+        call_withhold(call, answer);
     else if (call->answer == NULL)
         keep_answer(call, answer);
 }
@@ -171,7 +185,7 @@ static void on_answer(void *context, const struct http_answer *answer)
     struct door_call *call = context;
     call->request = NULL;
     if (answer->status == 0)
-        call_drop(call);
+        call_withhold(call, answer);
     else
         give(call, answer);
 }
@@ -191,6 +205,7 @@ static void pass_on(struct door_call *call)
     }
     if (!has_host && request->host.len > 0)
         headers[count++] = (struct http_header){bytes_literal("host"), request->host};
+    door->word[DOOR_WORD_LEN] = (char)('0' + call->record.detail);
     headers[count++] = (struct http_header){bytes_literal(DOOR_WORD_HEADER),
                                             bytes_make(door->word, sizeof(door->word))};
     const struct client_call to = {.method = request->method,
@@ -223,6 +238,8 @@ static void on_request(void *context, struct exchange *exchange)
         (struct door_call){.door = door, .exchange = exchange, .site = site, .assumed = assumed};
     list_append(&door->calls, &call->link);
     exchange_set_user(exchange, call);
+    door_record_begin(&door->recorder, exchange, door->route.cluster->config->regions[site->index],
+                      &call->record);
     admit(call);
 }
 
@@ -233,8 +250,16 @@ static void on_abandoned(void *context, struct exchange *exchange)
 {
     (void)context;
     struct door_call *call = exchange_user(exchange);
+    door_record_leave(&call->record);
     if (call->held || exchange_gone(exchange) || client_waits(call->request))
         call_drop(call);
+}
+
+static void on_ended(void *context, uint64_t connection, bool reset)
+{
+    struct door *door = context;
+    if (reset && door->recorder.writer != NULL)
+        journal_write_reset(door->recorder.writer, (uint32_t)connection);
 }
 
 /* ---- client.block ---- */
@@ -274,11 +299,12 @@ struct door *door_open(struct cluster *cluster, const char *address, struct buf 
     const struct server_handler handler = {.request = on_request,
                                            .refuse = door_route_refuse,
                                            .abandoned = on_abandoned,
+                                           .ended = on_ended,
                                            .context = door};
     struct server_limits limits = server_limits_default();
     door->route.cluster = cluster;
+    door->route.recorder = &door->recorder;
     memcpy(door->word, cluster->door_word, DOOR_WORD_LEN);
-    door->word[DOOR_WORD_LEN] = '0';
     list_init(&door->calls);
     door->server =
         server_listen(cluster->loop, address, &limits, NULL, &handler, reason, sizeof(reason));
@@ -294,6 +320,18 @@ struct door *door_open(struct cluster *cluster, const char *address, struct buf 
     return door;
 }
 
+bool door_keep_journal(struct door *door, const struct journal_config *config, struct buf *error)
+{
+    check(door->recorder.writer == NULL);
+    door->recorder.writer = journal_writer_open(door->route.cluster->loop, config, error);
+    return door->recorder.writer != NULL;
+}
+
+uint64_t door_recorded(const struct door *door)
+{
+    return door->recorder.requests;
+}
+
 uint16_t door_port(const struct door *door)
 {
     return server_port(door->server);
@@ -306,6 +344,8 @@ void door_close(struct door *door)
         call_drop(container_of(link, struct door_call, link));
     }
     server_close(door->server);
+    if (door->recorder.writer != NULL)
+        journal_writer_close(door->recorder.writer);
     free(door->blocks);
     free(door->headers);
     free(door);

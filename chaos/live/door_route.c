@@ -35,8 +35,10 @@ static void answer_self(struct door_route *route, struct exchange *exchange, enu
     struct api_answer answer;
     buf_init(&body);
     buf_init(&scratch);
-    if (error != API_OK)
+    if (error != API_OK) {
         api_respond_error(error, message, &body);
+        door_record_refusal(route->recorder, exchange, error, message);
+    }
     struct bytes view = buf_view(&body);
     api_finish(error, BYTES_NONE, uv_hrtime(), ++route->answers, &view, &scratch, &answer);
     struct http_header headers[3 + CORS_HEADERS_MAX] = {

@@ -5,10 +5,12 @@
 /* Which Region a request at the front door is for. The door answers by itself if there is none. */
 
 #include "chaos/live/cluster.h"
+#include "chaos/live/door_record.h"
 #include "net/server.h"
 
 struct door_route {
     struct cluster *cluster;
+    struct door_recorder *recorder;
     uint64_t answers; /* numbers the request ids of our own answers */
 };
 

@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "chaos/journal/writer.h"
 #include "chaos/live/cluster.h"
 #include "chaos/live/command.h"
 #include "chaos/live/control.h"
@@ -227,6 +228,15 @@ static void on_signal(void *context, int signal)
         loop_stop(&up->loop);
 }
 
+static bool keep_journal(struct up *up, struct buf *error)
+{
+    char *path = text_new("%s/" JOURNAL_DIRECTORY, up->data);
+    const struct journal_config ring = {path, up->config->journal_bytes, .ring = true};
+    bool good = ring.bytes_max == 0 || door_keep_journal(up->door, &ring, error);
+    free(path);
+    return good;
+}
+
 static bool start(struct up *up, struct buf *error)
 {
     char *programs = paths_programs();
@@ -240,7 +250,7 @@ static bool start(struct up *up, struct buf *error)
     address.port = up->config->port;
     address_print(&address, door);
     up->door = door_open(&up->cluster, door, error);
-    if (up->door == NULL)
+    if (up->door == NULL || !keep_journal(up, error))
         return false;
     up->control = control_open(&up->cluster, up->config->control, error);
     if (up->control == NULL)

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "chaos/live/door_record.h"
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#include "conflict/base/alloc.h"
+#include "conflict/region_id.h"
+#include "region/api/door_word.h"
+
+/* 20 samples a second. All items of all pages would fill the journal within a minute. */
+enum { SAMPLE_INTERVAL_NS = 50 * 1000 * 1000 };
+
+/* The number that a text begins with, or `max` if it is greater. */
+static size_t leading_number(struct bytes text, size_t max)
+{
+    size_t number = 0;
+    for (size_t i = 0; i < text.len && text.at[i] >= '0' && text.at[i] <= '9' && number < max; i++)
+        number = number * 10 + (text.at[i] - '0');
+    return number < max ? number : max;
+}
+
+/* From "attempt=2; max=3". Some SDKs put "ttl=...; " in front. */
+static uint8_t attempt_of(struct bytes value)
+{
+    const struct bytes name = bytes_literal("attempt=");
+    for (; value.len > name.len; value.at++, value.len--) {
+        if (memcmp(value.at, name.at, name.len) == 0)
+            return (uint8_t)leading_number(bytes_make(value.at + name.len, value.len - name.len),
+                                           UINT8_MAX);
+    }
+    return 0;
+}
+
+static bool takes_sample(struct door_recorder *recorder, struct bytes target, uint64_t now_ns)
+{
+    bool reads_many = bytes_is(target, "DynamoDB_20120810.Query") ||
+                      bytes_is(target, "DynamoDB_20120810.Scan") ||
+                      bytes_is(target, "DynamoDB_20120810.BatchGetItem");
+    if (!reads_many || now_ns < recorder->sample_ns)
+        return false;
+    recorder->sample_ns = now_ns + SAMPLE_INTERVAL_NS;
+    return true;
+}
+
+void door_record_begin(struct door_recorder *recorder, const struct exchange *exchange,
+                       uint16_t region, struct door_record *ret)
+{
+    const struct http_request *request = exchange_request(exchange);
+    *ret = (struct door_record){.detail = OP_DETAIL_NONE};
+    if (recorder->writer == NULL || !bytes_is(request->method, "POST"))
+        return;
+    recorder->requests++;
+    ret->detail = OP_DETAIL_ITEMS;
+    ret->row.start_ns = uv_hrtime();
+    ret->row.connection = (uint32_t)exchange_connection(exchange);
+    ret->row.region = region;
+    for (uint32_t i = 0; i < request->header_count; i++) {
+        const struct http_header *header = &request->headers[i];
+        if (bytes_is(header->name, "amz-sdk-invocation-id"))
+            ret->row.call = XXH3_64bits(header->value.at, header->value.len);
+        else if (bytes_is(header->name, "amz-sdk-request"))
+            ret->row.attempt = attempt_of(header->value);
+        else if (bytes_is(header->name, "x-amz-target") &&
+                 takes_sample(recorder, header->value, ret->row.start_ns))
+            ret->detail = OP_DETAIL_SAMPLE;
+    }
+}
+
+void door_record_leave(struct door_record *record)
+{
+    if (record->row.left_ns == 0)
+        record->row.left_ns = uv_hrtime();
+}
+
+static enum op_outcome outcome_without_tail(const struct http_answer *answer)
+{
+    if (!answer->sent || (answer->status >= 400 && answer->status < 500))
+        return OP_OUTCOME_NOT_DONE;
+    return OP_OUTCOME_UNKNOWN;
+}
+
+static void write_row(struct door_recorder *recorder, struct journal_row *row,
+                      const struct http_request *request, const struct tail_head *head,
+                      struct bytes tail)
+{
+    row->end_ns = uv_hrtime();
+    row->kind = head->kind != OP_KIND_COUNT
+                    ? head->kind
+                    : op_find_target(http_request_header(request, "x-amz-target"));
+    if (head->outcome == OP_OUTCOME_DONE)
+        row->outcome = row->left_ns == 0 ? JOURNAL_DONE : JOURNAL_UNTOLD;
+    else
+        row->outcome = head->outcome == OP_OUTCOME_NOT_DONE ? JOURNAL_NOT_DONE : JOURNAL_UNKNOWN;
+    /* A request for another service may hold a secret, and the journal is passed around. */
+    bool keeps_body =
+        row->kind != OP_KIND_COUNT &&
+        (row->outcome == JOURNAL_UNKNOWN || (row->outcome == JOURNAL_NOT_DONE && !head->has_items));
+    if (keeps_body) {
+        row->request_len = (uint32_t)request->body.len;
+        row->request = request->body;
+        if (row->request.len > JOURNAL_REQUEST_MAX)
+            row->request.len = JOURNAL_REQUEST_MAX;
+    }
+    journal_write_row(recorder->writer, row, tail);
+}
+
+struct bytes door_record_end(struct door_recorder *recorder, struct door_record *record,
+                             const struct exchange *exchange, const struct http_answer *answer)
+{
+    struct bytes body = answer->body, tail = BYTES_NONE;
+    if (record->detail == OP_DETAIL_NONE)
+        return body;
+    size_t len = leading_number(http_answer_header(answer, DOOR_WORD_HEADER), body.len + 1);
+    if (len > 0 && len <= body.len) {
+        body.len -= len;
+        tail = bytes_make(body.at + body.len, len);
+    }
+    struct tail_head head;
+    struct bytes rest = tail;
+    if (!tail_take_head(&rest, &head)) {
+        head = (struct tail_head){.kind = OP_KIND_COUNT, .outcome = outcome_without_tail(answer)};
+        tail = BYTES_NONE;
+    }
+    record->row.status = (uint16_t)answer->status;
+    write_row(recorder, &record->row, exchange_request(exchange), &head, tail);
+    return body;
+}
+
+void door_record_refusal(struct door_recorder *recorder, const struct exchange *exchange,
+                         enum api_error error, const char *message)
+{
+    struct door_record record;
+    door_record_begin(recorder, exchange, REGION_ID_NONE, &record);
+    if (record.detail == OP_DETAIL_NONE)
+        return;
+    const struct tail tail = tail_of_refusal(error, message);
+    struct buf encoded cleanup(buf_deinit) = {0};
+    tail_encode(&tail, &encoded);
+    record.row.status = (uint16_t)api_error_status(error);
+    write_row(recorder, &record.row, exchange_request(exchange), &tail.head, buf_view(&encoded));
+}

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef LIVE_DOOR_RECORD_H
+#define LIVE_DOOR_RECORD_H
+
+/* Makes the journal's rows out of what the front door sees of a request. Only the door knows both
+ * what a Region did and whether the client was told. DynamoDB's requests are POSTs; others, such as
+ * health checks, get no row. */
+
+#include "chaos/journal/writer.h"
+#include "net/client.h"
+
+struct door_recorder {
+    struct journal_writer *writer; /* NULL: nothing is recorded */
+    uint64_t requests;             /* that have begun */
+    uint64_t sample_ns;            /* from then on the next sample may be asked for */
+};
+
+struct door_record {
+    enum op_detail detail; /* to ask the Region for; OP_DETAIL_NONE: the request gets no row */
+    struct journal_row row;
+};
+
+void door_record_begin(struct door_recorder *recorder, const struct exchange *exchange,
+                       uint16_t region, struct door_record *ret);
+/* The client has given up, or the door is about to close its connection. */
+void door_record_leave(struct door_record *record);
+/* Writes the row, while the exchange is still there. `answer` has status 0 if none came. Returns
+ * its body without the tail. */
+struct bytes door_record_end(struct door_recorder *recorder, struct door_record *record,
+                             const struct exchange *exchange, const struct http_answer *answer);
+/* The whole row of a request that the door refuses itself. */
+void door_record_refusal(struct door_recorder *recorder, const struct exchange *exchange,
+                         enum api_error error, const char *message);
+
+#endif

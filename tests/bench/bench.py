@@ -13,7 +13,8 @@ Strong tables are measured on both cores, as all of it is one system: three Regi
 load; what each process takes of the processor for a write tells what the limit is.
 
 `features` and `--beside` (compare.py) go by processor time alone. `growth` (growth.py) fills a table with ten
-million items, which takes minutes and 4 GB of disk. With `--judge` the exit status is 1 when a target is missed.
+million items, which takes minutes and 4 GB of disk. `door` (door.py) counts what the journal costs, by valgrind.
+With `--judge` the exit status is 1 when a target is missed.
 
     tests/bench/bench.py [--seconds N] [--runs N] [--only PART,...] [--profile] [--judge]
     tests/bench/bench.py --beside BUILD       # GetItem and PutItem, in turns with the programs in BUILD
@@ -33,6 +34,7 @@ import time
 from collections.abc import Callable, Iterator
 
 import compare
+import door
 import growth
 from load import (SERVER_CORE, WORK, DiskCluster, Load, PinnedCluster, Verdict, fill, filled_region, h2load, lags,
                   pinned, processor_seconds, run, show, wrk, wrk_command, wrk_load)
@@ -283,11 +285,14 @@ class Bench:
     def growth(self) -> list[Verdict]:
         return growth.growth()
 
+    def door(self) -> list[Verdict]:
+        return door.door()
+
     def beside(self) -> list[Verdict]:
         return compare.beside(self.options.beside, self.options.runs or TURNS, self.options.seconds)
 
 
-PARTS = ("single", "replication", "strong", "features", "growth")
+PARTS = ("single", "replication", "strong", "features", "growth", "door")
 
 
 def read_options() -> argparse.Namespace:
@@ -316,10 +321,11 @@ def main() -> None:
     options = read_options()
     os.makedirs(WORK, exist_ok=True)
     tools = ["wrk", "taskset"] + (["h2load", "nginx", "npm"] if "single" in options.parts else [])
+    tools += ["valgrind"] if "door" in options.parts else []
     missing = [tool for tool in tools if not shutil.which(tool)]
     if missing or not os.access(f"{BUILD}/tidemark", os.X_OK):
         sys.exit(f"Missing: {', '.join(missing) or 'a release build'}. apt-get install wrk nghttp2-client "
-                 "nginx-light util-linux nodejs npm; ./up builds.")
+                 "nginx-light util-linux nodejs npm valgrind; ./up builds.")
     verdicts = [verdict for part in options.parts for verdict in getattr(Bench(options), part)()]
     below = [verdict.name for verdict in verdicts if not verdict.met]
     if below and options.judge:

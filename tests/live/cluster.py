@@ -198,6 +198,7 @@ def wait_until(what, condition, deadline=None, poll=0.02):
 
 class Cluster:
     program = TIDEMARK
+    wrapper: tuple[str, ...] = ()  # a command that runs `tidemark up`, such as valgrind
 
     def __init__(self, regions=REGIONS, durability="os", data=None, options=(), witnesses=(), home=None):
         self.regions, self.durability, self.options = tuple(regions), durability, tuple(options)
@@ -222,8 +223,8 @@ class Cluster:
         self.log_path = os.path.join(self.data, "cluster.log")
         self.log = open(self.log_path, "ab")
         self.process = subprocess.Popen(
-            [self.program, "up", "--regions", ",".join(self.regions), "--port", str(self.front), "--control",
-             f"127.0.0.1:{self.control_port}", "--data", os.path.join(self.data, "regions"),
+            [*self.wrapper, self.program, "up", "--regions", ",".join(self.regions), "--port", str(self.front),
+             "--control", f"127.0.0.1:{self.control_port}", "--data", os.path.join(self.data, "regions"),
              "--durability", self.durability,
              *(["--witness", ",".join(self.witnesses)] if self.witnesses else []), *self.options],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=self.log, text=True, cwd=self.home,

@@ -1,0 +1,54 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the journal costs: instructions of the front door for a request, by callgrind, and bytes for a row.
+
+The count takes in all threads of `tidemark up`, and leaves out the kernel. One client sends one request at a time, so
+the machine's load hardly changes the count. Requests carry the headers that boto3 sends."""
+
+import glob
+import os
+import re
+import tempfile
+import uuid
+
+from load import WORK, Verdict, run, show
+from cluster import USA, Cluster, item
+
+REQUESTS = 4000
+SDK_HEADERS = {"User-Agent": "Boto3/1.26.27 Python/3.11.2 Linux/6.1.0 Botocore/1.29.27", "amz-sdk-request": "attempt=1"}
+
+
+def send(cluster: Cluster, operation: str) -> None:
+    for number in range(REQUESTS):
+        key = item(pk=f"order-{number % 1000}")
+        members = {"Key": key} if operation == "GetItem" else {"Item": {**key, **item(pad="x" * 180)}}
+        cluster.client(USA, through_door=True).call(
+            operation, {**SDK_HEADERS, "amz-sdk-invocation-id": str(uuid.uuid4())}, TableName="bench", **members)
+
+
+def measure(journal: str) -> tuple[dict[str, float], float]:
+    """Instructions for a request by operation, and bytes for a row."""
+    instructions = {}
+    with tempfile.TemporaryDirectory(dir=WORK) as data:
+        cluster = Cluster([USA], data=data, options=("--journal", journal))
+        cluster.wrapper = ("valgrind", "--quiet", "--tool=callgrind", f"--callgrind-out-file={data}/counts")
+        with cluster:
+            cluster.client(USA).create("bench")
+            for dump, operation in enumerate(("PutItem", "GetItem"), 1):
+                run(["vgdb", f"--pid={cluster.process.pid}", "zero"])
+                send(cluster, operation)
+                run(["vgdb", f"--pid={cluster.process.pid}", "dump"])
+                with open(f"{data}/counts.{dump}", encoding="utf-8") as counts:
+                    instructions[operation] = int(re.findall(r"^totals: (\d+)", counts.read(), re.M)[0]) / REQUESTS
+        size = sum(os.path.getsize(name) for name in glob.glob(f"{data}/regions/journal/*"))
+    return instructions, size / REQUESTS / len(instructions)
+
+
+def door() -> list[Verdict]:
+    (without, _), (recording, row_bytes) = measure("off"), measure("256MiB")
+    print(f"{'instructions at the front door':<36}{'journal off':>12}{'journal on':>12}")
+    for operation, count in without.items():
+        print(f"  {operation:<34}{count:>12,.0f}{recording[operation]:>12,.0f}")
+    print(f"  {'bytes for a row':<46}{row_bytes:>12.0f}")
+    return show([*(Verdict(f"{operation}, % more instructions", 100 * (recording[operation] / count - 1), -5)
+                   for operation, count in without.items()),
+                 Verdict("GiB for ten minutes at 5,000/s", row_bytes * 5000 * 600 / 2**30, -1)])

@@ -119,6 +119,8 @@ static void call_answer(struct door_call *call, const struct http_answer *answer
     uint32_t count = 0;
     for (uint32_t i = 0; i < answer->header_count; i++) {
         struct bytes name = answer->headers[i].name;
+        if (bytes_is(name, TAIL_HEADER))
+            continue;
         /* An answer's encoding is of the bytes as they are. */
         if (!stays_behind(name) || bytes_is(name, "content-encoding"))
             headers[count++] = answer->headers[i];

@@ -6,7 +6,6 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/region_id.h"
-#include "region/api/door_word.h"
 
 /* 20 samples a second. All items of all pages would fill the journal within a minute. */
 enum { SAMPLE_INTERVAL_NS = 50 * 1000 * 1000 };
@@ -111,7 +110,7 @@ struct bytes door_record_end(struct door_recorder *recorder, struct door_record 
     struct bytes body = answer->body, tail = BYTES_NONE;
     if (record->detail == OP_DETAIL_NONE)
         return body;
-    size_t len = leading_number(http_answer_header(answer, DOOR_WORD_HEADER), body.len + 1);
+    size_t len = leading_number(http_answer_header(answer, TAIL_HEADER), body.len + 1);
     if (len > 0 && len <= body.len) {
         body.len -= len;
         tail = bytes_make(body.at + body.len, len);

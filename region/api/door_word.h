@@ -4,8 +4,8 @@
 
 /* How a Region knows the requests of the front door. `tidemark` draws a random word and gives it to
  * each Region in its environment, because every user of the machine can read a command line. The
- * door sends the word, followed by one digit, in a header of each request. The digit is an enum
- * op_detail. If the answer has a tail (tail.h), a header of the same name gives its length. */
+ * door sends the word, followed by one digit, in a header of each request. The digit is an
+ * enum op_detail: it asks for a tail (tail.h). */
 
 #include <openssl/crypto.h>
 

@@ -14,6 +14,9 @@
 
 #include "region/op/op.h"
 
+/* Of the answer: the tail's length. The name is short because the door parses it byte by byte. */
+#define TAIL_HEADER "x-tail"
+
 enum {
     TAIL_TABLES_MAX = 100,
     TAIL_ITEMS_MAX = 100,       /* of one table */

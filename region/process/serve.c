@@ -121,7 +121,7 @@ static void answer(struct serve *serve, struct exchange *exchange, enum api_erro
         struct buf *sent = answer.content_encoding ? &serve->scratch : &serve->body;
         tail_encode(tail, sent);
         headers[count++] = (struct http_header){
-            bytes_literal(DOOR_WORD_HEADER),
+            bytes_literal(TAIL_HEADER),
             bytes_make(tail_len, decimal_encode(tail_len, sent->len - body.len))};
         body = buf_view(sent);
     }

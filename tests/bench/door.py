@@ -2,7 +2,7 @@
 """What the journal costs: instructions of the front door for a request, by callgrind, and bytes for a row.
 
 The count takes in all threads of `tidemark up`, and leaves out the kernel. One client sends one request at a time, so
-the machine's load hardly changes the count. Requests carry the headers that boto3 sends."""
+the machine's load changes the count only a little. Requests carry the headers that boto3 sends."""
 
 import glob
 import os
@@ -11,9 +11,9 @@ import tempfile
 import uuid
 
 from load import WORK, Verdict, run, show
-from cluster import USA, Cluster, item
+from cluster import USA, Cluster, item, wait_until
 
-REQUESTS = 4000
+REQUESTS = 3000
 SDK_HEADERS = {"User-Agent": "Boto3/1.26.27 Python/3.11.2 Linux/6.1.0 Botocore/1.29.27", "amz-sdk-request": "attempt=1"}
 
 
@@ -33,6 +33,7 @@ def measure(journal: str) -> tuple[dict[str, float], float]:
         cluster.wrapper = ("valgrind", "--quiet", "--tool=callgrind", f"--callgrind-out-file={data}/counts")
         with cluster:
             cluster.client(USA).create("bench")
+            wait_until("the door has a connection", lambda: cluster.client(USA, through_door=True).describe("bench"))
             for dump, operation in enumerate(("PutItem", "GetItem"), 1):
                 run(["vgdb", f"--pid={cluster.process.pid}", "zero"])
                 send(cluster, operation)

@@ -21,7 +21,7 @@ class Versions(ClusterTest):
     def version(self, client, operation, status=200, **members):
         answer = client.raw(operation, {"TableName": self.table, **members})
         self.assertEqual(answer[0], status, answer)
-        self.assertNotIn("x-tidemark-journal", answer[1])
+        self.assertNotIn("x-tail", answer[1])
         return answer[1].get("x-tidemark-version")
 
     def life_of_an_item(self, names_deletions, names_conditions):
@@ -72,7 +72,7 @@ class Versions(ClusterTest):
             for value in None, "1", "0" * 16 + "2":
                 _, headers, body = self.cluster.client(USA, through_door).raw(
                     "Scan", {"TableName": self.table}, {"Accept-Encoding": "gzip", "x-tidemark-journal": value})
-                self.assertNotIn("x-tidemark-journal", headers)
+                self.assertNotIn("x-tail", headers)
                 self.assertEqual(json.loads(gzip.decompress(body))["Count"], 1)
 
     def test_the_ring_keeps_to_its_size(self):

@@ -102,7 +102,7 @@ tm_library(live DIRS chaos/live LINKS journal scenario net region_api PkgConfig:
 tm_library(inject DIRS chaos/inject LINKS live scenario outcome PkgConfig::JANSSON)
 include(chaos/live/console/console.cmake)
 tm_library(run DIRS chaos/run EXCEPT chaos/run/outcome.c chaos/run/judge.c chaos/run/judge_sentence.c
-           chaos/run/judge_tables.c chaos/run/measure.c chaos/run/measure_data.c
+           chaos/run/judge_journal.c chaos/run/judge_tables.c chaos/run/measure.c chaos/run/measure_data.c
            LINKS outcome drive inject report live)
 include(chaos/run/shipped.cmake)
 

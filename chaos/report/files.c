@@ -22,6 +22,10 @@
 static const char scenario_name[] = "scenario.yaml";
 static const char events_name[] = "events.ndjson";
 static const char history_name[] = "history.ndjson.gz";
+static const char journal_name[] = "journal.ndjson.gz";
+
+/* A byte of the binary journal takes fewer bytes than this as text. */
+enum { JOURNAL_TEXT_GROWTH_MAX = 16 };
 
 static char *path_of(const char *directory, const char *name, const char *suffix)
 {
@@ -89,8 +93,9 @@ static void drain(struct saved_sink *sink)
     buf_reset(&sink->to);
 }
 
-static bool target_open(struct target *target, const char *path, bool packed)
+static bool target_open(struct target *target, const char *directory, const char *name, bool packed)
 {
+    char *path cleanup(free_path) = path_of(directory, name, ".part");
     *target = (struct target){.sink = {.drain = drain}};
     target->fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
     if (target->fd < 0)
@@ -122,22 +127,41 @@ static bool target_close(struct target *target)
     return !target->failed;
 }
 
+/* Moves a file that was written whole into its place. Else errno says what went wrong. */
+static bool put_in_place(bool whole, const char *directory, const char *name, struct buf *error)
+{
+    int failure = errno;
+    char *part cleanup(free_path) = path_of(directory, name, ".part");
+    char *path cleanup(free_path) = path_of(directory, name, "");
+    if (whole && rename(part, path) == 0)
+        return true;
+    buf_printf(error, "%s: cannot be written: %s\n", path, strerror(whole ? errno : failure));
+    (void)unlink(part);
+    return false;
+}
+
 static bool write_file(const struct outcome *outcome, const char *directory, const char *name,
                        void (*fill)(const struct outcome *, struct saved_sink *), struct buf *error)
 {
-    char *part cleanup(free_path) = path_of(directory, name, ".part");
-    char *path cleanup(free_path) = path_of(directory, name, "");
     struct target target;
-    bool good = target_open(&target, part, fill == saved_history_write);
-    if (good) {
+    bool opened = target_open(&target, directory, name, fill == saved_history_write);
+    if (opened)
         fill(outcome, &target.sink);
-        good = target_close(&target) && rename(part, path) == 0;
-    }
-    if (!good) {
-        buf_printf(error, "%s: cannot be written: %s\n", path, strerror(errno));
-        (void)unlink(part);
-    }
-    return good;
+    return put_in_place(opened && target_close(&target), directory, name, error);
+}
+
+bool report_journal_save(struct outcome *outcome, const char *journal, const char *directory,
+                         struct buf *error)
+{
+    struct target target;
+    struct saved_journal rows = saved_journal_of(outcome);
+    if (target_open(&target, directory, journal_name, true))
+        rows.sink = &target.sink;
+    else
+        put_in_place(false, directory, journal_name, error);
+    bool read = saved_journal_convert(&rows, journal, error);
+    return rows.sink != NULL &&
+           put_in_place(target_close(&target), directory, journal_name, error) && read;
 }
 
 static void fill_result(const struct outcome *outcome, struct saved_sink *sink)
@@ -181,6 +205,9 @@ bool report_write(const struct outcome *outcome, const char *directory, struct b
         buf_printf(error, "%s: cannot be made: %s\n", directory, strerror(errno));
         return false;
     }
+    char *journal cleanup(free_path) = path_of(directory, journal_name, "");
+    if (!outcome->has_journal)
+        (void)unlink(journal); /* of an earlier run in this directory */
     for (size_t i = 0; i < array_len(files); i++)
         if (!write_file(outcome, directory, files[i].name, files[i].fill, error))
             return false;
@@ -278,12 +305,37 @@ static bool read_lines(const char *directory, const char *name, uint64_t total_m
     buf_deinit(&source.held);
     if (good) {
         struct buf why cleanup(buf_deinit) = {0};
-        good = read == saved_event_read ? saved_events_end(reader, &why)
-                                        : saved_history_end(reader, &why);
+        good = read == saved_event_read     ? saved_events_end(reader, &why)
+               : read == saved_history_read ? saved_history_end(reader, &why)
+                                            : saved_journal_end(reader, &why);
         if (!good)
             buf_printf(error, "%s:%" PRIu64 ": %.*s\n", path, source.line, (int)why.len, why.at);
     }
     return good;
+}
+
+static bool read_journal(const struct scenario *scenario, const char *directory,
+                         struct saved_journal rows, struct buf *error)
+{
+    struct saved_reader reader = {.journal = rows};
+    uint64_t total_max;
+    if (__builtin_mul_overflow(scenario->budgets.journal_bytes, (uint64_t)JOURNAL_TEXT_GROWTH_MAX,
+                               &total_max))
+        total_max = UINT64_MAX;
+    return read_lines(directory, journal_name, total_max, saved_journal_read, &reader, error);
+}
+
+bool report_journal_copy(const struct outcome *outcome, const char *from, const char *directory,
+                         struct buf *error)
+{
+    struct target target;
+    if (!outcome->has_journal)
+        return true;
+    bool opened = target_open(&target, directory, journal_name, true);
+    const struct saved_journal rows = {.began_ns = outcome->began_ns, .sink = &target.sink};
+    if (opened && !read_journal(outcome->scenario, from, rows, error))
+        target_failed(&target);
+    return put_in_place(opened && target_close(&target), directory, journal_name, error);
 }
 
 /* At most SCENARIO_FILE_MAX and one byte more, which scenario_read then refuses. */
@@ -321,5 +373,8 @@ bool report_read(const char *directory, struct scenario *ret_scenario, struct ou
                     &reader, error))
         return false;
     random_expand(ret_scenario, ret->seed);
-    return true;
+    char *journal cleanup(free_path) = path_of(directory, journal_name, "");
+    if (ret_scenario->workload.kind != SCENARIO_EXEC || access(journal, F_OK) != 0)
+        return true; /* earlier releases kept no journal */
+    return read_journal(ret_scenario, directory, saved_journal_of(ret), error);
 }

@@ -198,7 +198,7 @@ static void put_rto(struct page *page)
     const struct rto_table *table = &page->outcome->rto;
     page_put(page, "<h3>RTO: until service again</h3>\n");
     if (facts_unseen(page->outcome)) {
-        page_put(page, "<p>Unknown: Tidemark does not see how the program's requests are "
+        page_put(page, "<p>Unknown: Tidemark does not measure how the program's requests are "
                        "answered.</p>\n");
         return;
     }
@@ -265,7 +265,7 @@ static void put_latency(struct page *page)
     const struct outcome *outcome = page->outcome;
     page_put(page, "<h3>Operations of the whole run</h3>\n");
     if (facts_unseen(outcome)) {
-        page_put(page, "<p>Unknown: Tidemark does not see the program's requests.</p>\n");
+        page_put(page, "<p>Unknown: Tidemark does not measure the program's requests.</p>\n");
         return;
     }
     if (outcome->history.count == 0) {

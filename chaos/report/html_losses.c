@@ -170,7 +170,7 @@ void page_losses(struct page *page)
     page_put(page, "<h2 id=\"losses\">Losses</h2>\n");
     if (facts_unseen(page->outcome)) {
         page_put(page,
-                 "<p>Unknown: Tidemark has no history of what the program wrote, so it does not "
+                 "<p>Unknown: Tidemark does not judge what the program wrote, so it does not "
                  "count lost updates. The ledger names each write to an eventual table that lost "
                  "to another Region's: <code>tidemark conflicts</code> prints it while the cluster "
                  "runs, also from inside the program.</p>\n");

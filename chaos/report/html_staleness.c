@@ -100,7 +100,7 @@ void page_staleness(struct page *page)
     const struct staleness_table *table = &page->outcome->staleness;
     page_put(page, "<h2 id=\"staleness\">Staleness</h2>\n");
     if (facts_unseen(page->outcome)) {
-        page_put(page, "<p>Unknown: Tidemark does not see what the program reads.</p>\n");
+        page_put(page, "<p>Unknown: Tidemark does not judge what the program reads.</p>\n");
         return;
     }
     if (table->count == 0) {

@@ -370,7 +370,7 @@ void page_timeline(struct page *page)
     page_duration(page, page->measures->bin_ns);
     page_put(page, ".");
     if (facts_unseen(outcome))
-        page_put(page, " Tidemark does not see what the program does: its requests are not in the "
+        page_put(page, " The program's requests are in journal.ndjson.gz, not in the "
                        "lanes.");
     if (outcome->sample_count > 0)
         page_put(page, " A clock that has no drawing was never off by more than 2 ms.");

@@ -8,6 +8,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "chaos/journal/line.h"
+#include "chaos/journal/reader.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/text.h"
 #include "conflict/base/check.h"
@@ -78,6 +80,7 @@ static const struct line_field run_fields[] = {
     {OF(outcome, tables_unmet), .type = LINE_TEXT},
     {OF(outcome, asked_per_s), .type = LINE_U64},
     {OF(outcome, begun_per_s), .type = LINE_U64},
+    {OF(outcome, logged_writes), .type = LINE_U64},
     {OF(outcome, exited), .type = LINE_BOOL},
     {OF(outcome, exit_code), .type = LINE_INT},
     {OF(outcome, cut_off), .type = LINE_BOOL},
@@ -155,7 +158,7 @@ static const struct line_field item_fields[] = {
     {OF(converge_item, digest), .type = LINE_U64, .required = true},
 };
 
-static const struct line_shape op_shape = LINE_SHAPE(op_fields);
+static const struct line_shape operation_shape = LINE_SHAPE(op_fields);
 static const struct line_shape run_shape = LINE_SHAPE(run_fields);
 static const struct line_shape phase_shape = LINE_SHAPE(phase_fields);
 static const struct line_shape fault_shape = LINE_SHAPE(fault_fields);
@@ -212,7 +215,7 @@ void saved_history_write(const struct outcome *outcome, struct saved_sink *sink)
     for (uint32_t i = 0; i < history->count; i++) {
         const struct history_op *op = &history->ops[i];
         buf_append_u8(&sink->to, '{');
-        line_write(&lines, &op_shape, op, true, &sink->to);
+        line_write(&lines, &operation_shape, op, true, &sink->to);
         if (op->saw == HISTORY_SAW_LIST) {
             const uint64_t *list = history_list(history, op);
             buf_append_text(&sink->to, ",\"list\":[");
@@ -579,12 +582,12 @@ static bool dispatch(struct saved_reader *reader, const char *type, json_t *line
                      "rescan, item or end");
 }
 
-static json_t *parse(struct bytes line, struct buf *why)
+static json_t *parse(struct bytes line, size_t flags, struct buf *why)
 {
     json_error_t error;
-    json_t *json =
-        line.len == 0 ? NULL
-                      : json_loadb((const char *)line.at, line.len, JSON_REJECT_DUPLICATES, &error);
+    json_t *json = line.len == 0 ? NULL
+                                 : json_loadb((const char *)line.at, line.len,
+                                              JSON_REJECT_DUPLICATES | flags, &error);
     if (line.len == 0) {
         buf_append_text(why, "an empty line");
     } else if (json == NULL) {
@@ -602,7 +605,7 @@ bool saved_event_read(struct saved_reader *reader, struct bytes text, struct buf
 {
     if (reader->events.ended)
         return fail(why, "a line after the end record");
-    json_t *line = parse(text, why);
+    json_t *line = parse(text, 0, why);
     if (line == NULL)
         return false;
     json_t *type = json_incref(json_object_get(line, "type"));
@@ -641,7 +644,7 @@ bool saved_history_read(struct saved_reader *reader, struct bytes text, struct b
     struct buf values = {0}; /* what realloc gives is aligned */
     if (reader->history.ended)
         return fail(why, "a line after the end record");
-    json_t *line = parse(text, why);
+    json_t *line = parse(text, 0, why);
     const char *kind = json_string_value(json_object_get(line, "kind"));
     if (kind != NULL && strcmp(kind, "end") == 0) {
         json_object_del(line, "kind");
@@ -652,7 +655,7 @@ bool saved_history_read(struct saved_reader *reader, struct bytes text, struct b
     bool listed = line != NULL && json_object_get(line, "list") != NULL;
     bool good = line != NULL && read_list(line, &op, &values, why);
     uint32_t list_count = op.list_count;
-    good = good && line_read(&reader->lines, &op_shape, line, &op, why);
+    good = good && line_read(&reader->lines, &operation_shape, line, &op, why);
     op.list_count = list_count;
     const char *fault = good ? history_op_fault(&op) : NULL;
     if (fault == NULL && good && listed != (op.saw == HISTORY_SAW_LIST))
@@ -667,4 +670,73 @@ bool saved_history_read(struct saved_reader *reader, struct bytes text, struct b
     buf_deinit(&values);
     json_decref(line);
     return good;
+}
+
+/* ---- The journal ---- */
+
+struct saved_journal saved_journal_of(struct outcome *outcome)
+{
+    const struct scenario_texts *tables = &outcome->scenario->workload.tables;
+    outcome->has_journal = true;
+    outcome->tally = (struct journal_tally){.tables = tables->at, .table_count = tables->count};
+    return (struct saved_journal){.began_ns = outcome->began_ns, .tally = &outcome->tally};
+}
+
+static void pass_row(void *context, const struct journal_row *row, const struct tail *tail)
+{
+    const struct saved_journal *journal = context;
+    if (journal->tally != NULL)
+        journal_tally_row(journal->tally, row, tail);
+    if (journal->sink != NULL) {
+        journal_line_row(row, tail, journal->began_ns, &journal->sink->to);
+        line_end(journal->sink);
+    }
+}
+
+static void pass_gap(void *context, const struct journal_gap *gap)
+{
+    const struct saved_journal *journal = context;
+    if (journal->tally != NULL)
+        journal_tally_gap(journal->tally, gap);
+    if (journal->sink != NULL) {
+        journal_line_gap(gap, &journal->sink->to);
+        line_end(journal->sink);
+    }
+}
+
+bool saved_journal_convert(struct saved_journal *journal, const char *path, struct buf *error)
+{
+    bool good =
+        journal_read(path, &(struct journal_visitor){pass_row, pass_gap, NULL, journal}, error);
+    if (!good)
+        pass_gap(journal, &(struct journal_gap){.why = JOURNAL_GAP_OPEN});
+    if (journal->sink != NULL)
+        file_end(journal->sink, "type");
+    return good;
+}
+
+bool saved_journal_read(struct saved_reader *reader, struct bytes text, struct buf *why)
+{
+    const struct journal_visitor visitor = {pass_row, pass_gap, NULL, &reader->journal};
+    if (reader->requests.ended)
+        return fail(why, "a line after the end record");
+    json_t *line = parse(text, JSON_ALLOW_NUL, why);
+    const char *type = json_string_value(json_object_get(line, "type"));
+    bool good;
+    if (type != NULL && strcmp(type, "end") == 0) {
+        json_object_del(line, "type");
+        good = read_end(&reader->requests, line, why);
+    } else {
+        good = line != NULL && journal_line_read(line, reader->journal.began_ns, &visitor, why);
+        sum_line(&reader->requests, text);
+    }
+    json_decref(line);
+    return good;
+}
+
+bool saved_journal_end(const struct saved_reader *reader, struct buf *why)
+{
+    if (reader->requests.ended && reader->journal.sink != NULL)
+        file_end(reader->journal.sink, "type");
+    return check_end(&reader->requests, why);
 }

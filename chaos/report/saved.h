@@ -32,6 +32,18 @@ struct saved_sink {
 void saved_history_write(const struct outcome *outcome, struct saved_sink *sink);
 void saved_events_write(const struct outcome *outcome, struct saved_sink *sink);
 
+/* Where the rows of a journal go: into a tally, as lines into a sink, or both. */
+struct saved_journal {
+    uint64_t began_ns;
+    struct journal_tally *tally; /* may be NULL */
+    struct saved_sink *sink;     /* may be NULL; else nothing was written to it yet */
+};
+
+/* Notes that the outcome has a journal, and leads its rows into the outcome. */
+struct saved_journal saved_journal_of(struct outcome *outcome);
+/* Passes on all rows of a binary journal. */
+bool saved_journal_convert(struct saved_journal *journal, const char *path, struct buf *error);
+
 struct saved_reader {
     struct lines lines;
     struct outcome *outcome;
@@ -40,7 +52,8 @@ struct saved_reader {
     struct converge_scan *scan;  /* NULL: none is */
     uint32_t items_left;
     bool begun; /* the first line was read */
-    struct saved_sum events, history;
+    struct saved_sum events, history, requests;
+    struct saved_journal journal;
 };
 
 /* outcome was initialised for the scenario. */
@@ -49,8 +62,11 @@ void saved_reader_init(struct saved_reader *reader, struct outcome *outcome);
  * could have written. */
 bool saved_event_read(struct saved_reader *reader, struct bytes line, struct buf *why);
 bool saved_history_read(struct saved_reader *reader, struct bytes line, struct buf *why);
+/* One line of journal.ndjson.gz. Of the reader it needs only `journal` and `requests`. */
+bool saved_journal_read(struct saved_reader *reader, struct bytes line, struct buf *why);
 /* After the last line of the file: whether it was all. */
 bool saved_events_end(const struct saved_reader *reader, struct buf *why);
 bool saved_history_end(const struct saved_reader *reader, struct buf *why);
+bool saved_journal_end(const struct saved_reader *reader, struct buf *why);
 
 #endif

@@ -230,3 +230,28 @@ void census_read_disk(struct census *census, const struct outcome_loss *loss, co
         read_copy(census, shown, table->on_disk);
     }
 }
+
+/* Of the copies that share an epoch, the newest counts. */
+static uint64_t own_writes(const struct census_copy *copy, uint16_t origin, uint32_t partition)
+{
+    uint64_t count = 0, epoch = UINT64_MAX;
+    for (; copy != NULL; copy = copy->before) {
+        if (partition >= copy->log_count || copy->logs[partition].epoch == epoch)
+            continue;
+        epoch = copy->logs[partition].epoch;
+        uint64_t seq = vv_in_epoch(&copy->logs[partition].known, origin, epoch);
+        count += seq > 0 ? seq - version_epoch_base(epoch) : 0;
+    }
+    return count;
+}
+
+uint64_t census_count_writes(const struct census *census)
+{
+    const struct scenario_cluster *cluster = &census->scenario->cluster;
+    uint64_t count = 0;
+    for (const struct census_table *table = census->tables; table != NULL; table = table->hh.next)
+        for (uint8_t i = 0; i < cluster->data_count; i++)
+            for (uint32_t j = 0; j < CENSUS_PARTITIONS_MAX; j++)
+                count += own_writes(table->copies[i], cluster->region[i].id, j);
+    return count;
+}

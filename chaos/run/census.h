@@ -107,6 +107,9 @@ uint64_t census_holders(const struct census_table *table, uint64_t living);
  * deliver it to a Region in which another table has taken the name. */
 uint64_t census_members(const struct census *census, const struct census_table *table,
                         uint64_t living);
+/* The writes that the Regions have numbered, in all tables. Deletions by Time to Live are among
+ * them. */
+uint64_t census_count_writes(const struct census *census);
 /* The set that holds only the Region of this name; empty for a name that the scenario lacks. */
 uint64_t census_region(const struct census *census, const char *name);
 

@@ -319,7 +319,8 @@ static uint64_t now_ns(void)
     return (uint64_t)time.tv_sec * UINT64_C(1000000000) + (uint64_t)time.tv_nsec;
 }
 
-static bool write_again(const struct outcome *outcome, const char *directory, struct buf *error)
+static bool write_again(const struct outcome *outcome, const char *from, const char *directory,
+                        struct buf *error)
 {
     if (!claim_check(directory, error))
         return false;
@@ -327,7 +328,8 @@ static bool write_again(const struct outcome *outcome, const char *directory, st
         buf_printf(error, "directory %s can't be made: %s", directory, strerror(errno));
         return false;
     }
-    return claim_mark(directory, error) && report_write(outcome, directory, error);
+    return claim_mark(directory, error) && report_journal_copy(outcome, from, directory, error) &&
+           report_write(outcome, directory, error);
 }
 
 static int recheck(const struct arguments *arguments)
@@ -340,13 +342,14 @@ static int recheck(const struct arguments *arguments)
         outcome_judge(&outcome, now_ns);
         printf("%s: %s\n", scenario.name, outcome.verdict);
         exit_code = (int)outcome.exit;
-        if (arguments->out != NULL && write_again(&outcome, arguments->out, &error))
+        if (arguments->out != NULL &&
+            write_again(&outcome, arguments->words.at[1], arguments->out, &error))
             printf("report: %s/report.html\n", arguments->out);
         if (error.len > 0)
             exit_code = OUTCOME_HARNESS;
-        outcome_deinit(&outcome);
-        scenario_deinit(&scenario);
     }
+    outcome_deinit(&outcome);
+    scenario_deinit(&scenario);
     tell_lines(buf_view(&error));
     buf_deinit(&error);
     return exit_code;

@@ -124,10 +124,13 @@ static void judge_workload(struct judge *judge)
                   begin(judge, "set"));
         end(judge);
         return;
+    case SCENARIO_EXEC:
+        judge_journal(outcome, begin(judge, "journal"));
+        end(judge);
+        return;
     case SCENARIO_YCSB_A:
     case SCENARIO_YCSB_B:
     case SCENARIO_YCSB_F:
-    case SCENARIO_EXEC:
     case SCENARIO_WORKLOAD_COUNT:
         return;
     }

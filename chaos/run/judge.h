@@ -15,4 +15,14 @@ const char *judge_sentence(struct outcome *outcome);
 /* judge_tables.c: whether every table is where it must be. */
 void judge_tables(struct outcome *outcome, struct verdict *ret);
 
+/* judge_journal.c, for a workload that is a program. */
+#define JUDGE_NO_REQUEST                                                                           \
+    "no request reached Tidemark's front door: does your program's SDK read "                      \
+    "AWS_ENDPOINT_URL_DYNAMODB?"
+void judge_journal(const struct outcome *outcome, struct verdict *ret);
+/* Whether the run is unknown because no write of the program is known to be acknowledged. */
+bool judge_saw_no_write(const struct outcome *outcome);
+void judge_say_no_write(const struct outcome *outcome, struct buf *to);
+void judge_say_gap(const struct outcome *outcome, struct buf *to);
+
 #endif

@@ -49,7 +49,7 @@ static void say_unknown(const struct outcome *outcome, enum scenario_metric metr
         buf_append_text(to, "and not all of what the ledgers tell can be judged");
     else if (metric == METRIC_RPO_COUNT && outcome->region_rpo_why != NULL)
         buf_printf(to, "and it is not known: %s", outcome->region_rpo_why);
-    else if (isinf(doubt))
+    else if (isinf(doubt) || metric == METRIC_WRITES)
         buf_append_text(to, "and some of it cannot be judged");
     else if (doubt > 0)
         buf_printf(to, "and of %.0f nobody can tell", doubt);
@@ -343,14 +343,24 @@ const char *judge_sentence(struct outcome *outcome)
                                         [OUTCOME_UNKNOWN] = "unknown",
                                         [OUTCOME_SLOW] = "too slow"};
     struct buf reason = {0}, facts = {0}, all = {0};
-    say_reason(outcome, &reason);
-    say_facts(outcome, &facts);
+    bool misnamed = outcome->tables_unmet != NULL && outcome->tally.left_out > 0;
+    bool no_write = outcome->exit == OUTCOME_UNKNOWN && !misnamed && judge_saw_no_write(outcome);
+    if (no_write) { /* then figures such as "RPO 0" would mislead */
+        judge_say_no_write(outcome, &reason);
+    } else {
+        say_reason(outcome, &reason);
+        say_facts(outcome, &facts);
+    }
     buf_printf(&all, "%s: %.*s%s%.*s", words[outcome->exit], (int)reason.len,
                reason.len == 0 ? "" : (const char *)reason.at,
                reason.len > 0 && facts.len > 0 ? " (" : "", (int)facts.len,
                facts.len == 0 ? "" : (const char *)facts.at);
     if (reason.len > 0 && facts.len > 0)
         buf_append_u8(&all, ')');
+    if (outcome->tally.has_gap && !no_write) {
+        buf_append_text(&all, "; ");
+        judge_say_gap(outcome, &all);
+    }
     say_load(outcome, &all);
     say_served(outcome, &all);
     const char *text = bytes_copy_text(&outcome->arena, buf_view(&all));

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "chaos/check/items.h"
+#include "chaos/run/judge.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -303,6 +304,9 @@ bool measure_expect(const struct outcome *outcome, const struct scenario_expect 
     case METRIC_CONFLICTS:
     case METRIC_LAG:
         return measure_live(outcome, expect, whole, ret);
+    case METRIC_WRITES:
+        *ret = (double)outcome->tally.promised;
+        return outcome->has_journal && !outcome->tally.has_gap && !judge_saw_no_write(outcome);
     case METRIC_EXIT_CODE:
         *ret = outcome->exit_code;
         return outcome->exited;

@@ -20,6 +20,7 @@
 #include "chaos/check/rto.h"
 #include "chaos/check/staleness.h"
 #include "chaos/check/verdict.h"
+#include "chaos/journal/tally.h"
 #include "chaos/scenario/scenario.h"
 #include "conflict/base/arena.h"
 
@@ -161,6 +162,11 @@ struct outcome {
     uint32_t table_count, table_cap;
     /* Why workload.tables does not fit the tables that the program made; NULL: it fits. */
     const char *tables_unmet;
+    /* Of exec: what passed the front door (report_journal_save), and a lower bound of the writes
+     * that the Regions numbered in their logs. */
+    bool has_journal;
+    struct journal_tally tally;
+    uint64_t logged_writes;
 
     struct ledgers_row *ledger; /* of all Regions that were alive at the end (eventual) */
     uint32_t ledger_count;

@@ -8,13 +8,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "chaos/journal/writer.h"
 #include "chaos/live/text.h"
 #include "chaos/report/text.h"
+#include "chaos/run/judge.h"
 #include "chaos/run/run_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
-enum { TAIL_BYTES = 4096, TAIL_LINES = 12 };
+enum { TAIL_BYTES = 4096, TAIL_LINES = 12, SILENCE_S = 10 };
 
 static bool is_program(const struct run *run)
 {
@@ -24,6 +26,32 @@ static bool is_program(const struct run *run)
 char *program_log(const struct run *run)
 {
     return is_program(run) ? text_new("%s/exec.log", run->output.directory) : NULL;
+}
+
+bool program_keep_journal(struct run *run, struct buf *error)
+{
+    if (!is_program(run))
+        return true;
+    char *path = text_new("%s/" JOURNAL_DIRECTORY, run->output.data);
+    const struct journal_config config = {path, run->scenario->budgets.journal_bytes,
+                                          .ring = false};
+    if (door_keep_journal(run->door, &config, error))
+        run->journal = steal(&path);
+    free(path);
+    return run->journal != NULL;
+}
+
+/* A program that sends nothing here may be talking to the real AWS, so the user is told early. */
+static void tell_silence(struct run *run)
+{
+    uint64_t now_ns = run->loop.mono_ns;
+    if (run->program_ns == 0 && !run->scenario->phases[run->timeline.phase].idle)
+        run->program_ns = now_ns;
+    if (run->silence_told || run->program_ns == 0 || door_recorded(run->door) > 0 ||
+        now_ns - run->program_ns < SILENCE_S * RUN_SECOND_NS)
+        return;
+    run->silence_told = true;
+    outcome_event(&run->outcome, now_ns, SCENARIO_REGION_NONE, "note", JUDGE_NO_REQUEST);
 }
 
 /* Whether the scenario has anything to say of the exit code; `just`: that it is this one. */
@@ -50,6 +78,8 @@ static uint32_t faults_to_come(const struct run *run)
 void program_tick(struct run *run)
 {
     int code;
+    if (is_program(run) && run->stage == STAGE_PHASES)
+        tell_silence(run);
     if (!is_program(run) || run->program_told || !drive_exited(run->drive, &code))
         return;
     run->program_told = true;

@@ -63,6 +63,7 @@ void program_tables_conclude(struct run *run, uint64_t living)
             outcome->gone_regions |= table->regions;
         outcome->gone_regions |= table->missing;
     }
+    outcome->logged_writes = census_count_writes(census);
     for (uint32_t i = 0; i < wanted->count && outcome->tables_unmet == NULL; i++)
         if (find_first(census, wanted->at[i]) == NULL)
             note_unmet(census, wanted->at[i], outcome);

@@ -157,7 +157,7 @@ static bool open_cluster(struct run *run, struct buf *error)
     address.port = 0;
     address_print(&address, run->door_address);
     run->door = door_open(&run->cluster, run->door_address, error);
-    if (run->door == NULL)
+    if (run->door == NULL || !program_keep_journal(run, error))
         return false;
     address.port = door_port(run->door);
     address_print(&address, run->door_address);
@@ -295,6 +295,8 @@ static void conclude(struct run *run)
 {
     struct buf error = {0};
     progress_stage(run, "judging");
+    if (run->journal != NULL)
+        report_journal_save(&run->outcome, run->journal, run->output.directory, &error);
     if (!run->options->keep_data)
         output_drop_data(&run->output);
     if (run->outcome.ended_ns == 0)
@@ -362,6 +364,7 @@ enum outcome_exit run_scenario(const struct run_options *options)
     output_close(&run->output, options->keep_data);
     signals_release();
     free(run->program_log);
+    free(run->journal);
     config_deinit(&run->config);
     outcome_deinit(&run->outcome);
     buf_deinit(&error);

@@ -107,8 +107,11 @@ struct run {
     struct guard guard;
     struct load load;
     struct progress progress;
-    char *program_log; /* where an exec workload's output goes; NULL: there is none */
-    bool program_told; /* that it has ended */
+    char *program_log;   /* where an exec workload's output goes; NULL: there is none */
+    bool program_told;   /* that it has ended */
+    char *journal;       /* the directory in which the door records the program; NULL: none */
+    uint64_t program_ns; /* when it was first seen to run; 0: not yet */
+    bool silence_told;   /* that no request has come from it */
     uint64_t space_ticks;
     struct client_request *aging[SCENARIO_REGIONS_MAX]; /* what a Region is told of its clock */
 };
@@ -157,6 +160,7 @@ void load_conclude(const struct load *load, struct outcome *outcome);
 
 /* program.c: of exec workloads; nothing of others. */
 char *program_log(const struct run *run);
+bool program_keep_journal(struct run *run, struct buf *error);
 void program_tick(struct run *run);
 /* Notes in the outcome how it has ended. */
 void program_end(struct run *run);

@@ -59,6 +59,8 @@ static const struct row {
     [METRIC_LAG] = {ALL, 0, "a strong table waits for its copies, so there is no lag"},
     [METRIC_EXIT_CODE] = {KIND(EXEC), KIND(EXEC),
                           "only a workload of `kind: exec` has a program that exits"},
+    [METRIC_WRITES] = {KIND(EXEC), KIND(EXEC),
+                       "only the writes of a program (`kind: exec`) pass the front door"},
 };
 
 const char *scenario_never_measured(const struct scenario *scenario, enum scenario_metric metric)

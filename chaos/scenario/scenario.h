@@ -260,7 +260,9 @@ struct scenario_phase {
     METRIC(CONFLICTS, "conflicts", NUMBER, true, false, true,                                      \
            "answers ReplicatedWriteConflictException")                                             \
     METRIC(LAG, "lag", TIME, true, true, true, "age of the oldest write that some Region lacks")   \
-    METRIC(EXIT_CODE, "exit_code", NUMBER, false, false, false, "of an exec workload's program")
+    METRIC(EXIT_CODE, "exit_code", NUMBER, false, false, false, "of an exec workload's program")   \
+    METRIC(WRITES, "writes", NUMBER, false, false, false,                                          \
+           "item writes acknowledged to a program; without this key at least one is required")
 
 enum scenario_metric {
 #define METRIC(enumerator, ...) METRIC_##enumerator,
@@ -309,6 +311,7 @@ struct scenario_budgets {
     uint64_t wall_ns;    /* of the run */
     uint64_t operations; /* of the history */
     uint64_t report_bytes;
+    uint64_t journal_bytes;
 };
 
 struct scenario {

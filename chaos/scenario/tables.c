@@ -433,6 +433,12 @@ static const struct field budget_fields[] = {
      .min = 64 * 1024,
      .standard = "5MB",
      .help = "The page leaves out points to keep to it"},
+    {.key = "journal",
+     .type = FIELD_BYTES,
+     OF(scenario_budgets, journal_bytes),
+     .min = 64 * 1024,
+     .standard = "1GiB",
+     .help = "Beyond it, the front door records no more requests of a program"},
 };
 static const struct shape shape_budgets = {budget_fields, array_len(budget_fields)};
 

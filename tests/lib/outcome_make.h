@@ -41,6 +41,8 @@ static inline void make_run(struct made *made, const char *mode, const char *wor
     buf_deinit(&error);
     outcome_init(&made->outcome, &made->scenario);
     struct outcome *outcome = &made->outcome;
+    outcome->has_journal = made->scenario.workload.kind == SCENARIO_EXEC;
+    outcome->tally = (struct journal_tally){.requests = 9, .good = 9, .promised = 9};
     outcome->began_ns = 0;
     outcome->ended_ns = 12 * SECOND_NS;
     outcome->phases = arena_array(&outcome->arena, struct outcome_phase, 1);

@@ -192,7 +192,7 @@ class Chaos(unittest.TestCase):
                "u.urlopen(u.Request(e['TIDEMARK_CONTROL'] + '/v1/status')); "
                "sys.exit(7 if 'eu-west-1' in e['TIDEMARK_REGIONS'] else 1)")
         text = scenario(workload='{kind: exec, exec: [%s, "-c", "%s"]}' % (sys.executable, ask),
-                        faults="", expect="exit_code: 7, converged: true")
+                        faults="", expect="exit_code: 7, writes: 0, converged: true")
         self.run_one(text, PASS)
         with open(self.path("out", "exec.log")) as log:
             self.assertEqual(log.read(), "asked\n")
@@ -202,7 +202,7 @@ class Chaos(unittest.TestCase):
         with open(os.path.join(ROOT, "chaos", "scenario", "README.md"), encoding="utf-8") as file:
             page = file.read().partition("## A program of your own\n")[2].partition("\n## ")[0]
         known = set(re.findall(r"`(\w+)`", page))
-        text = scenario(workload="{kind: exec, exec: env}", faults="", expect="converged: true")
+        text = scenario(workload="{kind: exec, exec: env}", faults="", expect="writes: 0")
         self.run_one(text, PASS)
         with open(self.path("out", "exec.log")) as log:
             found = set(re.findall(r"^((?:AWS|TIDEMARK)_\w+)=", log.read(), re.M))
@@ -232,12 +232,12 @@ class Chaos(unittest.TestCase):
                                     ("[/nonexistent/program]", HARNESS, missing),
                                     ("/nonexistent/program", HARNESS, missing),
                                     ("exit 3", WRONG, "wrong: expected exit_code 0, 3")):
-            text = scenario(workload="{kind: exec, exec: %s}" % program, faults="", expect="exit_code: 0")
+            text = scenario(workload="{kind: exec, exec: %s}" % program, faults="", expect="exit_code: 0, writes: 0")
             self.assertIn(said, self.run_one(text, code))
 
     def test_program_that_ends_early(self):
         """The phases go on without it. Its report can't be written: then standard output has it all."""
-        text = scenario(workload="{kind: exec, exec: [sh, -c, exit 0]}", expect="converged: true",
+        text = scenario(workload="{kind: exec, exec: [sh, -c, exit 0]}", expect="writes: 0",
                         faults="{at: 500ms, for: 300ms, do: link.cut, from: us-east-1, to: eu-west-1, id: late}")
         os.makedirs(self.path("out", "result.json.part"))
         open(self.path("out", ".tidemark"), "w").close()

@@ -249,6 +249,30 @@ static void test_program_cut_off(void **state)
     }
 }
 
+/* A program without an acknowledged write is told only what the journal proves. */
+static void test_no_write(void **state)
+{
+    (void)state;
+    static const struct {
+        struct journal_tally tally;
+        const char *part;
+    } cases[] = {
+        {{.requests = 2, .good = 1}, "unknown: all 3 writes went straight to a Region's port"},
+        {{.requests = 4, .good = 1, .doubtful = 3}, "no write of your program was acknowledged"},
+        {{.requests = 4, .good = 4, .left_out = 3}, "nothing to the tables of `workload.tables`"},
+        {{.has_gap = true, .missing = 3}, "unknown: the journal lacks 3 requests"},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct made made;
+        make_run(&made, "eventual", "{kind: exec, exec: [true]}", "{writes: '>=3'}");
+        made.outcome.tally = cases[i].tally;
+        made.outcome.logged_writes = 3;
+        judge(&made);
+        expect_exit(&made, OUTCOME_UNKNOWN, cases[i].part);
+        free_run(&made);
+    }
+}
+
 /* The Regions count the same, and what clients do not know of may be in it. */
 static void test_recount(void **state)
 {
@@ -444,6 +468,7 @@ int main(void)
         cmocka_unit_test(test_slow),
         cmocka_unit_test(test_losses),
         cmocka_unit_test(test_program_cut_off),
+        cmocka_unit_test(test_no_write),
         cmocka_unit_test(test_recount),
         cmocka_unit_test(test_strong),
         cmocka_unit_test(test_service),

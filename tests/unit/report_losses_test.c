@@ -62,10 +62,10 @@ static void test_uncounted_updates(void **state)
         const char *workload, *has[5];
     } cases[] = {
         {"{kind: exec, exec: [x]}",
-         {"<dt>Operations</dt><dd>not seen</dd>", "no history of what the program wrote",
+         {"<dt>Operations</dt><dd>not seen</dd>", "does not judge what the program wrote",
           "<code>tidemark conflicts</code>",
           "values that nobody wrote</span></th><td class=\"n\">–",
-          "its requests are not in the lanes"}},
+          "journal.ndjson.gz, not in the lanes"}},
         {"{kind: ycsb-a, keys: 4}", {"lost updates were not counted"}},
     };
     for (size_t i = 0; i < array_len(cases); i++) {

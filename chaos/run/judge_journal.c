@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A program that wrote nothing has shown nothing, so its run is unknown and not a pass. The
+ * journal's tally says why it wrote nothing. */
+
+#include <inttypes.h>
+
+#include "chaos/run/judge.h"
+#include "conflict/base/alloc.h"
+
+/* Whether the scenario has a limit of `writes`, and all such limits allow 0. */
+static bool allows_no_write(const struct scenario *scenario)
+{
+    bool limited = false;
+    for (uint32_t i = 0; i < scenario->expect.count; i++) {
+        const struct scenario_expect *expect = &scenario->expect.at[i];
+        if (expect->metric == METRIC_WRITES && !scenario_expect_holds(expect, 0))
+            return false;
+        limited |= expect->metric == METRIC_WRITES;
+    }
+    return limited;
+}
+
+bool judge_saw_no_write(const struct outcome *outcome)
+{
+    const struct journal_tally *tally = &outcome->tally;
+    if (outcome->scenario->workload.kind != SCENARIO_EXEC || tally->promised > 0)
+        return false;
+    bool all_refused = tally->requests > 0 && tally->good == 0;
+    return !outcome->has_journal || all_refused || !allows_no_write(outcome->scenario);
+}
+
+void judge_say_gap(const struct outcome *outcome, struct buf *to)
+{
+    const struct journal_tally *tally = &outcome->tally;
+    if (tally->missing > 0)
+        buf_printf(to, "the journal lacks %" PRIu64 " request%s", tally->missing,
+                   plural(tally->missing));
+    else
+        buf_append_text(to, "the journal is not whole");
+    if (tally->full)
+        buf_append_text(to, ": raise `budgets.journal`");
+}
+
+/* Strong tables have no log numbers, but their items are evidence too. */
+static bool regions_took_writes(const struct outcome *outcome)
+{
+    for (uint32_t i = 0; i < outcome->scan_count; i++)
+        if (outcome->scans[i].count > 0)
+            return true;
+    return outcome->logged_writes > 0;
+}
+
+/* After a loss the log numbers are only a lower bound. */
+static void say_bypassed(const struct outcome *outcome, struct buf *to)
+{
+    buf_append_text(to, "all ");
+    if (outcome->logged_writes > 1 && outcome->disk_loss_count == 0)
+        buf_printf(to, "%" PRIu64 " ", outcome->logged_writes);
+    buf_append_text(to, "writes went straight to a Region's port: send them to the front door, "
+                        "which is in AWS_ENDPOINT_URL_DYNAMODB");
+}
+
+static void say_requests(const struct journal_tally *tally, struct buf *to)
+{
+    buf_printf(to, "%s: %" PRIu64 " request%s, ",
+               tally->left_out > 0 ? "your program wrote nothing to the tables of `workload.tables`"
+               : tally->doubtful > 0 ? "no write of your program was acknowledged"
+                                     : "your program wrote nothing",
+               tally->requests, plural(tally->requests));
+    if (tally->good == 0)
+        buf_append_text(to, "none good");
+    else
+        buf_printf(to, "%" PRIu64 " good", tally->good);
+    if (tally->refusal[0] != 0)
+        buf_printf(to, "; first refused: %s", tally->refusal);
+    else if (tally->doubtful == 0)
+        buf_append_text(to, "; expect `writes: 0` if it only reads");
+}
+
+void judge_say_no_write(const struct outcome *outcome, struct buf *to)
+{
+    const struct journal_tally *tally = &outcome->tally;
+    if (!outcome->has_journal)
+        buf_append_text(to, "this run has no journal (journal.ndjson.gz), so it is not known what "
+                            "the program wrote: run it again");
+    else if (tally->has_gap)
+        judge_say_gap(outcome, to);
+    else if (tally->doubtful == 0 && tally->left_out == 0 && regions_took_writes(outcome))
+        say_bypassed(outcome, to);
+    else if (tally->requests == 0)
+        buf_append_text(to, JUDGE_NO_REQUEST);
+    else
+        say_requests(tally, to);
+}
+
+void judge_journal(const struct outcome *outcome, struct verdict *ret)
+{
+    const struct journal_tally *tally = &outcome->tally;
+    struct buf text cleanup(buf_deinit) = {0};
+    verdict_init(ret);
+    if (outcome->has_journal && !tally->has_gap) {
+        verdict_figure(ret, "requests", tally->requests);
+        verdict_figure(ret, "good_requests", tally->good);
+        verdict_figure(ret, "writes", tally->promised);
+    }
+    if (judge_saw_no_write(outcome)) {
+        judge_say_no_write(outcome, &text);
+        verdict_worsen(ret, VERDICT_UNKNOWN, "%.*s", (int)text.len, (const char *)text.at);
+    }
+    verdict_conclude(ret, &outcome->history, "the front door acknowledged %s%" PRIu64 " write%s",
+                     tally->has_gap ? "at least " : "", tally->promised, plural(tally->promised));
+}

@@ -1,0 +1,220 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""The journal of `tidemark chaos run`: it equals what a program noted by itself, and a program that wrote nothing
+does not pass."""
+
+import ctypes
+import gzip
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from cluster import BUILD, DEADLINE, REGIONS, ROOT, TIDEMARK, USA, main
+
+PASS, WRONG, HARNESS, UNKNOWN = range(4)
+HERE = os.path.join(ROOT, "tests", "live")
+XXH3 = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
+XXH3.restype, XXH3.argtypes = ctypes.c_uint64, (ctypes.c_char_p, ctypes.c_size_t)
+
+
+class Run:
+    """One run of a Python program, in a directory of its own."""
+
+    def __init__(self, cleanup, words, regions=REGIONS[:2], **more):
+        self.folder = tempfile.mkdtemp(prefix="tidemark-journal-")
+        cleanup(shutil.rmtree, self.folder)
+        self.scenario = {"name": "own", "cluster": {"durability": "os", "regions": regions},
+                         "workload": {"kind": "exec", "exec": [sys.executable, *words]},
+                         "phases": [{"for": "5m"}], **more}
+        self.write_scenario("own.yaml")
+        self.verdict = self.chaos("run", "own.yaml", "--out", "out", "--quiet")
+
+    def write_scenario(self, name, **more):
+        with open(f"{self.folder}/{name}", "w") as file:
+            json.dump({**self.scenario, **more}, file)
+
+    def chaos(self, *words):
+        """The exit code, and the verdict with all that went to standard error."""
+        done = subprocess.run([TIDEMARK, "chaos", *words], cwd=self.folder, text=True, capture_output=True,
+                              env={**os.environ, "PYTHONPATH": HERE, "TIDEMARK_BUILD": os.path.abspath(BUILD)},
+                              timeout=6 * DEADLINE, check=False)
+        return done.returncode, done.stdout.partition("\n")[0] + done.stderr
+
+    def expecting(self, writes):
+        self.write_scenario("out/scenario.yaml", expect={"writes": writes})
+        return self.chaos("recheck", "out")
+
+    def lines(self, out="out"):
+        with gzip.open(f"{self.folder}/{out}/journal.ndjson.gz") as file:
+            return file.readlines()
+
+
+def items(row):
+    return [each for table in row.get("tables", []) for each in table.get("items", [])]
+
+
+class Ledger(unittest.TestCase):
+    maxDiff = None
+
+    @classmethod
+    def setUpClass(cls):
+        cls.ran = Run(cls.addClassCleanup, [f"{HERE}/ledger_program.py"], REGIONS)
+        assert cls.ran.verdict[0] == PASS, cls.ran.verdict[1]
+        with open(f"{cls.ran.folder}/ledger.json") as file:
+            cls.ledger = json.load(file)
+        cls.rows = [json.loads(line) for line in cls.ran.lines()[:-1]]
+        by_try = {(int(row["call"], 16), row["attempt"]): row for row in cls.rows}
+        cls.pairs = [(entry, by_try.pop((XXH3(entry["call"].encode(), len(entry["call"])), entry["attempt"])))
+                     for entry in cls.ledger["tries"]]
+        cls.named = {entry.get("name"): row for entry, row in cls.pairs}
+
+    def effects(self, name):
+        return self.named[name]["outcome"], [each["effect"] for each in items(self.named[name])]
+
+    def test_each_try_is_one_row(self):
+        self.assertEqual(len(self.rows), len(self.pairs))
+        for entry, row in self.pairs:
+            where = json.dumps([entry, row])[:2000]
+            self.assertEqual((row["operation"], row.get("region", "sa-east-1")), (entry["operation"], entry["region"]))
+            self.assertEqual("left_ns" in row, "status" not in entry, where)
+            told = entry.get("status") == 200 or "ConditionalCheckFailed" in json.dumps(entry.get("answer"))
+            self.assertEqual(row["outcome"] == "done", told, where)
+            if "status" in entry:
+                self.assertEqual((row["status"], row.get("error")), (entry["status"], entry["error"]), where)
+            if told and re.fullmatch("(Get|Put|Update|Delete)Item", row["operation"]):
+                (only,), body = items(row), json.loads(entry["body"])
+                self.assertEqual(only.get("version", only.get("found")), entry["version"], where)
+                self.assertEqual(only["key"], {"pk": body.get("Key", body.get("Item"))["pk"]})
+                self.assertEqual(row["tables"][0]["id"], self.ledger["ids"][body["TableName"]])
+            if row["outcome"] in ("unknown", "not_done") and not items(row):
+                self.assertEqual((row["request"], row["request_bytes"]), (entry["body"][:65536], len(entry["body"])))
+
+    def test_outcomes_under_faults(self):
+        for name in "unread", "given up", "crossed":
+            self.assertEqual(self.effects(name), ("untold", ["put"]), name)
+        self.assertEqual(self.effects("killed"), ("unknown", []))
+        for name in "dead", "no table", "no key", "no region", "retried":
+            self.assertEqual(self.effects(name), ("not_done", []), name)
+        self.assertEqual((self.named["retried"]["attempt"], self.named["retried"]["status"]), (2, 500))
+
+    def test_each_step_found_the_version_before_it(self):
+        for table, mode in ("local", "regional"), ("global", "eventual"), ("strong", "strong"):
+            put, update, condition, get, delete, gone = (
+                items(self.named[f"{table} {step}"])[0] for step in "put update condition get delete gone".split())
+            self.assertEqual((put.get("found"), put["bytes"], update["found"]), (None, 11, put["version"]))
+            self.assertEqual((get["found"], delete["found"], delete["effect"]), (*[update["version"]] * 2, "delete"))
+            self.assertEqual((condition["effect"], condition.get("found")),
+                             ("check", None) if mode == "strong" else ("read", update["version"]))
+            self.assertEqual(gone.get("found_deleted", False), mode == "eventual")
+            shown = self.named[table + " get"]["tables"][0]
+            self.assertEqual((shown["name"], shown["mode"], shown["consistent"]), (table, mode, True))
+
+    def test_no_number_of_a_log_is_missing(self):
+        places = {}
+        for table in (table for row in self.rows for table in row.get("tables", []) if table.get("mode") != "strong"):
+            for each in table.get("items", []):
+                if USA in each.get("version", ""):
+                    log = table["id"], each.get("partition"), each.get("epoch")
+                    places.setdefault(log, []).append(int(each["version"].rpartition("-")[2]))
+        self.assertGreaterEqual(len(places), 3)
+        for numbers in places.values():
+            self.assertEqual(sorted(numbers), list(range(1, len(numbers) + 1)))
+
+    def test_batches_and_transactions(self):
+        self.assertEqual(self.effects("batch"), ("done", ["put"] * 25))
+        entry, row = next(pair for pair in self.pairs if pair[0].get("name") == "half")
+        self.assertCountEqual([each["key"] for each in items(row) if each["effect"] == "none"],
+                              [put["PutRequest"]["Item"] for put in entry["answer"]["UnprocessedItems"]["local"]])
+        self.assertEqual(self.effects("transaction"), ("done", ["put", "put", "read"]))
+        self.assertEqual(self.effects("repeated"), ("done", ["none"] * 3))
+        self.assertEqual([each["found"] for each in items(self.named["cancelled"])],
+                         [each.get("version") or each["found"] for each in items(self.named["transaction"])])
+        odd = next(table for table in self.named["batch"]["tables"] if table["name"] == "odd")["items"][0]
+        self.assertEqual(odd["key"], {"pk": {"S": "\"\0\n<é>"}, "sk": {"B": "AP8="}})
+        for name in "transact get", "batch get":
+            self.assertEqual(items(self.named[name])[0]["found"], odd["version"])
+        for name in "create odd", "drop":
+            self.assertEqual(self.named[name]["tables"][0]["id"], self.ledger["ids"]["odd"])
+
+    def test_samples(self):
+        written = {json.dumps(each["key"]): each["version"] for row in self.rows for each in items(row)
+                   if "version" in each}
+        sample = items(self.named["scan"])
+        self.assertEqual((self.named["scan"]["count"], len(sample)), (125, 100))
+        for each in sample:
+            self.assertEqual(each["found"], written[json.dumps(each["key"])])
+        starts = [row["start_ns"] for row in self.rows if row["operation"] in ("Scan", "BatchGetItem") and items(row)]
+        self.assertGreaterEqual(min(b - a for a, b in zip(starts, starts[1:])), 50_000_000)
+
+    def test_recheck(self):
+        self.assertEqual(self.ran.chaos("recheck", "out", "--out", "again"), self.ran.verdict)
+        self.assertEqual(self.ran.lines("again"), self.ran.lines())
+        promised = sum("version" in each for row in self.rows if row["outcome"] == "done" for each in items(row))
+        self.assertEqual(self.ran.expecting(promised)[0], PASS)
+        self.assertEqual(self.ran.expecting(f">{promised}")[0], WRONG)
+        lines, path = self.ran.lines(), f"{self.ran.folder}/again/journal.ndjson.gz"
+        for changed, said in ((lines[:-1], "not whole"), (lines[1:], "not whole"),
+                              ([lines[0].replace(b'"done"', b'"fine"')], "journal.ndjson.gz:1: outcome: ")):
+            with gzip.open(path, "wb") as file:
+                file.writelines(changed)
+            code, verdict = self.ran.chaos("recheck", "again")
+            self.assertEqual((code, said in verdict), (HARNESS, True), verdict)
+        os.remove(path)
+        code, verdict = self.ran.chaos("recheck", "again")
+        self.assertEqual((code, "this run has no journal" in verdict), (UNKNOWN, True), verdict)
+
+    def test_the_manual_names_each_member(self):
+        with open(f"{ROOT}/chaos/journal/README.md", encoding="utf-8") as file:
+            known = set(re.findall(r"`(\w+)`", file.read()))
+        used = {name for row in self.rows for part in (row, *row.get("tables", []), *items(row)) for name in part}
+        self.assertEqual(used - known, set())
+
+
+class NothingWritten(unittest.TestCase):
+    def verdict(self, lines, code, pattern, **more):
+        start = ["from cluster import *", "port = lambda text: int(text.rpartition(':')[2])",
+                 "door = Client(USA, port(os.environ['AWS_ENDPOINT_URL_DYNAMODB']))"]
+        run = Run(self.addCleanup, ["-c", "; ".join(start + lines)], **more)
+        self.assertEqual(run.verdict[0], code, run.verdict)
+        self.assertRegex(run.verdict[1], pattern)
+        self.assertEqual(run.chaos("recheck", "out"), run.verdict)
+        return run
+
+    def test_every_call_is_refused(self):
+        run = self.verdict(
+            ["door.raw('DescribeTable', {'TableName': 'orders'})",
+             "door.raw('CreateTable', {'TableName': 'or' + chr(27) + 'ders'})",
+             "[door.raw('PutItem', {'TableName': 'orders', 'Item': item(pk=n)}) for n in 'abc']"], UNKNOWN,
+            "^own: unknown: your program wrote nothing: 5 requests, none good; first refused: CreateTable, "
+            "ValidationException: [ -~]+$")
+        for writes in 0, ">=3":
+            self.assertEqual(run.expecting(writes), run.verdict)
+
+    def test_no_request(self):
+        self.verdict([], UNKNOWN, "^own: unknown: no request reached Tidemark.*AWS_ENDPOINT_URL_DYNAMODB[?]$")
+
+    def test_writes_at_a_regions_own_port(self):
+        self.verdict(["status = json.loads(subprocess.check_output([TIDEMARK, 'status', '--json']))",
+                      "direct = Client(USA, port(status['regions'][0]['address']))", "direct.create('orders')",
+                      "[direct.put('orders', pk=str(n)) for n in range(200)]"], UNKNOWN,
+                     "^own: unknown: all 200 writes went straight to a Region's port: send them to the front door")
+
+    def test_a_program_that_only_reads(self):
+        run = self.verdict(["door.call('ListTables')"], UNKNOWN, "wrote nothing: 1 request, 1 good.*writes: 0")
+        self.assertEqual(run.expecting(0)[0], PASS)
+
+    def test_a_full_journal(self):
+        run = self.verdict(["door.create('orders')", "[door.put('orders', pk='x' * 2000) for n in range(50)]"],
+                           UNKNOWN, r"the journal lacks \d+ requests: raise `budgets.journal`",
+                           budgets={"journal": "64KiB"}, expect={"writes": "<=40"})
+        *rows, gap, _ = map(json.loads, run.lines())
+        self.assertEqual((gap["why"], gap["requests"] + sum(bool(items(row)) for row in rows)), ("full", 50))
+
+
+if __name__ == "__main__":
+    main()

@@ -21,11 +21,23 @@ static void handle_closed(uv_handle_t *handle)
     tcp->owner->gone(tcp);
 }
 
+/* If the other side closed just before our last bytes came, a read shows only its orderly end. Its
+ * reset of those bytes is left as the socket's error. */
+static bool has_pending_reset(const struct tcp *tcp)
+{
+    int fd, error;
+    socklen_t len = sizeof(error);
+    return uv_fileno((const uv_handle_t *)&tcp->handle, &fd) == 0 &&
+           getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len) == 0 &&
+           (error == EPIPE || error == ECONNRESET);
+}
+
 void tcp_close(struct tcp *tcp)
 {
     if (tcp->closing)
         return;
     tcp->closing = true;
+    tcp->reset = tcp->reset || has_pending_reset(tcp);
     loop_task_cancel(&tcp->flush);
     buf_reset(&tcp->out);
     loop_give_buf(tcp->loop, &tcp->out);

@@ -189,6 +189,16 @@ static bool lacks_the_past(const struct member *member)
     return false;
 }
 
+bool replica_handed_over(const struct replica *replica, uint16_t peer, uint64_t *progress)
+{
+    const struct member *member = member_find(replica, peer);
+    if (!member)
+        return true;
+    *progress += acked(member) + member->snapshot_chunks;
+    return member_state(member) != MEMBER_AHEAD && acked(member) >= replica->stamped &&
+           !lacks_the_past(member);
+}
+
 void replica_reconsider(struct replica *replica)
 {
     for (uint32_t i = 0; i < replica->member_count; i++) {

@@ -204,6 +204,10 @@ void replica_note_tombstones(struct replica *replica, bool any);
 /* vv as received, in flight included: what a new local write depends on is the durable one, which
  * the owner holds itself. */
 const struct vv *replica_vv_durable(const struct replica *replica);
+/* Whether the peer has confirmed all that would be lost with this replica: its own writes, and
+ * those that no other log brings. True of a Region that is no member. Adds a number to *progress
+ * that changes while the peer catches up. */
+bool replica_handed_over(const struct replica *replica, uint16_t peer, uint64_t *progress);
 
 /* ---- Lag ---- */
 

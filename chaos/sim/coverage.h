@@ -51,6 +51,10 @@ enum { WORLD_EVENTUAL = 1, WORLD_STRONG = 2, WORLD_CONSENSUS = 4 };
     POINT(MEMBER_EXPIRED, WORLD_EVENTUAL, "member-expired",                                        \
           "a replica was away for longer than the log reaches back")                               \
     POINT(JOINED_LATE, WORLD_EVENTUAL, "late-replica", "a replica was added amid faults")          \
+    POINT(LEAVER_CRASHED, WORLD_EVENTUAL, "leaver-crash",                                          \
+          "a replica died while it was being deleted")                                             \
+    POINT(LEAVER_GIVEN_UP, WORLD_EVENTUAL, "leaver-given-up",                                      \
+          "a replica that was cut off was removed with its last writes")                           \
     POINT(DISK_REFUSED, WORLD_EVENTUAL | WORLD_STRONG, "disk-refused",                             \
           "a full disk refused a batch")                                                           \
     POINT(INDEX_CHANGED, WORLD_EVENTUAL | WORLD_STRONG, "index-changed",                           \

@@ -312,6 +312,7 @@ static void note_line(struct run *run, const char *line)
 {
     struct sim *sim = &run->cluster.sim;
     run->log_cut |= strstr(line, "the log is over its bound and was cut") != NULL;
+    run->loss_warned |= strstr(line, "writes may be lost") != NULL;
     SOMETIMES_IF(sim, SNAPSHOT, strstr(line, "snapshot taken in") != NULL);
     SOMETIMES_IF(sim, SETTING_LOST, strstr(line, "setting lost against") != NULL);
     SOMETIMES_IF(sim, SNAPSHOT_GIVEN_UP, strstr(line, "snapshot given up") != NULL);
@@ -452,6 +453,8 @@ void sim_eventual_replay(const struct sim_replay *replay, struct sim_verdict *re
         settle(run, 60 * second, true);
     if (!ret->violation)
         eventual_check_ledgers(run);
+    if (!ret->violation)
+        eventual_leave(run);
     if (!replay->drawn) /* else the caller has them */
         sim_plan_print(&run->plan, &ret->detail);
     sim_plan_tell(&run->plan, &ret->told);

@@ -17,6 +17,7 @@
  *                            and accounts for every one
  *   logs                     are not cut below what a member still needs
  *   tombstones               go in the end, and no deleted item comes back
+ *   removal                  a replica that is deleted hands its acknowledged writes over first
  *   progress                 all of this within a bounded time after healing */
 
 #include <stdbool.h>

@@ -178,9 +178,7 @@ void eventual_check_pending(struct run *run)
 
 /* ---- The end ---- */
 
-/* All item rows of one node's table, in key order; the store's rows are valid until its next read.
- */
-static struct store_rows node_items(struct run *run, uint32_t node)
+struct store_rows eventual_items(struct run *run, uint32_t node)
 {
     static const uint8_t begin = KEYSPACE_ITEM, end = KEYSPACE_ITEM + 1;
     struct store_read read = {.range = true,
@@ -213,7 +211,7 @@ static const char *node_differs(struct run *run, uint32_t node, bool tombstones_
     uint32_t partitions = run->cluster.config.partitions_per_table;
     for (uint32_t i = 0; i < partitions; i++)
         metas[i] = node_partition(run, node, i);
-    struct store_rows rows = node_items(run, node); /* until the next read */
+    struct store_rows rows = eventual_items(run, node); /* until the next read */
     uint32_t live = 0;
     for (uint32_t i = 0; i < rows.count; i++) {
         struct record record;

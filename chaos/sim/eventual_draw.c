@@ -29,6 +29,7 @@ void eventual_draw_conditions(struct run *run)
     config->operations_in_flight_max = (uint32_t)rng_between(rng, 4, 1000);
     config->persist_bytes_max = 1 << 20;
     config->call_timeout_ms = 500;
+    config->leave_timeout_ms = eventual_leave_timeout_ms(run->replay->seed);
     config->ledger_rows_max = 1000000;
     struct replicator_config *replication = &config->replication;
     replication->window_bytes_max = rng_one_in(rng, 3) ? 2000 : 1 << 20;

@@ -90,6 +90,7 @@ struct run {
     uint64_t think_ns_max;
     bool clients_stopped;
     bool log_cut;             /* some log was, at its bound */
+    bool loss_warned;         /* a Region has warned of writes lost with a replica */
     bool logs_uncut;          /* no cap forces a log to be cut */
     bool exact;               /* two regions, and nothing that turns a log into a snapshot */
     bool loses;               /* disks, that is */
@@ -123,6 +124,13 @@ const char *eventual_difference(struct run *run, bool tombstones_gone);
 /* One node's ledger is true. */
 void eventual_check_ledger(struct run *run, uint32_t node);
 void eventual_check_ledgers(struct run *run);
+/* All item rows of one node's table, in key order. They are valid until the store's next read. */
+struct store_rows eventual_items(struct run *run, uint32_t node);
+
+/* ---- eventual_leave.c ---- */
+uint64_t eventual_leave_timeout_ms(uint64_t seed);
+/* In one run of four: deletes a replica of a settled table. The cluster cannot run afterwards. */
+void eventual_leave(struct run *run);
 
 /* ---- eventual_draw.c ---- */
 void eventual_draw_conditions(struct run *run);

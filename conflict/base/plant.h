@@ -26,6 +26,7 @@
     PLANT(ROUND_AGAIN, "round-again")   /* questions are counted anew for a new life */            \
     PLANT(SOURCE_LOST, "source-lost")   /* who was to be created by a lost Region is left to it */ \
     PLANT(ONE_STAMP, "one-stamp")       /* the later description of a table takes all settings */  \
+    PLANT(LEAVE_EARLY, "leave-early")   /* a deleted replica does not hand its writes over */      \
     /* Strong mode. */                                                                             \
     PLANT(READ_NO_ROUND, "read-no-round") /* the leader reads without asking anybody */            \
     PLANT(READ_OWN_TERM, "read-own-term") /* a new leader answers with what it knows committed */  \

@@ -23,12 +23,8 @@ static void write_merged(struct region *region, struct change_op *change,
     /* Of a strong table one member may be the only one to hear from another. */
     change->told = strong_setup_equal(&merged->strong, &change->table->d.strong);
     struct member *own = group_member(&change->next, region->config.region);
-    /* Told to leave: the table goes, and only we ourselves say that it has gone. */
-    if (own && (own->state == MEMBER_DELETING || own->state == MEMBER_REMOVED)) {
-        change->kind = CHANGE_DROP;
-        change->next.dropped = true;
-        group_set_member(region, &change->next, own->region, MEMBER_REMOVED);
-    }
+    if (own && leave_is_due(change->table, own))
+        leave_drop(region, change);
     change_write(region, change);
 }
 
@@ -45,9 +41,7 @@ static void take_in(struct region *region, struct table_state *table,
         return;
     }
     cleanup(description_deinit) struct description merged = description_copy(&table->d);
-    struct member *own = group_member(&table->d, region->config.region);
-    bool leaving = own && own->state == MEMBER_DELETING;
-    if (!group_merge(region, &merged, from) || leaving)
+    if (!group_merge(region, &merged, from))
         return;
     write_merged(region, change_new(table), &merged);
 }
@@ -244,9 +238,7 @@ static void serve_merge(struct region *region, uint16_t caller, uint64_t token,
         return;
     }
     cleanup(description_deinit) struct description merged = description_copy(&table->d);
-    struct member *own = group_member(&table->d, region->config.region);
-    bool leaving = own && own->state == MEMBER_DELETING;
-    if (leaving || !group_merge(region, &merged, asked)) {
+    if (!group_merge(region, &merged, asked)) {
         call_answer(region, token, CALL_OK, &table->d);
         return;
     }
@@ -319,7 +311,8 @@ static void pushed(struct region *region, const struct call *call, bool reached,
                    enum call_outcome outcome, const struct description *theirs)
 {
     struct table_state *table = call->table;
-    uint32_t bit = (uint32_t)1 << peer_index(region, call->peer);
+    uint32_t index = peer_index(region, call->peer), bit = (uint32_t)1 << index;
+    table->leaves[index].answers += reached;
     table->calling &= ~bit;
     if (table->d.dropped)
         return;

@@ -223,8 +223,10 @@ void expiry_advance(struct region *region, struct table_state *table)
     if (!index_of(table) || expiry->sweep)
         return;
     retry_at(region, region->mono_ns + LOOK_NS);
-    /* A replica that is being created is not asked for its items yet. */
-    if (region->mono_ns < expiry->resume_ns || table->d.table.status == TABLE_CREATING)
+    /* A replica that is being created is not asked for its items yet. One that is being deleted
+     * must let its log end. */
+    if (region->mono_ns < expiry->resume_ns || table->d.table.status == TABLE_CREATING ||
+        table->d.table.status == TABLE_DELETING)
         return;
     uint64_t now_s = due_second(region, EXPIRY_OWN), all_s = due_second(region, EXPIRY_ALL);
     if (now_s < expiry->seen_s) /* the clock was set back */

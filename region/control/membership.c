@@ -8,7 +8,8 @@
  *      CREATING    the source, which sends the snapshot; or the member, if it has lost its disk
  *      ACTIVE      the source, when all partitions have caught up
  *      DELETING    whoever deletes the replica
- *      REMOVED     the member itself, as it drops its table; it may be CREATING again later
+ *      REMOVED     the member itself, as it drops its table, or a member that cannot reach it
+ *                  (membership_leave.c); it may be CREATING again later
  *
  * Adding R, at the Region that was asked (the source): 1. checks everywhere, nothing changed; 2. R
  * is CREATING here, durably: from now on it will happen, after any crash; 3. all other members are
@@ -236,7 +237,7 @@ static void open_partitions(struct region *region, struct table_state *table)
 static void join_member(struct region *region, struct table_state *table,
                         const struct member *member, uint32_t index)
 {
-    bool wanted = member->state == MEMBER_CREATING || member->state == MEMBER_ACTIVE;
+    bool wanted = member->state != MEMBER_REMOVED;
     bool anew = member->state == MEMBER_CREATING &&
                 stamp_compare(table->joins[index].since, member->stamp) != 0;
     for (uint32_t i = 0; i < table->d.table.partition_count; i++) {
@@ -392,15 +393,6 @@ static bool advance_joining(struct region *region, struct table_state *table,
     return false;
 }
 
-static void leave(struct region *region, struct table_state *table)
-{
-    struct change_op *change = change_new(table);
-    change->kind = CHANGE_DROP;
-    change->next.dropped = true;
-    group_set_member(region, &change->next, region->config.region, MEMBER_REMOVED);
-    change_write(region, change);
-}
-
 void group_advance(struct region *region, struct table_state *table)
 {
     if (!region->ready || table->changing || table->hidden || table->d.dropped)
@@ -411,13 +403,8 @@ void group_advance(struct region *region, struct table_state *table)
     if (!own)
         return;
     table->dirty &= audience(region, table);
-    if (own->state == MEMBER_DELETING || own->state == MEMBER_REMOVED) {
-        if (in_charge(region, own) && table->dirty)
-            group_push(region, table, table->dirty); /* all shall know before the table is gone */
-        else
-            leave(region, table);
+    if (leave_advance(region, table, own))
         return;
-    }
     if (strong_setup_runs(&table->d.strong)) {
         strong_advance(region, table);
         return;

@@ -45,6 +45,15 @@ void group_mark_dirty(struct region *region, struct table_state *table);
 void group_push(struct region *region, struct table_state *table, uint32_t mask);
 void group_tell_peers(struct region *region); /* the Hello's descriptions, if they changed */
 
+/* ---- membership_leave.c: a replica is deleted ---- */
+
+/* Whether a member in the state of `own` drops its table without handing writes over. */
+bool leave_is_due(const struct table_state *table, const struct member *own);
+/* Makes the change drop the table. Warns if no other member has confirmed all its writes. */
+void leave_drop(struct region *region, struct change_op *change);
+/* Takes the next step for each member that is DELETING. True: a change has begun. */
+bool leave_advance(struct region *region, struct table_state *table, const struct member *own);
+
 /* ---- settings.c ---- */
 
 /* `after` is about to take the place of `before`: warns of each setting that loses against one that

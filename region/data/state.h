@@ -96,6 +96,15 @@ struct expiry {
     uint64_t deleted; /* items, since the start */
 };
 
+/* The wait for a member that is DELETING; see control/membership_leave.c. */
+struct leave_watch {
+    struct stamp since; /* of the member entry that is waited for */
+    uint64_t progress;  /* changes whenever the wait has not been in vain */
+    uint64_t looked_ns, stalled_ns;
+    uint64_t ask_ns;  /* when the member is asked next */
+    uint64_t answers; /* of the member to MERGE calls, ever */
+};
+
 struct table_state {
     struct description d; /* d.table is what everyone sees */
     struct partition *partitions;
@@ -146,6 +155,8 @@ struct table_state {
         bool joined;
         struct stamp since; /* of the member entry that it was joined for */
     } joins[VV_MAX];        /* by index of config.peers: what the replicator was told */
+
+    struct leave_watch own_leave, leaves[VV_MAX]; /* by index of config.peers */
 };
 
 struct parked {

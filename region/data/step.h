@@ -54,17 +54,18 @@ struct region_config {
     uint64_t persist_bytes_max;        /* batches not yet durable, likewise; 64 MiB */
     uint64_t item_cache_bytes_max;     /* of items written or looked at last; 8 MiB */
     uint64_t call_timeout_ms;          /* control calls to peers; 2000 */
-    uint64_t transaction_hold_ms;      /* transactions keep their items at least so long; 0 */
-    uint64_t ledger_rows_max;          /* the oldest lost writes are dropped beyond it; 100000 */
-    uint64_t index_delay_ms;           /* by which global indexes follow their table; 0 */
-    uint64_t index_allocation_ms;      /* from UpdateTable to the first entries of older items */
-    uint64_t collection_bytes_max;     /* of the items of one partition key in a table with local
-                                          indexes, and their entries there; 0: no limit */
-    uint64_t expiry_delay_ms;          /* by which Time to Live deletes late; 0 */
-    uint64_t expiry_change_ms;         /* between two changes of Time to Live; 0 */
-    uint64_t expiry_takeover_ms; /* then another Region than the item's last writer does; 60000 */
-    uint64_t history_bytes_max;  /* the oldest records of streams are dropped beyond it, whatever
-                                    their age; 1 GiB. 0: no limit */
+    uint64_t leave_timeout_ms;     /* of a replica's removal that is stuck; 60000. 0: no limit */
+    uint64_t transaction_hold_ms;  /* transactions keep their items at least so long; 0 */
+    uint64_t ledger_rows_max;      /* the oldest lost writes are dropped beyond it; 100000 */
+    uint64_t index_delay_ms;       /* by which global indexes follow their table; 0 */
+    uint64_t index_allocation_ms;  /* from UpdateTable to the first entries of older items */
+    uint64_t collection_bytes_max; /* of the items of one partition key in a table with local
+                                      indexes, and their entries there; 0: no limit */
+    uint64_t expiry_delay_ms;      /* by which Time to Live deletes late; 0 */
+    uint64_t expiry_change_ms;     /* between two changes of Time to Live; 0 */
+    uint64_t expiry_takeover_ms;   /* then another Region than the item's last writer does; 60000 */
+    uint64_t history_bytes_max;    /* the oldest records of streams are dropped beyond it, whatever
+                                      their age; 1 GiB. 0: no limit */
     struct replicator_config replication;
     struct strong_config strong;
     bool witness_only; /* holds witnesses of strong tables and nothing else */

@@ -40,6 +40,7 @@ static const struct limit limits[] = {
     LIMIT("persist-bytes-max", core.persist_bytes_max, MIB, 16 * GIB, 64 * MIB),
     LIMIT("item-cache-bytes-max", core.item_cache_bytes_max, 0, 64 * GIB, 8 * MIB),
     LIMIT("call-timeout-ms", core.call_timeout_ms, 10, HOUR_MS, 2000),
+    LIMIT("leave-timeout-ms", core.leave_timeout_ms, 3000, 24 * HOUR_MS, 60000),
     LIMIT("transaction-hold-ms", core.transaction_hold_ms, 0, SETTABLE_MS_MAX, 0),
     LIMIT("ledger-rows-max", core.ledger_rows_max, 1, 1000000000, 100000),
     LIMIT("index-delay-ms", core.index_delay_ms, 0, SETTABLE_MS_MAX, 0),

@@ -319,6 +319,17 @@ class Replication(ClusterTest):
         self.assertIn("lost=PROVISIONED, 8 read and 1 write units from=eu-west-1 "
                       "kept=PROVISIONED, 9 read and 1 write units from=us-east-1", said[0])
 
+    def test_removed_replica_hands_its_writes_over(self):
+        self.make(USA, EUROPE)
+        usa, europe = self.client(USA), self.client(EUROPE)
+        self.cluster.command("link", "delay", EUROPE, USA, "300")
+        self.addCleanup(self.cluster.command, "link", "delay", EUROPE, USA, "0")
+        for i in range(50):
+            europe.put(self.table, pk=f"k{i}")
+        usa.call("UpdateTable", TableName=self.table, ReplicaUpdates=[{"Delete": {"RegionName": EUROPE}}])
+        wait_until("the table is regional again", lambda: "Replicas" not in usa.describe(self.table))
+        self.assertEqual(usa.call("Scan", TableName=self.table, Select="COUNT")["Count"], 50)
+
     def test_c013_removed_replica(self):
         self.make(USA, EUROPE)
         usa = self.client(USA)

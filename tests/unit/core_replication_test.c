@@ -378,13 +378,15 @@ static void a_trimmed_log_is_pending_all_the_same(void **state)
     fixture_deinit(&f);
 }
 
-/* The last write of a replica that leaves is being taken in at one of the others when it goes, and
- * never reached the third. */
+/* The last write of a replica that leaves is being taken in at one of the others when it gives up
+ * waiting, and never reached the third. */
 static void what_a_leaving_replica_wrote_last_reaches_all_or_none(void **state)
 {
     (void)state;
     struct fixture f;
     fixture_init(&f, 3);
+    f.config.leave_timeout_ms = 500;
+    fixture_restart(&f, 2);
     fixture_global(&f);
     fixture_cut(&f, 2, 1, true);
     f.nodes[0].hold_reads = true;

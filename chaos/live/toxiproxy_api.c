@@ -230,8 +230,9 @@ static bool add_or_replace(struct control_request *request, const struct wanted 
         proxy_free(proxy);
         return create_proxy(request, wanted, refusal, ret);
     }
+    /* As in Toxiproxy, a proxy with the same addresses is left alone, whatever `enabled` says. */
     *ret = proxy;
-    return switch_proxy(request, proxy, wanted->enabled, refusal);
+    return true;
 }
 
 /* All are read before one is changed. */

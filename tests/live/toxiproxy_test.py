@@ -251,6 +251,14 @@ class ToxiproxyTest(unittest.TestCase):
             self.refused(400, error, "POST", "/populate", bad)
             self.assertNotIn("x", self.ask("GET", "/proxies")[1])
 
+    def test_populate_leaves_an_unchanged_proxy_alone(self):
+        made = self.proxy("off")
+        self.ask("POST", "/proxies/off", {"enabled": False})
+        for more in {}, {"enabled": True}:
+            _, body = self.ask("POST", "/populate", [
+                {"name": "off", "listen": made["listen"], "upstream": made["upstream"], **more}])
+            self.assertFalse(body["proxies"][0]["enabled"])
+
     def test_reset_enables_all_and_removes_every_toxic(self):
         made = self.proxy(enabled=False)
         self.toxic("timeout", timeout=0)

@@ -369,8 +369,7 @@ static int import(const struct arguments *arguments)
                                                 &error);
     if (good)
         fwrite(to.at, 1, to.len, stdout);
-    else
-        tell_lines(buf_view(&error));
+    tell_lines(buf_view(&error));
     buf_deinit(&text);
     buf_deinit(&to);
     buf_deinit(&error);

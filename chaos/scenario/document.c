@@ -7,11 +7,12 @@
 #include <ctype.h>
 #include <yaml.h>
 
+#include "chaos/scenario/document_text.h"
 #include "conflict/base/check.h"
 
 #define NO_ANCHORS "anchors and aliases (& and *) are not taken: write the value out"
 
-enum { MISTAKES_MAX = 10 };
+enum { MISTAKES_MAX = 10, TAG_LEN_MAX = 64 };
 
 struct builder {
     struct arena *arena;
@@ -26,6 +27,15 @@ struct builder {
     const char *key;   /* of the next child of a mapping; NULL: a key is due */
     bool in_document;  /* between its beginning and its root */
     uint32_t mistakes; /* that leave a tree to be read all the same */
+    uint32_t key_line;
+    unsigned flags;
+    struct node *newest;
+    struct {
+        const char *name;
+        const struct node *node;
+    } anchors[DOCUMENT_ANCHORS_MAX];
+    uint32_t anchor_count;
+    size_t copied_bytes;
 };
 
 static bool fail(struct builder *builder, size_t line, const char *reason)
@@ -71,6 +81,7 @@ static bool take_key(struct builder *builder, const yaml_event_t *event)
     if (key == NULL || *key == 0 || strlen(key) > 255)
         return fail(builder, line, "a key must have 1 to 255 characters, and no NUL");
     builder->key = key;
+    builder->key_line = (uint32_t)line + 1;
     return node_find(builder->open, key) == NULL ||
            go_on(builder, line, printable(builder, key), "the key is here twice");
 }
@@ -88,7 +99,9 @@ static struct node *add_node(struct builder *builder, const yaml_event_t *event,
     struct node *parent = builder->open;
     node->kind = kind;
     node->line = (uint32_t)line + 1;
+    node->key_line = builder->key_line;
     node->parent = parent;
+    builder->newest = node;
     if (parent == NULL) {
         check(builder->in_document);
         builder->documents[builder->document_count - 1] = node;
@@ -144,8 +157,61 @@ static bool take_scalar(struct builder *builder, const yaml_event_t *event)
     return go_on(builder, event->start_mark.line, "", "the text holds a NUL");
 }
 
-/* What only trees with sharing, or of foreign types, have. */
-static bool refuse_exotic(struct builder *builder, const yaml_event_t *event)
+/* The copy counts against the limits like a value that is written out. */
+static bool copy_node(struct builder *builder, const yaml_event_t *alias, const struct node *from)
+{
+    bool scalar = from->kind == NODE_SCALAR;
+    builder->copied_bytes += scalar ? strlen(from->text) : 0;
+    if (builder->copied_bytes > DOCUMENT_COPIED_BYTES_MAX)
+        return fail(builder, alias->start_mark.line, "aliases stand for more than 1 MiB of text");
+    if (scalar ? add_node(builder, alias, NODE_SCALAR) == NULL
+               : !open_collection(builder, alias, from->kind))
+        return false;
+    builder->newest->text = from->text;
+    builder->newest->quoted = from->quoted;
+    builder->newest->tag = from->tag;
+    for (const struct node *at = from->first; at != NULL; at = at->next) {
+        builder->key = at->key;
+        builder->key_line = at->key_line;
+        if (!copy_node(builder, alias, at))
+            return false;
+    }
+    if (!scalar)
+        close_collection(builder);
+    return true;
+}
+
+/* An alias inside its own anchor ends at the limit of depth. */
+static bool take_alias(struct builder *builder, const yaml_event_t *event)
+{
+    if (!(builder->flags & DOCUMENT_FULL))
+        return fail(builder, event->start_mark.line, NO_ANCHORS);
+    for (uint32_t i = builder->anchor_count; i-- > 0;)
+        if (strcmp(builder->anchors[i].name, (const char *)event->data.alias.anchor) == 0)
+            return copy_node(builder, event, builder->anchors[i].node);
+    return fail(builder, event->start_mark.line, "no earlier value has the anchor of this alias");
+}
+
+static bool keep_properties(struct builder *builder, size_t line, const char *anchor,
+                            const char *tag)
+{
+    if (builder->key != NULL) /* they are of a key */
+        return true;
+    if (tag != NULL)
+        builder->newest->tag =
+            bytes_copy_text(builder->arena, bytes_make(tag, strnlen(tag, TAG_LEN_MAX)));
+    if (anchor == NULL)
+        return true;
+    if (builder->anchor_count == DOCUMENT_ANCHORS_MAX)
+        return fail(builder, line, "too many anchors (more than 512)");
+    builder->anchors[builder->anchor_count].name =
+        bytes_copy_text(builder->arena, bytes_text(anchor));
+    builder->anchors[builder->anchor_count++].node = builder->newest;
+    return true;
+}
+
+/* The anchor and the tag of an event that has been taken. */
+static bool take_properties(struct builder *builder, const yaml_event_t *event)
 {
     const yaml_char_t *anchor = NULL, *tag = NULL;
     if (event->type == YAML_SCALAR_EVENT) {
@@ -158,8 +224,9 @@ static bool refuse_exotic(struct builder *builder, const yaml_event_t *event)
         anchor = event->data.mapping_start.anchor;
         tag = event->data.mapping_start.tag;
     }
-    if (event->type == YAML_ALIAS_EVENT)
-        return fail(builder, event->start_mark.line, NO_ANCHORS);
+    if (builder->flags & DOCUMENT_FULL)
+        return keep_properties(builder, event->start_mark.line, (const char *)anchor,
+                               (const char *)tag);
     if (anchor != NULL && !go_on(builder, event->start_mark.line, "", NO_ANCHORS))
         return false;
     return tag == NULL ||
@@ -168,10 +235,8 @@ static bool refuse_exotic(struct builder *builder, const yaml_event_t *event)
 
 static bool take_event(struct builder *builder, const yaml_event_t *event)
 {
-    if (!refuse_exotic(builder, event))
-        return false;
     bool is_value = event->type == YAML_SCALAR_EVENT || event->type == YAML_SEQUENCE_START_EVENT ||
-                    event->type == YAML_MAPPING_START_EVENT;
+                    event->type == YAML_MAPPING_START_EVENT || event->type == YAML_ALIAS_EVENT;
     if (is_value && builder->open != NULL && builder->open->kind == NODE_MAP &&
         builder->key == NULL)
         return take_key(builder, event);
@@ -184,6 +249,8 @@ static bool take_event(struct builder *builder, const yaml_event_t *event)
         return true;
     case YAML_SCALAR_EVENT:
         return take_scalar(builder, event);
+    case YAML_ALIAS_EVENT:
+        return take_alias(builder, event);
     case YAML_SEQUENCE_START_EVENT:
         return open_collection(builder, event, NODE_LIST);
     case YAML_MAPPING_START_EVENT:
@@ -196,19 +263,9 @@ static bool take_event(struct builder *builder, const yaml_event_t *event)
     case YAML_STREAM_START_EVENT:
     case YAML_STREAM_END_EVENT:
     case YAML_DOCUMENT_END_EVENT:
-    case YAML_ALIAS_EVENT:
         return true;
     }
     unreachable();
-}
-
-/* The reader of bytes runs ahead of the parser, and tells its place in bytes only. */
-static size_t line_of(struct bytes text, size_t offset)
-{
-    size_t line = 0;
-    for (size_t i = 0; i < offset && i < text.len; i++)
-        line += text.at[i] == '\n';
-    return line;
 }
 
 static bool take_events(struct builder *builder, yaml_parser_t *parser)
@@ -216,29 +273,29 @@ static bool take_events(struct builder *builder, yaml_parser_t *parser)
     for (bool ended = false; !ended;) {
         yaml_event_t event;
         if (!yaml_parser_parse(parser, &event)) {
-            const char *problem = parser->problem == NULL ? "not YAML" : parser->problem;
-            size_t line = parser->error == YAML_READER_ERROR
-                              ? line_of(builder->text, parser->problem_offset)
-                              : parser->problem_mark.line;
-            buf_printf(builder->error, "%s:%zu: not YAML: %s%s%s\n", builder->file, line + 1,
-                       problem, parser->context == NULL ? "" : " ",
-                       parser->context == NULL ? "" : parser->context);
+            document_tell_syntax(builder->file, builder->text, parser, builder->error);
             return false;
         }
         ended = event.type == YAML_STREAM_END_EVENT;
-        bool good = take_event(builder, &event);
+        bool good = take_event(builder, &event) && take_properties(builder, &event);
         yaml_event_delete(&event);
         if (!good)
             return false;
     }
-    return builder->document_count > 0 || fail(builder, 0, "the file is empty");
+    return builder->document_count > 0 || (builder->flags & DOCUMENT_MAY_BE_EMPTY) ||
+           fail(builder, 0, "the file is empty");
 }
 
-bool document_parse(struct arena *arena, const char *file, struct bytes text,
+bool document_parse(struct arena *arena, const char *file, struct bytes text, unsigned flags,
                     struct node *ret[DOCUMENTS_MAX], uint32_t *ret_count, struct buf *error)
 {
-    struct builder builder = {
-        .arena = arena, .file = file, .text = text, .error = error, .documents = ret};
+    text = document_join_surrogates(arena, text);
+    struct builder builder = {.arena = arena,
+                              .file = file,
+                              .text = text,
+                              .error = error,
+                              .documents = ret,
+                              .flags = flags};
     yaml_parser_t parser;
     if (!yaml_parser_initialize(&parser))
         return fail(&builder, 0, "no memory for a parser");
@@ -257,6 +314,11 @@ const struct node *node_find(const struct node *map, const char *key)
         if (strcmp(at->key, key) == 0)
             return at;
     return NULL;
+}
+
+bool node_has_text(const struct node *node, const char *text)
+{
+    return node != NULL && node->kind == NODE_SCALAR && strcmp(node->text, text) == 0;
 }
 
 bool node_is_null(const struct node *node)

@@ -97,13 +97,15 @@ void field_unknown(struct reader *reader, const struct node *node, const char *c
 {
     struct buf list cleanup(buf_deinit);
     const char *nearest = field_nearest(node->key, known, known_count);
+    struct node key = *node; /* its value may begin in a later line */
+    key.line = node->key_line;
     buf_init(&list);
     for (uint32_t i = 0; i < known_count; i++)
         buf_printf(&list, "%s%s", i == 0 ? "" : ", ", known[i]);
     if (nearest != NULL)
-        reader_fail(reader, node, "there is no such key: did you mean '%s'?", nearest);
+        reader_fail(reader, &key, "there is no such key: did you mean '%s'?", nearest);
     else
-        reader_fail(reader, node, "there is no such key: expected %.*s", (int)list.len,
+        reader_fail(reader, &key, "there is no such key: expected %.*s", (int)list.len,
                     (const char *)list.at);
 }
 

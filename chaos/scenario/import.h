@@ -5,7 +5,7 @@
 /* Experiments that were written for other tools, turned into scenarios: AWS FIS templates (JSON or
  * YAML) and Chaos Mesh manifests (YAML, several documents). Both only say which faults come when; a
  * scenario also needs a cluster, a load and expectations, so the caller says what he runs, and the
- * result is text for him to keep and to edit. What has no counterpart is refused by its name. */
+ * result is text for him to keep and to edit. What has no counterpart is left out with a note. */
 
 #include "chaos/scenario/scenario.h"
 
@@ -26,12 +26,13 @@ struct import_options {
     uint32_t name_count;
 };
 
-/* Appends a scenario as YAML, which scenario_read takes, to *to. False: each line of error is
- * "file:line: field: what is not supported". */
+/* Appends a scenario as YAML, which scenario_read takes, to *to. Each line of messages is
+ * "file:line: field: reason", and the reason of a note begins with "note: ". False: refused. Notes
+ * are not told beside mistakes. */
 bool scenario_import_fis(const char *file, struct bytes text, const struct import_options *options,
-                         struct buf *to, struct buf *error);
+                         struct buf *to, struct buf *messages);
 bool scenario_import_chaos_mesh(const char *file, struct bytes text,
                                 const struct import_options *options, struct buf *to,
-                                struct buf *error);
+                                struct buf *messages);
 
 #endif

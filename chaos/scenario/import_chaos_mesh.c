@@ -1,17 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Chaos Mesh: each document is one experiment, and all of a file begin together. It selects pods by
- * words (labels, namespaces, node names); here a word stands for a Region if it is the name of one
- * or the user said so. An experiment without a duration lasts as long as the others. */
-
-#include "chaos/scenario/import.h"
+/* One experiment of Chaos Mesh. It selects pods by words (labels, namespaces, node names). Here a
+ * word stands for a Region if it is the name of one, or if the user has mapped it to one. */
 
 #include <stdio.h>
+#include <strings.h>
 
 #include "chaos/scenario/import_internal.h"
 #include "chaos/scenario/value.h"
 #include "conflict/base/check.h"
-
-#define STANDARD_FOR_NS UINT64_C(20000000000)
 
 /* ---- Selectors ---- */
 
@@ -31,6 +27,14 @@ static void add_place(struct mesh *mesh, const char *word, struct places *places
  * document. */
 static void add_places(struct mesh *mesh, const struct node *node, struct places *places)
 {
+    const struct node *values = node_find(node, "values");
+    if (values != NULL && node_has_text(node_find(node, "operator"), "NotIn")) {
+        struct places spared = {.count = 0};
+        add_places(mesh, values, &spared);
+        if (spared.count > 0)
+            reader_fail(&mesh->import.reader, node, "NotIn is not supported for Regions: use In");
+        return;
+    }
     if (node->kind == NODE_SCALAR)
         add_place(mesh, node->text, places);
     for (const struct node *at = node->first; at != NULL; at = at->next) {
@@ -38,6 +42,20 @@ static void add_places(struct mesh *mesh, const struct node *node, struct places
             add_place(mesh, at->key, places);
         add_places(mesh, at, places);
     }
+}
+
+/* The word of a selector that the user most likely has to map: a label about a region, else the
+ * last value. */
+static const struct node *likely_word(const struct node *node)
+{
+    const struct node *word = node->kind == NODE_SCALAR ? node : NULL;
+    for (const struct node *at = node->first; at != NULL; at = at->next) {
+        const struct node *inner = likely_word(at);
+        word = inner != NULL ? inner : word;
+        if (word != NULL && word->key != NULL && strcasestr(word->key, "region") != NULL)
+            break;
+    }
+    return word;
 }
 
 /* Of `spec` or of `spec.target`: {mode, selector}. */
@@ -63,10 +81,11 @@ bool mesh_find_places(struct mesh *mesh, const struct node *of, struct places *p
     }
     add_places(mesh, selector, places);
     if (places->count == 0) {
+        const struct node *word = likely_word(selector);
         reader_fail(reader, selector,
-                    "nothing in it stands for a Region of the cluster: say which word does, such "
-                    "as app=%s",
-                    import_own_region(&mesh->import));
+                    "none of its words is a Region of the cluster: say which Region a word stands "
+                    "for, such as --map %.64s=%s",
+                    word == NULL ? "WORD" : word->text, import_own_region(&mesh->import));
         return false;
     }
     if (places->count > 1 && strcmp(mode, "all") != 0) {
@@ -82,25 +101,57 @@ bool mesh_find_places(struct mesh *mesh, const struct node *of, struct places *p
 
 const char *mesh_text(struct mesh *mesh, const struct node *map, const char *key)
 {
-    return node_find(map, key) == NULL ? NULL : import_text(&mesh->import, map, key);
+    const struct node *node = node_find(map, key);
+    return node == NULL || node_has_text(node, "") ? NULL : import_text(&mesh->import, map, key);
+}
+
+/* ---- PodChaos ---- */
+
+static void read_pod(struct mesh *mesh)
+{
+    static const char *const keys[] = {"action", "mode", "value", "selector", "duration", NULL};
+    static const char *const actions[] = {"pod-failure", "pod-kill", "container-kill", NULL};
+    struct import *import = &mesh->import;
+    struct places places = {.count = 0};
+    const char *action = import_text(import, mesh->spec, "action");
+    import_keys(import, mesh->spec, keys);
+    if (action == NULL || !mesh_find_places(mesh, mesh->spec, &places))
+        return;
+    if (!import_among(action, actions))
+        reader_fail(&import->reader, node_find(mesh->spec, "action"),
+                    "expected pod-failure, pod-kill or container-kill");
+    /* Kubernetes starts a killed pod again. A failed pod stays down for the duration. */
+    bool lasts = strcmp(action, "pod-failure") == 0;
+    for (uint32_t i = 0; i < places.count; i++) {
+        import_fault(import, mesh->at_ns, lasts ? mesh->for_ns : 0,
+                     lasts ? "process.kill" : "process.restart", mesh->name);
+        import_param(import, "region", places.at[i]);
+        import_fault_end(import);
+    }
+    if (import->end_ns < mesh->at_ns + mesh->for_ns)
+        import->end_ns = mesh->at_ns + mesh->for_ns;
 }
 
 /* ---- TimeChaos ---- */
 
 static void read_time(struct mesh *mesh)
 {
-    static const char *const keys[] = {"mode",     "value",          "selector", "timeOffset",
-                                       "clockIds", "containerNames", "duration", NULL};
+    static const char *const keys[] = {"mode",     "value",    "selector", "timeOffset",
+                                       "clockIds", "duration", NULL};
     struct import *import = &mesh->import;
     struct places places = {.count = 0};
     const struct node *clocks = node_find(mesh->spec, "clockIds");
     const char *offset = import_text(import, mesh->spec, "timeOffset");
     int64_t ns;
     import_keys(import, mesh->spec, keys);
-    for (const struct node *at = clocks == NULL ? NULL : clocks->first; at != NULL; at = at->next)
-        if (at->kind != NODE_SCALAR || strcmp(at->text, "CLOCK_REALTIME") != 0)
-            reader_fail(&import->reader, at, "only CLOCK_REALTIME is supported");
-    if (offset == NULL || !mesh_find_places(mesh, mesh->spec, &places))
+    bool wall = clocks == NULL || clocks->first == NULL;
+    for (const struct node *at = wall ? NULL : clocks->first; at != NULL; at = at->next) {
+        if (node_has_text(at, "CLOCK_REALTIME"))
+            wall = true;
+        else
+            import_note(import, at, "this clock is left out: only CLOCK_REALTIME is moved");
+    }
+    if (!wall || offset == NULL || !mesh_find_places(mesh, mesh->spec, &places))
         return;
     if (!value_offset(bytes_text(offset), &ns)) {
         reader_fail(&import->reader, node_find(mesh->spec, "timeOffset"), "this is no time");
@@ -109,12 +160,12 @@ static void read_time(struct mesh *mesh)
     char whole[32]; /* as fine as a clock here is */
     snprintf(whole, sizeof(whole), "%lldms", (long long)(ns / 1000000));
     if (ns > -1000000 && ns < 1000000) {
-        reader_fail(&import->reader, node_find(mesh->spec, "timeOffset"),
-                    "less than a millisecond is no offset that anybody here would notice");
+        import_note(import, node_find(mesh->spec, "timeOffset"),
+                    "the experiment is left out: clocks here count milliseconds");
         return;
     }
     for (uint32_t i = 0; i < places.count; i++) {
-        import_fault(import, 0, mesh->for_ns, "clock.offset", mesh->name);
+        import_fault(import, mesh->at_ns, mesh->for_ns, "clock.offset", mesh->name);
         import_param(import, "region", places.at[i]);
         import_param(import, "offset", whole);
         import_fault_end(import);
@@ -123,46 +174,42 @@ static void read_time(struct mesh *mesh)
 
 /* ---- IOChaos ---- */
 
-/* One of our kinds of call, if the methods are of one; NULL: told that they are of several. */
-static const char *find_calls(struct mesh *mesh)
+enum { IO_READ, IO_WRITE, IO_SYNC, IO_ANY };
+static const char *const call_names[] = {"read", "write", "sync", "any"};
+
+/* A bit for each kind of call that the methods name. */
+static unsigned find_calls(struct mesh *mesh)
 {
     static const struct {
-        const char *method, *calls;
-    } known[] = {{"read", "read"},
-                 {"write", "write"},
-                 {"fsync", "sync"},
-                 {"flush", "sync"},
-                 {"fsyncdir", "sync"}};
+        const char *method;
+        unsigned kind;
+    } known[] = {{"read", IO_READ},
+                 {"write", IO_WRITE},
+                 {"fsync", IO_SYNC},
+                 {"flush", IO_SYNC},
+                 {"fsyncdir", IO_SYNC}};
     const struct node *methods = node_find(mesh->spec, "methods");
-    const char *calls = NULL;
+    unsigned calls = 0;
     if (methods == NULL || methods->first == NULL)
-        return "any";
+        return 1U << IO_ANY;
     for (const struct node *at = methods->first; at != NULL; at = at->next) {
-        const char *one = NULL;
+        unsigned one = 0;
         for (size_t i = 0; i < array_len(known); i++)
-            if (at->kind == NODE_SCALAR && strcmp(at->text, known[i].method) == 0)
-                one = known[i].calls;
-        if (one == NULL) {
-            reader_fail(&mesh->import.reader, at,
-                        "this method is not supported: read, write, fsync and flush are");
-            return NULL;
-        }
-        if (calls != NULL && strcmp(calls, one) != 0) {
-            reader_fail(&mesh->import.reader, methods,
-                        "several kinds of method in one experiment are not supported: name one, or "
-                        "none for all");
-            return NULL;
-        }
-        calls = one;
+            if (at->kind == NODE_SCALAR && strcasecmp(at->text, known[i].method) == 0)
+                one = 1U << known[i].kind;
+        if (one == 0)
+            import_note(&mesh->import, at,
+                        "this method is left out: only read, write, fsync and flush are hit");
+        calls |= one;
     }
     return calls;
 }
 
-/* NULL: told that the path is of none of our classes. */
+/* The class of a Region's files that the path stands for. */
 static const char *find_files(struct mesh *mesh)
 {
     const char *path = mesh_text(mesh, mesh->spec, "path");
-    if (path == NULL || *path == 0)
+    if (path == NULL)
         return "any";
     size_t len = strlen(path);
     if (path[len - 1] == '*')
@@ -171,9 +218,9 @@ static const char *find_files(struct mesh *mesh)
         return "log";
     if (len > 4 && strcmp(path + len - 4, ".ldb") == 0)
         return "tables";
-    reader_fail(&mesh->import.reader, node_find(mesh->spec, "path"),
-                "this path is not supported: one ends in .log, .ldb, MANIFEST* or *");
-    return NULL;
+    import_note(&mesh->import, node_find(mesh->spec, "path"),
+                "a Region has no such file, so all of its files are hit");
+    return "any";
 }
 
 struct disk_fault {
@@ -191,11 +238,14 @@ static bool find_disk_fault(struct mesh *mesh, const char *action, const char *c
         *ret = (struct disk_fault){"disk.slow", true, true, true, delay};
         return delay != NULL;
     }
+    if (strcmp(action, "mistake") == 0 || strcmp(action, "attrOverride") == 0) {
+        import_note(import, node_find(mesh->spec, "action"),
+                    "%s is left out: the nearest fault here is disk.bitflip", action);
+        return false;
+    }
     if (strcmp(action, "fault") != 0) {
         reader_fail(&import->reader, node_find(mesh->spec, "action"),
-                    "the action %.64s of IOChaos is not supported: latency and fault are; nearest "
-                    "to mistake is disk.bitflip",
-                    action);
+                    "expected latency, fault, mistake or attrOverride");
         return false;
     }
     const char *number = import_text(import, mesh->spec, "errno");
@@ -203,14 +253,13 @@ static bool find_disk_fault(struct mesh *mesh, const char *action, const char *c
         return false;
     if (strcmp(number, "28") == 0) /* ENOSPC */
         *ret = (struct disk_fault){"disk.full", false, false, false, NULL};
-    else if (strcmp(number, "5") == 0 && strcmp(calls, "sync") == 0) /* EIO */
+    else if (strcmp(calls, "sync") == 0)
         *ret = (struct disk_fault){"disk.fsync_error", true, false, true, NULL};
-    else if (strcmp(number, "5") == 0)
-        *ret = (struct disk_fault){"disk.io_error", true, true, true, NULL};
     else
-        reader_fail(&import->reader, node_find(mesh->spec, "errno"),
-                    "this error is not supported: 5 (EIO) and 28 (ENOSPC) are");
-    return ret->verb != NULL;
+        *ret = (struct disk_fault){"disk.io_error", true, true, true, NULL};
+    if (strcmp(number, "28") != 0 && strcmp(number, "5") != 0)
+        import_note(import, node_find(mesh->spec, "errno"), "the calls fail with 5 (EIO) instead");
+    return true;
 }
 
 static void write_disk(struct mesh *mesh, const struct disk_fault *fault, const char *region,
@@ -218,7 +267,7 @@ static void write_disk(struct mesh *mesh, const struct disk_fault *fault, const 
 {
     struct import *import = &mesh->import;
     const char *percent = mesh_text(mesh, mesh->spec, "percent");
-    import_fault(import, 0, mesh->for_ns, fault->verb, mesh->name);
+    import_fault(import, mesh->at_ns, mesh->for_ns, fault->verb, mesh->name);
     import_param(import, "region", region);
     if (fault->delay != NULL)
         import_param(import, "delay", fault->delay);
@@ -229,99 +278,61 @@ static void write_disk(struct mesh *mesh, const struct disk_fault *fault, const 
     if (percent != NULL && fault->has_percent)
         import_param(import, "percent", percent);
     else if (percent != NULL && strcmp(percent, "100") != 0)
-        reader_fail(&import->reader, node_find(mesh->spec, "percent"),
-                    "%s hits every call: only 100 is supported", fault->verb);
+        import_note(import, node_find(mesh->spec, "percent"),
+                    "this key has no effect here: %s hits every call", fault->verb);
     import_fault_end(import);
 }
 
 static void read_io(struct mesh *mesh)
 {
-    static const char *const keys[] = {"action",     "mode",           "value",   "selector",
-                                       "volumePath", "path",           "methods", "delay",
-                                       "errno",      "percent",        "attr",    "mistake",
-                                       "duration",   "containerNames", NULL};
+    static const char *const keys[] = {"action", "mode",    "value",    "selector", "volumePath",
+                                       "path",   "methods", "delay",    "errno",    "percent",
+                                       "attr",   "mistake", "duration", NULL};
     struct places places = {.count = 0};
     struct disk_fault fault = {0};
     const char *action = import_text(&mesh->import, mesh->spec, "action");
-    const char *calls = find_calls(mesh), *files = find_files(mesh);
+    const char *files = find_files(mesh);
+    unsigned calls = find_calls(mesh);
     import_keys(&mesh->import, mesh->spec, keys);
-    if (action == NULL || calls == NULL || files == NULL ||
-        !find_disk_fault(mesh, action, calls, &fault) ||
+    if (action == NULL || calls == 0)
+        return;
+    unsigned kind = (unsigned)__builtin_ctz(calls);
+    if (calls != 1U << kind) {
+        kind = IO_ANY;
+        import_note(&mesh->import, node_find(mesh->spec, "methods"),
+                    "with several kinds of method, all reads, writes and syncs are hit");
+    }
+    if (!find_disk_fault(mesh, action, call_names[kind], &fault) ||
         !mesh_find_places(mesh, mesh->spec, &places))
         return;
     for (uint32_t i = 0; i < places.count; i++)
-        write_disk(mesh, &fault, places.at[i], files, calls);
+        write_disk(mesh, &fault, places.at[i], files, call_names[kind]);
 }
 
-/* ---- The file ---- */
+/* ---- Any kind ---- */
 
-/* How long those experiments last that do not say: as long as the longest that does. */
-static uint64_t longest(const struct mesh *mesh)
+void mesh_read_experiment(struct mesh *mesh, const struct node *kind)
 {
-    uint64_t most = 0, one;
-    for (uint32_t i = 0; i < mesh->import.document_count; i++) {
-        const struct node *spec = node_find(mesh->import.documents[i], "spec");
-        const struct node *duration = node_find(spec, "duration");
-        if (duration != NULL && duration->kind == NODE_SCALAR &&
-            value_time(bytes_text(duration->text), &one) && one > most)
-            most = one;
-    }
-    return most > 0 ? most : STANDARD_FOR_NS;
-}
-
-static void read_experiment(struct mesh *mesh, const struct node *root, uint64_t standard_for_ns)
-{
-    static const char *const keys[] = {"apiVersion", "kind", "metadata", "spec", "status", NULL};
-    struct import *import = &mesh->import;
-    if (!reader_wants(&import->reader, root, NODE_MAP, "an experiment, which is a mapping"))
-        return;
-    const char *version = import_text(import, root, "apiVersion");
-    const char *kind = import_text(import, root, "kind");
-    const char *name = mesh_text(mesh, node_find(root, "metadata"), "name");
-    mesh->spec = node_find(root, "spec");
-    mesh->name = name == NULL ? "experiment" : name;
-    import_keys(import, root, keys);
-    if (version == NULL || kind == NULL)
-        return;
-    if (strncmp(version, "chaos-mesh.org/", 15) != 0) {
-        reader_fail(&import->reader, node_find(root, "apiVersion"),
-                    "expected chaos-mesh.org/v1alpha1");
-        return;
-    }
-    if (mesh->spec == NULL || mesh->spec->kind != NODE_MAP) {
-        reader_fail(&import->reader, root, "the mapping 'spec' is missing");
-        return;
-    }
-    mesh->for_ns = standard_for_ns;
-    if (node_find(mesh->spec, "duration") != NULL &&
-        !import_time(import, mesh->spec, "duration", &mesh->for_ns))
-        return;
-    if (strcmp(kind, "NetworkChaos") == 0)
+    static const char *const others[] = {"AWSChaos",        "AzureChaos",
+                                         "BlockChaos",      "DNSChaos",
+                                         "GCPChaos",        "HTTPChaos",
+                                         "JVMChaos",        "KernelChaos",
+                                         "PhysicalMachine", "PhysicalMachineChaos",
+                                         "RemoteCluster",   "StatusCheck",
+                                         "StressChaos",     NULL};
+    if (node_has_text(kind, "NetworkChaos"))
         mesh_read_network(mesh);
-    else if (strcmp(kind, "TimeChaos") == 0)
+    else if (node_has_text(kind, "PodChaos"))
+        read_pod(mesh);
+    else if (node_has_text(kind, "TimeChaos"))
         read_time(mesh);
-    else if (strcmp(kind, "IOChaos") == 0)
+    else if (node_has_text(kind, "IOChaos") || node_has_text(kind, "IoChaos"))
         read_io(mesh);
+    else if (import_among(kind->text, others))
+        import_note(&mesh->import, kind, "%s is left out: Tidemark has no such fault", kind->text);
     else
-        reader_fail(&import->reader, node_find(root, "kind"),
-                    "the kind %.64s is not supported: NetworkChaos, TimeChaos and IOChaos are",
-                    kind);
-}
-
-bool scenario_import_chaos_mesh(const char *file, struct bytes text,
-                                const struct import_options *options, struct buf *to,
-                                struct buf *error)
-{
-    struct mesh mesh = {0};
-    bool good = import_open(&mesh.import, file, text, "Chaos Mesh", options, error);
-    if (good) {
-        uint64_t standard_for_ns = longest(&mesh);
-        buf_append_text(&mesh.import.name, "chaos-mesh");
-        for (uint32_t i = 0; i < mesh.import.document_count; i++)
-            if (!node_is_null(mesh.import.documents[i]))
-                read_experiment(&mesh, mesh.import.documents[i], standard_for_ns);
-        good = import_write(&mesh.import, to);
-    }
-    import_close(&mesh.import);
-    return good;
+        reader_fail(&mesh->import.reader, kind,
+                    "the kind %.64s is not known: expected NetworkChaos, PodChaos, TimeChaos, "
+                    "IOChaos, Schedule or Workflow",
+                    kind->text);
 }

@@ -5,16 +5,20 @@
 
 #include "chaos/scenario/import.h"
 
+#include <ctype.h>
+
 #include "chaos/scenario/import_internal.h"
 #include "chaos/scenario/value.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
 enum { ACTIONS_MAX = 128 };
 
 enum action_kind {
+    ACTION_FOREIGN, /* on another service: it only delays the actions that start after it */
     ACTION_WAIT,
     ACTION_PAUSE,     /* replication.pause */
-    ACTION_CROSS,     /* between the experiment's Region and `region` */
+    ACTION_CROSS,     /* clients do not reach `region` */
     ACTION_SUBNET,    /* `scope` decides */
     ACTION_ENDPOINT,  /* clients reach the Region no more */
     ACTION_API_ERROR, /* inject-api-* */
@@ -28,6 +32,7 @@ static const struct {
 } kinds[] = {
     {"aws:fis:wait", ACTION_WAIT},
     {"aws:dynamodb:global-table-pause-replication", ACTION_PAUSE},
+    {"aws:dynamodb:encrypted-global-table-pause-replication", ACTION_PAUSE},
     {"aws:network:route-table-disrupt-cross-region-connectivity", ACTION_CROSS},
     {"aws:network:transit-gateway-disrupt-cross-region-connectivity", ACTION_CROSS},
     {"aws:network:disrupt-connectivity", ACTION_SUBNET},
@@ -69,6 +74,12 @@ static bool read_kind(struct fis *fis, struct action *action)
     }
     const struct node *node = node_find(action->node, "actionId");
     const char *nearest = field_nearest(id, ids, array_len(ids));
+    if (nearest == NULL && strncmp(id, "aws:", 4) == 0 && strncmp(id, "aws:dynamodb:", 13) != 0) {
+        import_note(&fis->import, node, "%.80s is left out: it is an action of another service",
+                    id);
+        action->kind = ACTION_FOREIGN;
+        return true;
+    }
     if (nearest != NULL)
         reader_fail(&fis->import.reader, node,
                     "the action %.80s is not supported: did you mean %s?", id, nearest);
@@ -92,13 +103,18 @@ static void read_action(struct fis *fis, const struct node *node)
     import_keys(import, node, keys);
     if (!read_kind(fis, action))
         return;
+    fis->action_count++;
+    if (action->kind == ACTION_FOREIGN) {
+        if (node_find(action->parameters, "duration") != NULL)
+            import_time(import, action->parameters, "duration", &action->for_ns);
+        return;
+    }
     if (action->parameters == NULL) {
         reader_fail(&import->reader, node, "the key 'parameters' is missing: it has the duration");
         return;
     }
     if (import_time(import, action->parameters, "duration", &action->for_ns) && action->for_ns == 0)
         reader_fail(&import->reader, action->parameters, "a duration of nothing");
-    fis->action_count++;
 }
 
 static struct action *find_action(struct fis *fis, const char *name)
@@ -129,6 +145,9 @@ static void time_action(struct fis *fis, struct action *action)
                 reader_fail(reader, at, "there is no such action");
                 continue;
             }
+            if (other->kind == ACTION_FOREIGN && other->for_ns == 0)
+                import_note(&fis->import, at, "%.64s has no duration, so it takes no time here",
+                            at->text);
             time_action(fis, other);
             uint64_t end = other->at_ns + other->for_ns;
             action->at_ns = end > action->at_ns ? end : action->at_ns;
@@ -141,14 +160,22 @@ static void time_action(struct fis *fis, struct action *action)
 
 /* ---- Regions ---- */
 
-/* "arn:aws:dynamodb:us-east-1:...": the fourth field. */
+/* "arn:aws:dynamodb:us-east-1:...": the fourth field. It is empty for IAM. A placeholder for a
+ * whole ARN is returned as it is. */
 static struct bytes arn_region(const char *arn)
 {
-    for (int i = 0; i < 3 && arn != NULL; i++) {
-        arn = strchr(arn, ':');
-        arn += arn != NULL;
+    const char *at = arn;
+    for (int i = 0; i < 3 && at != NULL; i++) {
+        at = strchr(at, ':');
+        at = at == NULL ? NULL : at + 1;
     }
-    return arn == NULL ? BYTES_NONE : bytes_make(arn, strcspn(arn, ":"));
+    return at == NULL ? bytes_text(arn) : bytes_make(at, strcspn(at, ":"));
+}
+
+/* Published templates have <YOUR REGION>, ${Region} or `region` where a Region's name belongs. */
+static bool is_placeholder(struct bytes name)
+{
+    return !isdigit(name.at[name.len - 1]) || memchr(name.at, '-', name.len) == NULL;
 }
 
 /* NULL, after telling why: the target is of no Region of the cluster, or of several. */
@@ -162,8 +189,19 @@ static const char *target_region(struct fis *fis, const struct node *target)
     for (const struct node *at = arns == NULL ? NULL : arns->first; at != NULL; at = at->next) {
         struct bytes name = at->kind == NODE_SCALAR ? arn_region(at->text) : BYTES_NONE;
         const char *region = import_region(import, name);
+        if (name.len == 0)
+            continue;
+        if (region == NULL && is_placeholder(name)) {
+            import_note(import, at,
+                        "this ARN names no Region: the experiment runs in %s (--region)",
+                        import_own_region(import));
+            continue;
+        }
         if (region == NULL) {
-            reader_fail(&import->reader, at, "its Region is none of the cluster's");
+            reader_fail(
+                &import->reader, at,
+                "its Region is none of the cluster's: name it in --regions, or add --map %.*s=%s",
+                (int)name.len, (const char *)name.at, import_own_region(import));
             return NULL;
         }
         if (found != NULL && strcmp(found, region) != 0) {
@@ -187,11 +225,20 @@ static const char *action_region(struct fis *fis, const struct action *action)
         reader_fail(&fis->import.reader, name, "there is no such target");
         return NULL;
     }
+    const struct node *mode = node_find(target, "selectionMode");
+    if (mode != NULL && !node_has_text(mode, "ALL"))
+        import_note(&fis->import, mode, "this key has no effect here: a Region is hit as a whole");
     return target_region(fis, target);
 }
 
 /* ---- Faults ---- */
 
+static void write_blocked_clients(struct fis *fis, const struct action *action, const char *region)
+{
+    import_block_clients(&fis->import, action->at_ns, action->for_ns, action->node->key, region);
+}
+
+/* These actions change the routes of the user's VPC. DynamoDB does not replicate through it. */
 static void write_cross(struct fis *fis, const struct action *action, const char *region)
 {
     struct import *import = &fis->import;
@@ -201,14 +248,14 @@ static void write_cross(struct fis *fis, const struct action *action, const char
         return;
     if (other == NULL || strcmp(other, region) == 0) {
         reader_fail(&import->reader, node_find(action->parameters, "region"),
-                    "'%.64s' is no other Region of the cluster", name);
+                    "'%.64s' is no other Region of the cluster: see --region, --regions and --map",
+                    name);
         return;
     }
-    import_fault(import, action->at_ns, action->for_ns, "link.blackhole", action->node->key);
-    import_param(import, "from", region);
-    import_param(import, "to", other);
-    import_param(import, "direction", "both");
-    import_fault_end(import);
+    import_note(import, action->node,
+                "all clients lose %s, not only those in %s; this action does not stop replication",
+                other, region);
+    write_blocked_clients(fis, action, other);
 }
 
 static void write_region_fault(struct fis *fis, const struct action *action, const char *verb,
@@ -218,41 +265,37 @@ static void write_region_fault(struct fis *fis, const struct action *action, con
     import_param(&fis->import, "region", region);
 }
 
-/* A denied packet is dropped, not answered. */
-static void write_blocked_clients(struct fis *fis, const struct action *action, const char *region)
-{
-    write_region_fault(fis, action, "client.block", region);
-    import_param(&fis->import, "how", "blackhole");
-    import_fault_end(&fis->import);
-}
-
 static void write_subnet(struct fis *fis, const struct action *action, const char *region)
 {
+    static const char *const blocking[] = {"all", "dynamodb", "vpc", NULL};
+    static const char *const others[] = {"availability-zone", "prefix-list", "s3", "s3express",
+                                         NULL};
+    const struct node *node = node_find(action->parameters, "scope");
     const char *scope = import_text(&fis->import, action->parameters, "scope");
     if (scope == NULL)
         return;
-    if (strcmp(scope, "all") != 0 && strcmp(scope, "dynamodb") != 0)
-        reader_fail(&fis->import.reader, node_find(action->parameters, "scope"),
-                    "the scope %.64s is not supported: only all and dynamodb concern a table",
-                    scope);
-    else
+    if (import_among(scope, blocking))
         write_blocked_clients(fis, action, region);
+    else if (import_among(scope, others))
+        import_note(&fis->import, node,
+                    "the action is left out: only the scopes all, dynamodb and vpc block DynamoDB");
+    else
+        reader_fail(&fis->import.reader, node, "there is no scope '%.64s'", scope);
 }
 
-/* "PutItem,GetItem" as a list. */
-static void write_operations(struct import *import, const char *names)
+/* "PutItem,GetItem" as the items of a list. False: none of them is served. */
+static bool list_operations(struct import *import, const struct node *names, struct buf *to)
 {
-    buf_append_text(&import->faults, ", operations: [");
-    for (const char *at = names; *at != 0;) {
-        size_t len = strcspn(at, ", ");
-        for (size_t i = 0; i < len; i++)
-            if ((at[i] | 0x20) >= 'a' && (at[i] | 0x20) <= 'z')
-                buf_append_u8(&import->faults, (uint8_t)at[i]);
-        at += len;
-        at += strspn(at, ", ");
-        buf_append_text(&import->faults, *at == 0 ? "" : ", ");
+    if (!reader_wants(&import->reader, names, NODE_SCALAR, "names with commas between"))
+        return false;
+    char *rest = arena_copy(&import->arena, names->text, strlen(names->text) + 1);
+    for (const char *name; (name = strsep(&rest, ", \t\n")) != NULL;) {
+        if (import_among(name, scenario_operations))
+            buf_printf(to, "%s%s", to->len > 0 ? ", " : "", name);
+        else if (*name != 0)
+            import_note(import, names, "%.64s is left out: Tidemark has no such operation", name);
     }
-    buf_append_text(&import->faults, "]");
+    return to->len > 0 || *names->text == 0;
 }
 
 static void write_api(struct fis *fis, const struct action *action, const char *region)
@@ -265,8 +308,8 @@ static void write_api(struct fis *fis, const struct action *action, const char *
     if (service == NULL)
         return;
     if (strcmp(service, "dynamodb") != 0) {
-        reader_fail(&import->reader, node_find(action->parameters, "service"),
-                    "the service %.64s is not supported: only dynamodb is here", service);
+        import_note(import, node_find(action->parameters, "service"),
+                    "the action is left out: its service is %.64s, not dynamodb", service);
         return;
     }
     if (percentage != NULL &&
@@ -274,14 +317,17 @@ static void write_api(struct fis *fis, const struct action *action, const char *
         reader_fail(&import->reader, percentage, "expected a number from 0 to 100");
         return;
     }
+    cleanup(buf_deinit) struct buf names = {0};
+    if (operations != NULL && !list_operations(import, operations, &names))
+        return;
     write_region_fault(fis, action,
                        action->kind == ACTION_API_THROTTLE ? "api.throttle" : "api.error", region);
     if (percentage != NULL)
         import_param(import, "percent", percentage->text);
     if (action->kind == ACTION_API_UNAVAILABLE)
         import_param(import, "error", "ServiceUnavailableException");
-    if (operations != NULL && operations->kind == NODE_SCALAR && *operations->text != 0)
-        write_operations(import, operations->text);
+    if (names.len > 0)
+        buf_printf(&import->faults, ", operations: [%.*s]", (int)names.len, (const char *)names.at);
     import_fault_end(import);
 }
 
@@ -290,6 +336,8 @@ static void write_action(struct fis *fis, const struct action *action)
     static const char *const parameters[] = {
         "duration", "region",     "scope",      "prefixListIdentifier",
         "service",  "percentage", "operations", NULL};
+    if (action->kind == ACTION_FOREIGN)
+        return;
     import_keys(&fis->import, action->parameters, parameters);
     if (action->kind == ACTION_WAIT) {
         if (fis->import.end_ns < action->at_ns + action->for_ns)
@@ -300,6 +348,7 @@ static void write_action(struct fis *fis, const struct action *action)
     if (region == NULL)
         return;
     switch (action->kind) {
+    case ACTION_FOREIGN:
     case ACTION_WAIT:
         break;
     case ACTION_PAUSE:
@@ -325,38 +374,20 @@ static void write_action(struct fis *fis, const struct action *action)
 
 /* ---- The template ---- */
 
-static void read_targets(struct fis *fis)
-{
-    const struct node *targets = node_find(fis->template, "targets");
-    struct reader *reader = &fis->import.reader;
-    if (targets == NULL || !reader_wants(reader, targets, NODE_MAP, "a mapping of targets"))
-        return;
-    for (const struct node *at = targets->first; at != NULL; at = at->next) {
-        const struct node *mode = node_find(at, "selectionMode");
-        if (mode != NULL && (mode->kind != NODE_SCALAR || (strcmp(mode->text, "ALL") != 0 &&
-                                                           strcmp(mode->text, "COUNT(1)") != 0)))
-            reader_fail(reader, mode,
-                        "only ALL and COUNT(1) are supported: a Region is hit as a whole");
-    }
-}
-
 static void read_stops(struct fis *fis)
 {
     const struct node *stops = node_find(fis->template, "stopConditions");
-    struct reader *reader = &fis->import.reader;
-    if (stops == NULL || !reader_wants(reader, stops, NODE_LIST, "a list of stop conditions"))
+    if (stops == NULL)
         return;
-    for (const struct node *at = stops->first; at != NULL; at = at->next) {
-        const char *source = import_text(&fis->import, at, "source");
-        if (source == NULL || strcmp(source, "none") == 0)
-            continue;
-        fis->import.stops = true;
-        if (fis->import.options->stop_if == NULL)
-            reader_fail(reader, at,
-                        "%.64s is not supported, as there are no alarms here: say what stands "
-                        "for it, such as error_rate: '>0.5 for 30s'",
-                        source);
-    }
+    /* A single value is what a function of CloudFormation has left: it may stand for an alarm. */
+    bool alarm = stops->kind != NODE_LIST;
+    for (const struct node *at = stops->first; at != NULL; at = at->next)
+        alarm |= !node_has_text(node_find(at, "source"), "none");
+    fis->import.stops = alarm && fis->import.options->stop_if != NULL;
+    if (alarm && !fis->import.stops)
+        import_note(&fis->import, stops,
+                    "alarms are left out: give a limit in their place, such as --stop-if "
+                    "\"error_rate: '>0.5 for 30s'\"");
 }
 
 static void read_template(struct fis *fis)
@@ -388,7 +419,6 @@ static void read_template(struct fis *fis)
                     "expected a mapping 'actions' of at most %d", ACTIONS_MAX);
         return;
     }
-    read_targets(fis);
     read_stops(fis);
     for (const struct node *at = actions->first; at != NULL; at = at->next)
         read_action(fis, at);
@@ -399,17 +429,25 @@ static void read_template(struct fis *fis)
 }
 
 bool scenario_import_fis(const char *file, struct bytes text, const struct import_options *options,
-                         struct buf *to, struct buf *error)
+                         struct buf *to, struct buf *messages)
 {
     struct fis fis = {0};
     bool good =
-        import_open(&fis.import, file, text, "an AWS FIS experiment template", options, error);
+        import_open(&fis.import, file, text, "an AWS FIS experiment template", options, messages);
     if (good) {
         const struct node *root = fis.import.documents[0];
         const struct node *inner = node_find(root, "experimentTemplate");
+        const struct node *resources = node_find(root, "Resources");
         fis.template = inner == NULL ? root : inner;
+        if (resources != NULL)
+            fis.template = cloudformation_template(&fis.import, resources);
+        for (uint32_t i = 1; i < fis.import.document_count; i++)
+            if (!node_is_null(fis.import.documents[i]))
+                import_note(&fis.import, fis.import.documents[i],
+                            "only the first document is read");
         buf_append_text(&fis.import.name, "fis-experiment");
-        good = reader_wants(&fis.import.reader, fis.template, NODE_MAP, "an experiment template");
+        good = fis.template != NULL &&
+               reader_wants(&fis.import.reader, fis.template, NODE_MAP, "an experiment template");
         if (good) {
             read_template(&fis);
             good = import_write(&fis.import, to);

@@ -2,31 +2,31 @@
 /* Chaos Mesh's NetworkChaos. What it does to packets on their way from the selected pods to the
  * target's, we do to messages from Region to Region. */
 
+#include <strings.h>
+
 #include "chaos/scenario/import_internal.h"
 #include "chaos/scenario/value.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
-/* NULL: none, or 0, or it was refused. */
+/* NULL: none, or 0, or it was left out or refused. */
 static const char *read_correlation(struct mesh *mesh, const struct node *map)
 {
     const char *text = mesh_text(mesh, map, "correlation");
     double share;
-    if (text == NULL || *text == 0)
+    const struct node *node = node_find(map, "correlation");
+    if (text == NULL)
         return NULL;
-    if (value_percent(bytes_text(text), &share) && share < 1)
-        return share > 0 ? text : NULL;
-    reader_fail(&mesh->import.reader, node_find(map, "correlation"),
-                "expected a number from 0 to below 100");
+    if (!value_percent(bytes_text(text), &share))
+        reader_fail(&mesh->import.reader, node, "expected a number from 0 to 100");
+    else if (share > 0 && strcmp(map->key, "delay") == 0)
+        import_note(&mesh->import, node,
+                    "this key has no effect here: each delay is drawn by itself");
+    else if (share >= 1)
+        import_note(&mesh->import, node, "left out: a correlation here is below 100");
+    else if (share > 0)
+        return text;
     return NULL;
-}
-
-/* Delays are drawn each by itself; netem makes the next resemble the last. */
-static void refuse_correlation(struct mesh *mesh, const struct node *map)
-{
-    if (read_correlation(mesh, map) != NULL)
-        reader_fail(&mesh->import.reader, node_find(map, "correlation"),
-                    "correlation of delays is not supported: only 0");
 }
 
 static const struct node *part_of(struct mesh *mesh, const char *key)
@@ -48,7 +48,7 @@ static void write_link(struct mesh *mesh, const struct link_fault *fault, const 
                        const char *to, bool both)
 {
     struct import *import = &mesh->import;
-    import_fault(import, 0, mesh->for_ns, fault->verb, mesh->name);
+    import_fault(import, mesh->at_ns, mesh->for_ns, fault->verb, mesh->name);
     import_param(import, "from", from);
     import_param(import, "to", to);
     if (both)
@@ -58,30 +58,59 @@ static void write_link(struct mesh *mesh, const struct link_fault *fault, const 
     import_fault_end(import);
 }
 
-/* From each Region of the selector to each of the target, or to all if there is none. */
+/* From each Region of the selector to each of the target. */
 static void write_links(struct mesh *mesh, const struct link_fault *fault)
 {
-    static const char *const all[] = {"all"};
-    struct places sources = {.count = 0}, targets = {.count = 0};
-    const struct node *target = node_find(mesh->spec, "target");
+    const struct node *direction = node_find(mesh->spec, "direction");
+    bool both = node_has_text(direction, "both"), back = node_has_text(direction, "from");
+    for (uint32_t i = 0; i < mesh->sources.count; i++) {
+        for (uint32_t j = 0; j < mesh->targets.count; j++) {
+            const char *source = mesh->sources.at[i], *target = mesh->targets.at[j];
+            if (strcmp(source, target) != 0)
+                write_link(mesh, fault, back ? target : source, back ? source : target, both);
+        }
+    }
+}
+
+/* Sets mesh->sources and mesh->targets. False: there is no link, and the reason is told. */
+static bool find_links(struct mesh *mesh, const struct node *target)
+{
+    static const char *const directions[] = {"to", "from", "both", NULL};
     const char *direction = mesh_text(mesh, mesh->spec, "direction");
-    if (!mesh_find_places(mesh, mesh->spec, &sources) ||
-        (target != NULL && !mesh_find_places(mesh, target, &targets)))
-        return;
-    if (direction == NULL)
-        direction = "to";
-    bool both = strcmp(direction, "both") == 0, back = strcmp(direction, "from") == 0;
-    if (!both && !back && strcmp(direction, "to") != 0) {
+    mesh->sources = (struct places){.count = 0};
+    mesh->targets = (struct places){.at = {"all"}, .count = target == NULL};
+    if (direction != NULL && !import_among(direction, directions))
         reader_fail(&mesh->import.reader, node_find(mesh->spec, "direction"),
                     "expected to, from or both");
-        return;
+    bool found = mesh_find_places(mesh, mesh->spec, &mesh->sources);
+    if (target == NULL)
+        return found;
+    if (!mesh_find_places(mesh, target, &mesh->targets) || !found)
+        return false;
+    if (mesh->sources.count > 1 || mesh->targets.count > 1 ||
+        strcmp(mesh->sources.at[0], mesh->targets.at[0]) != 0)
+        return true;
+    import_note(&mesh->import, target,
+                "the experiment is left out: selector and target are both %s", mesh->targets.at[0]);
+    return false;
+}
+
+/* Pods that are cut off from dynamodb.REGION.amazonaws.com are clients of that Region. */
+static void read_external(struct mesh *mesh, const struct node *host, bool partition)
+{
+    static const char service[] = "dynamodb.";
+    const char *region = NULL;
+    if (partition && host->kind == NODE_SCALAR &&
+        strncmp(host->text, service, strlen(service)) == 0) {
+        const char *name = host->text + strlen(service);
+        region = import_region(&mesh->import, bytes_make(name, strcspn(name, ".")));
     }
-    const char *const *others = target == NULL ? all : targets.at;
-    for (uint32_t i = 0; i < sources.count; i++)
-        for (uint32_t j = 0; j < (target == NULL ? 1 : targets.count); j++)
-            if (strcmp(sources.at[i], others[j]) != 0)
-                write_link(mesh, fault, back ? others[j] : sources.at[i],
-                           back ? sources.at[i] : others[j], both);
+    if (region != NULL)
+        import_block_clients(&mesh->import, mesh->at_ns, mesh->for_ns, mesh->name, region);
+    else
+        import_note(&mesh->import, host,
+                    "this host is left out: only a partition from dynamodb.REGION.amazonaws.com, "
+                    "for a Region of the cluster, has an effect");
 }
 
 /* netem lets this share of packets go at once, and delays all others. */
@@ -93,10 +122,8 @@ static void write_reorder(struct mesh *mesh, const struct node *reorder, const c
     double sent_at_once;
     import_keys(&mesh->import, reorder, keys);
     const char *correlation = read_correlation(mesh, reorder);
-    if (gap != NULL && strcmp(gap, "0") != 0 && strcmp(gap, "1") != 0) {
-        reader_fail(&mesh->import.reader, node_find(reorder, "gap"), "a gap is not supported");
-        return;
-    }
+    if (gap != NULL && strcmp(gap, "0") != 0 && strcmp(gap, "1") != 0)
+        import_note(&mesh->import, node_find(reorder, "gap"), "this key has no effect here");
     if (share == NULL)
         return;
     if (!value_percent(bytes_text(share), &sent_at_once)) {
@@ -121,16 +148,21 @@ static void write_delay(struct mesh *mesh, const struct node *delay)
     const struct node *reorder = node_find(delay, "reorder");
     uint64_t jitter_ns = 0;
     import_keys(&mesh->import, delay, keys);
-    refuse_correlation(mesh, delay);
+    read_correlation(mesh, delay);
     if (latency == NULL)
         return;
     if (jitter != NULL && !value_time(bytes_text(jitter), &jitter_ns)) {
         reader_fail(&mesh->import.reader, node_find(delay, "jitter"), "this is no time");
         return;
     }
-    if (reorder != NULL) {
+    uint64_t latency_ns;
+    bool delays = !value_time(bytes_text(latency), &latency_ns) || latency_ns > 0;
+    if (!delays)
+        import_note(&mesh->import, node_find(delay, "latency"), "a latency of 0 has no effect");
+    if (reorder != NULL || !delays) {
         struct link_fault uneven = {"link.jitter", {"jitter", "distribution"}, {jitter, "normal"}};
-        write_reorder(mesh, reorder, latency);
+        if (delays)
+            write_reorder(mesh, reorder, latency);
         if (jitter_ns > 0)
             write_links(mesh, &uneven);
         return;
@@ -152,21 +184,25 @@ static void write_share(struct mesh *mesh, const struct node *part, const char *
     const char *correlation = read_correlation(mesh, part);
     if (share == NULL)
         return;
+    double value;
+    if (value_percent(bytes_text(share), &value) && value == 0) {
+        import_note(&mesh->import, part, "0 percent has no effect");
+        return;
+    }
     struct link_fault fault = {verb, {"percent"}, {share}};
     if (correlation != NULL)
         fault.key[1] = "correlation", fault.value[1] = correlation;
     write_links(mesh, &fault);
 }
 
-/* Chaos Mesh counts in tc's units: "1mbps" is a million bytes a second. How large its bucket is
- * does not matter to us, but a second rate does. */
+/* Chaos Mesh counts in tc's units: "1mbps" is a million bytes a second. */
 static void write_rate(struct mesh *mesh, const struct node *part)
 {
     static const struct {
         const char *theirs, *ours;
     } units[] = {{"kbps", "KB/s"},   {"mbps", "MB/s"},   {"gbps", "GB/s"},  {"bps", "B/s"},
                  {"kbit", "kbit/s"}, {"mbit", "mbit/s"}, {"gbit", "gbit/s"}};
-    static const char *const keys[] = {"rate", "limit", "buffer", NULL};
+    static const char *const keys[] = {"rate", NULL};
     const char *rate = import_text(&mesh->import, part, "rate");
     import_keys(&mesh->import, part, keys);
     if (rate == NULL)
@@ -175,7 +211,7 @@ static void write_rate(struct mesh *mesh, const struct node *part)
     struct buf text cleanup(buf_deinit);
     buf_init(&text);
     for (size_t i = 0; i < array_len(units) && text.len == 0; i++) {
-        if (digits > 0 && strcmp(rate + digits, units[i].theirs) == 0)
+        if (digits > 0 && strcasecmp(rate + digits, units[i].theirs) == 0)
             buf_printf(&text, "%.*s%s%c", (int)digits, rate, units[i].ours, 0);
     }
     if (text.len == 0) {
@@ -215,16 +251,28 @@ void mesh_read_network(struct mesh *mesh)
     const char *action = import_text(&mesh->import, mesh->spec, "action");
     const struct node *external = node_find(mesh->spec, "externalTargets");
     import_keys(&mesh->import, mesh->spec, keys);
-    if (external != NULL)
-        reader_fail(&mesh->import.reader, external,
-                    "externalTargets are not supported: only the cluster's Regions are");
-    if (action == NULL)
+    if (action == NULL || (external != NULL && !reader_wants(&mesh->import.reader, external,
+                                                             NODE_LIST, "a list of hosts")))
         return;
-    if (strcmp(action, "partition") == 0) {
+    const struct node *target = node_find(mesh->spec, "target");
+    const struct node *hosts = external == NULL ? NULL : external->first;
+    bool partition = strcmp(action, "partition") == 0;
+    for (const struct node *at = hosts; at != NULL; at = at->next)
+        read_external(mesh, at, partition);
+    if ((target == NULL && hosts != NULL) || !find_links(mesh, target))
+        return;
+    if (partition) {
         static const struct link_fault silent = {"link.blackhole", {NULL}, {NULL}};
         write_links(mesh, &silent);
+        /* Without a target the pods lose everybody. One direction is enough to end TCP. */
+        for (uint32_t i = 0; target == NULL && i < mesh->sources.count; i++)
+            import_block_clients(&mesh->import, mesh->at_ns, mesh->for_ns, mesh->name,
+                                 mesh->sources.at[i]);
         return;
     }
+    if (target == NULL)
+        import_note(&mesh->import, node_find(mesh->spec, "action"),
+                    "only the links between Regions are hit, not the connections of clients");
     if (strcmp(action, "netem") == 0) {
         for (size_t i = 0; i < array_len(parts); i++)
             read_network_part(mesh, parts[i], true);

@@ -3,9 +3,6 @@
 
 #include "chaos/scenario/scenario.h"
 
-#include <errno.h>
-#include <stdio.h>
-
 #include "chaos/scenario/fields.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -58,7 +55,7 @@ bool scenario_read(struct scenario *scenario, const char *file, struct bytes tex
                    SCENARIO_FILE_MAX);
         return false;
     }
-    if (!document_parse(&scenario->arena, file, text, documents, &count, error)) {
+    if (!document_parse(&scenario->arena, file, text, 0, documents, &count, error)) {
         if (count == 0)
             return false;
         reader.errors = 1; /* told already; the rest of the file may hold more */
@@ -79,19 +76,7 @@ bool scenario_load(struct scenario *scenario, const char *path, struct buf *erro
 {
     struct buf text cleanup(buf_deinit);
     buf_init(&text);
-    FILE *file = fopen(path, "re");
-    if (file == NULL) {
-        buf_printf(error, "%s: cannot be read: %s\n", path, strerror(errno));
-        return false;
-    }
     /* One byte more than is good, so that scenario_read refuses what is too large. */
-    size_t len = fread(buf_reserve(&text, SCENARIO_FILE_MAX + 1), 1, SCENARIO_FILE_MAX + 1, file);
-    int failed = ferror(file) != 0 ? errno : 0;
-    fclose(file);
-    if (failed != 0) {
-        buf_printf(error, "%s: cannot be read: %s\n", path, strerror(failed));
-        return false;
-    }
-    text.len = len;
-    return scenario_read(scenario, path, buf_view(&text), error);
+    return document_read_file(path, SCENARIO_FILE_MAX + 1, &text, error) &&
+           scenario_read(scenario, path, buf_view(&text), error);
 }

@@ -139,9 +139,11 @@ bool value_signed(struct bytes text, int64_t *ret)
 
 bool value_bool(struct bytes text, bool *ret)
 {
-    if (!bytes_is(text, "true") && !bytes_is(text, "false"))
+    /* The spellings of YAML 1.2. */
+    bool yes = bytes_is(text, "true") || bytes_is(text, "True") || bytes_is(text, "TRUE");
+    if (!yes && !bytes_is(text, "false") && !bytes_is(text, "False") && !bytes_is(text, "FALSE"))
         return false;
-    *ret = bytes_is(text, "true");
+    *ret = yes;
     return true;
 }
 

@@ -22,7 +22,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     bool good = (data[0] & 1) != 0
                     ? scenario_import_fis("fuzz", text, &options, &to, &error)
                     : scenario_import_chaos_mesh("fuzz", text, &options, &to, &error);
-    check(good == (error.len == 0));
+    check(good || error.len > 0);
     check(good == (to.len > 0));
     buf_deinit(&to);
     buf_deinit(&error);

@@ -116,7 +116,9 @@ class Chaos(unittest.TestCase):
         for kind, sample in ("fis", "fis_pause.json"), ("chaos-mesh", "mesh.yaml"):
             path = os.path.join(ROOT, "tests", "scenario", sample)
             options = ["--map", "db-west=eu-west-1", "--stop-if", "error_rate: '>0.5 for 30s'"]
-            self.write(self.chaos("import", kind, path, *options)[0], kind + ".yaml")
+            text, notes = self.chaos("import", kind, path, *options)[:2]
+            self.assertIn(": note: ", notes)
+            self.write(text, kind + ".yaml")
             self.chaos("check", kind + ".yaml")
         errors = self.chaos("import", "fis", path, code=1)[1]
         self.assertIn("mesh.yaml:", errors)

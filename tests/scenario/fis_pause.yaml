@@ -11,7 +11,7 @@ phases:
   - name: experiment
     for: 8m
     faults:
-      - {at: 6m, for: 2m, do: link.blackhole, id: cut-east-1, from: "us-east-1", to: "eu-west-1", direction: "both"}
+      - {at: 6m, for: 2m, do: client.block, id: cut-east-1, region: "eu-west-1", how: "blackhole"}
       - {at: 1m, for: 5m, do: replication.pause, id: pause-2, region: "eu-west-1"}
       - {at: 0s, for: 1m, do: client.block, id: block-clients-3, region: "us-east-1", how: "blackhole"}
       - {at: 0s, for: 90s, do: api.throttle, id: throttle-4, region: "us-east-1", percent: "25", operations: [PutItem, UpdateItem]}

@@ -1,12 +1,12 @@
 apiVersion: chaos-mesh.org/v1alpha1
 kind: PodChaos
 metadata: {name: a}
-spec: {action: pod-kill, mode: one, selector: {namespaces: [us-east-1]}}
+spec: {action: pod-stop, mode: one, selector: {namespaces: [us-east-1]}}
 ---
 apiVersion: chaos-mesh.org/v1alpha1
 kind: NetworkChaos
 metadata: {name: b}
-spec: {action: corrupt, mode: all, selector: {namespaces: [us-east-1]}, corrupt: {corrupt: "40", correlation: "100"}}
+spec: {action: corrupt, mode: all, selector: {namespaces: [us-east-1]}, corrupt: {corrupt: "40", correlation: "101"}}
 ---
 apiVersion: chaos-mesh.org/v1alpha1
 kind: NetworkChaos
@@ -15,7 +15,7 @@ spec:
   action: delay
   mode: one
   selector: {namespaces: [us-east-1, eu-west-1]}
-  externalTargets: [example.com]
+  direction: out
   delay: {latency: 10ms, correlation: "25"}
 ---
 apiVersion: chaos-mesh.org/v1alpha1
@@ -24,7 +24,7 @@ metadata: {name: d}
 spec:
   mode: one
   selector: {namespaces: [somewhere]}
-  clockIds: [CLOCK_MONOTONIC]
+  clockIds: [CLOCK_MONOTONIC, CLOCK_REALTIME]
   timeOffset: 10 minutes
 ---
 apiVersion: chaos-mesh.org/v1alpha1
@@ -47,5 +47,5 @@ spec:
   errno: 13
 ---
 apiVersion: v1
-kind: Pod
+kind: PodChaos
 spec: {}

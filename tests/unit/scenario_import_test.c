@@ -54,7 +54,7 @@ static void import_sample(import_function *import, const char *name, const char 
     bool good = import(name, buf_view(&text), options, &to, &error);
     if (good != wanted)
         fail_msg("%s: %.*s", name, (int)error.len, (const char *)error.at);
-    assert_int_equal(good ? error.len : to.len, 0);
+    assert_int_equal(to.len > 0, good);
     snprintf(path, sizeof(path), "tests/scenario/%s", expected);
     compare(path, good ? &to : &error);
     buf_deinit(&text);
@@ -109,7 +109,7 @@ static void fis_times_follow_start_after(void **state)
             assert_int_equal(fault->at_ns, UINT64_C(60000000000));
             assert_int_equal(fault->for_ns, UINT64_C(300000000000));
             assert_int_equal(fault->region, 1);
-        } else if (fault->verb == VERB_LINK_BLACKHOLE) {
+        } else if (fault->verb == VERB_CLIENT_BLOCK && fault->region == 1) {
             assert_int_equal(fault->at_ns, UINT64_C(360000000000));
         } else if (fault->verb == VERB_API_ERROR) {
             assert_int_equal(fault->at_ns, UINT64_C(90000000000));
@@ -150,7 +150,7 @@ static void what_is_no_experiment(void **state)
            "\"parameters\": {\"duration\": \"PT1M\"}, \"targets\": {\"Tables\": \"t\"}}}, "
            "\"targets\": {\"t\": {\"resourceArns\": [\"arn:aws:dynamodb:sa-east-1:1:table/x\"]}}}",
            "its Region is none of the cluster's");
-    refuse(scenario_import_fis, "{\"actions\": &a {\"x\": *a}}", "anchors and aliases");
+    refuse(scenario_import_fis, "{\"actions\": &a {\"x\": *a}}", "nested too deeply");
     refuse(scenario_import_chaos_mesh, "kind: NetworkChaos", "the key 'apiVersion' is missing");
     refuse(scenario_import_chaos_mesh, "{}\n---\n{}", "the key 'kind' is missing");
     /* Beyond what a scenario bears, though each part is what the tool would take. */

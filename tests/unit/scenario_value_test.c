@@ -156,12 +156,21 @@ static void shares_and_frequencies(void **state)
     assert_false(value_number(bytes_text("1e400"), &value));
 }
 
+static void truths_are_spelled_as_in_yaml(void **state)
+{
+    (void)state;
+    bool value;
+    assert_true(value_bool(bytes_text("TRUE"), &value) && value);
+    assert_true(value_bool(bytes_text("False"), &value) && !value);
+    assert_false(value_bool(bytes_text("tRUE"), &value));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(times_are_exact),        cmocka_unit_test(times_agree_with_sums),
         cmocka_unit_test(offsets_have_signs),     cmocka_unit_test(sizes_and_rates),
-        cmocka_unit_test(shares_and_frequencies),
+        cmocka_unit_test(shares_and_frequencies), cmocka_unit_test(truths_are_spelled_as_in_yaml),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

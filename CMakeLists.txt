@@ -98,7 +98,7 @@ tm_library(outcome FILES chaos/run/outcome.c chaos/run/judge*.c chaos/run/measur
 tm_library(report DIRS chaos/report LINKS outcome journal PkgConfig::JANSSON PkgConfig::ZLIB m)
 tm_library(drive DIRS chaos/drive LINKS net check scenario PkgConfig::JANSSON m)
 tm_library(sim DIRS chaos/sim LINKS region_core witness check)
-tm_library(live DIRS chaos/live LINKS journal scenario net region_api PkgConfig::JANSSON PkgConfig::CYAML m)
+tm_library(live DIRS chaos/live LINKS journal scenario net region_api PkgConfig::JANSSON m)
 tm_library(inject DIRS chaos/inject LINKS live scenario outcome PkgConfig::JANSSON)
 include(chaos/live/console/console.cmake)
 tm_library(run DIRS chaos/run EXCEPT chaos/run/outcome.c chaos/run/judge.c chaos/run/judge_sentence.c

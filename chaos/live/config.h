@@ -69,6 +69,8 @@ void config_set_data(struct config *config, const char *text);
 
 /* Reads a file over what is there. False: `error` names file, line and field. */
 bool config_load(struct config *config, const char *path, struct buf *error);
+/* The same from the file's text. Each line of error is "path:line: key: reason". */
+bool config_read(struct config *config, const char *path, struct bytes text, struct buf *error);
 /* What no single value can tell: links name regions of the cluster, ports fit. */
 bool config_check(const struct config *config, struct buf *error);
 

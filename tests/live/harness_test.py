@@ -306,7 +306,7 @@ class Starting(unittest.TestCase):
         with tempfile.NamedTemporaryFile("w", suffix=".yaml") as config:
             config.write("port: 8000\nregion: [us-east-1]\n")
             config.flush()
-            self.refused(2, "line: 2", "--config", config.name)
+            self.refused(2, ":2: ", "--config", config.name)
         self.refused(1, "can't be made", "--data", "/proc/nothing/here")
 
     def test_ports_in_use_are_named(self):

@@ -68,6 +68,22 @@ static void a_whole_file_is_taken(void **state)
     buf_deinit(&error);
 }
 
+static void aliases_units_and_empty_files_are_taken(void **state)
+{
+    (void)state;
+    struct config config;
+    struct buf error = {0};
+    assert_true(load("links: [{from: &a us-east-1, to: eu-west-1, delay_ms: &far 070ms},\n"
+                     "        {from: eu-west-1, to: *a, delay_ms: *far}]\n",
+                     &config, &error));
+    assert_int_equal(config.links[1].delay_ms, 70);
+    assert_int_equal(config.links[1].to, config.links[0].from);
+    config_deinit(&config);
+    assert_true(load("# nothing\n", &config, &error));
+    config_deinit(&config);
+    buf_deinit(&error);
+}
+
 static void what_is_left_out_keeps_its_default(void **state)
 {
     (void)state;
@@ -125,14 +141,13 @@ static void bad_files_are_refused_by_line_and_field(void **state)
         const char *yaml;
         const char *told[2];
     } cases[] = {
-        {"port: 8000\nregion: [us-east-1]\n", {"region", "line: 2"}},
-        {"port: 8000\nlinks:\n  - {from: us-east-1, to: eu-west-1, delay: 4}\n",
-         {"delay", "line: 3"}},
+        {"port: 8000\nregion: [us-east-1]\n", {"region", ":2: "}},
+        {"port: 8000\nlinks:\n  - {from: us-east-1, to: eu-west-1, delay: 4}\n", {"delay", ":3: "}},
         {"links:\n  - {from: us-east-1, to: eu-west-1,\n     delay_ms: soon}\n",
-         {"delay_ms", "line: 3"}},
-        {"links:\n  - {to: eu-west-1}\n", {"from", "line: 2"}},
-        {"regions: us-east-1\n", {"regions", "line: 1"}},
-        {"regions: []\n", {"regions", "line: 1"}},
+         {"delay_ms", ":3: "}},
+        {"links:\n  - {to: eu-west-1}\n", {"from", ":2: "}},
+        {"regions: us-east-1\n", {"regions", ":1: "}},
+        {"regions: []\n", {"regions", ":1: "}},
         {"port: 70000\n", {"70000", ":1: port"}},
         {"regions: [us-east-1, us-east-1]\n", {"us-east-1", "twice"}},
         {"regions: [moon-north-1]\n", {"moon-north-1", "expected"}},
@@ -142,17 +157,17 @@ static void bad_files_are_refused_by_line_and_field(void **state)
         {"control: 127.0.0.1\n", {"127.0.0.1", "IP:PORT"}},
         {"log_level: loud\n", {"loud", "expected debug, info, warn or error"}},
         {"seed: -4\n", {"-4", "whole number"}},
-        {"witness: us-east-2\n", {"witness", "line: 1"}},
+        {"witness: us-east-2\n", {"witness", ":1: "}},
         {"witness: [us-east-1]\n", {"us-east-1", "under regions and under witness"}},
         {"port: 1\nwitness: [us-east-2, us-east-2]\n", {":2: witness", "twice"}},
         {"witness: [moon-north-1]\n", {":1: witness", "moon-north-1"}},
         {"mrsc: {conflict: maybe}\n", {":1: mrsc", "serialize"}},
         {"mrsc:\n  heartbeat_ms: 5\n",
-         {":1: mrsc", "mrsc.heartbeat-ms: expected a number from 10"}},
+         {":2: mrsc", "mrsc.heartbeat-ms: expected a number from 10"}},
         {"limits: partitions=8,\n", {":1: limits", "'partitions=8,' sets no limits"}},
         {"limits: Partitions=8\n", {":1: limits", "expected up to 64 of NAME=N"}},
-        {"mrsc:\n  patience: 5\n", {"patience", "line: 2"}},
-        {"mrsc:\n  retry_ms: soon\n", {"retry_ms", "line: 2"}},
+        {"mrsc:\n  patience: 5\n", {"patience", ":2: "}},
+        {"mrsc:\n  retry_ms: soon\n", {"retry_ms", ":2: "}},
         {"regions: [us-east-1]\nwitness: [us-west-2]\nport: 65533\nlinks:\n"
          "  - {from: us-west-2, to: sa-east-1}\n",
          {"sa-east-1", "no link"}},
@@ -160,6 +175,15 @@ static void bad_files_are_refused_by_line_and_field(void **state)
         {"port: 65534\n", {"65534", "room"}},
         {"links:\n  - {from: us-east-1, to: us-east-1}\n", {"us-east-1", "no link"}},
         {"links:\n  - {from: us-east-1, to: sa-east-1}\n", {"sa-east-1", "no link"}},
+        {"clock: wall\nport:0\nseed: 1\n", {":2: not YAML", "a space must follow the colon"}},
+        {"port:0\nseed: 1\n", {":1: not YAML", "a space must follow the colon"}},
+        {"mrsc:\n\tretry_ms: 50\n", {":2: not YAML", "tabs"}},
+        {"seed: 1\nport:\u00a00\nclock: wall\n", {":2: not YAML", "no-break space"}},
+        {"```yaml\nseed: 1\n```\n", {":1: not YAML", "Markdown"}},
+        {"seed: 1\ndata: \"x\nport: 1\n", {":2: not YAML", "quoted"}},
+        {"regions: [us-east-1\nport: 1\n", {":2: not YAML", "begins in line 1"}},
+        {"link:\n  - {}\n", {":1: link", "did you mean 'links'"}},
+        {"links: [{from: us-east-1, to: eu-west-1, delay_ms: 2s}]\n", {"delay_ms", "'2s'"}},
         {"port: [\n", {"tidemark-config", ""}},
         {"a: &a [*a, *a]\n", {"tidemark-config", ""}},
     };
@@ -228,6 +252,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_whole_file_is_taken),
+        cmocka_unit_test(aliases_units_and_empty_files_are_taken),
         cmocka_unit_test(what_is_left_out_keeps_its_default),
         cmocka_unit_test(witnesses_and_strong_tables),
         cmocka_unit_test(bad_files_are_refused_by_line_and_field),

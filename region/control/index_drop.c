@@ -9,6 +9,7 @@
 
 #include "region/control/index_life.h"
 #include "region/data/fetch.h"
+#include "region/data/index_delay.h"
 
 static read_rows take_page;
 static batch_done take_page_end, take_last_end;
@@ -104,7 +105,9 @@ static void take_page(struct region *region, const struct read *read, const stru
         return;
     }
     bool last = in->rows->count == 0;
-    if (last && drop->table->queue.first <= drop->delayed) {
+    const struct index_queue *queue = &drop->table->queue;
+    /* `delayed` may be the number of a void batch, which the queue never reaches. */
+    if (last && index_queue_used(queue) && queue->first <= drop->delayed) {
         pause(region, drop);
         return;
     }

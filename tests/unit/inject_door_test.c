@@ -8,9 +8,13 @@
 
 #include <cmocka.h>
 
+#include "chaos/journal/line.h"
+#include "chaos/journal/reader.h"
+#include "chaos/journal/writer.h"
 #include "chaos/live/control.h"
 #include "tests/lib/inject/grounds.h"
 #include "tests/lib/net_raw.h"
+#include "tests/lib/scratch.h"
 
 static struct grounds grounds;
 
@@ -161,6 +165,56 @@ static void an_answer_on_its_way_is_held(void **state)
     raw_close(raw);
 }
 
+static void note_outcome(void *to, const struct journal_row *row, const struct tail *tail)
+{
+    (void)tail;
+    buf_printf(to, "%s ", journal_outcome_words[row->outcome]);
+}
+
+static void note_gap(void *to, const struct journal_gap *gap)
+{
+    (void)to, (void)gap;
+}
+
+static bool journal_is(const char *path, const char *outcomes)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    return journal_read(path, &(struct journal_visitor){note_outcome, note_gap, NULL, &text},
+                        &text) &&
+           bytes_is(buf_view(&text), outcomes);
+}
+
+static void the_journal_tells_a_blocked_answer_from_a_blocked_request(void **state)
+{
+    (void)state;
+    struct buf error cleanup(buf_deinit) = {0};
+    struct site *site = &grounds.cluster.sites[0];
+    char path[] = "/tmp/tidemark-journal-XXXXXX";
+    assert_non_null(mkdtemp(path));
+    assert_true(
+        door_keep_journal(grounds.door, &(struct journal_config){path, 1 << 20, false}, &error));
+    for (uint64_t i = 0; i < 2; i++) {
+        const char *id = i == 0 ? "cut" : "hold";
+        assert_true(site_pause(site, &error));
+        struct raw *sent = put(visit(), "sent");
+        raw_until(&grounds.loop, door_recorded(grounds.door) == 2 * i + 1);
+        grounds_begin(&grounds, id);
+        struct raw *kept = put(visit(), "kept");
+        tcp_finish(&kept->tcp);
+        assert_false(served(kept));
+        assert_true(site_resume(site, &error));
+        raw_until(&grounds.loop, door_block_hits(grounds.door, site, id) == 2);
+        if (i == 1)
+            tcp_finish(&sent->tcp);
+        assert_false(served(sent));
+        grounds_undo(&grounds, id);
+        raw_close(sent);
+        raw_close(kept);
+    }
+    raw_until(&grounds.loop, journal_is(path, "not_done untold not_done untold "));
+    remove_directory(path);
+}
+
 static void a_client_that_has_stopped_sending_is_answered(void **state)
 {
     (void)state;
@@ -207,6 +261,7 @@ int main(void)
         cmocka_unit_test(old_and_new_clients_are_told_apart),
         cmocka_unit_test(a_held_request_is_dropped_with_its_client),
         cmocka_unit_test(an_answer_on_its_way_is_held),
+        cmocka_unit_test(the_journal_tells_a_blocked_answer_from_a_blocked_request),
         cmocka_unit_test(a_client_that_has_stopped_sending_is_answered),
         cmocka_unit_test(a_run_heals_errors_of_commands_and_refuses_a_wipe),
     };

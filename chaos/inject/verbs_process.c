@@ -165,7 +165,10 @@ static bool all_up(struct fault *fault)
         if (fault->down != 0) /* it had not died yet when the fault ended */
             meet_death(fault, place);
         place_start(place);
-        up = up && (place_running(place) || place->downs > 0 || place->pauses > 0);
+        /* A killed process counts as running until it has been reaped. */
+        bool dying = (fault->down & ~fault->seen_down & bit_of(place)) && place->site->end_expected;
+        bool serves = place_running(place) && !dying;
+        up = up && (serves || place->downs > 0 || place->pauses > 0);
     }
     return up;
 }

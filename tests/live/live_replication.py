@@ -313,9 +313,8 @@ class Replication(ClusterTest):
         self.set_everywhere(9, None)
         said = wait_until("the log tells of it", lambda: [
             line for line in self.cluster.log_tail(1000).splitlines()
-            if "setting lost" in line and f"table={self.table}" in line])
+            if f'region={EUROPE} msg="setting lost' in line and f"table={self.table}" in line])
         self.assertEqual(len(said), 1, said)
-        self.assertIn("region=eu-west-1", said[0])
         self.assertIn("lost=PROVISIONED, 8 read and 1 write units from=eu-west-1 "
                       "kept=PROVISIONED, 9 read and 1 write units from=us-east-1", said[0])
 

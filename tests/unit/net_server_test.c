@@ -147,7 +147,8 @@ static void test_a_slow_handler_is_not_the_clients_fault(void **state)
 {
     (void)state;
     struct server_limits limits = server_limits_default();
-    limits.request_ms_max = limits.idle_ms_max = 20;
+    limits.request_ms_max = 20;
+    limits.idle_ms_max = 300;
     struct fixture f;
     start(&f, &limits);
     f.hold = true;

@@ -154,6 +154,10 @@ static uint64_t member_bound(const struct member *member)
     uint64_t last = replica_last(member->replica);
     if (member_state(member) == MEMBER_AHEAD || acked(member) > last)
         return min_u64(member->hold, last);
+    /* A snapshot may have broken off with the stream. The member may then get older rows from
+     * another Region, and ask for the log before `hold`. */
+    if (member_state(member) == MEMBER_AWAY || member_state(member) == MEMBER_OFFERED)
+        return acked(member);
     return max_u64(member->hold, acked(member));
 }
 

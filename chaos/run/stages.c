@@ -383,6 +383,8 @@ static void tick_settle(struct run *run)
     }
     if (!there && now_ns - run->stage_ns < SETTLE_NS)
         return;
+    if (!there && is_exec(run))
+        run->outcome.converged_ns = 0; /* they may have been equal for a while before */
     if (!there)
         outcome_event(&run->outcome, now_ns, SCENARIO_REGION_NONE, "note",
                       "the Regions did not become equal within a minute");

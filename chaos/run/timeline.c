@@ -51,6 +51,8 @@ static void begin_fault(struct run *run, const struct scenario_fault *fault)
 {
     if (fault->verb == VERB_HEAL_ALL)
         note_heal(run);
+    else if (run->scenario->workload.kind == SCENARIO_EXEC)
+        run->outcome.converged_ns = 0;
     inject_begin(run->inject, fault);
 }
 
@@ -167,12 +169,23 @@ static void next_phase(struct run *run)
         stage_drain(run);
 }
 
+/* A program rests when it likes, so the Regions may become equal long before a phase ends. */
+static void watch_program_converge(struct run *run)
+{
+    struct outcome *outcome = &run->outcome;
+    if (outcome->healed_ns != 0 && outcome->converged_ns == 0 && !run->timeline.healing &&
+        inject_active(run->inject) == 0 && watch_converged(run->watch, outcome->healed_ns))
+        outcome->converged_ns = now_of(run);
+}
+
 void timeline_tick(struct run *run)
 {
     const struct scenario_phase *phase = phase_of(run);
     const struct scenario_until *until = &phase->until;
     uint64_t into_ns = now_of(run) - run->timeline.from_ns;
     int code;
+    if (run->scenario->workload.kind == SCENARIO_EXEC)
+        watch_program_converge(run);
     if (run->scenario->workload.kind == SCENARIO_EXEC && drive_exited(run->drive, &code) &&
         run->timeline.phase + 1 == run->scenario->phase_count && inject_active(run->inject) == 0 &&
         run->timeline.fault == phase->fault_count && !phase->has_until) {

@@ -20,10 +20,12 @@ def chaos(*words):
     return subprocess.run([TIDEMARK, "chaos", *words], capture_output=True, text=True, timeout=10 * DEADLINE)
 
 
-def play(program, expect, loss_s=3, **workload):
+def play(program, expect, loss_s=3, heal=False, **workload):
     """The run, its recheck and its result.json. The loss comes later if the machine was too slow for it."""
     deadline = time.monotonic() + (loss_s or DEADLINE)
     phase = {"name": "run", "for": "300s"}
+    if heal:
+        phase["do"] = "heal-all"
     if loss_s:
         phase["faults"] = [{"at": f"{loss_s}s", "for": "300ms", "do": "disk.wipe", "region": USA}]
     with tempfile.TemporaryDirectory(prefix="tidemark-tables-") as folder:
@@ -36,7 +38,7 @@ def play(program, expect, loss_s=3, **workload):
                                     **workload}}, file)
         run = chaos("run", path, "--out", out)
         if f"exit code {tables_program.LATE}" in run.stdout and 0 < loss_s < DEADLINE:
-            return play(program, expect, 2 * loss_s, **workload)
+            return play(program, expect, 2 * loss_s, heal, **workload)
         assert os.path.exists(os.path.join(out, "result.json")), run.stdout + run.stderr
         with open(os.path.join(out, "result.json")) as file:
             return run, chaos("recheck", out), json.load(file)
@@ -52,6 +54,7 @@ class Tables(unittest.TestCase):
                 "cleans": pool.submit(play, "cleans_up", {"converged": True}, tables=["orders", "scratch"]),
                 "alone": pool.submit(play, "no_replica", {"converged": True}),
                 "plain": pool.submit(play, "plain_beside_global", {"converged": True}, 0),
+                "rests": pool.submit(play, "rests", {"converged": True}, 0, heal=True),
                 "typo": pool.submit(play, "plain_beside_global", {"rpo_count": 0}, 0, tables=["ordres"]),
             }
 
@@ -83,6 +86,11 @@ class Tables(unittest.TestCase):
     def test_replica_removed_and_name_taken(self):
         self.judged("changes", 0, "RPO 17 writes: table former has no replica outside us-east-1 (10 writes)",
                     "table orders (us-east-1) does not replicate")
+
+    def test_regions_are_equal_while_the_program_rests(self):
+        self.judged("rests", 0, "all Regions equal")
+        _, _, result = self.runs["rests"].result()
+        self.assertLess(result["convergence"]["converged_ns"], result["phases"][0]["to_ns"])
 
     def test_table_that_the_program_never_made(self):
         self.judged("typo", 3, "workload.tables: the program made no table 'ordres'; it made ", "RPO unknown")

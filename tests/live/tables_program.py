@@ -90,6 +90,11 @@ def plain_beside_global():
     create(EUROPE, "sessions", 3)
 
 
+def rests():
+    create_global("orders", 10)
+    time.sleep(4)  # the harness looks at the Regions 40 times meanwhile
+
+
 def cleans_up():
     create_global("orders", 30)
     create(USA, "scratch", 5)

@@ -125,6 +125,7 @@ static const struct line_field table_fields[] = {
     {OF(outcome_table, fate), .type = LINE_NAME, .names = fates, .required = true},
     {OF(outcome_table, regions), .type = LINE_REGIONS},
     {OF(outcome_table, missing), .type = LINE_REGIONS},
+    {OF(outcome_table, stranded_count), .type = LINE_U64},
     {OF(outcome_table, lost_count), .type = LINE_U64, .none = UINT64_MAX},
 };
 

@@ -180,6 +180,8 @@ static void hear_table(struct census *census, const struct census_answer *answer
     copy->answer = census->answers;
     copy->last_ns = answer->asked_ns;
     read_copy(census, shown, copy);
+    if (state == CENSUS_HELD && !copy->deleting)
+        copy->serving_ns = answer->asked_ns;
     uint64_t dead = census_holders(table, answer->dead);
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
         if (!(dead >> i & 1))

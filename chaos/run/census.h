@@ -53,6 +53,7 @@ struct census_copy {
     uint64_t answer;       /* number of the last answer that named it */
     uint64_t first_ns;     /* when its first answer was asked for */
     uint64_t last_ns;      /* when its last answer was asked for */
+    uint64_t serving_ns;   /* likewise, of the last answer in which it was not being deleted */
     uint64_t replicas;     /* the other Regions that it names, but for those that are leaving */
     uint64_t others_heard; /* the Regions whose answers are in `others_knew` */
     bool deleting;

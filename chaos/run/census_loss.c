@@ -166,6 +166,46 @@ uint64_t census_count_lost(const struct census *census, uint64_t living, struct 
     return lost;
 }
 
+/* ---- Replicas that were removed ---- */
+
+/* Whether `heir` served the table after `removed` had gone, and its last numbers are known. */
+static bool outlived(const struct census_copy *heir, const struct census_copy *removed)
+{
+    return heir != NULL && heir->log_count == removed->log_count &&
+           (heir->state == CENSUS_HELD ||
+            (heir->state == CENSUS_REMOVED && heir->serving_ns > removed->last_ns));
+}
+
+/* The removed copy's own writes to a partition that the best heir lacks. Without an heir the whole
+ * table was deleted. */
+static uint64_t stranded_in(const struct census_table *table, const struct census_copy *removed,
+                            uint16_t origin, uint32_t partition)
+{
+    const struct census_log *log = &removed->logs[partition];
+    uint64_t had = count_in(&log->known, origin, log->epoch), least = UINT64_MAX;
+    for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX && had > 0; i++) {
+        if (!outlived(table->copies[i], removed))
+            continue;
+        const struct vv *known = &table->copies[i]->logs[partition].known;
+        if (vv_knows(known, origin, version_epoch_base(log->epoch) + had))
+            return 0;
+        uint64_t lacks = had - count_in(known, origin, log->epoch);
+        least = lacks < least ? lacks : least;
+    }
+    return least == UINT64_MAX ? 0 : least;
+}
+
+static uint64_t count_stranded(const struct census *census, const struct census_table *table)
+{
+    const struct scenario_cluster *cluster = &census->scenario->cluster;
+    uint64_t count = 0;
+    for (uint8_t i = 0; i < cluster->data_count; i++)
+        for (const struct census_copy *copy = table->copies[i]; copy != NULL; copy = copy->before)
+            for (uint32_t j = 0; copy->state == CENSUS_REMOVED && j < copy->log_count; j++)
+                count += stranded_in(table, copy, cluster->region[i].id, j);
+    return count;
+}
+
 /* ---- Tables ---- */
 
 /* How a table that no living Region holds has ended in one Region. */
@@ -234,6 +274,7 @@ void census_conclude(const struct census *census, uint64_t living, struct outcom
         to->id = outcome_text(outcome, "%s", table->id);
         to->name = outcome_text(outcome, "%s", table->name);
         to->lost_count = census->disk_read && tally.why == NULL ? tally.lost : UINT64_MAX;
+        to->stranded_count = count_stranded(census, table);
         to->regions = census_members(census, table, living);
         to->missing = to->regions & ~census_holders(table, living);
         if (to->regions == 0)

@@ -5,6 +5,8 @@
 
 #include "chaos/run/judge.h"
 
+#include <inttypes.h>
+
 #include "chaos/run/measure.h"
 #include "conflict/base/check.h"
 
@@ -21,6 +23,11 @@ static void judge_table(struct outcome *outcome, const struct outcome_table *tab
 {
     const char *name = outcome_table_text(outcome, table);
     const char *regions = outcome_regions_text(outcome, table->regions);
+    if (table->stranded_count > 0)
+        verdict_worsen(verdict, VERDICT_UNKNOWN,
+                       "table %s: a replica was removed with %" PRIu64
+                       " write%s that it had not handed over",
+                       name, table->stranded_count, plural(table->stranded_count));
     switch ((enum outcome_fate)table->fate) {
     case OUTCOME_TABLE_KEPT:
         if (table->missing != 0)

@@ -162,7 +162,8 @@ static bool rpo_of_all(const struct outcome *outcome, enum scenario_metric metri
 static bool tables_known(const struct outcome *outcome)
 {
     for (uint32_t i = 0; i < outcome->table_count; i++)
-        if (outcome->tables[i].fate == OUTCOME_TABLE_UNEXPLAINED)
+        if (outcome->tables[i].fate == OUTCOME_TABLE_UNEXPLAINED ||
+            outcome->tables[i].stranded_count > 0)
             return false;
     return outcome->tables_unmet == NULL;
 }

@@ -86,10 +86,11 @@ enum outcome_fate {
 enum { OUTCOME_TABLES_MAX = UINT16_MAX };
 struct outcome_table {
     const char *id, *name;
-    uint8_t fate;        /* enum outcome_fate */
-    uint64_t regions;    /* bits. KEPT: those that must have it; else those that lost it */
-    uint64_t missing;    /* bits. KEPT: those that must have it and do not */
-    uint64_t lost_count; /* its share of region_rpo_count; UINT64_MAX: not counted */
+    uint8_t fate;            /* enum outcome_fate */
+    uint64_t regions;        /* bits. KEPT: those that must have it; else those that lost it */
+    uint64_t missing;        /* bits. KEPT: those that must have it and do not */
+    uint64_t lost_count;     /* its share of region_rpo_count; UINT64_MAX: not counted */
+    uint64_t stranded_count; /* writes of removed replicas that no remaining replica's log has */
 };
 
 /* What the Regions said of themselves, every 100 ms. */

@@ -116,6 +116,31 @@ static void test_last_answer_of_the_survivor(void **state)
     }
 }
 
+static void test_replica_removed_with_its_writes(void **state)
+{
+    static const struct {
+        int handed_over;
+        bool outlived, deleted;
+        const char *part;
+    } cases[] = {{10, true, false, NULL},
+                 {4, false, true, NULL},
+                 {4, true, false, "removed with 6 writes that it had not handed over"},
+                 {4, true, true, "RPO unknown"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct story story;
+        struct shown other = {.count = cases[i].handed_over, .alone = true};
+        begin_global(&story, 4);
+        hear(&story, HOME, (struct shown){.count = 10, .removed = true});
+        if (cases[i].outlived)
+            hear(&story, OTHER, other);
+        other.removed = cases[i].deleted;
+        hear(&story, OTHER, other);
+        end(&story, cases[i].part ? OUTCOME_UNKNOWN : OUTCOME_PASS,
+            cases[i].part ? cases[i].part : "RPO 0");
+    }
+}
+
 static void test_numbers_given_twice(void **state)
 {
     (void)state;
@@ -213,6 +238,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_last_answer_of_the_survivor),
+        cmocka_unit_test(test_replica_removed_with_its_writes),
         cmocka_unit_test(test_numbers_given_twice),
         cmocka_unit_test(test_back_before_any_answer),
         cmocka_unit_test(test_created_or_deleted_just_before_the_loss),

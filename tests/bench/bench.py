@@ -20,6 +20,8 @@ million items, which takes a quarter of an hour and 2 GB of disk.
 `reset` (reset.py) times `tidemark reset` beside a fresh `up`.
 `capacity` (capacity.py) measures the units a second that a throttled table serves.
 `tls` (peer_tls.py) compares the processor time of replication with and without mutual TLS.
+`cost` (cost.py) compares processor time: GetItem with nginx, and a strong write with a plain one. With `--beside` it
+also compares costs, p99 latencies, idle Regions and single writers with that build. Its parts can be chosen alone.
 With `--judge` the exit status is 1 when a target is missed.
 
     tests/bench/bench.py [--seconds N] [--runs N] [--only PART,...] [--profile] [--judge]
@@ -43,6 +45,7 @@ from collections.abc import Callable, Iterator
 import capacity
 import catch_up
 import compare
+import cost
 import door
 import growth
 import homes
@@ -51,11 +54,11 @@ import on_demand
 import peer_tls
 import reset
 from load import (SERVER_CORE, WORK, DiskCluster, Load, PinnedCluster, Verdict, fill, filled_region, h2load, lags,
-                  pinned, processor_seconds, run, show, wrk, wrk_command, wrk_load)
+                  leader, nginx, pinned, processor_seconds, run, show, wrk, wrk_command, wrk_load)
 from cluster import BUILD, EUROPE, REGIONS, USA, Client, Cluster, free_ports, wait_until
 
 DYNALITE_VERSION = "4.0.0"
-RUNS, TURNS = 3, 9
+RUNS, TURNS, SECONDS = 3, 9, 5
 Server = tuple[int, int]  # port and process
 
 
@@ -116,23 +119,6 @@ class Bench:
     # ---- one Region beside the others
 
     @contextlib.contextmanager
-    def nginx(self) -> Iterator[Server]:
-        port = free_ports(1)
-        configuration = os.path.join(WORK, "nginx.conf")
-        with open(configuration, "w", encoding="ascii") as file:
-            file.write(f"""daemon off; master_process off; pid {WORK}/nginx.pid; error_log {WORK}/nginx.log;
-                events {{ worker_connections 1024; }}
-                http {{ access_log off; keepalive_requests 100000000; client_body_temp_path {WORK}/body;
-                server {{ listen 127.0.0.1:{port}; location / {{ return 200 "{'x' * 200}"; }} }} }}""")
-        with subprocess.Popen(pinned(SERVER_CORE, "nginx", "-p", WORK, "-c", configuration),
-                              stderr=subprocess.DEVNULL) as server:
-            try:
-                wait_until("nginx serves", lambda: Client(USA, port).http("GET", "/")[0] == 200)
-                yield port, server.pid
-            finally:
-                server.terminate()
-
-    @contextlib.contextmanager
     def dynalite(self) -> Iterator[Server]:
         if not os.path.isdir(f"{WORK}/dynalite/node_modules/dynalite"):
             os.makedirs(f"{WORK}/dynalite", exist_ok=True)
@@ -157,7 +143,7 @@ class Bench:
         all_of_it = ["get", "put", "update", "query"]
         with contextlib.ExitStack() as stack:
             servers: dict[str, tuple[Server, list[str]]] = {
-                "nginx": (stack.enter_context(self.nginx()), ["get"]),
+                "nginx": (stack.enter_context(nginx()), ["get"]),
                 "dynalite": (stack.enter_context(self.dynalite()), all_of_it),
                 "os": (stack.enter_context(filled_region("os")), [*all_of_it, "HTTP/1.1", "HTTP/2"]),
                 "fsync": (stack.enter_context(filled_region("fsync")), ["put", "update"])}
@@ -240,7 +226,7 @@ class Bench:
             with DiskCluster(REGIONS, durability) as cluster:
                 cluster.make_strong("bench", sort=True)
                 rows = []
-                for name, origins in (("from the leader's Region", [self.leader(cluster)]),
+                for name, origins in (("from the leader's Region", [leader(cluster)]),
                                       ("spread over the three", list(REGIONS))):
                     runs = [self.strong_run(cluster, origins, connections, seconds)
                             for _ in range(self.options.runs or RUNS)]
@@ -252,11 +238,6 @@ class Bench:
                     self.strong_profile(cluster, name, origins, connections)
             verdicts += show(rows)
         return verdicts
-
-    @staticmethod
-    def leader(cluster: Cluster) -> str:
-        leads = [g["leader"] for g in cluster.status()["groups"] if g["table"] == "bench"]
-        return max(REGIONS, key=leads.count)
 
     @staticmethod
     def strong_start(cluster: Cluster, origins: list[str], connections: int,
@@ -287,8 +268,8 @@ class Bench:
         if not self.options.profile or not shutil.which("perf"):
             return
         load = self.strong_start(cluster, origins, connections, self.options.seconds)
-        leader = self.leader(cluster)
-        self.perf(f"the leader, {leader}, writes {name}", cluster.pid(leader),
+        leading = leader(cluster)
+        self.perf(f"the leader, {leading}, writes {name}", cluster.pid(leading),
                   lambda: [process.communicate() for process in load])
 
     # ---- costs beside each other
@@ -326,14 +307,22 @@ class Bench:
     def beside(self) -> list[Verdict]:
         return compare.beside(self.options.beside, self.options.runs or TURNS, self.options.seconds)
 
+    def run_part(self, part: str) -> list[Verdict]:
+        if part in COST_PARTS:
+            return cost.cost(part, self.options.beside, self.options.runs or RUNS, self.options.cost_seconds)
+        verdicts: list[Verdict] = getattr(self, part)()
+        return verdicts
 
+
+COST_PARTS = ("cost", *cost.PARTS)
 PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "door", "homes", "demand", "reset",
-         "metrics", "capacity", "tls")
+         "metrics", "capacity", "tls", *COST_PARTS)
 
 
 def read_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
-    parser.add_argument("--seconds", type=int, default=5, help="how long each run takes")
+    parser.add_argument("--seconds", type=int,
+                        help=f"how long each run takes; by default {SECONDS}, and {cost.SECONDS} for cost")
     parser.add_argument("--runs", type=int, help=f"how many of each; by default {RUNS}, and {TURNS} for features, "
                         "demand, tls and --beside")
     parser.add_argument("--only", help=f"parts, with commas between them: {', '.join(PARTS)}")
@@ -343,6 +332,7 @@ def read_options() -> argparse.Namespace:
     parser.add_argument("--profile", action="store_true", help="show where the time goes, by perf")
     parser.add_argument("--judge", action="store_true", help="exit with status 1 when a target is not met")
     options = parser.parse_args()
+    options.seconds, options.cost_seconds = options.seconds or SECONDS, options.seconds or cost.SECONDS
     options.parts = options.only.split(",") if options.only else [] if options.beside else ["single", "replication"]
     unknown = [part for part in options.parts if part not in PARTS]
     if unknown:
@@ -350,7 +340,8 @@ def read_options() -> argparse.Namespace:
     if "catchup" in options.parts and not options.beside:
         parser.error("--only catchup needs --beside BUILD")
     if options.beside:
-        options.parts.append("beside")
+        if not set(COST_PARTS) & set(options.parts):  # they compare the builds themselves
+            options.parts.append("beside")
         if not os.access(os.path.join(options.beside, "tidemark"), os.X_OK):
             parser.error(f"--beside: there is no program {options.beside}/tidemark")
     return options
@@ -362,11 +353,12 @@ def main() -> None:
     os.makedirs(WORK, exist_ok=True)
     tools = ["wrk", "taskset"] + (["h2load", "nginx", "npm"] if "single" in options.parts else [])
     tools += ["valgrind"] if {"door", "homes", "metrics"} & set(options.parts) else []
+    tools += ["nginx"] if {"cost", "cost-plain"} & set(options.parts) else []
     missing = [tool for tool in tools if not shutil.which(tool)]
     if missing or not os.access(f"{BUILD}/tidemark", os.X_OK):
         sys.exit(f"Missing: {', '.join(missing) or 'a release build'}. apt-get install wrk nghttp2-client "
                  "nginx-light util-linux nodejs npm valgrind; ./up builds.")
-    verdicts = [verdict for part in options.parts for verdict in getattr(Bench(options), part)()]
+    verdicts = [verdict for part in options.parts for verdict in Bench(options).run_part(part)]
     below = [verdict.name for verdict in verdicts if not verdict.met]
     if below and options.judge:
         sys.exit(f"Targets not met: {'; '.join(below)}")

@@ -2,6 +2,7 @@
 """What the benchmarks share: clusters on one core, load by wrk and h2load on the other, and figures with targets."""
 
 import contextlib
+import ctypes
 import dataclasses
 import json
 import os
@@ -9,12 +10,14 @@ import re
 import subprocess
 import sys
 import tempfile
+import time
 from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(os.path.dirname(HERE), "live"))
-from cluster import ROOT, USA, Client, Cluster, authorization, children_of, item  # noqa: E402
+from cluster import (REGIONS, ROOT, USA, Client, Cluster, authorization, children_of, free_ports, item,  # noqa: E402
+                     wait_until)
 
 WORK = os.path.join(ROOT, "build", "bench")
 KEYS, CONNECTIONS = 10_000, 32
@@ -100,9 +103,12 @@ def h2load(port: int, seconds: int, *protocol: str) -> Load:
 
 
 def processor_seconds(pid: int) -> float:
-    with open(f"/proc/{pid}/stat", encoding="ascii", errors="replace") as stat:
-        fields = stat.read().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    """User and kernel time of all threads, those that have ended too. The kernel counts it in nanoseconds."""
+    clock = ctypes.c_int()
+    error = ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock))
+    if error:
+        raise OSError(error, os.strerror(error))
+    return time.clock_gettime(clock.value)
 
 
 class DiskCluster(Cluster):
@@ -153,3 +159,28 @@ def filled_region(durability: str, build: str | None = None) -> Iterator[tuple[i
         client.create("bench", sort=True)
         fill(client)
         yield cluster.port(USA), cluster.pid(USA)
+
+
+def leader(cluster: Cluster) -> str:
+    """The Region that leads most groups of the strong table `bench`."""
+    leads = [g["leader"] for g in cluster.status()["groups"] if g["table"] == "bench"]
+    return max(REGIONS, key=leads.count)
+
+
+@contextlib.contextmanager
+def nginx() -> Iterator[tuple[int, int]]:
+    """nginx on the server's core, with a static answer of 200 bytes: its port and its process."""
+    port = free_ports(1)
+    configuration = os.path.join(WORK, "nginx.conf")
+    with open(configuration, "w", encoding="ascii") as file:
+        file.write(f"""daemon off; master_process off; pid {WORK}/nginx.pid; error_log {WORK}/nginx.log;
+            events {{ worker_connections 1024; }}
+            http {{ access_log off; keepalive_requests 100000000; client_body_temp_path {WORK}/body;
+            server {{ listen 127.0.0.1:{port}; location / {{ return 200 "{'x' * 200}"; }} }} }}""")
+    with subprocess.Popen(pinned(SERVER_CORE, "nginx", "-p", WORK, "-c", configuration),
+                          stderr=subprocess.DEVNULL) as server:
+        try:
+            wait_until("nginx serves", lambda: Client(USA, port).http("GET", "/")[0] == 200)
+            yield port, server.pid
+        finally:
+            server.terminate()

@@ -51,6 +51,8 @@ enum option_key {
     KEY_JOURNAL,
     KEY_AUTH,
     KEY_S3,
+    KEY_STORE,
+    KEY_STORE_NAME,
     KEY_ALLOW_HOST,
     KEY_TLS,
     KEY_PEER_TLS,
@@ -83,6 +85,8 @@ struct arguments {
     const char *error, *operations, *percent;
     const char *reason, *index, *key, *capacity;
     const char *auth, *transitions, *s3;
+    json_t *store;
+    const char *store_name;
     char *allow_host;
     const char *tls;
     bool peer_tls;
@@ -139,6 +143,12 @@ static const struct argp_option options[] = {
      "The address of the front door and the regions (default: 127.0.0.1)", HELP_UP},
     {"data", KEY_DATA, "DIR", 0,
      "Keep the data here (default: a temporary directory, removed at the end)", HELP_UP},
+    {"store", KEY_STORE, "[REGION=]URL", 0,
+     "Keep the rows of all regions, or of this one, in PostgreSQL: postgresql://USER@HOST/DATABASE "
+     "without a password; repeatable (default: LevelDB in --data)",
+     HELP_UP},
+    {"store-name", KEY_STORE_NAME, "NAME", 0,
+     "With --store: a region's schema is NAME_us_east_1 (default: tidemark)", HELP_UP},
     {"s3", KEY_S3, "DIR", 0, "Stands for S3, with a folder for each bucket (default: DATA/s3)",
      HELP_UP},
     {"durability", KEY_DURABILITY, "fsync|os", 0,
@@ -217,6 +227,8 @@ static const struct option_slot slots[] = {
     TRUTH(KEY_ONLY_REGIONS, only_regions),
     TEXT(KEY_PORT, port),
     TEXT(KEY_DATA, data),
+    {KEY_STORE, OPTION_URLS, .offset = offsetof(struct arguments, store)},
+    TEXT(KEY_STORE_NAME, store_name),
     TEXT(KEY_S3, s3),
     TEXT(KEY_WITNESS, witness),
     TEXT(KEY_DURABILITY, durability),
@@ -307,6 +319,7 @@ static bool configure(struct config *config, struct arguments *arguments, struct
         {KEY_CONTROL, arguments->control, set_control},
         {KEY_ALLOW_HOST, arguments->allow_host, config_set_allow_host},
         {KEY_TLS, arguments->tls, config_set_tls},
+        {KEY_STORE_NAME, arguments->store_name, config_set_store_name},
         {KEY_S3, arguments->s3, config_set_s3},
         {KEY_LISTEN, arguments->listen, config_set_listen},
         {KEY_DURABILITY, arguments->durability, config_set_durability},
@@ -336,7 +349,8 @@ static bool configure(struct config *config, struct arguments *arguments, struct
     config->peer_tls |= arguments->peer_tls;
     sources_override(&config->sources, &arguments->sources);
     config->discard_damaged_store = arguments->discard;
-    return config_check(config, error) && config_load_users(config, error);
+    return config_set_stores(config, arguments->store, error) && config_check(config, error) &&
+           config_load_users(config, error);
 }
 
 static int run_up(struct arguments *arguments, const struct option_words *words)
@@ -385,6 +399,7 @@ static void take_help(int argc, char **argv)
 static void arguments_deinit(struct arguments *arguments)
 {
     free(arguments->allow_host);
+    json_decref(arguments->store);
     sources_deinit(&arguments->sources);
 }
 

@@ -24,7 +24,7 @@
 #include "conflict/base/plant.h"
 
 enum { STOP_GRACE_MS = 5000, VARIABLES_MAX = 8 };
-enum { KEPT_MAX = 5 + SETTING_COUNT + CLUSTER_TLS_ARGUMENTS_MAX };
+enum { KEPT_MAX = 5 + SETTING_COUNT + CLUSTER_TLS_ARGUMENTS_MAX + SITE_STORE_ARGUMENTS_MAX };
 
 /* ---- Processes ---- */
 
@@ -68,11 +68,13 @@ static void on_exited(void *context, int code, int signal)
     }
 }
 
-/* Arguments for what a Region forgets with its process: its certificates, how its clock is off, its
- * settings, and its users. They are the caller's to free. Returns how many there are. */
+/* Arguments for what a Region forgets with its process: its certificates, its store, how its clock
+ * is off, its settings, and its users. They are the caller's to free. Returns how many there are.
+ */
 static size_t kept_arguments(const struct site *site, char *ret[KEPT_MAX])
 {
     size_t count = cluster_tls_arguments(&site->cluster->tls, site->region, ret);
+    count += site_store_arguments(site, ret + count);
     if (site->clock.offset_ms != 0 || site->clock.rate_ppm != 0) {
         int64_t ahead_ms = clock_ahead_ms(&site->clock, uv_hrtime());
         ret[count++] = text_new("--clock-offset-ms=%lld", (long long)ahead_ms);
@@ -375,6 +377,9 @@ bool cluster_init(struct cluster *cluster, struct loop *loop, const struct confi
 
 bool cluster_start(struct cluster *cluster, struct buf *error)
 {
+    for (uint32_t i = 0; i < cluster->site_count; i++)
+        if (!site_store_check_directory(&cluster->sites[i], error))
+            return false;
     for (uint32_t i = 0; i < cluster->site_count; i++) {
         if (!cluster_tls_add_region(&cluster->tls, cluster->sites[i].region, error))
             return false;

@@ -22,6 +22,7 @@
 #include "chaos/live/process.h"
 #include "chaos/live/proxy.h"
 #include "chaos/live/setting.h"
+#include "chaos/live/site_store.h"
 #include "conflict/base/list.h"
 #include "net/client.h"
 #include "net/loop.h"
@@ -69,6 +70,7 @@ struct site {
         bool telling;
         struct list waits;
     } api;
+    struct site_store store;
     struct site_service service;
     struct site_arrival arrival;
     struct forgetting *forgetting; /* forget_api.c; NULL: none is under way */

@@ -48,6 +48,7 @@ static void renew_site(struct site *site)
                            .peer_hold_fd = site->peer_hold_fd,
                            .state = SITE_DEAD,
                            .discard_damaged = site->cluster->config->discard_damaged_store,
+                           .store = site->store,
                            .door = site->door,
                            .admin = site->admin};
     memcpy(renewed.dial, site->dial, sizeof(renewed.dial));

@@ -62,6 +62,8 @@ void config_deinit(struct config *config)
     free(config->tls);
     free(config->links);
     free(config->auth);
+    free(config->store.name);
+    config_clear_store_urls(config);
     buf_deinit(&config->users);
     json_decref(config->homes);
     sources_deinit(&config->sources);
@@ -462,7 +464,7 @@ static bool check_homes(const struct config *config, struct buf *error)
 
 bool config_check(const struct config *config, struct buf *error)
 {
-    if (!check_homes(config, error))
+    if (!check_homes(config, error) || !config_check_store(config, error))
         return false;
     uint32_t count = config->region_count + config->witness_count;
     if (config->port != 0 && config->port + count > 65535) {

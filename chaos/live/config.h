@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "chaos/live/config_store.h"
 #include "chaos/tables/sources.h"
 #include "conflict/base/bytes.h"
 #include "conflict/region_id.h"
@@ -60,6 +61,7 @@ struct config {
     } mrsc[STRONG_LIMIT_COUNT];
     bool mrsc_serialize;        /* mrsc.conflict */
     bool discard_damaged_store; /* at the first start of each region */
+    struct config_store store;
     struct link_config *links;
     uint32_t link_count;
     json_t *homes; /* rule sets by table (homes_file.h); owned; NULL: none */

@@ -214,6 +214,27 @@ static void read_parameters(struct config_reader *file, const struct node *map)
     }
 }
 
+/* A mistake in a key is told at the mapping, because the path of the key itself would quote it. */
+static void read_store(struct config_reader *file, const struct node *node)
+{
+    config_clear_store_urls(file->config);
+    if (node->kind == NODE_SCALAR) {
+        if (!config_add_store(file->config, node->text, &file->reason))
+            tell_reason(file, node);
+        return;
+    }
+    if (!reader_wants(&file->reader, node, NODE_MAP, "a URL, or lines such as 'us-east-1: URL'"))
+        return;
+    for (const struct node *at = node->first; at != NULL; at = at->next) {
+        uint16_t region;
+        if (!config_find_store_region(bytes_text(at->key), &region, &file->reason))
+            tell_reason(file, node);
+        else if (wants_text(file, at) &&
+                 !config_add_store_url(file->config, region, at->text, &file->reason))
+            tell_reason(file, at);
+    }
+}
+
 static void read_settings(struct config_reader *file, const struct node *map)
 {
     static const struct {
@@ -227,6 +248,8 @@ static void read_settings(struct config_reader *file, const struct node *map)
         {"control", config_set_control, NULL},
         {"listen", config_set_listen, NULL},
         {"data", NULL, read_data},
+        {"store", NULL, read_store},
+        {"store_name", config_set_store_name, NULL},
         {"s3", config_set_s3, NULL},
         {"durability", config_set_durability, NULL},
         {"clock", config_set_clock, NULL},

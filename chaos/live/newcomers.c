@@ -198,7 +198,8 @@ struct site *cluster_add_region(struct cluster *cluster, uint16_t region, struct
         return site;
     site = cluster_append_site(cluster, region, false);
     if (!hold_port(site, error) || !cluster_link_sites(cluster, site->index, error) ||
-        !make_directory(site, error) || !cluster_tls_add_region(&cluster->tls, region, error) ||
+        !make_directory(site, error) || !site_store_check_directory(site, error) ||
+        !cluster_tls_add_region(&cluster->tls, region, error) ||
         !save_with(&cluster->newcomers, site->name, error)) {
         cluster_drop_site(cluster);
         return NULL;

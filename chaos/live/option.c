@@ -119,6 +119,7 @@ static void take(const struct parsing *parsing, const struct option_slot *slot, 
         append((void *)place, value);
         return;
     case OPTION_ARRAY:
+    case OPTION_URLS:
         option_append((void *)place, value, strlen(value));
         return;
     case OPTION_CALL:

@@ -20,6 +20,7 @@ enum option_kind {
     OPTION_NUMBER, /* uint64_t */
     OPTION_LIST,   /* char *, owned: the values of a repeated option, with commas between them */
     OPTION_ARRAY,  /* json_t *, owned: an array of the values of a repeated option */
+    OPTION_URLS,   /* the same, for values that are URLs and may hold commas */
     OPTION_CALL
 };
 

@@ -3,6 +3,7 @@
 #include "chaos/live/variables.h"
 
 #include <ctype.h>
+#include <string.h>
 #include <strings.h>
 #include <unistd.h>
 
@@ -35,13 +36,14 @@ static const struct option_slot *find_slot(const struct option_command *command,
 }
 
 /* Commas separate the values. In a list of NAME=VALUE, a part without = belongs to the value
- * before it. */
-static void split(json_t **array, const char *list)
+ * before it. So does a part without :// in a list of URLs. */
+static void split(json_t **array, const char *list, bool urls)
 {
     bool pairs = list[strcspn(list, ",=")] == '=';
+    const char *mark = urls ? "://" : pairs ? "=" : "";
     for (const char *begin = list, *at = list;; at++) {
         at += strcspn(at, ",");
-        if (*at != 0 && pairs && at[1 + strcspn(at + 1, ",=")] != '=')
+        if (*at != 0 && memmem(at + 1, strcspn(at + 1, ","), mark, strlen(mark)) == NULL)
             continue;
         option_append(array, begin, (size_t)(at - begin));
         if (*at == 0)
@@ -58,9 +60,9 @@ static bool fill(enum option_kind kind, void *place, char *value)
         *given = *given || strcmp(value, "1") == 0 || strcasecmp(value, "true") == 0;
         return *given || strcmp(value, "0") == 0 || strcasecmp(value, "false") == 0;
     }
-    if (kind == OPTION_ARRAY) {
+    if (kind == OPTION_ARRAY || kind == OPTION_URLS) {
         if (*(json_t **)place == NULL)
-            split(place, value);
+            split(place, value, kind == OPTION_URLS);
         return true;
     }
     check(kind == OPTION_TEXT || kind == OPTION_LIST);

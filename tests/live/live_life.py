@@ -218,7 +218,7 @@ class Life(unittest.TestCase):
         self.stop(up)
 
     def test_released_abbreviations_are_not_ambiguous(self):
-        words = [f"--{short}=1" for short in ("p", "li", "s", "m", "w", "wi", "wit", "witn", "lo", "du", "cl")]
+        words = [f"--{short}=1" for short in ("p", "li", "s", "se", "m", "w", "wi", "wit", "witn", "lo", "du", "cl")]
         self.assertIn('{"version"', self.tidemark("version", "--j", *words).stdout)
         self.assertIn("throttled", self.tidemark("chaos", "list", "--m=a=us-east-1", "--ma=b=us-east-1").stdout)
 

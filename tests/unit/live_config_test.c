@@ -250,6 +250,57 @@ static void whole_numbers_only(void **state)
     assert_false(parse_whole("18446744073709551616", UINT64_MAX, &value));
 }
 
+static void a_region_has_its_own_store_or_the_common_one(void **state)
+{
+    (void)state;
+    struct config config;
+    struct buf error = {0};
+    assert_true(load("store: {eu-west-1: 'postgres://a,b/x?port=1'}\nstore_name: Team-1_a\n",
+                     &config, &error));
+    assert_null(config_store_url(&config, config.regions[0]));
+    assert_string_equal(config_store_url(&config, config.regions[1]), "postgres://a,b/x?port=1");
+    assert_string_equal(config.store.name, "Team-1_a");
+    assert_true(config_add_store(&config, "postgresql://c?user=d", &error));
+    assert_true(config_add_store(&config, "ap-northeast-1=postgresql://e?user=f", &error));
+    assert_string_equal(config_store_url(&config, config.regions[0]), "postgresql://c?user=d");
+    assert_string_equal(config_store_url(&config, config.regions[1]), "postgres://a,b/x?port=1");
+    assert_string_equal(config_store_url(&config, config.regions[2]), "postgresql://e?user=f");
+    assert_false(config_add_store(&config, "postgresql://second", &error));
+    config.discard_damaged_store = true;
+    assert_false(config_check(&config, &error));
+    config_deinit(&config);
+    buf_deinit(&error);
+}
+
+static void wrong_stores_are_refused_and_not_quoted(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {"store: postgresql://u:hush@h/d", ":1: store: the store's URL has a password"},
+        {"store: {us-east-1: 'postgres://h?password=hush'}",
+         "store.us-east-1: the store's URL has a password"},
+        {"store: {'postgresql://u:hush@h': x}", "or a Region and such a URL"},
+        {"store: 'mysql://u:hush@my-host/d?a=b'", "or a Region and such a URL"},
+        {"store: host=h password=hush", "or a Region and such a URL"},
+        {"store: ['postgresql://u:hush@h']", "but this is a list"},
+        {"store: {us-east-9: 'postgresql://h'}", "no AWS Region is named 'us-east-9'"},
+        {"store: {us-west-2: 'postgresql://h'}\nwitness: [us-west-2]", "always uses LevelDB"},
+        {"store: {us-west-2: 'postgresql://h'}\nonly_regions: true", "keeps out"},
+        {"store_name: a", "needs --store"},
+        {"store_name: postgresql://u:hush@h", "1 to 40 letters"},
+    };
+    for (size_t i = 0; i < array_len(cases); i++) {
+        struct config config;
+        struct buf error = {0};
+        assert_false(load(cases[i][0], &config, &error));
+        const char *told = (const char *)error.at;
+        if (strstr(told, cases[i][1]) == NULL || strstr(told, "hush") != NULL)
+            fail_msg("%s: %s", cases[i][0], told);
+        config_deinit(&config);
+        buf_deinit(&error);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -261,6 +312,8 @@ int main(void)
         cmocka_unit_test(limits_are_kept_as_they_are),
         cmocka_unit_test(a_file_that_is_not_there_is_told),
         cmocka_unit_test(whole_numbers_only),
+        cmocka_unit_test(a_region_has_its_own_store_or_the_common_one),
+        cmocka_unit_test(wrong_stores_are_refused_and_not_quoted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "chaos/live/site_store.h"
+
+#include <unistd.h>
+
+#include "chaos/live/cluster.h"
+#include "chaos/live/text.h"
+
+const char *site_store_url(const struct site *site)
+{
+    if (site->witness)
+        return NULL;
+    return site->store.url != NULL ? site->store.url
+                                   : config_store_url(site->cluster->config, site->region);
+}
+
+size_t site_store_arguments(const struct site *site, char *ret[SITE_STORE_ARGUMENTS_MAX])
+{
+    const char *url = site_store_url(site), *name = site->cluster->config->store.name;
+    size_t count = 0;
+    if (url != NULL)
+        ret[count++] = text_new("--store=%s", url);
+    if (url != NULL && name != NULL)
+        ret[count++] = text_new("--store-name=%s", name);
+    return count;
+}
+
+static bool has_file(const struct site *site, const char *name)
+{
+    char *path = text_new("%s/%s/%s", site->cluster->data, site->name, name);
+    bool has = access(path, F_OK) == 0;
+    free(path);
+    return has;
+}
+
+bool site_store_check_directory(const struct site *site, struct buf *error)
+{
+    const char *data = site->cluster->data;
+    if (site_store_url(site) != NULL && has_file(site, "CURRENT"))
+        buf_printf(error,
+                   "%s/%s holds a LevelDB store, which --store would not use: choose another "
+                   "--data; `tidemark tables save` and --tables move tables to the other engine",
+                   data, site->name);
+    else if (site_store_url(site) == NULL && has_file(site, "GROUPS"))
+        buf_printf(error,
+                   "%s/%s belongs to a Region whose rows are in PostgreSQL: give it the same "
+                   "--store as before, or choose another --data",
+                   data, site->name);
+    else
+        return true;
+    return false;
+}

@@ -39,6 +39,7 @@ enum option_key {
     KEY_DATA = 'd',
     KEY_WITNESS = 256,
     KEY_ONLY_REGIONS,
+    KEY_RESTART_CRASHED,
     KEY_DURABILITY,
     KEY_CLOCK,
     KEY_LISTEN,
@@ -90,7 +91,7 @@ struct arguments {
     char *allow_host;
     const char *tls;
     bool peer_tls;
-    bool detach, with_parent, only_regions;
+    bool detach, with_parent, only_regions, restart_crashed;
     struct table_sources sources;
 };
 
@@ -135,6 +136,8 @@ static const struct argp_option options[] = {
      HELP_UP},
     {"only-regions", KEY_ONLY_REGIONS, NULL, 0, "Start no region beyond --regions and --witness",
      HELP_UP},
+    {"restart-crashed", KEY_RESTART_CRASHED, NULL, 0,
+     "Start a region again that has crashed, after 1 s to 1 minute", HELP_UP},
     {"port", KEY_PORT, "PORT", 0,
      "The front door's port (default: 8000); the regions take the ports that follow; 0 takes free "
      "ports",
@@ -225,6 +228,7 @@ static const struct option_slot slots[] = {
     TRUTH(KEY_JSON, json),
     TEXT(KEY_REGIONS, regions),
     TRUTH(KEY_ONLY_REGIONS, only_regions),
+    TRUTH(KEY_RESTART_CRASHED, restart_crashed),
     TEXT(KEY_PORT, port),
     TEXT(KEY_DATA, data),
     {KEY_STORE, OPTION_URLS, .offset = offsetof(struct arguments, store)},
@@ -346,6 +350,7 @@ static bool configure(struct config *config, struct arguments *arguments, struct
     if (arguments->data != NULL)
         config_set_data(config, arguments->data);
     config->only_regions |= arguments->only_regions;
+    config->restart_crashed |= arguments->restart_crashed;
     config->peer_tls |= arguments->peer_tls;
     sources_override(&config->sources, &arguments->sources);
     config->discard_damaged_store = arguments->discard;

@@ -26,10 +26,10 @@ static uint8_t bit_of(const struct place *place)
 
 /* ---- Ending processes: kill, leader.kill, restart, wipe ---- */
 
-/* It runs, and no other fault is about to end it. */
+/* It runs or is about to, and no other fault is about to end it. */
 static bool is_alive(const struct place *place)
 {
-    return place->site->process != NULL && place->downs == 0;
+    return (place->site->process != NULL || restart_is_due(place->site)) && place->downs == 0;
 }
 
 /* Of what a verb ends, at least one must be there. */

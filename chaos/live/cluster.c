@@ -43,29 +43,11 @@ static void on_line(void *context, struct bytes line)
     newcomers_take_line(context, line);
 }
 
-static bool site_start(struct site *site);
-
 static void on_exited(void *context, int code, int signal)
 {
     struct site *site = context;
-    char line[200];
     site->process = NULL;
-    if (signal != 0)
-        snprintf(
-            line, sizeof(line),
-            "region %s was ended by signal %d (%s); `tidemark region restart %s` starts it again",
-            site->name, signal, strsignal(signal), site->name);
-    else
-        snprintf(line, sizeof(line),
-                 "region %s ended by itself with exit code %d; `tidemark region restart %s` starts "
-                 "it again",
-                 site->name, code, site->name);
-    site_changed(site, SITE_DEAD, site->end_expected ? NULL : line);
-    if (site->restarting && !site->cluster->stopping) {
-        site->restarting = false;
-        if (!site_start(site))
-            site_changed(site, SITE_DEAD, "a region could not be started again");
-    }
+    restarts_follow_exit(site, code, signal);
 }
 
 /* Arguments for what a Region forgets with its process: its certificates, its store, how its clock
@@ -128,6 +110,7 @@ static struct process *start_process(struct site *site, char *const argv[])
         check(i < VARIABLES_MAX);
         environment[4 + i] = site->environment[i];
     }
+    restarts_note_start(site);
     struct process *process = process_start_with(cluster->loop, argv, environment, &events);
     free(board);
     free(faults);
@@ -229,18 +212,22 @@ bool site_kill(struct site *site, struct buf *error)
 
 bool site_signal(struct site *site, int signal, struct buf *error)
 {
-    if (site->process == NULL)
+    if (site->process == NULL && !restart_is_due(site))
         return refuse_dead(site, "killed", error);
     site->end_expected = true;
-    outages_expect(site);
     site->signalled_ns = uv_hrtime();
+    if (site->process == NULL) {
+        restart_cancel(site);
+        return true;
+    }
+    outages_expect(site);
     process_signal(site->process, signal);
     return true;
 }
 
 bool site_pause(struct site *site, struct buf *error)
 {
-    if (site->process == NULL)
+    if (site->state == SITE_DEAD)
         return refuse_dead(site, "paused", error);
     if (site->state == SITE_STARTING) {
         buf_printf(error, "region %s is still starting: pause it once it is running", site->name);
@@ -254,9 +241,10 @@ bool site_pause(struct site *site, struct buf *error)
 
 bool site_resume(struct site *site, struct buf *error)
 {
-    if (site->process == NULL)
+    if (site->state == SITE_DEAD)
         return refuse_dead(site, "resumed", error);
-    process_signal(site->process, SIGCONT);
+    if (site->process != NULL)
+        process_signal(site->process, SIGCONT);
     if (site->state == SITE_PAUSED)
         site_changed(site, SITE_RUNNING, NULL);
     return true;
@@ -360,6 +348,7 @@ bool cluster_init(struct cluster *cluster, struct loop *loop, const struct confi
     snprintf(cluster->door_word, sizeof(cluster->door_word), "%0*llx", DOOR_WORD_LEN, word);
     check(uv_timer_init(&loop->uv, &cluster->stop_timer) == 0);
     cluster->stop_timer.data = cluster;
+    restarts_init(cluster);
     list_init(&cluster->position_waits);
     proxy_set_init(&cluster->proxies, loop, config->seed);
     cluster->sites = xcalloc(CLUSTER_MAX, sizeof(*cluster->sites));
@@ -423,6 +412,7 @@ void cluster_stop(struct cluster *cluster)
         return;
     }
     cluster->stopping = true;
+    restarts_cancel_all(cluster);
     positions_stop(cluster);
     forget_stop(cluster);
     signal_all(cluster, SIGTERM);
@@ -435,6 +425,7 @@ void cluster_deinit(struct cluster *cluster)
     check(cluster_stopped(cluster));
     for (uint32_t i = 0; i < cluster->site_count; i++)
         site_release(&cluster->sites[i]);
+    restarts_deinit(cluster);
     newcomers_deinit(cluster);
     cluster_tls_deinit(&cluster->tls);
     forgotten_sites_deinit(cluster);

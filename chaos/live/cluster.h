@@ -21,6 +21,7 @@
 #include "chaos/live/outages.h"
 #include "chaos/live/process.h"
 #include "chaos/live/proxy.h"
+#include "chaos/live/restarts.h"
 #include "chaos/live/setting.h"
 #include "chaos/live/site_store.h"
 #include "conflict/base/list.h"
@@ -49,7 +50,7 @@ struct site {
     bool restarting;         /* start again once it has ended */
     bool discard_damaged;    /* the next start may set a damaged store aside */
     bool end_expected;       /* we killed it, or are stopping */
-    struct process *process; /* NULL while dead */
+    struct process *process; /* NULL while dead, and while a start is due (restarts.h) */
     char *command;           /* that is changing its state, for the event; owned; NULL: none */
     /* Of its last process that served: when we signalled it to end, and when it had ended. */
     uint64_t signalled_ns, dead_ns;
@@ -73,6 +74,7 @@ struct site {
     struct site_store store;
     struct site_service service;
     struct site_arrival arrival;
+    struct site_restarts restarts;
     struct forgetting *forgetting; /* forget_api.c; NULL: none is under way */
     json_t *last_tables;           /* of site_keep_status; NULL: none */
     uint64_t last_tables_ms;
@@ -106,6 +108,7 @@ struct cluster {
     struct homes homes;
     struct forgotten_sites forgotten;
     struct newcomers newcomers;
+    struct restarts restarts;
     struct traffic *traffic;    /* traffic.h */
     struct list position_waits; /* positions_wait.h */
     struct baseline *baseline;  /* baseline.h; NULL: the cluster can't be reset */
@@ -157,8 +160,10 @@ bool site_signal(struct site *site, int signal, struct buf *error); /* one that 
 bool site_pause(struct site *site, struct buf *error);
 bool site_resume(struct site *site, struct buf *error);
 bool site_restart(struct site *site, struct buf *error);
-/* For cluster.c: sets the state, notes the event, and tells all who wait. */
+/* Sets the state, notes the event, and tells all who wait. */
 void site_changed(struct site *site, enum region_state state, const char *line);
+/* The part of site_changed that tells those who wait. */
+void site_end_waits(struct site *site);
 /* `wait` is the caller's until done. */
 void site_wait(struct site *site, struct cluster_wait *wait);
 /* Deletes the data of a region that is dead. False: errno. */

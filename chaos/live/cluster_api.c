@@ -41,6 +41,7 @@ json_t *cluster_api_site(const struct site *site)
         json_object_set_new(told, "forgotten", json_true());
     if (site->wiped)
         json_object_set_new(told, "wiped", json_true());
+    restarts_describe(site, told);
     return told;
 }
 

@@ -21,6 +21,7 @@ void cluster_renew_begin(struct cluster *cluster)
         if (site->process != NULL)
             process_signal(site->process, SIGKILL);
     }
+    restarts_cancel_all(cluster);
     positions_stop(cluster);
     forget_stop(cluster);
     for (uint32_t i = 0; i < cluster->site_count; i++) {

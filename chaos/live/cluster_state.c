@@ -38,23 +38,29 @@ void site_changed(struct site *site, enum region_state state, const char *line)
 {
     enum region_state before = site->state;
     site->state = state;
-    outages_follow_state(site);
+    if (before != SITE_DEAD || state != SITE_DEAD) /* else no process has ended now */
+        outages_follow_state(site);
     if (before == SITE_RUNNING)
         site->silent_ms = site->cluster->loop->wall_ms;
     if (state == SITE_DEAD && (before == SITE_RUNNING || before == SITE_PAUSED))
         site->dead_ns = uv_hrtime();
     note_change(site, before, line);
+    site_end_waits(site);
+    site->cluster->changed(site->cluster->changed_context, site, line);
+}
+
+void site_end_waits(struct site *site)
+{
     newcomers_follow_state(site);
     list_each(link, spare, &site->waits)
     {
         struct cluster_wait *wait = container_of(link, struct cluster_wait, link);
-        bool reached = state == wait->wanted;
-        if (!reached && (state != SITE_DEAD || site->restarting))
+        bool reached = site->state == wait->wanted;
+        if (!reached && (site->state != SITE_DEAD || site->restarting))
             continue;
         list_remove(&wait->link);
         wait->done(wait, reached);
     }
-    site->cluster->changed(site->cluster->changed_context, site, line);
 }
 
 void site_wait(struct site *site, struct cluster_wait *wait)

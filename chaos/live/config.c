@@ -391,6 +391,11 @@ bool config_set_only_regions(struct config *config, const char *text, struct buf
     return set_truth(&config->only_regions, text, error);
 }
 
+bool config_set_restart_crashed(struct config *config, const char *text, struct buf *error)
+{
+    return set_truth(&config->restart_crashed, text, error);
+}
+
 bool config_set_tls(struct config *config, const char *text, struct buf *error)
 {
     replace(&config->tls, strcmp(text, "off") == 0 ? NULL : text);

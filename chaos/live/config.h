@@ -36,13 +36,14 @@ struct config {
     uint32_t region_count;
     uint16_t witnesses[REGION_ID_MAX]; /* none of regions: processes that hold witnesses only */
     uint32_t witness_count;
-    bool only_regions;   /* no further Region is started on demand */
-    uint16_t port;       /* of the front door; 0: any, and regions get any too */
-    char *control;       /* HOST:PORT */
-    char *allowed_hosts; /* further names of the control API: NAME,NAME,...; or NULL */
-    char *listen;        /* host of the front door and the regions */
-    char *data;          /* NULL: a temporary directory */
-    char *s3;            /* the directory that stands for S3; NULL: s3 in the data directory */
+    bool only_regions;    /* no further Region is started on demand */
+    bool restart_crashed; /* restarts.h */
+    uint16_t port;        /* of the front door; 0: any, and regions get any too */
+    char *control;        /* HOST:PORT */
+    char *allowed_hosts;  /* further names of the control API: NAME,NAME,...; or NULL */
+    char *listen;         /* host of the front door and the regions */
+    char *data;           /* NULL: a temporary directory */
+    char *s3;             /* the directory that stands for S3; NULL: s3 in the data directory */
     char *limits;  /* of each Region: NAME=N,NAME=N,... as `tidemark-region --set` takes them; or
                       NULL */
     char *tls;     /* for clients: CONFIG_TLS_AUTO or a directory (cluster_tls.h); NULL: none */
@@ -93,6 +94,7 @@ bool config_set_witness(struct config *config, const char *text, struct buf *err
 bool config_set_limits(struct config *config, const char *text, struct buf *error);
 bool config_set_mrsc_conflict(struct config *config, const char *text, struct buf *error);
 bool config_set_only_regions(struct config *config, const char *text, struct buf *error);
+bool config_set_restart_crashed(struct config *config, const char *text, struct buf *error);
 bool config_set_tls(struct config *config, const char *text, struct buf *error);
 bool config_set_peer_tls(struct config *config, const char *text, struct buf *error);
 void config_set_data(struct config *config, const char *text);

@@ -265,6 +265,7 @@ static void read_settings(struct config_reader *file, const struct node *map)
         {"homes", NULL, read_homes},
         {"allow_host", NULL, read_allowed_hosts},
         {"only_regions", config_set_only_regions, NULL},
+        {"restart_crashed", config_set_restart_crashed, NULL},
         {"tls", config_set_tls, NULL},
         {"peer_tls", config_set_peer_tls, NULL},
         {"tables", NULL, read_tables},

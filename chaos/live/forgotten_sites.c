@@ -109,6 +109,8 @@ static const char *find_objection(const struct site *site)
         return "a witness has no items, and `tidemark region wipe` replaces its store";
     if (site->process != NULL)
         return "its process still runs; `tidemark region kill` ends it";
+    if (restart_is_due(site))
+        return "it is about to start again; `tidemark region kill` prevents that";
     if (cluster_survivors(site->cluster) == UINT64_C(1) << site_region(site))
         return "no other region would be left";
     if (site_generation(site).number == GENERATION_MAX)

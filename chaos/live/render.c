@@ -83,6 +83,21 @@ static void comma(struct buf *list)
         buf_append_text(list, ", ");
 }
 
+static void note_restart(json_t *region, struct buf *notes)
+{
+    json_t *left_ms = json_object_get(region, "restart_in_ms");
+    json_t *code = json_object_get(region, "exit_code");
+    if (code != NULL) {
+        comma(notes);
+        buf_printf(notes, "ended with exit code %" JSON_INTEGER_FORMAT, json_integer_value(code));
+    }
+    if (left_ms != NULL) {
+        comma(notes);
+        buf_printf(notes, "starts again in %" JSON_INTEGER_FORMAT " s",
+                   (json_integer_value(left_ms) + 999) / 1000);
+    }
+}
+
 /* What is special about a region, for the last column. */
 static void cell_notes(struct table *table, json_t *region)
 {
@@ -102,6 +117,7 @@ static void cell_notes(struct table *table, json_t *region)
         comma(&notes);
         buf_append_text(&notes, "forgotten");
     }
+    note_restart(region, &notes);
     if (delay_ms > 0) {
         comma(&notes);
         buf_printf(&notes, "indexes %" JSON_INTEGER_FORMAT " ms late", delay_ms);

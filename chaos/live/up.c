@@ -171,6 +171,7 @@ static void announce(struct up *up)
                                   .load = up->load};
     find_addresses(up, screen.door, screen.control);
     up->control->starting = false;
+    up->cluster.restarts.after_crash = up->config->restart_crashed;
     if (up->options.json)
         first_screen_print_json(&screen);
     else
@@ -275,7 +276,7 @@ static void on_changed(void *context, struct site *site, const char *line)
         return;
     }
     baseline_notice_change(&up->cluster);
-    if (!up->control->starting)
+    if (!up->control->starting || site->restarting)
         return;
     if (site->state == SITE_DEAD) { /* its own log has said why */
         up->exit_code = EXIT_FAILED;

@@ -91,14 +91,17 @@ static void on_changed(void *context, struct site *site, const char *line)
         bool all = true;
         for (uint32_t i = 0; i < run->cluster.site_count; i++)
             all = all && run->cluster.sites[i].state == SITE_RUNNING;
-        if (site->state == SITE_DEAD)
+        if (site->state == SITE_DEAD && !site->restarting)
             run_fail(run, "%s could not be started; its log says why: %s/log", site->name,
                      run->output.directory);
         else if (all)
             stage_enter(run, STAGE_PREPARE);
         return;
     }
-    if (site->state == SITE_DEAD) {
+    if (site->state == SITE_DEAD && line != NULL && site->restarting) {
+        outcome_event(&run->outcome, now_ns, place, "down",
+                      "it has no server for its store, and starts again");
+    } else if (site->state == SITE_DEAD) {
         outcome_event(&run->outcome, now_ns, place, "down", "%s",
                       line == NULL ? "its process has ended" : "its process ended by itself");
         if (line != NULL && !may_end(run, site->index))

@@ -41,6 +41,8 @@ export interface StartOptions extends CommonOptions, TableOptions {
   witnesses?: readonly string[];
   /** Starts no further Region on demand. */
   onlyRegions?: boolean;
+  /** Starts a Region again that has crashed. */
+  restartCrashed?: boolean;
   /** Files of tables. `reset()` returns to them. */
   tables?: Path | readonly Path[];
   config?: Path;

@@ -96,7 +96,8 @@ function tableArguments({ items = {}, parameters = {}, ...rest }) {
  */
 function argumentsOf(options) {
   const { regions, witnesses, onlyRegions, tables = [], config = [], data = [], s3 = [], limits = {}, durability,
-    clock, seed, capacity, transitions, auth = [], logLevel, tls, peerTls, args = [], ...rest } = options;
+    clock, seed, capacity, transitions, auth = [], logLevel, tls, peerTls, restartCrashed, args = [],
+    ...rest } = options;
   const values = {
     regions,
     witness: witnesses,
@@ -120,6 +121,7 @@ function argumentsOf(options) {
     ...pathsOf('tables', tables).map((file) => `--tables=${file}`),
     ...tableArguments(rest),
     ...(onlyRegions ? ['--only-regions'] : []),
+    ...(restartCrashed ? ['--restart-crashed'] : []),
     ...(peerTls ? ['--peer-tls'] : []),
     ...[args].flat(),
   ];

@@ -26,7 +26,7 @@ def start(*, regions: Iterable[str] = (), witnesses: Iterable[str] = (), only_re
           clock: Literal["hybrid", "wall"] | None = None, seed: int | None = None,
           capacity: Literal["off", "declared"] | None = None, transitions: str | None = None,
           log_level: Literal["debug", "info", "warn", "error"] | None = None, args: Iterable[str] = (),
-          tls: bool | StrPath = False, peer_tls: bool = False,
+          tls: bool | StrPath = False, peer_tls: bool = False, restart_crashed: bool = False,
           programs: StrPath | None = None, timeout: float = TIMEOUT) -> Cluster:
     """Starts a cluster on free ports. It ends with `stop()`, with its `with` block, or with this process.
 
@@ -52,6 +52,7 @@ def start(*, regions: Iterable[str] = (), witnesses: Iterable[str] = (), only_re
     options = [f"--{name}={value}" for name, value in values.items() if value not in (None, "")]
     options += [f"--tables={file}" for file in paths_of("tables", tables)] + table_arguments(items, parameters)
     options += ["--only-regions"] if only_regions else []
+    options += ["--restart-crashed"] if restart_crashed else []
     options += ["--peer-tls"] if peer_tls else []
     up = Up(find_program(programs), [*options, *list_of(args)])
     found = up.ready(timeout)

@@ -3,11 +3,11 @@
 #include "region/process/s3_thread.h"
 
 #include <pthread.h>
-#include <signal.h>
 
 #include "conflict/base/alloc.h"
 #include "region/process/json_memory.h"
 #include "region/process/s3_files.h"
+#include "region/process/thread.h"
 
 struct s3_thread {
     struct s3_thread_config config;
@@ -64,12 +64,7 @@ struct s3_thread *s3_thread_new(const struct s3_thread_config *config)
     thread->wake.data = thread;
     pthread_mutex_init(&thread->mutex, NULL);
     pthread_cond_init(&thread->changed, NULL);
-    /* Signals are the loop's. */
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    check(pthread_create(&thread->thread, NULL, run, thread) == 0);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    thread->thread = thread_start(run, thread);
     return thread;
 }
 

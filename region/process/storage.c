@@ -10,11 +10,11 @@
 #include "region/process/storage.h"
 
 #include <pthread.h>
-#include <signal.h>
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/list.h"
+#include "region/process/thread.h"
 
 enum { SPARES_MAX = 4 };
 
@@ -201,13 +201,7 @@ struct storage *storage_new(const struct storage_config *config)
     storage->wake->data = storage;
     pthread_mutex_init(&storage->mutex, NULL);
     pthread_cond_init(&storage->changed, NULL);
-
-    /* Signals are the loop's. */
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    check(pthread_create(&storage->thread, NULL, storage_run, storage) == 0);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    storage->thread = thread_start(storage_run, storage);
     return storage;
 }
 

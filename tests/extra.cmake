@@ -27,6 +27,10 @@ if(PYTHON3)
   add_executable(linear_main live/linear_main.c)
   target_link_libraries(linear_main check)
 
+  # The PostgreSQL engine against the store in memory, for live_store_twin.py.
+  add_executable(store_twin_main live/store_twin_main.c)
+  target_link_libraries(store_twin_main region_node)
+
   # The built-in workloads as clients of a front door, for live_opinions.py.
   add_executable(opinion_main live/opinion_main.c)
   target_link_libraries(opinion_main drive)

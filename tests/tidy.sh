@@ -38,7 +38,7 @@ rule_arrows() { # an include may only go down (CONTRIBUTING.md, the map)
     sources | xargs awk '
         function room(path) {
             if (path ~ /^conflict\/base\//) return "base"
-            if (path ~ /^region\/process\/store_leveldb\./) return "leveldb"
+            if (path ~ /^region\/process\/(store_leveldb|directories)\./) return "leveldb"
             if (path ~ /^region\/op\/(op_map|error|throttle_reason)\.h$/) return "names"
             if (match(path, /^region\/[a-z]+\//)) return substr(path, 8, RLENGTH - 8)
             if (path ~ /^region\//) return "process"
@@ -105,6 +105,7 @@ nghttp2/ net/
 openssl/ net/|region/api/|region/process/
 http_parser\.h net/
 leveldb/ region/process/store_leveldb
+libpq region/process/postgresql/libpq
 protobuf-c/ replicator/replicator_wire|region/table/description|witness/consensus_wire
 (zstd|csv)\.h region/format/
 jansson region/(api|cloud|process)|chaos/(main|access|journal|live|scenario|tables|drive|inject|report|run|simulate)

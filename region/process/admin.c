@@ -151,9 +151,9 @@ static void handle_metrics(const struct admin *admin, struct exchange *exchange)
     admin_respond(exchange, 200, "text/plain; version=0.0.4; charset=utf-8", &body);
 }
 
-static void handle_conflicts(const struct admin *admin, struct exchange *exchange)
+static struct admin_refusal write_conflicts(const struct admin *admin, struct store *store,
+                                            struct bytes path, struct buf *to)
 {
-    struct bytes path = exchange_request(exchange)->path;
     struct bytes limit_text = query_value(path, "limit");
     struct bytes newest_text = query_value(path, "newest");
     uint32_t limit = CONFLICTS_LIMIT;
@@ -161,19 +161,13 @@ static void handle_conflicts(const struct admin *admin, struct exchange *exchang
     enum ledger_kind kind =
         bytes_is(query_value(path, "kind"), "overtaken") ? LEDGER_OVERTAKEN : LEDGER_LOST;
     if ((newest || limit_text.len > 0) &&
-        !admin_parse_count(newest ? newest_text : limit_text, 1, CONFLICTS_LIMIT_MAX, &limit)) {
-        admin_respond_error(exchange, 400,
-                            newest ? "newest: expected a number from 1 to 1000"
-                                   : "limit: expected a number from 1 to 1000");
-        return;
-    }
-    struct buf body cleanup(buf_deinit);
-    buf_init(&body);
-    if (newest ? admin_write_newest_conflicts(admin, limit, &body)
-               : admin_write_conflicts(admin, kind, query_value(path, "after"), limit, &body))
-        admin_respond(exchange, 200, "application/json", &body);
-    else
-        admin_respond_error(exchange, 400, BAD_TOKEN);
+        !admin_parse_count(newest ? newest_text : limit_text, 1, CONFLICTS_LIMIT_MAX, &limit))
+        return (struct admin_refusal){400, newest ? "newest: expected a number from 1 to 1000"
+                                                  : "limit: expected a number from 1 to 1000"};
+    bool written =
+        newest ? admin_write_newest_conflicts(admin, store, limit, to)
+               : admin_write_conflicts(admin, store, kind, query_value(path, "after"), limit, to);
+    return written ? (struct admin_refusal){0} : (struct admin_refusal){400, BAD_TOKEN};
 }
 
 static void handle_items(const struct admin *admin, struct exchange *exchange, bool range)
@@ -235,11 +229,11 @@ bool admin_handle(struct admin *admin, struct exchange *exchange)
     else if (get && bytes_is(path, "/tidemark/status"))
         handle_status(admin, exchange);
     else if (get && bytes_is(path, "/tidemark/conflicts"))
-        handle_conflicts(admin, exchange);
+        admin_page_begin(admin, exchange, write_conflicts);
     else if (get && (bytes_is(path, "/tidemark/items") || bytes_is(path, "/tidemark/range")))
         handle_items(admin, exchange, bytes_is(path, "/tidemark/range"));
     else if (get && (bytes_is(path, "/tidemark/homes") || bytes_is(path, "/tidemark/strays")))
-        admin_handle_homes(admin, exchange, bytes_is(path, "/tidemark/strays"));
+        admin_page_begin(admin, exchange, admin_write_homes);
     else if (bytes_is(request->method, "PUT") && bytes_is(path, "/tidemark/clock"))
         handle_clock(admin, exchange);
     else if (!(get && admin_handle_keys(admin, exchange, path)) &&

@@ -19,7 +19,28 @@
 #include "region/process/peers.h"
 #include "region/process/serve.h"
 
-enum { ADMIN_ORDERS_MAX = 64 };
+enum { ADMIN_ORDERS_MAX = 64, ADMIN_PAGES_MAX = 16 };
+
+struct admin;
+
+struct admin_refusal {
+    int status;
+    const char *text; /* for admin_respond_error; NULL: there is none */
+};
+
+/* Writes the JSON that answers a GET of this path. It may be called several times for one request,
+ * and reads from `store` only. */
+typedef struct admin_refusal admin_page_writer(const struct admin *admin, struct store *store,
+                                               struct bytes path, struct buf *to);
+
+struct admin_pages { /* requests that wait for store_readers */
+    struct admin_waiting_page {
+        struct exchange *exchange;
+        admin_page_writer *write;
+        struct store_recall *recall;
+    } at[ADMIN_PAGES_MAX];
+    uint32_t count;
+};
 
 struct admin_expiry { /* requests about Time to Live, oldest first */
     struct admin_order {
@@ -36,6 +57,8 @@ struct admin {
     const struct log *log;
     struct clock *clock;
     struct store *store;
+    struct store_readers *readers;  /* NULL with LevelDB */
+    struct bytes store_description; /* as JSON; empty with LevelDB */
     struct driver *driver;
     struct serve *serve;
     struct faults *faults;
@@ -44,14 +67,20 @@ struct admin {
     const struct metrics *metrics;
     const struct server *server;
     struct admin_expiry expiry;
+    struct admin_pages pages;
     bool ready;
 };
 
 /* Answers the request if it is one of these; else returns false. */
 bool admin_handle(struct admin *admin, struct exchange *exchange);
 
+/* admin_pages.c: answers a request with what `write` makes, now or after some rounds. */
+void admin_page_begin(struct admin *admin, struct exchange *exchange, admin_page_writer *write);
+void admin_pages_after_round(struct admin *admin);
+void admin_pages_abort(struct admin *admin);
+
 /* admin_homes.c: GET /tidemark/homes and /tidemark/strays, and tidemark_home_writes_total. */
-void admin_handle_homes(const struct admin *admin, struct exchange *exchange, bool with_strays);
+admin_page_writer admin_write_homes;
 void admin_write_home_metrics(const struct admin *admin, struct buf *to);
 
 /* admin_keys.c; for a GET. */
@@ -88,10 +117,11 @@ void admin_write_groups(const struct region *core, struct buf *to);
 void admin_write_group_metrics(const struct admin *admin, struct buf *to);
 /* A page of the ledger after this token (hexadecimal; empty: from the start). False for a token or
  * a store that cannot be read. */
-bool admin_write_conflicts(const struct admin *admin, enum ledger_kind kind, struct bytes after,
-                           uint32_t limit, struct buf *to);
+bool admin_write_conflicts(const struct admin *admin, struct store *store, enum ledger_kind kind,
+                           struct bytes after, uint32_t limit, struct buf *to);
 /* Its last rows, newest winner first. */
-bool admin_write_newest_conflicts(const struct admin *admin, uint32_t limit, struct buf *to);
+bool admin_write_newest_conflicts(const struct admin *admin, struct store *store, uint32_t limit,
+                                  struct buf *to);
 
 /* A line of lost_list.h. The record's image must have been checked. */
 void admin_write_lost(const struct table *table, const struct record *record, struct buf *to);

@@ -220,13 +220,13 @@ static bool write_row(const struct ledger_listed *row, bool is_late, struct byte
     return true;
 }
 
-static bool write_strays(const struct admin *admin, const struct ledger_query *query,
-                         struct bytes only, struct buf *to)
+static bool write_strays(const struct admin *admin, struct store *store,
+                         const struct ledger_query *query, struct bytes only, struct buf *to)
 {
     struct arena arena cleanup(arena_deinit);
     struct ledger_page page;
     arena_init(&arena);
-    if (!ledger_list(admin->store, query, &arena, &page))
+    if (!ledger_list(store, query, &arena, &page))
         return false;
     buf_append_text(to, ",\"strays\":[");
     for (uint32_t i = 0; i < page.count; i++)
@@ -249,34 +249,30 @@ static bool read_number(struct bytes text, uint64_t *ret)
     return text.len < DECIMAL_LEN_MAX;
 }
 
-void admin_handle_homes(const struct admin *admin, struct exchange *exchange, bool with_strays)
+struct admin_refusal admin_write_homes(const struct admin *admin, struct store *store,
+                                       struct bytes path, struct buf *to)
 {
-    struct bytes path = exchange_request(exchange)->path, only = query_value(path, "table");
+    bool with_strays = bytes_is(query_strip(path), "/tidemark/strays");
+    struct bytes only = query_value(path, "table");
     struct bytes token = query_value(path, "after");
     uint8_t after[TOKEN_BYTES_MAX];
     uint64_t newest;
-    struct buf body cleanup(buf_deinit) = {0};
     struct ledger_query query = {.kind = bytes_is(query_value(path, "kind"), "late") ? LEDGER_LATE
                                                                                      : LEDGER_STRAY,
                                  .region = admin->config->core.region,
                                  .rows_max = ROWS_MAX};
     if (token.len > 2 * sizeof(after) || !hex_decode(token, after) ||
         !read_number(query_value(path, "since_ms"), &query.since) ||
-        !read_number(query_value(path, "newest"), &newest)) {
-        admin_respond_error(
-            exchange, 400,
-            "expected numbers as since_ms and newest, and the token of a page as after");
-        return;
-    }
+        !read_number(query_value(path, "newest"), &newest))
+        return (struct admin_refusal){
+            400, "expected numbers as since_ms and newest, and the token of a page as after"};
     query.after = bytes_make(after, token.len / 2);
     query.newest = newest > 0;
     if (query.newest && newest < ROWS_MAX)
         query.rows_max = (uint32_t)newest;
-    write_tables(admin, only, &body);
-    if (!admin->ready || (with_strays && !write_strays(admin, &query, only, &body))) {
-        admin_respond_error(exchange, 503, "the Region is starting, or cannot read its store");
-        return;
-    }
-    buf_append_text(&body, "}\n");
-    admin_respond(exchange, 200, "application/json", &body);
+    write_tables(admin, only, to);
+    if (!admin->ready || (with_strays && !write_strays(admin, store, &query, only, to)))
+        return (struct admin_refusal){503, "the Region is starting, or cannot read its store"};
+    buf_append_text(to, "}\n");
+    return (struct admin_refusal){0};
 }

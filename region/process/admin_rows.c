@@ -145,7 +145,7 @@ void admin_write_lost(const struct table *table, const struct record *record, st
 /* ---- Conflicts ---- */
 
 /* The version that the row's item has here now, or null. */
-static void write_current(const struct admin *admin, const struct ledger_row *row, struct buf *to)
+static void write_current(struct store *store, const struct ledger_row *row, struct buf *to)
 {
     struct buf key cleanup(buf_deinit) = {0};
     struct store_rows rows = {0};
@@ -153,7 +153,7 @@ static void write_current(const struct admin *admin, const struct ledger_row *ro
     if (row->table && row->table->mode != TABLE_STRONG) {
         const struct store_read read = {
             .begin = keyspace_item(&key, row->table->number, row->entry.key)};
-        if (admin->store->ops->read(admin->store, &read, &rows) != STORE_OK)
+        if (store->ops->read(store, &read, &rows) != STORE_OK)
             rows.count = 0;
     }
     if (rows.count == 0 || !record_decode_body(rows.at[0].value, &record)) {
@@ -165,8 +165,8 @@ static void write_current(const struct admin *admin, const struct ledger_row *ro
     buf_append_u8(to, '}');
 }
 
-static void write_conflict(const struct admin *admin, const struct ledger_row *row,
-                           uint16_t detected_in, struct buf *to)
+static void write_conflict(struct store *store, const struct ledger_row *row, uint16_t detected_in,
+                           struct buf *to)
 {
     const struct ledger_entry *entry = &row->entry;
     buf_append_text(to, "{\"table\":");
@@ -184,16 +184,17 @@ static void write_conflict(const struct admin *admin, const struct ledger_row *r
     buf_append_text(to, ",\"loser\":");
     write_side(to, &entry->loser);
     buf_append_text(to, ",\"current\":");
-    write_current(admin, row, to);
+    write_current(store, row, to);
     buf_append_u8(to, '}');
 }
 
-static bool write_conflicts(const struct admin *admin, struct ledger_query query, struct buf *to)
+static bool write_conflicts(const struct admin *admin, struct store *store,
+                            struct ledger_query query, struct buf *to)
 {
     struct arena arena cleanup(arena_deinit) = {0};
     struct ledger_page page;
     query.region = admin->config->core.region;
-    if (!ledger_list(admin->store, &query, &arena, &page))
+    if (!ledger_list(store, &query, &arena, &page))
         return false;
     buf_append_text(to, "{\"conflicts\":[");
     const char *comma = "";
@@ -204,28 +205,30 @@ static bool write_conflicts(const struct admin *admin, struct ledger_query query
             continue;
         }
         buf_append_text(to, comma);
-        write_conflict(admin, &row, page.at[i].origin, to);
+        write_conflict(store, &row, page.at[i].origin, to);
         comma = ",";
     }
     write_next(to, page.next);
     return true;
 }
 
-bool admin_write_conflicts(const struct admin *admin, enum ledger_kind kind, struct bytes after,
-                           uint32_t limit, struct buf *to)
+bool admin_write_conflicts(const struct admin *admin, struct store *store, enum ledger_kind kind,
+                           struct bytes after, uint32_t limit, struct buf *to)
 {
     struct buf token cleanup(buf_deinit) = {0};
     return read_hex(after, &token) &&
            write_conflicts(
-               admin,
+               admin, store,
                (struct ledger_query){.kind = kind, .after = buf_view(&token), .rows_max = limit},
                to);
 }
 
-bool admin_write_newest_conflicts(const struct admin *admin, uint32_t limit, struct buf *to)
+bool admin_write_newest_conflicts(const struct admin *admin, struct store *store, uint32_t limit,
+                                  struct buf *to)
 {
     return write_conflicts(
-        admin, (struct ledger_query){.kind = LEDGER_LOST, .rows_max = limit, .newest = true}, to);
+        admin, store, (struct ledger_query){.kind = LEDGER_LOST, .rows_max = limit, .newest = true},
+        to);
 }
 
 /* ---- Items ---- */

@@ -192,6 +192,10 @@ void admin_write_status(const struct admin *admin, uint64_t removed_from, struct
     }
     buf_append_text(to, "],\"groups\":");
     admin_write_groups(core, to);
+    if (admin->store_description.len > 0) {
+        buf_append_text(to, ",\"store\":");
+        buf_append_bytes(to, admin->store_description);
+    }
     write_removed(core, removed_from, to);
     forgotten_watch_write_status(core, config->core.region, to);
     struct region_counters counters = region_counters(core);

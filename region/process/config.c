@@ -247,11 +247,12 @@ static bool apply_flags(struct config *config, const struct flags *flags, char *
 static void parse_flags(int argc, char **argv, bool witness, struct flags *ret)
 {
     enum { PARTITIONS = CONFIG_OPTIONS }; /* the first limit, the only one with a flag of its own */
-    struct argp_option listed[CONFIG_OPTIONS + 5] = {0};
+    struct argp_option listed[CONFIG_OPTIONS + 6] = {0};
     for (unsigned i = 0; i < CONFIG_OPTIONS; i++) {
         struct config_name name = config_name_at(i);
-        listed[i] =
-            (struct argp_option){name.name, KEY_FIRST + (int)i, name.argument, 0, name.help, 0};
+        int hidden = witness && strncmp(name.name, "store", 5) == 0 ? OPTION_HIDDEN : 0;
+        listed[i] = (struct argp_option){name.name, KEY_FIRST + (int)i, name.argument,
+                                         hidden,    name.help,          0};
     }
     listed[CONFIG_OPTIONS] =
         (struct argp_option){"partitions", KEY_FIRST + PARTITIONS, "N", 0, "Of a new table (4)", 0};
@@ -264,9 +265,11 @@ static void parse_flags(int argc, char **argv, bool witness, struct flags *ret)
                              0};
     listed[CONFIG_OPTIONS + 2] = (struct argp_option){
         "set", KEY_SET, "NAME=VALUE", 0, "Sets any name of the configuration file (repeatable)", 0};
-    /* Release 0.1.0 took this abbreviation, which --peer-tls would make ambiguous. */
+    /* Release 0.1.0 took these abbreviations, which --peer-tls and --store would make ambiguous. */
     listed[CONFIG_OPTIONS + 3] =
         (struct argp_option){"peer-", KEY_FIRST + CONFIG_PEER_LISTEN, "X", OPTION_HIDDEN, NULL, 0};
+    listed[CONFIG_OPTIONS + 4] =
+        (struct argp_option){"st", KEY_FIRST + CONFIG_STRICT, NULL, OPTION_HIDDEN, NULL, 0};
     const struct argp argp = {
         listed,
         take_flag,
@@ -291,6 +294,19 @@ static void set_defaults(struct config *config)
     config->log_level = TRACE_INFO;
     config->core.clock_mode = HLC_HYBRID;
     config_set_limits(config);
+    config->core.item_cache_bytes_max = UINT64_MAX; /* not set: its default depends on the engine */
+}
+
+static const char *find_store_contradiction(const struct config *config)
+{
+    if (!config->store && (config->store_name || config->store_action != STORE_ACTION_NONE))
+        return "--store-name and --store-action need --store";
+    if (config->store && config->core.witness_only)
+        return "a witness keeps its logs in LevelDB: leave out --store";
+    if (config->store && config->discard_damaged_store)
+        return "--discard-damaged-store is for LevelDB: with --store, repair the server or restore "
+               "its backup";
+    return NULL;
 }
 
 /* What no single value can break. */
@@ -330,7 +346,7 @@ static const char *find_contradiction(const struct config *config)
         return "mrsc.election-ms must not be above mrsc.election-ms-max";
     if (strong->retry_ms > strong->request_timeout_ms)
         return "mrsc.retry-ms must not be above mrsc.request-timeout-ms";
-    return NULL;
+    return find_store_contradiction(config);
 }
 
 /* The cores want numbers where we hold names and addresses. */
@@ -338,6 +354,9 @@ static void fill_cores(struct config *config)
 {
     struct region_config *core = &config->core;
     enum { CALL_ENVELOPE_BYTES = 16 }; /* ControlMessage with its checksum */
+    /* An item in the cache needs no read, which is dear across a network. */
+    if (core->item_cache_bytes_max == UINT64_MAX)
+        core->item_cache_bytes_max = config->store ? 256 << 20 : 8 << 20;
     core->call_bytes_max = config->server.message_bytes_max - CALL_ENVELOPE_BYTES;
     core->peer_count = core->replication.peer_count = config->peer_count;
     core->replication.region = core->region;
@@ -388,6 +407,8 @@ void config_deinit(struct config *config)
     free(config->listen);
     free(config->peer_listen);
     free(config->data);
+    free(config->store);
+    free(config->store_name);
     free(config->epoch_file);
     free(config->tls_certificate);
     free(config->tls_key);

@@ -13,6 +13,7 @@
 #include "conflict/base/trace.h"
 #include "net/server.h"
 #include "region/core/region.h"
+#include "region/process/store_postgresql.h"
 
 struct config_peer {
     uint16_t region;
@@ -24,6 +25,9 @@ struct config {
     char *peer_listen;   /* NULL: no second port. In plain text unless peer_tls */
     bool separate_ports; /* peers are served at peer_listen only, and clients at `listen` only */
     char *data;
+    char *store;      /* the URL of PostgreSQL; NULL: the rows are in LevelDB, in `data` */
+    char *store_name; /* begins the schema's name; NULL: the default */
+    enum store_action store_action;  /* STORE_ACTION_NONE: the Region serves */
     char *epoch_file;                /* NULL: EPOCH in the data directory */
     char *s3;                        /* the directory that stands for S3 */
     char *forgotten;                 /* the file of forgotten Regions; NULL: none */

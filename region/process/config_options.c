@@ -39,7 +39,7 @@ static const struct limit limits[] = {
     LIMIT("tables-max", core.tables_max, 1, 100000, 2500),
     LIMIT("operations-in-flight-max", core.operations_in_flight_max, 1, 1000000, 10000),
     LIMIT("persist-bytes-max", core.persist_bytes_max, MIB, 16 * GIB, 64 * MIB),
-    LIMIT("item-cache-bytes-max", core.item_cache_bytes_max, 0, 64 * GIB, 8 * MIB),
+    LIMIT("item-cache-bytes-max", core.item_cache_bytes_max, 0, 64 * GIB, 0),
     LIMIT("call-timeout-ms", core.call_timeout_ms, 10, HOUR_MS, 2000),
     LIMIT("leave-timeout-ms", core.leave_timeout_ms, 3000, 24 * HOUR_MS, 60000),
     LIMIT("transaction-hold-ms", core.transaction_hold_ms, 0, SETTABLE_MS_MAX, 0),
@@ -326,6 +326,32 @@ static bool set_homes(struct config *config, const char *text, struct buf *expec
     return set_path(&config->homes, text, expected);
 }
 
+/* The engine checks the URL. A refusal from here would show it, with a password in it. */
+static bool set_store(struct config *config, const char *text, struct buf *expected)
+{
+    buf_append_text(expected, "a URL");
+    set_text(&config->store, text);
+    return *text != '\0';
+}
+
+static bool set_store_name(struct config *config, const char *text, struct buf *expected)
+{
+    size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-");
+    buf_printf(expected, "1 to %d letters, digits, '_' and '-'", STORE_NAME_MAX);
+    set_text(&config->store_name, text);
+    return len > 0 && len <= STORE_NAME_MAX && text[len] == '\0';
+}
+
+static bool set_store_action(struct config *config, const char *text, struct buf *expected)
+{
+    buf_append_text(expected, "erase, keep or restore");
+    config->store_action = strcmp(text, "erase") == 0     ? STORE_ACTION_ERASE
+                           : strcmp(text, "keep") == 0    ? STORE_ACTION_KEEP
+                           : strcmp(text, "restore") == 0 ? STORE_ACTION_RESTORE
+                                                          : STORE_ACTION_NONE;
+    return config->store_action != STORE_ACTION_NONE;
+}
+
 static bool set_log_level(struct config *config, const char *text, struct buf *expected)
 {
     buf_append_text(expected, "debug, info, warn or error");
@@ -390,6 +416,16 @@ static const struct {
      set_transitions},
     {"separate-ports", NULL, "Serve peers at --peer-listen only, and clients at --listen only",
      set_separate_ports},
+    {"store", "URL",
+     "Keep the rows in PostgreSQL, not in DIR: postgresql://USER@HOST,HOST/DATABASE, without a "
+     "password",
+     set_store},
+    {"store-name", "NAME", "With --store: the schema is NAME_REGION (default: tidemark)",
+     set_store_name},
+    {"store-action", "ACTION",
+     "For `tidemark`: do not serve, but erase the rows of --store, keep a copy of them, or restore "
+     "that copy",
+     set_store_action},
 };
 
 _Static_assert(array_len(options) == CONFIG_OPTIONS, "config_internal.h counts the options");

@@ -3,7 +3,8 @@
  * arrival. A round is bounded, so that the sockets are served in between. Reads that the core asks
  * for go before further inputs. The core's output is borrowed until its next step, so reads are
  * first copied into a queue. Each read is then followed by its own step, because its rows are valid
- * only until the next read. */
+ * only until the next read. With store_readers, reads leave at the end of the round, and their
+ * answers take the place of that queue in a later round. */
 
 #include "region/process/driver.h"
 
@@ -33,6 +34,7 @@ struct driver {
     struct driver_config config;
     struct region *core;
     struct storage *storage;
+    struct store_asker asker;
 
     bool ready;
     uint32_t rounds_held;      /* for which flush() has held batches back */
@@ -139,9 +141,13 @@ static void perform(struct driver *driver, const struct region_effect *effect)
 {
     const struct driver_events *events = &driver->config.events;
     void *context = events->context;
+    struct store_readers *readers = driver->config.readers;
     switch (effect->kind) {
     case REGION_READ:
-        queue_read(driver, effect);
+        if (readers)
+            readers->ops->ask(readers, &effect->read, &driver->asker, effect->id);
+        else
+            queue_read(driver, effect);
         return;
     case REGION_PERSIST:
         storage_add(driver->storage, effect->id, effect->bytes);
@@ -192,9 +198,24 @@ void driver_step_first(struct driver *driver, struct region_input *in)
     step(driver, in);
 }
 
+static void on_answer(struct store_asker *asker, uint64_t id, enum store_outcome outcome,
+                      const struct store_rows *rows)
+{
+    struct region_input in = {.kind = REGION_READ_DONE, .id = id, .outcome = outcome, .rows = rows};
+    step(container_of(asker, struct driver, asker), &in);
+}
+
+static bool can_step_read(const struct driver *driver)
+{
+    const struct store_readers *readers = driver->config.readers;
+    return readers ? readers->ops->has_answer(readers) : driver->read_count > 0;
+}
+
 /* Returns how many bytes were read. */
 static size_t step_read(struct driver *driver)
 {
+    if (driver->config.readers)
+        return driver->config.readers->ops->deliver(driver->config.readers);
     /* Reads that the step asks for may reuse this slot or move the ring. */
     struct queued_read *queued = &driver->reads[driver->reads_first];
     struct store *store = driver->config.store;
@@ -269,26 +290,31 @@ void driver_round(struct driver *driver)
         struct region_input timeout = {.kind = REGION_TIMEOUT};
         step(driver, &timeout);
     }
-    while (steps++ < STEPS_PER_ROUND_MAX && read_bytes < READ_BYTES_PER_ROUND_MAX &&
-           driver->read_count + driver->input_count > 0) {
-        if (driver->read_count > 0)
+    while (steps++ < STEPS_PER_ROUND_MAX && read_bytes < READ_BYTES_PER_ROUND_MAX) {
+        if (can_step_read(driver))
             read_bytes += step_read(driver);
-        else
+        else if (driver->input_count > 0)
             step_input(driver);
+        else
+            break;
     }
+    if (driver->config.readers)
+        driver->config.readers->ops->send(driver->config.readers);
     flush(driver, steps > 1);
 }
 
 uint64_t driver_deadline(const struct driver *driver)
 {
-    if (driver->read_count + driver->input_count > 0 || driver->rounds_held > 0)
+    if (can_step_read(driver) || driver->input_count > 0 || driver->rounds_held > 0)
         return 0;
     return region_deadline(driver->core);
 }
 
 bool driver_idle(const struct driver *driver)
 {
-    return driver->read_count + driver->input_count == 0 && storage_idle(driver->storage);
+    const struct store_readers *readers = driver->config.readers;
+    return driver->read_count + driver->input_count == 0 && storage_idle(driver->storage) &&
+           (!readers || readers->ops->idle(readers));
 }
 
 const struct region *driver_core(const struct driver *driver)
@@ -315,6 +341,7 @@ struct driver *driver_new(const struct driver_config *config)
 {
     struct driver *driver = xcalloc(1, sizeof(*driver));
     driver->config = *config;
+    driver->asker.answered = on_answer;
     driver->inputs_cap = driver->reads_cap = 64;
     driver->inputs = xcalloc(driver->inputs_cap, sizeof(*driver->inputs));
     driver->reads = xcalloc(driver->reads_cap, sizeof(*driver->reads));

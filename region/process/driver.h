@@ -13,6 +13,7 @@
 #include "region/api/clock.h"
 #include "region/core/region.h"
 #include "region/process/metrics.h"
+#include "region/process/store_readers.h"
 #include "region/store/store.h"
 
 struct driver;
@@ -37,7 +38,8 @@ struct driver_events {
 struct driver_config {
     struct loop *loop;
     const struct region_config *core;
-    struct store *store; /* stays the owner's; outlives the driver */
+    struct store *store;           /* stays the owner's; outlives the driver */
+    struct store_readers *readers; /* likewise; NULL: the store's `read` is quick, and is used */
     const struct clock *clock;
     struct metrics *metrics;
     bool sync;
@@ -57,7 +59,7 @@ void driver_step_first(struct driver *driver, struct region_input *in);
 void driver_round(struct driver *driver);
 /* Monotonic time by which the next round is due. */
 uint64_t driver_deadline(const struct driver *driver);
-/* Whether nothing is queued and every batch has been written. */
+/* Whether nothing is queued, every read has been answered, and every batch has been written. */
 bool driver_idle(const struct driver *driver);
 /* For figures, between rounds' steps. */
 const struct region *driver_core(const struct driver *driver);

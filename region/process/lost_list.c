@@ -16,7 +16,7 @@
 #include "region/item/item_json.h"
 #include "region/item/key.h"
 #include "region/process/admin.h"
-#include "region/process/store_open.h"
+#include "region/process/store_engine.h"
 #include "region/store/keyspace.h"
 #include "region/table/description_wire.h"
 
@@ -292,12 +292,10 @@ static const char *write_files(const struct config *config, struct store *store,
 bool lost_list_run(const struct config *config, const struct log *log)
 {
     char error[1024] = "the file of the survivors' positions cannot be read";
-    const struct store_leveldb_config leveldb = {config->data, config->cache_bytes,
-                                                 config->write_buffer_bytes, log_trace(log)};
     json_t *held = read_held(config);
-    struct store *store = json_is_object(held)
-                              ? store_open(&leveldb, STORE_REFUSE_DAMAGE, log, error, sizeof(error))
-                              : NULL;
+    struct store *store = json_is_object(held) ? store_engine_open(config, STORE_REFUSE_DAMAGE, log,
+                                                                   error, sizeof(error))
+                                               : NULL;
     const char *problem = store ? write_files(config, store, held) : error;
     if (problem)
         log_line(log, TRACE_ERROR, "the lost writes cannot be listed: %s", problem);

@@ -26,7 +26,7 @@
 #include "region/process/peers.h"
 #include "region/process/s3_thread.h"
 #include "region/process/serve.h"
-#include "region/process/store_open.h"
+#include "region/process/store_engine.h"
 
 enum drain_state { SERVING, DRAINING, SETTLING, DRAINED };
 
@@ -47,6 +47,8 @@ struct node {
     bool is_forgotten;
     struct admin admin;
     struct store *store;
+    struct store_readers *readers;       /* NULL with LevelDB */
+    struct buf store_description;        /* as JSON; empty with LevelDB */
     struct server *server, *peer_server; /* peer_server: NULL without --peer-listen */
     struct peers *peers;
     struct serve *serve;
@@ -221,6 +223,7 @@ static void start_driver(struct node *node)
         .loop = node->loop,
         .core = &node->core,
         .store = node->store,
+        .readers = node->readers,
         .clock = &node->clock,
         .metrics = &node->metrics,
         .sync = config->sync,
@@ -234,6 +237,8 @@ static void start_driver(struct node *node)
         .log = node->log,
         .clock = &node->clock,
         .store = node->store,
+        .readers = node->readers,
+        .store_description = buf_view(&node->store_description),
         .driver = node->driver,
         .serve = node->serve,
         .faults = &node->faults,
@@ -263,6 +268,21 @@ static bool open_gate(struct node *node, char *error, size_t error_len)
     if (node->gate.users)
         serve_set_gate(node->serve, &node->gate, &node->clock);
     return true;
+}
+
+static bool open_store(struct node *node, char *error, size_t error_len)
+{
+    const struct config *config = node->config;
+    enum store_damage damage = config->discard_damaged_store || config->core.witness_only
+                                   ? STORE_DISCARD_DAMAGE
+                                   : STORE_REFUSE_DAMAGE;
+    node->store = store_engine_open(config, damage, node->log, error, error_len);
+    if (node->store && config->store) {
+        node->readers = store_postgresql_readers(node->store, node->loop);
+        store_postgresql_describe(node->store, &node->store_description);
+        loop_update_time(node->loop); /* opening may have taken seconds */
+    }
+    return node->store != NULL;
 }
 
 static bool open_epoch_file(struct node *node, char *error, size_t error_len)
@@ -304,21 +324,13 @@ struct node *node_open(struct loop *loop, const struct config *config, const str
     serve_set_faults(node->serve, &node->faults);
     peers_set_faults(node->peers, &node->faults);
 
-    struct store_leveldb_config store = {.directory = config->data,
-                                         .cache_bytes = config->cache_bytes,
-                                         .write_buffer_bytes = config->write_buffer_bytes,
-                                         .trace = log_trace(log)};
-    enum store_damage damage = config->discard_damaged_store || config->core.witness_only
-                                   ? STORE_DISCARD_DAMAGE
-                                   : STORE_REFUSE_DAMAGE;
     /* The port first: whoever finds it taken must not touch the data. */
     if (!take_standing_faults(node, error, error_len) || !open_gate(node, error, error_len) ||
         !home_watch_init(&node->homes, config->homes, error, error_len) ||
         !forgotten_watch_init(&node->forgotten, config->forgotten, node->homes.board, error,
                               error_len) ||
         !peers_open_tls(node->peers, error, error_len) ||
-        !listen_on_ports(node, error, error_len) ||
-        !(node->store = store_open(&store, damage, log, error, error_len)) ||
+        !listen_on_ports(node, error, error_len) || !open_store(node, error, error_len) ||
         !open_epoch_file(node, error, error_len)) {
         node_close(node);
         node_free(node);
@@ -364,6 +376,7 @@ uint64_t node_round(struct node *node)
     admin_expiry_before_round(&node->admin);
     monitoring_before_round(&node->monitoring, driver_core(node->driver));
     driver_round(node->driver);
+    admin_pages_after_round(&node->admin);
     uint64_t minute_ns = monitoring_after_round(&node->monitoring);
     bool order_waits = admin_expiry_after_round(&node->admin);
     home_watch_after_round(&node->homes, driver_core(node->driver));
@@ -407,12 +420,16 @@ void node_close(struct node *node)
     peers_stop(node->peers);
     serve_abort(node->serve);
     admin_expiry_abort(&node->admin);
+    admin_pages_abort(&node->admin);
     if (node->peer_server)
         server_close(steal(&node->peer_server));
     if (node->server)
         server_close(steal(&node->server));
     s3_thread_free(steal(&node->s3));
     driver_free(steal(&node->driver));
+    if (node->readers)
+        node->readers->ops->close(node->readers);
+    node->readers = NULL;
     if (node->store)
         node->store->ops->free(steal(&node->store));
 }
@@ -421,6 +438,7 @@ void node_free(struct node *node)
 {
     serve_free(node->serve);
     gate_close(&node->gate);
+    buf_deinit(&node->store_description);
     peers_free(node->peers);
     home_watch_deinit(&node->homes);
     metrics_deinit(&node->metrics);

@@ -13,6 +13,7 @@
 #include "region/process/json_memory.h"
 #include "region/process/lost_list.h"
 #include "region/process/node.h"
+#include "region/process/store_engine.h"
 
 /* Its readers are in libc. */
 __attribute__((visibility("default"))) const char *argp_program_version;
@@ -57,6 +58,17 @@ static void on_round(void *context)
         loop_stop(&process->loop);
 }
 
+static bool run_without_serving(const struct process *process)
+{
+    char error[1024];
+    if (process->config.list_lost)
+        return lost_list_run(&process->config, &process->log);
+    bool done = store_engine_act(&process->config, &process->log, error, sizeof(error));
+    if (!done)
+        log_line(&process->log, TRACE_ERROR, "%s", error);
+    return done;
+}
+
 int process_run(int argc, char **argv, bool witness)
 {
     json_memory_install();
@@ -71,10 +83,10 @@ int process_run(int argc, char **argv, bool witness)
     }
     process.log = (struct log){STDERR_FILENO, process.config.log_level,
                                region_id_name(process.config.core.region)};
-    if (process.config.list_lost) {
-        bool listed = lost_list_run(&process.config, &process.log);
+    if (process.config.list_lost || process.config.store_action != STORE_ACTION_NONE) {
+        bool done = run_without_serving(&process);
         config_deinit(&process.config);
-        return listed ? 0 : 1;
+        return done ? 0 : 1;
     }
     loop_init(&process.loop);
     struct node_events events = {on_ready, on_drained, &process};

@@ -26,6 +26,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/process/directories.h"
 
 enum {
     BLOOM_BITS_PER_KEY = 10,
@@ -433,21 +434,6 @@ static void leveldb_release(struct store *store)
 static const struct store_ops leveldb_ops = {leveldb_read, leveldb_write_all, leveldb_release,
                                              leveldb_flush};
 
-/* Like mkdir -p. False: errno. */
-static bool make_directories(const char *directory)
-{
-    char *path cleanup(free_text) = xstrdup(directory);
-    for (char *at = path + 1; *at; at++) {
-        if (*at != '/')
-            continue;
-        *at = '\0';
-        if (mkdir(path, 0777) != 0 && errno != EEXIST)
-            return false;
-        *at = '/';
-    }
-    return mkdir(path, 0777) == 0 || errno == EEXIST;
-}
-
 static void set_options(struct store_leveldb *self, const struct store_leveldb_config *config)
 {
     self->cache = leveldb_cache_create_lru(config->cache_bytes);
@@ -484,12 +470,8 @@ struct store *store_leveldb_open(const struct store_leveldb_config *config, char
                                  size_t error_len, bool *ret_damaged)
 {
     *ret_damaged = false;
-    if (!make_directories(config->directory)) {
-        char reason[128];
-        snprintf(error, error_len, "cannot create data directory %s: %s", config->directory,
-                 strerror_r(errno, reason, sizeof(reason)));
+    if (!directories_make(config->directory, error, error_len))
         return NULL;
-    }
     struct store_leveldb *self = xcalloc(1, sizeof(*self));
     self->store.ops = &leveldb_ops;
     self->directory = xstrdup(config->directory);

@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: Apache-2.0
+# Adds the PostgreSQL engine to region_node, or its refusal. Nothing links libpq: see libpq.h.
+set(absent ${CMAKE_CURRENT_LIST_DIR}/absent.c)
+if(TIDEMARK_POSTGRESQL)
+  find_path(LIBPQ_HEADERS libpq-fe.h PATH_SUFFIXES postgresql pgsql NO_CMAKE_FIND_ROOT_PATH)
+  if(NOT LIBPQ_HEADERS)
+    message(FATAL_ERROR "TIDEMARK_POSTGRESQL needs libpq-fe.h, from Debian's package libpq-dev.")
+  endif()
+  file(GLOB engine CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/*.c)
+  list(REMOVE_ITEM engine ${absent})
+  target_sources(region_node PRIVATE ${engine})
+  set_source_files_properties(${engine} PROPERTIES COMPILE_OPTIONS "-isystem;${LIBPQ_HEADERS}")
+else()
+  target_sources(region_node PRIVATE ${absent})
+endif()

@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* See lease.h. The session holds two locks. One is named after the schema, and keeps other
+ * processes out. The other is named by `owner`, and marks the server: a host's name may lead to
+ * another server by the time of the next connection. */
+
+#include "region/process/postgresql/lease.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/random.h>
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+#include "region/process/postgresql/choice.h"
+#include "region/process/thread.h"
+
+enum { WAIT_MS_MAX = 10000, ATTEMPT_MS_MAX = 5000, SERVER_POLL_MS = 100, LOCK_POLL_MS = 400 };
+enum { REFUSALS_MAX = 5, STATEMENT_BYTES = 256 };
+
+/* ---- The thread ---- */
+
+/* Returns whether the lease is being released. */
+static bool wait_for_stop(struct lease *lease, uint64_t until_ms)
+{
+    uint64_t now_ms = deadline_now_ms(), left_ms = until_ms > now_ms ? until_ms - now_ms : 0;
+    struct timespec at;
+    check(clock_gettime(CLOCK_MONOTONIC, &at) == 0);
+    uint64_t ns = (uint64_t)at.tv_nsec + left_ms * 1000000;
+    at = (struct timespec){at.tv_sec + (time_t)(ns / 1000000000), (long)(ns % 1000000000)};
+    return sem_clockwait(&lease->stop, CLOCK_MONOTONIC, &at) == 0;
+}
+
+static void *renew(void *context)
+{
+    struct lease *lease = context;
+    int64_t one;
+    for (uint64_t sent_ms = lease->taken_ms; !wait_for_stop(lease, sent_ms + LEASE_RENEWAL_MS);) {
+        sent_ms = deadline_now_ms();
+        if (!session_number(lease->session, "SELECT 1", &one))
+            session_exit(lease->source->log, STORE_EXIT_RESTART, "the lock's session has ended",
+                         pq.errorMessage(lease->session));
+        deadline_set(&lease->deadline, sent_ms + LEASE_MS);
+    }
+    return NULL;
+}
+
+/* ---- Taking the lock ---- */
+
+enum attempt { ATTEMPT_TAKEN, ATTEMPT_SPARE, ATTEMPT_REFUSED, ATTEMPT_NO_SERVER };
+
+static enum attempt lock(struct lease *lease, struct server_choice choice, struct buf *reason)
+{
+    const char *schema = lease->source->schema;
+    char statement[STATEMENT_BYTES];
+    snprintf(statement, sizeof(statement),
+             "SET idle_session_timeout = %d; SELECT (pg_try_advisory_lock(%" PRId64
+             ") AND pg_try_advisory_lock(%" PRIu64 "))::int",
+             LEASE_SILENCE_MS, lease->owner, (uint64_t)XXH64(schema, strlen(schema), 0) >> 1);
+    int64_t taken;
+    uint64_t sent_ms = deadline_now_ms();
+    if (!session_number(choice.session, statement, &taken)) {
+        session_append_message(reason, pq.errorMessage(choice.session));
+        return ATTEMPT_NO_SERVER;
+    }
+    if (!taken) {
+        buf_printf(reason, "another process owns the schema %s at %s:%s", schema,
+                   pq.host(choice.session), pq.port(choice.session));
+        return ATTEMPT_SPARE;
+    }
+    deadline_set(&lease->deadline, sent_ms + LEASE_MS);
+    lease->taken_ms = deadline_now_ms();
+    lease->session = choice.session;
+    lease->host = choice.host;
+    lease->timeline = choice.timeline;
+    return ATTEMPT_TAKEN;
+}
+
+/* Each attempt chooses the server anew, since a standby may have been promoted. */
+static enum attempt attempt(struct lease *lease, uint32_t timeline_seen, struct buf *reason)
+{
+    buf_reset(reason);
+    struct server_choice choice = choice_make(lease->source, timeline_seen, reason);
+    enum attempt outcome = choice.refused ? ATTEMPT_REFUSED : ATTEMPT_NO_SERVER;
+    if (choice.session)
+        outcome = lock(lease, choice, reason);
+    if (outcome != ATTEMPT_TAKEN)
+        pq.finish(choice.session);
+    buf_append_u8(reason, 0);
+    return outcome;
+}
+
+static void wait_for_lock(struct lease *lease, uint32_t timeline_seen, bool first_start)
+{
+    const struct log *log = lease->source->log;
+    struct buf reason cleanup(buf_deinit) = {0};
+    uint64_t end_ms = deadline_now_ms() + WAIT_MS_MAX;
+    uint32_t refusals = 0;
+    for (enum attempt told = ATTEMPT_TAKEN;;) {
+        deadline_set(&lease->deadline, deadline_now_ms() + ATTEMPT_MS_MAX);
+        enum attempt outcome = attempt(lease, timeline_seen, &reason);
+        if (outcome == ATTEMPT_TAKEN)
+            return;
+        bool spare = outcome == ATTEMPT_SPARE;
+        const char *text = (const char *)reason.at;
+        refusals = outcome == ATTEMPT_REFUSED ? refusals + 1 : 0;
+        if (first_start && refusals == REFUSALS_MAX)
+            session_exit(log, STORE_EXIT_REFUSED, "the server refuses this Region", text);
+        if (deadline_now_ms() >= end_ms)
+            session_exit(log, STORE_EXIT_RESTART,
+                         spare ? "still a spare, and ends to be started again"
+                               : "no server takes writes",
+                         text);
+        if (outcome != told)
+            log_line(log, spare ? TRACE_INFO : TRACE_WARN, "store: waiting %s: %s",
+                     spare ? "as a spare" : "for a server that takes writes", text);
+        told = outcome;
+        deadline_sleep_until(deadline_now_ms() + (spare ? LOCK_POLL_MS : SERVER_POLL_MS));
+    }
+}
+
+void lease_take(struct lease *lease, const struct session_source *source, uint32_t timeline_seen,
+                bool first_start)
+{
+    uint64_t drawn;
+    check(getrandom(&drawn, sizeof(drawn), 0) == (ssize_t)sizeof(drawn));
+    *lease = (struct lease){.source = source, .owner = (int64_t)(drawn >> 1 | 1)};
+    deadline_init(&lease->deadline, source->log,
+                  "the server has not answered in time, or this process was paused");
+    wait_for_lock(lease, timeline_seen, first_start);
+    check(sem_init(&lease->stop, 0, 0) == 0);
+    lease->thread = thread_start(renew, lease);
+}
+
+PGconn *lease_connect(const struct lease *lease)
+{
+    const struct log *log = lease->source->log;
+    PGconn *session = session_connect(lease->source, lease->host);
+    char statement[STATEMENT_BYTES];
+    snprintf(statement, sizeof(statement), "SELECT pg_try_advisory_xact_lock(%" PRId64 ")::int",
+             lease->owner);
+    int64_t is_free;
+    if (pq.status(session) != CONNECTION_OK || !session_number(session, statement, &is_free))
+        session_exit(log, STORE_EXIT_RESTART, "a further connection has failed",
+                     pq.errorMessage(session));
+    if (is_free)
+        session_exit(log, STORE_EXIT_RESTART, "the host's name leads to another server now", NULL);
+    return session;
+}
+
+void lease_release(struct lease *lease)
+{
+    check(sem_post(&lease->stop) == 0);
+    pthread_join(lease->thread, NULL);
+    deadline_deinit(&lease->deadline);
+    sem_destroy(&lease->stop);
+    pq.finish(steal(&lease->session));
+}

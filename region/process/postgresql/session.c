@@ -1,0 +1,251 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* See session.h. */
+
+#include "region/process/postgresql/session.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+/* They are sent with the connection's first packet, so that a role's own never apply. */
+static const char *const settings[] = {
+    "synchronous_commit=on",
+    /* A commit whose wait for a standby was cancelled differs from a good one by a warning only. */
+    "client_min_messages=warning",
+    "default_transaction_isolation=read\\ committed",
+    "default_transaction_read_only=off",
+    "statement_timeout=0",
+    "lock_timeout=0",
+    "idle_session_timeout=0",
+    "idle_in_transaction_session_timeout=0",
+    "standard_conforming_strings=on",
+    /* Each statement has one good plan, which walks the index. The server keeps plans that it made
+     * for empty tables, so the other plans are switched off. A bitmap scan would also leave the
+     * index entries of deleted rows unmarked, and every later read would visit them again. */
+    "plan_cache_mode=force_generic_plan",
+    "enable_indexscan=on",
+    "enable_incremental_sort=on",
+    "enable_partition_pruning=on",
+    "enable_seqscan=off",
+    "enable_bitmapscan=off",
+    "enable_sort=off",
+    "max_parallel_workers_per_gather=0",
+    "jit=off",
+};
+
+/* ---- The URL ---- */
+
+static const char *option_value(const PQconninfoOption *options, const char *keyword)
+{
+    for (; options->keyword; options++)
+        if (strcmp(options->keyword, keyword) == 0 && options->val)
+            return options->val;
+    return "";
+}
+
+/* NULL, or what is wrong. libpq's own message is not used, because it shows the URL. */
+static const char *check_url(const char *url)
+{
+    if (!bytes_starts_with(bytes_text(url), bytes_literal("postgresql://")) &&
+        !bytes_starts_with(bytes_text(url), bytes_literal("postgres://")))
+        return "expected a URL such as postgresql://USER@HOST/DATABASE";
+    PQconninfoOption *options = pq.conninfoParse(url, NULL);
+    if (!options)
+        return "libpq cannot read this URL: check its percent signs, brackets and parameters";
+    bool secret = *option_value(options, "password") || *option_value(options, "sslpassword");
+    pq.conninfoFree(options);
+    return secret ? "the URL must not hold a password, since command lines and logs show it. Put "
+                    "the password into the file that PGPASSFILE names, or into a service file"
+                  : NULL;
+}
+
+/* Splits a list at its commas. Returns how many parts it has, which may be more than were kept. */
+static uint32_t split(struct arena *texts, const char *list, const char *ret[SESSION_HOSTS_MAX])
+{
+    uint32_t count = 0;
+    char *rest = bytes_copy_text(texts, bytes_text(list));
+    for (char *part = strsep(&rest, ","); part; part = strsep(&rest, ","), count++)
+        if (count < SESSION_HOSTS_MAX)
+            ret[count] = part;
+    return count;
+}
+
+static const char *take_hosts(struct session_source *source, const PQconninfoOption *options)
+{
+    const char *names[SESSION_HOSTS_MAX] = {0}, *addresses[SESSION_HOSTS_MAX] = {0};
+    const char *ports[SESSION_HOSTS_MAX] = {0};
+    uint32_t name_count = split(&source->texts, option_value(options, "host"), names);
+    uint32_t address_count = split(&source->texts, option_value(options, "hostaddr"), addresses);
+    uint32_t port_count = split(&source->texts, option_value(options, "port"), ports);
+    uint32_t count = name_count > address_count ? name_count : address_count;
+    if (count > SESSION_HOSTS_MAX)
+        return "the URL names more than 16 hosts";
+    if (port_count != 1 && port_count != count)
+        return "the URL must have one port, or one for each host";
+    source->host_count = count;
+    for (uint32_t i = 0; count > 1 && i < count; i++) {
+        const char *port = ports[port_count == 1 ? 0 : i];
+        if ((!names[i] || !*names[i]) && (!addresses[i] || !*addresses[i]))
+            return "one of the URL's hosts is empty";
+        source->hosts[i] = (struct session_host){names[i], addresses[i], *port ? port : "5432"};
+    }
+    return NULL;
+}
+
+/* The user's options come first, so that ours win. */
+static void take_options(struct session_source *source, const PQconninfoOption *options)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    buf_printf(&text, "%s -c search_path=\"%s\"", option_value(options, "options"), source->schema);
+    for (size_t i = 0; i < array_len(settings); i++)
+        buf_printf(&text, " -c %s", settings[i]);
+    source->options = bytes_copy_text(&source->texts, buf_view(&text));
+    buf_reset(&text);
+    buf_printf(&text, "tidemark %s", source->log->region);
+    source->application = bytes_copy_text(&source->texts, buf_view(&text));
+}
+
+/* Hosts and options may also come from a service file or from the environment. libpq tells what it
+ * has found there only of a connection that has been begun. */
+static const char *resolve_url(struct session_source *source)
+{
+    PGconn *begun = pq.connectStartParams((const char *[]){"dbname", NULL},
+                                          (const char *[]){source->url, NULL}, 1);
+    PQconninfoOption *options = pq.conninfo(begun);
+    check(options != NULL);
+    const char *problem = take_hosts(source, options);
+    take_options(source, options);
+    pq.conninfoFree(options);
+    pq.finish(begun);
+    return problem;
+}
+
+bool session_source_init(struct session_source *source,
+                         const struct store_postgresql_config *config, char *error,
+                         size_t error_len)
+{
+    *source = (struct session_source){.log = config->log, .url = config->url};
+    int len = snprintf(source->schema, sizeof(source->schema), "%s_%s", config->name,
+                       config->log->region);
+    check(len <= SCHEMA_NAME_MAX);
+    for (char *at = source->schema + strlen(config->name); *at; at++)
+        if (*at == '-')
+            *at = '_';
+    const char *problem = check_url(config->url);
+    if (!problem)
+        problem = resolve_url(source);
+    if (problem) {
+        snprintf(error, error_len, "--store: %s", problem);
+        session_source_deinit(source);
+    }
+    return !problem;
+}
+
+void session_source_deinit(struct session_source *source)
+{
+    arena_deinit(&source->texts);
+}
+
+/* ---- Connecting ---- */
+
+enum { KEYWORDS_MAX = 14 };
+
+struct session_keywords {
+    const char *names[KEYWORDS_MAX], *values[KEYWORDS_MAX];
+};
+
+/* The URL may override what stands before it, and not what stands after it. Keepalives find a
+ * connection that a firewall has dropped. */
+static struct session_keywords keywords_of(const struct session_source *source, uint32_t host)
+{
+    const struct session_host *to = &source->hosts[host];
+    const char *const pairs[][2] = {
+        {"connect_timeout", "2"},     {"keepalives_idle", "2"},
+        {"keepalives_interval", "1"}, {"keepalives_count", "3"},
+        {"tcp_user_timeout", "5000"}, {"fallback_application_name", source->application},
+        {"dbname", source->url},      {"host", to->name},
+        {"hostaddr", to->address},    {"port", to->port},
+        {"options", source->options}, {"target_session_attrs", "any"},
+    };
+    _Static_assert(array_len(pairs) < KEYWORDS_MAX, "the lists end with NULL");
+    struct session_keywords keywords = {0};
+    for (size_t i = 0; i < array_len(pairs); i++) {
+        keywords.names[i] = pairs[i][0];
+        keywords.values[i] = pairs[i][1];
+    }
+    return keywords;
+}
+
+static void log_notice(void *context, const PGresult *notice)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    session_append_message(&text, pq.resultErrorMessage(notice));
+    log_line(context, TRACE_WARN, "store: the server says: %.*s", (int)text.len,
+             (const char *)text.at);
+}
+
+PGconn *session_connect(const struct session_source *source, uint32_t host)
+{
+    const struct session_keywords keywords = keywords_of(source, host);
+    PGconn *session = pq.connectdbParams(keywords.names, keywords.values, 1);
+    check(session != NULL);
+    pq.setNoticeReceiver(session, log_notice, (void *)source->log);
+    /* Older servers refuse this name in the first packet. A failure shows at the next statement. */
+    if (pq.status(session) == CONNECTION_OK && pq.serverVersion(session) >= 170000)
+        pq.clear(pq.exec(session, "SET transaction_timeout = 0"));
+    return session;
+}
+
+bool session_ping(const struct session_source *source, uint32_t host)
+{
+    const struct session_keywords keywords = keywords_of(source, host);
+    return pq.pingParams(keywords.names, keywords.values, 1) == PQPING_OK;
+}
+
+/* ---- Results ---- */
+
+bool session_number(PGconn *session, const char *statements, int64_t *ret)
+{
+    PGresult *result cleanup(result_clear) = pq.exec(session, statements);
+    if (pq.resultStatus(result) != PGRES_TUPLES_OK || pq.ntuples(result) != 1)
+        return false;
+    *ret = strtoll(pq.getvalue(result, 0, 0), NULL, 10);
+    return true;
+}
+
+const char *session_state(const PGresult *result)
+{
+    const char *state = pq.resultErrorField(result, PG_DIAG_SQLSTATE);
+    return state ? state : "";
+}
+
+void session_append_message(struct buf *to, const char *message)
+{
+    bool gap = false;
+    for (const char *at = message; *at; at++) {
+        if (isspace((unsigned char)*at)) {
+            gap = true;
+            continue;
+        }
+        if (gap)
+            buf_append_u8(to, ' ');
+        gap = false;
+        buf_append_u8(to, (uint8_t)*at);
+    }
+}
+
+void session_exit(const struct log *log, int code, const char *what, const char *message)
+{
+    struct buf text = {0};
+    buf_append_text(&text, what);
+    if (message && *message) {
+        buf_append_text(&text, ": ");
+        session_append_message(&text, message);
+    }
+    log_line(log, TRACE_ERROR, "store: %.*s", (int)text.len, (const char *)text.at);
+    _exit(code);
+}

@@ -258,6 +258,37 @@ static void test_bad_files(void **state)
     }
 }
 
+#define REGION "--region", "us-east-1", "--data", "d"
+#define STORE "--store", "postgresql://db/staging"
+#define NAME_40 "0123456789-0123456789_0123456789abcdeFGH"
+
+static void test_store(void **state)
+{
+    struct fixture *fixture = *state;
+    const struct config *config = &fixture->config;
+    assert_true(load(fixture, REGION, "--st", NULL)); /* as in release 0.1.0 */
+    assert_true(config->strict_credentials);
+    assert_int_equal(config->core.item_cache_bytes_max, 8 << 20);
+    assert_true(load(fixture, REGION, STORE, "--store-name", NAME_40, NULL));
+    assert_string_equal(config->store_name, NAME_40);
+    assert_int_equal(config->core.item_cache_bytes_max, 256 << 20);
+    assert_true(load(fixture, REGION, STORE, "--set", "item-cache-bytes-max=0", NULL));
+    assert_int_equal(config->core.item_cache_bytes_max, 0);
+
+    const char *const refused[][3] = {
+        {"--store-name", NAME_40 "x", "1 to 40"},
+        {"--store-name", "a\"b", "letters"},
+        {"--store-action", "drop", "erase, keep or restore"},
+        {"--set", "discard-damaged-store=true", "is for LevelDB"},
+    };
+    for (size_t i = 0; i < array_len(refused); i++) {
+        assert_false(load(fixture, REGION, STORE, refused[i][0], refused[i][1], NULL));
+        expect_error(fixture, refused[i][2]);
+    }
+    assert_false(load(fixture, REGION, "--store-action", "erase", NULL));
+    expect_error(fixture, "need --store");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -266,6 +297,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_file_and_flags_over_it, setup, teardown),
         cmocka_unit_test_setup_teardown(test_strong_tables, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_witness, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_store, setup, teardown),
         cmocka_unit_test_setup_teardown(test_bad_flags, setup, teardown),
         cmocka_unit_test_setup_teardown(test_bad_files, setup, teardown),
     };

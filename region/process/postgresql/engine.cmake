@@ -11,5 +11,5 @@ if(TIDEMARK_POSTGRESQL)
   target_sources(region_node PRIVATE ${engine})
   set_source_files_properties(${engine} PROPERTIES COMPILE_OPTIONS "-isystem;${LIBPQ_HEADERS}")
 else()
-  target_sources(region_node PRIVATE ${absent})
+  target_sources(region_node PRIVATE ${absent} ${CMAKE_CURRENT_LIST_DIR}/groups_file.c) # the latter has a fuzzer
 endif()

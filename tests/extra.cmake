@@ -27,9 +27,12 @@ if(PYTHON3)
   add_executable(linear_main live/linear_main.c)
   target_link_libraries(linear_main check)
 
-  # The PostgreSQL engine against the store in memory, for live_store_twin.py.
+  # The PostgreSQL engine against the store in memory, and a Region as it is built without that engine; both for
+  # live_store_engine.py. The linker takes absent.c's functions, and leaves the engine in the archive.
   add_executable(store_twin_main live/store_twin_main.c)
   target_link_libraries(store_twin_main region_node)
+  add_executable(store_absent_main ../region/main.c ../region/process/postgresql/absent.c)
+  target_link_libraries(store_absent_main region_node)
 
   # The built-in workloads as clients of a front door, for live_opinions.py.
   add_executable(opinion_main live/opinion_main.c)

@@ -69,6 +69,7 @@ struct grpc_link_config {
     uint64_t backoff_ms_max; /* 250: so long may a healed link go unnoticed */
     uint64_t message_bytes_max;
     uint64_t silent_ms_max; /* 0: any; else pings, and gives up after this long without a byte */
+    uint64_t name_watch_ms; /* 0: none; else the period of name_watch.h, if the address is a name */
     uint64_t seed;
     struct ssl_ctx_st *tls; /* of tls_context_new_mutual, borrowed; NULL: plain text */
     const char *tls_name;   /* that the peer's certificate must have; borrowed */
@@ -78,6 +79,8 @@ struct grpc_link_events {
     void (*down)(void *context, const char *reason); /* all its calls have been closed before */
     /* An attempt has failed because of TLS. May be NULL. */
     void (*handshake_failed)(void *context, const char *reason);
+    /* An attempt has failed for another reason. May be NULL. */
+    void (*connect_failed)(void *context, const char *reason);
     void *context;
 };
 

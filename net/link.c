@@ -22,6 +22,7 @@
 #include "conflict/base/rng.h"
 #include "net/grpc_internal.h"
 #include "net/lookup.h"
+#include "net/name_watch.h"
 #include "net/tcp.h"
 #include "net/tls.h"
 
@@ -55,8 +56,9 @@ struct grpc_link {
     struct grpc_link_config config;
     struct grpc_link_events events;
     struct lifecycle life;
-    struct lookup *lookup;  /* LOOKING */
-    struct link_conn *conn; /* CONNECTING and UP */
+    struct lookup *lookup;    /* LOOKING */
+    struct link_conn *conn;   /* CONNECTING and UP */
+    struct name_watch *watch; /* likewise, if the address is a name */
     uv_timer_t timer;
     struct rng rng;
     uint32_t failures;
@@ -114,12 +116,15 @@ static void break_off(struct grpc_link *link, const char *reason)
     snprintf(text, sizeof(text), "%s", reason); /* may lie in what is about to go */
     bool was_up = link->life.state == LINK_UP;
     link->conn = NULL;
+    name_watch_stop(steal(&link->watch));
     wait_for_next(link);
     tcp_close(&conn->tcp);
     if (conn->has_h2)
         h2_lose(&conn->h2, text);
     if (was_up && link->life.state != LINK_CLOSED && link->events.down)
         link->events.down(link->events.context, text);
+    if (!was_up && !conn->tls_broken && link->events.connect_failed)
+        link->events.connect_failed(link->events.context, text);
 }
 
 /* ---- The connection ---- */
@@ -326,14 +331,38 @@ static void connect_to(struct grpc_link *link, const struct sockaddr *address)
     tcp_connect(&conn->tcp, address);
 }
 
+/* A connection that is being made has a time limit of its own. */
+static uint64_t silent_ms(void *context)
+{
+    const struct grpc_link *link = context;
+    return link->life.state == LINK_UP ? now_ms(link) - link->conn->h2.heard_ms : 0;
+}
+
+static void ping(void *context)
+{
+    h2_ping(&((struct grpc_link *)context)->conn->h2);
+}
+
+static void moved(void *context)
+{
+    break_off(context, "the peer is silent, and its name stands for another address");
+}
+
 static void looked_up(void *context, const struct sockaddr *found)
 {
     struct grpc_link *link = context;
     link->lookup = NULL;
-    if (found)
-        connect_to(link, found);
-    else
+    if (!found) {
         wait_for_next(link);
+        if (link->events.connect_failed)
+            link->events.connect_failed(link->events.context, "the address cannot be resolved");
+        return;
+    }
+    if (link->config.name_watch_ms)
+        link->watch =
+            name_watch_start(link->loop, link->config.address, found, link->config.name_watch_ms,
+                             &(struct name_watch_events){silent_ms, ping, moved, link});
+    connect_to(link, found);
 }
 
 /* A lookup has no time limit here: name servers answer or the resolver gives up, and starting
@@ -354,9 +383,8 @@ static void attempt(struct grpc_link *link)
 static void watch_silence(struct grpc_link *link)
 {
     uint64_t limit_ms = link->config.silent_ms_max;
-    uint64_t silent_ms = now_ms(link) - link->conn->h2.heard_ms;
-    if (link->strikes == 0 && silent_ms * 2 < limit_ms) {
-        arm(link, limit_ms / 2 - silent_ms + 1);
+    if (link->strikes == 0 && silent_ms(link) * 2 < limit_ms) {
+        arm(link, limit_ms / 2 - silent_ms(link) + 1);
     } else if (link->strikes == 0) {
         link->strikes = 1;
         h2_ping(&link->conn->h2);
@@ -429,6 +457,7 @@ void grpc_link_close(struct grpc_link *link)
     link->conn = NULL;
     lifecycle_move(&link->life, LINK_CLOSED);
     uv_close((uv_handle_t *)&link->timer, timer_closed);
+    name_watch_stop(steal(&link->watch));
     if (link->lookup)
         lookup_cancel(steal(&link->lookup));
     if (!conn)

@@ -451,10 +451,12 @@ void peers_connect(struct peers *peers, uint16_t region)
                                     .backoff_ms_max = config->backoff_ms_max,
                                     .message_bytes_max = config->server.message_bytes_max,
                                     .silent_ms_max = config->core.replication.silence_ms_max,
+                                    .name_watch_ms = NAME_WATCH_MS,
                                     .seed = peers->seed + (uint64_t)(peer - peers->at),
                                     .tls = peers->tls,
                                     .tls_name = region_id_name(region)};
-    struct grpc_link_events events = {on_link_up, on_link_down, peers_handshake_failed, peer};
+    struct grpc_link_events events = {on_link_up, on_link_down, peers_handshake_failed,
+                                      peers_connect_failed, peer};
     if (peers->driver)
         peer->link = grpc_link_open(peers->loop, &link, &events);
 }

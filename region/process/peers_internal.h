@@ -3,7 +3,7 @@
 #define REGION_PEERS_INTERNAL_H
 
 /* What peers.c (streams, accepting, time), peers_groups.c (messages of strong groups),
- * peers_calls.c (control calls), peers_seal.c (checksums) and peers_tls.c share. */
+ * peers_calls.c (control calls), peers_seal.c (checksums), peers_absent.c and peers_tls.c share. */
 
 #include "conflict/base/list.h"
 #include "net/repeats.h"
@@ -15,8 +15,9 @@
 #define HEADER_REGION "tidemark-region"
 
 enum {
-    REOPEN_MS = 200, /* after a stream ended on a connection that is up */
-    CALLS_MAX = 256, /* calls under way in each direction, times the number of peers */
+    REOPEN_MS = 200,     /* after a stream ended on a connection that is up */
+    NAME_WATCH_MS = 500, /* net/name_watch.h; a peer that works is heard at every heartbeat */
+    CALLS_MAX = 256,     /* calls under way in each direction, times the number of peers */
     CHANNELS = CHANNEL_GROUPS_IN + 1,
     PEERS_SEAL_LEN = 5, /* of a message's checksum */
     /* What may wait on the stream of the groups. They say anew what matters, so what comes on top
@@ -53,10 +54,10 @@ struct peers {
     struct loop *loop;
     const struct config *config;
     const struct log *log;
-    struct driver *driver;  /* NULL before the start and after the stop */
-    struct faults *faults;  /* NULL: none */
-    struct ssl_ctx_st *tls; /* NULL: plain text */
-    struct repeats complaints;
+    struct driver *driver;               /* NULL before the start and after the stop */
+    struct faults *faults;               /* NULL: none */
+    struct ssl_ctx_st *tls;              /* NULL: plain text */
+    struct repeats complaints, absences; /* about TLS; about peers that cannot be reached */
     uint64_t seed;
     uint64_t generation, token;
     struct buf scratch;
@@ -92,6 +93,9 @@ void peers_wrap_groups(struct bytes message, struct buf *to);
 void peers_send_groups(struct stream *stream, struct bytes wire);
 /* What the core is to see of a message that has come: a view into it. False: it is none. */
 bool peers_take_groups(struct bytes message, struct bytes *ret);
+
+/* peers_absent.c: grpc_link_events.connect_failed of a peer's link. */
+void peers_connect_failed(void *context, const char *reason);
 
 /* peers_tls.c: grpc_link_events.handshake_failed of a peer's link. */
 void peers_handshake_failed(void *context, const char *reason);

@@ -11,6 +11,7 @@
 #include <dlfcn.h>
 #include <netdb.h>
 #include <stdatomic.h>
+#include <unistd.h>
 
 #include "net/client.h"
 #include "net/grpc.h"
@@ -56,6 +57,7 @@ struct fixture {
     struct server *servers[2];
     struct grpc_link *link;
     struct client *client;
+    uint64_t name_watch_ms;
     uint32_t ups, downs;
     uint32_t answers;
     int status;
@@ -136,14 +138,22 @@ static void on_down(void *context, const char *reason)
     ((struct fixture *)context)->downs++;
 }
 
+static void on_connect_failed(void *context, const char *reason)
+{
+    struct fixture *f = context;
+    snprintf(f->failure, sizeof(f->failure), "%s", reason);
+}
+
 static void open_link(struct fixture *f)
 {
     struct grpc_link_config config = {.address = NAME,
                                       .backoff_ms_min = 1,
                                       .backoff_ms_max = 10,
                                       .message_bytes_max = 1 << 20,
+                                      .name_watch_ms = f->name_watch_ms,
                                       .seed = 1};
-    struct grpc_link_events events = {.up = on_up, .down = on_down, .context = f};
+    struct grpc_link_events events = {
+        .up = on_up, .down = on_down, .connect_failed = on_connect_failed, .context = f};
     f->link = grpc_link_open(&f->loop, &config, &events);
 }
 
@@ -179,6 +189,59 @@ static void test_a_link_follows_its_peer(void **state)
     assert_int_equal(f->downs, 1);
 }
 
+/* Connects the link to a socket that sends HTTP/2's settings and then nothing, as a machine that
+ * has vanished. Returns the socket. */
+static int connect_to_silent_peer(struct fixture *f)
+{
+    static const uint8_t settings[] = {0, 0, 0, 4, 0, 0, 0, 0, 0};
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t len = sizeof(address);
+    int listener = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0), peer = -1;
+    check(bind(listener, (struct sockaddr *)&address, len) == 0 && listen(listener, 1) == 0);
+    check(getsockname(listener, (struct sockaddr *)&address, &len) == 0);
+    atomic_store(&names.port, ntohs(address.sin_port));
+    open_link(f);
+    raw_until(&f->loop, peer >= 0 || (peer = accept(listener, NULL, NULL)) >= 0);
+    close(listener);
+    check(write(peer, settings, sizeof(settings)) == sizeof(settings));
+    raw_until(&f->loop, f->ups == 1);
+    return peer;
+}
+
+static void wait_for_lookups(struct fixture *f, unsigned count)
+{
+    unsigned goal = atomic_load(&names.lookups) + count;
+    raw_until(&f->loop, atomic_load(&names.lookups) >= goal);
+}
+
+static void test_a_link_follows_a_peer_that_has_vanished(void **state)
+{
+    struct fixture *f = *state;
+    f->name_watch_ms = 5;
+    int peer = connect_to_silent_peer(f);
+    wait_for_lookups(f, 2); /* the same address */
+    atomic_store(&names.port, 0);
+    wait_for_lookups(f, 2); /* none */
+    assert_int_equal(f->downs, 0);
+    atomic_store(&names.port, server_port(f->servers[1]));
+    raw_until(&f->loop, f->ups == 2);
+    assert_int_equal(f->downs, 1);
+    close(peer);
+}
+
+/* As with a name that has several addresses. */
+static void test_a_peer_that_answers_is_kept(void **state)
+{
+    struct fixture *f = *state;
+    f->name_watch_ms = 20;
+    open_link(f);
+    raw_until(&f->loop, f->ups == 1);
+    atomic_store(&names.port, server_port(f->servers[1]));
+    uint64_t until_ns = f->loop.mono_ns + 8 * f->name_watch_ms * 1000000;
+    raw_until(&f->loop, f->loop.mono_ns >= until_ns);
+    assert_int_equal(f->downs, 0);
+}
+
 /* A peer may be started before its name is known. */
 static void test_a_name_comes_later(void **state)
 {
@@ -187,6 +250,7 @@ static void test_a_name_comes_later(void **state)
     open_link(f);
     raw_until(&f->loop, atomic_load(&names.lookups) >= 3);
     assert_int_equal(f->ups, 0);
+    assert_string_equal(f->failure, "the address cannot be resolved");
     atomic_store(&names.port, server_port(f->servers[0]));
     raw_until(&f->loop, f->ups == 1);
 }
@@ -255,6 +319,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_a_link_follows_its_peer, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_link_follows_a_peer_that_has_vanished, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_a_peer_that_answers_is_kept, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_name_comes_later, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_silent_name_server_delays_nobody, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_closed_while_it_looks, set_up, tear_down),

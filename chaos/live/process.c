@@ -15,6 +15,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "net/notify.h"
 #include "region/monitor/sighting.h"
 
 enum { LINE_MAX_LEN = SIGHTING_LINE_MAX };
@@ -112,7 +113,8 @@ static void on_output(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer
         process->line_len = 0;
 }
 
-/* Ours, without what `more` sets, and `more`. The texts stay their owners'. */
+/* Ours, without what `more` sets, and `more`. The texts stay their owners'. A child does not get
+ * systemd's socket, because one Region that is ready is not yet the cluster. */
 static char **join_environment(const char *const *more)
 {
     size_t ours = 0, added = 0, count = 0;
@@ -122,7 +124,7 @@ static char **join_environment(const char *const *more)
         added++;
     char **all = xcalloc(ours + added + 1, sizeof(*all));
     for (size_t i = 0; i < ours; i++) {
-        bool replaced = false;
+        bool replaced = strncmp(environ[i], NOTIFY_VARIABLE "=", sizeof(NOTIFY_VARIABLE)) == 0;
         for (size_t j = 0; j < added && !replaced; j++)
             replaced = strncmp(environ[i], more[j], strcspn(more[j], "=") + 1) == 0;
         if (!replaced)

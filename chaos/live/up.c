@@ -32,6 +32,7 @@
 #include "chaos/tables/load.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "net/notify.h"
 
 enum { PARENT_POLL_MS = 100 };
 
@@ -178,6 +179,7 @@ static void announce(struct up *up)
         first_screen_print(&screen);
     printf("ready\n");
     fflush(stdout);
+    notify_ready();
 }
 
 /* ---- The life of the cluster ---- */

@@ -18,6 +18,16 @@ install(DIRECTORY chaos/scenarios DESTINATION ${CMAKE_INSTALL_DATADIR}/tidemark)
 install(FILES chaos/scenario/scenario.schema.json chaos/report/result.schema.json
         DESTINATION ${CMAKE_INSTALL_DATADIR}/tidemark/schemas)
 
+# The units name their programs without a path, so systemd finds them under /usr and /usr/local. Nothing enables them.
+# A witness's unit is a Region's with another name.
+set(region_unit ${CMAKE_CURRENT_LIST_DIR}/tidemark-region.service)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${region_unit})
+file(READ ${region_unit} unit)
+string(REPLACE tidemark-region tidemark-witness unit "${unit}")
+file(WRITE ${CMAKE_BINARY_DIR}/tidemark-witness.service "${unit}")
+install(FILES ${CMAKE_CURRENT_LIST_DIR}/tidemark.service ${region_unit} ${CMAKE_BINARY_DIR}/tidemark-witness.service
+        DESTINATION lib/systemd/system)
+
 # The manual keeps the folders of the source, because its pages link to each other.
 file(GLOB pages LIST_DIRECTORIES false RELATIVE ${CMAKE_SOURCE_DIR} CONFIGURE_DEPENDS
      README.md CHANGELOG.md compose.yaml docs/* chaos/*.md chaos/*/*.md region/process/README.md

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "conflict/region_id.h"
+#include "net/notify.h"
 #include "region/process/json_memory.h"
 #include "region/process/lost_list.h"
 #include "region/process/node.h"
@@ -30,6 +31,7 @@ static void on_ready(void *context)
     (void)context;
     puts("ready");
     fflush(stdout);
+    notify_ready();
 }
 
 static void on_drained(void *context)

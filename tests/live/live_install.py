@@ -71,6 +71,11 @@ class Installed:
         for source, copy in copies.items():
             self.assertEqual(copy.read_bytes(), source.read_bytes(), copy)
 
+    def test_each_program_has_a_unit(self):
+        for program in "tidemark", "tidemark-region", "tidemark-witness":
+            unit = self.prefix / f"lib/systemd/system/{program}.service"
+            self.assertIn(f"\nExecStart={program} ", unit.read_text())
+
 
 class Moved(Installed, unittest.TestCase):
     @classmethod

@@ -101,6 +101,11 @@ if(PYTHON3)
     COMMAND ${live_environment} ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/bench/long_run.py
     ${live_programs})
 
+  # Three machines, of which one is lost under load 20 times.
+  add_custom_target(machines
+    COMMAND ${live_environment} TIDEMARK_MACHINE_ROUNDS=20 ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/live/live_machines.py
+    ${live_programs})
+
   # 100 seeded runs of faults while homes move.
   add_custom_target(moves
     COMMAND ${live_environment} TIDEMARK_MOVE_SEEDS=100 ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/live/live_moves.py

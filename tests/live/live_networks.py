@@ -11,38 +11,22 @@ import select
 import shutil
 import socket
 import subprocess
-import sys
-import tempfile
 import threading
 import unittest
 
 from cluster import (BUILD, DEADLINE, EUROPE, USA, Client, Cluster, ClusterTest, item, main, wait_until)
+from network import cover, enter_network
 
 HERE, THERE, ELSEWHERE = "10.9.0.1", "10.9.0.2", "10.9.0.3"
-INSIDE = "TIDEMARK_NETWORK"
-UNSHARE = ["unshare", "--user", "--map-root-user", "--net", "--mount", "--"]
 PORT = 8000
 
 
-def enter_network():
-    """Starts this program again in the network, unless it is there already."""
-    if INSIDE not in os.environ:
-        trial = shutil.which("unshare") and shutil.which("ip") and subprocess.run(
-            [*UNSHARE, "true"], capture_output=True, check=False)
-        if not trial or trial.returncode:
-            print("live_networks: 0 passed, 0 failed, 1 skipped: no right to make a network namespace")
-            sys.exit(77)
-        os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, *sys.argv], {**os.environ, INSIDE: "1"})
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+def set_up_network():
+    enter_network()
     for address in (HERE, THERE, ELSEWHERE):
         subprocess.run(["ip", "address", "add", f"{address}/32", "dev", "lo"], check=True)
-    for path, text in (("/etc/resolv.conf", "nameserver 127.0.0.1\noptions timeout:30 attempts:5\n"),
-                       ("/etc/nsswitch.conf", "hosts: files dns\n")):
-        if os.path.exists(path):
-            with tempfile.NamedTemporaryFile("w") as file:
-                file.write(text)
-                file.flush()
-                subprocess.run(["mount", "--bind", file.name, path], check=True)
+    cover("/etc/resolv.conf", "nameserver 127.0.0.1\noptions timeout:30 attempts:5\n")
+    cover("/etc/nsswitch.conf", "hosts: files dns\n")
 
 
 class NameServer:
@@ -243,6 +227,6 @@ class Moves(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    enter_network()
+    set_up_network()
     NAMES = NameServer()
     main()

@@ -66,6 +66,13 @@ def settings(unit, key):
     return re.findall(rf"^{key}=(.*)", UNITS[unit].read_text().replace("\\\n", " "), re.M)
 
 
+def write_hosts_line(name, line):
+    """In place and in one write, so the other names are always found."""
+    with open("/etc/hosts", "r+b", buffering=0) as hosts:
+        hosts.seek(32 * list(NAMES.values()).index(name))
+        hosts.write(line.ljust(31).encode() + b"\n")
+
+
 class Machine:
     """Runs one process. `disk` stands for its root folder."""
 
@@ -81,9 +88,7 @@ class Machine:
                                    f"link set {self.cable} master switch up\n")
         shell(f"{shlex.join(self.enter)} ip -batch -",
               input=f"address add {self.address}/16 dev eth0\nlink set eth0 up\nlink set lo up\n")
-        with open("/etc/hosts", "r+b", buffering=0) as hosts:  # in one write, so the other names are always found
-            hosts.seek(32 * list(NAMES.values()).index(name))
-            hosts.write(f"{self.address} {name}".ljust(31).encode() + b"\n")
+        write_hosts_line(name, f"{self.address} {name}")
         self.notices = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.notices.setsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED, 1)
         self.notices.bind(str(disk.parent / f"notify{self.number}"))
@@ -163,9 +168,9 @@ class Machines(Cluster):
         """Gives each Region a new machine with a new address, and its old disk unless `empty`."""
         for region in regions:
             old = self.at.pop(region, None)
+            self.at[region] = Machine(NAMES[region], old.disk if old and not empty else self.new_disk(region))
             if old:
                 old.remove()
-            self.at[region] = Machine(NAMES[region], old.disk if old and not empty else self.new_disk(region))
             self.start_on(self.at[region], region)
         for region in regions:
             self.at[region].wait_ready()
@@ -189,6 +194,7 @@ class Machines(Cluster):
         finally:
             for machine in self.at.values():
                 machine.remove()
+                write_hosts_line(machine.name, "")
         shutil.rmtree(self.data)
 
     def make_accounts(self, witness=False):

@@ -103,7 +103,8 @@ if(PYTHON3)
 
   # Three machines, of which one is lost under load 20 times.
   add_custom_target(machines
-    COMMAND ${live_environment} TIDEMARK_MACHINE_ROUNDS=20 ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/live/live_machines.py
+    COMMAND ${live_environment} TIDEMARK_MACHINE_ROUNDS=20
+            ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/live/live_machines.py Losses
     ${live_programs})
 
   # 100 seeded runs of faults while homes move.

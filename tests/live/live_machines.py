@@ -4,7 +4,8 @@
 
 A machine is a network namespace on a bridge, with its own address, folder and monotonic clock. All of it lies in a
 network that only this program sees, and so does the hosts file with the machines' names. No service manager runs:
-the test carries out the units' ExecStart lines itself.
+the test carries out the units' ExecStart lines itself. The tests mostly wait for elections, so the classes run side
+by side, each in a process and network of its own.
 
 TIDEMARK_MACHINE_ROUNDS is how often a machine is lost under load (3)."""
 
@@ -18,6 +19,7 @@ import socket
 import statistics
 import struct
 import subprocess
+import sys
 import tempfile
 import threading
 import time
@@ -26,7 +28,7 @@ from pathlib import Path
 
 from cluster import (BUILD, DEADLINE, EUROPE, ROOT, USA, ApiError, Client, Cluster, Unknown, authorization, item, main,
                      wait_until)
-from network import cover, enter_network
+from network import UNSHARE, cover, enter_network
 from processes import children_of, is_running
 
 ROUNDS = int(os.environ.get("TIDEMARK_MACHINE_ROUNDS", "3"))
@@ -254,6 +256,8 @@ def wait_writes(writers, count=20):
 
 
 class ByHand(unittest.TestCase):
+    """Three Regions by the manual's command line, with the strong table `accounts` and the eventual one `events`."""
+
     @classmethod
     def setUpClass(cls):
         line = example("machines.md", "tidemark-region --region")
@@ -267,6 +271,8 @@ class ByHand(unittest.TestCase):
             KeySchema=[{"AttributeName": "id", "KeyType": "HASH"}])
         cls.machines.make_global("events", create=False)
 
+
+class Losses(ByHand):
     def setUp(self):
         self.writers, self.all_writers = {}, []
 
@@ -317,6 +323,8 @@ class ByHand(unittest.TestCase):
                 f"{name} {statistics.median(column):.2f} s, {max(column):.2f} s"
                 for name, column in zip(("strong stall", "eventual stall", "return"), zip(*rounds))))
 
+
+class Repairs(ByHand):
     def test_a_machine_is_replaced_without_its_disk(self):
         machines = self.machines
         machines.client(OREGON).put("events", id="replicated")
@@ -428,8 +436,25 @@ class Units(unittest.TestCase):
         self.assertEqual([str(machine.process.wait(DEADLINE))], settings("tidemark", "RestartPreventExitStatus"))
 
 
+def run_side_by_side(*classes):
+    """Prints the classes' outputs, and the sum of their closing lines."""
+    runs = [subprocess.Popen([*UNSHARE, sys.executable, sys.argv[0], each.__name__], stdout=subprocess.PIPE,
+                             stderr=subprocess.STDOUT, text=True) for each in classes]
+    counts = []
+    for run in runs:
+        output = run.communicate()[0]
+        closing = re.search(r"live_machines: (\d+) passed, (\d+) failed, (\d+) skipped\n\Z", output)
+        print(output[:closing.start()] if closing else output)
+        counts.append(map(int, closing.groups()) if closing else (0, 1, 0))
+    passed, failed, skipped = map(sum, zip(*counts))
+    print(f"live_machines: {passed} passed, {failed} failed, {skipped} skipped")
+    return 1 if failed else 0
+
+
 if __name__ == "__main__":
     enter_network("ip link add name switch type bridge; ip link add name one type veth peer name other")
+    if len(sys.argv) == 1:
+        sys.exit(run_side_by_side(Losses, Repairs, Units))
     cover("/etc/nsswitch.conf", "hosts: files\n")
     cover("/etc/hosts", (" " * 31 + "\n") * len(NAMES) + "127.0.0.1 localhost\n")
     shell("ip link add name switch address 02:00:00:00:00:01 up type bridge; ip address add 10.9.0.1/16 dev switch")

@@ -22,6 +22,7 @@ set(room_simulate simulate)
 set(room_tables tables)
 set(room_access access)
 set(room_live live)
+set(room_postgresql postgresql)
 set(room_inject inject)
 
 # A test's own code runs for a moment. With sanitizers it builds three times as fast without optimization.

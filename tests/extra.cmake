@@ -144,6 +144,10 @@ if(PYTHON3)
   add_custom_target(forget COMMAND ${live_environment} TIDEMARK_FORGET_SEEDS=100
     ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/live/live_forget.py Seeded ${live_programs})
 
+  # The shipped scenarios on PostgreSQL, spares, faults that overlap, and runs that are killed.
+  add_custom_target(store_faults COMMAND ${live_environment} TIDEMARK_STORE_FAULTS=all
+    ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/live/live_store_faults.py ${live_programs})
+
   # Fifty Regions lost under each mode, of which ./check loses three; and ten minutes of random faults on both.
   add_custom_target(losses
     COMMAND ${live_environment} ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/live/live_losses.py --runs 50

@@ -44,6 +44,7 @@ rule_arrows() { # an include may only go down (CONTRIBUTING.md, the map)
             if (path ~ /^region\//) return "process"
             if (path ~ /^chaos\/run\/(outcome|judge|judge_sentence|measure)\./) return "outcome"
             if (path ~ /^chaos\/access\//) return "access"
+            if (path ~ /^chaos\/postgresql\//) return "postgresql"
             if (match(path, /^chaos\/(check|journal|scenario|tables|drive|sim|live|shim|inject|report|run|simulate)\//))
                 return substr(path, 7, RLENGTH - 7)
             sub(/\/.*/, "", path)
@@ -79,11 +80,12 @@ rule_arrows() { # an include may only go down (CONTRIBUTING.md, the map)
             below["tables"] = "tables net scenario " below["format"]
             below["access"] = "access scenario " below["api"]
             below["live"] = "live access tables journal check net scenario " below["cloudwatch"]
+            below["postgresql"] = "postgresql live net scenario conflict base"
             below["shim"] = "shim"
             below["outcome"] = "outcome journal check scenario conflict base"
             below["report"] = "report " below["outcome"]
-            below["inject"] = "inject shim outcome check live net scenario " below["api"]
-            below["run"] = "run journal drive inject report outcome check live net scenario " below["api"]
+            below["inject"] = "inject postgresql shim outcome check live net scenario " below["api"]
+            below["run"] = "run journal drive inject postgresql report outcome check live net scenario " below["api"]
             below["simulate"] = "simulate sim report " below["run"]
             below["chaos"] = "chaos simulate sim " below["run"]
         }
@@ -100,7 +102,7 @@ rule_third_party() { # a library is known only where the design puts it
         sources | grep -vE "^($rooms)" | xargs grep -nE "^#include <($pattern)" |
             sed "s#\$#  (belongs in ${rooms//|/, })#"
     done <<'TABLE'
-uv\.h net/|region/process/|chaos/live/|chaos/drive/|chaos/inject/|chaos/run/|chaos/main
+uv\.h net/|region/process/|chaos/live/|chaos/postgresql/|chaos/drive/|chaos/inject/|chaos/run/|chaos/main
 nghttp2/ net/
 openssl/ net/|region/api/|region/process/
 http_parser\.h net/

@@ -117,3 +117,17 @@ void chore_free_lanes(struct drive *drive)
     drive->lanes = NULL;
     drive->lane_count = 0;
 }
+
+void drive_probe(struct drive *drive, struct client *client, uint8_t place, enum drive_probe probe,
+                 void (*done)(void *context, const struct http_answer *answer), void *context)
+{
+    bool set = drive->style.shape == REQUEST_SET;
+    struct history_op op = {.kind = set ? HISTORY_SCAN : HISTORY_READ, .strong = true};
+    if (probe == DRIVE_PROBE_WRITE)
+        op = (struct history_op){.kind = set ? HISTORY_INSERT : HISTORY_PUT,
+                                 .key = (uint32_t)drive->workload->keys,
+                                 .written = 1};
+    buf_reset(&drive->body);
+    const char *operation = request_write(&drive->style, &op, BYTES_NONE, &drive->body);
+    drive_ask(drive, client, place, operation, buf_view(&drive->body), 0, done, context);
+}

@@ -16,6 +16,7 @@
 #include "chaos/check/converge.h"
 #include "chaos/check/history.h"
 #include "chaos/scenario/scenario.h"
+#include "net/client.h"
 #include "net/loop.h"
 
 struct drive;
@@ -61,6 +62,12 @@ const struct converge_scan *drive_scans(const struct drive *drive, uint32_t *ret
 /* Item keys of the tables as the ledger and the API name them, to a history's (table, key). */
 bool drive_find_key(const struct drive *drive, struct bytes table_name, struct bytes key_json,
                     uint16_t *ret_table, uint32_t *ret_key);
+
+/* Sends a request that is no part of the history through `client`, with no time limit. The write
+ * makes an item that no client writes, so if it takes effect the last scans show a phantom. */
+enum drive_probe { DRIVE_PROBE_READ, DRIVE_PROBE_WRITE };
+void drive_probe(struct drive *drive, struct client *client, uint8_t place, enum drive_probe probe,
+                 void (*done)(void *context, const struct http_answer *answer), void *context);
 
 /* For the live lines: since the last call. */
 struct drive_figures {

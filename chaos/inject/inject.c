@@ -60,6 +60,10 @@ static const struct verb *const verbs[SCENARIO_VERB_COUNT] = {
     [VERB_INDEX_DELAY] = &verb_setting,
     [VERB_STREAM_SPLIT] = &verb_split,
     [VERB_TRANSACTION_HOLD] = &verb_setting,
+    [VERB_STORE_CUT] = &verb_store_cut,
+    [VERB_STORE_SLOW] = &verb_store_slow,
+    [VERB_STORE_KILL_PRIMARY] = &verb_store_strike,
+    [VERB_STORE_HANG] = &verb_store_strike,
     [VERB_UNDO] = &verb_undo,
     [VERB_HEAL_ALL] = &verb_heal,
 };
@@ -366,9 +370,8 @@ void inject_heal(struct inject *inject, uint64_t timeout_ns,
 
 static bool needs_shim(const struct scenario_fault *fault)
 {
-    return (fault->verb >= VERB_DISK_FULL && fault->verb <= VERB_DISK_WIPE &&
-            fault->verb != VERB_DISK_BITFLIP && fault->verb != VERB_DISK_TRUNCATE) ||
-           fault->lose_unsynced;
+    bool of_files = fault->verb == VERB_DISK_BITFLIP || fault->verb == VERB_DISK_TRUNCATE;
+    return (scenario_verb_is_of_disk(fault->verb) && !of_files) || fault->lose_unsynced;
 }
 
 bool inject_needs_disk(const struct scenario *scenario)
@@ -385,7 +388,7 @@ bool inject_needs_disk(const struct scenario *scenario)
     return false;
 }
 
-/* Each Region gets a control file, and its next process the shim. */
+/* Each Region on LevelDB gets a control file, and its next process the shim. */
 static void arm_disks(struct inject *inject)
 {
     const struct cluster *cluster = inject->config.cluster;
@@ -398,6 +401,8 @@ static void arm_disks(struct inject *inject)
     const char *preload = strpbrk(shim, " :$") == NULL ? shim : "$ORIGIN/" SHIM_NAME;
     for (uint32_t i = 0; i < inject->place_count && inject->disk_trouble[0] == 0; i++) {
         struct place *place = &inject->places[i];
+        if (place->store != NULL)
+            continue;
         const char *loaded = getenv("LD_PRELOAD"), *asan = getenv("ASAN_OPTIONS");
         char *path = text_new("%s/%s.disk", cluster->data, place->site->name);
         char *directory = text_new("%s/%s", cluster->data, place->site->name);

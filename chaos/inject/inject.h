@@ -16,6 +16,7 @@
 
 #include "chaos/live/cluster.h"
 #include "chaos/live/door.h"
+#include "chaos/postgresql/stores.h"
 #include "chaos/run/outcome.h"
 #include "chaos/scenario/scenario.h"
 #include "net/loop.h"
@@ -24,8 +25,9 @@ struct inject;
 
 struct inject_config {
     struct loop *loop;
-    struct door *door;       /* NULL: the cluster has none */
-    struct cluster *cluster; /* its sites are the scenario's Regions, in order of place */
+    struct door *door;              /* NULL: the cluster has none */
+    struct cluster *cluster;        /* its sites are the scenario's Regions, in order of place */
+    const struct pg_stores *stores; /* NULL: all Regions use LevelDB */
     const struct scenario *scenario;
     struct outcome *outcome; /* faults and events go there */
     const char *undo;        /* path of the file with what is to be undone */
@@ -54,6 +56,8 @@ void inject_heal(struct inject *inject, uint64_t timeout_ns,
 /* Its process serves: before that is noted as an event. Notes in the outcome what the Region has
  * lost, if it came back with less than it had. */
 void inject_serves(struct inject *inject, uint8_t region);
+/* The manager of the Region's PostgreSQL servers has carried out an order. */
+void inject_hear_store(struct inject *inject, uint8_t region, const struct pg_report *report);
 /* How many hold, those included that somebody else has brought about by the control API. */
 uint32_t inject_active(struct inject *inject);
 /* Undoes what the undo list of an earlier run names. Returns how many; -1: it cannot be read. */

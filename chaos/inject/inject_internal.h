@@ -62,14 +62,16 @@ struct fault {
     } hits[PLACES_MAX];
     int8_t rule[PLACES_MAX]; /* of the disk; -1: none */
     uint8_t asked; /* bits: Regions whose clock was told with its share in it, not read back */
-    int64_t clock_ms[2]; /* the clock's offset, as it was read back before it and with it */
-    uint64_t luck;       /* of a swizzle */
-    uint8_t apart;       /* of a swizzle: Regions that are cut off */
-    uint8_t down;        /* bits: Regions that it has ended */
-    uint8_t seen_down;   /* and that were seen dead */
-    uint8_t to;          /* leader.transfer */
-    uint8_t answered;    /* bits: stream.split: Regions that have done or refused it */
-    struct buf note;     /* for the evidence */
+    int64_t clock_ms[2];         /* the clock's offset, as it was read back before it and with it */
+    uint64_t luck;               /* of a swizzle */
+    uint8_t apart;               /* of a swizzle: Regions that are cut off */
+    uint8_t down;                /* bits: Regions that it has ended */
+    uint8_t seen_down;           /* and that were seen dead */
+    uint8_t to;                  /* leader.transfer */
+    uint8_t answered;            /* bits: Regions whose stream is split, or whose server is back */
+    uint32_t ticket;             /* of its orders to the managers of PostgreSQL servers */
+    uint64_t starts[PLACES_MAX]; /* the processes that ran when it struck their servers */
+    struct buf note;             /* for the evidence */
 };
 
 struct verb {
@@ -87,7 +89,9 @@ struct place {
     struct inject *inject;
     uint8_t index;
     struct site *site;
-    struct disk *disk; /* NULL: without the shim */
+    struct disk *disk;            /* NULL: without the shim */
+    const struct pg_store *store; /* NULL: it uses LevelDB */
+    uint32_t store_cuts;          /* faults that cut it off from its servers */
     char *variables[3];
     const char *environment[4];
     uint64_t starts;                    /* of the process that was told */
@@ -205,10 +209,11 @@ extern const struct verb verb_cut, verb_blackhole, verb_reset, verb_delay, verb_
 extern const struct verb verb_rule, verb_clock, verb_transfer; /* verbs_region.c */
 extern const struct verb verb_setting, verb_split;             /* verbs_setting.c */
 extern const struct verb verb_kill, verb_start, verb_restart, verb_restart_loop,
-    verb_wipe;                                                   /* verbs_process.c */
-extern const struct verb verb_pause, verb_hiccup, verb_resume;   /* verbs_pause.c */
-extern const struct verb verb_disk, verb_bitflip, verb_truncate; /* verbs_disk.c */
-extern const struct verb verb_clock_reset, verb_undo, verb_heal; /* verbs_end.c */
+    verb_wipe;                                                               /* verbs_process.c */
+extern const struct verb verb_pause, verb_hiccup, verb_resume;               /* verbs_pause.c */
+extern const struct verb verb_disk, verb_bitflip, verb_truncate;             /* verbs_disk.c */
+extern const struct verb verb_store_cut, verb_store_slow, verb_store_strike; /* verbs_store.c */
+extern const struct verb verb_clock_reset, verb_undo, verb_heal;             /* verbs_end.c */
 
 /* For verbs of Regions: tells the fault's places of a change; whether all of them know of theirs.
  */

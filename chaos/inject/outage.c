@@ -26,7 +26,12 @@ static bool stops_writes(const struct scenario_fault *spec)
         return stops_api(spec);
     case VERB_DISK_FULL:
     case VERB_DISK_TORN_WRITE:
+    case VERB_STORE_CUT:
+    case VERB_STORE_KILL_PRIMARY:
+    case VERB_STORE_HANG:
         return true;
+    case VERB_STORE_SLOW:
+        return spec->delay_ns >= STALLED_DISK_NS;
     case VERB_DISK_SLOW:
         return spec->delay_ns >= STALLED_DISK_NS && outages_stops_writes(spec->share, NULL);
     case VERB_DISK_FSYNC_ERROR:

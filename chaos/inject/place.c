@@ -28,6 +28,8 @@ void place_init(struct place *place, struct inject *inject, uint8_t index)
 {
     *place = (struct place){
         .inject = inject, .index = index, .site = &inject->config.cluster->sites[index]};
+    if (scenario_has_store(&inject->config.scenario->cluster, index))
+        place->store = &inject->config.stores->of[index];
     while (was_set_aside(place))
         place->asides++;
 }
@@ -103,6 +105,8 @@ void place_start(struct place *place)
 {
     struct inject *inject = place->inject;
     struct buf error;
+    if (place->downs + place->pauses == 0 && !inject->leaving)
+        spare_release(place->site);
     if (place->downs > 0 || !place_dead(place) || inject->leaving ||
         inject->config.cluster->stopping)
         return;

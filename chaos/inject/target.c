@@ -92,6 +92,8 @@ static bool resolve_region(struct fault *fault)
         verb == VERB_INDEX_DELAY || verb == VERB_STREAM_SPLIT || verb == VERB_TRANSACTION_HOLD)
         count = cluster->data_count;
     fault->regions = places_of(count, region);
+    if (scenario_verb_is_of_store(verb))
+        fault->regions &= cluster->store_regions;
     if (verb == VERB_REPLICATION_PAUSE)
         target_pairs(count, region, SCENARIO_REGION_ALL, true, fault->pairs);
     return fault->regions != 0 || fault_refuse(fault, "it names no Region of this cluster");
@@ -156,6 +158,10 @@ bool target_resolve(struct fault *fault)
     case VERB_INDEX_DELAY:
     case VERB_STREAM_SPLIT:
     case VERB_TRANSACTION_HOLD:
+    case VERB_STORE_CUT:
+    case VERB_STORE_SLOW:
+    case VERB_STORE_KILL_PRIMARY:
+    case VERB_STORE_HANG:
         return resolve_region(fault);
     case SCENARIO_VERB_COUNT:
         break;

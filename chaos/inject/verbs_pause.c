@@ -58,6 +58,8 @@ static void resume_place(struct fault *fault, struct place *place)
     buf_init(&error);
     if (place->site->state == SITE_PAUSED)
         (void)site_resume(place->site, &error);
+    if (place->downs == 0)
+        spare_release(place->site);
     buf_deinit(&error);
 }
 

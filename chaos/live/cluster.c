@@ -93,16 +93,15 @@ static size_t limit_arguments(const char *limits, char *ret[CONFIG_LIMITS_MAX])
     return count;
 }
 
-static struct process *start_process(struct site *site, char *const argv[])
+static struct process *start_process(struct site *site, char *const argv[],
+                                     const struct process_events *events)
 {
     const struct cluster *cluster = site->cluster;
-    const struct process_events events = {
-        on_ready, on_exited, site, cluster->log_fd, cluster->outages.board_fd, on_line};
     char word[sizeof(DOOR_WORD_VARIABLE "=") + DOOR_WORD_LEN];
     snprintf(word, sizeof(word), DOOR_WORD_VARIABLE "=%s", cluster->door_word);
     char *rules = api_fault_rules(&site->api.faults);
     char *faults = text_new(FAULTS_STANDING_VARIABLE "=%s", rules);
-    char *board = text_new(HOME_BOARD_VARIABLE "=%d", events.shared);
+    char *board = text_new(HOME_BOARD_VARIABLE "=%d", events->shared);
     char key[sizeof(CLUSTER_KEY_VARIABLE "=") + CLUSTER_KEY_LEN];
     snprintf(key, sizeof(key), CLUSTER_KEY_VARIABLE "=%s", cluster->auth.key);
     const char *environment[4 + VARIABLES_MAX + 1] = {word, faults, board, key};
@@ -110,8 +109,7 @@ static struct process *start_process(struct site *site, char *const argv[])
         check(i < VARIABLES_MAX);
         environment[4 + i] = site->environment[i];
     }
-    restarts_note_start(site);
-    struct process *process = process_start_with(cluster->loop, argv, environment, &events);
+    struct process *process = process_start_with(cluster->loop, argv, environment, events);
     free(board);
     free(faults);
     free(rules);
@@ -124,7 +122,8 @@ static char *s3_argument(const struct cluster *cluster)
     return named != NULL ? text_new("--s3=%s", named) : text_new("--s3=%s/s3", cluster->data);
 }
 
-static bool site_start(struct site *site)
+struct process *site_spawn(struct site *site, const struct site_seat *seat,
+                           const struct process_events *events)
 {
     struct cluster *cluster = site->cluster;
     const struct config *config = cluster->config;
@@ -132,8 +131,8 @@ static bool site_start(struct site *site)
     char *argv[34 + KEPT_MAX + CONFIG_LIMITS_MAX + 2 * (REGION_ID_MAX + STRONG_LIMIT_COUNT)];
     size_t count = 0, owned = 0;
     char *own[11 + KEPT_MAX + CONFIG_LIMITS_MAX + REGION_ID_MAX + STRONG_LIMIT_COUNT];
-    address_print(&site->address, listen);
-    address_print(&site->peer_address, peer_listen);
+    address_print(&seat->address, listen);
+    address_print(&seat->peer_address, peer_listen);
     argv[count++] = own[owned++] =
         text_new("%stidemark-%s", cluster->programs, site->witness ? "witness" : "region");
     argv[count++] = "--region";
@@ -144,7 +143,7 @@ static bool site_start(struct site *site)
     argv[count++] = peer_listen;
     argv[count++] = "--separate-ports";
     argv[count++] = "--data";
-    argv[count++] = own[owned++] = text_new("%s/%s", cluster->data, site->name);
+    argv[count++] = own[owned++] = text_new("%s/%s%s", cluster->data, site->name, seat->suffix);
     argv[count++] = own[owned++] = text_new("--homes=%s", cluster->homes.path);
     argv[count++] = own[owned++] = text_new("--forgotten=%s", cluster->forgotten.path);
     argv[count++] = own[owned++] = text_new("--epoch-file=%s/%s.epoch", cluster->data, site->name);
@@ -188,12 +187,43 @@ static bool site_start(struct site *site)
     }
 #endif
     argv[count] = NULL;
-    site->end_expected = site->wiped = false;
-    site->starts++;
-    newcomers_before_start(site);
-    site->process = start_process(site, argv);
+    struct process *process = start_process(site, argv, events);
     while (owned > 0)
         free(own[--owned]);
+    return process;
+}
+
+static struct process_events events_of(struct site *site)
+{
+    return (struct process_events){
+        on_ready, on_exited, site, site->cluster->log_fd, site->cluster->outages.board_fd, on_line};
+}
+
+static void note_start(struct site *site)
+{
+    site->end_expected = site->wiped = false;
+    site->starts++;
+    restarts_note_start(site);
+}
+
+void site_adopt(struct site *site, struct process *process)
+{
+    const struct process_events events = events_of(site);
+    process_hand_over(process, &events);
+    note_start(site);
+    site->process = process;
+    site->restarting = site->service.leaving = false;
+    site->api.untold = true; /* they may have changed while it waited */
+    site_changed(site, SITE_RUNNING, NULL);
+}
+
+static bool site_start(struct site *site)
+{
+    const struct site_seat own = {site->address, site->peer_address, ""};
+    const struct process_events events = events_of(site);
+    note_start(site);
+    newcomers_before_start(site);
+    site->process = site_spawn(site, site->seat != NULL ? site->seat : &own, &events);
     site->state = site->process == NULL ? SITE_DEAD : SITE_STARTING;
     return site->process != NULL;
 }
@@ -385,7 +415,8 @@ bool cluster_start(struct cluster *cluster, struct buf *error)
 bool cluster_stopped(const struct cluster *cluster)
 {
     for (uint32_t i = 0; i < cluster->site_count; i++)
-        if (cluster->sites[i].process != NULL || cluster->sites[i].forgetting != NULL)
+        if (cluster->sites[i].process != NULL || cluster->sites[i].forgetting != NULL ||
+            spare_runs(&cluster->sites[i]))
             return false;
     return true;
 }
@@ -395,6 +426,7 @@ static void signal_all(struct cluster *cluster, int signal)
     for (uint32_t i = 0; i < cluster->site_count; i++) {
         struct site *site = &cluster->sites[i];
         site->end_expected = true;
+        spare_kill(site);
         if (site->process != NULL)
             process_signal(site->process, signal);
     }

@@ -24,6 +24,7 @@
 #include "chaos/live/restarts.h"
 #include "chaos/live/setting.h"
 #include "chaos/live/site_store.h"
+#include "chaos/live/spare.h"
 #include "conflict/base/list.h"
 #include "net/client.h"
 #include "net/loop.h"
@@ -31,6 +32,12 @@
 #include "region/api/door_word.h"
 
 enum region_state { SITE_STARTING, SITE_RUNNING, SITE_PAUSED, SITE_DEAD };
+
+/* Where a process of a Region listens, and what its data directory adds to the Region's name. */
+struct site_seat {
+    struct address address, peer_address;
+    const char *suffix;
+};
 
 /* One region as the harness sees it: a process, a port, two clients. */
 struct site {
@@ -72,6 +79,8 @@ struct site {
         struct list waits;
     } api;
     struct site_store store;
+    struct spare *spare;          /* NULL: it has none */
+    const struct site_seat *seat; /* of a site with a spare; NULL: the site's own addresses */
     struct site_service service;
     struct site_arrival arrival;
     struct site_restarts restarts;
@@ -160,6 +169,11 @@ bool site_signal(struct site *site, int signal, struct buf *error); /* one that 
 bool site_pause(struct site *site, struct buf *error);
 bool site_resume(struct site *site, struct buf *error);
 bool site_restart(struct site *site, struct buf *error);
+/* For spare.c: starts a process of the site that is not site->process. NULL: errno. */
+struct process *site_spawn(struct site *site, const struct site_seat *seat,
+                           const struct process_events *events);
+/* For spare.c: makes this process, which serves, the site's. */
+void site_adopt(struct site *site, struct process *process);
 /* Sets the state, notes the event, and tells all who wait. */
 void site_changed(struct site *site, enum region_state state, const char *line);
 /* The part of site_changed that tells those who wait. */

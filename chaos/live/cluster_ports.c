@@ -68,6 +68,7 @@ void site_release(struct site *site)
         client_free(site->door);
         client_free(site->admin);
     }
+    spare_remove(site);
     free(site->command);
     address_release(&site->hold);
     if (site->peer_hold_fd >= 0)

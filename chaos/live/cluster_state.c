@@ -45,6 +45,7 @@ void site_changed(struct site *site, enum region_state state, const char *line)
     if (state == SITE_DEAD && (before == SITE_RUNNING || before == SITE_PAUSED))
         site->dead_ns = uv_hrtime();
     note_change(site, before, line);
+    spare_follow_state(site);
     site_end_waits(site);
     site->cluster->changed(site->cluster->changed_context, site, line);
 }

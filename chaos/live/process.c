@@ -113,6 +113,12 @@ static void on_output(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer
         process->line_len = 0;
 }
 
+static bool replaces(const char *entry, const char *variable)
+{
+    size_t len = strcspn(entry, "=*");
+    return strncmp(variable, entry, len + (entry[len] == '=')) == 0;
+}
+
 /* Ours, without what `more` sets, and `more`. The texts stay their owners'. A child does not get
  * systemd's socket, because one Region that is ready is not yet the cluster. */
 static char **join_environment(const char *const *more)
@@ -126,12 +132,13 @@ static char **join_environment(const char *const *more)
     for (size_t i = 0; i < ours; i++) {
         bool replaced = strncmp(environ[i], NOTIFY_VARIABLE "=", sizeof(NOTIFY_VARIABLE)) == 0;
         for (size_t j = 0; j < added && !replaced; j++)
-            replaced = strncmp(environ[i], more[j], strcspn(more[j], "=") + 1) == 0;
+            replaced = replaces(more[j], environ[i]);
         if (!replaced)
             all[count++] = environ[i];
     }
     for (size_t i = 0; i < added; i++)
-        all[count++] = (char *)more[i];
+        if (strchr(more[i], '=') != NULL)
+            all[count++] = (char *)more[i];
     return all;
 }
 
@@ -186,6 +193,11 @@ struct process *process_start_with(struct loop *loop, char *const argv[],
     check(uv_pipe_open(&process->output, output[0]) == 0);
     check(uv_read_start((uv_stream_t *)&process->output, on_alloc, on_output) == 0);
     return process;
+}
+
+void process_hand_over(struct process *process, const struct process_events *events)
+{
+    process->events = *events;
 }
 
 pid_t process_pid(const struct process *process)

@@ -29,10 +29,12 @@ struct process_events {
 struct process *process_start(struct loop *loop, char *const argv[],
                               const struct process_events *events);
 /* With these "NAME=value" beside our own environment, of which they take the place; NULL ends them.
- */
+ * "PREFIX*" leaves out all of our own that begin so. */
 struct process *process_start_with(struct loop *loop, char *const argv[],
                                    const char *const *environment,
                                    const struct process_events *events);
+/* Its later events go to these callbacks. */
+void process_hand_over(struct process *process, const struct process_events *events);
 pid_t process_pid(const struct process *process);
 void process_signal(struct process *process, int signal);
 /* SIGSTOP; it has stopped, or ended, when this returns. */

@@ -33,6 +33,10 @@ static const struct phrase {
     [VERB_CLOCK_OFFSET] = {"the clock was set wrong in ", "", WEIGHT_OTHER},
     [VERB_DISK_FULL] = {"disk space ran short in ", "", WEIGHT_OTHER},
     [VERB_DISK_SLOW] = {"the disk became slow in ", "", WEIGHT_OTHER},
+    [VERB_STORE_CUT] = {"PostgreSQL became unreachable for ", "", WEIGHT_DOWN},
+    [VERB_STORE_SLOW] = {"PostgreSQL became slow for ", "", WEIGHT_OTHER},
+    [VERB_STORE_KILL_PRIMARY] = {"the PostgreSQL primary of ", " was killed", WEIGHT_DOWN},
+    [VERB_STORE_HANG] = {"the PostgreSQL primary of ", " froze", WEIGHT_CUT_OFF},
     [VERB_API_ERROR] = {"", " began to answer with errors", WEIGHT_CUT_OFF},
     [VERB_API_THROTTLE] = {"", " began to throttle requests", WEIGHT_CUT_OFF},
 };

@@ -415,6 +415,7 @@ void outcome_judge(struct outcome *outcome, uint64_t (*now_ns)(void))
                           .strong = outcome->scenario->cluster.mode == SCENARIO_STRONG,
                           .now_ns = now_ns};
     outcome->checks = arena_array(&outcome->arena, struct outcome_check, CHECKS_MAX);
+    (void)try_check(&judge, "owners", judge_owners);
     judge_fates(&judge);
     judge_workload(&judge);
     judge_losses(&judge);

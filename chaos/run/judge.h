@@ -29,6 +29,9 @@ bool judge_say_bounds(const struct outcome *outcome, const struct scenario_expec
                       struct buf *to);
 void judge_say_served(const struct outcome *outcome, struct buf *to);
 
+/* judge_owners.c. False: no Region has a spare. */
+bool judge_owners(struct outcome *outcome, struct verdict *ret);
+
 /* judge_homes.c. False: the scenario has no home rules. */
 bool judge_homes(struct outcome *outcome, struct verdict *ret);
 void judge_say_homes(const struct outcome *outcome, struct buf *to);

@@ -57,6 +57,11 @@ struct outcome_event {
     const char *text;
 };
 
+/* Kinds of events of a Region with a spare. judge_owners.c goes by them. */
+#define OUTCOME_TAKEOVER "takeover"
+#define OUTCOME_FENCED "fenced"         /* the old owner was asked, and did not answer */
+#define OUTCOME_TWO_OWNERS "two-owners" /* it answered */
+
 /* Why a Region has less than it had. */
 enum outcome_loss_why {
     OUTCOME_LOSS_WIPED,     /* disk.wipe */

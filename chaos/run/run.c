@@ -71,8 +71,7 @@ static bool may_end(const struct run *run, uint32_t index)
 {
     for (uint32_t i = 0; i < run->outcome.fault_count; i++) {
         const struct outcome_fault *fault = &run->outcome.faults[i];
-        bool disk = fault->verb >= VERB_DISK_FULL && fault->verb <= VERB_DISK_WIPE;
-        if (disk && fault->regions >> index & 1)
+        if (scenario_verb_is_of_disk(fault->verb) && fault->regions >> index & 1)
             return true;
     }
     return false;
@@ -101,10 +100,18 @@ static void on_changed(void *context, struct site *site, const char *line)
     if (site->state == SITE_DEAD && line != NULL && site->restarting) {
         outcome_event(&run->outcome, now_ns, place, "down",
                       "it has no server for its store, and starts again");
+        if (!stores_loss_is_explained(run, place))
+            run_fail(run,
+                     "%s lost its PostgreSQL server, which no fault explains; its log is %s/log",
+                     site->name, run->output.directory);
     } else if (site->state == SITE_DEAD) {
         outcome_event(&run->outcome, now_ns, place, "down", "%s",
                       line == NULL ? "its process has ended" : "its process ended by itself");
-        if (line != NULL && !may_end(run, site->index))
+        if (site->restarts.exit_code == 1 && site->store.url != NULL)
+            run_fail(run,
+                     "%s refuses its store, which may lack acknowledged writes; its log is %s/log",
+                     site->name, run->output.directory);
+        else if (line != NULL && !may_end(run, site->index))
             run_fail(run, "%s ended by itself, which no fault explains; its log is %s/log",
                      site->name, run->output.directory);
     } else if (site->state == SITE_RUNNING) {
@@ -207,6 +214,7 @@ static void open_parts(struct run *run)
                                        .seed = run->options->seed};
     const struct inject_config inject = {.loop = &run->loop,
                                          .cluster = &run->cluster,
+                                         .stores = run->stores,
                                          .scenario = run->scenario,
                                          .door = run->door,
                                          .outcome = &run->outcome,
@@ -281,6 +289,7 @@ static void close_all(struct run *run)
         control_close(run->control);
     if (run->door != NULL)
         door_close(run->door);
+    stores_end(run);
     cluster_deinit(&run->cluster);
     loop_deinit(&run->loop);
     if (run->cluster.log_fd > 0)
@@ -334,16 +343,21 @@ static void conclude(struct run *run)
     buf_deinit(&error);
 }
 
+bool run_start_cluster(struct run *run, struct buf *error)
+{
+    progress_stage(run, "starting the Regions");
+    return cluster_start(&run->cluster, error);
+}
+
 static bool begin(struct run *run, struct buf *error)
 {
-    if (!open_cluster(run, error))
+    if (!open_cluster(run, error) || !stores_begin(run, error))
         return false;
     open_parts(run);
     told_init(run);
     run->stage_ns = run->loop.mono_ns;
     uv_timer_start(&run->tick, on_tick, RUN_TICK_MS, RUN_TICK_MS);
-    progress_stage(run, "starting the Regions");
-    return cluster_start(&run->cluster, error);
+    return run->stores != NULL || run_start_cluster(run, error);
 }
 
 static void live(struct run *run)

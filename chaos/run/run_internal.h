@@ -99,6 +99,15 @@ struct home_poll {
     bool after_exit; /* the program had ended when they were sent */
 };
 
+/* The questions to a process whose spare has taken over. */
+struct old_owner {
+    struct run *run;
+    struct client *client; /* NULL: none is asked */
+    uint8_t place;
+    uint8_t open; /* questions that are not over */
+    bool answered;
+};
+
 struct run {
     const struct run_options *options;
     const struct scenario *scenario;
@@ -107,6 +116,8 @@ struct run {
     struct config config;
     struct loop loop;
     struct cluster cluster;
+    struct pg_stores *stores; /* NULL: all Regions use LevelDB */
+    struct old_owner old_owners[SCENARIO_REGIONS_MAX];
     struct door *door;
     struct control *control;
     struct told told;
@@ -146,6 +157,17 @@ void run_fail(struct run *run, const char *format, ...) __attribute__((format(pr
 
 /* Once every process has ended, the loop does. */
 void run_end_loop(struct run *run);
+
+bool run_start_cluster(struct run *run, struct buf *error);
+
+/* stores.c */
+/* Begins to start the scenario's PostgreSQL servers, if it has any. When all of them run, it starts
+ * the cluster. False: `error` says why. */
+bool stores_begin(struct run *run, struct buf *error);
+/* Whether a fault so far can make this Region's process end with exit code 75. */
+bool stores_loss_is_explained(const struct run *run, uint8_t place);
+/* When no Region runs any more. */
+void stores_end(struct run *run);
 
 /* stages.c */
 void stage_enter(struct run *run, enum run_stage stage);

@@ -249,12 +249,15 @@ void scenario_read_cluster(struct reader *reader, const struct node *node, void 
     struct scenario_cluster *cluster = &((struct scenario *)into)->cluster;
     *cluster = (struct scenario_cluster){0};
     reader->lost = !node_is_null(node) && (node->kind != NODE_MAP || !mode_is_known(node));
+    if (node_find(node, "regions") == NULL) /* other keys name them */
+        set_standard_regions(cluster);
     shape_read(reader, node, &scenario_shape_cluster, cluster);
     if (cluster->region_count == 0)
         set_standard_regions(cluster);
     if (reader->lost)
         return;
     check_partitions(reader, node, cluster);
+    scenario_finish_store(reader, node, cluster);
     if (cluster->mode == SCENARIO_STRONG)
         check_strong(reader, node, cluster);
 }

@@ -121,6 +121,16 @@ static const char *fault_of_partition(const struct scenario_cluster *cluster,
                : "a partition cuts or swallows: expected `how: cut` or `how: blackhole`";
 }
 
+static const char *fault_of_link(const struct scenario_cluster *cluster,
+                                 const struct scenario_fault *fault)
+{
+    if (cluster->region_count < 2)
+        return "one Region alone has no links";
+    return fault->from == fault->to && fault->from != SCENARIO_REGION_ALL
+               ? "a link joins two Regions: `from` and `to` are the same"
+               : NULL;
+}
+
 /* NULL, or what is wrong with this verb in this cluster. */
 static const char *fault_of_cluster(const struct scenario_cluster *cluster,
                                     const struct scenario_fault *fault)
@@ -161,11 +171,7 @@ static const char *fault_of_cluster(const struct scenario_cluster *cluster,
     case VERB_LINK_DUPLICATE:
     case VERB_LINK_CORRUPT:
     case VERB_LINK_REORDER:
-        if (cluster->region_count < 2)
-            return "one Region alone has no links";
-        return fault->from == fault->to && fault->from != SCENARIO_REGION_ALL
-                   ? "a link joins two Regions: `from` and `to` are the same"
-                   : NULL;
+        return fault_of_link(cluster, fault);
     case VERB_PROCESS_KILL:
     case VERB_PROCESS_START:
     case VERB_PROCESS_RESTART:
@@ -178,6 +184,14 @@ static const char *fault_of_cluster(const struct scenario_cluster *cluster,
     case VERB_CLOCK_STEP:
     case VERB_CLOCK_STROBE:
     case VERB_CLOCK_RESET:
+    case VERB_UNDO:
+    case VERB_HEAL_ALL:
+    case SCENARIO_VERB_COUNT:
+        return NULL;
+    case VERB_STORE_CUT:
+    case VERB_STORE_SLOW:
+    case VERB_STORE_KILL_PRIMARY:
+    case VERB_STORE_HANG:
     case VERB_DISK_FULL:
     case VERB_DISK_SLOW:
     case VERB_DISK_FSYNC_ERROR:
@@ -186,10 +200,7 @@ static const char *fault_of_cluster(const struct scenario_cluster *cluster,
     case VERB_DISK_TRUNCATE:
     case VERB_DISK_TORN_WRITE:
     case VERB_DISK_WIPE:
-    case VERB_UNDO:
-    case VERB_HEAL_ALL:
-    case SCENARIO_VERB_COUNT:
-        return NULL;
+        return scenario_store_refusal(cluster, fault->verb, fault->region);
     }
     unreachable();
 }

@@ -168,6 +168,12 @@ void scenario_read_expect(struct reader *reader, const struct node *node, void *
 void scenario_read_stop_if(struct reader *reader, const struct node *node, void *into);
 /* sense.c: what no file that is meant can say, though each part of it is well formed. */
 void scenario_check_sense(struct reader *reader, const struct node *root);
+/* store.c: checks the cluster's keys about PostgreSQL together, and fills in their defaults. */
+void scenario_finish_store(struct reader *reader, const struct node *node,
+                           struct scenario_cluster *cluster);
+/* Why the verb does not fit the engine of this Region (NONE: one that is drawn); NULL: it fits. */
+const char *scenario_store_refusal(const struct scenario_cluster *cluster, enum scenario_verb verb,
+                                   uint8_t region);
 /* The fault's place in the file, by its order among those of its phase. */
 const struct node *scenario_fault_node(const struct node *phases, uint32_t phase,
                                        const struct scenario_fault *fault);

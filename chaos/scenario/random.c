@@ -49,7 +49,8 @@ static enum scenario_verb draw_verb(struct rng *rng, const double weight[SCENARI
 /* Verbs that release 0.1.0 did not have. */
 static bool is_new(enum scenario_verb verb)
 {
-    return verb == VERB_INDEX_DELAY || verb == VERB_STREAM_SPLIT || verb == VERB_TRANSACTION_HOLD;
+    return verb == VERB_INDEX_DELAY || verb == VERB_STREAM_SPLIT || verb == VERB_TRANSACTION_HOLD ||
+           scenario_verb_is_of_store(verb);
 }
 
 /* Swarm testing: leaving out some kinds of fault altogether lets the others go further. A new verb
@@ -68,9 +69,18 @@ static void thin_out(struct rng *rng, double weight[SCENARIO_VERB_COUNT])
 
 /* ---- Parameters ---- */
 
+static uint8_t draw_member(struct rng *rng, uint8_t set)
+{
+    for (uint64_t skip = rng_below(rng, (uint64_t)__builtin_popcount(set)); skip > 0; skip--)
+        set &= (uint8_t)(set - 1);
+    return (uint8_t)__builtin_ctz(set);
+}
+
 static uint8_t draw_region(struct rng *rng, const struct scenario_cluster *cluster,
                            enum scenario_verb verb)
 {
+    if (scenario_verb_is_of_store(verb))
+        return draw_member(rng, cluster->store_regions);
     bool of_process = verb == VERB_PROCESS_KILL || verb == VERB_PROCESS_PAUSE ||
                       verb == VERB_PROCESS_RESTART || verb == VERB_PROCESS_RESTART_LOOP ||
                       verb == VERB_PROCESS_HICCUP;

@@ -24,6 +24,7 @@ enum {
     SCENARIO_PHASES_MAX = 64,
     SCENARIO_FAULTS_MAX = 1024, /* of all phases, the drawn ones included */
     SCENARIO_EXPECTS_MAX = 64,
+    SCENARIO_STORE_MEMBERS_MAX = 5,
     SCENARIO_FILE_MAX = 1 << 20, /* bytes */
     SCENARIO_REGION_NONE = 0xff, /* the fault has no such Region */
     SCENARIO_REGION_ALL = 0xfe,
@@ -33,6 +34,7 @@ enum {
 enum scenario_mode { SCENARIO_EVENTUAL, SCENARIO_STRONG };
 enum scenario_capacity { SCENARIO_CAPACITY_OFF, SCENARIO_CAPACITY_DECLARED };
 enum scenario_durability { SCENARIO_FSYNC, SCENARIO_OS };
+enum scenario_store { SCENARIO_LEVELDB, SCENARIO_POSTGRESQL };
 enum scenario_clock { SCENARIO_HYBRID, SCENARIO_WALL };
 /* Around the delay: even within plus and minus jitter; normal or Pareto with jitter as its
  * deviation; a quarter normal and three quarters Pareto, as netem has it. */
@@ -105,7 +107,11 @@ struct scenario_cluster {
     uint8_t region_count; /* the witness included */
     uint8_t data_count;   /* these have data; the witness comes last */
     uint8_t added_count; /* only of `tidemark up`: further Regions with data, after the witnesses */
-    uint32_t transitions_speed;                          /* conflict/base/transitions.h */
+    uint8_t store;       /* enum scenario_store */
+    uint8_t store_regions;      /* bits: those whose rows are in PostgreSQL */
+    uint8_t spares;             /* bits: those of them that have a second process */
+    uint64_t store_members;     /* servers of each of them */
+    uint32_t transitions_speed; /* conflict/base/transitions.h */
     struct scenario_region region[SCENARIO_REGIONS_MAX]; /* as the file lists them */
     struct scenario_link link[SCENARIO_REGIONS_MAX][SCENARIO_REGIONS_MAX]; /* [from][to] */
 };
@@ -121,6 +127,11 @@ static inline uint64_t scenario_data_places(const struct scenario_cluster *clust
 static inline bool scenario_has_data(const struct scenario_cluster *cluster, uint32_t place)
 {
     return (scenario_data_places(cluster) >> place & 1) != 0;
+}
+
+static inline bool scenario_has_store(const struct scenario_cluster *cluster, uint32_t place)
+{
+    return (cluster->store_regions >> place & 1) != 0;
 }
 
 /* The next place with data; region_count after the last. The first is 0. */

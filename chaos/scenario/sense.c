@@ -227,8 +227,15 @@ static void check_together(struct reader *reader, const struct node *part,
 /* ---- Until ---- */
 
 /* Takes away what the process is kept from running by; of `leader` nobody knows who it will be. */
-static bool keeps_down(const struct scenario_fault *fault)
+static bool keeps_down(const struct scenario_cluster *cluster, const struct scenario_fault *fault)
 {
+    if (fault->verb == VERB_STORE_CUT)
+        return true;
+    if (fault->verb == VERB_STORE_KILL_PRIMARY || fault->verb == VERB_STORE_HANG)
+        return cluster->store_members < 3; /* else a primary and a standby remain */
+    if (fault->region < cluster->region_count ? cluster->spares >> fault->region & 1
+                                              : cluster->spares != 0)
+        return false;
     return fault->verb == VERB_PROCESS_KILL || fault->verb == VERB_PROCESS_PAUSE ||
            fault->verb == VERB_DISK_WIPE || fault->verb == VERB_LEADER_KILL;
 }
@@ -264,8 +271,8 @@ static void check_untils(struct reader *reader, const struct node *phases)
                 if (!ends(fault, down[k]))
                     down[kept++] = down[k];
             count = kept;
-            if (keeps_down(fault) && stays && phase->has_until + (fault->for_ns == 0) > 0 &&
-                count < array_len(down))
+            if (keeps_down(&scenario->cluster, fault) && stays &&
+                phase->has_until + (fault->for_ns == 0) > 0 && count < array_len(down))
                 down[count++] = fault;
         }
         if (count > 0 && phase->has_until && (phase->until.converged || phase->until.caught_up))

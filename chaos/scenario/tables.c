@@ -53,6 +53,8 @@ static const struct choice durabilities[] = {
     {"fsync", SCENARIO_FSYNC}, {"os", SCENARIO_OS}, {NULL, 0}};
 static const struct choice capacities[] = {
     {"off", SCENARIO_CAPACITY_OFF}, {"declared", SCENARIO_CAPACITY_DECLARED}, {NULL, 0}};
+static const struct choice stores[] = {
+    {"leveldb", SCENARIO_LEVELDB}, {"postgresql", SCENARIO_POSTGRESQL}, {NULL, 0}};
 static const struct choice clocks[] = {
     {"hybrid", SCENARIO_HYBRID}, {"wall", SCENARIO_WALL}, {NULL, 0}};
 static const struct choice workloads[] = {
@@ -120,6 +122,26 @@ static const struct field cluster_fields[] = {
      .min = 1,
      .max = 4096,
      .help = "A file of users, as for `up --auth`: the program's requests are authorised"},
+    {.key = "store",
+     .type = FIELD_CHOICE,
+     OF(scenario_cluster, store),
+     .choices = stores,
+     .standard = "leveldb",
+     .help = "postgresql: the run starts servers of its own; the simulator ignores it"},
+    {.key = "store_members",
+     .type = FIELD_WHOLE,
+     OF(scenario_cluster, store_members),
+     .min = 1,
+     .max = SCENARIO_STORE_MEMBERS_MAX,
+     .help = "PostgreSQL servers of each Region: a primary and its standbys; 3 by default"},
+    {.key = "store_regions",
+     .type = FIELD_REGIONS,
+     OF(scenario_cluster, store_regions),
+     .help = "The Regions whose rows are in PostgreSQL; by default all that have data"},
+    {.key = "spares",
+     .type = FIELD_REGIONS,
+     OF(scenario_cluster, spares),
+     .help = "Regions on PostgreSQL that have a second process, which waits to take over"},
     {.key = "links",
      .type = FIELD_CUSTOM,
      .read = scenario_read_links,

@@ -24,7 +24,7 @@
     PARAM(DIRECTION, "direction", CHOICE, direction, 0, 0, scenario_directions, "one",             \
           "one: only what `from` sends to `to`; both: also the way back")                          \
     PARAM(DELAY, "delay", TIME, delay_ns, 1, SCENARIO_HOUR_NS, NULL, "10ms",                       \
-          "The delay of a message, a call to the disk, an index or a transaction's end")           \
+          "The delay of a message, a call to the disk or store, an index or a transaction's end")  \
     PARAM(JITTER, "jitter", TIME, jitter_ns, 0, SCENARIO_HOUR_NS, NULL, "0ms",                     \
           "How far a delay may vary; see `distribution`")                                          \
     PARAM(DISTRIBUTION, "distribution", CHOICE, distribution, 0, 0, scenario_distributions,        \
@@ -188,6 +188,15 @@ enum scenario_lasting {
          "Closes the open shards of the table's stream; each gets a child")                        \
     VERB(TRANSACTION_HOLD, "transaction.hold", HOLDS, PARAM_BIT(REGION) | PARAM_BIT(DELAY), 0,     \
          HEAL_ALL, "Makes a Region's transactions keep their items for at least `delay`")          \
+    VERB(STORE_CUT, "store.cut", HOLDS, PARAM_BIT(REGION), 0, HEAL_ALL,                            \
+         "Resets a Region's connections to its PostgreSQL servers and refuses new ones")           \
+    VERB(STORE_SLOW, "store.slow", HOLDS, PARAM_BIT(REGION) | PARAM_BIT(DELAY),                    \
+         PARAM_BIT(JITTER) | PARAM_BIT(DISTRIBUTION), HEAL_ALL,                                    \
+         "Adds `delay` to each round trip from a Region to its PostgreSQL servers")                \
+    VERB(STORE_KILL_PRIMARY, "store.kill_primary", HOLDS, PARAM_BIT(REGION), 0, HEAL_ALL,          \
+         "Kills a Region's primary PostgreSQL server and promotes a standby")                      \
+    VERB(STORE_HANG, "store.hang", HOLDS, PARAM_BIT(REGION), 0, HEAL_ALL,                          \
+         "Freezes a Region's primary PostgreSQL server (SIGSTOP) and promotes a standby")          \
     VERB(UNDO, "undo", ONCE, PARAM_BIT(FAULT), 0, HEAL_ALL, "Ends the fault that has this id")     \
     VERB(HEAL_ALL, "heal-all", ONCE, 0, 0, HEAL_ALL, "Ends all faults")
 
@@ -197,6 +206,16 @@ enum scenario_verb {
 #undef VERB
         SCENARIO_VERB_COUNT
 };
+
+static inline bool scenario_verb_is_of_disk(enum scenario_verb verb)
+{
+    return verb >= VERB_DISK_FULL && verb <= VERB_DISK_WIPE;
+}
+
+static inline bool scenario_verb_is_of_store(enum scenario_verb verb)
+{
+    return verb >= VERB_STORE_CUT && verb <= VERB_STORE_HANG;
+}
 
 struct scenario_verb_info {
     const char *name;

@@ -31,6 +31,11 @@ const char *play_verb_refusal(const struct scenario_fault *fault)
         return "nobody reads a stream of the table of a simulated workload";
     case VERB_TRANSACTION_HOLD:
         return "a simulated workload makes no transactions";
+    case VERB_STORE_CUT:
+    case VERB_STORE_SLOW:
+    case VERB_STORE_KILL_PRIMARY:
+    case VERB_STORE_HANG:
+        return "a simulated Region has no PostgreSQL server";
     default:
         return NULL;
     }

@@ -109,6 +109,8 @@ class Sim(ToolTest):
         done = run("--scenario", path)
         self.assertEqual(done.returncode, 2)
         self.assertIn("disk.bitflip can't be simulated", done.stderr)
+        self.assertIn("store.hang can't be simulated", run("--scenario", "store-failover").stderr)
+        self.assertIn("spares can't be simulated", run("--scenario", "store-two-owners").stderr)
 
     def test_a_scenario_that_fails_comes_smaller_and_again(self):
         path = self.path("lost.yaml", SCENARIO % ("eventual", "converged"))

@@ -174,7 +174,11 @@ static void drawn_faults_are_such_as_a_file_could_have(void **state)
         "{" WEIGHTS_EVENTUAL ", leader.kill: 1, leader.transfer: 1}}}\n"
         "  - {for: 9s, random: {count: 20, at_once: 3, swarm: true, weights: {" WEIGHTS_EVENTUAL
         "}}}\n";
-    static const char *const texts[] = {two_phases, strong};
+    static const char stores[] =
+        "name: x\ncluster: {store: postgresql}\n"
+        "phases: [{for: 6s, random: {count: 4, weights: {store.cut: 1, store.slow: 1, "
+        "store.kill_primary: 1, store.hang: 1}}}]\n";
+    static const char *const texts[] = {two_phases, strong, stores};
     bool seen[SCENARIO_VERB_COUNT] = {false};
     for (size_t t = 0; t < array_len(texts); t++) {
         struct scenario scenario;

@@ -21,12 +21,21 @@
 #define SCHEMA "chaos/scenario/scenario.schema.json"
 #define VERBS "docs/verbs.md"
 
-static const char *const must_ship[] = {
-    "region-loss-eventual",   "region-loss-strong", "one-way-cut",
-    "isolated-region",        "slow-link",          "flapping-link",
-    "leader-freeze",          "clock-ahead",        "disk-full",
-    "fsync-errors",           "rolling-restart",    "evacuation-and-return",
-    "split-writes-both-sides"};
+static const char *const must_ship[] = {"region-loss-eventual",
+                                        "region-loss-strong",
+                                        "one-way-cut",
+                                        "isolated-region",
+                                        "slow-link",
+                                        "flapping-link",
+                                        "leader-freeze",
+                                        "clock-ahead",
+                                        "disk-full",
+                                        "fsync-errors",
+                                        "rolling-restart",
+                                        "evacuation-and-return",
+                                        "split-writes-both-sides",
+                                        "store-failover",
+                                        "store-two-owners"};
 
 static void read_file(const char *path, struct buf *to)
 {

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Faults of a Region's PostgreSQL servers. A cut and a delay are on the proxies of all its servers,
+ * so they outlast a failover; the servers still reach each other. A kill and a hang are orders to
+ * the servers' manager, whose reports are the evidence. */
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "chaos/inject/inject_internal.h"
+#include "conflict/base/alloc.h"
+
+static uint8_t bit_of(const struct place *place)
+{
+    return (uint8_t)(1u << place->index);
+}
+
+static void each_proxy(struct fault *fault, void (*act)(struct fault *fault, struct proxy *proxy))
+{
+    for (uint8_t i = 0; i < fault->inject->place_count; i++) {
+        const struct pg_store *store = inject_place(fault->inject, i)->store;
+        for (uint8_t j = 0; (fault->regions >> i & 1) != 0 && j < store->count; j++)
+            act(fault, store->proxies[j]);
+    }
+}
+
+static struct traffic measure(struct fault *fault)
+{
+    struct traffic sum = {0};
+    for (uint8_t i = 0; i < fault->inject->place_count; i++) {
+        const struct pg_store *store = inject_place(fault->inject, i)->store;
+        for (uint8_t j = 0; (fault->regions >> i & 1) != 0 && j < store->count; j++) {
+            sum.resets += store->proxies[j]->counts.blocked_connections;
+            sum.passed += store->proxies[j]->counts.passed_bytes[TOXIC_UPSTREAM];
+        }
+    }
+    return sum;
+}
+
+/* ---- store.cut ---- */
+
+static void cut_place(struct fault *fault, struct place *place)
+{
+    (void)fault;
+    place->store_cuts++;
+    for (uint8_t i = 0; i < place->store->count; i++)
+        proxy_disable(place->store->proxies[i]);
+}
+
+static void join_place(struct fault *fault, struct place *place)
+{
+    (void)fault;
+    place->store_cuts--;
+    for (uint8_t i = 0; i < place->store->count && place->store_cuts == 0; i++)
+        (void)proxy_enable(place->store->proxies[i]); /* it still listens, so this cannot fail */
+}
+
+static bool cut_begin(struct fault *fault)
+{
+    fault->before = measure(fault);
+    fault_each_place(fault, cut_place);
+    return true;
+}
+
+static void cut_end(struct fault *fault)
+{
+    fault_each_place(fault, join_place);
+}
+
+static void cut_evidence(struct fault *fault)
+{
+    uint64_t resets = measure(fault).resets - fault->before.resets;
+    fault_note(fault, "%" PRIu64 " connection%s reset or refused", resets, plural(resets));
+    fault->seen = resets > 0;
+}
+
+const struct verb verb_store_cut = {.begin = cut_begin, .end = cut_end, .evidence = cut_evidence};
+
+/* ---- store.slow ---- */
+
+static void add_delay(struct fault *fault, struct proxy *proxy)
+{
+    struct toxic *toxic = toxic_new(TOXIC_LATENCY, TOXIC_UPSTREAM, fault->spec->id);
+    toxic->distribution = (enum delay_distribution)fault->spec->distribution;
+    toxic_set_latency(toxic, fault->spec->delay_ns, fault->spec->jitter_ns);
+    proxy_add_toxic(proxy, toxic);
+}
+
+static void remove_delay(struct fault *fault, struct proxy *proxy)
+{
+    proxy_remove_toxic(proxy, proxy_find_toxic(proxy, fault->spec->id));
+}
+
+static bool slow_begin(struct fault *fault)
+{
+    fault->before = measure(fault);
+    each_proxy(fault, add_delay);
+    return true;
+}
+
+static void slow_end(struct fault *fault)
+{
+    each_proxy(fault, remove_delay);
+}
+
+static void slow_evidence(struct fault *fault)
+{
+    uint64_t passed = measure(fault).passed - fault->before.passed;
+    fault_note(fault, "%" PRIu64 " byte%s delayed", passed, plural(passed));
+    fault->seen = passed > 0;
+}
+
+const struct verb verb_store_slow = {
+    .begin = slow_begin, .end = slow_end, .evidence = slow_evidence};
+
+/* ---- store.kill_primary, store.hang ---- */
+
+static bool kills(const struct fault *fault)
+{
+    return fault->spec->verb == VERB_STORE_KILL_PRIMARY;
+}
+
+static void order_strike(struct fault *fault, struct place *place)
+{
+    fault->starts[place->index] = place->site->starts;
+    pg_store_order(place->store, kills(fault) ? PG_KILL : PG_HANG, fault->ticket);
+}
+
+static bool strike_begin(struct fault *fault)
+{
+    fault->ticket = fault->inject->config.outcome->fault_count;
+    fault_each_place(fault, order_strike);
+    fault->next_ns = fault->began_ns;
+    return true;
+}
+
+/* The fault keeps a process from serving only while that process has the struck server. */
+static void strike_step(struct fault *fault, uint64_t now_ns)
+{
+    bool any_old = false;
+    for (uint8_t i = 0; i < fault->inject->place_count; i++)
+        any_old = any_old || ((fault->regions >> i & 1) != 0 &&
+                              inject_place(fault->inject, i)->site->starts == fault->starts[i]);
+    fault->next_ns = any_old ? now_ns + TICK_MS * NS_PER_MS : NEVER;
+    if (!any_old)
+        fault_set_outage(fault, false);
+}
+
+static void order_return(struct fault *fault, struct place *place)
+{
+    pg_store_order(place->store, PG_RETURN, fault->ticket);
+}
+
+static void strike_end(struct fault *fault)
+{
+    fault->patience_ns = STARTING_MS_MAX * NS_PER_MS;
+    fault_each_place(fault, order_return);
+}
+
+static bool strike_settled(struct fault *fault)
+{
+    return fault->answered == fault->regions;
+}
+
+static void strike_evidence(struct fault *fault)
+{
+    fault->seen = fault->seen_down == fault->regions;
+    if (fault->note.len == 0)
+        fault_note(fault, "the servers' manager has not answered");
+}
+
+const struct verb verb_store_strike = {.begin = strike_begin,
+                                       .step = strike_step,
+                                       .end = strike_end,
+                                       .settled = strike_settled,
+                                       .evidence = strike_evidence};
+
+static void print_strike(const struct fault *fault, const struct pg_report *report, struct buf *to)
+{
+    if (report->processes == 0) {
+        buf_append_text(to, "no primary was running");
+        return;
+    }
+    buf_printf(to, "%u processes of server %u were %s, ", report->processes, report->server + 1u,
+               kills(fault) ? "killed" : "frozen");
+    if (report->primary == PG_NOBODY)
+        buf_append_text(to, "no standby could be promoted");
+    else
+        buf_printf(to, "server %u was the primary %" PRIu64 " ms later, with %u standby%s",
+                   report->primary + 1u, report->took_ns / NS_PER_MS, report->standbys,
+                   plural(report->standbys));
+}
+
+static void print_return(const struct pg_report *report, struct buf *to)
+{
+    buf_printf(to, "server %u %s", report->server + 1u,
+               report->primary == PG_NOBODY        ? "waits for a primary"
+               : report->primary == report->server ? "is back as the primary"
+                                                   : "is back as a standby");
+}
+
+static void take_report(struct fault *fault, struct place *place, const struct pg_report *report)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    if (report->kind == PG_STRUCK) {
+        print_strike(fault, report, &text);
+        if (report->processes > 0)
+            fault->seen_down |= bit_of(place);
+    } else {
+        fault->answered |= bit_of(place);
+        if (report->server == PG_NOBODY)
+            return;
+        print_return(report, &text);
+    }
+    buf_append_u8(&text, 0);
+    outcome_event(fault->inject->config.outcome, inject_now(fault->inject), place->index, "store",
+                  "%s", (const char *)text.at);
+    if (fault->regions == bit_of(place))
+        fault_note(fault, "%s", (const char *)text.at);
+    else
+        fault_note(fault, "%s: %s", place->site->name, (const char *)text.at);
+}
+
+void inject_hear_store(struct inject *inject, uint8_t region, const struct pg_report *report)
+{
+    list_each(link, spare, &inject->faults)
+    {
+        struct fault *fault = container_of(link, struct fault, link);
+        if (fault->verb == &verb_store_strike && fault->ticket == report->ticket)
+            take_report(fault, inject_place(inject, region), report);
+    }
+    inject_wake(inject);
+}

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Regions whose rows are in PostgreSQL: the keys of `cluster` that ask for them, and the verbs that
+ * can and cannot strike them. */
+
+#include "chaos/scenario/fields.h"
+
+#include "conflict/base/check.h"
+
+enum { MEMBERS_STANDARD = 3 };
+
+void scenario_finish_store(struct reader *reader, const struct node *node,
+                           struct scenario_cluster *cluster)
+{
+    static const char *const keys[] = {"store_members", "store_regions", "spares"};
+    if (cluster->store == SCENARIO_LEVELDB) {
+        for (size_t i = 0; i < array_len(keys); i++)
+            if (node_find(node, keys[i]) != NULL)
+                reader_fail(reader, node_find(node, keys[i]), "it needs `store: postgresql`");
+        return;
+    }
+    const struct node *named = node_find(node, "store_regions");
+    if (cluster->store_members == 0)
+        cluster->store_members = MEMBERS_STANDARD;
+    if (named == NULL)
+        cluster->store_regions = (uint8_t)scenario_data_places(cluster);
+    else if (named->kind == NODE_LIST && named->count == 0)
+        reader_fail(reader, named, "name at least one Region, or leave the key out");
+    uint8_t strangers = cluster->spares & (uint8_t)~cluster->store_regions;
+    if (strangers != 0)
+        reader_fail(reader, node_find(node, "spares"),
+                    "%s uses LevelDB, which only one process can open: add it to store_regions",
+                    cluster->region[__builtin_ctz(strangers)].name);
+}
+
+const char *scenario_store_refusal(const struct scenario_cluster *cluster, enum scenario_verb verb,
+                                   uint8_t region)
+{
+    bool named = region < cluster->region_count;
+    if (scenario_verb_is_of_disk(verb) &&
+        (named ? scenario_has_store(cluster, region) : cluster->store_regions != 0))
+        return named ? "this Region has its rows in PostgreSQL, not on its disk: use a store.* verb"
+                     : "some Regions have their rows in PostgreSQL, so a fault of a disk must name "
+                       "a Region that uses LevelDB";
+    if (!scenario_verb_is_of_store(verb))
+        return NULL;
+    if (cluster->store_regions == 0)
+        return "it needs `cluster: {store: postgresql}`";
+    if (named && !scenario_has_store(cluster, region))
+        return "this Region uses LevelDB: name one of store_regions";
+    if (region == SCENARIO_REGION_LEADER && cluster->store_regions != scenario_data_places(cluster))
+        return "the leader may be a Region that uses LevelDB: name one of store_regions";
+    if ((verb == VERB_STORE_KILL_PRIMARY || verb == VERB_STORE_HANG) &&
+        cluster->durability == SCENARIO_OS)
+        return "it needs `durability: fsync`: with `os` a commit waits for no standby, and nobody "
+               "could tell which writes the server may lose";
+    return NULL;
+}

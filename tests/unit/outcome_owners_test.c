@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The check that an old owner has answered nothing after its spare took over. */
+
+#include "tests/lib/outcome_make.h"
+
+#include "chaos/run/judge.h"
+
+static void an_answer_of_the_old_owner_is_wrong(void **state)
+{
+    (void)state;
+    struct made made;
+    struct verdict verdict;
+    make_run(&made, "eventual", "{kind: swap-register}", "{}");
+    assert_false(judge_owners(&made.outcome, &verdict));
+    verdict_deinit(&verdict);
+
+    made.scenario.cluster.spares = 1;
+    outcome_event(&made.outcome, 1, 0, OUTCOME_TAKEOVER, "taken");
+    outcome_event(&made.outcome, 2, 0, OUTCOME_FENCED, "silent");
+    outcome_event(&made.outcome, 3, 0, OUTCOME_TAKEOVER, "taken");
+    assert_true(judge_owners(&made.outcome, &verdict));
+    assert_int_equal(verdict.kind, VERDICT_OK);
+    assert_int_equal(verdict_get(&verdict, "takeovers"), 2);
+    assert_int_equal(verdict_get(&verdict, "old_owners_silent"), 1);
+    verdict_deinit(&verdict);
+
+    outcome_event(&made.outcome, 4, 0, OUTCOME_TWO_OWNERS, "it answered");
+    outcome_judge(&made.outcome, NULL);
+    assert_int_equal(made.outcome.exit, OUTCOME_WRONG);
+    assert_non_null(strstr(made.outcome.verdict, "us-east-1 had two owners: it answered"));
+    free_run(&made);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(an_answer_of_the_old_owner_is_wrong)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -34,6 +34,10 @@ if(PYTHON3)
   add_executable(store_absent_main ../region/main.c ../region/process/postgresql/absent.c)
   target_link_libraries(store_absent_main region_node)
 
+  # One large group of deletes, for `bench.py --only store`.
+  add_executable(store_deletes_main bench/store_deletes_main.c)
+  target_link_libraries(store_deletes_main region_node)
+
   # The built-in workloads as clients of a front door, for live_opinions.py.
   add_executable(opinion_main live/opinion_main.c)
   target_link_libraries(opinion_main drive)

@@ -22,6 +22,7 @@ million items, which takes a quarter of an hour and 2 GB of disk.
 `tls` (peer_tls.py) compares the processor time of replication with and without mutual TLS.
 `cost` (cost.py) compares processor time: GetItem with nginx, and a strong write with a plain one. With `--beside` it
 also compares costs, p99 latencies, idle Regions and single writers with that build. Its parts can be chosen alone.
+`store` (store.py) compares PostgreSQL with LevelDB, and `store-hour` a server after an hour of writes with a fresh one.
 With `--judge` the exit status is 1 when a target is missed.
 
     tests/bench/bench.py [--seconds N] [--runs N] [--only PART,...] [--profile] [--judge]
@@ -53,12 +54,14 @@ import metrics
 import on_demand
 import peer_tls
 import reset
+import store
 from load import (SERVER_CORE, WORK, DiskCluster, Load, PinnedCluster, Verdict, fill, filled_region, h2load, lags,
                   leader, nginx, pinned, processor_seconds, run, show, wrk, wrk_command, wrk_load)
 from cluster import BUILD, EUROPE, REGIONS, USA, Client, Cluster, free_ports, wait_until
+import postgresql
 
 DYNALITE_VERSION = "4.0.0"
-RUNS, TURNS, SECONDS = 3, 9, 5
+RUNS, STORE_TURNS, TURNS, SECONDS = 3, 5, 9, 5
 Server = tuple[int, int]  # port and process
 
 
@@ -301,6 +304,13 @@ class Bench:
     def tls(self) -> list[Verdict]:
         return peer_tls.peer_tls(self.options.runs or TURNS, self.options.seconds)
 
+    def store(self) -> list[Verdict]:
+        return store.beside_leveldb(self.options.runs or STORE_TURNS, self.options.seconds)
+
+    def store_hour(self) -> list[Verdict]:
+        return store.after_an_hour(self.options.minutes, self.options.wait_for, self.options.runs or STORE_TURNS,
+                                   self.options.seconds)
+
     def catchup(self) -> list[Verdict]:
         return catch_up.catch_up(self.options.beside, self.options.runs or RUNS)
 
@@ -310,21 +320,24 @@ class Bench:
     def run_part(self, part: str) -> list[Verdict]:
         if part in COST_PARTS:
             return cost.cost(part, self.options.beside, self.options.runs or RUNS, self.options.cost_seconds)
-        verdicts: list[Verdict] = getattr(self, part)()
+        verdicts: list[Verdict] = getattr(self, part.replace("-", "_"))()
         return verdicts
 
 
 COST_PARTS = ("cost", *cost.PARTS)
 PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "door", "homes", "demand", "reset",
-         "metrics", "capacity", "tls", *COST_PARTS)
+         "metrics", "capacity", "tls", "store", "store-hour", *COST_PARTS)
 
 
 def read_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("--seconds", type=int,
                         help=f"how long each run takes; by default {SECONDS}, and {cost.SECONDS} for cost")
-    parser.add_argument("--runs", type=int, help=f"how many of each; by default {RUNS}, and {TURNS} for features, "
-                        "demand, tls and --beside")
+    parser.add_argument("--runs", type=int, help=f"how many of each; by default {RUNS}, {STORE_TURNS} for the store, "
+                        f"and {TURNS} for features, demand, tls and --beside")
+    parser.add_argument("--minutes", type=int, default=60, help="how long store-hour writes")
+    parser.add_argument("--wait-for", metavar="FILE", help="store-hour writes on until this file exists, and only then "
+                        "compares: create it when the machine is quiet")
     parser.add_argument("--only", help=f"parts, with commas between them: {', '.join(PARTS)}")
     parser.add_argument("--beside", metavar="BUILD", help="compare with the programs in this build directory; the "
                         "other parts run only when --only names them")
@@ -358,6 +371,11 @@ def main() -> None:
     if missing or not os.access(f"{BUILD}/tidemark", os.X_OK):
         sys.exit(f"Missing: {', '.join(missing) or 'a release build'}. apt-get install wrk nghttp2-client "
                  "nginx-light util-linux nodejs npm valgrind; ./up builds.")
+    if {"store", "store-hour"} & set(options.parts) and not postgresql.PROGRAMS:
+        sys.exit(postgresql.MISSING)
+    if "store" in options.parts and not os.access(store.DELETES_PROGRAM, os.X_OK):
+        sys.exit(f"Missing: {store.DELETES_PROGRAM}. Configure with -DTIDEMARK_POSTGRESQL=ON, and build the target "
+                 "store_deletes_main.")
     verdicts = [verdict for part in options.parts for verdict in Bench(options).run_part(part)]
     below = [verdict.name for verdict in verdicts if not verdict.met]
     if below and options.judge:

@@ -15,6 +15,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -32,14 +33,16 @@ enum {
     BLOOM_BITS_PER_KEY = 10,
     BLOCK_BYTES = 8 * 1024, /* each block of an open file costs 40 bytes of heap for its index */
     OPEN_FILES_MAX = 500,
-    SPARE_BYTES = 1024 * 1024,         /* beyond what spare_take counts */
-    SCRATCH_KEPT_MAX = 4 * 1024 * 1024 /* a range's memory beyond this is given back */
+    SPARE_BYTES = 1024 * 1024,            /* beyond what spare_take counts */
+    INFO_LOG_BYTES_MAX = 4 * 1024 * 1024, /* see bound_bookkeeping */
+    SCRATCH_KEPT_MAX = 4 * 1024 * 1024    /* a range's memory beyond this is given back */
 };
 
 struct store_leveldb {
     struct store store;
     char *directory;
     size_t write_buffer_bytes, group_bytes; /* the latter of the largest group written so far */
+    size_t unchecked_bytes;                 /* the writer's: since bound_bookkeeping last looked */
     struct trace trace;
 
     leveldb_options_t *options;
@@ -284,13 +287,27 @@ static enum store_outcome reopen(struct store_leveldb *self)
     if (error) {
         /* Somebody else took the room in between. There is no database to read from any more: only
          * a restart helps, once there is space. */
-        trace_emit(&self->trace, TRACE_ERROR,
-                   "storage: the disk is full and the database cannot be opened again: %s", error);
+        trace_emit(&self->trace, TRACE_ERROR, "storage: the database cannot be opened again: %s",
+                   error);
         check(self->db != NULL);
     }
     self->full = false;
-    trace_emit(&self->trace, TRACE_INFO, "storage: there is space again");
     return STORE_OK;
+}
+
+/* Each compaction adds to LevelDB's files LOG and MANIFEST, and only an opening begins them anew.
+ * Without room for a recovery, the next look tries again. */
+static void bound_bookkeeping(struct store_leveldb *self, size_t written_bytes)
+{
+    self->unchecked_bytes += written_bytes;
+    if (self->unchecked_bytes < self->write_buffer_bytes)
+        return;
+    self->unchecked_bytes = 0;
+    char path[PATH_MAX];
+    struct stat log;
+    snprintf(path, sizeof(path), "%s/LOG", self->directory);
+    if (stat(path, &log) == 0 && log.st_size >= INFO_LOG_BYTES_MAX)
+        (void)reopen(self);
 }
 
 static void batch_put(struct store_leveldb *self, struct bytes key, struct bytes value)
@@ -372,6 +389,7 @@ static enum store_outcome recover(struct store_leveldb *self)
     enum store_outcome outcome = reopen(self);
     if (outcome != STORE_OK)
         return outcome;
+    trace_emit(&self->trace, TRACE_INFO, "storage: there is space again");
     /* A file system that reports a full disk only in fsync may leave a whole record in the log, and
      * the recovery brings back what its writer was told is not there. A restart believes only the
      * disk. */
@@ -389,6 +407,8 @@ static enum store_outcome leveldb_write_all(struct store *store, struct bytes ba
         return outcome;
     self->group_bytes = batch.len > self->group_bytes ? batch.len : self->group_bytes;
     outcome = write_batch(self, batch, sync);
+    if (outcome == STORE_OK)
+        bound_bookkeeping(self, batch.len);
     if (outcome != STORE_FULL)
         return outcome;
     self->full = true;

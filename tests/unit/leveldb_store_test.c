@@ -419,6 +419,35 @@ static void test_room_is_for_the_largest_batch(void **state)
     free(value);
 }
 
+static int64_t file_bytes(const struct fixture *fixture, const char *name)
+{
+    char path[128];
+    struct stat status;
+    snprintf(path, sizeof(path), "%s/%s", fixture->directory, name);
+    return stat(path, &status) == 0 ? status.st_size : -1;
+}
+
+static void test_long_bookkeeping_begins_anew(void **state)
+{
+    static const uint8_t value[40 << 10];
+    struct fixture *fixture = *state;
+    char path[128];
+    struct store_rows rows;
+    assert_int_equal(put_one(fixture->store, "first", bytes_literal("kept")), STORE_OK);
+    for (int i = 0; i < 4; i++)
+        assert_int_equal(put_one(fixture->store, "a", bytes_make(value, sizeof(value))), STORE_OK);
+    assert_true(file_bytes(fixture, "MANIFEST-000002") > 0);
+
+    snprintf(path, sizeof(path), "%s/LOG", fixture->directory);
+    assert_int_equal(truncate(path, 4 << 20), 0); /* as after some gigabytes of writes */
+    for (int i = 0; i < 4; i++)
+        assert_int_equal(put_one(fixture->store, "b", bytes_make(value, sizeof(value))), STORE_OK);
+    assert_in_range(file_bytes(fixture, "LOG"), 0, 1 << 20);
+    assert_int_equal(file_bytes(fixture, "MANIFEST-000002"), -1);
+    assert_int_equal(get_one(fixture->store, "first", &rows), STORE_OK);
+    assert_int_equal(rows.count, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -431,6 +460,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_full_disk_recovers, setup, teardown),
         cmocka_unit_test_setup_teardown(test_full_disk_in_compaction_recovers, setup, teardown),
         cmocka_unit_test_setup_teardown(test_room_is_for_the_largest_batch, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_long_bookkeeping_begins_anew, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -152,6 +152,11 @@ if(PYTHON3)
   add_custom_target(store_faults COMMAND ${live_environment} TIDEMARK_STORE_FAULTS=all
     ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/live/live_store_faults.py ${live_programs})
 
+  # The Helm chart, under a real control plane of Kubernetes and a stand-in kubelet. It needs root.
+  add_custom_target(chart
+    COMMAND ${live_environment} PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/live:${CMAKE_CURRENT_SOURCE_DIR}/package
+            ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/live/chart/cases.py ${live_programs})
+
   # Fifty Regions lost under each mode, of which ./check loses three; and ten minutes of random faults on both.
   add_custom_target(losses
     COMMAND ${live_environment} ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/live/live_losses.py --runs 50

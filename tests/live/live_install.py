@@ -67,7 +67,9 @@ class Installed:
         copies = {Path(ROOT, "LICENSE"): share / "doc/tidemark/copyright"}
         for pattern, folder in ("scenarios/*.yaml", "scenarios"), ("*/*.schema.json", "schemas"):
             copies |= {source: share / "tidemark" / folder / source.name
-                       for source in Path(ROOT, "chaos").glob(pattern)}
+                       for source in Path(ROOT, "chaos").glob(pattern) if source.parent.name != "chart"}
+        copies |= {source: share / "doc/tidemark" / source.relative_to(ROOT)
+                   for source in Path(ROOT, "chaos/chart").rglob("*.*")}
         for source, copy in copies.items():
             self.assertEqual(copy.read_bytes(), source.read_bytes(), copy)
 

@@ -185,7 +185,7 @@ static void put_all(struct page *page, const char *const *parts)
         page_put(page, *parts);
 }
 
-static void put_head(struct page *page)
+void page_begin(struct page *page, const char *kind, const char *name)
 {
     page_put(page, "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\"/>\n"
                    "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\"/>\n"
@@ -194,16 +194,22 @@ static void put_head(struct page *page)
                    "script-src 'sha256-");
     page_put(page, page_script_hash);
     page_put(page, "'\"/>\n<title>");
-    page_printf(page,
-                "%s: ", page->outcome->ongoing ? "Tidemark" : facts_exit(page->outcome->exit));
-    page_text(page, page->outcome->scenario->name);
+    page_printf(page, "%s: ", kind);
+    page_text(page, name);
     page_put(page, "</title>\n<style>\n");
     put_all(page, page_style);
     page_put(page, "</style>\n</head>\n<body>\n");
     page_put(page, patterns);
 }
 
-static void put_fact(struct page *page, const char *name, const char *text)
+void page_end(struct page *page)
+{
+    page_put(page, "</main>\n<p id=\"readout\" aria-hidden=\"true\"></p>\n<script>");
+    put_all(page, page_script);
+    page_put(page, "</script>\n</body>\n</html>\n");
+}
+
+void page_fact(struct page *page, const char *name, const char *text)
 {
     page_put(page, "<div><dt>");
     page_put(page, name);
@@ -220,33 +226,33 @@ static void put_facts(struct page *page)
     struct buf text = {0};
     page_put(page, "<dl class=\"facts\">\n");
     if (!outcome->ongoing)
-        put_fact(page, "Consistency", cluster->mode == SCENARIO_STRONG ? "strong" : "eventual");
+        page_fact(page, "Consistency", cluster->mode == SCENARIO_STRONG ? "strong" : "eventual");
     for (uint8_t i = 0; i < cluster->region_count; i++)
         buf_printf(&text, "%s%s%s", i == 0 ? "" : ", ", cluster->region[i].name,
                    scenario_has_data(cluster, i) ? "" : " (witness)");
     buf_append_u8(&text, 0);
-    put_fact(page, "Regions", (const char *)text.at);
-    put_fact(page, "Workload",
-             facts_is_program(outcome)
-                 ? "your program"
-                 : scenario_workload_name((enum scenario_workload_kind)scenario->workload.kind));
+    page_fact(page, "Regions", (const char *)text.at);
+    page_fact(page, "Workload",
+              facts_is_program(outcome)
+                  ? "your program"
+                  : scenario_workload_name((enum scenario_workload_kind)scenario->workload.kind));
     buf_reset(&text);
     text_duration(outcome->ended_ns - outcome->began_ns, &text);
     buf_append_u8(&text, 0);
-    put_fact(page, "Duration", (const char *)text.at);
+    page_fact(page, "Duration", (const char *)text.at);
     buf_reset(&text);
     buf_printf(&text, "%" PRIu64, outcome->seed);
     buf_append_u8(&text, 0);
     if (!outcome->ongoing)
-        put_fact(page, "Seed", (const char *)text.at);
+        page_fact(page, "Seed", (const char *)text.at);
     buf_reset(&text);
     text_date(outcome->began_wall_ms, &text); /* without its fraction, and so that it can break */
     text.at[10] = ' ';
     text.len = 19;
     buf_append_text(&text, " UTC");
     buf_append_u8(&text, 0);
-    put_fact(page, "Started", outcome->simulated ? "in virtual time" : (const char *)text.at);
-    put_fact(page, "Tidemark", outcome->version);
+    page_fact(page, "Started", outcome->simulated ? "in virtual time" : (const char *)text.at);
+    page_fact(page, "Tidemark", outcome->version);
     page_put(page, "</dl>\n");
     buf_deinit(&text);
 }
@@ -271,12 +277,12 @@ static void put_summary(struct page *page)
         struct buf text cleanup(buf_deinit) = {0};
         report_sentence(page->outcome, topic, &text);
         buf_append_u8(&text, 0);
-        put_fact(page, headings[topic], (const char *)text.at);
+        page_fact(page, headings[topic], (const char *)text.at);
     }
     page_put(page, "</dl>\n");
 }
 
-static void put_verdict(struct page *page)
+void page_verdict(struct page *page, enum outcome_exit exit, struct bytes sentence)
 {
     static const struct {
         const char *class, *words;
@@ -287,13 +293,18 @@ static void put_verdict(struct page *page)
         [OUTCOME_UNKNOWN] = {"doubt", "? Unknown: a part of the result could not be measured"},
         [OUTCOME_SLOW] = {"doubt", "◷ Too slow: a limit of time or service was broken"},
     };
+    page_printf(page, "<p class=\"verdict %s\" role=\"status\"><strong>%s</strong><span>",
+                banners[exit].class, banners[exit].words);
+    page_bytes(page, sentence);
+    page_put(page, "</span></p>\n");
+}
+
+static void put_verdict(struct page *page)
+{
     const struct outcome *outcome = page->outcome;
     if (outcome->ongoing && outcome->exit == OUTCOME_PASS)
         return; /* a running cluster has no limits to pass */
-    page_printf(page, "<p class=\"verdict %s\" role=\"status\"><strong>%s</strong><span>",
-                banners[outcome->exit].class, banners[outcome->exit].words);
-    page_text(page, sentence_of(outcome));
-    page_put(page, "</span></p>\n");
+    page_verdict(page, outcome->exit, bytes_text(sentence_of(outcome)));
     if (outcome->stopped != NULL) {
         page_put(page, "<p>The run ended early: ");
         page_text(page, outcome->stopped);
@@ -404,9 +415,7 @@ static void put_foot(struct page *page, bool with_scenario)
         put_again(page, with_scenario);
     put_left_out(page);
     page_fold_end(page);
-    page_put(page, "</main>\n<p id=\"readout\" aria-hidden=\"true\"></p>\n<script>");
-    put_all(page, page_script);
-    page_put(page, "</script>\n</body>\n</html>\n");
+    page_end(page);
 }
 
 /* Each level halves what the one before shows; the last draws nothing. */
@@ -420,7 +429,8 @@ static void make(const struct outcome *outcome, uint32_t level, struct page *pag
                           .measures = &measures,
                           .points_max = level + 1 < LEVELS ? POINTS >> level : 0,
                           .rows_max = ROWS >> level};
-    put_head(page);
+    page_begin(page, outcome->ongoing ? "Tidemark" : facts_exit(outcome->exit),
+               outcome->scenario->name);
     put_header(page);
     if (facts_is_program(outcome))
         page_missing(page);

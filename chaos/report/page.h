@@ -35,6 +35,12 @@ void page_duration(struct page *page, uint64_t ns);
 /* Seconds since the beginning; the time of day if the cluster still runs. */
 void page_moment(struct page *page, uint64_t at_ns);
 void page_count(struct page *page, uint64_t count);
+/* These four need no outcome. The page's title is "KIND: NAME"; page_end closes <main>. */
+void page_begin(struct page *page, const char *kind, const char *name);
+void page_end(struct page *page);
+void page_verdict(struct page *page, enum outcome_exit exit, struct bytes sentence);
+/* An entry of a <dl>. */
+void page_fact(struct page *page, const char *name, const char *text);
 /* Opens a folded section. */
 void page_fold(struct page *page, const char *id, const char *heading, bool open);
 void page_fold_end(struct page *page);

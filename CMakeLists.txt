@@ -122,8 +122,9 @@ tm_library(live DIRS chaos/live LINKS access tables journal scenario net region_
 tm_library(postgresql DIRS chaos/postgresql LINKS live scenario)
 tm_library(inject DIRS chaos/inject LINKS postgresql live scenario outcome PkgConfig::JANSSON)
 include(chaos/live/console/console.cmake)
+tm_library(shares DIRS chaos/campaign LINKS report live PkgConfig::JANSSON m)
 get_target_property(outcome_sources outcome SOURCES)
-tm_library(run DIRS chaos/run EXCEPT ${outcome_sources} LINKS outcome drive inject report live)
+tm_library(run DIRS chaos/run EXCEPT ${outcome_sources} LINKS outcome drive inject report live shares)
 include(chaos/run/shipped.cmake)
 
 # `tidemark sim`; chaos/sim is what it runs.

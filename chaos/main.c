@@ -290,6 +290,7 @@ static const struct {
     {"tables", NULL, tables_command},
     {"diff", NULL, diff_command},
     {"reset", NULL, life_command_reset},
+    {"merge", NULL, simulate_merge_command},
     {"keys", NULL, keys_command},
     {"access", "check", access_command_check},
     {"access", "watch", access_command_watch},

@@ -16,6 +16,7 @@ set(room_scenario scenario)
 set(room_outcome outcome)
 set(room_run run)
 set(room_report report)
+set(room_campaign shares)
 set(room_drive drive region_node) # a test may run Regions in its own process
 set(room_sim sim)
 set(room_simulate simulate)

@@ -44,6 +44,7 @@ rule_arrows() { # an include may only go down (CONTRIBUTING.md, the map)
             if (path ~ /^region\//) return "process"
             if (path ~ /^chaos\/run\/(outcome|judge|judge_sentence|measure)\./) return "outcome"
             if (path ~ /^chaos\/access\//) return "access"
+            if (path ~ /^chaos\/campaign\//) return "campaign"
             if (path ~ /^chaos\/postgresql\//) return "postgresql"
             if (match(path, /^chaos\/(check|journal|scenario|tables|drive|sim|live|shim|inject|report|run|simulate)\//))
                 return substr(path, 7, RLENGTH - 7)
@@ -85,7 +86,8 @@ rule_arrows() { # an include may only go down (CONTRIBUTING.md, the map)
             below["outcome"] = "outcome journal check scenario conflict base"
             below["report"] = "report " below["outcome"]
             below["inject"] = "inject postgresql shim outcome check live net scenario " below["api"]
-            below["run"] = "run journal drive inject postgresql report outcome check live net scenario " below["api"]
+            below["campaign"] = "campaign live " below["report"]
+            below["run"] = "run journal drive inject postgresql net " below["campaign"] " " below["api"]
             below["simulate"] = "simulate sim report " below["run"]
             below["chaos"] = "chaos simulate sim " below["run"]
         }
@@ -110,7 +112,7 @@ leveldb/ region/process/store_leveldb
 libpq region/process/postgresql/libpq
 protobuf-c/ replicator/replicator_wire|region/table/description|witness/consensus_wire
 (zstd|csv)\.h region/format/
-jansson region/(api|cloud|process)|chaos/(main|access|journal|live|scenario|tables|drive|inject|report|run|simulate)
+jansson region/(api|cloud|process)|chaos/(main|access|camp|journal|live|scen|tables|drive|inject|report|run|simulate)
 yaml\.h chaos/scenario/
 cyaml/ region/process/|chaos/live/|chaos/main
 TABLE

@@ -47,6 +47,7 @@ const char help_commands[] =
     "                            `tidemark chaos --help`\n"
     "  sim ...                   run the regions' code in virtual time;\n"
     "                            `tidemark sim --help`\n"
+    "  merge DIR                 give one verdict on runs made with --shard\n"
     "  version                   print the version of Tidemark\n"
     "\n"
     "`tidemark help COMMAND` or `tidemark COMMAND -h` describes one command.\n"

@@ -12,6 +12,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "chaos/campaign/campaign.h"
+#include "chaos/campaign/worker.h"
 #include "chaos/live/command.h"
 #include "chaos/live/option.h"
 #include "chaos/live/signals.h"
@@ -20,6 +22,7 @@
 #include "chaos/report/report.h"
 #include "chaos/run/claim.h"
 #include "chaos/run/run.h"
+#include "chaos/run/sharded.h"
 #include "chaos/run/shelf.h"
 #include "chaos/run/shipped.h"
 #include "chaos/scenario/import.h"
@@ -39,7 +42,8 @@ enum option_key {
     KEY_STRONG,
     KEY_STOP_IF,
     KEY_MAP,
-    KEY_MAX_RUNS
+    KEY_MAX_RUNS,
+    KEY_SHARD
 };
 
 #define NOT_GIVEN UINT64_MAX
@@ -48,6 +52,7 @@ struct arguments {
     struct option_words words;
     const char *out;
     uint64_t seed, repeat, runs_max;
+    struct share_place shard; /* count 0: not given */
     bool keep_data, quiet;
     struct import_options import;
     char *regions; /* the names that import points into */
@@ -59,6 +64,7 @@ static const struct argp_option options[] = {
      "Write the reports here (default: runs/NAME/TIME); with --repeat, into DIR/1, DIR/2, ...", 1},
     {"seed", KEY_SEED, "N", 0, "Use this seed instead of the scenario's", 1},
     {"repeat", KEY_REPEAT, "N", 0, "Run it N times, each time with the next seed", 1},
+    {"shard", KEY_SHARD, "I/N", 0, WORKER_SHARD_HELP, 1},
     {"keep-data", KEY_KEEP, NULL, 0, "Keep the data of the Regions, in DIR/data", 1},
     {"max-runs", KEY_MAX_RUNS, "N", 0,
      "Keep the newest N runs in runs/NAME, and delete older ones (default: 20); 0 keeps all", 1},
@@ -150,12 +156,18 @@ static void take_map(void *arguments, char *text, struct argp_state *state)
     import->names[import->name_count++] = (struct import_name){text, equals + 1};
 }
 
+static void take_shard(void *arguments, char *text, struct argp_state *state)
+{
+    ((struct arguments *)arguments)->shard = worker_take_place(text, state);
+}
+
 #define AT(member) offsetof(struct arguments, member)
 static const struct option_slot slots[] = {
     {KEY_OUT, OPTION_TEXT, AT(out), 0, 0, NULL},
     {KEY_SEED, OPTION_NUMBER, AT(seed), 0, INT64_MAX, NULL},
     {KEY_REPEAT, OPTION_NUMBER, AT(repeat), 1, REPEAT_MAX, NULL},
     {KEY_MAX_RUNS, OPTION_NUMBER, AT(runs_max), 0, UINT32_MAX, NULL},
+    {KEY_SHARD, OPTION_CALL, 0, 0, 0, take_shard},
     {KEY_KEEP, OPTION_TRUTH, AT(keep_data), 0, 0, NULL},
     {KEY_QUIET, OPTION_TRUTH, AT(quiet), 0, 0, NULL},
     {KEY_REGIONS, OPTION_CALL, 0, 0, 0, take_regions},
@@ -325,8 +337,6 @@ static enum outcome_exit run_one(const struct arguments *arguments, uint64_t num
  * judged when the user wanted an end. */
 static int run_all(const struct arguments *arguments)
 {
-    static const enum outcome_exit gravest[] = {OUTCOME_HARNESS, OUTCOME_WRONG, OUTCOME_UNKNOWN,
-                                                OUTCOME_SLOW, OUTCOME_PASS};
     uint64_t count[OUTCOME_SLOW + 1] = {0}, runs = 0;
     struct buf error = {0};
     setvbuf(stdout, NULL, _IOLBF, 0);
@@ -339,10 +349,28 @@ static int run_all(const struct arguments *arguments)
                (unsigned long long)runs, plural(runs));
     if (runs < arguments->repeat && signals_came())
         return OUTCOME_HARNESS;
-    for (size_t i = 0; i < array_len(gravest); i++)
-        if (count[gravest[i]] > 0)
-            return (int)gravest[i];
-    return EXIT_USAGE;
+    return (int)campaign_gravest(count);
+}
+
+static int run_share(const struct arguments *arguments)
+{
+    struct scenario scenario cleanup(scenario_deinit);
+    struct buf text cleanup(buf_deinit) = {0}, error cleanup(buf_deinit) = {0};
+    scenario_init(&scenario);
+    if (!load(arguments->words.at[1], &scenario, &text, &error)) {
+        tell_lines(buf_view(&error));
+        return EXIT_USAGE;
+    }
+    return sharded_run(&(struct sharded_options){
+        .scenario = &scenario,
+        .file = arguments->words.at[1],
+        .text = buf_view(&text),
+        .directory = arguments->out,
+        .first = arguments->seed != NOT_GIVEN ? arguments->seed : scenario.seed,
+        .seeds = arguments->repeat,
+        .place = arguments->shard,
+        .keep_data = arguments->keep_data,
+        .quiet = arguments->quiet});
 }
 
 static uint64_t now_ns(void)
@@ -432,7 +460,7 @@ static int obey(const struct arguments *arguments)
     const char *second = arguments->words.count > 1 ? arguments->words.at[1] : "";
     int more = arguments->words.count - 1;
     if (strcmp(command, "run") == 0 && more == 1)
-        return run_all(arguments);
+        return arguments->shard.count > 0 ? run_share(arguments) : run_all(arguments);
     if (strcmp(command, "check") == 0 && more > 0)
         return check_all(arguments);
     if (strcmp(command, "list") == 0 && more == 0)

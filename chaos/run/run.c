@@ -55,6 +55,7 @@ void run_end_loop(struct run *run)
 static void on_signal(void *context, int number)
 {
     struct run *run = context;
+    run->spoilt = true;
     if (run->cut_short && run->outcome.harness != NULL) { /* the second: at once */
         if (run->stage != STAGE_END)
             stage_enter(run, STAGE_END);
@@ -232,9 +233,11 @@ static void open_parts(struct run *run)
 static void check_space(struct run *run)
 {
     uint64_t space = claim_space(run->output.directory);
-    if (space < CLAIM_BYTES_FULL)
-        run_fail(run, "the disk under %s is full: what the Regions could not write proves nothing",
-                 run->output.directory);
+    if (space >= CLAIM_BYTES_FULL)
+        return;
+    run->spoilt = true;
+    run_fail(run, "the disk under %s is full: what the Regions could not write proves nothing",
+             run->output.directory);
 }
 
 static void on_tick(uv_timer_t *timer)
@@ -312,7 +315,11 @@ static void print_verdict(struct run *run, const struct buf *error)
     progress_clear(run);
     if (run->options->print_more != NULL)
         run->options->print_more(outcome);
-    if (written) {
+    if (written && run->options->take_outcome != NULL && !run->spoilt) {
+        run->options->take_outcome(run->options->context, outcome);
+        if (outcome->exit == OUTCOME_PASS)
+            return; /* its files may not stay */
+    } else if (written) {
         printf("%s: %s\n", run->scenario->name, outcome->verdict);
         report_print_paths(outcome, run->output.directory);
     } else {
@@ -331,6 +338,7 @@ static void conclude(struct run *run)
 {
     struct buf error = {0};
     progress_stage(run, "judging");
+    run->spoilt |= claim_space(run->output.directory) < CLAIM_BYTES_FULL;
     if (run->journal != NULL)
         report_journal_save(&run->outcome, run->journal, run->output.directory, &error);
     if (!run->options->keep_data)

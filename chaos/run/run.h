@@ -25,6 +25,10 @@ struct run_options {
     bool keep_data;        /* of the Regions, in directory/data */
     bool quiet;            /* nothing but the verdict */
     void (*print_more)(const struct outcome *outcome); /* before the verdict; may be NULL */
+    /* May be NULL. It gets the outcome, and prints the verdict in the run's place. It is not called
+     * if a signal or a full disk has spoilt the run or its report. */
+    void (*take_outcome)(void *context, const struct outcome *outcome);
+    void *context;
 };
 
 /* Returns the exit code. The verdict and the report's path go to standard output, progress too

@@ -136,6 +136,7 @@ struct run {
     enum run_stage stage;
     uint64_t stage_ns; /* when it began */
     bool cut_short;    /* only heal and write: the user wants an end */
+    bool spoilt;       /* by a signal or a full disk */
     bool entered;      /* what the stage begins by a tick has begun */
     struct timeline timeline;
     struct guard guard;

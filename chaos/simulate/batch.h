@@ -11,6 +11,8 @@
 
 #include "chaos/simulate/trial.h"
 
+enum { BATCH_SEEDS_DEFAULT = 100 }; /* of a world */
+
 struct batch_options {
     uint64_t first, seeds;
     uint64_t faults, luck, operations_max; /* of a replay; else as in sim_replay_whole */

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "chaos/campaign/worker.h"
 #include "chaos/live/command.h"
 #include "chaos/live/option.h"
 #include "chaos/live/tell.h"
@@ -14,6 +15,7 @@
 #include "chaos/scenario/random.h"
 #include "chaos/simulate/batch.h"
 #include "chaos/simulate/play.h"
+#include "chaos/simulate/seeds.h"
 #include "conflict/base/check.h"
 #include "conflict/base/plant.h"
 
@@ -30,6 +32,8 @@ enum option_key {
     KEY_FAULTS,
     KEY_LUCK,
     KEY_OPERATIONS,
+    KEY_SHARD,
+    KEY_OUT,
     KEY_PLANT
 };
 
@@ -37,7 +41,8 @@ enum option_key {
 #define SEEDS_MAX UINT64_C(1000000000000) /* with any first one they stay below 2^64 */
 
 struct arguments {
-    const char *mode, *scenario;
+    const char *mode, *scenario, *out, *plant;
+    struct share_place shard;   /* count 0: not given */
     struct batch_options batch; /* its numbers: NOT_GIVEN */
     bool has_faults, json;
 };
@@ -49,6 +54,8 @@ static const struct argp_option options[] = {
      "Play a scenario of `tidemark chaos` in virtual time", 1},
     {"seeds", KEY_SEEDS, "N", 0, "The number of seeds (default: 100; 1 with a scenario)", 1},
     {"first", KEY_FIRST, "N", 0, "The first seed (default: 1, or the scenario's)", 1},
+    {"shard", KEY_SHARD, "I/N", 0, WORKER_SHARD_HELP, 1},
+    {"out", KEY_OUT, "DIR", 0, "With --shard: the folder of the campaign", 1},
     {"twice", KEY_TWICE, NULL, 0, "Run each seed twice, and require the same end", 1},
     {"diagram", KEY_DIAGRAM, "FILE.svg", 0,
      "Draw the messages before the first violation; a single seed is always drawn", 1},
@@ -63,6 +70,8 @@ static const struct argp_option options[] = {
 #ifdef TIDEMARK_PLANTED
     {"plant", KEY_PLANT, "BUG", 0, "With a deliberate bug (conflict/base/plant.h)", 3},
 #endif
+    /* Release 0.1.0 took this abbreviation, which would also fit --out. */
+    {"o", KEY_OPERATIONS, "X", OPTION_HIDDEN, NULL, 0},
     {0},
 };
 
@@ -100,10 +109,15 @@ static void take_mode(void *arguments, char *text, struct argp_state *state)
         argp_error(state, "--mode: expected mrec, mrsc or consensus, came '%s'", text);
 }
 
+static void take_shard(void *arguments, char *text, struct argp_state *state)
+{
+    ((struct arguments *)arguments)->shard = worker_take_place(text, state);
+}
+
 #ifdef TIDEMARK_PLANTED
 static void take_plant(void *arguments, char *name, struct argp_state *state)
 {
-    (void)arguments;
+    ((struct arguments *)arguments)->plant = name;
 #define PLANT(enumerator, plant_name)                                                              \
     if (strcmp(name, plant_name) == 0)                                                             \
         plant_active = PLANT_##enumerator;
@@ -120,6 +134,8 @@ static const struct option_slot slots[] = {
     {KEY_SCENARIO, OPTION_TEXT, AT(scenario), 0, 0, NULL},
     {KEY_SEEDS, OPTION_NUMBER, AT(batch.seeds), 1, SEEDS_MAX, NULL},
     {KEY_FIRST, OPTION_NUMBER, AT(batch.first), 0, INT64_MAX, NULL},
+    {KEY_SHARD, OPTION_CALL, 0, 0, 0, take_shard},
+    {KEY_OUT, OPTION_TEXT, AT(out), 0, 0, NULL},
     {KEY_TWICE, OPTION_TRUTH, AT(batch.twice), 0, 0, NULL},
     {KEY_DIAGRAM, OPTION_TEXT, AT(batch.diagram), 0, 0, NULL},
     {KEY_REPORT, OPTION_TEXT, AT(batch.report), 0, 0, NULL},
@@ -151,7 +167,7 @@ static int run_worlds(const struct arguments *arguments, json_t *to)
             continue;
         struct batch_options batch = arguments->batch;
         batch.first = batch.first == NOT_GIVEN ? 1 : batch.first;
-        batch.seeds = batch.seeds == NOT_GIVEN ? 100 : batch.seeds;
+        batch.seeds = batch.seeds == NOT_GIVEN ? BATCH_SEEDS_DEFAULT : batch.seeds;
         int found = batch_run(&subject, &batch, to);
         exit_code = found > exit_code ? found : exit_code;
     }
@@ -201,6 +217,29 @@ static int run_scenario(const struct arguments *arguments, json_t *to)
     return exit_code;
 }
 
+/* ---- A share ---- */
+
+static int run_share(const struct arguments *arguments)
+{
+    if (arguments->shard.count == 0) {
+        fputs("tidemark: --out is for a campaign; add --shard I/N, or --shard 1/1 for all seeds\n",
+              stderr);
+        return EXIT_USAGE;
+    }
+    if (arguments->batch.diagram || arguments->batch.report) {
+        fputs("tidemark: --diagram and --report are not for --shard; add them to a command that "
+              "`tidemark merge` prints\n",
+              stderr);
+        return EXIT_USAGE;
+    }
+    return seeds_run_share(&(struct seeds_options){.mode = arguments->mode,
+                                                   .scenario = arguments->scenario,
+                                                   .plant = arguments->plant,
+                                                   .directory = arguments->out,
+                                                   .place = arguments->shard,
+                                                   .batch = arguments->batch});
+}
+
 int simulate_command(int argc, char **argv)
 {
     struct arguments arguments = {.batch = {.first = NOT_GIVEN,
@@ -219,6 +258,8 @@ int simulate_command(int argc, char **argv)
         fprintf(stderr, "tidemark: --scenario has its own mode; leave out --mode\n");
         return EXIT_USAGE;
     }
+    if (arguments.shard.count > 0 || arguments.out)
+        return run_share(&arguments);
     if (batch->report && !arguments.scenario) {
         fprintf(stderr, "tidemark: --report is of a scenario; add --scenario FILE|NAME\n");
         return EXIT_USAGE;
@@ -233,4 +274,9 @@ int simulate_command(int argc, char **argv)
     }
     json_decref(found);
     return exit_code;
+}
+
+int simulate_merge_command(int argc, char **argv)
+{
+    return merge_command(argc, argv, seeds_play);
 }

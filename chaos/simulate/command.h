@@ -7,5 +7,7 @@
 /* argv[0] is "sim". Returns the exit code: 0 nothing was found, 1 something was, 2 not understood;
  * with a scenario what enum outcome_exit says. */
 int simulate_command(int argc, char **argv);
+/* `tidemark merge`, with the simulator for failed seeds. argv is the program's. */
+int simulate_merge_command(int argc, char **argv);
 
 #endif

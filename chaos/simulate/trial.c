@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -114,6 +115,8 @@ static void run_scenario(const struct subject *subject, const struct sim_replay 
     snprintf(to->key, sizeof(to->key), "%d %.*s", (int)outcome.exit, (int)text.len,
              text.len ? (const char *)text.at : "");
     snprintf(to->violation, sizeof(to->violation), "%s", outcome.verdict);
+    if (subject->of_share)
+        share_figures_measure(&outcome, to->measured);
     to->violated = outcome.exit != OUTCOME_PASS;
     to->exit_code = (int)outcome.exit;
     to->hash = figures.hash;
@@ -130,12 +133,25 @@ static void note_abort(struct trial *trial, int signal)
 {
     static const char *const what = "a core's own check failed";
     trial->aborted = trial->violated = true;
+    trial->signal = signal;
     trial->exit_code = OUTCOME_WRONG;
     snprintf(trial->violation, sizeof(trial->violation), "%s (%s)", what, strsignal(signal));
     snprintf(trial->key, sizeof(trial->key), "%s", what);
     trial->told.violated_ns = 0;
     if (trial->log.count)
         trial->told.violated_ns = trial->entries[(trial->log.count - 1) % SIM_LOG_MAX].at_ns;
+}
+
+static void end_if_killed(uint64_t seed, int signal)
+{
+    if (signal != SIGKILL && signal != SIGTERM && signal != SIGINT && signal != SIGHUP &&
+        signal != SIGQUIT)
+        return;
+    fprintf(stderr,
+            "tidemark: the run of seed %" PRIu64 " was ended from outside (%s); the same command "
+            "goes on from there\n",
+            seed, strsignal(signal));
+    exit(OUTCOME_HARNESS);
 }
 
 void trial_run(const struct subject *subject, const struct sim_replay *replay, bool logged,
@@ -150,6 +166,7 @@ void trial_run(const struct subject *subject, const struct sim_replay *replay, b
     pid_t child = fork();
     check(child >= 0);
     if (child == 0) {
+        alarm(subject->seconds_max);
         if (subject->world)
             run_world(subject->world, &own, ret);
         else
@@ -160,6 +177,8 @@ void trial_run(const struct subject *subject, const struct sim_replay *replay, b
     int status;
     while (waitpid(child, &status, 0) < 0)
         ;
+    if (WIFSIGNALED(status) && subject->of_share)
+        end_if_killed(replay->seed, WTERMSIG(status));
     if (WIFSIGNALED(status))
         note_abort(ret, WTERMSIG(status));
     else if (WEXITSTATUS(status) != 0) /* a sanitizer's word */

@@ -8,6 +8,7 @@
 
 #include <stdbool.h>
 
+#include "chaos/campaign/share.h"
 #include "chaos/scenario/scenario.h"
 #include "chaos/sim/world.h"
 
@@ -21,11 +22,16 @@ struct subject {
     const char *report; /* of a scenario: where its page goes, and the command that it names */
     const char *again;
     const char *lanes[SCENARIO_REGIONS_MAX];
+    uint32_t seconds_max; /* then SIGALRM ends a run; 0: no limit */
+    /* A run that is killed from outside ends this process, too: a share must not note it as a
+     * finding. An engine kills a job's processes one by one. */
+    bool of_share;
 };
 const char *subject_name(const struct subject *subject);
 
 struct trial {
     bool aborted, violated;
+    int signal;                     /* that ended an aborted run */
     bool unwritten;                 /* its page could not be */
     int exit_code;                  /* of a scenario: enum outcome_exit */
     char violation[TRIAL_TEXT_MAX]; /* what is wrong, for people; of a scenario its verdict */
@@ -33,6 +39,7 @@ struct trial {
     char detail[TRIAL_DETAIL_MAX];
     uint64_t hash, events, virtual_ns;
     uint64_t figures[SIM_FIGURES_MAX];
+    uint64_t measured[SHARE_FIGURE_COUNT]; /* of a share's scenario */
     struct sim_told told;
     struct sim_log log; /* its entries: */
     struct sim_log_entry entries[SIM_LOG_MAX];

@@ -95,6 +95,11 @@ if(PYTHON3)
            WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(sim_tool_planted PROPERTIES LABELS sim TIMEOUT ${patience}
     ENVIRONMENT "TIDEMARK_BUILD=${CMAKE_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
+  # 1,000 seeds with a planted bug, in one share and in ten that are killed and started again.
+  add_custom_target(campaign
+    COMMAND ${CMAKE_COMMAND} -E env TIDEMARK_BUILD=${CMAKE_BINARY_DIR} TIDEMARK_CAMPAIGN_SEEDS=1000
+            ${PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/sim_tool_test.py Planted.test_ten_shares_name_the_failures_of_one
+    DEPENDS tidemark sim_tool_planted USES_TERMINAL)
 endif()
 
 # Every planted bug is to be found within its budget: by random schedules, in so many seeds; or by schedules made
@@ -199,7 +204,7 @@ endif()
 # tidemark to each Region. All of the planted rooms are linked, so that nothing is taken from the sound ones.
 set(planted_bin ${CMAKE_BINARY_DIR}/planted)
 set(planted_harness chaos/main.c chaos/live/cluster.c chaos/live/door.c chaos/live/door_record.c
-    chaos/check/reach_logs.c chaos/check/versions.c conflict/base/plant.c)
+    chaos/run/sharded.c chaos/check/reach_logs.c chaos/check/versions.c conflict/base/plant.c)
 list(TRANSFORM planted_harness PREPEND ${CMAKE_SOURCE_DIR}/)
 add_executable(planted_tidemark ${planted_harness})
 target_compile_definitions(planted_tidemark PRIVATE TIDEMARK_PLANTED)

@@ -11,8 +11,10 @@ import shlex
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 import xml.etree.ElementTree as tree
+from pathlib import Path
 
 BUILD = os.environ.get("TIDEMARK_BUILD", "build/release")
 TOOL = os.path.join(BUILD, "tidemark")
@@ -156,6 +158,37 @@ class Planted(ToolTest):
     def test_a_planted_bug_in_whole_regions(self):
         self.check_planted("mrsc", "stable-early")
         self.check_planted("mrec", "ack-early")
+
+    def campaign(self, words, shares):
+        """Kills each share once it has noted a run, and starts it again."""
+        folder = self.path(f"in-{shares}")
+        for index in range(shares):
+            share = [*words, "--shard", f"{index}/{shares}", "--out", folder]
+            file = Path(folder, f"share-{index or shares}-of-{shares}.ndjson")
+            if shares > 1:
+                with subprocess.Popen([PLANTED, *share], stdout=subprocess.DEVNULL) as process:
+                    while process.poll() is None and not (file.exists() and file.read_bytes().count(b"\n") > 1):
+                        time.sleep(0.002)
+                    process.kill()
+            self.assertEqual(run(*share, tool=PLANTED).returncode, 0)
+        done = run("merge", folder, "--json", tool=TOOL)
+        self.assertEqual(done.returncode, 1, done.stderr)
+        return json.loads(done.stdout)
+
+    def test_ten_shares_name_the_failures_of_one(self):
+        seeds = int(os.environ.get("TIDEMARK_CAMPAIGN_SEEDS", "60"))
+        words = ["--mode", "consensus", "--plant", "read-own-term", "--seeds", str(seeds)]
+        one, ten = self.campaign(words, 1), self.campaign(words, 10)
+        named = [[(each["seed"], each["verdict"], each["again"]) for each in found["failures"]] for found in (one, ten)]
+        self.assertEqual(*named)
+        self.assertEqual((one["runs"], one["results"]), (seeds, ten["results"]))
+        unshared = json.loads(run(*words, "--json", tool=PLANTED).stdout)[0]["failures"]
+        self.assertEqual([each["seed"] for each in unshared], [each["seed"] for each in one["failures"][:3]])
+        self.assertEqual([each["smaller"] is not None for each in one["failures"]],
+                         [number < 3 for number in range(len(named[0]))])
+        for command in one["failures"][-1]["again"], one["failures"][0]["smaller"]:
+            self.assertEqual(again(command, PLANTED).returncode, 1, command)
+        print(f"campaign: {one['verdict']}, in one share and in ten")
 
 
 if __name__ == "__main__":

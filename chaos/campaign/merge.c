@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "chaos/campaign/merge.h"
+
+#include <stdio.h>
+
+#include "chaos/campaign/folder.h"
+#include "chaos/campaign/present.h"
+#include "chaos/campaign/worker.h"
+#include "chaos/live/command.h"
+#include "chaos/live/option.h"
+#include "chaos/live/tell.h"
+#include "chaos/live/text.h"
+#include "chaos/live/verb.h"
+#include "chaos/report/report.h"
+#include "chaos/report/text.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+enum { KEY_OUT = 'o', KEY_JSON = 'j', KEY_SIMULATE = 256, SIMULATE_DEFAULT = 100 };
+
+struct arguments {
+    const char *out;
+    uint64_t simulate;
+    bool json;
+    enum merge_play (*play)(struct bytes, uint64_t, struct buf *, enum outcome_exit *);
+};
+
+static const struct argp_option options[] = {
+    {"out", KEY_OUT, "DIR", 0, "Write the reports here (default: the campaign's folder)", 0},
+    {"simulate", KEY_SIMULATE, "N", 0,
+     "Play at most N failed seeds of `chaos run` in the simulator, too (default: 100)", 0},
+    {"json", KEY_JSON, NULL, 0, "Print JSON", 0},
+    {0},
+};
+
+static const struct option_slot slots[] = {
+    {KEY_OUT, OPTION_TEXT, .offset = offsetof(struct arguments, out)},
+    {KEY_SIMULATE, OPTION_NUMBER, offsetof(struct arguments, simulate), 0, SHARE_SEEDS_MAX, NULL},
+    {KEY_JSON, OPTION_TRUTH, .offset = offsetof(struct arguments, json)},
+};
+
+static const struct option_command merge = {
+    "tidemark merge",
+    options,
+    slots,
+    array_len(slots),
+    "DIR",
+    "Gives one verdict on a campaign: the shares that `chaos run --shard` or `sim --shard` has "
+    "written, at any depth below DIR.\v"
+    "It prints the distributions of RPO, failover and RTO, and each failure with the command that "
+    "repeats it. It writes report.html, junit.xml and, for a program's runs, lost.ndjson.\n\n"
+    "Exit code: 0 pass, 1 wrong data, 3 unknown, 4 too slow; 2 if the harness failed in a run, or "
+    "a share is missing, unfinished, doubled or of another campaign."};
+
+/* ---- The simulator ---- */
+
+static enum merge_play play_one(struct campaign *campaign, const struct arguments *arguments,
+                                struct campaign_failure *failure, struct buf *why)
+{
+    const struct share_plan *plan = &campaign->plan;
+    struct buf text cleanup(buf_deinit) = {0};
+    enum outcome_exit result;
+    enum merge_play played = arguments->play(bytes_text(plan->text), failure->seed, &text, &result);
+    if (played != MERGE_PLAYED) {
+        const uint8_t *newline = memchr(text.at, '\n', text.len);
+        buf_reset(why);
+        buf_append(why, text.at, newline != NULL ? (size_t)(newline - text.at) : text.len);
+        return played;
+    }
+    const struct share_command again = {{"sim", "--scenario", plan->file, "--first",
+                                         worker_number(&campaign->arena, failure->seed)},
+                                        5};
+    failure->simulator.result = result;
+    failure->simulator.verdict = campaign_text(campaign, buf_view(&text));
+    if (result != OUTCOME_PASS)
+        failure->simulator.again = campaign_command(campaign, &again);
+    return played;
+}
+
+/* A run that the harness failed says nothing of the seed, so it is not played. */
+static void play_failures(struct campaign *campaign, const struct arguments *arguments)
+{
+    struct buf why cleanup(buf_deinit) = {0}, note cleanup(buf_deinit) = {0};
+    uint64_t tried = 0, left = 0;
+    if (strcmp(campaign->plan.release, TIDEMARK_VERSION) != 0)
+        buf_append_text(&why, "this is release " TIDEMARK_VERSION ", and the shares are not");
+    else if (*campaign->plan.text == 0)
+        buf_append_text(&why, "the scenario is not in UTF-8");
+    bool possible = why.len == 0;
+    for (uint32_t i = 0; i < campaign->failure_count; i++) {
+        struct campaign_failure *failure = &campaign->failures[i];
+        if (failure->result == OUTCOME_HARNESS)
+            continue;
+        if (possible && tried++ == arguments->simulate) {
+            buf_reset(&why);
+            buf_append_text(&why, "--simulate N plays more");
+            possible = false;
+        }
+        if (possible)
+            possible = play_one(campaign, arguments, failure, &why) != MERGE_SCENARIO_REFUSED;
+        left += failure->simulator.verdict == NULL;
+    }
+    if (left == 0)
+        return;
+    buf_append_text(&note, "The simulator did not play ");
+    text_counted(left, "failed seed", &note);
+    buf_printf(&note, ": %.*s.", (int)why.len, (const char *)why.at);
+    campaign_note(campaign, buf_view(&note));
+}
+
+/* ---- The command ---- */
+
+/* out NULL: the files could not be written. */
+static void print_result(const struct campaign *campaign, const char *out, bool as_json)
+{
+    static const struct {
+        const char *member, *label, *name;
+    } files[] = {{"report", "report", REPORT_PAGE_NAME},
+                 {"junit", "JUnit", FOLDER_JUNIT_NAME},
+                 {"lost", "missing writes", REPORT_LOST_NAME}};
+    struct buf text cleanup(buf_deinit) = {0};
+    json_t *json = as_json ? present_json(campaign) : NULL;
+    if (!as_json)
+        present_summary(campaign, &text);
+    for (size_t i = 0; i < array_len(files); i++) {
+        bool written =
+            out != NULL && (campaign->has_lost || strcmp(files[i].name, REPORT_LOST_NAME) != 0);
+        char *path = written ? text_new("%s/%s", out, files[i].name) : NULL;
+        if (as_json) {
+            json_object_set_new(json, files[i].member, text_json_new(path));
+        } else if (written) {
+            buf_printf(&text, "%s: ", files[i].label);
+            share_text_print(path, &text);
+            buf_append_u8(&text, '\n');
+        }
+        free(path);
+    }
+    if (as_json)
+        text_document_take(json, &text);
+    fwrite(text.at, 1, text.len, stdout);
+}
+
+static int run_merge(const struct arguments *arguments, const char *directory, const char *out,
+                     struct buf *error)
+{
+    struct campaign campaign cleanup(campaign_deinit);
+    campaign_init(&campaign);
+    if (!folder_read(&campaign, directory, error))
+        return OUTCOME_HARNESS;
+    /* Also before a refusal: CI would publish an earlier verdict as this one. */
+    bool clear = folder_clear(out, error);
+    if (!campaign_conclude(&campaign)) {
+        buf_append_bytes(error, buf_view(&campaign.problems));
+        return OUTCOME_HARNESS;
+    }
+    folder_find_runs(&campaign);
+    if (!campaign.plan.simulated && arguments->simulate > 0)
+        play_failures(&campaign, arguments);
+    bool written = clear && folder_write(&campaign, out, error);
+    print_result(&campaign, written ? out : NULL, arguments->json);
+    return written ? (int)campaign_gravest(campaign.results) : OUTCOME_HARNESS;
+}
+
+static char *without_last_slashes(const char *path)
+{
+    size_t len = strlen(path);
+    while (len > 1 && path[len - 1] == '/')
+        len--;
+    return xstrndup(path, len);
+}
+
+int merge_command(int argc, char **argv,
+                  enum merge_play (*play)(struct bytes scenario, uint64_t seed, struct buf *text,
+                                          enum outcome_exit *ret_result))
+{
+    struct arguments arguments = {.simulate = SIMULATE_DEFAULT, .play = play};
+    struct option_words words;
+    struct buf error cleanup(buf_deinit) = {0};
+    option_parse(&merge, argc, argv, &arguments, &words);
+    if (words.count != 2 || *words.at[1] == 0)
+        return verb_refuse("merge takes one folder, which holds the shares at any depth");
+    if (arguments.out != NULL && *arguments.out == 0)
+        return verb_refuse("--out: expected a folder");
+    char *directory = without_last_slashes(words.at[1]);
+    char *out = without_last_slashes(arguments.out != NULL ? arguments.out : directory);
+    int exit_code = run_merge(&arguments, directory, out, &error);
+    fflush(stdout);
+    tell_lines(buf_view(&error));
+    free(directory);
+    free(out);
+    return exit_code;
+}

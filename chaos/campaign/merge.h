@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef CAMPAIGN_MERGE_H
+#define CAMPAIGN_MERGE_H
+
+/* `tidemark merge DIR`: one verdict on the shares of a campaign. */
+
+#include "chaos/campaign/share.h"
+
+enum merge_play {
+    MERGE_PLAYED,
+    MERGE_SEED_REFUSED,    /* the faults that this seed draws can't be simulated */
+    MERGE_SCENARIO_REFUSED /* nor will any other seed do */
+};
+
+/* `play` runs a scenario's seed in the simulator, which lies above this room. It appends the
+ * verdict, or the reason for a refusal, to `text`. argv is the program's. Returns the exit code. */
+int merge_command(int argc, char **argv,
+                  enum merge_play (*play)(struct bytes scenario, uint64_t seed, struct buf *text,
+                                          enum outcome_exit *ret_result));
+
+#endif

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "chaos/campaign/ndjson.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "chaos/campaign/share.h"
+#include "conflict/base/alloc.h"
+
+enum { CHUNK = 1 << 16 };
+
+int ndjson_open(const char *path, int flags)
+{
+    struct stat status;
+    int fd = open(path, flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0666);
+    if (fd < 0 || (fstat(fd, &status) == 0 && S_ISREG(status.st_mode)))
+        return fd;
+    close(fd);
+    errno = EINVAL;
+    return -1;
+}
+
+const char *ndjson_read(int fd, bool (*take)(void *context, struct bytes line, bool ended),
+                        void *context)
+{
+    struct buf line cleanup(buf_deinit) = {0};
+    uint8_t chunk[CHUNK];
+    for (ssize_t len; (len = read(fd, chunk, sizeof(chunk))) != 0;) {
+        if (len < 0 && errno == EINTR)
+            continue;
+        if (len < 0)
+            return strerror(errno);
+        for (const uint8_t *at = chunk, *end = chunk + len; at < end;) {
+            const uint8_t *newline = memchr(at, '\n', (size_t)(end - at));
+            buf_append(&line, at, (size_t)((newline != NULL ? newline : end) - at));
+            if (line.len > SHARE_LINE_MAX)
+                return "a line is longer than 8 MiB";
+            if (newline == NULL)
+                break;
+            if (!take(context, buf_view(&line), true))
+                return NULL;
+            buf_reset(&line);
+            at = newline + 1;
+        }
+    }
+    if (line.len > 0)
+        take(context, buf_view(&line), false);
+    return NULL;
+}

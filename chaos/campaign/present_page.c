@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* report.html of a campaign, made of the parts of a run's page: the verdict, the distributions, the
+ * failed runs and the plan. */
+
+#include "chaos/campaign/present.h"
+
+#include <inttypes.h>
+
+#include "chaos/live/text.h"
+#include "chaos/report/report.h"
+#include "chaos/report/text.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+enum { FAILURES_SHOWN_MAX = 1000 };
+
+static void put_fact_take(struct page *page, const char *name, struct buf *text)
+{
+    buf_append_u8(text, 0);
+    page_fact(page, name, (const char *)text->at);
+    buf_reset(text);
+}
+
+static void put_header(struct page *page, const struct campaign *campaign)
+{
+    const struct share_plan *plan = &campaign->plan;
+    struct buf text cleanup(buf_deinit) = {0};
+    page_printf(page, "<header>\n<p class=\"muted\">" PRESENT_PAGE_TITLE " of %s runs</p>\n<h1>",
+                plan->simulated ? "simulated" : "chaos");
+    page_text(page, plan->name);
+    page_put(page, "</h1>\n");
+    if (plan->mode_count == 0) {
+        page_put(page, "<dl id=\"summary\">\n");
+        for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT; figure++) {
+            present_figure(campaign, figure, &text);
+            put_fact_take(page, present_figure_name(figure), &text);
+        }
+        page_put(page, "</dl>\n");
+    }
+    present_results(campaign->results, &text);
+    page_verdict(page, campaign_gravest(campaign->results), buf_view(&text));
+    for (uint32_t i = 0; i < campaign->note_count; i++) {
+        page_put(page, "<p class=\"doubt\">");
+        page_text(page, campaign->notes[i]);
+        page_put(page, "</p>\n");
+    }
+    page_put(page, "</header>\n<main>\n");
+}
+
+static void put_figure_row(struct page *page, const struct campaign *campaign,
+                           enum share_figure figure)
+{
+    static const uint32_t percents[] = {0, 50, 90, 99, 100};
+    const struct distribution *distribution = &campaign->figures[figure];
+    page_printf(page, "<tr><th scope=\"row\">%s</th>",
+                scenario_metric_name(share_figure_metric(figure)));
+    for (size_t i = 0; i < array_len(percents); i++) {
+        page_put(page, "<td class=\"n\">");
+        present_value(figure, distribution_percentile(distribution, percents[i]), &page->to);
+        page_put(page, "</td>");
+    }
+    page_put(page, "<td class=\"n\">");
+    page_count(page, distribution->known);
+    page_put(page, "</td><td class=\"n\">");
+    page_count(page, distribution->unknown);
+    page_put(page, "</td></tr>\n");
+}
+
+static void put_distributions(struct page *page, const struct campaign *campaign)
+{
+    static const char *const columns[] = {"Figure", "#Best",     "#Median",     "#90 %", "#99 %",
+                                          "#Worst", "#Known in", "#Unknown in", NULL};
+    page_put(page, "<h2 id=\"figures\">Distributions</h2>\n");
+    for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT; figure++)
+        if (campaign->figures[figure].known > 0)
+            present_chart(page, campaign, figure);
+    page_table(page, "Percentiles of the runs in which the figure is known", columns);
+    for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT; figure++)
+        put_figure_row(page, campaign, figure);
+    page_table_end(page);
+}
+
+/* Each part of the path is encoded, so no folder's name can make the link leave the directory. */
+static void put_link(struct page *page, const char *folder, const char *directory)
+{
+    size_t len = strlen(directory);
+    if (folder == NULL || strncmp(folder, directory, len) != 0 || folder[len] != '/')
+        return;
+    char *path = xstrdup(folder + len + 1);
+    page_put(page, " <a href=\"./");
+    for (char *rest = path, *part; (part = strsep(&rest, "/")) != NULL;) {
+        text_percent_encode(part, &page->to);
+        page_put(page, "/");
+    }
+    page_put(page, REPORT_PAGE_NAME "\">Report</a>");
+    free(path);
+}
+
+static void put_command(struct page *page, const char *label, const char *command)
+{
+    if (command == NULL)
+        return;
+    if (label != NULL)
+        page_printf(page, "<p class=\"muted\">%s</p>", label);
+    page_put(page, "<pre><code>");
+    page_text(page, command);
+    page_put(page, "</code></pre>");
+}
+
+static void put_failure(struct page *page, const struct campaign *campaign,
+                        const struct campaign_failure *failure, const char *directory)
+{
+    struct buf name cleanup(buf_deinit) = {0};
+    present_run_name(campaign, failure, &name);
+    page_printf(page, "<li><span class=\"badge %s\">",
+                failure->result == OUTCOME_WRONG ? "bad" : "doubt");
+    page_bytes(page, buf_view(&name));
+    page_put(page, "</span>");
+    page_text(page, failure->verdict);
+    put_link(page, failure->folder, directory);
+    put_command(page, NULL, failure->again);
+    put_command(page, "With the fewest faults and operations:", failure->smaller);
+    if (failure->simulator.verdict != NULL) {
+        page_put(page, "<p class=\"muted\">In the simulator: ");
+        page_text(page, failure->simulator.verdict);
+        page_put(page, "</p>");
+        put_command(page, NULL, failure->simulator.again);
+    }
+    page_put(page, "</li>\n");
+}
+
+static void put_failures(struct page *page, const struct campaign *campaign, const char *directory)
+{
+    page_printf(page, "<h2 id=\"failures\">Failed runs</h2>\n<p>%s</p>\n<ol class=\"ops\">\n",
+                campaign->plan.simulated
+                    ? "Each command repeats its run exactly."
+                    : "A seed repeats the choices of a run on processes, but not its timing. The "
+                      "simulator repeats its own runs exactly.");
+    for (uint32_t i = 0; i < campaign->failure_count && i < FAILURES_SHOWN_MAX; i++)
+        put_failure(page, campaign, &campaign->failures[i], directory);
+    page_put(page, "</ol>\n");
+    page_cut(page, "failed runs in junit.xml", FAILURES_SHOWN_MAX, campaign->failure_count);
+}
+
+static void put_about(struct page *page, const struct campaign *campaign)
+{
+    const struct share_plan *plan = &campaign->plan;
+    struct buf text cleanup(buf_deinit) = {0};
+    page_fold(page, "about", "About this report", false);
+    page_put(page, "<dl class=\"facts\">\n");
+    buf_printf(&text, "%" PRIu64 " to %" PRIu64, plan->first, plan->first + plan->seeds - 1);
+    put_fact_take(page, "Seeds", &text);
+    text_count(plan->place.count, &text);
+    put_fact_take(page, "Shares", &text);
+    if (*plan->options != 0)
+        page_fact(page, "Options", plan->options);
+    page_fact(page, "Tidemark", plan->release);
+    page_put(page, "</dl>\n");
+    if (*plan->text != 0) {
+        page_put(page, "<details><summary>The scenario</summary>\n");
+        put_command(page, NULL, plan->text);
+        page_put(page, "</details>\n");
+    }
+    page_fold_end(page);
+}
+
+void present_page(const struct campaign *campaign, const char *directory, struct buf *to)
+{
+    struct page page = {0};
+    page_begin(&page, PRESENT_PAGE_TITLE, campaign->plan.name);
+    put_header(&page, campaign);
+    if (campaign->plan.mode_count == 0)
+        put_distributions(&page, campaign);
+    if (campaign->failure_count > 0)
+        put_failures(&page, campaign, directory);
+    put_about(&page, campaign);
+    page_end(&page);
+    buf_append_bytes(to, buf_view(&page.to));
+    buf_deinit(&page.to);
+    buf_deinit(&page.left_out);
+}

@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "chaos/run/sharded.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "chaos/campaign/worker.h"
+#include "chaos/live/paths.h"
+#include "chaos/live/signals.h"
+#include "chaos/live/tell.h"
+#include "chaos/live/text.h"
+#include "chaos/report/report.h"
+#include "chaos/run/claim.h"
+#include "chaos/run/output.h"
+#include "chaos/run/run.h"
+#include "chaos/run/shipped.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+#include "conflict/base/plant.h"
+
+struct sharded {
+    const struct sharded_options *options;
+    const char *file;  /* as a command must name it */
+    const char *plant; /* NULL: no bug is planted */
+    struct worker_turn *turn;
+    const char *folder;
+    bool concluded;
+};
+
+/* The folder is renamed first. Half removed under its own name, it could lack its mark, and the
+ * next start would refuse it as a user's. */
+static bool remove_folder(const char *folder, struct buf *error)
+{
+    char *aside = text_new("%s.removed", folder);
+    if (paths_empty(aside) >= 0)
+        (void)remove(aside); /* of a share that was killed here */
+    bool good = rename(folder, aside) == 0 ? paths_empty(aside) >= 0 && remove(aside) == 0
+                                           : errno == ENOENT;
+    if (!good)
+        buf_printf(error, "%s can't be removed: %s", folder, strerror(errno));
+    free(aside);
+    return good;
+}
+
+/* The seed has no line yet, so a folder of it is of a run that was cut off. */
+static bool prepare_folder(const char *folder, struct buf *error)
+{
+    if (!claim_check(folder, error))
+        return false;
+    output_recover(folder);
+    if (!remove_folder(folder, error))
+        return false;
+    if (!paths_make(folder, 0777)) {
+        buf_printf(error, "directory %s can't be made: %s", folder, strerror(errno));
+        return false;
+    }
+    return claim_mark(folder, error);
+}
+
+static void take_outcome(void *context, const struct outcome *outcome)
+{
+    struct sharded *share = context;
+    struct share_run *run = &share->turn->run;
+    share->concluded = true;
+    run->result = outcome->exit;
+    run->verdict = bytes_copy_text(share->turn->arena, bytes_text(outcome->verdict));
+    share_figures_measure(outcome, run->figures);
+    if (outcome->began_ns != 0)
+        run->took_ms = (outcome->ended_ns - outcome->began_ns) / 1000000;
+    if (report_has_lost(outcome))
+        run->lost = outcome->missing.count;
+    printf("%s, seed %" PRIu64 ": %s\n", outcome->scenario->name, run->seed, outcome->verdict);
+    if (outcome->exit != OUTCOME_PASS || share->options->keep_data)
+        report_print_paths(outcome, share->folder);
+}
+
+static void play(struct sharded *share, struct buf *error)
+{
+    const struct sharded_options *options = share->options;
+    struct scenario scenario cleanup(scenario_deinit);
+    scenario_init(&scenario);
+    check(scenario_read(&scenario, options->file, options->text, error));
+    run_scenario(&(struct run_options){.scenario = &scenario,
+                                       .file = share->file,
+                                       .text = options->text,
+                                       .seed = share->turn->run.seed,
+                                       .home = share->folder,
+                                       .directory = share->folder,
+                                       .keep_data = options->keep_data,
+                                       .quiet = options->quiet,
+                                       .take_outcome = take_outcome,
+                                       .context = share});
+}
+
+static bool run_seed(void *context, struct worker_turn *turn)
+{
+    struct sharded *share = context;
+    struct share_run *run = &turn->run;
+    struct buf error cleanup(buf_deinit) = {0};
+    char *folder =
+        text_new("%s/" SHARE_FOLDER_FORM, share->options->directory, (unsigned long long)run->seed);
+    share->turn = turn;
+    share->folder = folder;
+    share->concluded = false;
+    if (prepare_folder(folder, &error))
+        play(share, &error);
+    /* Before the line is written: a share that is killed in between runs the seed again. */
+    if (share->concluded && run->result == OUTCOME_PASS && !share->options->keep_data)
+        remove_folder(folder, &error);
+    run->again = (struct share_command){
+        {"chaos", "run", share->file, "--seed", worker_number(turn->arena, run->seed)}, 5};
+    if (share->plant != NULL) {
+        share_command_add(&run->again, "--plant");
+        share_command_add(&run->again, share->plant);
+    }
+    turn->stop = signals_came();
+    tell_lines(buf_view(&error));
+    free(folder);
+    return share->concluded;
+}
+
+/* Neither an option nor, for `sim`, the built-in scenario of the same name. */
+static char *name_file(const struct sharded_options *options)
+{
+    const struct shipped_scenario *shipped = shipped_find(options->file);
+    bool shadows =
+        shipped != NULL && !bytes_equal(options->text, bytes_make(shipped->text, shipped->len));
+    return text_new("%s%s", *options->file == '-' || shadows ? "./" : "", options->file);
+}
+
+int sharded_run(const struct sharded_options *options)
+{
+    struct arena arena cleanup(arena_deinit);
+    char *file = name_file(options);
+    struct sharded share = {.options = options, .file = file};
+    struct worker_job job = {.directory = options->directory,
+                             .plan = worker_plan(options->place, options->first, options->seeds),
+                             .run = run_seed,
+                             .context = &share};
+#ifdef TIDEMARK_PLANTED
+    share.plant = plant_name();
+#endif
+    char *plant = share.plant != NULL ? text_new("--plant %s", share.plant) : xstrdup("");
+    job.plan.options = plant;
+    arena_init(&arena);
+    worker_plan_scenario(&job.plan, options->scenario, file, options->text, &arena);
+    int exit_code = worker_run(&job);
+    free(plant);
+    free(file);
+    return exit_code;
+}

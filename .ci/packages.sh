@@ -14,7 +14,7 @@ check_packages=(libcmocka-dev spin clang lld clang-format clang-tidy libclang-rt
     python3-boto3 python3-grpcio protobuf-compiler python3-protobuf awscli curl ca-certificates git procps iproute2
     strace util-linux chromium chromium-sandbox flake8 mypy shellcheck golang-go golang-github-aws-aws-sdk-go-v2-dev
     python3-pytest python3-pytest-xdist python3-pip python3-venv "${postgresql_packages[@]}" postgresql-15 pgbouncer
-    systemd)
+    systemd parallel)
 bench_packages=(wrk nghttp2-client nginx-light python3 util-linux)
 
 # install_missing LOG PACKAGE...

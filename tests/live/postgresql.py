@@ -70,8 +70,8 @@ def hand_over(path):
     return path
 
 
-def run(*command):
-    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=DEADLINE,
+def run(*command, stdin=""):
+    done = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=DEADLINE,
                           cwd="/", env=environment(), check=False, **unprivileged())
     assert done.returncode == 0, f"{command} ended with {done.returncode}: {done.stderr}"
     return done.stdout.strip()
@@ -82,6 +82,9 @@ def template(initdb_options):
     data = os.path.join(hand_over(warden.directory("tidemark-initdb-")), "data")
     run(f"{PROGRAMS}/initdb", "--no-sync", "--auth=trust", "--no-locale", "--encoding=UTF8", "--username", USER,
         *initdb_options, data)
+    # The templates are two thirds of the files that each server copies.
+    run(f"{PROGRAMS}/postgres", "--single", "-F", "-c", "exit_on_error=on", "-D", data, DATABASE, stdin=(
+        "UPDATE pg_database SET datistemplate = false\nDROP DATABASE template0\nDROP DATABASE template1\n"))
     return data
 
 

@@ -11,6 +11,9 @@
 
 struct libpq pq;
 
+/* SSL_pending of the OpenSSL that libpq uses, which need not be ours. NULL: it uses none. */
+static int (*ssl_pending)(const void *ssl);
+
 bool libpq_load(char *error, size_t error_len)
 {
     static const struct {
@@ -32,7 +35,15 @@ bool libpq_load(char *error, size_t error_len)
         }
         memcpy(functions[i].member, &address, sizeof(address));
     }
+    void *address = dlsym(library, "SSL_pending");
+    memcpy((void *)&ssl_pending, (const void *)&address, sizeof(address));
     return true;
+}
+
+bool libpq_has_pending_input(PGconn *session)
+{
+    const void *ssl = pq.sslStruct(session, "OpenSSL");
+    return ssl && ssl_pending && ssl_pending(ssl) > 0;
 }
 
 void result_clear(PGresult **result)

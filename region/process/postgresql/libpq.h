@@ -45,6 +45,7 @@
     X(setNoticeReceiver)                                                                           \
     X(setnonblocking)                                                                              \
     X(socket)                                                                                      \
+    X(sslStruct)                                                                                   \
     X(status)
 
 struct libpq {
@@ -58,6 +59,9 @@ extern struct libpq pq;
 
 /* False: the reason is in error. */
 bool libpq_load(char *error, size_t error_len);
+
+/* Whether OpenSSL holds bytes of the session that libpq has not taken. No poll shows those. */
+bool libpq_has_pending_input(PGconn *session);
 
 /* For cleanup(). */
 void result_clear(PGresult **result);

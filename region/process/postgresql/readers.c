@@ -94,6 +94,10 @@ static void flush(struct reader *reader)
     int left = pq.flush(reader->session);
     if (left < 0)
         lose(reader->readers->log, reader->session);
+    /* libpq reads once, and may take only 8 KiB of a TLS record. It also reads while it flushes. */
+    while (libpq_has_pending_input(reader->session))
+        if (!pq.consumeInput(reader->session))
+            lose(reader->readers->log, reader->session);
     int events = left > 0 ? UV_READABLE | UV_WRITABLE : UV_READABLE;
     if (events != reader->events)
         check(uv_poll_start(&reader->poll, events, on_socket) == 0);

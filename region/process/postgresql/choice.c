@@ -26,6 +26,14 @@ struct probe {
     int64_t timeline;
 };
 
+/* The server, the database or the role has no free connection. That passes by itself. libpq gives
+ * no SQLSTATE for a failed connection. */
+static bool is_crowded(const char *message)
+{
+    return strstr(message, "too many clients") || strstr(message, "too many connections") ||
+           strstr(message, "remaining connection slots");
+}
+
 static enum probe_finding examine(struct probe *probe)
 {
     uint64_t began_ms = deadline_now_ms();
@@ -34,6 +42,8 @@ static enum probe_finding examine(struct probe *probe)
     if (pq.status(session) != CONNECTION_OK) {
         if (strstr(pq.errorMessage(session), "unsupported startup parameter")) /* PgBouncer */
             return PROBE_POOLER;
+        if (is_crowded(pq.errorMessage(session)))
+            return PROBE_SILENT;
         bool quick = deadline_now_ms() - began_ms < REFUSAL_MS_MAX;
         return quick && session_ping(probe->source, probe->host) ? PROBE_REFUSED : PROBE_SILENT;
     }

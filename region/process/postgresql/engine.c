@@ -6,8 +6,8 @@
  *      still runs, and its commit waits for a standby, which then has all that came before. A later
  *      group of the last owner changes nothing.
  *   3. Refuse a server that lacks durable groups (groups_file.h).
- *   4. Wait until the last owner has ended, unless that is known. A failover frees the lock at
- * once, while that owner may still answer reads from its memory.
+ *   4. Wait until the last owner has ended, unless that is known. A failover frees the lock
+ *      at once, while that owner may still answer reads from its memory.
  *
  * The session that writes belongs to the storage thread from then on. */
 
@@ -23,8 +23,7 @@
 #include "region/process/postgresql/readers.h"
 #include "region/process/postgresql/rows.h"
 
-/* The lock's time-out comes first, so that no process of the server waits on behind a dead client.
- */
+/* The lock's time-out comes first, so that the server does not wait on for a dead client. */
 enum { OPENING_STEP_MS_MAX = 10000, OPENING_LOCK_MS_MAX = 8000, STATEMENT_BYTES = 512 };
 
 struct postgresql_store {
@@ -210,10 +209,7 @@ static _Noreturn void refuse_lost_groups(const struct postgresql_store *self)
 /* Steps 2 and 3, in one transaction. Returns the last owner, or 0. */
 static int64_t claim(struct postgresql_store *self, bool needs_all_groups)
 {
-    run_formatted(self,
-                  "BEGIN; SET LOCAL lock_timeout = %d; "
-                  "SET LOCAL idle_in_transaction_session_timeout = %d",
-                  OPENING_LOCK_MS_MAX, LEASE_SILENCE_MS);
+    run_formatted(self, "BEGIN; SET LOCAL lock_timeout = %d", OPENING_LOCK_MS_MAX);
     create_missing(self);
     PGresult *row cleanup(result_clear) =
         run(self, "SELECT layout, done, owner FROM groups FOR UPDATE");

@@ -21,7 +21,15 @@ static const char *const settings[] = {
     "statement_timeout=0",
     "lock_timeout=0",
     "idle_session_timeout=0",
-    "idle_in_transaction_session_timeout=0",
+    "exit_on_error=off",
+    /* A process that is paused or cut off within a transaction holds the row of `groups`, and keeps
+     * the next owner out. The server ends such a session. A group whose last bytes never come does
+     * not count as idle, so the server also looks for lost clients. */
+    "idle_in_transaction_session_timeout=5s",
+    "tcp_keepalives_idle=5",
+    "tcp_keepalives_interval=1",
+    "tcp_keepalives_count=5",
+    "tcp_user_timeout=10s",
     "standard_conforming_strings=on",
     /* Each statement has one good plan, which walks the index. The server keeps plans that it made
      * for empty tables, so the other plans are switched off. A bitmap scan would also leave the

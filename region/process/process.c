@@ -19,11 +19,15 @@
 /* Its readers are in libc. */
 __attribute__((visibility("default"))) const char *argp_program_version;
 
+/* How long a stop waits for PostgreSQL, beyond drain-ms. */
+enum { SERVER_WAIT_MS_MAX = 2000 };
+
 struct process {
     struct loop loop;
     struct config config;
     struct log log;
     struct node *node;
+    uint64_t abandon_ns; /* UINT64_MAX: a stop waits until all is written */
 };
 
 static void on_ready(void *context)
@@ -40,22 +44,47 @@ static void on_drained(void *context)
     loop_stop(&process->loop);
 }
 
+/* A group may wait for a standby without end, and closing the store would wait with it. Nobody was
+ * told that the group is durable, so the process may end as in a crash. */
+static _Noreturn void abandon(const struct process *process)
+{
+    log_line(&process->log, TRACE_WARN, "stopped without waiting for the store's server");
+    _exit(0);
+}
+
+/* A spare waits in node_open, before the loop runs. It has nothing to finish. */
+static void on_signal_while_opening(int number)
+{
+    (void)number;
+    _exit(0);
+}
+
 /* A second signal does not wait. */
 static void on_signal(void *context, int number)
 {
     (void)number;
     struct process *process = context;
     static bool asked;
+    if (asked && process->config.store)
+        abandon(process);
     if (asked)
         loop_stop(&process->loop);
     asked = true;
+    if (process->config.store) {
+        uint64_t wait_ms = (uint64_t)process->config.drain_ms + SERVER_WAIT_MS_MAX;
+        loop_update_time(&process->loop);
+        process->abandon_ns = process->loop.mono_ns + wait_ms * 1000000;
+    }
     node_drain(process->node);
 }
 
 static void on_round(void *context)
 {
     struct process *process = context;
-    loop_wake_at(&process->loop, node_round(process->node));
+    if (process->loop.mono_ns >= process->abandon_ns)
+        abandon(process);
+    uint64_t next_ns = node_round(process->node);
+    loop_wake_at(&process->loop, next_ns < process->abandon_ns ? next_ns : process->abandon_ns);
     if (node_is_forgotten(process->node))
         loop_stop(&process->loop);
 }
@@ -76,7 +105,7 @@ int process_run(int argc, char **argv, bool witness)
     json_memory_install();
     argp_program_version =
         witness ? "tidemark-witness " TIDEMARK_VERSION : "tidemark-region " TIDEMARK_VERSION;
-    struct process process = {0};
+    struct process process = {.abandon_ns = UINT64_MAX};
     char error[1024] = "";
     if (!(witness ? config_load_witness : config_load)(argc, argv, &process.config, error,
                                                        sizeof(error))) {
@@ -89,6 +118,10 @@ int process_run(int argc, char **argv, bool witness)
         bool done = run_without_serving(&process);
         config_deinit(&process.config);
         return done ? 0 : 1;
+    }
+    if (process.config.store) {
+        signal(SIGTERM, on_signal_while_opening);
+        signal(SIGINT, on_signal_while_opening);
     }
     loop_init(&process.loop);
     struct node_events events = {on_ready, on_drained, &process};

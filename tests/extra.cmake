@@ -111,6 +111,11 @@ if(PYTHON3)
             ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/live/live_machines.py Losses
     ${live_programs})
 
+  # Each failure of a Region's PostgreSQL servers three times, at full load, with its stalls and take-over times.
+  add_custom_target(store
+    COMMAND ${live_environment} TIDEMARK_STORE_ROUNDS=3 ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/live/live_store.py
+    DEPENDS tidemark-region USES_TERMINAL)
+
   # 100 seeded runs of faults while homes move.
   add_custom_target(moves
     COMMAND ${live_environment} TIDEMARK_MOVE_SEEDS=100 ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/live/live_moves.py

@@ -121,6 +121,11 @@ void chore_free_lanes(struct drive *drive)
 void drive_probe(struct drive *drive, struct client *client, uint8_t place, enum drive_probe probe,
                  void (*done)(void *context, const struct http_answer *answer), void *context)
 {
+    if (probe == DRIVE_PROBE_DESCRIBE) {
+        drive_ask(drive, client, place, "DescribeTable",
+                  bytes_literal("{\"TableName\":\"" REQUEST_TABLE "\"}"), 0, done, context);
+        return;
+    }
     bool set = drive->style.shape == REQUEST_SET;
     struct history_op op = {.kind = set ? HISTORY_SCAN : HISTORY_READ, .strong = true};
     if (probe == DRIVE_PROBE_WRITE)

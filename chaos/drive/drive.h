@@ -65,7 +65,7 @@ bool drive_find_key(const struct drive *drive, struct bytes table_name, struct b
 
 /* Sends a request that is no part of the history through `client`, with no time limit. The write
  * makes an item that no client writes, so if it takes effect the last scans show a phantom. */
-enum drive_probe { DRIVE_PROBE_READ, DRIVE_PROBE_WRITE };
+enum drive_probe { DRIVE_PROBE_DESCRIBE, DRIVE_PROBE_READ, DRIVE_PROBE_WRITE, DRIVE_PROBE_COUNT };
 void drive_probe(struct drive *drive, struct client *client, uint8_t place, enum drive_probe probe,
                  void (*done)(void *context, const struct http_answer *answer), void *context);
 

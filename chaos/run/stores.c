@@ -3,8 +3,10 @@
  * tells whether a fault explains the loss of a store, and questions an old owner.
  *
  * The clients follow the new owner, so they would never meet an old one that still answers. So when
- * a spare has taken over, the old owner's own port gets a read and a write. A paused process finds
- * them when it wakes up, and must end without an answer. */
+ * a spare has taken over, the old owner's own port gets two reads and a write. A paused process
+ * finds them when it wakes up, and must end without an answer. One read is DescribeTable, which
+ * needs no store: a process without a lease answers it before a refused write can end that process.
+ */
 
 #include <errno.h>
 #include <string.h>
@@ -28,7 +30,12 @@ static void take_answer(struct old_owner *old, const char *what, const struct ht
                       what, answer->status);
     else if (old->open == 0 && !old->answered)
         outcome_event(&run->outcome, run->loop.mono_ns, old->place, OUTCOME_FENCED,
-                      "the old owner answered neither the read nor the write that it was sent");
+                      "the old owner answered none of the reads and writes that it was sent");
+}
+
+static void on_description(void *context, const struct http_answer *answer)
+{
+    take_answer(context, "DescribeTable", answer);
 }
 
 static void on_read(void *context, const struct http_answer *answer)
@@ -59,14 +66,15 @@ static void on_takeover(void *context, struct site *site, const struct address *
         return;
     address_print(address, dial);
     const struct client_config config = {.address = dial,
-                                         .connections_max = 2,
-                                         .waiting_max = 2,
+                                         .connections_max = DRIVE_PROBE_COUNT,
+                                         .waiting_max = DRIVE_PROBE_COUNT,
                                          .connect_ms_max = 2000,
                                          .answer_bytes_max = 1024 * 1024};
     *old = (struct old_owner){.run = run,
                               .client = client_new(&run->loop, &config),
                               .place = (uint8_t)site->index,
-                              .open = 2};
+                              .open = DRIVE_PROBE_COUNT};
+    drive_probe(run->drive, old->client, old->place, DRIVE_PROBE_DESCRIBE, on_description, old);
     drive_probe(run->drive, old->client, old->place, DRIVE_PROBE_READ, on_read, old);
     drive_probe(run->drive, old->client, old->place, DRIVE_PROBE_WRITE, on_write, old);
 }

@@ -1,6 +1,6 @@
 # What it teaches: with its rows in PostgreSQL and a synchronous standby, a Region loses no acknowledged
 # write with a database machine, even in an eventual table. The primary of us-east-1 is killed, and later
-# the next one hangs. Replication is paused meanwhile, so no other Region could make up for a loss.
+# the next one hangs. The Region is cut off meanwhile, so no other Region could make up for a loss.
 # Compare region-loss-eventual. It needs PostgreSQL's server programs on this machine.
 # What to look for: RPO 0. After the kill, us-east-1 restarts and is back as soon as a standby is promoted.
 # The hang costs more, because the Region notices it only after four seconds of silence.
@@ -20,12 +20,12 @@ phases:
   - name: kill
     for: 6s
     faults:
-      - {at: 0s, for: 3s, do: replication.pause, region: us-east-1, id: alone-1}
+      - {at: 0s, for: 3s, do: link.cut, from: us-east-1, to: eu-west-1, direction: both, id: alone-1}
       - {at: 1s, for: 2s, do: store.kill_primary, region: us-east-1, id: kill}
   - name: hang
     for: 11s
     faults:
-      - {at: 0s, for: 3s, do: replication.pause, region: us-east-1, id: alone-2}
+      - {at: 0s, for: 3s, do: link.cut, from: us-east-1, to: eu-west-1, direction: both, id: alone-2}
       - {at: 1s, for: 9s, do: store.hang, region: us-east-1, id: hang}
   - {name: heal, do: heal-all, for: 2s, until: {converged: true, timeout: 60s}}
 expect:

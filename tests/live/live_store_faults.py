@@ -100,7 +100,7 @@ class StoreFaults(unittest.TestCase):
     def test_failover(self):
         run = self.start(scenario(
             FIRST, "1600ms", "at: 0s, for: 300ms, do: store.slow, region: all, delay: 20ms, id: slow",
-            "at: 0s, for: 800ms, do: replication.pause, region: us-east-1",
+            "at: 0s, for: 800ms, do: link.cut, from: us-east-1, to: eu-west-1, direction: both",
             "at: 400ms, for: 600ms, do: store.kill_primary, region: us-east-1, id: kill",
             "at: 1200ms, for: 400ms, do: store.cut, region: us-east-1, id: cut"))
         self.read_until(run, "phase before")

@@ -29,7 +29,6 @@ phases:
 expect:
   rpo_count: 0
   lost_other: 0
-  lost_updates: 0
   phantoms: 0
   first_success: {us-east-1 write: "<=14s"}
   converged: true

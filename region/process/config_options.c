@@ -344,11 +344,16 @@ static bool set_store_name(struct config *config, const char *text, struct buf *
 
 static bool set_store_action(struct config *config, const char *text, struct buf *expected)
 {
-    buf_append_text(expected, "erase, keep or restore");
-    config->store_action = strcmp(text, "erase") == 0     ? STORE_ACTION_ERASE
-                           : strcmp(text, "keep") == 0    ? STORE_ACTION_KEEP
-                           : strcmp(text, "restore") == 0 ? STORE_ACTION_RESTORE
-                                                          : STORE_ACTION_NONE;
+    static const char *const names[] = {
+        [STORE_ACTION_ERASE] = "erase",     [STORE_ACTION_SET_ASIDE] = "set-aside",
+        [STORE_ACTION_KEEP] = "keep",       [STORE_ACTION_KEEP_LIVE] = "keep-live",
+        [STORE_ACTION_RESTORE] = "restore",
+    };
+    buf_append_text(expected, "erase, set-aside, keep, keep-live or restore");
+    config->store_action = STORE_ACTION_NONE;
+    for (size_t i = STORE_ACTION_NONE + 1; i < array_len(names); i++)
+        if (strcmp(text, names[i]) == 0)
+            config->store_action = (enum store_action)i;
     return config->store_action != STORE_ACTION_NONE;
 }
 
@@ -423,8 +428,8 @@ static const struct {
     {"store-name", "NAME", "With --store: the schema is NAME_REGION (default: tidemark)",
      set_store_name},
     {"store-action", "ACTION",
-     "For `tidemark`: do not serve, but erase the rows of --store, keep a copy of them, or restore "
-     "that copy",
+     "For `tidemark`: do not serve, but erase or set-aside the rows of --store, keep a copy of "
+     "them (keep-live: beside their owner), or restore that copy",
      set_store_action},
 };
 

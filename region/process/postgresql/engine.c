@@ -20,6 +20,7 @@
 #include "conflict/base/check.h"
 #include "region/item/item_json.h"
 #include "region/process/postgresql/groups_file.h"
+#include "region/process/postgresql/keeper.h"
 #include "region/process/postgresql/readers.h"
 #include "region/process/postgresql/rows.h"
 
@@ -314,11 +315,13 @@ static const char *action_statements(enum store_action action)
 {
     switch (action) {
     case STORE_ACTION_ERASE:
+    case STORE_ACTION_SET_ASIDE:
         return "TRUNCATE rows";
     case STORE_ACTION_KEEP:
-        return "DROP TABLE IF EXISTS kept; CREATE TABLE kept AS TABLE rows";
+        return KEEPER_COPY;
     case STORE_ACTION_RESTORE:
         return "TRUNCATE rows; INSERT INTO rows TABLE kept";
+    case STORE_ACTION_KEEP_LIVE:
     case STORE_ACTION_NONE:
         break;
     }
@@ -329,6 +332,8 @@ static const char *action_statements(enum store_action action)
 bool store_postgresql_act(const struct store_postgresql_config *config, enum store_action action,
                           char *error, size_t error_len)
 {
+    if (action == STORE_ACTION_KEEP_LIVE)
+        return keeper_run(config, error, error_len);
     struct postgresql_store *self = open_for(config, action, error, error_len);
     if (!self)
         return false;
@@ -339,7 +344,12 @@ bool store_postgresql_act(const struct store_postgresql_config *config, enum sto
     PGresult *ours cleanup(result_clear) = run(self, statement);
     if (pq.ntuples(ours) != 1)
         session_exit(config->log, STORE_EXIT_RESTART, "another process owns the rows now", NULL);
+    if (action == STORE_ACTION_SET_ASIDE)
+        run_formatted(self, "CREATE TABLE aside_%" PRIu64 " AS TABLE rows", self->done);
     run_formatted(self, "%s; COMMIT", action_statements(action));
+    if (action == STORE_ACTION_SET_ASIDE)
+        log_line(config->log, TRACE_WARN, "store: the rows are set aside as %s.aside_%" PRIu64,
+                 self->source.schema, self->done);
     self->file.record.durable = ++self->done;
     (void)groups_file_save(&self->file, true);
     close_store(&self->store);

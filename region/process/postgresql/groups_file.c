@@ -60,13 +60,34 @@ static const char *load(struct groups_file *file)
     return NULL;
 }
 
-bool groups_file_open(struct groups_file *file, const char *directory, char *error,
-                      size_t error_len)
+static char *path_in(const char *directory)
 {
     struct buf path = {0};
     buf_printf(&path, "%s/" STORE_GROUPS_FILE, directory);
     buf_append_u8(&path, 0);
-    *file = (struct groups_file){.path = (char *)path.at};
+    return (char *)path.at;
+}
+
+struct groups_record groups_file_peek(const char *directory)
+{
+    struct groups_record record = {0};
+    uint8_t content[READ_BYTES_MAX];
+    char *path = path_in(directory);
+    int descriptor = open(path, O_RDONLY | O_CLOEXEC);
+    free(path);
+    if (descriptor < 0)
+        return record;
+    ssize_t len = read(descriptor, content, sizeof(content));
+    if (len > 0)
+        (void)groups_record_decode(bytes_make(content, (size_t)len), &record);
+    close(descriptor);
+    return record;
+}
+
+bool groups_file_open(struct groups_file *file, const char *directory, char *error,
+                      size_t error_len)
+{
+    *file = (struct groups_file){.path = path_in(directory)};
     file->descriptor = open(file->path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
     const char *problem = load(file);
     if (problem) {

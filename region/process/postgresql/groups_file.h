@@ -30,6 +30,8 @@ struct groups_file {
 /* Makes the file if it is missing. False: the reason is in error, and nothing is held. */
 bool groups_file_open(struct groups_file *file, const char *directory, char *error,
                       size_t error_len);
+/* Reads the record without the lock. It is all zero if it cannot be read. */
+struct groups_record groups_file_peek(const char *directory);
 /* Writes file->record. False: errno. */
 bool groups_file_save(struct groups_file *file, bool sync);
 void groups_file_close(struct groups_file *file);

@@ -54,6 +54,7 @@ enum option_key {
     KEY_S3,
     KEY_STORE,
     KEY_STORE_NAME,
+    KEY_BASELINE,
     KEY_ALLOW_HOST,
     KEY_TLS,
     KEY_PEER_TLS,
@@ -87,7 +88,7 @@ struct arguments {
     const char *reason, *index, *key, *capacity;
     const char *auth, *transitions, *s3;
     json_t *store;
-    const char *store_name;
+    const char *store_name, *baseline;
     char *allow_host;
     const char *tls;
     bool peer_tls;
@@ -152,6 +153,8 @@ static const struct argp_option options[] = {
      HELP_UP},
     {"store-name", KEY_STORE_NAME, "NAME", 0,
      "With --store: a region's schema is NAME_us_east_1 (default: tidemark)", HELP_UP},
+    {"baseline", KEY_BASELINE, "on|off", 0,
+     "off: keep no copy of the initial data for `tidemark reset` (default: on)", HELP_UP},
     {"s3", KEY_S3, "DIR", 0, "Stands for S3, with a folder for each bucket (default: DATA/s3)",
      HELP_UP},
     {"durability", KEY_DURABILITY, "fsync|os", 0,
@@ -233,6 +236,7 @@ static const struct option_slot slots[] = {
     TEXT(KEY_DATA, data),
     {KEY_STORE, OPTION_URLS, .offset = offsetof(struct arguments, store)},
     TEXT(KEY_STORE_NAME, store_name),
+    TEXT(KEY_BASELINE, baseline),
     TEXT(KEY_S3, s3),
     TEXT(KEY_WITNESS, witness),
     TEXT(KEY_DURABILITY, durability),
@@ -325,6 +329,7 @@ static bool configure(struct config *config, struct arguments *arguments, struct
         {KEY_ALLOW_HOST, arguments->allow_host, config_set_allow_host},
         {KEY_TLS, arguments->tls, config_set_tls},
         {KEY_STORE_NAME, arguments->store_name, config_set_store_name},
+        {KEY_BASELINE, arguments->baseline, config_set_baseline},
         {KEY_S3, arguments->s3, config_set_s3},
         {KEY_LISTEN, arguments->listen, config_set_listen},
         {KEY_DURABILITY, arguments->durability, config_set_durability},

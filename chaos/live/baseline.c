@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A take waits for the Regions at most once, and a reset twice:
+/* The stages of a take and of a reset. A take passes at once each stage that has nothing to wait
+ * for. Keepers (baseline_rows.h) exist only for rows in PostgreSQL.
  *
- *     IDLE --ask to flush--> FLUSHING --all have answered: freeze, copy--> IDLE
+ *     IDLE --ask to flush, start keepers--> PREPARING --all are ready: freeze, copy--> FROZEN
+ *          --all keepers have a snapshot: thaw--> COPYING --all keepers have ended--> IDLE
  *     IDLE --mark, kill--> ENDING --all dead: put back, start--> STARTING --all ready--> IDLE
  *
  * Each step runs from the timer, so never within the callback of a process. */
@@ -12,23 +14,35 @@
 #include <stdio.h>
 
 #include "chaos/live/baseline_files.h"
+#include "chaos/live/baseline_rows.h"
 #include "chaos/live/cluster_renew.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
 enum { START_MS_MAX = 60000, FLUSH_MS_MAX = 5000, FLUSH_BYTES_MIN = 64 * 1024, NS_IN_MS = 1000000 };
 
-enum baseline_stage { BASELINE_IDLE, BASELINE_FLUSHING, BASELINE_ENDING, BASELINE_STARTING };
+/* A Region in PostgreSQL may end when it has been frozen for 3 s. */
+enum { PREPARE_MS_MAX = 20000, FROZEN_MS_MAX = 2000 };
+
+enum baseline_stage {
+    BASELINE_IDLE,
+    BASELINE_PREPARING,
+    BASELINE_FROZEN,
+    BASELINE_COPYING,
+    BASELINE_ENDING,
+    BASELINE_STARTING
+};
 
 struct baseline {
     struct cluster *cluster;
     struct baseline_events events;
     struct baseline_files files;
     enum baseline_stage stage;
-    struct baseline_wait *served; /* NULL while idle */
+    struct baseline_wait *served; /* NULL while idle, and after an early answer */
     uint32_t flush_count;         /* of requests without an answer */
     struct list waits;
-    uint64_t started_ns; /* of the Regions */
+    struct buf failure;  /* of the take that is under way; empty: none */
+    uint64_t started_ns; /* of a stage that has a time limit */
     uv_timer_t timer;
 };
 
@@ -37,6 +51,15 @@ static void step(uv_timer_t *timer);
 static void step_soon(struct baseline *baseline)
 {
     uv_timer_start(&baseline->timer, step, 0, 0);
+}
+
+/* False: the stage has lasted that long. Otherwise a step follows when it has. */
+static bool has_time(struct baseline *baseline, uint64_t limit_ms)
+{
+    uint64_t waited_ms = (uv_hrtime() - baseline->started_ns) / NS_IN_MS;
+    if (waited_ms < limit_ms)
+        uv_timer_start(&baseline->timer, step, limit_ms - waited_ms, 0);
+    return waited_ms < limit_ms;
 }
 
 /* An empty `error` is success. */
@@ -49,32 +72,93 @@ static void end_wait(struct baseline_wait *wait, struct buf *error)
 
 /* ---- Taking ---- */
 
-static void take(struct baseline *baseline, struct buf *error)
+static void notice_failed_keeper(struct baseline *baseline)
+{
+    const struct site *failed = baseline_rows_find_failed(baseline->cluster);
+    if (failed != NULL && baseline->failure.len == 0)
+        buf_printf(&baseline->failure, "the rows of region %s could not be copied on their server",
+                   failed->name);
+}
+
+/* False: the take must wait for a keeper. If one has failed or is too late, the take fails. */
+static bool await_keepers(struct baseline *baseline, enum keeper_stage stage, uint64_t limit_ms)
+{
+    const struct site *behind = baseline_rows_find_behind(baseline->cluster, stage);
+    notice_failed_keeper(baseline);
+    if (behind == NULL || baseline->failure.len > 0)
+        return true;
+    if (has_time(baseline, limit_ms))
+        return false;
+    buf_printf(&baseline->failure, "the server of region %s has not answered within %d s",
+               behind->name, (int)(limit_ms / 1000));
+    return true;
+}
+
+static void freeze(struct baseline *baseline)
 {
     struct cluster *cluster = baseline->cluster;
-    for (uint32_t i = 0; i < cluster->site_count; i++) {
-        if (cluster->sites[i].forgetting == NULL)
-            continue;
-        /* The reader of its disk changes the store's files. */
-        buf_printf(error, "`tidemark region forget %s` has not ended yet", cluster->sites[i].name);
+    baseline->stage = BASELINE_FROZEN;
+    /* The reader of a disk changes the store's files. */
+    for (uint32_t i = 0; i < cluster->site_count && baseline->failure.len == 0; i++)
+        if (cluster->sites[i].forgetting != NULL || cluster->sites[i].store.eraser != NULL)
+            buf_printf(&baseline->failure, "`tidemark region %s %s` has not ended yet",
+                       cluster->sites[i].forgetting != NULL ? "forget" : "wipe",
+                       cluster->sites[i].name);
+    if (baseline->failure.len > 0)
         return;
-    }
     for (uint32_t i = 0; i < cluster->site_count; i++)
         if (cluster->sites[i].process != NULL)
             process_pause(cluster->sites[i].process);
-    (void)baseline_files_take(&baseline->files, error);
+    if (baseline_files_take(&baseline->files, &baseline->failure))
+        baseline_rows_fix(cluster);
+    baseline->started_ns = uv_hrtime();
+}
+
+static void continue_regions(const struct cluster *cluster)
+{
     for (uint32_t i = 0; i < cluster->site_count; i++)
         if (cluster->sites[i].process != NULL && cluster->sites[i].state != SITE_PAUSED)
             process_signal(cluster->sites[i].process, SIGCONT);
-    baseline_files_release(&baseline->files, cluster->loop);
+}
+
+static void thaw(struct baseline *baseline)
+{
+    baseline->stage = BASELINE_COPYING;
+    if (baseline->failure.len > 0)
+        baseline_rows_cancel(baseline->cluster);
+    continue_regions(baseline->cluster);
+    baseline_files_release(&baseline->files, baseline->cluster->loop);
 }
 
 static void end_take(struct baseline *baseline)
 {
-    struct buf error cleanup(buf_deinit) = {0};
-    take(baseline, &error);
+    notice_failed_keeper(baseline);
+    struct buf error cleanup(buf_deinit) = baseline->failure;
+    buf_init(&baseline->failure);
     baseline->stage = BASELINE_IDLE;
-    end_wait(steal(&baseline->served), &error);
+    if (baseline->served != NULL)
+        end_wait(steal(&baseline->served), &error);
+    else if (error.len > 0)
+        fprintf(stderr, "tidemark: `tidemark reset` will fail: %.*s\n", (int)error.len,
+                (const char *)error.at);
+}
+
+/* The copy has no time limit, as it takes time in proportion to the rows. */
+static void advance_take(struct baseline *baseline)
+{
+    if (baseline->stage == BASELINE_PREPARING && baseline->flush_count == 0 &&
+        await_keepers(baseline, KEEPER_CONNECTED, PREPARE_MS_MAX))
+        freeze(baseline);
+    if (baseline->stage == BASELINE_FROZEN && await_keepers(baseline, KEEPER_FIXED, FROZEN_MS_MAX))
+        thaw(baseline);
+    if (baseline->stage != BASELINE_COPYING)
+        return;
+    if (baseline_rows_find_behind(baseline->cluster, KEEPER_DONE) == NULL) {
+        end_take(baseline);
+    } else if (baseline->served != NULL && baseline->served->early && baseline->failure.len == 0) {
+        struct baseline_wait *wait = steal(&baseline->served);
+        wait->done(wait, NULL);
+    }
 }
 
 /* A failed flush only makes resets slower. */
@@ -82,7 +166,7 @@ static void on_flushed(void *context, const struct http_answer *answer)
 {
     struct baseline *baseline = context;
     (void)answer;
-    if (--baseline->flush_count == 0 && baseline->stage == BASELINE_FLUSHING)
+    if (--baseline->flush_count == 0 && baseline->stage == BASELINE_PREPARING)
         step_soon(baseline);
 }
 
@@ -92,7 +176,7 @@ static void begin_take(struct baseline *baseline, struct baseline_wait *wait)
     const struct client_call call = {.method = bytes_literal("PUT"),
                                      .path = bytes_literal("/tidemark/flush"),
                                      .timeout_ms = FLUSH_MS_MAX};
-    baseline->stage = BASELINE_FLUSHING;
+    baseline->stage = BASELINE_PREPARING;
     baseline->served = wait;
     for (uint32_t i = 0; i < baseline->cluster->site_count; i++) {
         const struct site *site = &baseline->cluster->sites[i];
@@ -102,8 +186,9 @@ static void begin_take(struct baseline *baseline, struct baseline_wait *wait)
         baseline->flush_count++;
         client_send(site->admin, &call, on_flushed, baseline);
     }
-    if (baseline->flush_count == 0)
-        end_take(baseline);
+    baseline_rows_begin(baseline->cluster);
+    baseline->started_ns = uv_hrtime();
+    advance_take(baseline);
 }
 
 /* ---- Resetting ---- */
@@ -163,11 +248,8 @@ static void await_regions(struct baseline *baseline)
     struct buf error cleanup(buf_deinit) = {0};
     const struct site *starting = find_site(baseline->cluster, SITE_STARTING);
     const struct site *dead = find_site(baseline->cluster, SITE_DEAD);
-    uint64_t waited_ms = (uv_hrtime() - baseline->started_ns) / NS_IN_MS;
-    if (starting != NULL && waited_ms < START_MS_MAX) {
-        uv_timer_start(&baseline->timer, step, START_MS_MAX - waited_ms, 0);
+    if (starting != NULL && has_time(baseline, START_MS_MAX))
         return;
-    }
     if (starting != NULL)
         buf_printf(&error, "the data is reset, but region %s is still starting after %d s",
                    starting->name, START_MS_MAX / 1000);
@@ -189,7 +271,8 @@ static void serve_waits(struct baseline *baseline)
         struct buf error cleanup(buf_deinit) = {0};
         if (!wait->restores)
             begin_take(baseline, wait);
-        else if (baseline_files_mark(&baseline->files, &error))
+        else if ((!baseline->files.taken || baseline_rows_mark(baseline->cluster, &error)) &&
+                 baseline_files_mark(&baseline->files, &error))
             begin_reset(baseline, wait);
         else
             end_wait(wait, &error);
@@ -203,10 +286,10 @@ static void step(uv_timer_t *timer)
     case BASELINE_IDLE:
         serve_waits(baseline);
         return;
-    case BASELINE_FLUSHING:
-        if (baseline->flush_count > 0)
-            return;
-        end_take(baseline);
+    case BASELINE_PREPARING:
+    case BASELINE_FROZEN:
+    case BASELINE_COPYING:
+        advance_take(baseline);
         serve_waits(baseline);
         return;
     case BASELINE_ENDING:
@@ -256,7 +339,8 @@ void baseline_open(struct cluster *cluster, const struct baseline_events *events
 
 void baseline_notice_change(struct cluster *cluster)
 {
-    if (cluster->resetting)
+    baseline_rows_notice_change(cluster);
+    if (cluster->baseline != NULL && cluster->baseline->stage != BASELINE_IDLE)
         step_soon(cluster->baseline);
 }
 
@@ -267,6 +351,7 @@ void baseline_stop(struct cluster *cluster)
     if (baseline == NULL)
         return;
     bool began = cluster->resetting;
+    baseline_rows_cancel(cluster);
     cluster->resetting = false;
     baseline->stage = BASELINE_IDLE;
     if (baseline->served != NULL)
@@ -289,6 +374,7 @@ void baseline_close(struct cluster *cluster)
     struct baseline *baseline = steal(&cluster->baseline);
     if (baseline == NULL)
         return;
+    buf_deinit(&baseline->failure);
     baseline_files_close(&baseline->files);
     uv_close((uv_handle_t *)&baseline->timer, on_timer_closed);
 }

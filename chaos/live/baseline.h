@@ -7,7 +7,7 @@
  * Taking a baseline freezes all Regions and copies their files, so the copy is what a kill of all
  * Regions at one instant would leave. A reset kills the Regions, puts the files back, clears what
  * the harness remembers and starts the Regions again. New processes keep no state that a reset
- * could overlook.
+ * could overlook. Rows in PostgreSQL are copied and put back on their server (baseline_rows.h).
  *
  * Takes and resets are carried out one at a time, in the order in which they were asked for. */
 
@@ -16,12 +16,16 @@
 struct baseline_wait { /* the caller's, until done */
     struct list link;
     bool restores;
+    /* A take is done once its instant is fixed, although servers may still be copying rows. A
+     * failure after that goes to the log. */
+    bool early;
     /* Comes exactly once, possibly from within the call. `error` is NULL on success. */
     void (*done)(struct baseline_wait *wait, const char *error);
 };
 
 /* The present data becomes the baseline. Writes that have not been replicated yet are part of it,
- * and are replicated again after each reset. After an error the former baseline stays. */
+ * and are replicated again after each reset. After an error the former baseline stays, unless a
+ * server had begun to replace its copy. Then resets are refused until a take succeeds. */
 void baseline_take(struct cluster *cluster, struct baseline_wait *wait);
 /* Done when every Region serves again. */
 void baseline_restore(struct cluster *cluster, struct baseline_wait *wait);

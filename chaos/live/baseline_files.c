@@ -22,9 +22,10 @@
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
 
-#define BASELINE "tidemark.baseline"
+#define BASELINE BASELINE_DIRECTORY
 #define DRAFT "tidemark.baseline.new"
 #define MARK "tidemark.resetting"
+#define GROUPS "GROUPS" /* of a store in PostgreSQL; a reset does not take its number back */
 #define LOGS "[0-9]*.log"
 
 enum { HELD_OPEN_MAX = 512, COPY_STEP_BYTES = 1 << 30 };
@@ -104,8 +105,8 @@ static bool is_region(const char *name, size_t len)
 static bool holds_data(const char *name)
 {
     static const char *const of_cluster[] = {"homes.json", "forgotten.json", "lost", NULL};
-    static const char *const of_region[] = {"", ".epoch", ".forgotten-[0-9]*", ".damaged-[0-9]*",
-                                            NULL};
+    static const char *const of_region[] = {
+        "", ".epoch", ".forgotten-[0-9]*", ".damaged-[0-9]*", ".due-*", NULL};
     size_t len = strcspn(name, ".");
     return matches(name, of_cluster) || (is_region(name, len) && matches(name + len, of_region));
 }
@@ -155,6 +156,11 @@ static bool remove_tree(struct file_pass *pass, int parent, int unused, const ch
            unlinkat(parent, name, AT_REMOVEDIR) == 0;
 }
 
+static bool remove_store_file(struct file_pass *pass, int store, int unused, const char *name)
+{
+    return strcmp(name, GROUPS) == 0 || remove_file(pass, store, unused, name);
+}
+
 /* A Region's directory is only emptied: it may be a mount point or a link to another disk. */
 static bool remove_data(struct file_pass *pass, int data, int unused, const char *name)
 {
@@ -165,7 +171,7 @@ static bool remove_data(struct file_pass *pass, int data, int unused, const char
     int store cleanup(close_file) = open_directory(data, name);
     if (store < 0)
         return errno == ENOTDIR ? remove_file(pass, data, unused, name) : errno == ENOENT;
-    return each_entry(pass, store, -1, remove_file);
+    return each_entry(pass, store, -1, remove_store_file);
 }
 
 static void close_removed(struct buf *removed)
@@ -224,7 +230,7 @@ static bool copy_file(const struct file_pass *pass, int from, int to, const char
 static bool mirror_file(struct file_pass *pass, int from, int to, const char *name)
 {
     struct stat status;
-    if (is_scratch(name))
+    if (is_scratch(name) || strcmp(name, GROUPS) == 0)
         return true;
     if (fstatat(from, name, &status, 0) != 0)
         return errno == ENOENT; /* a link to nothing */
@@ -380,7 +386,8 @@ bool baseline_files_mark(struct baseline_files *files, struct buf *error)
 {
     if (files->taken)
         return run(files, mark, "no reset can begin", error);
-    buf_append_text(error, "the cluster has no baseline: the log of `tidemark up` says why");
+    buf_append_text(error, "the cluster has no baseline, because of --baseline off or for a reason "
+                           "in the log of `tidemark up`; POST /v1/baseline takes one");
     return false;
 }
 

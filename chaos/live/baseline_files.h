@@ -3,9 +3,9 @@
 #define LIVE_BASELINE_FILES_H
 
 /* The baseline on the disk. DATA/tidemark.baseline mirrors the entries of DATA that hold a
- * cluster's data: stores, epoch files, home rules, forgotten Regions and their lost writes. It
- * includes the stores of Regions that do not run now, as they may be started later. Entries with
- * other names are never touched.
+ * cluster's data: stores, epoch files, due store actions, home rules, forgotten Regions and their
+ * lost writes. It includes the stores of Regions that do not run now, as they may be started later.
+ * Entries with other names are never touched.
  *
  * DATA/tidemark.resetting exists from before a reset changes the first file until all are back.
  * Restoring can be repeated, so a start that finds this mark finishes the reset.
@@ -14,6 +14,8 @@
 
 #include "conflict/base/bytes.h"
 #include "net/loop.h"
+
+#define BASELINE_DIRECTORY "tidemark.baseline"
 
 struct baseline_files {
     const char *data;   /* the directory; borrowed */

@@ -17,14 +17,14 @@
 #include "chaos/live/forget.h"
 #include "chaos/live/paths.h"
 #include "chaos/live/positions_wait.h"
+#include "chaos/live/store_action.h"
 #include "chaos/live/text.h"
 #include "chaos/live/traffic.h"
+#include "chaos/live/wipe_api.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "conflict/base/plant.h"
 
-enum { STOP_GRACE_MS = 5000, VARIABLES_MAX = 8 };
-enum { KEPT_MAX = 5 + SETTING_COUNT + CLUSTER_TLS_ARGUMENTS_MAX + SITE_STORE_ARGUMENTS_MAX };
+enum { STOP_GRACE_MS = 5000 };
 
 /* ---- Processes ---- */
 
@@ -50,149 +50,6 @@ static void on_exited(void *context, int code, int signal)
     restarts_follow_exit(site, code, signal);
 }
 
-/* Arguments for what a Region forgets with its process: its certificates, its store, how its clock
- * is off, its settings, and its users. They are the caller's to free. Returns how many there are.
- */
-static size_t kept_arguments(const struct site *site, char *ret[KEPT_MAX])
-{
-    size_t count = cluster_tls_arguments(&site->cluster->tls, site->region, ret);
-    count += site_store_arguments(site, ret + count);
-    if (site->clock.offset_ms != 0 || site->clock.rate_ppm != 0) {
-        int64_t ahead_ms = clock_ahead_ms(&site->clock, uv_hrtime());
-        ret[count++] = text_new("--clock-offset-ms=%lld", (long long)ahead_ms);
-        ret[count++] = text_new("--clock-rate-ppm=%lld", (long long)site->clock.rate_ppm);
-    }
-    if (site->cluster->resetting)
-        ret[count++] = xstrdup("--set=elect-at-start=1");
-    if (cluster_auth_key(&site->cluster->auth) != NULL)
-        ret[count++] = text_new("--auth=%s", site->cluster->auth.path);
-    if (site->ttl_held)
-        ret[count++] = xstrdup("--set=ttl-hold=1");
-    for (uint32_t i = 0; i < SETTING_COUNT; i++)
-        if (site->settings_ms[i] != 0)
-            ret[count++] = text_new("--set=%s=%llu", setting_info(i)->limit,
-                                    (unsigned long long)site->settings_ms[i]);
-    return count;
-}
-
-static char *transitions_argument(const struct config *config)
-{
-    return config->transitions_speed > 0 ? text_new("--transitions=x%u", config->transitions_speed)
-                                         : xstrdup("--transitions=instant");
-}
-
-/* The limits that the user has set: --set=NAME=N for each. The caller frees them. */
-static size_t limit_arguments(const char *limits, char *ret[CONFIG_LIMITS_MAX])
-{
-    size_t count = 0;
-    while (limits && *limits) {
-        int len = (int)strcspn(limits, ",");
-        ret[count++] = text_new("--set=%.*s", len, limits);
-        limits += len + (limits[len] == ',');
-    }
-    return count;
-}
-
-static struct process *start_process(struct site *site, char *const argv[],
-                                     const struct process_events *events)
-{
-    const struct cluster *cluster = site->cluster;
-    char word[sizeof(DOOR_WORD_VARIABLE "=") + DOOR_WORD_LEN];
-    snprintf(word, sizeof(word), DOOR_WORD_VARIABLE "=%s", cluster->door_word);
-    char *rules = api_fault_rules(&site->api.faults);
-    char *faults = text_new(FAULTS_STANDING_VARIABLE "=%s", rules);
-    char *board = text_new(HOME_BOARD_VARIABLE "=%d", events->shared);
-    char key[sizeof(CLUSTER_KEY_VARIABLE "=") + CLUSTER_KEY_LEN];
-    snprintf(key, sizeof(key), CLUSTER_KEY_VARIABLE "=%s", cluster->auth.key);
-    const char *environment[4 + VARIABLES_MAX + 1] = {word, faults, board, key};
-    for (size_t i = 0; site->environment != NULL && site->environment[i] != NULL; i++) {
-        check(i < VARIABLES_MAX);
-        environment[4 + i] = site->environment[i];
-    }
-    struct process *process = process_start_with(cluster->loop, argv, environment, events);
-    free(board);
-    free(faults);
-    free(rules);
-    return process;
-}
-
-static char *s3_argument(const struct cluster *cluster)
-{
-    const char *named = cluster->config->s3;
-    return named != NULL ? text_new("--s3=%s", named) : text_new("--s3=%s/s3", cluster->data);
-}
-
-struct process *site_spawn(struct site *site, const struct site_seat *seat,
-                           const struct process_events *events)
-{
-    struct cluster *cluster = site->cluster;
-    const struct config *config = cluster->config;
-    char listen[ADDRESS_MAX], peer_listen[ADDRESS_MAX];
-    char *argv[34 + KEPT_MAX + CONFIG_LIMITS_MAX + 2 * (REGION_ID_MAX + STRONG_LIMIT_COUNT)];
-    size_t count = 0, owned = 0;
-    char *own[11 + KEPT_MAX + CONFIG_LIMITS_MAX + REGION_ID_MAX + STRONG_LIMIT_COUNT];
-    address_print(&seat->address, listen);
-    address_print(&seat->peer_address, peer_listen);
-    argv[count++] = own[owned++] =
-        text_new("%stidemark-%s", cluster->programs, site->witness ? "witness" : "region");
-    argv[count++] = "--region";
-    argv[count++] = own[owned++] = xstrdup(site->name);
-    argv[count++] = "--listen";
-    argv[count++] = listen;
-    argv[count++] = "--peer-listen";
-    argv[count++] = peer_listen;
-    argv[count++] = "--separate-ports";
-    argv[count++] = "--data";
-    argv[count++] = own[owned++] = text_new("%s/%s%s", cluster->data, site->name, seat->suffix);
-    argv[count++] = own[owned++] = text_new("--homes=%s", cluster->homes.path);
-    argv[count++] = own[owned++] = text_new("--forgotten=%s", cluster->forgotten.path);
-    argv[count++] = own[owned++] = text_new("--epoch-file=%s/%s.epoch", cluster->data, site->name);
-    argv[count++] = own[owned++] = transitions_argument(config);
-    argv[count++] = own[owned++] = s3_argument(cluster);
-    argv[count++] = config->durability == DURABILITY_OS ? "--durability=os" : "--durability=fsync";
-    argv[count++] = "--log-level";
-    argv[count++] = (char *)config->log_level;
-    argv[count++] = config->capacity_declared ? "--capacity=declared" : "--capacity=off";
-    argv[count++] = "--clock";
-    argv[count++] = config->clock == CLOCK_HYBRID ? "hybrid" : "wall";
-    for (uint32_t i = 0; i < cluster->link_count; i++) {
-        const struct cluster_link *link = &cluster->links[i];
-        char address[ADDRESS_MAX];
-        if (link->from != site)
-            continue;
-        address_print(&link->proxy->listen, address);
-        argv[count++] = "--peer";
-        argv[count++] = own[owned++] = text_new("%s=%s", link->to->name, address);
-    }
-    if (site->discard_damaged)
-        argv[count++] = "--discard-damaged-store";
-    site->discard_damaged = false;
-    argv[count++] = "--mrsc.conflict";
-    argv[count++] = config->mrsc_serialize ? "serialize" : "aws";
-    for (uint32_t i = 0; i < STRONG_LIMIT_COUNT; i++) {
-        if (!config->mrsc[i].set)
-            continue;
-        argv[count++] = "--set";
-        argv[count++] = own[owned++] =
-            text_new("%s=%llu", config_mrsc_name(i), (unsigned long long)config->mrsc[i].value);
-    }
-    for (size_t set = limit_arguments(config->limits, &own[owned]); set > 0; set--)
-        argv[count++] = own[owned++];
-    for (size_t kept = kept_arguments(site, &own[owned]); kept > 0; kept--)
-        argv[count++] = own[owned++];
-#ifdef TIDEMARK_PLANTED
-    if (plant_active != PLANT_NONE) {
-        argv[count++] = "--plant";
-        argv[count++] = own[owned++] = xstrdup(plant_name());
-    }
-#endif
-    argv[count] = NULL;
-    struct process *process = start_process(site, argv, events);
-    while (owned > 0)
-        free(own[--owned]);
-    return process;
-}
-
 static struct process_events events_of(struct site *site)
 {
     return (struct process_events){
@@ -202,6 +59,7 @@ static struct process_events events_of(struct site *site)
 static void note_start(struct site *site)
 {
     site->end_expected = site->wiped = false;
+    site->store.used = true;
     site->starts++;
     restarts_note_start(site);
 }
@@ -217,13 +75,33 @@ void site_adopt(struct site *site, struct process *process)
     site_changed(site, SITE_RUNNING, NULL);
 }
 
+static bool site_start(struct site *site);
+
+/* An action that fails ends the start as a Region's own process would, also with 75. */
+static void on_action_exited(void *context, int code, int signal)
+{
+    struct site *site = context;
+    bool done = store_action_end(site, site->store.action, code, signal);
+    site->store.action = SITE_ACTION_NONE;
+    if (!done || site->end_expected || !site_start(site))
+        on_exited(site, code == 0 && signal == 0 ? EXIT_FAILURE : code, signal);
+}
+
 static bool site_start(struct site *site)
 {
     const struct site_seat own = {site->address, site->peer_address, ""};
     const struct process_events events = events_of(site);
-    note_start(site);
-    newcomers_before_start(site);
-    site->process = site_spawn(site, site->seat != NULL ? site->seat : &own, &events);
+    const struct process_events acting = {.exited = on_action_exited, .context = site};
+    site->store.action = store_action_due(site);
+    if (site->store.action != SITE_ACTION_NONE) {
+        site->end_expected = site->wiped = false;
+        restarts_note_start(site);
+        site->process = store_action_start(site, site->store.action, acting);
+    } else {
+        note_start(site);
+        newcomers_before_start(site);
+        site->process = site_spawn(site, site->seat != NULL ? site->seat : &own, &events);
+    }
     site->state = site->process == NULL ? SITE_DEAD : SITE_STARTING;
     return site->process != NULL;
 }
@@ -287,6 +165,10 @@ bool site_restart(struct site *site, struct buf *error)
         forgotten_explain(site_region(site), site_generation(site).since_ms, error);
         return false;
     }
+    if (site->store.eraser != NULL) {
+        buf_printf(error, "`tidemark region wipe %s` has not ended yet", site->name);
+        return false;
+    }
     if (site->process != NULL) {
         site->restarting = true;
         return site_kill(site, error);
@@ -302,9 +184,9 @@ bool site_wipe(struct site *site)
     check(site->process == NULL);
     /* With the dot, a directory that is a link to another disk is emptied too. */
     char *directory = text_new("%s/%s/.", site->cluster->data, site->name);
-    site->wiped = paths_empty(directory) >= 0;
+    bool wiped = paths_empty(directory) >= 0;
     free(directory);
-    return site->wiped;
+    return wiped;
 }
 
 /* ---- The whole ---- */
@@ -414,10 +296,12 @@ bool cluster_start(struct cluster *cluster, struct buf *error)
 
 bool cluster_stopped(const struct cluster *cluster)
 {
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        if (cluster->sites[i].process != NULL || cluster->sites[i].forgetting != NULL ||
-            spare_runs(&cluster->sites[i]))
+    for (uint32_t i = 0; i < cluster->site_count; i++) {
+        const struct site *site = &cluster->sites[i];
+        if (site->process || site->forgetting || site->store.eraser || site->store.keeper ||
+            spare_runs(site))
             return false;
+    }
     return true;
 }
 
@@ -427,7 +311,9 @@ static void signal_all(struct cluster *cluster, int signal)
         struct site *site = &cluster->sites[i];
         site->end_expected = true;
         spare_kill(site);
-        if (site->process != NULL)
+        /* A restore may finish: a temporary directory can't tell the next `up` to repeat it. */
+        if (site->process != NULL &&
+            (signal != SIGTERM || site->store.action != SITE_ACTION_RESTORE))
             process_signal(site->process, signal);
     }
 }
@@ -447,6 +333,7 @@ void cluster_stop(struct cluster *cluster)
     restarts_cancel_all(cluster);
     positions_stop(cluster);
     forget_stop(cluster);
+    wipe_stop(cluster);
     signal_all(cluster, SIGTERM);
     signal_all(cluster, SIGCONT); /* a paused one must run to end */
     uv_timer_start(&cluster->stop_timer, on_grace_over, STOP_GRACE_MS, 0);

@@ -121,6 +121,7 @@ struct cluster {
     struct traffic *traffic;    /* traffic.h */
     struct list position_waits; /* positions_wait.h */
     struct baseline *baseline;  /* baseline.h; NULL: the cluster can't be reset */
+    bool keeps_rows;            /* a baseline has been begun (store_action.h) */
     struct survey *survey;      /* access_api.h; NULL: no watch runs */
     uint64_t survey_began_ns;
     bool stopping, killing, resetting;
@@ -180,7 +181,7 @@ void site_changed(struct site *site, enum region_state state, const char *line);
 void site_end_waits(struct site *site);
 /* `wait` is the caller's until done. */
 void site_wait(struct site *site, struct cluster_wait *wait);
-/* Deletes the data of a region that is dead. False: errno. */
+/* Deletes the files of a region that is dead. False: errno. */
 bool site_wipe(struct site *site);
 /* Sends site->api.faults to the region, if it lacks them. `wait` may be NULL; it is done when the
  * region has them or gives no answer. Its member `wanted` is not read. */

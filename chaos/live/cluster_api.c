@@ -3,7 +3,6 @@
  * comes when the thing is done, not when it was asked for: a killed region has been reaped, a
  * restarted one serves, a cut names the instant from which nothing passes. */
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -12,8 +11,8 @@
 #include "chaos/live/forget.h"
 #include "chaos/live/runs.h"
 #include "chaos/live/spell.h"
-#include "chaos/live/text.h"
 #include "chaos/live/traffic.h"
+#include "chaos/live/wipe_api.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -42,6 +41,7 @@ json_t *cluster_api_site(const struct site *site)
     if (site->wiped)
         json_object_set_new(told, "wiped", json_true());
     restarts_describe(site, told);
+    site_store_describe(site, told);
     return told;
 }
 
@@ -173,23 +173,6 @@ struct cluster_wait *cluster_api_wait(struct control_request *request, struct si
     return &answer->wait;
 }
 
-static void wipe_when_dead(struct cluster_wait *wait, bool reached)
-{
-    struct region_answer *answer = container_of(wait, struct region_answer, wait);
-    struct site *site = answer->site;
-    if (site_wipe(site)) {
-        char *command = text_new("tidemark region wipe %s", site->name);
-        events_add(site->cluster, "wipe", site, command, "The data of %s is deleted.", site->name);
-        free(command);
-        on_reached(wait, reached);
-        return;
-    }
-    control_fail(answer->control, answer->exchange, 500,
-                 "region %s is dead, but its data could not all be deleted: %s", answer->site->name,
-                 strerror(errno));
-    free(answer);
-}
-
 /* The change of state that follows, at once or later, is noted with this request's command. */
 static bool command_site(const struct control_request *request, struct site *site,
                          bool (*act)(struct site *site, struct buf *error), struct buf *error)
@@ -215,7 +198,7 @@ static void serve_wipe(struct control_request *request, struct site *site)
         return;
     }
     (void)command_site(request, site, site_kill, &error); /* it may be dead already */
-    site_wait(site, cluster_api_wait(request, site, SITE_DEAD, wipe_when_dead));
+    wipe_api(request, site);
 }
 
 /* Rejoining undoes isolating and nothing else, so it says what else keeps links cut. */
@@ -299,6 +282,13 @@ static void serve_region(struct control_request *request)
         if (!read_option(request, "discard_damaged_store", &discard) ||
             !read_option(request, "empty", &empty))
             return;
+        if (discard && site_store_url(site) != NULL) {
+            control_fail(request->control, request->exchange, 409,
+                         "--discard-damaged-store is for LevelDB, and the rows of region %s are in "
+                         "PostgreSQL: `tidemark region wipe %s` deletes them",
+                         site->name, site->name);
+            return;
+        }
         site->discard_damaged = discard;
         buf_init(&error);
         if (!command_site(request, site, empty ? site_restart_empty : acts[i].act, &error))

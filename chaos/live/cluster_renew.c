@@ -9,6 +9,7 @@
 #include "chaos/live/forget.h"
 #include "chaos/live/positions_wait.h"
 #include "chaos/live/traffic.h"
+#include "chaos/live/wipe_api.h"
 #include "conflict/base/check.h"
 
 void cluster_renew_begin(struct cluster *cluster)
@@ -24,6 +25,7 @@ void cluster_renew_begin(struct cluster *cluster)
     restarts_cancel_all(cluster);
     positions_stop(cluster);
     forget_stop(cluster);
+    wipe_stop(cluster);
     for (uint32_t i = 0; i < cluster->site_count; i++) {
         client_abort(cluster->sites[i].door, cluster_interruption(cluster));
         client_abort(cluster->sites[i].admin, cluster_interruption(cluster));

@@ -63,6 +63,7 @@ struct config {
     bool mrsc_serialize;        /* mrsc.conflict */
     bool discard_damaged_store; /* at the first start of each region */
     struct config_store store;
+    bool baseline_off; /* `up` takes no baseline */
     struct link_config *links;
     uint32_t link_count;
     json_t *homes; /* rule sets by table (homes_file.h); owned; NULL: none */

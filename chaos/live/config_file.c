@@ -250,6 +250,7 @@ static void read_settings(struct config_reader *file, const struct node *map)
         {"data", NULL, read_data},
         {"store", NULL, read_store},
         {"store_name", config_set_store_name, NULL},
+        {"baseline", config_set_baseline, NULL},
         {"s3", config_set_s3, NULL},
         {"durability", config_set_durability, NULL},
         {"clock", config_set_clock, NULL},

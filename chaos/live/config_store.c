@@ -53,6 +53,15 @@ bool config_set_store_name(struct config *config, const char *text, struct buf *
     return true;
 }
 
+bool config_set_baseline(struct config *config, const char *text, struct buf *error)
+{
+    config->baseline_off = strcmp(text, "off") == 0;
+    if (config->baseline_off || strcmp(text, "on") == 0)
+        return true;
+    buf_printf(error, "baseline '%.64s' is unknown: expected on or off", text);
+    return false;
+}
+
 void config_clear_store_urls(struct config *config)
 {
     for (size_t i = 0; i < array_len(config->store.urls); i++)

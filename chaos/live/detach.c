@@ -67,21 +67,22 @@ bool detach_open_log(struct detach *detach, const char *data, struct buf *error)
 }
 
 /* The end is fixed beforehand, because the caller's standard error may be the log itself. */
-static void copy_log(const struct detach *detach)
+void detach_copy_log(struct detach *detach)
 {
     char part[4096];
     off_t end = lseek(STDERR_FILENO, 0, SEEK_END);
     for (off_t at = detach->log_start; at < end;) {
         ssize_t len = pread(STDERR_FILENO, part, sizeof(part), at);
         if (len <= 0 || write(detach->caller_fd, part, (size_t)len) != len)
-            return;
+            break;
         at += len;
     }
+    detach->log_start = lseek(STDERR_FILENO, 0, SEEK_END);
 }
 
 bool detach_release(struct detach *detach)
 {
-    copy_log(detach);
+    detach_copy_log(detach);
     close(detach->caller_fd);
     detach->caller_fd = -1;
     dup2(STDERR_FILENO, STDOUT_FILENO);
@@ -91,7 +92,7 @@ bool detach_release(struct detach *detach)
 void detach_deinit(struct detach *detach)
 {
     if (detach->caller_fd >= 0) {
-        copy_log(detach);
+        detach_copy_log(detach);
         dup2(detach->caller_fd, STDERR_FILENO);
         close(detach->caller_fd);
     }

@@ -14,7 +14,7 @@
 struct detach {
     int ready_fd;    /* one byte tells the waiting command that the cluster is ready */
     int caller_fd;   /* the caller's standard error while the log replaces it; else -1 */
-    off_t log_start; /* earlier clusters wrote the log up to here */
+    off_t log_start; /* the caller needs nothing of the log before here */
     char *log;
 };
 
@@ -22,6 +22,8 @@ struct detach {
 bool detach_fork(struct detach *detach, int *ret_exit_code);
 /* From here on standard error goes to a log in the data directory. */
 bool detach_open_log(struct detach *detach, const char *data, struct buf *error);
+/* While the start lasts, gives the caller the lines that were logged so far. */
+void detach_copy_log(struct detach *detach);
 /* Lets the command return. False: the command was interrupted, and waits no longer. */
 bool detach_release(struct detach *detach);
 /* After a failed start, gives the caller the log's lines and its standard error back. */

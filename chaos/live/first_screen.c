@@ -48,6 +48,18 @@ static void print_ca_option(const char *ca_file)
     printf(" --ca-bundle %.*s", (int)word.len, (const char *)word.at);
 }
 
+static void print_stores(const struct cluster *cluster)
+{
+    for (uint32_t i = 0; i < cluster->site_count; i++) {
+        struct buf name cleanup(buf_deinit) = {0};
+        if (site_store_url(&cluster->sites[i]) == NULL)
+            continue;
+        site_store_append_name(&cluster->sites[i], &name);
+        printf("  %-16s %.*s   keeps the rows of %s, also after the end\n", "store", (int)name.len,
+               (const char *)name.at, cluster->sites[i].name);
+    }
+}
+
 void first_screen_print(const struct first_screen *screen)
 {
     const struct cluster *cluster = screen->cluster;
@@ -81,6 +93,7 @@ void first_screen_print(const struct first_screen *screen)
         printf("  %-16s %s   for AWS_CA_BUNDLE and NODE_EXTRA_CA_CERTS\n", "CA", ca_file);
     if (screen->log != NULL)
         printf("  %-16s %s\n", "log", screen->log);
+    print_stores(cluster);
     printf("  %-16s %s%s\n\n", "data", screen->data,
            screen->data_is_temporary ? "   removed at the end; keep it with --data DIR" : "");
     if (screen->load != NULL)

@@ -12,6 +12,7 @@
 #include "chaos/live/paths.h"
 #include "chaos/live/positions_wait.h"
 #include "chaos/live/status.h"
+#include "chaos/live/store_action.h"
 #include "chaos/live/text.h"
 #include "chaos/scenario/document.h"
 #include "conflict/base/alloc.h"
@@ -99,8 +100,11 @@ static bool start_reader(struct forgetting *forgetting, const struct positions *
     char *program = text_new("%stidemark-region", cluster->programs);
     char *data = text_new("%s/%s", cluster->data, site->name);
     char *directory = text_new("%s/lost", cluster->data);
-    char *const argv[] = {program, "--region",    (char *)site->name,           "--data",
-                          data,    "--list-lost", forgetting->paths[FILE_STEM], NULL};
+    char *store[SITE_STORE_ARGUMENTS_MAX] = {NULL};
+    size_t store_count = site_store_arguments(site, store);
+    char *const argv[] = {program,  "--region",    (char *)site->name,           "--data",
+                          data,     "--list-lost", forgetting->paths[FILE_STEM], store[0],
+                          store[1], NULL};
     const struct process_events events = {
         .exited = on_read, .context = forgetting, .errors = cluster->log_fd};
     json_t *held = forget_report_held(sample);
@@ -111,6 +115,8 @@ static bool start_reader(struct forgetting *forgetting, const struct positions *
         fprintf(stderr, "tidemark: the lost writes cannot be listed in %s: %s\n", directory,
                 strerror(errno));
     json_decref(held);
+    while (store_count > 0)
+        free(store[--store_count]);
     free(directory);
     free(data);
     free(program);
@@ -147,7 +153,10 @@ static void on_positions(void *context, const struct positions_result *result)
         return;
     }
     forgetting->report = forget_report_new(forgetting->site, result->now, &result->gap);
-    if (!site_has_store(forgetting->site) || !start_reader(forgetting, result->now))
+    /* Rows that a reset has yet to put back would give a wrong list. */
+    if (!site_has_store(forgetting->site) ||
+        store_action_due(forgetting->site) == SITE_ACTION_RESTORE ||
+        !start_reader(forgetting, result->now))
         finish(forgetting);
 }
 

@@ -9,6 +9,7 @@
 
 #include "chaos/live/cluster.h"
 #include "chaos/live/paths.h"
+#include "chaos/live/store_action.h"
 #include "chaos/live/text.h"
 #include "chaos/scenario/document.h"
 #include "conflict/base/alloc.h"
@@ -35,6 +36,8 @@ struct generation site_generation(const struct site *site)
 
 bool site_has_store(const struct site *site)
 {
+    if (site_store_url(site) != NULL)
+        return !site->wiped;
     char *path = text_new("%s/%s/CURRENT", site->cluster->data, site->name); /* LevelDB's */
     bool has = access(path, F_OK) == 0 || errno != ENOENT;
     free(path);
@@ -107,6 +110,8 @@ static const char *find_objection(const struct site *site)
 {
     if (site->witness)
         return "a witness has no items, and `tidemark region wipe` replaces its store";
+    if (site->store.eraser != NULL)
+        return "`tidemark region wipe` has not ended yet";
     if (site->process != NULL)
         return "its process still runs; `tidemark region kill` ends it";
     if (restart_is_due(site))
@@ -146,6 +151,16 @@ bool site_forget(struct site *site, struct buf *error)
            adopt(site->cluster, &list, error);
 }
 
+static bool set_store_aside(const struct site *site, struct buf *error)
+{
+    const char *data = site->cluster->data;
+    if (site_store_url(site) != NULL)
+        return store_action_mark(site, SITE_ACTION_SET_ASIDE, data, error);
+    return move_aside(
+        text_new("%s/%s", data, site->name),
+        text_new("%s/%s.forgotten-%u", data, site->name, site_generation(site).number), error);
+}
+
 bool site_restart_empty(struct site *site, struct buf *error)
 {
     struct cluster *cluster = site->cluster;
@@ -156,10 +171,7 @@ bool site_restart_empty(struct site *site, struct buf *error)
                        : "it is not forgotten; `tidemark region wipe` deletes its data");
         return false;
     }
-    if (site_has_store(site) && !move_aside(text_new("%s/%s", cluster->data, site->name),
-                                            text_new("%s/%s.forgotten-%u", cluster->data,
-                                                     site->name, site_generation(site).number),
-                                            error))
+    if (site_has_store(site) && !set_store_aside(site, error))
         return false;
     struct forgotten_list list = cluster->forgotten.list;
     list.away &= ~(UINT64_C(1) << site_region(site));

@@ -135,6 +135,13 @@ static void cell_notes(struct table *table, json_t *region)
         comma(&notes);
         buf_printf(&notes, "transactions held %" JSON_INTEGER_FORMAT " ms", hold_ms);
     }
+    json_t *store = json_object_get(region, "store");
+    if (store != NULL) {
+        comma(&notes);
+        buf_append_text(&notes, "PostgreSQL");
+    }
+    if (json_is_string(json_object_get(store, "server")))
+        buf_printf(&notes, " at %s, schema %s", text(store, "server"), text(store, "schema"));
     cell(table, "%.*s", (int)notes.len, notes.len == 0 ? "" : (const char *)notes.at);
     buf_deinit(&notes);
 }

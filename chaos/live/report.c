@@ -279,7 +279,7 @@ static json_t *status_of(struct report *report)
         const struct ask *ask = &report->asks[i];
         json_t *region = cluster_api_site(ask->site);
         copy_as(region, "conflicts", json_object_get(ask->said, "conflicts"), "rows");
-        status_tell_denied(ask->said, region);
+        status_describe_region(ask->said, region);
         if (console) {
             copy_as(region, "clock_offset_ms", json_object_get(ask->said, "clock"), "offset_ms");
             copy_as(region, "clock_rate_ppm", json_object_get(ask->said, "clock"), "rate_ppm");

@@ -2,10 +2,13 @@
 
 #include "chaos/live/site_store.h"
 
+#include <stdio.h>
 #include <unistd.h>
 
 #include "chaos/live/cluster.h"
 #include "chaos/live/text.h"
+#include "conflict/base/alloc.h"
+#include "region/api/store_url.h"
 
 const char *site_store_url(const struct site *site)
 {
@@ -50,4 +53,33 @@ bool site_store_check_directory(const struct site *site, struct buf *error)
     else
         return true;
     return false;
+}
+
+void site_store_append_name(const struct site *site, struct buf *to)
+{
+    struct bytes hosts = store_url_hosts(site_store_url(site));
+    buf_append_text(to, hosts.len > 0 ? "PostgreSQL at " : "PostgreSQL");
+    buf_append_bytes(to, hosts);
+}
+
+void site_store_tell_wait(const struct site *site)
+{
+    struct buf name cleanup(buf_deinit) = {0};
+    if (site->state != SITE_STARTING || site_store_url(site) == NULL)
+        return;
+    site_store_append_name(site, &name);
+    fprintf(stderr,
+            "tidemark: region %s waits for %.*s: it needs a server that takes writes, and the last "
+            "owner of its rows must have ended\n",
+            site->name, (int)name.len, (const char *)name.at);
+}
+
+void site_store_describe(const struct site *site, json_t *region)
+{
+    if (site_store_url(site) == NULL)
+        return;
+    struct bytes hosts = store_url_hosts(site_store_url(site));
+    json_object_set_new(region, "store",
+                        json_pack("{s:s, s:o?}", "engine", "postgresql", "hosts",
+                                  json_stringn((const char *)hosts.at, hosts.len)));
 }

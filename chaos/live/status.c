@@ -46,9 +46,10 @@ json_t *status_denied_tables(const json_t *tables)
     return names;
 }
 
-void status_tell_denied(const json_t *said, json_t *region)
+void status_describe_region(const json_t *said, json_t *region)
 {
     json_t *names = status_denied_tables(json_object_get(said, "tables"));
     if (names != NULL)
         json_object_set_new(region, "denied_tables", names);
+    (void)json_object_update(json_object_get(region, "store"), json_object_get(said, "store"));
 }

@@ -34,14 +34,15 @@
 #include "conflict/base/check.h"
 #include "net/notify.h"
 
-enum { PARENT_POLL_MS = 100 };
+enum { PARENT_POLL_MS = 100, WAIT_TOLD_FIRST_MS = 2000, WAIT_TOLD_AGAIN_MS = 10000 };
 
 struct up {
     const struct config *config;
     struct up_options options;
     struct detach detach;
     struct process_identity parent;
-    uv_timer_t timer; /* looks for the parent, until a stop is asked for */
+    uv_timer_t timer;      /* looks for the parent, until a stop is asked for */
+    uv_timer_t wait_timer; /* tells of stores that delay the start */
     struct janitor janitor;
     struct loop loop;
     struct signals signals;
@@ -172,6 +173,7 @@ static void announce(struct up *up)
                                   .load = up->load};
     find_addresses(up, screen.door, screen.control);
     up->control->starting = false;
+    uv_timer_stop(&up->wait_timer);
     up->cluster.restarts.after_crash = up->config->restart_crashed;
     if (up->options.json)
         first_screen_print_json(&screen);
@@ -243,7 +245,11 @@ static void take_first_baseline(struct up *up)
     if (up->first_baseline.done != NULL) /* a Region was started on demand meanwhile */
         return;
     up->first_baseline.done = on_first_baseline;
-    baseline_take(&up->cluster, &up->first_baseline);
+    up->first_baseline.early = true;
+    if (up->config->baseline_off)
+        on_first_baseline(&up->first_baseline, NULL);
+    else
+        baseline_take(&up->cluster, &up->first_baseline);
 }
 
 static void on_loaded(void *context, const char *error)
@@ -292,6 +298,15 @@ static void on_changed(void *context, struct site *site, const char *line)
         take_first_baseline(up);
     else if (up->load == NULL) /* else the load has started this Region */
         load_tables(up);
+}
+
+static void on_wait_timer(uv_timer_t *timer)
+{
+    struct up *up = container_of(timer, struct up, wait_timer);
+    for (uint32_t i = 0; i < up->cluster.site_count; i++)
+        site_store_tell_wait(&up->cluster.sites[i]);
+    if (up->options.detach)
+        detach_copy_log(&up->detach);
 }
 
 static void on_signal(void *context, int signal)
@@ -392,6 +407,8 @@ static void serve(struct up *up, struct buf *error)
     signals_init(&up->signals, &up->loop, on_signal, up);
     uv_timer_init(&up->loop.uv, &up->timer);
     up->timer.data = up;
+    uv_timer_init(&up->loop.uv, &up->wait_timer);
+    uv_timer_start(&up->wait_timer, on_wait_timer, WAIT_TOLD_FIRST_MS, WAIT_TOLD_AGAIN_MS);
     if (up->options.with_parent)
         uv_timer_start(&up->timer, on_parent_timer, PARENT_POLL_MS, PARENT_POLL_MS);
     if (!start(up, error)) {
@@ -410,6 +427,7 @@ static void serve(struct up *up, struct buf *error)
     if (up->control != NULL)
         control_close(up->control);
     uv_close((uv_handle_t *)&up->timer, NULL);
+    uv_close((uv_handle_t *)&up->wait_timer, NULL);
     signals_close(&up->signals);
     loop_deinit(&up->loop);
 }

@@ -48,6 +48,10 @@ export interface StartOptions extends CommonOptions, TableOptions {
   config?: Path;
   /** Keeps the data in this folder. The default is a temporary one. */
   data?: Path;
+  /** Keeps the rows in PostgreSQL: one URL for all Regions, or URLs by Region. The rows outlast the cluster. */
+  store?: string | Readonly<Record<string, string>>;
+  /** With `store`: a Region's schema is `NAME_us_east_1`. Clusters that run side by side need different names. */
+  storeName?: string;
   /** Stands for S3 in exports and imports: a bucket is a folder in it. */
   s3?: Path;
   /** Such as `{ 'ttl-delay-ms': 5000 }`. */

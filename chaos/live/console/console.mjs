@@ -204,8 +204,9 @@ function makeRegion(region) {
     card.fields[field] = value;
     list.append(make("div", { title: hint }, make("dt", {}, label), value));
   }
+  card.store = make("p", { class: "soft address" });
   card.node = make("article", { class: "panel card", "aria-labelledby": heading },
-    make("h3", { id: heading }, name), card.state, card.address, list,
+    make("h3", { id: heading }, name), card.state, card.address, ...(region.store ? [card.store] : []), list,
     make("div", { class: "buttons" },
       regionAction(card, 0, name, (now) => (now.state === "dead" ? "Restart" : "Kill")),
       regionAction(card, 1, name, (now) => (now.state === "paused" ? "Resume" : "Pause")),
@@ -224,6 +225,7 @@ function showRegion(region) {
   say(card.errors, region.errors || "No API errors are set.");
   const said = region.stale ? "figures as last heard" : region.pid ? `process ${region.pid}` : "no process";
   say(card.address, `${region.kind === "witness" ? "witness · " : ""}${region.address} · ${said}`);
+  if (region.store) say(card.store, `PostgreSQL · ${region.store.server ?? "no server is known"}`);
   for (const [, field, text] of regionFields) say(card.fields[field], text(region));
   mark(card.fields.onlyHere, "data-tone", region.onlyHere > 0 ? (region.tone === "bad" ? "bad" : "warn") : "");
   mark(card.fields.clock, "data-tone", region.clock_offset_ms ? "warn" : "");

@@ -78,6 +78,19 @@ function pairsOf(option, object) {
 }
 
 /**
+ * The error quotes no value, because a URL may hold a password.
+ * @param {import('../index').StartOptions['store']} store
+ * @returns {string[]} URL or REGION=URL
+ */
+function storesOf(store = {}) {
+  if (typeof store === 'string') return [store];
+  if (Object.prototype.toString.call(store) !== '[object Object]') {
+    throw new TidemarkError("store: expected a URL as a string, or one for each Region: { 'us-east-1': URL }.");
+  }
+  return Object.entries(store).map(([region, url]) => `${region}=${url}`);
+}
+
+/**
  * @param {import('../index').TableOptions} options
  * @returns {string[]}
  */
@@ -96,8 +109,8 @@ function tableArguments({ items = {}, parameters = {}, ...rest }) {
  */
 function argumentsOf(options) {
   const { regions, witnesses, onlyRegions, tables = [], config = [], data = [], s3 = [], limits = {}, durability,
-    clock, seed, capacity, transitions, auth = [], logLevel, tls, peerTls, restartCrashed, args = [],
-    ...rest } = options;
+    clock, seed, capacity, transitions, auth = [], logLevel, tls, peerTls, restartCrashed, store, storeName,
+    args = [], ...rest } = options;
   const values = {
     regions,
     witness: witnesses,
@@ -106,6 +119,7 @@ function argumentsOf(options) {
     auth: pathsOf('auth', auth),
     data: pathsOf('data', data),
     s3: pathsOf('s3', s3),
+    'store-name': storeName,
     durability,
     clock,
     capacity,
@@ -119,6 +133,7 @@ function argumentsOf(options) {
     ...Object.entries(values).filter(([, value]) => `${value ?? ''}` !== '')
       .map(([name, value]) => `--${name}=${value}`),
     ...pathsOf('tables', tables).map((file) => `--tables=${file}`),
+    ...storesOf(store).map((each) => `--store=${each}`),
     ...tableArguments(rest),
     ...(onlyRegions ? ['--only-regions'] : []),
     ...(restartCrashed ? ['--restart-crashed'] : []),

@@ -21,7 +21,7 @@ ATTACH_POLL = 0.05
 def start(*, regions: Iterable[str] = (), witnesses: Iterable[str] = (), only_regions: bool = False,
           tables: Paths = (), items: Mapping[str, Paths] | None = None, parameters: Mapping[str, str] | None = None,
           config: StrPath | None = None, data: StrPath | None = None, s3: StrPath | None = None,
-          auth: StrPath | None = None,
+          auth: StrPath | None = None, store: str | Mapping[str, str] | None = None, store_name: str | None = None,
           limits: Mapping[str, int] | None = None, durability: Literal["fsync", "os"] | None = None,
           clock: Literal["hybrid", "wall"] | None = None, seed: int | None = None,
           capacity: Literal["off", "declared"] | None = None, transitions: str | None = None,
@@ -41,6 +41,7 @@ def start(*, regions: Iterable[str] = (), witnesses: Iterable[str] = (), only_re
         "auth": auth and os.fspath(auth),
         "data": data and os.fspath(data),
         "s3": s3 and os.fspath(s3),
+        "store-name": store_name,
         "durability": durability,
         "clock": clock,
         "capacity": capacity,
@@ -51,6 +52,7 @@ def start(*, regions: Iterable[str] = (), witnesses: Iterable[str] = (), only_re
     }
     options = [f"--{name}={value}" for name, value in values.items() if value not in (None, "")]
     options += [f"--tables={file}" for file in paths_of("tables", tables)] + table_arguments(items, parameters)
+    options += [f"--store={each}" for each in _stores_of(store)]
     options += ["--only-regions"] if only_regions else []
     options += ["--restart-crashed"] if restart_crashed else []
     options += ["--peer-tls"] if peer_tls else []
@@ -58,6 +60,15 @@ def start(*, regions: Iterable[str] = (), witnesses: Iterable[str] = (), only_re
     found = up.ready(timeout)
     return Cluster(found["endpoint"], found["control"], found["regions"], up=up, programs=programs, timeout=timeout,
                    tls=found.get("tls"))
+
+
+def _stores_of(store: str | Mapping[str, str] | None) -> list[str]:
+    """The error quotes no value, because a URL may hold a password."""
+    if isinstance(store, str):
+        return [store]
+    if store is not None and not isinstance(store, Mapping):
+        raise TidemarkError("store: expected a URL as a string, or one for each Region: {'us-east-1': URL}.")
+    return [f"{region}={url}" for region, url in (store or {}).items()]
 
 
 def attach(control: str | None = None, *, endpoint: str | None = None, programs: StrPath | None = None,

@@ -3,14 +3,15 @@
 FROM debian:12-slim AS build
 WORKDIR /source
 COPY .ci/packages.sh .ci/
-RUN bash -c '. .ci/packages.sh && install_missing /tmp/packages.log "${build_packages[@]}" "${deb_packages[@]}"'
+RUN bash -c '. .ci/packages.sh && install_missing /tmp/packages.log "${build_packages[@]}" "${deb_packages[@]}" \
+    "${postgresql_packages[@]}"'
 COPY . .
-RUN cmake --preset release && cmake --build build/release --target package
+RUN cmake --preset release -DTIDEMARK_POSTGRESQL=ON && cmake --build build/release --target package
 
 FROM debian:12-slim
 COPY --from=build /source/build/release/tidemark_*.deb /tmp/
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends /tmp/tidemark_*.deb \
+    && apt-get install -y --no-install-recommends /tmp/tidemark_*.deb libpq5 \
     && apt-get clean \
     && rm -rf /tmp/tidemark_*.deb /var/lib/apt/lists/* \
     && useradd --uid 10001 --user-group --home-dir /data --no-create-home tidemark \

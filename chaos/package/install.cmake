@@ -74,6 +74,9 @@ else()
   set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
   set(CPACK_DEBIAN_PACKAGE_SECTION database)
   set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+  if(TIDEMARK_POSTGRESQL) # loaded only for --store
+    set(CPACK_DEBIAN_PACKAGE_SUGGESTS libpq5)
+  endif()
 endif()
 include(CPack)
 

@@ -12,11 +12,11 @@ fi
 . .ci/packages.sh
 mkdir -p build
 install_missing build/packages.log "${build_packages[@]}" "${deb_packages[@]}" "${portable_packages[@]}" \
-    debootstrap iproute2 python3-yaml
+    "${postgresql_packages[@]}" debootstrap iproute2 python3-yaml
 
 rm -f build/release/tidemark_*.deb build/portable/tidemark-*.tar.gz
 for preset in release portable; do
-    cmake --preset $preset
+    cmake --preset $preset -DTIDEMARK_POSTGRESQL=ON
     cmake --build build/$preset --target package
 done
 TIDEMARK_BUILD=build/release PYTHONPATH=tests/live /usr/bin/python3 -B tests/package/clean_roots.py "$@"

@@ -23,6 +23,7 @@ import time
 import unittest
 import zlib
 
+import engine
 from processes import children_of, free_ports, is_running
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -218,6 +219,7 @@ class Cluster:
 
     def launch(self):
         """Starts the processes, and does not wait until they serve."""
+        store = engine.store_options(self.data) if engine.POSTGRESQL and "--store" not in self.options else []
         self.front = free_ports(2 + len(self.regions) + len(self.witnesses))
         self.control_port = self.front + 1 + len(self.regions) + len(self.witnesses)
         self.control = f"http://127.0.0.1:{self.control_port}"
@@ -226,7 +228,7 @@ class Cluster:
         self.process = subprocess.Popen(
             [*self.wrapper, self.program, "up", "--regions", ",".join(self.regions), "--port", str(self.front),
              "--control", f"127.0.0.1:{self.control_port}", "--data", os.path.join(self.data, "regions"),
-             "--durability", self.durability,
+             "--durability", self.durability, *store,
              *(["--witness", ",".join(self.witnesses)] if self.witnesses else []), *self.options],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=self.log, text=True, cwd=self.home,
             env={**os.environ, "TSAN_OPTIONS": f"suppressions={ROOT}/tests/tsan.supp"})
@@ -297,6 +299,12 @@ class Cluster:
         wait_until("the killed processes have ended", lambda: not any(map(is_running, processes)))
         self.reader.join()
         self.stop(check=False)
+
+    def lose_disk(self, region):
+        """Takes a dead member's data away, without a word to the harness."""
+        shutil.rmtree(os.path.join(self.data, "regions", region))
+        if engine.POSTGRESQL and region not in self.witnesses:
+            engine.server().psql(f"DROP SCHEMA {engine.schema(self.data, region)} CASCADE")
 
     def port(self, region):
         return self.front + 1 + (self.regions + self.witnesses).index(region)
@@ -471,7 +479,7 @@ def main():
     result = program.result
     failed = len(result.failures) + len(result.errors) + len(result.unexpectedSuccesses)
     passed = max(0, result.testsRun - failed - len(result.skipped))
-    name = os.path.splitext(os.path.basename(sys.argv[0]))[0]
+    name = os.environ.get("TIDEMARK_TEST_NAME") or os.path.splitext(os.path.basename(sys.argv[0]))[0]
     for test, reason in result.skipped:
         print(f"{name}: skipped {test}: {reason}")
     print(f"{name}: {passed} passed, {failed} failed, {len(result.skipped)} skipped")

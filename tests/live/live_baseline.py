@@ -16,6 +16,7 @@ import threading
 import unittest
 
 from cluster import DEADLINE, EUROPE, JAPAN, REGIONS, TIDEMARK, USA, Client, Cluster, Unknown, item, main, wait_until
+from engine import POSTGRESQL
 from live_reset import ask, data_of, reset
 from processes import children_of
 
@@ -84,8 +85,8 @@ class Directory(unittest.TestCase):
                 ended.set()
                 for writer in writers:
                     writer.result()
-            self.assertTrue([name for name in os.listdir(data_of(cluster, "tidemark.baseline", JAPAN))
-                             if name.endswith(".ldb")], "the log has become a table file")
+            files = os.listdir(data_of(cluster, "tidemark.baseline", JAPAN))
+            self.assertTrue(POSTGRESQL or any(name.endswith(".ldb") for name in files), "the log is a table file")
             states = []
             for _ in range(2):
                 reset(cluster)

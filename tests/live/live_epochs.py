@@ -6,6 +6,7 @@ import contextlib
 import glob
 import os
 
+import engine
 from cluster import EUROPE, REGIONS, USA, ClusterTest, main, wait_until
 
 THIRD = next(region for region in REGIONS if region not in (USA, EUROPE))
@@ -36,15 +37,25 @@ class Epochs(ClusterTest):
         return [sum(entry["count"] for entry in known if entry["epoch"] == epoch)
                 for epoch in sorted({entry["epoch"] for entry in known})]
 
+    def remember_store(self):
+        """Gives a function that takes the store of us-east-1 back to its present state."""
+        if engine.POSTGRESQL:
+            rows = engine.schema(self.cluster.data, USA) + ".rows"
+            engine.server().psql(f"CREATE TABLE {rows}_before AS TABLE {rows}")
+            return lambda: engine.server().psql(
+                f"TRUNCATE {rows}; INSERT INTO {rows} TABLE {rows}_before; DROP TABLE {rows}_before")
+        path = max(glob.glob(os.path.join(self.cluster.data, "regions", USA, "*.log")))
+        size = os.path.getsize(path)
+        return lambda: os.truncate(path, size)
+
     @contextlib.contextmanager
     def forgotten(self):
         """us-east-1 loses what it stores within this block, and comes back isolated."""
-        path = max(glob.glob(os.path.join(self.cluster.data, "regions", USA, "*.log")))
-        size = os.path.getsize(path)
+        rewind = self.remember_store()
         yield
         self.order("isolate")
         self.order("kill")
-        os.truncate(path, size)
+        rewind()
         self.order("restart")
 
     def test_writes_before_and_after_a_lost_end(self):

@@ -23,6 +23,7 @@ import botocore.config
 import botocore.exceptions
 
 from cluster import DEADLINE, EUROPE, JAPAN, REGIONS, TIDEMARK, USA, Client, Cluster, item, main, wait_until
+from engine import POSTGRESQL, leveldb_only, store_options
 from live_ledger import KEYS, TABLE, LedgerWrites, losers
 
 REFUSAL = r"this store was forgotten at \d\d:\d\d:\d\d UTC; deleted items would come back from it"
@@ -126,7 +127,9 @@ class Cases(LedgerWrites, ForgetTest):
         cluster.client(USA).delete(TABLE, pk="k1")
 
         self.assertRegex(self.control(f"regions/{JAPAN}/restart", 409)["error"], REFUSAL + ".*--empty")
-        self.assertEqual(self.by_hand("--data", self.data / JAPAN, "--forgotten", self.data / "forgotten.json"), "")
+        store = store_options(cluster.data) if POSTGRESQL else []
+        self.assertEqual(
+            self.by_hand("--data", self.data / JAPAN, *store, "--forgotten", self.data / "forgotten.json"), "")
         cluster.stop()
         cluster.clients = threading.local()
         cluster.start()
@@ -135,8 +138,9 @@ class Cases(LedgerWrites, ForgetTest):
 
         self.assertIn("UpdateTable", cluster.command("region", "restart", JAPAN, "--empty"))
         self.join(JAPAN)
-        self.by_hand("--data", self.data / f"{JAPAN}.forgotten-1",
-                     "--peer", f"{USA}=127.0.0.1:{cluster.peer_port(USA)}")
+        if not POSTGRESQL:  # there the old rows are a table, which no Region can open
+            self.by_hand("--data", self.data / f"{JAPAN}.forgotten-1",
+                         "--peer", f"{USA}=127.0.0.1:{cluster.peer_port(USA)}")
         cluster.client(JAPAN).put(TABLE, pk="new")
         cluster.wait_converged(TABLE)
         self.assertEqual(self.keys(JAPAN), set(KEYS) - {"k1"} | {"new"})
@@ -182,6 +186,7 @@ class Cases(LedgerWrites, ForgetTest):
         self.control(f"regions/{USA}/kill")
         self.assertIn("no other region", self.control(f"regions/{USA}/forget", 409)["error"])
 
+    @leveldb_only("it damages LevelDB's files")
     def test_a_cut_log_a_damaged_disk_and_no_disk(self):
         self.start("--limits", "log-bytes-max=1048576,partitions=1")
         self.cluster.make_global(TABLE, [USA, JAPAN])

@@ -142,7 +142,7 @@ class Lost(unittest.TestCase):
         carts += self.write("b", region=EUROPE, table="carts")
         self.assertEqual(self.ask(f"live-report?format=json&since_ms={since_ms}")["result"], "pass")
         self.do("kill", region=EUROPE)
-        shutil.rmtree(os.path.join(self.cluster.data, "regions", EUROPE))
+        self.cluster.lose_disk(EUROPE)
         self.do("restart", region=EUROPE)
         self.assertEqual(self.lost("table=carts"), carts)
 

@@ -15,6 +15,7 @@ import unittest
 import unittest.mock
 
 from cluster import DEADLINE, EUROPE, JAPAN, REGIONS, USA, ApiError, Client, Cluster, item, main, wait_until
+from engine import leveldb_only
 
 os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret", AWS_EC2_METADATA_DISABLED="true",
                   AWS_CONFIG_FILE="/dev/null", AWS_SHARED_CREDENTIALS_FILE="/dev/null")
@@ -341,6 +342,7 @@ class Reset(unittest.TestCase):
         reset(self.cluster)
         self.assertEqual(picture(self.cluster), self.fresh)
 
+    @leveldb_only("it watches LevelDB's table files")
     def test_the_baseline_outlasts_compactions(self):
         usa = self.cluster.client(USA)
         tables = {name for name in os.listdir(data_of(self.cluster, USA)) if name.endswith(".ldb")}

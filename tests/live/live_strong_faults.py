@@ -12,10 +12,10 @@ import os
 import random
 import re
 import resource
-import shutil
 import signal
 
 from cluster import EUROPE, JAPAN, USA, ApiError, ClusterTest, main, wait_until
+from engine import leveldb_only
 from strong_check import Load, groups_of, items_of, wait_full
 
 WITNESS = "us-west-2"
@@ -106,6 +106,7 @@ class DataMembers(Disks):
         aside = re.search(r"set aside as \S+", self.cluster.log_tail(1 << 30)[told:])
         print("    " + (aside[0] if aside else "nothing of it matters"))
 
+    @leveldb_only("it turns bits in LevelDB's files")
     def test_turned_bits(self):
         self.turn_bits(EUROPE)
 
@@ -114,7 +115,7 @@ class DataMembers(Disks):
         with Load(self.cluster, table) as load:
             self.kill(EUROPE)
             load.wait_writes(*self.others(EUROPE), count=300)
-            shutil.rmtree(self.directory(EUROPE))
+            self.cluster.lose_disk(EUROPE)
             # It must not be counted before it is whole: it does not know what it has promised. So with Japan
             # gone nobody serves, although two members are up and hear each other.
             self.kill(JAPAN)
@@ -131,6 +132,7 @@ class DataMembers(Disks):
             wait_full(self.cluster, table, EUROPE)
             self.survives_the_loss_of(load, USA, JAPAN)
 
+    @leveldb_only("it limits the size of LevelDB's files")
     def test_full_disk(self):
         table = self.cluster.make_strong(self.table)
         with Load(self.cluster, table) as load:
@@ -166,7 +168,7 @@ class WitnessMember(Disks):
             for lost_later in self.regions:
                 self.kill(WITNESS)
                 load.wait_writes(*self.regions)
-                shutil.rmtree(self.directory(WITNESS))
+                self.cluster.lose_disk(WITNESS)
                 self.restart(WITNESS)
                 wait_full(self.cluster, table, WITNESS)
                 self.survives_the_loss_of(load, lost_later)
@@ -176,7 +178,7 @@ class WitnessMember(Disks):
         with Load(self.cluster, table) as load:
             self.kill(EUROPE)
             load.wait_writes(USA, count=300)
-            shutil.rmtree(self.directory(EUROPE))
+            self.cluster.lose_disk(EUROPE)
             self.restart(EUROPE)
             load.wait_writes(*self.regions)
             wait_full(self.cluster, table, EUROPE)

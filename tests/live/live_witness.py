@@ -14,6 +14,7 @@ import tempfile
 
 from cluster import (DEADLINE, EUROPE, TIDEMARK, USA, ApiError, Client, Cluster, ClusterTest, item, main,
                      wait_until)
+from engine import leveldb_only
 
 WITNESS = "us-west-2"
 
@@ -144,6 +145,7 @@ class Damage(ClusterTest):
     def log(self):
         return self.cluster.log_tail(10000)
 
+    @leveldb_only("it damages LevelDB's files")
     def test_a_region_refuses_until_it_may_discard(self):
         table = self.cluster.make_global(self.table)
         alone = self.client(EUROPE).create(self.table + "-alone")
@@ -177,6 +179,7 @@ class Damage(ClusterTest):
         self.cluster.command("region", "restart", EUROPE)
         self.cluster.wait_converged(table)
 
+    @leveldb_only("it damages LevelDB's files")
     def test_a_strong_table_is_rebuilt(self):
         table = self.cluster.make_strong(self.table)
         for i in range(50):
@@ -211,6 +214,7 @@ class Damage(ClusterTest):
 class DamageAtRest(ClusterTest):
     regions = (USA,)
 
+    @leveldb_only("it damages LevelDB's files")
     def test_up_refuses_until_it_may_discard(self):
         with tempfile.TemporaryDirectory() as data:
             with Cluster([USA], data=data) as cluster:

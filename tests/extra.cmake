@@ -163,7 +163,7 @@ if(PYTHON3)
             ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/live/chart/cases.py ${live_programs})
 
   # The live tests of the API, replication and killed Regions, with the rows in PostgreSQL.
-  add_custom_target(postgresql COMMAND ${run_live}/on_postgresql.py ${live_programs})
+  add_custom_target(on_postgresql COMMAND ${run_live}/on_postgresql.py ${live_programs})
 
   # Fifty Regions lost under each mode, of which ./check loses three; and ten minutes of random faults on both.
   add_custom_target(losses

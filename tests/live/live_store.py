@@ -169,18 +169,21 @@ class Owners(Case):
             owner = spare.start(again=False)
 
     def test_spare_on_a_standby_while_the_old_owner_lives(self):
-        """The promoted server has no lock, and the spare does not even wait for the hung one."""
+        """The promoted server has no lock, so only the spare's own wait keeps it back.
+
+        The promotion is done before the hang, and the spare does not ask the hung server. Either could use up the old
+        owner's time, and so hide a spare that does not wait."""
         servers, register = self.servers(standbys=2), Register()
         owner = self.serving(servers.url(), again=False)
         register.raise_at(owner)
         for _ in range(ROUNDS):
             old = servers.primary
-            spare = self.region(postgresql.url(servers.standbys)).launch()
             with Readers(owner, register, 4, PAUSE / 2) as readers:
                 wait_until("the owner answers", lambda: readers.answers)
-                old.hang()
                 servers.promote()
-                register.raise_at(spare.wait_ready())
+                old.hang()
+                spare = self.region(servers.primary.url()).start()
+                register.raise_at(spare)
                 self.assertEqual(owner.wait_ended(), START_AGAIN)
             self.assertEqual(readers.old, [])
             self.tell(f"0 of {len(readers.answers):,} reads were old")

@@ -146,8 +146,8 @@ class Owners(Case):
     def test_spare_after_a_pause(self):
         """The reads wait in the old owner's sockets when it wakes up, and the old item is in its cache."""
         owner, register = self.serving(self.shared.url(), again=False), Register()
-        register.raise_at(owner)
         for _ in range(ROUNDS):
+            register.raise_at(owner)  # a write puts the item into the cache
             spare = self.spare(self.shared.url())
             clients = [owner.client() for _ in range(48)]
             self.assertEqual({register.read(client) for client in clients}, {register.acknowledged})
@@ -175,8 +175,8 @@ class Owners(Case):
         owner's time, and so hide a spare that does not wait."""
         servers, register = self.servers(standbys=2), Register()
         owner = self.serving(servers.url(), again=False)
-        register.raise_at(owner)
         for _ in range(ROUNDS):
+            register.raise_at(owner)  # a write puts the item into the cache
             old = servers.primary
             with Readers(owner, register, 4, PAUSE / 2) as readers:
                 wait_until("the owner answers", lambda: readers.answers)

@@ -106,7 +106,7 @@ static void put_marker(struct chart *chart, const char *name, uint32_t percent, 
                 "<line class=\"line c1\" x1=\"%.2f%%\" x2=\"%.2f%%\" y1=\"%d\" y2=\"%d\"/>", x, x,
                 y + 3, GROUND);
     open_label(chart, "halo", x, y, x < 15 ? "start" : x > 85 ? "end" : "middle");
-    page_printf(chart->page, "%s ", name);
+    page_printf(chart->page, "%s: ", name);
     present_value(chart->figure, value, &chart->page->to);
     page_put(chart->page, "</text>\n");
 }

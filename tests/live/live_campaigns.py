@@ -30,7 +30,7 @@ workload: {kind: swap-register, keys: 10, rate: 50/s, mix: {write: 1}}
 phases:
   - {for: 600ms}
   - {for: 100ms, faults: [{at: 0s, do: disk.wipe, region: us-east-1}]}
-expect: {rpo_count: 0}
+expect: {rpo_count: ">=1000"}  # fails whatever the timing is
 """
 CALM = """name: calm
 cluster: {regions: [us-east-1, eu-west-1], durability: os}

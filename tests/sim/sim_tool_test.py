@@ -177,7 +177,7 @@ class Planted(ToolTest):
 
     def test_ten_shares_name_the_failures_of_one(self):
         seeds = int(os.environ.get("TIDEMARK_CAMPAIGN_SEEDS", "60"))
-        words = ["--mode", "consensus", "--plant", "read-own-term", "--seeds", str(seeds)]
+        words = ["--mode", "consensus", "--plant", "leader-unsynced", "--seeds", str(seeds)]
         one, ten = self.campaign(words, 1), self.campaign(words, 10)
         named = [[(each["seed"], each["verdict"], each["again"]) for each in found["failures"]] for found in (one, ten)]
         self.assertEqual(*named)

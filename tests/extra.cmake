@@ -13,6 +13,23 @@ if(PYTHON3)
       ENVIRONMENT "TIDEMARK_BUILD=${CMAKE_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
   endforeach()
 
+  # A few of them again, with the rows in PostgreSQL. The target `postgresql` runs all that apply.
+  function(add_postgresql_test stem)
+    add_test(NAME ${stem}_postgresql WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
+      COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/live/${stem}.py ${ARGN})
+    set(variables TIDEMARK_BUILD=${CMAKE_BINARY_DIR} PYTHONDONTWRITEBYTECODE=1 TIDEMARK_ENGINE=postgresql
+                  TIDEMARK_TEST_NAME=${stem}_postgresql TIDEMARK_KILL_ROUNDS=3 TIDEMARK_KILL_WRITES=300)
+    set_tests_properties(${stem}_postgresql PROPERTIES LABELS live TIMEOUT 1200 SKIP_RETURN_CODE 77
+      ENVIRONMENT "${variables}")
+  endfunction()
+  if(TIDEMARK_POSTGRESQL)
+    add_postgresql_test(live_api)
+    add_postgresql_test(live_replication -k both_cut -k c019 -k c029 -k removed_replica_hands -k every_type)
+    add_postgresql_test(live_kill KillFsync.test_kill_any_region_at_any_time)
+  else()
+    set_tests_properties(live_up_store PROPERTIES DISABLED ON)
+  endif()
+
   # ctest begins with what takes longest, and so two at a time end together.
   set_tests_properties(live_strong_faults PROPERTIES COST 60)
   set_tests_properties(live_losses PROPERTIES COST 50)

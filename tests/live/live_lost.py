@@ -5,7 +5,6 @@ compare the cluster's list with their own ledger of acknowledged writes, version
 
 import json
 import os
-import shutil
 import socket
 import subprocess
 import tempfile

@@ -9,14 +9,18 @@ import re
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
 
 import engine
-from cluster import DEADLINE, EUROPE, JAPAN, TIDEMARK, USA, Cluster, main, wait_until
+from cluster import BUILD, DEADLINE, EUROPE, JAPAN, ROOT, TIDEMARK, USA, Client, Cluster, main, wait_until
 from live_reset import ask, data_of, reset
 from processes import free_ports
+
+sys.path.insert(0, os.path.join(ROOT, "chaos", "clients", "python"))
+import tidemark  # noqa: E402
 
 ANYWHERE = ("--port", "0", "--control", "127.0.0.1:0")
 WITNESS = "us-west-2"
@@ -99,6 +103,13 @@ class Starting(StoreTest):
             cluster.wait_converged("orders")
             self.assertEqual(keys(cluster), ["new", "old"])
 
+    def test_the_rows_outlast_the_temporary_directory_of_the_helper(self):
+        options = {"regions": [USA], "store_name": engine.store_name(self.data), "programs": BUILD}
+        with tidemark.start(store={USA: self.server.url()}, **options) as cluster:
+            Client(USA, int(cluster.endpoint.rpartition(":")[2])).create("orders")
+        with self.cluster() as cluster:
+            self.assertEqual(keys(cluster), [])
+
     def test_a_detached_start_tells_why_it_waits(self):
         address = f"127.0.0.1:{free_ports(1)}"
         told = Path(self.data, "told")
@@ -155,7 +166,7 @@ class Commands(StoreTest):
         with self.cluster((USA,), "--baseline", "off") as cluster:
             self.fill(cluster)
             self.assertIn("--baseline off", ask(cluster, "POST", "/v1/reset", status=500)["error"])
-            self.server.psql(f"CREATE VIEW {kept} AS SELECT 1")  # it fails if there is a copy, and so does the next copy
+            self.server.psql(f"CREATE VIEW {kept} AS SELECT 1")  # there is no copy, and now none can be made
             self.assertIn("could not be copied", ask(cluster, "POST", "/v1/baseline", status=409)["error"])
             self.assertIn("lacks the rows", ask(cluster, "POST", "/v1/reset", status=500)["error"])
             self.assertEqual(keys(cluster), ["old"])

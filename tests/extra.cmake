@@ -13,7 +13,7 @@ if(PYTHON3)
       ENVIRONMENT "TIDEMARK_BUILD=${CMAKE_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
   endforeach()
 
-  # A few of them again, with the rows in PostgreSQL. The target `postgresql` runs all that apply.
+  # A few of them again, with the rows in PostgreSQL. The target `on_postgresql` runs all that apply.
   function(add_postgresql_test stem)
     add_test(NAME ${stem}_postgresql WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
       COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/live/${stem}.py ${ARGN})

@@ -106,13 +106,15 @@ static void note_loss(struct chronicle *chronicle, const struct site *site,
 
 /* A Region may come back with another store: it has set a damaged one aside, or the user has
  * deleted its directory. LevelDB's LOCK file lasts as long as its store, and an open descriptor
- * keeps the file's number from being used again. */
+ * keeps the file's number from being used again. Rows in PostgreSQL outlast their directory, so
+ * there the descriptor only says that the Region has served. */
 static void compare_store(struct chronicle *chronicle, const struct site *site)
 {
-    char *path = text_new("%s/%s/LOCK", chronicle->cluster->data, site->name);
+    bool leveldb = site_store_url(site) == NULL;
+    char *path = text_new("%s/%s/%s", chronicle->cluster->data, site->name, leveldb ? "LOCK" : ".");
     int *store = &chronicle->stores[site->index];
     struct stat before, now;
-    if (*store >= 0 && fstat(*store, &before) == 0 && stat(path, &now) == 0 &&
+    if (leveldb && *store >= 0 && fstat(*store, &before) == 0 && stat(path, &now) == 0 &&
         before.st_ino != now.st_ino)
         note_loss(chronicle, site,
                   before.st_nlink == 0 ? OUTCOME_LOSS_WIPED : OUTCOME_LOSS_DISCARDED);

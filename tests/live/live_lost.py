@@ -17,6 +17,7 @@ from botocore.config import Config
 from botocore.exceptions import ReadTimeoutError
 
 from cluster import EUROPE, TIDEMARK, USA, Client, Cluster, main, wait_until
+from engine import POSTGRESQL
 
 DISK, DOWN = "lost_with_disk", "region_down"
 
@@ -140,7 +141,7 @@ class Lost(unittest.TestCase):
         since_ms = moment_ms()
         carts += self.write("b", region=EUROPE, table="carts")
         self.assertEqual(self.ask(f"live-report?format=json&since_ms={since_ms}")["result"], "pass")
-        self.do("kill", region=EUROPE)
+        self.do("wipe" if POSTGRESQL else "kill", region=EUROPE)  # `up` notices a loss by hand in LevelDB's files only
         self.cluster.lose_disk(EUROPE)
         self.do("restart", region=EUROPE)
         self.assertEqual(self.lost("table=carts"), carts)

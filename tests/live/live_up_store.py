@@ -177,6 +177,7 @@ class Commands(StoreTest):
             ask(cluster, "POST", f"/v1/regions/{JAPAN}/kill")
             report = ask(cluster, "POST", f"/v1/regions/{JAPAN}/forget")
             self.assertEqual(report["lost"]["only_there"], [{"table": "orders", "items": 1}])
+            self.assertIn(f"{JAPAN} was forgotten.", cluster.command("report", "--out", f"{self.data}/report.html"))
             schema = engine.schema(self.data, JAPAN)
             count = self.server.psql(f"SELECT count(*) FROM {schema}.rows")
             ask(cluster, "POST", f"/v1/regions/{JAPAN}/restart", {"empty": True})

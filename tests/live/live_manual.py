@@ -294,7 +294,7 @@ class Help(unittest.TestCase):
         known = set().union(*map(self.options_of, self.commands))
         for page in PAGES:
             with self.subTest(page.name):
-                calls = "\n".join(snippets(page)).replace("./up", "tidemark up")
+                calls = "\n".join(snippets(page)).replace("./up --postgresql", "./up").replace("./up", "tidemark up")
                 for command, rest in re.findall(r"(?m)(?:^|\$\(|npx )tidemark ([a-z]+)(.*?)(?: -- | \|+ |;|$)", calls):
                     self.assertIn(command, self.commands | {"help"})
                     self.assertEqual(options_in(rest) - self.options_of(command) if "--" in rest else set(), set())

@@ -135,7 +135,7 @@ class LostStore(Case):
         os.kill(self.region(EUROPE)["pid"], signal.SIGKILL)
         self.assert_stays_dead(EUROPE)
 
-    def test_5_a_chaos_run_goes_on(self):
+    def test_5_a_chaos_run_starts_the_region_again_and_names_an_end_that_no_fault_explains(self):
         plan(USA, 75, 75)
         plan(EUROPE, "serve")
         scenario, out = os.path.join(programs, "lost-store.yaml"), os.path.join(programs, "run")
@@ -147,8 +147,9 @@ class LostStore(Case):
             with open(os.path.join(programs, "serving")) as serving:
                 os.kill(int(serving.read()), signal.SIGUSR1)
             told = run.stdout.read()
-        self.assertEqual(run.returncode, 0, told)
-        self.assertRegex(told, f"down {EUROPE}: it has no server for its store, and starts again\n.*up {EUROPE}")
+        self.assertEqual(run.returncode, 2, told)
+        self.assertRegex(told, f"(?s)down {EUROPE}: it has no server for its store, and starts again\n.*up {EUROPE}")
+        self.assertIn(f"{EUROPE} lost its PostgreSQL server, which no fault explains", told)
 
 
 class Crashes(Case):

@@ -86,10 +86,12 @@ password with a / and a ?; and a parameter whose name is a secret's, or is perce
 {{- range $key, $reason := $refusals -}}
 {{- if hasKey $config $key }}{{ fail (printf "config.%s can't be set: %s" $key $reason) }}{{ end -}}
 {{- end -}}
-{{- /* Helm reads a bare `off` as false. */ -}}
-{{- range list "capacity" "journal" "tls" -}}
-{{- if eq (get $config . | toString) "false" }}{{ $_ := set $config . "off" }}{{ end -}}
+{{- /* Helm reads a bare `on` or `off` as a truth. */ -}}
+{{- range list "baseline" "capacity" "journal" "tls" -}}
+{{- if kindIs "bool" (get $config .) }}{{ $_ := set $config . (get $config . | ternary "on" "off") }}{{ end -}}
 {{- end -}}
+{{- /* A baseline in PostgreSQL copies all rows before the pod is ready. */ -}}
+{{- if and .Values.store (not (hasKey $config "baseline")) }}{{ $_ := set $config "baseline" "off" }}{{ end -}}
 {{- if not (hasKey $config "restart_crashed") }}{{ $_ := set $config "restart_crashed" true }}{{ end -}}
 {{- if and (include "tidemark.tables" .) (not (hasKey $config "tables")) -}}
 {{- $_ := set $config "tables" (list "/etc/tidemark/tables") -}}

@@ -84,6 +84,8 @@ class Templates(Case):
                          {"regions": [USA], "witness": [JAPAN], "seed": 12345678, "journal": "off",
                           "restart_crashed": True})
         self.assertIs(self.settings(config={"restart_crashed": False})["restart_crashed"], False)
+        for config, baseline in ({}, "off"), ({"baseline": True}, "on"):
+            self.assertEqual(self.settings(store="postgresql://db", config=config)["baseline"], baseline)
 
     def test_wrong_values_are_refused(self):
         for told, values in (

@@ -102,18 +102,21 @@ const struct site *baseline_rows_find_failed(const struct cluster *cluster)
 bool baseline_rows_mark(const struct cluster *cluster, struct buf *error)
 {
     char *directory = text_new("%s/" BASELINE_DIRECTORY, cluster->data);
-    bool good = true;
-    for (uint32_t i = 0; good && i < cluster->site_count; i++) {
+    struct buf reason cleanup(buf_deinit) = {0};
+    for (uint32_t i = 0; reason.len == 0 && i < cluster->site_count; i++) {
         const struct site *site = &cluster->sites[i];
         if (site_store_url(site) == NULL || !site->store.used)
             continue;
-        good = site->store.kept && store_action_mark(site, SITE_ACTION_RESTORE, directory, error);
-        if (!site->store.kept)
-            buf_printf(error,
-                       "the baseline lacks the rows of region %s: the log of `tidemark up` says "
+        if (site->store.kept)
+            (void)store_action_mark(site, SITE_ACTION_RESTORE, directory, &reason);
+        else
+            buf_printf(&reason,
+                       "the baseline lacks the rows of region %s; the log of `tidemark up` says "
                        "why, and POST /v1/baseline takes a new one",
                        site->name);
     }
     free(directory);
-    return good;
+    if (reason.len > 0)
+        buf_printf(error, "no reset can begin: %.*s", (int)reason.len, (const char *)reason.at);
+    return reason.len == 0;
 }

@@ -20,7 +20,7 @@ from engine import POSTGRESQL
 from live_reset import ask, data_of, reset
 from processes import children_of
 
-STRIDE = int(os.environ.get("TIDEMARK_RESET_STRIDE", "7"))
+STRIDE = int(os.environ.get("TIDEMARK_RESET_STRIDE", "1" if POSTGRESQL else "7"))  # rows are no files
 OWN_FILES = {"journal", "tidemark.lock"}
 
 

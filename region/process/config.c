@@ -15,6 +15,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
+#include "region/api/store_url.h"
 #include "region/process/config_internal.h"
 
 /* ---- The file ---- */
@@ -349,6 +350,19 @@ static const char *find_contradiction(const struct config *config)
     return find_store_contradiction(config);
 }
 
+static bool check_store(const struct config *config, char *error, size_t error_len)
+{
+    struct buf reason cleanup(buf_deinit) = {0};
+    const char *option = NULL;
+    if (config->store && !store_url_check(config->store, &reason))
+        option = "--store";
+    else if (config->store_name && !store_name_check(config->store_name, &reason))
+        option = "--store-name";
+    if (option)
+        snprintf(error, error_len, "%s: %.*s", option, (int)reason.len, (const char *)reason.at);
+    return !option;
+}
+
 /* The cores want numbers where we hold names and addresses. */
 static void fill_cores(struct config *config)
 {
@@ -372,7 +386,7 @@ static bool load(int argc, char **argv, bool witness, struct config *ret, char *
     set_defaults(ret);
     ret->core.witness_only = witness;
     bool good = (!flags.file || load_file(ret, flags.file, error, error_len)) &&
-                apply_flags(ret, &flags, error, error_len);
+                apply_flags(ret, &flags, error, error_len) && check_store(ret, error, error_len);
     free(flags.at);
     const char *contradiction = good ? find_contradiction(ret) : NULL;
     if (contradiction)

@@ -326,20 +326,19 @@ static bool set_homes(struct config *config, const char *text, struct buf *expec
     return set_path(&config->homes, text, expected);
 }
 
-/* The engine checks the URL. A refusal from here would show it, with a password in it. */
+/* These two are checked later (config.c). A refusal from here would show a password in them. */
 static bool set_store(struct config *config, const char *text, struct buf *expected)
 {
-    buf_append_text(expected, "a URL");
+    (void)expected;
     set_text(&config->store, text);
-    return *text != '\0';
+    return true;
 }
 
 static bool set_store_name(struct config *config, const char *text, struct buf *expected)
 {
-    size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-");
-    buf_printf(expected, "1 to %d letters, digits, '_' and '-'", STORE_NAME_MAX);
+    (void)expected;
     set_text(&config->store_name, text);
-    return len > 0 && len <= STORE_NAME_MAX && text[len] == '\0';
+    return true;
 }
 
 static bool set_store_action(struct config *config, const char *text, struct buf *expected)

@@ -18,8 +18,7 @@
 
 enum {
     STORE_EXIT_RESTART = 75, /* EX_TEMPFAIL: start the process again at once */
-    STORE_EXIT_REFUSED = 1,  /* another start would fail too */
-    STORE_NAME_MAX = 40      /* with a Region's name it must fit into PostgreSQL's 63 bytes */
+    STORE_EXIT_REFUSED = 1   /* another start would fail too */
 };
 
 /* In the data directory: the number of the last durable group. */
@@ -35,8 +34,8 @@ enum store_action {
 };
 
 struct store_postgresql_config {
-    const char *url;       /* libpq's, without a password */
-    const char *name;      /* of letters, digits, '_' and '-' */
+    const char *url;       /* has passed store_url_check */
+    const char *name;      /* has passed store_name_check */
     const char *directory; /* exists */
     bool sync;             /* of all writes */
     const struct log *log; /* names the Region; outlives the store */

@@ -278,12 +278,14 @@ static void test_store(void **state)
     const char *const refused[][3] = {
         {"--store-name", NAME_40 "x", "1 to 40"},
         {"--store-name", "a\"b", "letters"},
-        {"--store-action", "drop", "erase, keep or restore"},
+        {"--store", "postgresql://u:hush@db", "has a password"},
+        {"--store-action", "drop", "expected erase, "},
         {"--set", "discard-damaged-store=true", "is for LevelDB"},
     };
     for (size_t i = 0; i < array_len(refused); i++) {
         assert_false(load(fixture, REGION, STORE, refused[i][0], refused[i][1], NULL));
         expect_error(fixture, refused[i][2]);
+        assert_null(strstr(fixture->error, "hush"));
     }
     assert_false(load(fixture, REGION, "--store-action", "erase", NULL));
     expect_error(fixture, "need --store");

@@ -55,20 +55,13 @@ static const char *option_value(const PQconninfoOption *options, const char *key
     return "";
 }
 
-/* NULL, or what is wrong. libpq's own message is not used, because it shows the URL. */
-static const char *check_url(const char *url)
+/* libpq's own message is not used, because it shows the URL. */
+static bool is_readable(const char *url)
 {
-    if (!bytes_starts_with(bytes_text(url), bytes_literal("postgresql://")) &&
-        !bytes_starts_with(bytes_text(url), bytes_literal("postgres://")))
-        return "expected a URL such as postgresql://USER@HOST/DATABASE";
     PQconninfoOption *options = pq.conninfoParse(url, NULL);
-    if (!options)
-        return "libpq cannot read this URL: check its percent signs, brackets and parameters";
-    bool secret = *option_value(options, "password") || *option_value(options, "sslpassword");
+    bool readable = options != NULL;
     pq.conninfoFree(options);
-    return secret ? "the URL must not hold a password, since command lines and logs show it. Put "
-                    "the password into the file that PGPASSFILE names, or into a service file"
-                  : NULL;
+    return readable;
 }
 
 /* Splits a list at its commas. Returns how many parts it has, which may be more than were kept. */
@@ -143,9 +136,10 @@ bool session_source_init(struct session_source *source,
     for (char *at = source->schema + strlen(config->name); *at; at++)
         if (*at == '-')
             *at = '_';
-    const char *problem = check_url(config->url);
-    if (!problem)
-        problem = resolve_url(source);
+    const char *problem =
+        is_readable(config->url)
+            ? resolve_url(source)
+            : "libpq cannot read this URL: check its percent signs, brackets and parameters";
     if (problem) {
         snprintf(error, error_len, "--store: %s", problem);
         session_source_deinit(source);

@@ -4,7 +4,7 @@
  * To each member entries flow without waiting for answers, up to a bound in bytes, once it is known
  * where that member's log parts from ours (thesis, 10.2). Our own disk is written at the same time:
  * `leader_durable` in every Append says how far it is, and follows by itself when it moves. What is
- * sent goes out once, at the end of a step. */
+ * sent goes out once, at the end of a turn. */
 
 #include "witness/consensus_internal.h"
 
@@ -210,7 +210,6 @@ void consensus_leader_flush(struct consensus *c)
             return;
         consensus_wake(c);
     }
-    /* Of this step's commits the caller saw to all but those that an APPLIED made readable. */
     each_peer(c, peer) flush_peer(c, peer);
 }
 
@@ -300,7 +299,8 @@ void consensus_on_append_response(struct consensus *c, const struct consensus_me
     consensus_leader_advance(c);
     consensus_reads_round(c);
     bool all_quiet = idle(c);
-    each_peer(c, i) all_quiet = all_quiet && c->peers[i].quiesced;
+    /* An earlier input of this turn may have asked for a heartbeat. */
+    each_peer(c, i) all_quiet = all_quiet && c->peers[i].quiesced && !c->peers[i].beat;
     c->quiet = all_quiet;
 }
 

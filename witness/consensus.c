@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The door: takes an input, hands it to the file of its kind, and at the end of the step lets the
- * leader send, the owner apply, one PERSIST gather all that changed, and the messages go.
+/* The step: hands an input to the file of its kind, then lets the owner apply and evaluate. At the
+ * end of a turn the leader sends, one PERSIST gathers all that changed, and the messages go.
  *
  * Nothing in the other files waits for the disk by itself. What an answer claims is bounded by
- * `durable`, which moves only with PERSISTED; and every message, whatever it says, waits here while
- * the term and vote that it speaks from are on their way to disk. */
+ * `durable`, which moves only with PERSISTED; and every message, whatever it says, waits in gate.c
+ * while the term and vote that it speaks from are on their way to disk. */
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -23,7 +23,7 @@ static const struct lifecycle_state role_states[] = {
 };
 static const struct lifecycle_table roles = {"consensus", role_states, array_len(role_states)};
 
-/* ---- Effects and messages ---- */
+/* ---- Effects ---- */
 
 struct consensus_effect *consensus_emit(struct consensus *c, enum consensus_effect_kind kind)
 {
@@ -55,56 +55,6 @@ void consensus_bad_frame(struct consensus *c, uint8_t peer, const char *reason)
     bad->peer = peer;
     bad->reason = reason;
     consensus_trace(c, TRACE_DEBUG, "bad frame from %u: %s", peer, reason);
-}
-
-struct consensus_message consensus_message_to(const struct consensus *c,
-                                              enum consensus_message_kind kind, uint8_t to)
-{
-    return (struct consensus_message){.kind = kind,
-                                      .place = c->config.place,
-                                      .epoch = c->config.epoch,
-                                      .source = c->config.self,
-                                      .destination = to,
-                                      .term = c->hard.term,
-                                      .incarnation = c->hard.incarnation,
-                                      .boot = c->hard.boot,
-                                      .standing = c->hard.standing};
-}
-
-/* Every message goes through the gate, so those of one step keep their order. */
-void consensus_send(struct consensus *c, const struct consensus_message *m)
-{
-    if (c->gated_count == GATED_MAX)
-        return;
-    struct bytes frame = consensus_encode(m, &c->arena);
-    struct gated *gated = xcalloc(1, sizeof(*gated));
-    gated->peer = m->destination;
-    buf_append_bytes(&gated->frame, frame);
-    list_append(&c->gated, &gated->link);
-    c->gated_count++;
-}
-
-static void gated_free(struct consensus *c, struct gated *gated)
-{
-    list_remove(&gated->link);
-    buf_deinit(&gated->frame);
-    free(gated);
-    c->gated_count--;
-}
-
-static void flush_messages(struct consensus *c)
-{
-    if (c->hard_seq > c->persisted_seq && !planted(PLANT_VOTE_NOT_PERSISTED))
-        return;
-    list_each(link, spare, &c->gated)
-    {
-        struct gated *gated = container_of(link, struct gated, link);
-        struct consensus_effect *out = consensus_emit(c, CONSENSUS_SEND);
-        out->peer = gated->peer;
-        out->bytes =
-            bytes_make(arena_copy(&c->arena, gated->frame.at, gated->frame.len), gated->frame.len);
-        gated_free(c, gated);
-    }
 }
 
 /* ---- The log and what of it is durable ---- */
@@ -316,7 +266,11 @@ static void timeouts(struct consensus *c)
 
 static void show_role(struct consensus *c)
 {
-    struct consensus_status now = consensus_status(c);
+    struct shown_role now = {.role = role(c),
+                             .standing = c->hard.standing,
+                             .term = c->hard.term,
+                             .leader = c->leader,
+                             .serving = consensus_leader_serving(c)};
     if (now.role == c->shown.role && now.term == c->shown.term && now.leader == c->shown.leader &&
         now.serving == c->shown.serving && now.standing == c->shown.standing)
         return;
@@ -371,6 +325,35 @@ static void take(struct consensus *c, const struct consensus_input *in)
     }
 }
 
+/* Within a turn the owner gets its work at once, so that its answers join the same turn. A proposal
+ * says how far its origin has applied the log. It waits for entries that are being applied, as the
+ * leader would otherwise take them for conflicts. */
+static void continue_turn(struct consensus *c)
+{
+    flush_apply(c);
+    consensus_proposals_pump(c);
+    if (c->applied == c->emitted)
+        consensus_requests_flush(c);
+    if (planted(PLANT_TURN_UNGATED))
+        consensus_gate_flush(c);
+}
+
+static void end_turn(struct consensus *c)
+{
+    timeouts(c);
+    if (role(c) == CONSENSUS_LEADER)
+        consensus_leader_advance(c);
+    flush_apply(c);
+    consensus_proposals_pump(c);
+    consensus_requests_flush(c);
+    consensus_reads_flush(c);
+    if (role(c) == CONSENSUS_LEADER)
+        consensus_leader_flush(c);
+    consensus_trim(c);
+    flush_persist(c); /* before the messages, which wait for its hard state */
+    consensus_gate_flush(c);
+}
+
 void consensus_step(struct consensus *c, const struct consensus_input *in,
                     struct consensus_output *out)
 {
@@ -383,24 +366,19 @@ void consensus_step(struct consensus *c, const struct consensus_input *in,
         !planted(PLANT_NO_CHECK_QUORUM))
         consensus_become_follower(c, CONSENSUS_NOBODY);
     take(c, in);
-    timeouts(c);
-    if (role(c) == CONSENSUS_LEADER)
-        consensus_leader_advance(c);
-    flush_apply(c);
-    consensus_proposals_pump(c);
-    consensus_requests_flush(c);
-    consensus_reads_flush(c);
-    if (role(c) == CONSENSUS_LEADER)
-        consensus_leader_flush(c);
-    consensus_trim(c);
-    flush_persist(c);
-    flush_messages(c);
+    c->turn_open = in->more && c->gated_count < TURN_MESSAGES_MAX;
+    if (c->turn_open)
+        continue_turn(c);
+    else
+        end_turn(c);
     show_role(c);
     *out = (struct consensus_output){.at = c->effects, .count = c->effect_count};
 }
 
 uint64_t consensus_deadline(const struct consensus *c)
 {
+    if (c->turn_open)
+        return c->now;
     uint64_t at = min_u64(consensus_requests_deadline(c), consensus_reads_deadline(c));
     if (role(c) == CONSENSUS_LEADER)
         return min_u64(at, consensus_leader_deadline(c));
@@ -434,7 +412,7 @@ struct consensus *consensus_free(struct consensus *c)
     consensus_proposals_drop(c);
     list_each(link, spare, &c->requests)
         consensus_request_free(c, container_of(link, struct request, by_age));
-    list_each(at, next, &c->gated) gated_free(c, container_of(at, struct gated, link));
+    consensus_gate_drop(c);
     for (int i = 0; i < CONSENSUS_MEMBERS; i++)
         buf_deinit(&c->peers[i].snapshot.piece);
     consensus_log_deinit(&c->log);

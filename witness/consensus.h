@@ -11,7 +11,10 @@
  * PERSISTs become durable in the order of their numbers and APPLYs take effect in the order of
  * their indexes. A crash may drop any effect. To restart, call consensus_new and step
  * CONSENSUS_START with the durable state. An effect that depends on a write is emitted only once
- * that write is durable. */
+ * that write is durable.
+ *
+ * A turn is a run of inputs that ends with the first one without `more`. PERSIST and SEND effects
+ * come only at the end of a turn, so all its entries share one write and one Append. */
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -133,6 +136,7 @@ enum consensus_verdict {
 
 struct consensus_input {
     enum consensus_input_kind kind;
+    bool more; /* the turn goes on; a TIMEOUT is due at once until it has ended */
     uint64_t mono_ns;
     uint64_t wall_ms; /* not used: no rule of this core looks at a wall clock */
     const struct consensus_start *start;

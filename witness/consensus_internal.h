@@ -3,7 +3,7 @@
 #define WITNESS_CONSENSUS_INTERNAL_H
 
 /* What the files of this directory share. A step changes the state below and marks its output. At
- * the end of the step consensus.c emits new entries for the members, one PERSIST for all changes,
+ * the end of the turn consensus.c emits new entries for the members, one PERSIST for all changes,
  * and messages. Messages wait until the hard state that they depend on is durable. */
 
 #include "conflict/base/alloc.h"
@@ -25,7 +25,8 @@ enum {
     ROUNDS_TIMED = 64,
     APPLY_MAX = 256,  /* entries given to the owner and not applied */
     GATED_MAX = 4096, /* messages that wait for a hard state; more are lost, as messages may be */
-    ENTRIES_MAX = 512 /* in one frame */
+    TURN_MESSAGES_MAX = GATED_MAX / 4, /* so many end a turn early, so that none is lost */
+    ENTRIES_MAX = 512                  /* in one frame */
 };
 
 struct written { /* a PERSIST under way */
@@ -34,10 +35,12 @@ struct written { /* a PERSIST under way */
     uint64_t at_ns;
 };
 
-struct gated { /* a message that waits for the hard state to be durable */
-    struct list link;
-    uint8_t peer;
-    struct buf frame;
+struct shown_role { /* what a ROLE_CHANGED stands for */
+    enum consensus_role role;
+    enum consensus_standing standing;
+    uint64_t term;
+    uint8_t leader;
+    bool serving;
 };
 
 struct peer_snapshot { /* items on their way to a member; id 0: none */
@@ -199,6 +202,7 @@ struct consensus {
     uint64_t nonce_first; /* of this term, and of this leader */
 
     /* Output. */
+    bool turn_open;
     bool hard_dirty, base_dirty;
     uint64_t truncate_from; /* 0: none */
     uint64_t unwritten;     /* first entry not given to a PERSIST */
@@ -207,7 +211,7 @@ struct consensus {
     uint64_t last_write_seq, persisted_seq, hard_seq;
     struct list gated;
     uint32_t gated_count;
-    struct consensus_status shown; /* as of the last ROLE_CHANGED */
+    struct shown_role shown; /* as of the last ROLE_CHANGED */
     struct arena arena;
     struct consensus_effect *effects;
     uint32_t effect_count, effect_cap;
@@ -250,9 +254,6 @@ static inline uint64_t claim(const struct consensus *c)
 
 /* consensus.c */
 struct consensus_effect *consensus_emit(struct consensus *c, enum consensus_effect_kind kind);
-struct consensus_message consensus_message_to(const struct consensus *c,
-                                              enum consensus_message_kind kind, uint8_t to);
-void consensus_send(struct consensus *c, const struct consensus_message *m);
 void consensus_bad_frame(struct consensus *c, uint8_t peer, const char *reason);
 void consensus_trace(const struct consensus *c, enum trace_level level, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
@@ -260,6 +261,13 @@ void consensus_extend(struct consensus *c, struct consensus_entry *entry);
 void consensus_cut(struct consensus *c, uint64_t from);
 void consensus_restart_log(struct consensus *c, uint64_t index, uint64_t term, bool durable);
 void consensus_commit(struct consensus *c, uint64_t index);
+
+/* gate.c */
+struct consensus_message consensus_message_to(const struct consensus *c,
+                                              enum consensus_message_kind kind, uint8_t to);
+void consensus_send(struct consensus *c, const struct consensus_message *m);
+void consensus_gate_flush(struct consensus *c);
+void consensus_gate_drop(struct consensus *c);
 
 /* start.c */
 void consensus_begin(struct consensus *c, const struct consensus_start *start);

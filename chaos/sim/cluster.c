@@ -38,8 +38,10 @@ static void timer_set(struct sim_cluster *cluster, uint32_t index)
     uint64_t deadline = region_deadline(node->core);
     if (deadline >= node->timer_at_ns)
         return;
-    if (deadline < cluster->sim.now_ns)
-        deadline = cluster->sim.now_ns;
+    if (deadline <= cluster->sim.now_ns)
+        deadline = cluster->sim.now_ns + cluster->turns.open_ns;
+    if (deadline > node->timer_at_ns)
+        return;
     node->timer_at_ns = deadline;
     struct sim_event event = {.kind = EVENT_TIMER, .node = index, .generation = node->generation};
     sim_schedule(&cluster->sim, deadline, &event);
@@ -70,6 +72,7 @@ struct closing {
 void sim_node_step(struct sim_cluster *cluster, uint32_t index, struct region_input *in)
 {
     struct sim_node *node = &cluster->nodes[index];
+    in->more = sim_turns_more(&cluster->turns, in->kind == REGION_TIMEOUT);
     in->mono_ns = cluster->sim.now_ns;
     in->wall_ms = sim_cluster_wall_ms(cluster, index);
     in->ahead_ms = (int64_t)(in->wall_ms - sim_clock_wall_ms(&(struct sim_clock){0}, in->mono_ns));

@@ -13,6 +13,7 @@
 #include "chaos/sim/sim.h"
 #include "chaos/sim/sim_clock.h"
 #include "chaos/sim/sim_log.h"
+#include "chaos/sim/sim_turns.h"
 #include "conflict/base/arena.h"
 #include "region/core/region.h"
 
@@ -92,6 +93,7 @@ struct sim_stream { /* from the region that opened it to the other */
 struct sim_cluster {
     struct sim sim;
     struct sim_conditions conditions;
+    struct sim_turns turns;
     struct region_config config; /* for every node; region, peers and seed are set per node */
     uint32_t node_count;
     bool newcomer_unknown; /* no other core knows of the last node yet */

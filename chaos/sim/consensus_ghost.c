@@ -214,8 +214,11 @@ void ghost_step(struct world *world, struct member *member)
 
 void ghost_frame(struct world *world, struct member *member, struct bytes frame)
 {
-    enum consensus_standing standing = consensus_status(member->core).standing;
-    if (standing == CONSENSUS_FULL)
+    struct consensus_status status = consensus_status(member->core);
+    if (status.term > member->disk.hard.term)
+        violate(world, "a message left before its term was durable", "member %u, term %llu",
+                member->index, number(status.term));
+    if (status.standing == CONSENSUS_FULL)
         return;
     struct consensus_message m;
     arena_reset(&world->arena);

@@ -266,8 +266,10 @@ static void timer_set(struct world *world, struct member *member)
     uint64_t deadline = true_time(member, consensus_deadline(member->core));
     if (deadline >= member->timer_at_ns)
         return;
-    if (deadline < world->sim.now_ns)
-        deadline = world->sim.now_ns;
+    if (deadline <= world->sim.now_ns)
+        deadline = world->sim.now_ns + world->turns.open_ns;
+    if (deadline > member->timer_at_ns)
+        return;
     member->timer_at_ns = deadline;
     later(world, member, EVENT_TIMER, 0, deadline - world->sim.now_ns, BYTES_NONE);
 }
@@ -332,6 +334,7 @@ static void perform(struct world *world, struct member *member,
 
 void member_step(struct world *world, struct member *member, struct consensus_input *in)
 {
+    in->more = sim_turns_more(&world->turns, in->kind == CONSENSUS_TIMEOUT);
     in->mono_ns = member_clock(world, member);
     struct consensus_output out;
     consensus_step(member->core, in, &out);

@@ -200,6 +200,7 @@ static void set_up(struct world *world)
 {
     draw_options(world);
     draw_config(world);
+    sim_turns_init(&world->turns, world->replay->seed);
     for (uint8_t i = 0; i < MEMBERS; i++) {
         struct member *member = &world->members[i];
         member->index = i;

@@ -10,6 +10,7 @@
 #include "chaos/check/linear.h"
 #include "chaos/sim/consensus_run.h"
 #include "chaos/sim/sim.h"
+#include "chaos/sim/sim_turns.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/arena.h"
 #include "conflict/base/check.h"
@@ -232,6 +233,7 @@ struct world {
     const struct sim_replay *replay;
     struct sim sim;
     struct options options;
+    struct sim_turns turns;
     struct consensus_config config;
     struct member members[MEMBERS];
     bool cut[MEMBERS][MEMBERS];

@@ -75,6 +75,7 @@ void strong_draw(struct strong_run *run)
     const uint64_t late = 20 * ms;
     draw_conditions(run);
     draw_config(run);
+    sim_turns_init(&run->cluster.turns, run->replay->seed);
     /* Each piece of a snapshot waits for a read at both ends. So that one is through in the time
      * that a healed cluster is given, pieces are larger where reads are late. */
     if (run->cluster.conditions.read_ns_max > late)

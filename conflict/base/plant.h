@@ -50,6 +50,7 @@
     PLANT(LEADER_UNSYNCED, "leader-unsynced") /* the leader counts itself before its disk does */  \
     PLANT(FIGURE_8, "figure-8")               /* the leader commits entries of older terms */      \
     PLANT(VOTE_NOT_PERSISTED, "vote-not-persisted")                                                \
+    PLANT(TURN_UNGATED, "turn-ungated") /* messages leave before their turn's hard state */        \
     PLANT(NO_PREVOTE, "no-prevote")                                                                \
     PLANT(NO_CHECK_QUORUM, "no-check-quorum")                                                      \
     PLANT(NO_RELAY, "no-relay")                                                                    \

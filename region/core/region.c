@@ -466,7 +466,7 @@ void region_step(struct region *region, const struct region_input *in, struct re
     if (region->ready) {
         if (region->s3_jobs)
             s3_jobs_advance(region);
-        strong_flush(region);
+        strong_flush(region, in->more);
         replicate_dirty(region);
         group_tell_peers(region);
         history_trim(region);
@@ -474,7 +474,7 @@ void region_step(struct region *region, const struct region_input *in, struct re
         backups_advance(region);
     }
     while (region->statement_count > 0 && statements_collect(region))
-        strong_flush(region);
+        strong_flush(region, in->more);
     if (region->forwards)
         forward_turn_replies(region);
     *out = (struct region_output){.at = region->effects, .count = region->effect_count};

@@ -11,7 +11,11 @@
  * may be performed in any order. A REPLY, SEND or CALL_REPLY that depends on a write is emitted by
  * the step that takes its PERSISTED, never before. A crash may drop any effect, and loses the
  * batches that were not durable. To restart, call region_new and step REGION_START on the same
- * store. */
+ * store.
+ *
+ * Turns: after an input with `more`, the groups of strong tables hold back their batches and
+ * messages until an input without it. So one batch and one message serve many writes. While
+ * anything is held back, region_deadline says that a REGION_TIMEOUT is due. */
 
 #include <stdbool.h>
 #include <stdint.h>

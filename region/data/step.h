@@ -133,6 +133,7 @@ struct s3_task;
 
 struct region_input {
     enum region_input_kind kind;
+    bool more;        /* another input follows at once; see region/core/region.h */
     uint64_t mono_ns; /* monotonic, for timers and lag */
     uint64_t wall_ms; /* this Region's wall clock, its offset included */
     int64_t ahead_ms; /* that offset */

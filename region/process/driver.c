@@ -181,9 +181,17 @@ static void perform(struct driver *driver, const struct region_effect *effect)
     unreachable();
 }
 
+static bool can_step_read(const struct driver *driver)
+{
+    const struct store_readers *readers = driver->config.readers;
+    return readers ? readers->ops->has_answer(readers) : driver->read_count > 0;
+}
+
 static void step(struct driver *driver, struct region_input *in)
 {
     const struct loop *loop = driver->config.loop;
+    /* A turn that a round has left open ends with the timeout that begins the next round. */
+    in->more |= in->kind != REGION_TIMEOUT && (can_step_read(driver) || driver->input_count > 0);
     in->mono_ns = loop->mono_ns;
     in->wall_ms = clock_wall_ms(driver->config.clock, loop->mono_ns, loop->wall_ms);
     in->ahead_ms = (int64_t)(in->wall_ms - loop->wall_ms);
@@ -202,13 +210,8 @@ static void on_answer(struct store_asker *asker, uint64_t id, enum store_outcome
                       const struct store_rows *rows)
 {
     struct region_input in = {.kind = REGION_READ_DONE, .id = id, .outcome = outcome, .rows = rows};
+    in.more = true; /* one delivery may bring many answers */
     step(container_of(asker, struct driver, asker), &in);
-}
-
-static bool can_step_read(const struct driver *driver)
-{
-    const struct store_readers *readers = driver->config.readers;
-    return readers ? readers->ops->has_answer(readers) : driver->read_count > 0;
 }
 
 /* Returns how many bytes were read. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The groups of strong tables at this Region at work: every input goes through strong_input, every
- * effect through perform, and what a step of the Region has stirred up is done before it ends. */
+/* The groups of strong tables at this Region at work. Every input goes through strong_input, and
+ * every effect through perform. A group takes its inputs within the Region's step. Its batches and
+ * messages wait for the end of the Region's turn, so that many writes share them. */
 
 #include "region/strong/strong.h"
 
@@ -71,6 +72,7 @@ static void perform(struct region *region, struct strong *strong,
         strong_read_ok(region, strong, effect->token, effect->index);
         return;
     case CONSENSUS_ROLE_CHANGED:
+        strong->role_changed = true;
         strong_role(region, strong);
         return;
     case CONSENSUS_SNAPSHOT_READ:
@@ -89,29 +91,31 @@ static void perform(struct region *region, struct strong *strong,
     unreachable();
 }
 
-static void step(struct region *region, struct strong *strong, struct consensus_input *in)
+static void step(struct region *region, struct strong *strong, struct consensus_input *in,
+                 bool more)
 {
+    in->more = strong->turn_open = more;
     in->mono_ns = region->mono_ns;
     in->wall_ms = region->wall_ms;
     struct consensus_output out;
     strong->stepped = in->bytes;
+    strong->stepping = true;
     consensus_step(strong->core, in, &out);
     for (uint32_t i = 0; i < out.count; i++)
         perform(region, strong, &out.at[i]);
+    strong->stepping = false;
 }
 
 static void drain_inputs(struct region *region, struct strong *strong)
 {
     if (strong->stepping)
         return;
-    strong->stepping = true;
     for (struct list *link;
          strong->state == STRONG_RUNNING && (link = list_take(&strong->inputs));) {
         struct strong_input *input = container_of(link, struct strong_input, link);
-        step(region, strong, &input->in);
+        step(region, strong, &input->in, true);
         free(input);
     }
-    strong->stepping = false;
 }
 
 void strong_mark(struct region *region, struct strong *strong)
@@ -125,9 +129,7 @@ void strong_input(struct region *region, struct strong *strong, const struct con
     if (strong->state == STRONG_RUNNING && !strong->stepping && list_empty(&strong->inputs)) {
         strong_mark(region, strong);
         struct consensus_input now = *in;
-        strong->stepping = true;
-        step(region, strong, &now);
-        strong->stepping = false;
+        step(region, strong, &now, true);
         return;
     }
     strong_input_later(region, strong, in);
@@ -168,41 +170,62 @@ static void tell_progress(struct region *region, struct strong *strong)
     }
 }
 
-static void work(struct region *region, struct strong *strong)
+/* One batch for the entries that are ready, then the consensus's write and messages. */
+static void end_turn(struct region *region, struct strong *strong)
+{
+    strong_applies_drain(region, strong);
+    drain_inputs(region, strong);
+    if (strong->incoming.id)
+        strong_install(region, strong);
+    if (strong->state == STRONG_RUNNING && strong->turn_open)
+        step(region, strong, &(struct consensus_input){.kind = CONSENSUS_TIMEOUT}, false);
+    if (strong->state == STRONG_RUNNING)
+        set_timer(region, strong);
+}
+
+static void work(struct region *region, struct strong *strong, bool more)
 {
     drain_inputs(region, strong);
     if (strong->state != STRONG_RUNNING)
         return;
     tell_progress(region, strong);
-    strong_applies_drain(region, strong);
-    drain_inputs(region, strong);
-    if (strong->incoming.id)
-        strong_install(region, strong);
-    if (strong->state == STRONG_RUNNING)
-        set_timer(region, strong);
+    if (!more)
+        end_turn(region, strong);
+    else if (strong->state == STRONG_RUNNING && list_empty(&strong->open))
+        list_append(&region->strong->open, &strong->open);
 }
 
-void strong_flush(struct region *region)
+void strong_flush(struct region *region, bool more)
 {
-    for (struct list *link; (link = list_take(&region->strong->dirty));) {
+    struct strong_region *all = region->strong;
+    for (struct list *link; !more && (link = list_take(&all->open));)
+        strong_mark(region, container_of(link, struct strong, open));
+    for (struct list *link; (link = list_take(&all->dirty));) {
         struct strong *strong = container_of(link, struct strong, dirty);
         struct table_state *table = strong->table;
         bool ready = table->strong_ready;
         table->users++;
         strong_use(strong);
-        work(region, strong);
+        work(region, strong, more);
+        /* A table that is ready stays so until a role changes. */
+        if (!ready || strong->role_changed)
+            table->strong_ready = strong_ready(table);
+        strong->role_changed = false;
         strong_release(strong);
-        table->strong_ready = strong_ready(table);
         if (table->strong_ready && !ready)
             group_advance(region, table);
         table_release(region, table);
     }
-    strong_net_flush(region);
+    if (!more)
+        strong_net_flush(region);
 }
 
 uint64_t strong_deadline(const struct region *region)
 {
-    return region->strong->heap_count > 0 ? region->strong->heap[0]->deadline : UINT64_MAX;
+    const struct strong_region *all = region->strong;
+    if (!list_empty(&all->open) || !list_empty(&all->dirty) || all->outbox_filled)
+        return region->mono_ns;
+    return all->heap_count > 0 ? all->heap[0]->deadline : UINT64_MAX;
 }
 
 static void timeout(struct region *region, struct strong *strong)
@@ -220,15 +243,13 @@ static void timeout(struct region *region, struct strong *strong)
     }
     strong_reads_expire(region, strong);
     strong_input(region, strong, &(struct consensus_input){.kind = CONSENSUS_TIMEOUT});
-    set_timer(region, strong);
+    strong_timer_remove(region->strong, strong); /* until the end of the turn sets it again */
 }
 
 void strong_timeout(struct region *region)
 {
     struct strong_region *all = region->strong;
-    /* Each at most once, whatever its next deadline is. */
-    for (uint32_t left = all->heap_count;
-         left > 0 && all->heap_count > 0 && all->heap[0]->deadline <= region->mono_ns; left--)
+    while (all->heap_count > 0 && all->heap[0]->deadline <= region->mono_ns)
         timeout(region, all->heap[0]);
 }
 

@@ -67,6 +67,7 @@ void strong_timeout(struct region *region);
 /* Hands the groups of this table (empty: of all) that are led here over to that Region. */
 void strong_transfer(struct region *region, uint16_t to, struct bytes table_name);
 uint64_t strong_deadline(const struct region *region);
-void strong_flush(struct region *region); /* at the end of each step */
+/* At the end of each step. more: the turn goes on (region/core/region.h). */
+void strong_flush(struct region *region, bool more);
 
 #endif

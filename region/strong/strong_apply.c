@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Committed entries into items, one by one in the order of the log. An entry waits until its lane
  * is known, for the counts, and for the client whose ReturnValues are about what was there before;
- * all that are ready at the end of a step go into one batch with the index that the items then
+ * all that are ready at the end of a turn go into one batch with the index that the items then
  * have.
  *
  *      APPLY -> applies -> lane known -> batch: rows, applied index -> told -> durable: stable

@@ -93,8 +93,7 @@ struct held {
     bool present;
     struct bytes item;
     uint8_t origin; /* CONSENSUS_NOBODY: not known */
-    uint64_t index; /* 0: in flight */
-    bool in_flight;
+    uint64_t index; /* UINT64_MAX: not in the log yet */
 };
 
 /* Another Region's write of the item that the origin had not seen when it proposed (the rule is
@@ -104,7 +103,7 @@ static bool conflicts(const struct region *region, const struct strong_evaluatio
 {
     return region->config.strong.conflict == STRONG_CONFLICT_AWS &&
            held->origin != CONSENSUS_NOBODY && held->origin != evaluation->origin &&
-           (held->in_flight || held->index > evaluation->origin_applied);
+           held->index > evaluation->origin_applied;
 }
 
 static void judge(struct region *region, struct strong *strong,
@@ -158,7 +157,7 @@ static bool hold(const struct strong *strong, const struct strong_image *image,
         *ret = (struct held){.present = image->present,
                              .item = buf_view(&image->item),
                              .origin = image->origin,
-                             .in_flight = true};
+                             .index = image->index ? image->index : UINT64_MAX};
         return true;
     }
     struct bytes body;

@@ -6,8 +6,9 @@
  *
  * A consensus's output is borrowed until its next step, and performing an effect may cause a
  * further input. So inputs are queued for each group and stepped one by one, the last of them at
- * the end of the Region's step (strong_flush). Reads and batches that refer to a group are counted,
- * and a closed group is freed when none is left. */
+ * the end of the Region's step (strong_flush). All are stepped with `more`: a group's turn ends
+ * with the Region's. Reads and batches that refer to a group are counted, and a closed group is
+ * freed when none is left. */
 
 #include "conflict/base/plant.h"
 #include "region/data/fetch.h"
@@ -145,8 +146,11 @@ struct strong {
     uint32_t uses; /* reads and batches that point here */
 
     struct list dirty; /* strong_region.dirty; once it is closed, strong_region.closing */
+    struct list open;  /* strong_region.open */
     struct list inputs;
     bool stepping;
+    bool turn_open;       /* of the consensus */
+    bool role_changed;    /* since the table's strong_ready was computed */
     struct bytes stepped; /* the input's bytes that are being stepped */
 
     uint64_t deadline;
@@ -191,6 +195,7 @@ struct strong {
 struct strong_region {
     struct table_state *tables; /* uthash: those with groups here, by group_id */
     struct list dirty;          /* groups with something to do before the step ends */
+    struct list open;           /* groups with something to do before the turn ends */
     struct list closing;        /* closed, and still referred to */
     struct strong **heap;
     uint32_t heap_count, heap_cap;
@@ -200,6 +205,7 @@ struct strong_region {
     uint32_t all_count, all_cap;
     bool stream_up[VV_MAX]; /* CHANNEL_GROUPS_OUT, by index of config.peers */
     struct buf outbox[VV_MAX];
+    bool outbox_filled;          /* any of them */
     uint64_t bad_frame_after_ns; /* when the next may be told of */
     uint64_t bad_frames_untold;
     struct arena arena; /* of one evaluation */

@@ -79,9 +79,9 @@ static void open_group(struct region *region, struct partition *partition)
     };
     check(strong->self < STRONG_MEMBERS);
     strong->witness = strong->self == setup->witness;
-    struct list *lists[] = {&strong->dirty,      &strong->inputs,     &strong->persists,
-                            &strong->applies,    &strong->calls_new,  &strong->calls_open,
-                            &strong->calls_read, &strong->evaluations};
+    struct list *lists[] = {&strong->dirty,      &strong->inputs,      &strong->persists,
+                            &strong->applies,    &strong->calls_new,   &strong->calls_open,
+                            &strong->calls_read, &strong->evaluations, &strong->open};
     for (size_t i = 0; i < array_len(lists); i++)
         list_init(lists[i]);
     relay_init(&strong->relay, strong->self, region->config.strong.relay_silence_ms * NS_PER_MS,
@@ -106,6 +106,7 @@ static void close_group(struct region *region, struct strong *strong)
     strong->partition->strong = NULL;
     strong->state = STRONG_CLOSED;
     list_remove(&strong->dirty);
+    list_remove(&strong->open);
     strong_timer_remove(all, strong);
     strong_calls_fail(region, strong);
     strong_evaluations_drop(region, strong);
@@ -178,6 +179,7 @@ void strong_new(struct region *region)
 {
     region->strong = xcalloc(1, sizeof(*region->strong));
     list_init(&region->strong->dirty);
+    list_init(&region->strong->open);
     list_init(&region->strong->closing);
     arena_init(&region->strong->arena);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Frames of the groups on the streams between Regions. What one step says to a Region goes in one
+/* Frames of the groups on the streams between Regions. What one turn says to a Region goes in one
  * message, a run of envelopes (relay.h), each with its length in front (be32). A frame whose direct
  * stream is closed goes by way of the third member at once. */
 
@@ -20,6 +20,7 @@ static void put(struct region *region, uint32_t peer, struct bytes envelope)
     struct buf *outbox = &region->strong->outbox[peer];
     buf_append_be32(outbox, (uint32_t)envelope.len);
     buf_append_bytes(outbox, envelope);
+    region->strong->outbox_filled = true;
 }
 
 /* False: there is no stream to that member. */
@@ -51,6 +52,9 @@ void strong_send(struct region *region, struct strong *strong, uint8_t peer, str
 
 void strong_net_flush(struct region *region)
 {
+    if (!region->strong->outbox_filled)
+        return;
+    region->strong->outbox_filled = false;
     for (uint32_t i = 0; i < region->config.peer_count; i++) {
         struct bytes rest = buf_view(&region->strong->outbox[i]);
         while (rest.len > 0) {

@@ -29,7 +29,7 @@ struct one {
     int sent_count;
     uint64_t read_ok;         /* token */
     uint64_t election_ns_max; /* 0: 200 ms */
-    bool eager;
+    bool eager, quiesce;
 };
 
 static void step(struct one *one, struct consensus_input in)
@@ -85,11 +85,17 @@ static struct consensus_message from(uint8_t member, enum consensus_message_kind
                                       .boot = 1};
 }
 
-static void frame(struct one *one, const struct consensus_message *m)
+static void frame_in_turn(struct one *one, const struct consensus_message *m, bool more)
 {
     step(one, (struct consensus_input){.kind = CONSENSUS_FRAME,
+                                       .more = more,
                                        .peer = m->source,
                                        .bytes = consensus_encode(m, &one->arena)});
+}
+
+static void frame(struct one *one, const struct consensus_message *m)
+{
+    frame_in_turn(one, m, false);
 }
 
 static void one_start(struct one *one, const struct consensus_entry *entries, uint32_t count,
@@ -109,6 +115,7 @@ static void one_start(struct one *one, const struct consensus_entry *entries, ui
                                       .pending_max = 10,
                                       .evaluate_max = 10,
                                       .trim_entries = 100,
+                                      .quiesce = one->quiesce,
                                       .eager = one->eager};
     *one = (struct one){
         .core = consensus_new(&config), .now = ms, .election_ns_max = one->election_ns_max};
@@ -564,6 +571,109 @@ static void test_standing(void **state)
     one_end(&one);
 }
 
+/* ---- Turns ---- */
+
+static void end_turn(struct one *one)
+{
+    step(one, (struct consensus_input){.kind = CONSENSUS_TIMEOUT});
+}
+
+/* The member leads term 1, and both others have its first entry. */
+static void serve(struct one *one)
+{
+    one_start(one, NULL, 0, 0);
+    elect(one);
+    for (uint8_t member = 1; member <= 2; member++) {
+        struct consensus_message m = has(member, 1, 1, 1);
+        frame(one, &m);
+    }
+    assert_true(consensus_status(one->core).serving);
+    one->sent_count = 0;
+}
+
+/* Answers the EVALUATE of the last step. */
+static void evaluate(struct one *one, bool more)
+{
+    assert_true(one->out.count > 0);
+    assert_int_equal(one->out.at[0].kind, CONSENSUS_EVALUATE);
+    step(one, (struct consensus_input){.kind = CONSENSUS_EVALUATED,
+                                       .more = more,
+                                       .id = one->out.at[0].id,
+                                       .bytes = bytes_literal("image")});
+}
+
+static void test_turn_has_one_write_and_one_append(void **state)
+{
+    (void)state;
+    struct one one = {0};
+    serve(&one);
+    one.disk_stalled = true;
+    uint64_t written = one.written;
+    for (uint64_t token = 1; token <= 3; token++) {
+        step(&one,
+             (struct consensus_input){.kind = CONSENSUS_PROPOSE, .more = true, .token = token});
+        evaluate(&one, true);
+    }
+    assert_int_equal(one.sent_count, 0);
+    assert_int_equal(one.written, written);
+    assert_int_equal(consensus_deadline(one.core), one.now);
+    end_turn(&one);
+    assert_int_equal(one.sent_count, 2);
+    assert_int_equal(last_sent(&one, 1, MESSAGE_APPEND)->entry_count, 3);
+    assert_int_equal(one.written, written + 1);
+    assert_true(consensus_deadline(one.core) > one.now);
+    one_end(&one);
+}
+
+static void test_vote_in_a_turn_waits_for_the_disk(void **state)
+{
+    (void)state;
+    struct one one = {0};
+    one_start(&one, NULL, 0, 0);
+    one.disk_stalled = true;
+    struct consensus_message ask = from(1, MESSAGE_VOTE, 1);
+    frame_in_turn(&one, &ask, true);
+    end_turn(&one);
+    assert_int_equal(one.sent_count, 0);
+    disk_goes_on(&one);
+    assert_true(last_sent(&one, 1, MESSAGE_VOTE_RESPONSE)->granted);
+    one_end(&one);
+}
+
+static void test_long_turn_loses_no_message(void **state)
+{
+    (void)state;
+    enum { QUESTIONS = 5000 };
+    struct one one = {0};
+    serve(&one);
+    struct consensus_message ask = from(1, MESSAGE_READ_INDEX, 1);
+    for (int i = 0; i < QUESTIONS; i++)
+        frame_in_turn(&one, &ask, true);
+    end_turn(&one);
+    assert_int_equal(one.sent_count, QUESTIONS);
+    one_end(&one);
+}
+
+static void test_quiet_answer_cancels_no_heartbeat(void **state)
+{
+    (void)state;
+    struct one one = {.quiesce = true};
+    serve(&one);
+    struct consensus_message m;
+    for (uint8_t member = 1; member <= 2; member++) {
+        m = has(member, 1, 1, 1);
+        m.quiesced = true;
+        frame(&one, &m);
+    }
+    assert_true(consensus_status(one.core).quiet);
+    one.sent_count = 0;
+    struct consensus_message ask = from(1, MESSAGE_PRE_VOTE, 1);
+    frame_in_turn(&one, &ask, true);
+    frame(&one, &m);
+    assert_non_null(last_sent(&one, 1, MESSAGE_APPEND));
+    one_end(&one);
+}
+
 static void plant(const char *name)
 {
 #ifdef TIDEMARK_PLANTED
@@ -595,6 +705,10 @@ int main(int argc, char **argv)
                                        cmocka_unit_test(test_late_append_cuts_nothing),
                                        cmocka_unit_test(test_acknowledgement_of_a_lost_disk),
                                        cmocka_unit_test(test_vote_is_durable_before_it_is_told),
+                                       cmocka_unit_test(test_turn_has_one_write_and_one_append),
+                                       cmocka_unit_test(test_vote_in_a_turn_waits_for_the_disk),
+                                       cmocka_unit_test(test_long_turn_loses_no_message),
+                                       cmocka_unit_test(test_quiet_answer_cancels_no_heartbeat),
                                        cmocka_unit_test(test_standing)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

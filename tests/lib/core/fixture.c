@@ -288,6 +288,7 @@ static void take_effect(struct fixture *f, uint32_t node, const struct region_ef
 void fixture_step(struct fixture *f, uint32_t node, struct region_input *in)
 {
     struct fixture_node *at = &f->nodes[node];
+    in->more = f->more;
     in->mono_ns = f->mono_ns;
     in->wall_ms = f->wall_ms + at->wall_offset_ms;
     struct region_output out;

@@ -58,6 +58,7 @@ struct fixture {
     uint64_t wall_ms;
     bool cut[FIXTURE_REGIONS_MAX][FIXTURE_REGIONS_MAX]; /* from, to */
     bool up[FIXTURE_REGIONS_MAX][FIXTURE_REGIONS_MAX];  /* the stream that `from` has opened */
+    bool more;                                          /* of every input: turns stay open */
     uint32_t blocked; /* what does not get through between any two: of fixture_kind */
     struct fixture_event *events, **events_end;
     struct fixture_op *ops;

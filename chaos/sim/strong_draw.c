@@ -4,6 +4,8 @@
 
 #include "chaos/sim/strong_internal.h"
 
+#include "conflict/base/check.h"
+
 static void draw_conditions(struct strong_run *run)
 {
     struct rng *rng = &run->cluster.sim.rng;
@@ -37,6 +39,8 @@ static void draw_config(struct strong_run *run)
     config->tables_max = 10;
     config->operations_in_flight_max = (uint32_t)rng_between(rng, 4, 1000);
     config->persist_bytes_max = 1 << 20;
+    static const uint64_t cache_bytes[] = {0, 1000, 1 << 20};
+    config->item_cache_bytes_max = cache_bytes[run->replay->seed % array_len(cache_bytes)];
     config->call_timeout_ms = 500;
     config->transitions_speed = sim_transitions_speed(run->replay->seed);
     config->ledger_rows_max = 1000;

@@ -74,6 +74,7 @@
     PLANT(INDEX_APART, "index-apart")           /* the applied index in a batch before its rows */ \
     PLANT(INSTALL_KEEPS, "install-keeps")       /* a snapshot takes nothing away */                \
     PLANT(INSTALL_AT_ONCE, "install-at-once") /* while entries are on their way into the items */  \
+    PLANT(LANES_STALE, "lanes-stale")         /* cached items outlive a snapshot */                \
     PLANT(SEAL_IGNORED, "seal-ignored")       /* what comes behind the seal is done */             \
     PLANT(SEAL_AHEAD, "seal-ahead")           /* a snapshot's seal is newer than its index */      \
     PLANT(FIRST_AGAIN, "first-again")         /* a lost disk begins as that of a new group */      \

@@ -13,7 +13,8 @@
  * nothing. What is kept is bounded by bytes, and the first to be kept is the first to go, unless it
  * was of use since (a second chance: a hit writes one flag, where a list in order of use would move
  * cold neighbours about). A kept lane is never stale, because all writes go through it. Code that
- * writes rows directly must call lanes_forget() first. */
+ * writes rows directly must call lanes_forget() when it emits them. If lanes may be read meanwhile,
+ * it calls it again when they are durable. */
 
 #include "region/data/lane.h"
 #include "conflict/record.h"
@@ -40,10 +41,9 @@ static bool is_busy(const struct lane *lane)
            !list_empty(&lane->waiters);
 }
 
-/* Besides the erasure of a dropped table, the snapshots of a strong one pass the lanes by. */
-static bool may_keep(const struct table_state *table)
+static bool may_keep(const struct lane *lane)
 {
-    return !table->d.dropped && table->d.table.mode != TABLE_STRONG;
+    return lane->known && !lane->forgotten && !lane->table->d.dropped;
 }
 
 /* Leaves the lane's key in key_scratch. */
@@ -98,7 +98,7 @@ bool lane_durable(struct region *region, const struct table_state *table, struct
 {
     struct lane *lane = find(region, table, key);
     /* What is in flight may be in the store already: only the store can tell. */
-    if (!lane || !may_keep(table) || !lane->known || !list_empty(&lane->changes))
+    if (!lane || !may_keep(lane) || !list_empty(&lane->changes))
         return false;
     lane->used = true;
     *ret_body = buf_view(&lane->base);
@@ -226,7 +226,7 @@ void lane_release(struct region *region, struct lane *lane)
 {
     if (is_busy(lane))
         return;
-    if (!lane->known || lane->passing || !may_keep(lane->table) ||
+    if (!may_keep(lane) || lane->passing ||
         lane_bytes(lane) > region->config.item_cache_bytes_max) {
         lane_free(region, lane);
         return;
@@ -251,10 +251,15 @@ void lane_settle(struct region *region, struct lane *lane, struct bytes body)
 
 void lanes_forget(struct region *region, const struct table_state *table)
 {
-    list_each(link, spare, &region->kept_lanes)
+    if (table->lanes == 0)
+        return;
+    struct lane *lane, *after;
+    HASH_ITER(hh, region->lanes, lane, after)
     {
-        struct lane *lane = container_of(link, struct lane, kept);
-        if (lane->table == table && !is_busy(lane))
+        if (lane->table != table)
+            continue;
+        lane->forgotten = true;
+        if (!is_busy(lane))
             lane_free(region, lane);
     }
 }

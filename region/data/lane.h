@@ -22,6 +22,7 @@ struct lane {
     bool claimed;    /* by a transaction: other clients' writes are refused */
     bool reading;
     bool passing;              /* wanted by walks alone, so it is not to be kept */
+    bool forgotten;            /* by lanes_forget(), so it is not to be kept */
     bool used;                 /* since it was kept, or was given a second chance */
     bool known;                /* base is what the store holds, writes in flight apart */
     struct buf base;           /* a record body; empty for no row */
@@ -65,8 +66,8 @@ struct lane_weight lane_weigh(struct bytes body);
 /* What the store holds for a key, if that can be told without asking it. */
 bool lane_durable(struct region *region, const struct table_state *table, struct bytes key,
                   struct bytes *ret_body);
-/* Frees the lanes of a table whose rows are about to change past them, as soon as nobody needs
- * them. */
+/* Frees the lanes of a table whose rows are written directly. A busy lane is freed as soon as
+ * nobody needs it. */
 void lanes_forget(struct region *region, const struct table_state *table);
 void lanes_free(struct region *region);
 

@@ -319,6 +319,9 @@ void strong_apply_done(struct region *region, const struct batch *batch, bool du
 void strong_install_done(struct region *region, const struct batch *batch, bool durable)
 {
     struct strong *strong = batch->owner;
+    /* A lane that was read while the rows were on their way may hold what they replace. */
+    if (!planted(PLANT_LANES_STALE))
+        lanes_forget(region, batch->partition->table);
     if (resume(region, strong))
         strong_install_durable(region, strong, batch->owner_seq, durable);
     strong_release(strong);

@@ -30,6 +30,7 @@ static void take_lane(struct region *region, struct wait *wait, struct lane *lan
 {
     if (broken) { /* the entry's image takes the place of what cannot be read */
         lane->known = true;
+        lane->forgotten = true; /* the empty base is not what the store holds */
         buf_reset(&lane->base);
         index_damaged(region, lane->table);
         window_break(region, ((struct strong *)wait->owner)->partition);

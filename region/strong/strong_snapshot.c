@@ -275,7 +275,8 @@ void strong_install_rows(struct region *region, struct strong *strong, const str
     batch->cause = CAUSE_INSTALL;
     batch->owner_seq = incoming->id;
     put_rows(region, strong, batch, own, upto);
-    lanes_forget(region, strong->table); /* these rows do not go by the lanes */
+    if (!planted(PLANT_LANES_STALE))
+        lanes_forget(region, strong->table); /* these rows do not go by the lanes */
     incoming->piece_done = !own->more;
     if (incoming->piece_done && incoming->last) {
         struct piece piece;

@@ -22,17 +22,22 @@ static void isolate(struct fixture *f, bool cut)
     }
 }
 
+static void set_up(struct fixture *f)
+{
+    fixture_init(f, 3);
+    f->config.partitions_per_table = 1;
+    f->config.strong.log_bytes_max = 2000;
+    f->config.strong.trim_entries = 1;
+    for (uint32_t node = 0; node < 3; node++)
+        fixture_restart(f, node);
+    make(f, false);
+}
+
 static void a_snapshot_removes_an_item_that_was_on_its_way_to_the_disk(void **state)
 {
     (void)state;
     struct fixture f;
-    fixture_init(&f, 3);
-    f.config.partitions_per_table = 1;
-    f.config.strong.log_bytes_max = 2000;
-    f.config.strong.trim_entries = 1;
-    for (uint32_t node = 0; node < 3; node++)
-        fixture_restart(&f, node);
-    make(&f, false);
+    set_up(&f);
     f.nodes[SLOW].hold_disk = true;
     assert_int_equal(put(&f, 0, "deleted", "1"), API_OK);
     fixture_sync(&f, SLOW, 1); /* its entry in the log, and not its row */
@@ -50,11 +55,31 @@ static void a_snapshot_removes_an_item_that_was_on_its_way_to_the_disk(void **st
     fixture_deinit(&f);
 }
 
+static void items_are_cached_until_a_snapshot_replaces_them(void **state)
+{
+    (void)state;
+    struct fixture f;
+    set_up(&f);
+    assert_int_equal(put(&f, 0, "cached", "old"), API_OK);
+    uint64_t reads = f.reads;
+    assert_int_equal(put(&f, 0, "cached", "older"), API_OK);
+    assert_string_equal(fixture_value(&f, SLOW, "tbl", "cached"), "older");
+    assert_int_equal(f.reads, reads);
+    isolate(&f, true);
+    for (int i = 0; i < 100; i++)
+        assert_int_equal(put(&f, 0, i == 0 ? "cached" : "other", "new"), API_OK);
+    isolate(&f, false);
+    fixture_advance(&f, 3000);
+    assert_string_equal(strong_value(&f, SLOW, "cached"), "new");
+    fixture_deinit(&f);
+}
+
 int main(int argc, char **argv)
 {
     plant_argument(argc, argv);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_snapshot_removes_an_item_that_was_on_its_way_to_the_disk),
+        cmocka_unit_test(items_are_cached_until_a_snapshot_replaces_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -42,10 +42,9 @@ static void take_lane(struct region *region, struct wait *wait, struct lane *lan
 /* Finds out what the key holds. */
 static void begin(struct region *region, struct strong *strong, struct strong_apply *apply)
 {
-    struct strong_payload payload;
+    struct strong_payload *payload = &apply->decoded;
     struct bytes from = bytes_make(apply->payload, apply->payload_len);
-    if (!apply->noop &&
-        (!strong_payload_decode(from, &payload) || !payload_fits(strong, &payload))) {
+    if (!apply->noop && (!strong_payload_decode(from, payload) || !payload_fits(strong, payload))) {
         /* All replicas see the same bytes, so all of them pass over it. */
         trace_emit(&region->config.trace, TRACE_ERROR,
                    "strong: an entry cannot be read table=%s partition=%u index=%llu",
@@ -53,11 +52,11 @@ static void begin(struct region *region, struct strong *strong, struct strong_ap
                    (unsigned long long)apply->index);
         apply->noop = true;
     }
-    if (apply->noop || payload.kind == STRONG_SEAL) {
+    if (apply->noop || payload->kind == STRONG_SEAL) {
         apply->known = true;
         return;
     }
-    apply->lane = lane_get(region, strong->table, payload.key);
+    apply->lane = lane_get(region, strong->table, payload->key);
     lane_pin(apply->lane);
     lane_wait(region, apply->lane, &apply->wait);
 }
@@ -144,16 +143,13 @@ static void apply_one(struct region *region, struct strong *strong, struct batch
 {
     struct partition_meta *meta = &strong->partition->meta;
     check(apply->index == meta->applied_index + 1);
-    struct strong_payload payload;
+    const struct strong_payload *payload = &apply->decoded;
     if (!apply->noop) {
-        bool decoded =
-            strong_payload_decode(bytes_make(apply->payload, apply->payload_len), &payload);
-        check(decoded);
-        if (payload.kind == STRONG_SEAL) {
+        if (payload->kind == STRONG_SEAL) {
             if (!meta->sealed)
-                meta->sealed = payload.dissolver;
+                meta->sealed = payload->dissolver;
         } else if (!meta->sealed || planted(PLANT_SEAL_IGNORED)) {
-            put_row(region, strong, batch, apply, &payload);
+            put_row(region, strong, batch, apply, payload);
         }
     }
     meta->applied_index = apply->index;

@@ -44,10 +44,8 @@ static void put_image(struct strong *strong, struct bytes key, const struct stro
 void strong_appended(struct strong *strong, uint64_t id, uint64_t index)
 {
     /* It is the answer that is being stepped. A later one for the same key may have come since. */
-    struct strong_payload payload;
-    if (!strong_payload_decode(strong->stepped, &payload) || payload.kind == STRONG_SEAL)
-        return;
-    struct strong_image *image = find_image(strong, payload.key);
+    struct bytes key = strong_payload_key(strong->stepped);
+    struct strong_image *image = key.len > 0 ? find_image(strong, key) : NULL;
     if (image && image->id == id)
         image->index = index;
 }

@@ -41,6 +41,7 @@ struct strong_apply {
     bool held;         /* until the rows of a snapshot are not on their way any more */
     struct lane *lane; /* pinned; NULL: none is needed */
     struct wait wait;
+    struct strong_payload decoded; /* views into payload; set once it is not held, unless noop */
     size_t payload_len;
     uint8_t payload[];
 };

@@ -180,15 +180,30 @@ static bool row_key_check(struct bytes key)
     return key.len >= ROW_KEY_MIN && key.len <= ROW_KEY_MAX;
 }
 
+static bool take_payload_head(struct bytes *from, struct strong_payload *ret)
+{
+    uint8_t format, kind;
+    if (!bytes_take_u8(from, &format) || format != ROW_FORMAT || !bytes_take_u8(from, &kind) ||
+        kind < STRONG_PUT || kind > STRONG_SEAL || !bytes_take_prefixed(from, &ret->key))
+        return false;
+    ret->kind = (enum strong_payload_kind)kind;
+    return true;
+}
+
+struct bytes strong_payload_key(struct bytes from)
+{
+    struct strong_payload payload;
+    bool taken = take_payload_head(&from, &payload);
+    check(taken);
+    return payload.key;
+}
+
 bool strong_payload_decode(struct bytes from, struct strong_payload *ret)
 {
     struct strong_payload payload = {0};
-    uint8_t format, kind;
     uint64_t dissolver;
-    if (!bytes_take_u8(&from, &format) || format != ROW_FORMAT || !bytes_take_u8(&from, &kind) ||
-        kind < STRONG_PUT || kind > STRONG_SEAL || !bytes_take_prefixed(&from, &payload.key))
+    if (!take_payload_head(&from, &payload))
         return false;
-    payload.kind = (enum strong_payload_kind)kind;
     switch (payload.kind) {
     case STRONG_PUT:
         if (!row_key_check(payload.key) || !item_check(from) || item_size(from) > ITEM_SIZE_MAX)

@@ -166,6 +166,7 @@ static void payloads_come_back(void **state)
         buf_reset(&run);
         strong_payload_encode(&payloads[i], &run);
         assert_true(strong_payload_decode(buf_view(&run), &back));
+        assert_true(bytes_equal(strong_payload_key(buf_view(&run)), back.key));
         assert_int_equal(back.kind, payloads[i].kind);
         assert_true(bytes_equal(back.key, payloads[i].key));
         assert_true(bytes_equal(back.item, payloads[i].item));

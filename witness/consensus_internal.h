@@ -106,7 +106,7 @@ struct request {
 enum proposal_state { PROPOSAL_QUEUED, PROPOSAL_EVALUATING, PROPOSAL_SETTLED };
 
 /* A proposal at the leader. It is remembered until its origin says that it is settled, so that one
- * sent twice is answered twice and appended once. */
+ * sent twice is appended once. */
 struct proposal {
     struct list link; /* consensus.queue while QUEUED */
     uint64_t id;
@@ -343,6 +343,8 @@ void consensus_requests_applied(struct consensus *c);
 void consensus_requests_lost(struct consensus *c);
 void consensus_requests_timeout(struct consensus *c);
 uint64_t consensus_requests_deadline(const struct consensus *c);
+/* The leader has sent us the entry. If it is ours, its proposal need not be sent again. */
+void consensus_request_appended(struct consensus *c, const struct consensus_entry *entry);
 /* The entry is about to be applied; returns the token of whoever waits for it, or 0. */
 uint64_t consensus_request_committed(struct consensus *c, const struct consensus_entry *entry);
 /* m is a PROPOSE_RESPONSE, from another member or ourselves. */

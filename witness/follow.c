@@ -119,6 +119,7 @@ static bool take_entries(struct consensus *c, const struct consensus_message *m)
             if (entry.term < last_term(c))
                 return false;
             consensus_extend(c, &entry);
+            consensus_request_appended(c, &entry);
         }
         verified = entry.index;
     }

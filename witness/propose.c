@@ -6,7 +6,7 @@
  * A proposal names the term it was sent in, and no leader of another term takes it. So when its
  * origin sees a later term's entry committed, whatever of its own is not in the log by then never
  * will be. Within a term, a proposal is known by (origin, incarnation, seq) and remembered until
- * its origin says that it is settled: a repeated one gets the same answer. */
+ * its origin says that it is settled: a repeated one is told its outcome. */
 
 #include "witness/consensus_internal.h"
 
@@ -216,5 +216,7 @@ void consensus_on_evaluated(struct consensus *c, const struct consensus_input *i
         break;
     }
     buf_deinit(&proposal->operation);
-    answer(c, proposal);
+    /* The origin sees its entry in an Append. If it does not, it asks again and is answered. */
+    if (proposal->outcome != PROPOSE_APPENDED)
+        answer(c, proposal);
 }

@@ -240,6 +240,25 @@ void consensus_on_propose_response(struct consensus *c, const struct consensus_m
         consensus_request_answered(c, m);
 }
 
+/* The request that an entry came from, if it began here and has not ended. */
+static struct request *request_of(const struct consensus *c, const struct consensus_entry *entry)
+{
+    if (entry->kind != CONSENSUS_WRITE || entry->origin != c->config.self ||
+        entry->incarnation != c->hard.incarnation)
+        return NULL;
+    struct request *request;
+    HASH_FIND(hh, c->by_seq, &entry->seq, sizeof(entry->seq), request);
+    return request;
+}
+
+void consensus_request_appended(struct consensus *c, const struct consensus_entry *entry)
+{
+    struct request *request = request_of(c, entry);
+    if (request && request->term_sent == entry->term && request->outcome != CONSENSUS_FAILED &&
+        request->index == 0)
+        move(request, &c->limbo);
+}
+
 uint64_t consensus_request_committed(struct consensus *c, const struct consensus_entry *entry)
 {
     if (entry->term > c->emitted_term) {
@@ -254,11 +273,7 @@ uint64_t consensus_request_committed(struct consensus *c, const struct consensus
             move(request, &c->unsent);
         }
     }
-    if (entry->kind != CONSENSUS_WRITE || entry->origin != c->config.self ||
-        entry->incarnation != c->hard.incarnation)
-        return 0;
-    struct request *request;
-    HASH_FIND(hh, c->by_seq, &entry->seq, sizeof(entry->seq), request);
+    struct request *request = request_of(c, entry);
     if (!request)
         return 0;
     request->outcome = CONSENSUS_COMMITTED;

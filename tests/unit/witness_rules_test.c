@@ -674,6 +674,48 @@ static void test_quiet_answer_cancels_no_heartbeat(void **state)
     one_end(&one);
 }
 
+/* ---- Answers that are left out ---- */
+
+static void test_only_a_repeated_proposal_is_told_appended(void **state)
+{
+    (void)state;
+    struct one one = {0};
+    serve(&one);
+    struct consensus_message m = from(1, MESSAGE_PROPOSE, 1);
+    m.seq = m.low = 7;
+    frame(&one, &m);
+    evaluate(&one, false);
+    assert_null(last_sent(&one, 1, MESSAGE_PROPOSE_RESPONSE));
+    frame(&one, &m);
+    assert_int_equal(last_sent(&one, 1, MESSAGE_PROPOSE_RESPONSE)->outcome, PROPOSE_APPENDED);
+    assert_int_equal(consensus_status(one.core).last, 2);
+    one_end(&one);
+}
+
+static void test_origin_repeats_only_what_is_in_no_append(void **state)
+{
+    (void)state;
+    struct one one = {0};
+    one_start(&one, NULL, 0, 1);
+    struct consensus_message m = append(1, 1, 0, 0, NULL, 0);
+    frame(&one, &m);
+    step(&one, (struct consensus_input){.kind = CONSENSUS_PROPOSE, .token = 1});
+    step(&one, (struct consensus_input){.kind = CONSENSUS_PROPOSE, .token = 2});
+    uint64_t second = last_sent(&one, 1, MESSAGE_PROPOSE)->seq;
+    /* The first is in the log. The other entry has the second's number, but is of an older disk. */
+    struct consensus_entry entries[] = {
+        {.term = 1, .kind = CONSENSUS_WRITE, .incarnation = 100, .seq = second - 1},
+        {.term = 1, .kind = CONSENSUS_WRITE, .incarnation = 99, .seq = second}};
+    m = append(1, 1, 0, 0, entries, 2);
+    frame(&one, &m);
+    one.sent_count = 0;
+    one.now += 5000 * ms;
+    frame(&one, &m);
+    assert_int_equal(one.sent_count, 2); /* with the answer to the Append */
+    assert_int_equal(last_sent(&one, 1, MESSAGE_PROPOSE)->seq, second);
+    one_end(&one);
+}
+
 static void plant(const char *name)
 {
 #ifdef TIDEMARK_PLANTED
@@ -691,24 +733,27 @@ int main(int argc, char **argv)
 {
     if (argc > 1)
         plant(argv[1]);
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_leader_reads_after_a_round),
-                                       cmocka_unit_test(test_leader_reads_its_whole_log),
-                                       cmocka_unit_test(test_follower_reads_by_nonce_and_term),
-                                       cmocka_unit_test(test_slow_answers_are_not_thrown_away),
-                                       cmocka_unit_test(test_failed_elections_wait_longer),
-                                       cmocka_unit_test(test_eager_start),
-                                       cmocka_unit_test(test_figure_8),
-                                       cmocka_unit_test(test_mark_of_an_older_entry),
-                                       cmocka_unit_test(test_mark_does_not_outlive_its_term),
-                                       cmocka_unit_test(test_leader_marks_what_is_durable),
-                                       cmocka_unit_test(test_follower_answers_when_durable),
-                                       cmocka_unit_test(test_late_append_cuts_nothing),
-                                       cmocka_unit_test(test_acknowledgement_of_a_lost_disk),
-                                       cmocka_unit_test(test_vote_is_durable_before_it_is_told),
-                                       cmocka_unit_test(test_turn_has_one_write_and_one_append),
-                                       cmocka_unit_test(test_vote_in_a_turn_waits_for_the_disk),
-                                       cmocka_unit_test(test_long_turn_loses_no_message),
-                                       cmocka_unit_test(test_quiet_answer_cancels_no_heartbeat),
-                                       cmocka_unit_test(test_standing)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_leader_reads_after_a_round),
+        cmocka_unit_test(test_leader_reads_its_whole_log),
+        cmocka_unit_test(test_follower_reads_by_nonce_and_term),
+        cmocka_unit_test(test_slow_answers_are_not_thrown_away),
+        cmocka_unit_test(test_failed_elections_wait_longer),
+        cmocka_unit_test(test_eager_start),
+        cmocka_unit_test(test_figure_8),
+        cmocka_unit_test(test_mark_of_an_older_entry),
+        cmocka_unit_test(test_mark_does_not_outlive_its_term),
+        cmocka_unit_test(test_leader_marks_what_is_durable),
+        cmocka_unit_test(test_follower_answers_when_durable),
+        cmocka_unit_test(test_late_append_cuts_nothing),
+        cmocka_unit_test(test_acknowledgement_of_a_lost_disk),
+        cmocka_unit_test(test_vote_is_durable_before_it_is_told),
+        cmocka_unit_test(test_turn_has_one_write_and_one_append),
+        cmocka_unit_test(test_vote_in_a_turn_waits_for_the_disk),
+        cmocka_unit_test(test_long_turn_loses_no_message),
+        cmocka_unit_test(test_quiet_answer_cancels_no_heartbeat),
+        cmocka_unit_test(test_only_a_repeated_proposal_is_told_appended),
+        cmocka_unit_test(test_origin_repeats_only_what_is_in_no_append),
+        cmocka_unit_test(test_standing)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -161,6 +161,7 @@ static void send_append(struct consensus *c, uint8_t to, uint64_t prev, uint32_t
                          ? peer->rejoin_index
                          : 0;
     m.round_trip_us = c->round_trip_ns / 1000;
+    m.marks_only = count == 0 && !peer->beat;
     m.quiesce = count == 0 && idle(c);
     if (!m.quiesce)
         peer->quiesced = false;

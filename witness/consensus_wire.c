@@ -82,6 +82,7 @@ static struct bytes encode_append(const struct consensus_message *from, PB(Frame
     to.known_boot = from->known_boot;
     to.rejoin_index = from->rejoin_index;
     to.quiesce = from->quiesce;
+    to.marks_only = from->marks_only;
     to.round_trip_us = from->round_trip_us;
     frame->body_case = PB_IS(APPEND);
     frame->append = &to;
@@ -280,6 +281,7 @@ static bool decode_append(const PB(Append) * from, struct budget *budget,
     to->known_boot = from->known_boot;
     to->rejoin_index = from->rejoin_index;
     to->quiesce = from->quiesce;
+    to->marks_only = from->marks_only;
     to->round_trip_us = from->round_trip_us;
     if (from->prev_index > index_max || from->n_entries > UINT32_MAX ||
         from->last_index < from->prev_index + from->n_entries || from->last_index > index_max ||

@@ -58,7 +58,7 @@ struct consensus_message {
     uint32_t entry_count;
     uint64_t commit, leader_durable, all_durable, rejoin_index, round_trip_us;
     uint64_t known_incarnation, known_boot;
-    bool quiesce;
+    bool quiesce, marks_only;
     uint64_t round; /* APPEND, APPEND_RESPONSE */
 
     bool ok, full, quiesced; /* APPEND_RESPONSE */

@@ -156,6 +156,7 @@ void consensus_on_append(struct consensus *c, const struct consensus_message *m)
         return;
     }
     uint64_t had = c->matched;
+    enum consensus_standing standing = c->hard.standing;
     if (!take_entries(c, m)) {
         consensus_bad_frame(c, m->source, "it changes what is committed");
         return;
@@ -170,10 +171,11 @@ void consensus_on_append(struct consensus *c, const struct consensus_message *m)
                     c->matched == m->last_index && c->matched == last_index(c) &&
                     c->durable == c->matched && c->commit == c->matched &&
                     c->hard.standing == CONSENSUS_FULL;
+    /* New entries are answered when they are durable. Marks alone need no answer. */
+    bool expected = c->matched == had ? !m->marks_only : c->durable >= c->matched;
     bool news =
-        m->round > c->round_answered || c->matched == had || quiesced || c->durable >= c->matched;
+        expected || m->round > c->round_answered || quiesced || c->hard.standing != standing;
     c->round_answered = max_u64(c->round_answered, m->round);
-    /* New entries are answered when they are durable. */
     if (news)
         answer(c, m->round, quiesced);
     c->quiet = quiesced;

@@ -716,6 +716,34 @@ static void test_origin_repeats_only_what_is_in_no_append(void **state)
     one_end(&one);
 }
 
+static void test_marks_alone_are_not_answered(void **state)
+{
+    (void)state;
+    struct one one = {0};
+    one_start(&one, NULL, 0, 1);
+    struct consensus_entry entries[] = {noop(1, 1)};
+    struct consensus_message m = append(1, 1, 0, 0, entries, 1);
+    frame(&one, &m);
+    one.sent_count = 0;
+    m = append(1, 1, 1, 1, NULL, 0);
+    m.leader_durable = 1;
+    m.marks_only = true;
+    frame(&one, &m);
+    assert_int_equal(commit(&one), 1);
+    assert_int_equal(one.sent_count, 0);
+    m.round++; /* its heartbeat was lost */
+    frame(&one, &m);
+    assert_int_equal(one.sent_count, 1);
+    m.marks_only = false; /* a probe */
+    frame(&one, &m);
+    assert_int_equal(one.sent_count, 2);
+    m = append(1, 1, 2, 1, NULL, 0); /* an entry was lost */
+    m.marks_only = true;
+    frame(&one, &m);
+    assert_false(last_sent(&one, 1, MESSAGE_APPEND_RESPONSE)->ok);
+    one_end(&one);
+}
+
 static void plant(const char *name)
 {
 #ifdef TIDEMARK_PLANTED
@@ -754,6 +782,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_quiet_answer_cancels_no_heartbeat),
         cmocka_unit_test(test_only_a_repeated_proposal_is_told_appended),
         cmocka_unit_test(test_origin_repeats_only_what_is_in_no_append),
+        cmocka_unit_test(test_marks_alone_are_not_answered),
         cmocka_unit_test(test_standing)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

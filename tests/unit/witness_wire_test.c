@@ -39,7 +39,7 @@ static struct consensus_message sample(enum consensus_message_kind kind)
     m.prev_index = 7, m.prev_term = 3, m.entries = entries, m.entry_count = 2;
     m.commit = 10, m.leader_durable = 11, m.all_durable = 9, m.rejoin_index = 12;
     m.round_trip_us = 8000, m.known_incarnation = 66, m.known_boot = 4, m.quiesce = true;
-    m.round = 99, m.ok = true, m.full = true, m.quiesced = true;
+    m.marks_only = true, m.round = 99, m.ok = true, m.full = true, m.quiesced = true;
     m.durable = 6, m.received = 7, m.conflict_index = 5, m.conflict_term = 2;
     m.seq = 1ull << 42, m.low = 1ull << 41, m.applied = 20, m.bytes = bytes_literal("bytes");
     m.outcome = PROPOSE_CONFLICT, m.index = 21, m.for_incarnation = 88, m.nonce = 23;
@@ -72,6 +72,7 @@ static void test_round_trip(void **state)
     assert_true(bytes_is(back.entries[1].payload, "payload"));
     assert_int_equal(back.rejoin_index, 12);
     assert_int_equal(back.known_boot, 4);
+    assert_true(back.marks_only);
     arena_deinit(&arena);
 }
 

@@ -110,34 +110,40 @@ static struct log_key log_key_of(struct bytes key)
 
 /* An entry is on a disk. That it has been on two is what counts: what two members have lost since,
  * the run allows no more than one to lose. */
-static void note_entry(struct strong_run *run, uint32_t node, struct bytes row_key,
-                       struct bytes value)
+static void note_entry(struct strong_run *run, uint32_t node, uint32_t partition,
+                       const struct consensus_entry *entry)
+{
+    struct strong_seen *seen = seen_at(slot_at(run, partition, entry->index), entry->term);
+    seen->nodes |= (uint32_t)1 << node;
+    struct strong_payload payload;
+    /* A witness keeps the entry without its payload once both data members have it. */
+    if (entry->kind != CONSENSUS_WRITE || entry->payload.len == 0 ||
+        !strong_payload_decode(entry->payload, &payload) || payload.kind == STRONG_SEAL)
+        return;
+    seen->item_hash = hash_of(payload.key, payload.item);
+    seen->removes = payload.kind == STRONG_DELETE;
+    if (sim_strong_item(payload.item, NULL, &seen->writer))
+        note_index(strong_writer_at(run, seen->writer), partition, entry->index);
+}
+
+static void note_log_row(struct strong_run *run, uint32_t node, struct bytes row_key,
+                         struct bytes value)
 {
     struct log_key key = log_key_of(row_key);
     struct strong_log *log = &run->logs[key.partition];
-    struct consensus_entry entry;
-    uint64_t synced;
+    struct strong_log_row row;
     if (key.epoch < log->epoch)
         return;
     if (key.epoch > log->epoch) {
         log->epoch = key.epoch;
         log->count = 0;
     }
-    if (!strong_log_decode(key.index, value, &entry, &synced)) {
+    if (!strong_log_decode(key.index, value, &row)) {
         strong_violate(run, "a row of the log cannot be read", "node %u", node);
         return;
     }
-    struct strong_seen *seen = seen_at(slot_at(run, key.partition, key.index), entry.term);
-    seen->nodes |= (uint32_t)1 << node;
-    struct strong_payload payload;
-    /* A witness keeps the entry without its payload once both data members have it. */
-    if (entry.kind != CONSENSUS_WRITE || entry.payload.len == 0 ||
-        !strong_payload_decode(entry.payload, &payload) || payload.kind == STRONG_SEAL)
-        return;
-    seen->item_hash = hash_of(payload.key, payload.item);
-    seen->removes = payload.kind == STRONG_DELETE;
-    if (sim_strong_item(payload.item, NULL, &seen->writer))
-        note_index(strong_writer_at(run, seen->writer), key.partition, key.index);
+    for (struct consensus_entry entry; strong_log_take(&row, &entry);)
+        note_entry(run, node, key.partition, &entry);
 }
 
 /* ---- Item rows ---- */
@@ -223,7 +229,7 @@ void strong_persisted(void *context, uint32_t node, struct bytes batch, bool dur
         if (operation == STORE_DELETE)
             continue;
         if (key.at[0] == KEYSPACE_STRONG_LOG && durable)
-            note_entry(run, node, key, value);
+            note_log_row(run, node, key, value);
         else if (key.at[0] == KEYSPACE_ITEM)
             note_item(run, node, key, value, durable);
         else if (key.at[0] == KEYSPACE_PARTITION && durable)

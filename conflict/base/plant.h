@@ -75,6 +75,8 @@
     PLANT(INSTALL_KEEPS, "install-keeps")       /* a snapshot takes nothing away */                \
     PLANT(INSTALL_AT_ONCE, "install-at-once") /* while entries are on their way into the items */  \
     PLANT(LANES_STALE, "lanes-stale")         /* cached items outlive a snapshot */                \
+    PLANT(CUT_DROPS_ROW, "cut-drops-row")     /* a cut inside a log row takes the whole row */     \
+    PLANT(CUT_KEEPS_ROW, "cut-keeps-row")     /* a cut inside a log row leaves the whole row */    \
     PLANT(SEAL_IGNORED, "seal-ignored")       /* what comes behind the seal is done */             \
     PLANT(SEAL_AHEAD, "seal-ahead")           /* a snapshot's seal is newer than its index */      \
     PLANT(FIRST_AGAIN, "first-again")         /* a lost disk begins as that of a new group */      \

@@ -28,7 +28,7 @@
  *   21 | table 4 | index 2 | index key | row key    entry of a secondary index (schema.h)
  *   22 | table 4 | number 8                     entries that a delayed index is yet to get
  *   30 | table 4 | partition 2 | seq 8          change log: record.h's checksummed log row
- *   31 | table 4 | partition 2 | epoch 4 | index 8  strong: log entry
+ *   31 | table 4 | partition 2 | epoch 4 | index 8  strong: log entries that end at this index
  *   32 | table 4 | partition 2 | number 8       history: one row for each visible change of an item
  *   33 | window 4 | token digest 16             a transaction's token
  *   34 | image id 12 | row key                  item of an image
@@ -43,9 +43,9 @@
  *
  * Formats of the whole store, as the region meta says: 1 = release 0.1.0; 2 adds tags 09 to
  * 0f, 11, 21, 22, 32 to 35, 41 and 42, the feeds in tag 03, and format 2 of the ledger counts, of
- * partition metas and of table descriptors. Every format is read. The first batch that is written
- * to a store of an earlier format raises it, and holds all that is new since; a store to which
- * nothing was written stays as it was. */
+ * partition metas, of table descriptors and of tag 31. Every format is read. The first batch that
+ * is written to a store of an earlier format raises it, and holds all that is new since; a store to
+ * which nothing was written stays as it was. */
 
 #include <stdbool.h>
 #include <stdint.h>

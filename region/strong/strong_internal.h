@@ -78,10 +78,17 @@ struct strong_input {
 
 /* A write of the log, kept until it is durable: a full disk only delays it. */
 struct strong_persist {
-    struct list link;   /* strong.persists, by seq */
-    uint64_t seq, last; /* last: index up to which the log is durable with it */
+    struct list link; /* strong.persists, by seq */
+    uint64_t seq;
     bool in_flight;
     struct buf rows;
+};
+
+/* The log rows that may be in the store once all writes are done: the index in each one's key, in
+ * ascending order, from at[first] to before at[end]. */
+struct strong_log_keys {
+    uint64_t *at;
+    size_t first, end, cap;
 };
 
 /* A snapshot that is being sent (strong_outgoing.c). */
@@ -163,9 +170,7 @@ struct strong {
 
     /* strong_log.c */
     uint64_t generation; /* of the hard state's slots */
-    uint64_t log_low;    /* the lowest row that may be in the store */
-    uint64_t log_high;   /* the highest */
-    uint64_t log_synced; /* durable up to here */
+    struct strong_log_keys log_keys;
     struct list persists;
     uint64_t persisted, persisted_told;
     uint64_t retry_ns; /* the disk was full; UINT64_MAX: not waiting */
@@ -256,6 +261,8 @@ void strong_load_rows(struct region *region, struct strong *strong, uint32_t par
                       const struct region_input *in);
 
 /* strong_log.c */
+/* A row with this index in its key may be in the store. It is above all that were noted. */
+void strong_log_note(struct strong *strong, uint64_t index);
 void strong_persist(struct region *region, struct strong *strong, uint64_t seq,
                     const struct consensus_write *write);
 void strong_persist_durable(struct region *region, struct strong *strong, uint64_t seq);

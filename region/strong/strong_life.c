@@ -44,6 +44,7 @@ static void free_group(struct strong *strong)
     list_remove(&strong->dirty);
     free_inputs(strong);
     strong_persists_free(strong);
+    free(strong->log_keys.at);
     strong_found_deinit(&strong->found);
     consensus_free(strong->core);
     for (int i = 0; i < STRONG_OUTGOING; i++) {

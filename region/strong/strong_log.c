@@ -1,8 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A group's PERSIST effects as rows of the store. Each is kept until it is durable, so that a full
- * disk, which voids batches, only makes it late: the same rows are written again, in order. */
+ * disk, which voids batches, only makes it late: the same rows are written again, in order.
+ *
+ * The entries of one PERSIST share a row (strong_rows.h). A trim deletes the rows that end at or
+ * below the base. A cut deletes the rows that reach it; if it falls inside a row, the same batch
+ * writes the entries before the cut as a new row.
+ *
+ *      rows [1..4] [5..9], cut from 7, new entries 7 and 8:   [1..4] [5..6] [7..8]
+ */
 
 #include "region/strong/strong_internal.h"
+
+/* A row ends with the entry that fills it. An entry counts with its numbers. */
+enum { ROW_BYTES_FULL = 64 * 1024, ENTRY_NUMBERS_BYTES = 32 };
 
 static void put_hard(struct region *region, struct strong *strong,
                      const struct consensus_hard *hard, struct buf *rows)
@@ -22,14 +32,76 @@ static void put_hard(struct region *region, struct strong *strong,
     }
 }
 
-static void delete_entries(struct region *region, struct strong *strong, uint64_t from,
-                           uint64_t upto, struct buf *rows)
+void strong_log_note(struct strong *strong, uint64_t index)
 {
-    for (uint64_t index = from; index <= upto && index >= from; index++)
-        store_batch_delete(rows,
-                           keyspace_strong_log(&region->key_scratch, strong->table->d.table.number,
-                                               strong->partition->index,
-                                               strong->table->d.strong.epoch, index));
+    struct strong_log_keys *keys = &strong->log_keys;
+    check(keys->first == keys->end || keys->at[keys->end - 1] < index);
+    if (keys->end == keys->cap && keys->first > keys->cap / 2) {
+        keys->end -= keys->first;
+        memmove(keys->at, keys->at + keys->first, keys->end * sizeof(*keys->at));
+        keys->first = 0;
+    } else if (keys->end == keys->cap) {
+        keys->cap = keys->cap ? 2 * keys->cap : 16;
+        keys->at = xrealloc(keys->at, keys->cap * sizeof(*keys->at));
+    }
+    keys->at[keys->end++] = index;
+}
+
+static struct bytes row_key(struct region *region, const struct strong *strong, uint64_t index)
+{
+    return keyspace_strong_log(&region->key_scratch, strong->table->d.table.number,
+                               strong->partition->index, strong->table->d.strong.epoch, index);
+}
+
+static void put_entries(struct region *region, struct strong *strong,
+                        const struct consensus_entry *entries, uint32_t count, struct buf *rows)
+{
+    while (count > 0) {
+        uint32_t taken = 0;
+        for (size_t bytes = 0; taken < count && bytes < ROW_BYTES_FULL; taken++)
+            bytes += ENTRY_NUMBERS_BYTES + entries[taken].payload.len;
+        uint64_t last = entries[taken - 1].index;
+        struct buf *value = &region->strong->scratch;
+        buf_reset(value);
+        strong_log_encode(entries, taken, value);
+        store_batch_put(rows, row_key(region, strong, last), buf_view(value));
+        strong_log_note(strong, last);
+        entries += taken;
+        count -= taken;
+    }
+}
+
+/* Writes the entries before `from` that a cut has left without a row. The consensus has them. */
+static void put_remainder(struct region *region, struct strong *strong, uint64_t from,
+                          struct buf *rows)
+{
+    const struct strong_log_keys *keys = &strong->log_keys;
+    uint64_t covered = consensus_status(strong->core).base;
+    if (keys->first < keys->end && keys->at[keys->end - 1] > covered)
+        covered = keys->at[keys->end - 1];
+    if (covered + 1 >= from)
+        return;
+    uint32_t count = (uint32_t)(from - covered - 1);
+    struct consensus_entry *entries = xcalloc(count, sizeof(*entries));
+    for (uint32_t i = 0; i < count; i++) {
+        bool there = consensus_entry_at(strong->core, covered + 1 + i, &entries[i]);
+        check(there);
+    }
+    put_entries(region, strong, entries, count, rows);
+    free(entries);
+}
+
+static void cut(struct region *region, struct strong *strong, uint64_t from, struct buf *rows)
+{
+    struct strong_log_keys *keys = &strong->log_keys;
+    while (keys->first < keys->end && keys->at[keys->end - 1] >= from) {
+        uint64_t index = keys->at[--keys->end];
+        bool inside = keys->first == keys->end || keys->at[keys->end - 1] + 1 < from;
+        if (!(planted(PLANT_CUT_KEEPS_ROW) && inside))
+            store_batch_delete(rows, row_key(region, strong, index));
+    }
+    if (!planted(PLANT_CUT_DROPS_ROW))
+        put_remainder(region, strong, from, rows);
 }
 
 static void put_base(struct region *region, struct strong *strong,
@@ -42,12 +114,9 @@ static void put_base(struct region *region, struct strong *strong,
                     keyspace_strong_base(&region->key_scratch, strong->table->d.table.number,
                                          strong->partition->index, strong->table->d.strong.epoch),
                     buf_view(value));
-    uint64_t upto = write->base_index < strong->log_high ? write->base_index : strong->log_high;
-    delete_entries(region, strong, strong->log_low, upto, rows);
-    if (write->base_index >= strong->log_low)
-        strong->log_low = write->base_index + 1;
-    if (strong->log_high < write->base_index)
-        strong->log_high = write->base_index;
+    struct strong_log_keys *keys = &strong->log_keys;
+    while (keys->first < keys->end && keys->at[keys->first] <= write->base_index)
+        store_batch_delete(rows, row_key(region, strong, keys->at[keys->first++]));
 }
 
 static void emit(struct region *region, struct strong *strong, struct strong_persist *persist)
@@ -71,28 +140,11 @@ void strong_persist(struct region *region, struct strong *strong, uint64_t seq,
     struct buf *rows = &persist->rows;
     if (write->hard)
         put_hard(region, strong, write->hard, rows);
-    if (write->truncate_from && write->truncate_from <= strong->log_high) {
-        delete_entries(region, strong, write->truncate_from, strong->log_high, rows);
-        strong->log_high = write->truncate_from - 1;
-        if (strong->log_synced > strong->log_high)
-            strong->log_synced = strong->log_high;
-    }
+    if (write->truncate_from)
+        cut(region, strong, write->truncate_from, rows);
     if (write->base_moved)
         put_base(region, strong, write, rows);
-    for (uint32_t i = 0; i < write->entry_count; i++) {
-        const struct consensus_entry *entry = &write->entries[i];
-        struct buf *value = &region->strong->scratch;
-        buf_reset(value);
-        strong_log_encode(entry, strong->log_synced, value);
-        store_batch_put(rows,
-                        keyspace_strong_log(&region->key_scratch, strong->table->d.table.number,
-                                            strong->partition->index, strong->table->d.strong.epoch,
-                                            entry->index),
-                        buf_view(value));
-        if (entry->index > strong->log_high)
-            strong->log_high = entry->index;
-    }
-    persist->last = strong->log_high;
+    put_entries(region, strong, write->entries, write->entry_count, rows);
     bool waits = !list_empty(&strong->persists) &&
                  !container_of(strong->persists.prev, struct strong_persist, link)->in_flight;
     list_append(&strong->persists, &persist->link);
@@ -115,8 +167,6 @@ void strong_persist_durable(struct region *region, struct strong *strong, uint64
             container_of(strong->persists.next, struct strong_persist, link);
         if (first->seq > seq)
             break;
-        if (first->last > strong->log_synced && first->last <= strong->log_high)
-            strong->log_synced = first->last;
         free_persist(first);
     }
     strong->persisted = seq;

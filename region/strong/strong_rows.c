@@ -2,10 +2,10 @@
 /* The rows of a consensus group: their codec, and the judgement of what a start finds of them.
  *
  * The judge has one question: was there ever more than I can read? It trusts what one write brings
- * with another. A log row vouches for the log below it, and for what its write knew to be durable;
- * a hard state that has seen a start came with a base; an entry came after the hard state of its
- * term; slots alternate. Whatever contradicts this has lost something, and a member that may have
- * lost something must say so: counted as whole, it could lose what two members acknowledged. */
+ * with another. A log row vouches for the log below it; a hard state that has seen a start came
+ * with a base; an entry came after the hard state of its term; slots alternate. Whatever
+ * contradicts this has lost something, and a member that may have lost something must say so:
+ * counted as whole, it could lose what two members acknowledged. */
 
 #include "region/strong/strong_rows.h"
 
@@ -17,11 +17,11 @@
 
 enum {
     ROW_FORMAT = 1,
+    LOG_FORMAT = 2,
     CHECKSUM_LEN = 4,
     ROW_KEY_MIN = 8 + 2,                                                  /* hash, terminator */
     ROW_KEY_MAX = 8 + 2 * ITEM_PARTITION_KEY_MAX + 2 + ITEM_SORT_KEY_MAX, /* every byte escaped */
-    /* Of a row without its payload: the numbers that it may have. */
-    ROW_LEN_MAX = CHECKSUM_LEN + 8 * VARINT_LEN_MAX
+    NUMBERS_LEN_MAX = 8 * VARINT_LEN_MAX /* of a row's head, or of an entry */
 };
 
 /* As frames have it (consensus_wire.c): the core's sums must not overflow. */
@@ -29,12 +29,12 @@ static const uint64_t index_max = UINT64_MAX / 4;
 
 /* ---- Codec ---- */
 
-static size_t row_begin(struct buf *to, size_t payload_len)
+static size_t row_begin(struct buf *to, uint8_t format)
 {
     size_t start = to->len;
-    buf_reserve(to, ROW_LEN_MAX + payload_len);
+    buf_reserve(to, CHECKSUM_LEN + NUMBERS_LEN_MAX);
     buf_append_be32(to, 0);
-    buf_append_u8(to, ROW_FORMAT);
+    buf_append_u8(to, format);
     return start;
 }
 
@@ -47,12 +47,17 @@ static void row_end(struct buf *to, size_t start, uint32_t before)
         at[i] = (uint8_t)(sum >> (24 - 8 * i));
 }
 
-static bool row_open(struct bytes *from, uint32_t before)
+static bool take_head(struct bytes *from, uint32_t before, uint8_t *ret_format)
 {
     uint32_t sum;
-    uint8_t format;
     return bytes_take_be32(from, &sum) && crc32c(before, *from) == sum &&
-           bytes_take_u8(from, &format) && format == ROW_FORMAT;
+           bytes_take_u8(from, ret_format);
+}
+
+static bool row_open(struct bytes *from)
+{
+    uint8_t format;
+    return take_head(from, 0, &format) && format == ROW_FORMAT;
 }
 
 static bool take_below(struct bytes *from, uint64_t max, uint64_t *ret)
@@ -63,7 +68,7 @@ static bool take_below(struct bytes *from, uint64_t max, uint64_t *ret)
 void strong_hard_encode(const struct consensus_hard *hard, uint64_t generation, struct buf *to)
 {
     check(hard->voted_for <= CONSENSUS_NOBODY);
-    size_t start = row_begin(to, 0);
+    size_t start = row_begin(to, ROW_FORMAT);
     buf_append_varint(to, generation);
     buf_append_varint(to, hard->term);
     buf_append_varint(to, hard->voted_for);
@@ -78,7 +83,7 @@ bool strong_hard_decode(struct bytes from, struct consensus_hard *ret, uint64_t 
 {
     struct consensus_hard hard = {0};
     uint64_t generation, vote, standing;
-    if (!row_open(&from, 0) || !take_below(&from, index_max, &generation) ||
+    if (!row_open(&from) || !take_below(&from, index_max, &generation) ||
         !take_below(&from, index_max, &hard.term) || !take_below(&from, CONSENSUS_NOBODY, &vote) ||
         !bytes_take_varint(&from, &hard.incarnation) || !bytes_take_varint(&from, &hard.boot) ||
         !take_below(&from, CONSENSUS_REBUILDING, &standing) ||
@@ -93,7 +98,7 @@ bool strong_hard_decode(struct bytes from, struct consensus_hard *ret, uint64_t 
 
 void strong_base_encode(uint64_t index, uint64_t term, struct buf *to)
 {
-    size_t start = row_begin(to, 0);
+    size_t start = row_begin(to, ROW_FORMAT);
     buf_append_varint(to, index);
     buf_append_varint(to, term);
     row_end(to, start, 0);
@@ -102,7 +107,7 @@ void strong_base_encode(uint64_t index, uint64_t term, struct buf *to)
 bool strong_base_decode(struct bytes from, uint64_t *ret_index, uint64_t *ret_term)
 {
     uint64_t index, term;
-    if (!row_open(&from, 0) || !take_below(&from, index_max, &index) ||
+    if (!row_open(&from) || !take_below(&from, index_max, &index) ||
         !take_below(&from, index_max, &term) || from.len)
         return false;
     *ret_index = index;
@@ -117,40 +122,66 @@ static uint32_t sum_of_index(uint64_t index)
     return crc32c(0, bytes_make(at, sizeof(at)));
 }
 
-void strong_log_encode(const struct consensus_entry *entry, uint64_t synced_upto, struct buf *to)
+void strong_log_encode(const struct consensus_entry *entries, uint32_t count, struct buf *to)
 {
-    check(entry->index > 0);
-    check(entry->origin < CONSENSUS_MEMBERS);
-    /* What the write cuts off no longer counts as durable. */
-    if (synced_upto >= entry->index)
-        synced_upto = entry->index - 1;
-    size_t start = row_begin(to, entry->payload.len);
-    buf_append_varint(to, synced_upto);
-    buf_append_varint(to, entry->term);
-    buf_append_varint(to, entry->kind);
-    buf_append_varint(to, entry->origin);
-    buf_append_varint(to, entry->incarnation);
-    buf_append_varint(to, entry->seq);
-    buf_append_bytes(to, entry->payload);
-    row_end(to, start, sum_of_index(entry->index));
+    check(count > 0);
+    check(entries[0].index > 0);
+    size_t start = row_begin(to, LOG_FORMAT);
+    buf_append_varint(to, count);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct consensus_entry *entry = &entries[i];
+        check(entry->index == entries[0].index + i);
+        check(entry->origin < CONSENSUS_MEMBERS);
+        buf_append_varint(to, entry->term);
+        buf_append_varint(to, entry->kind);
+        buf_append_varint(to, entry->origin);
+        buf_append_varint(to, entry->incarnation);
+        buf_append_varint(to, entry->seq);
+        buf_append_prefixed(to, entry->payload);
+    }
+    row_end(to, start, sum_of_index(entries[count - 1].index));
 }
 
-bool strong_log_decode(uint64_t index, struct bytes from, struct consensus_entry *ret,
-                       uint64_t *ret_synced_upto)
+bool strong_log_take(struct strong_log_row *row, struct consensus_entry *ret)
 {
-    struct consensus_entry entry = {.index = index};
-    uint64_t synced_upto, kind, origin;
-    if (index == 0 || index > index_max || !row_open(&from, sum_of_index(index)) ||
-        !take_below(&from, index - 1, &synced_upto) || !take_below(&from, index_max, &entry.term) ||
-        entry.term == 0 || !take_below(&from, CONSENSUS_WRITE, &kind) ||
-        !take_below(&from, CONSENSUS_MEMBERS - 1, &origin) ||
-        !bytes_take_varint(&from, &entry.incarnation) || !bytes_take_varint(&from, &entry.seq))
+    struct consensus_entry entry = {.index = row->next};
+    struct bytes *from = &row->rest;
+    uint64_t kind, origin;
+    if (row->next > row->last || !take_below(from, index_max, &entry.term) || entry.term == 0 ||
+        !take_below(from, CONSENSUS_WRITE, &kind) ||
+        !take_below(from, CONSENSUS_MEMBERS - 1, &origin) ||
+        !bytes_take_varint(from, &entry.incarnation) || !bytes_take_varint(from, &entry.seq) ||
+        !(row->format == LOG_FORMAT ? bytes_take_prefixed(from, &entry.payload)
+                                    : bytes_take(from, from->len, &entry.payload)))
         return false;
     entry.kind = (enum consensus_entry_kind)kind;
     entry.origin = (uint8_t)origin;
-    entry.payload = from;
+    row->next++;
     *ret = entry;
-    *ret_synced_upto = synced_upto;
+    return true;
+}
+
+bool strong_log_decode(uint64_t index, struct bytes from, struct strong_log_row *ret)
+{
+    uint8_t format;
+    uint64_t count = 1, unused;
+    if (index == 0 || index > index_max || !take_head(&from, sum_of_index(index), &format))
+        return false;
+    bool opened = format == LOG_FORMAT
+                      ? take_below(&from, index, &count) && count > 0
+                      : format == ROW_FORMAT && take_below(&from, index - 1, &unused);
+    if (!opened)
+        return false;
+    const struct strong_log_row row = {format, index - count + 1, index, from};
+    struct strong_log_row trial = row;
+    struct consensus_entry entry;
+    while (trial.next <= trial.last) {
+        if (!strong_log_take(&trial, &entry))
+            return false;
+    }
+    if (trial.rest.len > 0)
+        return false;
+    *ret = row;
     return true;
 }
 
@@ -282,17 +313,15 @@ static void found_push(struct strong_found *found, const struct consensus_entry 
 
 void strong_found_log(struct strong_found *found, uint64_t index, struct bytes value)
 {
-    struct consensus_entry entry;
-    uint64_t synced_upto;
+    struct strong_log_row row;
     check(index > found->last_index || found->last_index == 0);
     found->last_index = index;
-    if (!strong_log_decode(index, value, &entry, &synced_upto)) {
+    if (!strong_log_decode(index, value, &row)) {
         found->damaged = true;
         return;
     }
-    if (synced_upto > found->synced_upto)
-        found->synced_upto = synced_upto;
-    found_push(found, &entry);
+    for (struct consensus_entry entry; strong_log_take(&row, &entry);)
+        found_push(found, &entry);
 }
 
 /* The base came with the first start's hard state and was only ever replaced: without it, nobody
@@ -341,7 +370,6 @@ void strong_found_judge(struct strong_found *found, struct consensus_start *ret)
     ret->entries = found->entries ? found->entries + from : NULL;
     ret->entry_count = to - from;
     /* What a row vouches for is below itself, so the last one says how far the log once went. */
-    check(found->synced_upto <= found->last_index);
     uint64_t end = found->last_index;
     ret->damaged_upto = lost || found->unreadable ? UINT64_MAX : end > last ? end : 0;
     ret->hard = found->hard;

@@ -7,16 +7,23 @@
  *   hard state    crc32c be32 | format | generation | term | vote | incarnation | boot | standing
  *     (two slots)   | recover_upto
  *   log base      crc32c be32 | format | index | term
- *   log entry     crc32c be32 | format | synced_upto | term | kind | origin | incarnation | seq
- *     (at its index)  | payload
+ *   log row       crc32c be32 | format 2 | count | entries, each: term | kind | origin
+ *                   | incarnation | seq | payload, length-prefixed
+ *     of 0.1.0    crc32c be32 | format 1 | an index below its own | term | kind | origin
+ *                   | incarnation | seq | payload
  *   payload       format | kind | key, length-prefixed | item, or the dissolver
  *
  * The slots are written in turn, each with the next generation, the first with 0 or 1; the higher
- * counts. `synced_upto` is how far the log was durable before the write that this row came with: a
- * row that is missing at or below the largest one found, or before any other row, is damage; beyond
- * that the log just ends. A row that is there and unreadable is damage wherever it is: the store's
- * batches are all or none, so no crash tears a row, and this one may have been acknowledged.
- * Numbers are varints but where a width is given. */
+ * counts. Numbers are varints but where a width is given.
+ *
+ * A log row holds entries that follow each other, and its key has the index of the last. So the key
+ * tells how far the log went, even if the value is unreadable. Rows do not overlap, but the first
+ * may begin at or below the base. Rows of release 0.1.0 hold one entry each; they are read, and may
+ * lie among the others.
+ *
+ * A row that is missing before another row is damage; behind the last row the log just ends. An
+ * unreadable row is damage wherever it is: the store's batches are all or none, so no crash tears a
+ * row, and this one may have been acknowledged. */
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -30,12 +37,17 @@ void strong_hard_encode(const struct consensus_hard *hard, uint64_t generation, 
 bool strong_hard_decode(struct bytes from, struct consensus_hard *ret, uint64_t *ret_generation);
 void strong_base_encode(uint64_t index, uint64_t term, struct buf *to);
 bool strong_base_decode(struct bytes from, uint64_t *ret_index, uint64_t *ret_term);
-/* The index is in the row's key, and goes into the checksum. synced_upto is taken as less than it:
- * what the write cuts off does not count. */
-void strong_log_encode(const struct consensus_entry *entry, uint64_t synced_upto, struct buf *to);
-/* Views into from. */
-bool strong_log_decode(uint64_t index, struct bytes from, struct consensus_entry *ret,
-                       uint64_t *ret_synced_upto);
+/* At least one entry. The last one's index is in the row's key, and goes into the checksum. */
+void strong_log_encode(const struct consensus_entry *entries, uint32_t count, struct buf *to);
+struct strong_log_row { /* the entries that have not been taken */
+    uint8_t format;
+    uint64_t next, last;
+    struct bytes rest;
+};
+/* index: of the row's key. False unless all its entries can be read. Views into from. */
+bool strong_log_decode(uint64_t index, struct bytes from, struct strong_log_row *ret);
+/* False: none is left. */
+bool strong_log_take(struct strong_log_row *row, struct consensus_entry *ret);
 
 enum strong_payload_kind { STRONG_PUT = 1, STRONG_DELETE, STRONG_SEAL };
 struct strong_payload {
@@ -60,7 +72,7 @@ struct strong_found {
     uint64_t base_index, base_term;
     struct consensus_entry *entries; /* payloads copied; owned */
     uint32_t entry_count, entry_cap;
-    uint64_t synced_upto, log_bytes;
+    uint64_t log_bytes;
     uint64_t last_index; /* of any log row, readable or not */
     bool damaged;        /* a row was unreadable */
     bool unreadable;     /* a range could not be read: nobody knows what was in it */

@@ -94,6 +94,17 @@ static void configure(struct region *region, const struct strong *strong,
         ret->kinds[i] = i == setup->witness ? CONSENSUS_WITNESS : CONSENSUS_DATA;
 }
 
+/* Rows that nobody saw may lie behind an unreadable range. The first write deletes them unseen. Any
+ * that it misses show as damage at the next start, which is no worse. */
+static void note_unseen(struct strong *strong, uint64_t base)
+{
+    uint64_t seen = strong->found.last_index ? strong->found.last_index : base;
+    uint64_t applied = strong->partition->meta.applied_index;
+    uint64_t last = (seen > applied ? seen : applied) + UNSEEN_ROWS;
+    for (uint64_t index = seen + 1; index <= last; index++)
+        strong_log_note(strong, index);
+}
+
 static void begin(struct region *region, struct strong *strong)
 {
     struct strong_found *found = &strong->found;
@@ -118,16 +129,8 @@ static void begin(struct region *region, struct strong *strong)
         strong->stable_told = strong->stable;
     }
     strong->generation = found->generation;
-    if (strong->log_low == 0)
-        strong->log_low = start.base_index + 1;
-    if (found->unreadable) {
-        /* Rows that nobody saw may lie behind: these are overwritten, or deleted unseen. Any that
-         * are missed show as a hole at the next start, which is damage again, and no worse. */
-        uint64_t last =
-            found->last_index > meta->applied_index ? found->last_index : meta->applied_index;
-        strong->log_high = last + UNSEEN_ROWS;
-    }
-    strong->log_synced = start.base_index + start.entry_count;
+    if (found->unreadable)
+        note_unseen(strong, start.base_index);
     struct consensus_config config;
     configure(region, strong, &config);
     strong->core = consensus_new(&config);
@@ -145,9 +148,7 @@ static void take_log(struct region *region, struct strong *strong, const struct 
         bool ours = keyspace_strong_index(in->rows->at[i].key, &index);
         check(ours);
         strong_found_log(&strong->found, index, in->rows->at[i].value);
-        if (strong->log_low == 0)
-            strong->log_low = index;
-        strong->log_high = index;
+        strong_log_note(strong, index);
     }
     if (in->rows->more) {
         strong->loading++;

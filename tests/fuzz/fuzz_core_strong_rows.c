@@ -30,11 +30,29 @@ static void again(const struct buf *written, struct bytes row)
     check(bytes_equal(buf_view(written), row));
 }
 
+/* A row of release 0.1.0 is not written back: it becomes one of today with the same entry. */
+static void use_log_row(struct bytes row)
+{
+    enum { INDEX = 9 };
+    cleanup(buf_deinit) struct buf to = {0};
+    struct strong_log_row opened, reopened;
+    struct consensus_entry entries[INDEX + 1];
+    uint32_t count = 0;
+    if (!strong_log_decode(INDEX, row, &opened))
+        return;
+    while (strong_log_take(&opened, &entries[count]))
+        count++;
+    check(count > 0 && entries[count - 1].index == INDEX);
+    strong_log_encode(entries, count, &to);
+    check(strong_log_decode(INDEX, buf_view(&to), &reopened));
+    if (reopened.format == opened.format)
+        again(&to, row);
+}
+
 static void use_row(uint8_t kind, struct bytes row)
 {
     cleanup(buf_deinit) struct buf to = {0};
     struct consensus_hard hard;
-    struct consensus_entry entry;
     struct strong_payload payload;
     uint64_t one, two;
     switch (kind) {
@@ -51,10 +69,7 @@ static void use_row(uint8_t kind, struct bytes row)
         }
         return;
     case 2:
-        if (strong_log_decode(9, row, &entry, &one)) {
-            strong_log_encode(&entry, one, &to);
-            again(&to, row);
-        }
+        use_log_row(row);
         return;
     default:
         if (strong_payload_decode(row, &payload)) {

@@ -2,9 +2,25 @@
 #ifndef TESTS_STRONG_ROWS_H
 #define TESTS_STRONG_ROWS_H
 
-/* Whether what a group keeps is the same. For cmocka programs, after their includes. */
+/* Whether what a group keeps is the same, and a log row as release 0.1.0 wrote it. For cmocka
+ * programs, after their includes. */
 
+#include "conflict/base/crc32c.h"
 #include "witness/consensus.h"
+
+static inline void released_log_encode(const struct consensus_entry *entry, struct buf *to)
+{
+    const uint64_t numbers[] = {1 /* the format */, entry->index - 1,   entry->term, entry->kind,
+                                entry->origin,      entry->incarnation, entry->seq};
+    struct buf summed = {0};
+    buf_append_be64(&summed, entry->index);
+    for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
+        buf_append_varint(&summed, numbers[i]);
+    buf_append_bytes(&summed, entry->payload);
+    buf_append_be32(to, crc32c(0, buf_view(&summed)));
+    buf_append(to, summed.at + sizeof(entry->index), summed.len - sizeof(entry->index));
+    buf_deinit(&summed);
+}
 
 static inline void assert_hard_equal(const struct consensus_hard *a, const struct consensus_hard *b)
 {

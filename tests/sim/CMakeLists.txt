@@ -181,6 +181,7 @@ endmacro()
 caught_by_hand(core_format format-late)
 caught_by_hand(core_disk_loss orphans-kept source-lost deleted-returns)
 caught_by_hand(core_strong_snapshot install-at-once)
+caught_by_hand(core_strong_log cut-drops-row cut-keeps-row)
 
 set(bugs_verdicts door-repeats row-dropped untold-promised tail-stale number-claimed tables-by-name deletion-hides)
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A start over the rows of a consensus group, damaged in every way: it gives what is right, and
  * says so when something that was durable is gone. Whatever the judge says, a member starts from
- * it. */
+ * it. The file passes 500 lines because the cases and their random twin share one disk. */
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -21,7 +21,8 @@ enum { ROWS_MAX = 64 };
 
 /* A group's rows, and what they once were. */
 struct disk {
-    struct buf slots[2], base, rows[ROWS_MAX + 1]; /* by index; empty: not there */
+    struct buf slots[2], base, rows[ROWS_MAX + 1]; /* by last index; empty: not there */
+    uint64_t firsts[ROWS_MAX + 1];                 /* of the row that an entry is in */
     struct consensus_entry entries[ROWS_MAX + 1];
     uint64_t base_index, base_term, last;
     struct consensus_hard hard;
@@ -47,23 +48,32 @@ static void disk_base(struct disk *disk, uint64_t index, uint64_t term)
     strong_base_encode(index, term, &disk->base);
 }
 
-/* One write: entries from `from` on, what was there before goes. */
+/* One write: entries from `from` on, in one row or in rows of release 0.1.0. What was there before
+ * goes, and a row that the cut falls into is written anew. */
 static void disk_append(struct disk *disk, uint64_t from, uint32_t count, uint64_t term,
-                        uint64_t synced)
+                        bool released)
 {
     for (uint64_t i = from; i <= disk->last; i++)
         buf_reset(&disk->rows[i]);
-    for (uint64_t i = from; i < from + count; i++) {
-        check(i <= ROWS_MAX);
+    if (from - 1 > disk->base_index && !disk->rows[from - 1].len) {
+        uint64_t first = disk->firsts[from - 1];
+        strong_log_encode(&disk->entries[first], (uint32_t)(from - first), &disk->rows[from - 1]);
+    }
+    disk->last = from + count - 1;
+    check(disk->last <= ROWS_MAX);
+    for (uint64_t i = from; i <= disk->last; i++) {
         disk->entries[i] = (struct consensus_entry){.index = i,
                                                     .term = term,
                                                     .kind = CONSENSUS_WRITE,
                                                     .origin = (uint8_t)(i % 3),
                                                     .seq = i,
                                                     .payload = bytes_literal("payload")};
-        strong_log_encode(&disk->entries[i], synced, &disk->rows[i]);
+        disk->firsts[i] = released ? i : from;
+        if (released)
+            released_log_encode(&disk->entries[i], &disk->rows[i]);
     }
-    disk->last = from + count - 1;
+    if (!released)
+        strong_log_encode(&disk->entries[from], count, &disk->rows[disk->last]);
 }
 
 static void disk_deinit(struct disk *disk)
@@ -131,17 +141,22 @@ static enum consensus_standing start_member(const struct consensus_start *start)
     return standing;
 }
 
-/* Base 10, entries 11 to 16; what was written up to 14 is known to have become durable. */
-static void disk_sample(struct disk *disk)
+/* Base 10, and entries 11 to 16: in a row each, or in three rows of two. */
+static void disk_sample_of(struct disk *disk, bool released)
 {
     *disk = (struct disk){.hard = {.term = 3, .voted_for = 1, .incarnation = 1, .boot = 1}};
     disk_hard(disk);
     disk->hard.boot++;
     disk_hard(disk);
     disk_base(disk, 10, 2);
-    disk_append(disk, 11, 2, 2, 10);
-    disk_append(disk, 13, 2, 3, 12);
-    disk_append(disk, 15, 2, 3, 14);
+    disk_append(disk, 11, 2, 2, released);
+    disk_append(disk, 13, 2, 3, released);
+    disk_append(disk, 15, 2, 3, released);
+}
+
+static void disk_sample(struct disk *disk)
+{
+    disk_sample_of(disk, true);
 }
 
 static void expect(const struct disk *disk, bool found, uint64_t last, uint64_t damaged_upto)
@@ -212,11 +227,11 @@ static void a_torn_tail_is_no_damage(void **state)
     expect(&disk, true, 14, 0);
     disk_deinit(&disk);
 
-    /* A write that cut the log knew of more than was left. */
+    /* After a write that cut the log. */
     disk_sample(&disk);
     disk.hard.term = 4;
     disk_hard(&disk);
-    disk_append(&disk, 13, 2, 4, 16);
+    disk_append(&disk, 13, 2, 4, true);
     expect(&disk, true, 14, 0);
     buf_reset(&disk.rows[13]);
     buf_reset(&disk.rows[14]);
@@ -255,6 +270,42 @@ static void an_unreadable_row_is_damage_wherever_it_is(void **state)
         expect(&disk, true, at - 1, 16);
         disk_deinit(&disk);
     }
+}
+
+static void a_row_of_several_entries_is_lost_whole(void **state)
+{
+    (void)state;
+    for (uint64_t at = 12; at <= 16; at += 2) {
+        struct disk disk;
+        disk_sample_of(&disk, false);
+        flip(&disk.rows[at], 8 * disk.rows[at].len - 1); /* in its last entry */
+        expect(&disk, true, at - 2, 16);
+        buf_reset(&disk.rows[at]);
+        expect(&disk, true, at - 2, at == 16 ? 0 : 16); /* without the last, the tail is torn */
+        disk_deinit(&disk);
+    }
+}
+
+static void the_base_may_lie_inside_a_row(void **state)
+{
+    (void)state;
+    struct disk disk;
+    disk_sample_of(&disk, false);
+    disk_base(&disk, 13, 3);
+    expect(&disk, true, 16, 0);
+    flip(&disk.rows[14], 57);
+    expect(&disk, true, 13, 16);
+    disk_deinit(&disk);
+}
+
+static void rows_that_overlap_are_damage(void **state)
+{
+    (void)state;
+    struct disk disk;
+    disk_sample_of(&disk, false);
+    strong_log_encode(&disk.entries[14], 2, &disk.rows[15]);
+    expect(&disk, true, 14, 16);
+    disk_deinit(&disk);
 }
 
 static void a_lost_base_is_damage_without_an_end(void **state)
@@ -299,7 +350,7 @@ static void a_hard_state_that_may_be_older_is_not_found(void **state)
     disk_deinit(&disk);
 
     disk_sample(&disk);
-    disk_append(&disk, 17, 1, 4, 16); /* a term that the hard state does not know */
+    disk_append(&disk, 17, 1, 4, false); /* a term that the hard state does not know */
     expect(&disk, false, 17, 0);
     buf_reset(&disk.rows[12]);
     expect(&disk, false, 11, 17);
@@ -313,7 +364,7 @@ static void terms_never_fall(void **state)
     disk_sample(&disk);
     disk.entries[16].term = 2;
     buf_reset(&disk.rows[16]);
-    strong_log_encode(&disk.entries[16], 14, &disk.rows[16]);
+    strong_log_encode(&disk.entries[16], 1, &disk.rows[16]);
     expect(&disk, true, 15, 16);
     disk_deinit(&disk);
 }
@@ -338,7 +389,7 @@ static void an_unreadable_range_hides_the_end(void **state)
 
 /* ---- A random twin ---- */
 
-/* Writes as a member does: entries, cuts, trims, terms, each with how far the log was durable. */
+/* Writes as a member does: entries, cuts, trims and terms, in rows of both formats. */
 static void disk_draw(struct disk *disk, struct rng *rng)
 {
     *disk = (struct disk){.hard = {.term = 1, .voted_for = CONSENSUS_NOBODY, .incarnation = 1}};
@@ -346,7 +397,7 @@ static void disk_draw(struct disk *disk, struct rng *rng)
     disk->hard.boot = 1;
     disk_hard(disk);
     disk_base(disk, 0, 0);
-    uint64_t writes = rng_below(rng, 12), durable = 0;
+    uint64_t writes = rng_below(rng, 12);
     for (uint64_t i = 0; i < writes; i++) {
         if (rng_one_in(rng, 3)) {
             disk->hard.term++;
@@ -359,10 +410,8 @@ static void disk_draw(struct disk *disk, struct rng *rng)
         uint64_t from = disk->last + 1;
         if (rng_one_in(rng, 4) && disk->last > disk->base_index)
             from = rng_between(rng, disk->base_index + 1, disk->last);
-        if (durable >= from)
-            durable = from - 1;
-        disk_append(disk, from, 1 + (uint32_t)rng_below(rng, 4), disk->hard.term, durable);
-        durable = rng_between(rng, durable, disk->last);
+        uint32_t count = 1 + (uint32_t)rng_below(rng, 4);
+        disk_append(disk, from, count, disk->hard.term, rng_one_in(rng, 3));
     }
 }
 
@@ -393,13 +442,8 @@ static struct damage disk_damage(struct disk *disk, struct rng *rng)
     for (uint64_t i = 1; i <= disk->last; i++)
         damage.row[i] = damage_row(&disk->rows[i], rng, of);
     for (uint64_t i = 1; i <= disk->last; i++) {
-        struct consensus_entry entry;
-        uint64_t synced;
         if (disk->rows[i].len)
             damage.must_see = i;
-        if (strong_log_decode(i, buf_view(&disk->rows[i]), &entry, &synced) &&
-            synced > damage.must_see)
-            damage.must_see = synced;
     }
     return damage;
 }
@@ -410,7 +454,9 @@ static uint64_t first_lost(const struct disk *disk, const struct damage *damage)
     uint64_t i = disk->base_index + 1;
     while (i <= disk->last && !damage->row[i])
         i++;
-    return i;
+    if (i > disk->last)
+        return i;
+    return disk->firsts[i] > disk->base_index ? disk->firsts[i] : disk->base_index + 1;
 }
 
 static void nothing_that_was_durable_is_silently_missing(void **state)
@@ -457,6 +503,9 @@ int main(void)
         cmocka_unit_test(a_torn_tail_is_no_damage),
         cmocka_unit_test(a_hole_is_damage),
         cmocka_unit_test(an_unreadable_row_is_damage_wherever_it_is),
+        cmocka_unit_test(a_row_of_several_entries_is_lost_whole),
+        cmocka_unit_test(the_base_may_lie_inside_a_row),
+        cmocka_unit_test(rows_that_overlap_are_damage),
         cmocka_unit_test(a_lost_base_is_damage_without_an_end),
         cmocka_unit_test(a_hard_state_that_may_be_older_is_not_found),
         cmocka_unit_test(terms_never_fall),

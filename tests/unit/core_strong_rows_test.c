@@ -70,31 +70,36 @@ static void rows_come_back(void **state)
         static const char text[] = "any bytes at all";
         struct consensus_entry back,
             entry = draw_entry(&rng, bytes_make(text, rng_below(&rng, sizeof(text))));
-        uint64_t synced = draw(&rng, UINT64_MAX), synced_back;
+        struct strong_log_row opened;
         buf_reset(&row);
-        strong_log_encode(&entry, synced, &row);
-        assert_true(strong_log_decode(entry.index, buf_view(&row), &back, &synced_back));
+        if (rng_one_in(&rng, 2))
+            released_log_encode(&entry, &row);
+        else
+            strong_log_encode(&entry, 1, &row);
+        assert_true(strong_log_decode(entry.index, buf_view(&row), &opened));
+        assert_true(strong_log_take(&opened, &back));
         assert_entry_equal(&entry, &back);
-        assert_int_equal(synced_back, synced < entry.index ? synced : entry.index - 1);
+        assert_false(strong_log_take(&opened, &back));
         /* Moved to another key, it is not that row. */
-        assert_false(strong_log_decode(entry.index ^ 1, buf_view(&row), &back, &synced_back));
+        assert_false(strong_log_decode(entry.index ^ 1, buf_view(&row), &opened));
     }
 }
 
-enum row_kind { ROW_HARD, ROW_BASE, ROW_LOG };
+enum row_kind { ROW_HARD, ROW_BASE, ROW_RELEASED_LOG, ROW_LOG };
 
 static bool decodes(enum row_kind kind, struct bytes row)
 {
     struct consensus_hard hard;
-    struct consensus_entry entry;
+    struct strong_log_row opened;
     uint64_t one, two;
     switch (kind) {
     case ROW_HARD:
         return strong_hard_decode(row, &hard, &one);
     case ROW_BASE:
         return strong_base_decode(row, &one, &two);
+    case ROW_RELEASED_LOG:
     case ROW_LOG:
-        return strong_log_decode(77, row, &entry, &one);
+        return strong_log_decode(77, row, &opened);
     }
     return true;
 }
@@ -116,14 +121,17 @@ static void no_truncation_and_no_flipped_bit_passes(void **state)
                                           .incarnation = 1700000000123,
                                           .seq = 1ull << 40,
                                           .payload = bytes_literal("payload")};
+    const struct consensus_entry entries[] = {{.index = 76, .term = 4}, entry};
     for (enum row_kind kind = ROW_HARD; kind <= ROW_LOG; kind++) {
         buf_reset(&row);
         if (kind == ROW_HARD)
             strong_hard_encode(&hard, 1000, &row);
         else if (kind == ROW_BASE)
             strong_base_encode(99999, 300, &row);
+        else if (kind == ROW_RELEASED_LOG)
+            released_log_encode(&entry, &row);
         else
-            strong_log_encode(&entry, 76, &row);
+            strong_log_encode(entries, 2, &row);
         assert_true(decodes(kind, buf_view(&row)));
         for (size_t len = 0; len < row.len; len++)
             assert_false(decodes(kind, bytes_make(row.at, len)));

@@ -14,8 +14,14 @@ enum { HISTORY_FORMAT = 1 };
 static void compare_ends(struct bytes a, struct bytes b, size_t *ret_front, size_t *ret_back)
 {
     size_t shorter = a.len < b.len ? a.len : b.len, front = 0, back = 0;
+    enum { WORD = 8 }; /* a memcmp of so many is one comparison */
+    while (front + WORD <= shorter && memcmp(a.at + front, b.at + front, WORD) == 0)
+        front += WORD;
     while (front < shorter && a.at[front] == b.at[front])
         front++;
+    while (back + WORD <= shorter - front &&
+           memcmp(a.at + a.len - back - WORD, b.at + b.len - back - WORD, WORD) == 0)
+        back += WORD;
     while (back < shorter - front && a.at[a.len - back - 1] == b.at[b.len - back - 1])
         back++;
     *ret_front = front;

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* An x86-64 processor with SSE 4.2 has an instruction for this checksum. Elsewhere eight tables
- * take eight bytes a step ("slicing by 8"). The tables are a constant, computed on first use. */
+/* An x86-64 processor with SSE 4.2 has an instruction for this checksum, and so do most 64-bit Arm
+ * processors. Elsewhere eight tables take eight bytes a step ("slicing by 8"). The tables are a
+ * constant, computed on first use. */
 
 #include "conflict/base/crc32c.h"
 
 #include <stdbool.h>
 #include <string.h>
+#ifdef __AARCH64EL__
+#include <sys/auxv.h>
+#endif
 
 static uint32_t table[8][256];
 static bool table_ready;
@@ -62,12 +66,29 @@ __attribute__((target("sse4.2"))) static uint32_t by_instruction(uint32_t crc, s
         crc = __builtin_ia32_crc32qi(crc, run.at[i]);
     return ~crc;
 }
+#elif defined(__AARCH64EL__)
+/* In assembly, as gcc and clang name the extension and its built-in functions differently. */
+static uint32_t by_instruction(uint32_t crc, struct bytes run)
+{
+    uint64_t word;
+    crc = ~crc;
+    for (; run.len >= sizeof(word); run.at += sizeof(word), run.len -= sizeof(word)) {
+        memcpy(&word, run.at, sizeof(word));
+        __asm__ volatile(".arch_extension crc\ncrc32cx %w0, %w0, %x1" : "+r"(crc) : "r"(word));
+    }
+    for (size_t i = 0; i < run.len; i++)
+        __asm__ volatile(".arch_extension crc\ncrc32cb %w0, %w0, %w1" : "+r"(crc) : "r"(run.at[i]));
+    return ~crc;
+}
 #endif
 
 uint32_t crc32c(uint32_t crc, struct bytes run)
 {
 #ifdef __x86_64__
     if (__builtin_cpu_supports("sse4.2"))
+        return by_instruction(crc, run);
+#elif defined(__AARCH64EL__)
+    if (getauxval(AT_HWCAP) & HWCAP_CRC32)
         return by_instruction(crc, run);
 #endif
     return crc32c_by_tables(crc, run);

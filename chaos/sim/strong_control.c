@@ -68,11 +68,12 @@ static void ask(struct strong_run *run)
 
 void strong_control_event(struct strong_run *run)
 {
-    if (!run->control_busy) {
-        arena_reset(&run->control_arena);
-        ask(run);
-    }
-    if (!run->control_busy)
+    if (run->control_busy)
+        return;
+    uint64_t token = run->control_token;
+    arena_reset(&run->control_arena);
+    ask(run);
+    if (run->control_token == token) /* else the answer brings the next event */
         strong_control_later(run, 100 * ms);
 }
 

@@ -133,9 +133,10 @@ class Sim(ToolTest):
 
 
 class Planted(ToolTest):
-    def check_planted(self, world, bug):
+    def check_planted(self, world, bug, first=1):
         svg = self.path("bug.svg")
-        done = run("--mode", world, "--plant", bug, "--seeds", "3000", "--diagram", svg, "--json", tool=PLANTED)
+        done = run("--mode", world, "--plant", bug, "--first", str(first), "--seeds", "3000", "--diagram", svg,
+                   "--json", tool=PLANTED)
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         (found,) = json.loads(done.stdout)
         failure = found["failures"][0]
@@ -152,7 +153,7 @@ class Planted(ToolTest):
         self.assertLess(failure["operations"], 5)
 
     def test_a_planted_bug_that_needs_few(self):
-        failure = self.check_planted("consensus", "read-own-term")
+        failure = self.check_planted("consensus", "read-own-term", first=5)
         self.assertLessEqual(len(failure["faults"]), 4)
 
     def test_a_planted_bug_in_whole_regions(self):

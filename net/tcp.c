@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* See tcp.h. The usual write is one uv_try_write of the whole buffer, with no request and no
- * allocation; only when the kernel takes less does the rest become a uv_write, during which new
- * output gathers again. */
+/* See tcp.h. The usual write is one send of the whole buffer, with no request and no allocation.
+ * Only when the kernel takes less does the rest become a uv_write, during which new output gathers
+ * again. libuv tells when there is input, and recv takes it. libuv itself would call read and
+ * write, which pass through the kernel's file layer and cost a small request 3 % more. */
 
 #include "net/tcp.h"
 
@@ -12,6 +13,17 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+
+/* Of one socket in a round, so that a fast sender cannot starve the others. */
+enum { READS_MAX = 32 };
+
+/* -1 without a socket, which every system call refuses. */
+static int descriptor_of(const struct tcp *tcp)
+{
+    int descriptor = -1;
+    (void)uv_fileno((const uv_handle_t *)&tcp->handle, &descriptor);
+    return descriptor;
+}
 
 static void handle_closed(uv_handle_t *handle)
 {
@@ -25,10 +37,9 @@ static void handle_closed(uv_handle_t *handle)
  * reset of those bytes is left as the socket's error. */
 static bool has_pending_reset(const struct tcp *tcp)
 {
-    int fd, error;
+    int error;
     socklen_t len = sizeof(error);
-    return uv_fileno((const uv_handle_t *)&tcp->handle, &fd) == 0 &&
-           getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len) == 0 &&
+    return getsockopt(descriptor_of(tcp), SOL_SOCKET, SO_ERROR, &error, &len) == 0 &&
            (error == EPIPE || error == ECONNRESET);
 }
 
@@ -86,12 +97,11 @@ static bool write_rest(struct tcp *tcp, size_t sent)
 /* Offers out to the kernel; false when the connection broke. */
 static bool write_out(struct tcp *tcp)
 {
-    uv_buf_t run = uv_buf_init((char *)tcp->out.at, (unsigned)tcp->out.len);
-    int sent = uv_try_write((uv_stream_t *)&tcp->handle, &run, 1);
-    if (sent == UV_EAGAIN)
+    ssize_t sent = send(descriptor_of(tcp), tcp->out.at, tcp->out.len, MSG_NOSIGNAL);
+    if (sent < 0 && (errno == EAGAIN || errno == EINTR || errno == ENOBUFS))
         sent = 0;
     if (sent < 0) {
-        fail(tcp, sent);
+        fail(tcp, uv_translate_sys_error(errno));
         return false;
     }
     if ((size_t)sent < tcp->out.len)
@@ -156,28 +166,45 @@ void tcp_connect(struct tcp *tcp, const struct sockaddr *address)
         fail(tcp, status);
 }
 
-static void give_space(uv_handle_t *handle, size_t suggested, uv_buf_t *run)
+/* Without a buffer libuv reads nothing, and calls on_readable with UV_ENOBUFS. */
+static void give_no_space(uv_handle_t *handle, size_t suggested, uv_buf_t *run)
 {
+    (void)handle;
     (void)suggested;
-    struct tcp *tcp = container_of(handle, struct tcp, handle);
-    size_t len = 0;
-    uint8_t *at = tcp->owner->space(tcp, &len);
-    *run = uv_buf_init((char *)at, (unsigned)len);
+    *run = (uv_buf_t){0};
 }
 
-static void read_done(uv_stream_t *stream, ssize_t len, const uv_buf_t *run)
+/* True if the owner's space was filled, so that more input may wait. */
+static bool receive(struct tcp *tcp)
+{
+    size_t room = 0;
+    uint8_t *at = tcp->owner->space(tcp, &room);
+    check(room > 0);
+    ssize_t len = recv(descriptor_of(tcp), at, room, 0);
+    if (len > 0) {
+        tcp->owner->received(tcp, (size_t)len);
+        return (size_t)len == room;
+    }
+    int status = len == 0 ? UV_EOF : uv_translate_sys_error(errno);
+    if (status == UV_EAGAIN || status == UV_EINTR)
+        return false;
+    tcp_read(tcp, false);
+    if (status == UV_EOF)
+        tcp->owner->ended(tcp);
+    else
+        fail(tcp, status);
+    return false;
+}
+
+static void on_readable(uv_stream_t *stream, ssize_t status, const uv_buf_t *run)
 {
     (void)run;
     struct tcp *tcp = container_of(stream, struct tcp, handle);
-    loop_refresh_time(tcp->loop);
-    if (len == UV_EOF) {
-        tcp->reading = false;
-        uv_read_stop(stream);
-        tcp->owner->ended(tcp);
-    } else if (len < 0) {
-        fail(tcp, (int)len);
-    } else if (len > 0) {
-        tcp->owner->received(tcp, (size_t)len);
+    check(status == UV_ENOBUFS);
+    for (int reads = 0; reads < READS_MAX && tcp->reading && !tcp->closing; reads++) {
+        loop_refresh_time(tcp->loop);
+        if (!receive(tcp))
+            return;
     }
 }
 
@@ -196,7 +223,7 @@ void tcp_read(struct tcp *tcp, bool on)
         uv_read_stop((uv_stream_t *)&tcp->handle);
         return;
     }
-    int status = uv_read_start((uv_stream_t *)&tcp->handle, give_space, read_done);
+    int status = uv_read_start((uv_stream_t *)&tcp->handle, give_no_space, on_readable);
     if (status < 0)
         fail(tcp, status);
 }

@@ -40,6 +40,7 @@ pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 pkg_check_modules(CYAML REQUIRED IMPORTED_TARGET libcyaml)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
+pkg_check_modules(DEFLATE REQUIRED IMPORTED_TARGET libdeflate)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(SSL REQUIRED IMPORTED_TARGET openssl)
 find_library(HTTP_PARSER http_parser REQUIRED)
@@ -101,7 +102,8 @@ tm_library(witness DIRS witness PROTO witness/consensus.proto LINKS conflict Pkg
 set(region_rooms item expr store iam table op monitor data strong control core) # bottom up
 list(TRANSFORM region_rooms PREPEND region/)
 tm_library(region_core DIRS ${region_rooms} PROTO region/table/control.proto LINKS replicator witness m)
-tm_library(region_api DIRS region/api region/cloudwatch LINKS region_core PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::SSL m)
+tm_library(region_api DIRS region/api region/cloudwatch
+           LINKS region_core PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::DEFLATE PkgConfig::SSL m)
 tm_library(region_format DIRS region/format LINKS region_api PkgConfig::ZSTD ${CSV})
 set(leveldb_sources region/process/store_leveldb.c region/process/directories.c)
 tm_library(region_leveldb FILES ${leveldb_sources} LINKS region_core ${LEVELDB} pthread)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The last step of an answer: compression, checksum, request id. */
 
+#include <libdeflate.h>
 #include <strings.h>
 #include <zlib.h>
 
@@ -157,9 +158,9 @@ void api_finish(enum api_error error, struct bytes accept_encoding, uint64_t id_
         }
     }
     write_request_id(id_high, id_low, ret->request_id);
-    uLong crc = crc32_z(0, body->at, body->len);
+    uint32_t crc = libdeflate_crc32(0, body->at, body->len);
     char digits[DECIMAL_LEN_MAX];
-    size_t len = decimal_encode(digits, crc & 0xffffffffUL);
+    size_t len = decimal_encode(digits, crc);
     check(len < sizeof(ret->crc32));
     memcpy(ret->crc32, digits, len);
     ret->crc32[len] = 0;

@@ -12,6 +12,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/span.h"
 
 enum { HEAD_BYTES_KEPT = 16384 };
 
@@ -97,30 +98,17 @@ bool http_lower_name(uint8_t *at, size_t len)
     return len > 0;
 }
 
-static bool is_value_byte(uint8_t byte)
+size_t http_printable_end(struct bytes text, size_t from)
 {
-    return (byte >= 0x20 && byte != 0x7f) || byte == '\t';
+    return span_end(text, from, (struct span_set){' ', 0xff, {0x7f, 0x7f}});
 }
 
 bool http_is_value(struct bytes value)
 {
-    const uint64_t ones = 0x0101010101010101u, highs = 0x8080808080808080u;
-    size_t i = 0;
-    for (; i + 8 <= value.len; i += 8) {
-        /* Eight at a time: a high bit is set where a byte is below 0x20 or is 0x7f, and perhaps
-         * above such a byte, so what shows here is looked at again, one by one. */
-        uint64_t word, deleted;
-        memcpy(&word, value.at + i, 8);
-        deleted = word ^ (ones * 0x7f);
-        if ((((word - ones * 0x20) & ~word) | ((deleted - ones) & ~deleted)) & highs)
-            for (size_t at = i; at < i + 8; at++)
-                if (!is_value_byte(value.at[at]))
-                    return false;
-    }
-    for (; i < value.len; i++)
-        if (!is_value_byte(value.at[i]))
-            return false;
-    return true;
+    size_t end = http_printable_end(value, 0);
+    while (end < value.len && value.at[end] == '\t')
+        end = http_printable_end(value, end + 1);
+    return end == value.len;
 }
 
 struct bytes http_trim(struct bytes value)

@@ -34,6 +34,8 @@ struct bytes head_find(const struct http_header *headers, uint32_t count, const 
 extern const uint8_t http_token[256];
 /* Lower-cases a name in place; false when it is none. */
 bool http_lower_name(uint8_t *at, size_t len);
+/* The index of the first control character from `from` on; text.len if there is none. */
+size_t http_printable_end(struct bytes text, size_t from);
 /* No control characters but tabs. http_parser as Debian builds it is not strict about them. */
 bool http_is_value(struct bytes value);
 struct bytes http_trim(struct bytes value);

@@ -22,12 +22,12 @@
 
 #include "region/api/json.h"
 
-#include <endian.h>
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/span.h"
 #include "region/api/json_names.h"
 
 enum {
@@ -82,40 +82,15 @@ static void scan_begin(struct scan *scan, struct bytes text)
     buf_reset(&scan->form);
 }
 
-/* How many of eight bytes come before the first that ends a string or is not to be lifted with it.
- * These are the classic tests for a byte below, or equal to, a constant: they may borrow, but only
- * from a byte that has met them, and so never say so too early. */
-static size_t plain_of_eight(const uint8_t *at)
-{
-    const uint64_t ones = UINT64_C(0x0101010101010101), tops = ones << 7;
-    uint64_t eight;
-    memcpy(&eight, at, sizeof(eight));
-    eight = le64toh(eight);
-    uint64_t quote = eight ^ (ones * '"'), backslash = eight ^ (ones * '\\');
-    uint64_t found = (eight | (eight - ones * ' ') | (quote - ones) | (backslash - ones)) & tops;
-    return found ? (size_t)__builtin_ctzll(found) / 8 : 8;
-}
-
 /* The index of the quote that ends the string whose text begins at `from`; the text's length if
  * there is none. */
 static size_t string_end(struct bytes text, size_t from, bool *ret_plain)
 {
-    bool plain = true;
-    size_t i = from;
-    while (i < text.len) {
-        if (i + 8 <= text.len) {
-            size_t skip = plain_of_eight(text.at + i);
-            i += skip;
-            if (skip == 8)
-                continue;
-        }
-        uint8_t c = text.at[i];
-        if (c == '"')
-            break;
-        plain = plain && c >= ' ' && c < 0x80 && c != '\\';
-        i += c == '\\' ? 2 : 1;
-    }
-    *ret_plain = plain;
+    const struct span_set liftable = {' ', 0x7f, {'"', '\\'}}, unescaped = {0, 0xff, {'"', '\\'}};
+    size_t i = span_end(text, from, liftable);
+    *ret_plain = i == text.len || text.at[i] == '"';
+    while (i < text.len && text.at[i] != '"')
+        i = span_end(text, i + (text.at[i] == '\\' ? 2 : 1), unescaped);
     return i < text.len ? i : text.len;
 }
 

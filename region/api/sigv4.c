@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "conflict/base/hex.h"
+#include "conflict/base/span.h"
 #include "conflict/region_id.h"
 #include "region/api/api.h"
 
@@ -66,9 +67,8 @@ static void split_credential(struct sigv4 *to)
     if (rest.len == 0)
         return;
     for (size_t i = 0; i <= rest.len; i++) {
+        i = span_end(rest, i, (struct span_set){0, 0xff, {'/', '%'}});
         uint8_t c = i < rest.len ? rest.at[i] : '/';
-        if (c != '/' && c != '%')
-            continue;
         bool escaped = c == '%' && i + 3 <= rest.len && rest.at[i + 1] == '2' &&
                        (rest.at[i + 2] == 'F' || rest.at[i + 2] == 'f');
         if (c == '%' && !escaped)

@@ -7,23 +7,10 @@
 #include <string.h>
 
 #include "conflict/base/check.h"
+#include "conflict/base/span.h"
 #include "region/item/number.h"
 
 static const char hex[] = "0123456789abcdef";
-
-/* Whether one of eight bytes must be escaped: a control, a quote or a backslash. Each term leaves
- * the high bit of a byte set when that byte, being ASCII, is below 0x20, or equals the character
- * (Mycroft's zero-byte test, which may also flag the byte above a match: such a run only goes the
- * slow way). */
-static bool has_escape(uint64_t eight)
-{
-    const uint64_t ones = 0x0101010101010101u;
-    const uint64_t high = 0x8080808080808080u;
-    uint64_t quote = eight ^ (ones * '"');
-    uint64_t backslash = eight ^ (ones * '\\');
-    uint64_t flags = (eight - ones * 0x20) | (quote - ones) | (backslash - ones);
-    return (flags & ~eight & high) != 0;
-}
 
 static uint8_t *escape(uint8_t *to, uint8_t byte)
 {
@@ -41,18 +28,6 @@ static uint8_t *escape(uint8_t *to, uint8_t byte)
     return to + 5;
 }
 
-/* How many bytes from `from` on go as they are. */
-static size_t plain_len(struct bytes text, size_t from)
-{
-    size_t i = from;
-    uint64_t eight;
-    while (i + 8 <= text.len && (memcpy(&eight, text.at + i, 8), !has_escape(eight)))
-        i += 8;
-    while (i < text.len && text.at[i] >= 0x20 && text.at[i] != '"' && text.at[i] != '\\')
-        i++;
-    return i - from;
-}
-
 void json_write_string(struct buf *to, struct bytes text)
 {
     enum { ESCAPED_MAX = 6 };
@@ -61,7 +36,7 @@ void json_write_string(struct buf *to, struct bytes text)
     *at = '"';
     to->len++;
     for (;;) {
-        size_t len = plain_len(text, i);
+        size_t len = span_end(text, i, (struct span_set){' ', 0xff, {'"', '\\'}}) - i;
         at = buf_reserve(to, len + ESCAPED_MAX);
         if (len)
             memcpy(at, text.at + i, len);

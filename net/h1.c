@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* From bytes to requests. The parser's callbacks only note where things lie; all decisions are made
- * in head_complete and message_complete. Pointers into the block are moved along when the block has
- * to grow, which is the only copy a request ever sees. The answers are in h1_answer.c. */
+ * in h1_head_complete and message_complete. Pointers into the block are moved along when the block
+ * has to grow, which is the only copy a request ever sees. The answers are in h1_answer.c. */
 
 #include "net/h1_internal.h"
 
@@ -10,18 +10,6 @@
 #include "conflict/base/check.h"
 
 enum { BLOCK_ROOM_MIN = 2048, BODY_AHEAD_BYTES = 262144 };
-
-static int fail(struct h1 *h1, int status)
-{
-    if (!h1->refuse_status)
-        h1->refuse_status = status;
-    return -1;
-}
-
-static size_t offset_of(const struct h1 *h1, const void *at)
-{
-    return (size_t)((const uint8_t *)at - h1->block->at);
-}
 
 static int message_began(struct http_parser *parser)
 {
@@ -38,178 +26,6 @@ static int message_began(struct http_parser *parser)
     return 0;
 }
 
-static int url_piece(struct http_parser *parser, const char *at, size_t len)
-{
-    struct h1 *h1 = parser->data;
-    struct bytes *path = &h1->receiving->request.path;
-    if (path->len == 0) {
-        path->at = (const uint8_t *)at;
-        h1->start = offset_of(h1, at);
-    }
-    path->len += len;
-    return 0;
-}
-
-/* The header that ends here is whole: its name becomes lower case, in place. */
-static bool seal_name(struct h1 *h1, struct http_header *header)
-{
-    return http_lower_name(h1->block->at + offset_of(h1, header->name.at), header->name.len);
-}
-
-static int name_piece(struct http_parser *parser, const char *at, size_t len)
-{
-    struct h1 *h1 = parser->data;
-    struct exchange *exchange = h1->receiving;
-    if (exchange->head_done)
-        return 0; /* trailers: allowed, and of no use to us */
-    struct head *head = &exchange->head;
-    if (h1->in_value) {
-        if (head->count == HTTP_HEADERS_MAX)
-            return fail(h1, 431);
-        h1->in_value = false;
-        head_push(head)->name.at = (const uint8_t *)at;
-    }
-    head->at[head->count - 1].name.len += len;
-    return 0;
-}
-
-/* Between a name and its value stand a colon and blanks; a line end there, or inside the value, is
- * the folding that RFC 9112 section 5.2 tells servers to refuse. */
-static bool is_unfolded(const struct http_header *header, const uint8_t *value)
-{
-    for (const uint8_t *at = header->name.at + header->name.len; at < value; at++)
-        if (*at != ':' && *at != ' ' && *at != '\t')
-            return false;
-    return true;
-}
-
-static int value_piece(struct http_parser *parser, const char *text, size_t len)
-{
-    struct h1 *h1 = parser->data;
-    struct exchange *exchange = h1->receiving;
-    if (exchange->head_done)
-        return 0;
-    const uint8_t *at = (const uint8_t *)text;
-    struct http_header *header = &exchange->head.at[exchange->head.count - 1];
-    if (!h1->in_value) {
-        h1->in_value = true;
-        if (!seal_name(h1, header))
-            return fail(h1, 400);
-    }
-    if (header->value.len == 0) {
-        if (len && !is_unfolded(header, at))
-            return fail(h1, 400);
-        header->value.at = at;
-    } else if (len && at != header->value.at + header->value.len) {
-        return fail(h1, 400);
-    }
-    header->value.len += len;
-    return 0;
-}
-
-/* "http://host/path" and "*" are legal too; the handler sees a path. */
-static bool settle_path(struct exchange *exchange)
-{
-    struct http_request *request = &exchange->request;
-    if (request->path.len == 0)
-        return false;
-    if (request->path.at[0] == '/' || bytes_is(request->path, "*") ||
-        bytes_is(request->method, "CONNECT"))
-        return true;
-    struct http_parser_url url;
-    http_parser_url_init(&url);
-    if (request->path.len > UINT16_MAX ||
-        http_parser_parse_url((const char *)request->path.at, request->path.len, 0, &url) != 0)
-        return false;
-    if (!(url.field_set & 1u << UF_HOST))
-        return false;
-    struct bytes whole = request->path;
-    uint32_t host_at = url.field_data[UF_HOST].off;
-    uint32_t host_end = host_at + url.field_data[UF_HOST].len;
-    if (url.field_set & 1u << UF_PORT)
-        host_end = url.field_data[UF_PORT].off + url.field_data[UF_PORT].len;
-    request->host = bytes_make(whole.at + host_at, host_end - host_at);
-    if (url.field_set & 1u << UF_PATH)
-        request->path = bytes_make(whole.at + url.field_data[UF_PATH].off,
-                                   whole.len - url.field_data[UF_PATH].off);
-    else
-        request->path = bytes_literal("/");
-    return true;
-}
-
-/* The headers that decide how the message is read. Returns 0 or the status to refuse with. */
-static int settle_headers(struct h1 *h1, struct exchange *exchange)
-{
-    uint32_t host_count = 0;
-    struct head *head = &exchange->head;
-    struct bytes host = BYTES_NONE;
-    for (uint32_t i = 0; i < head->count; i++) {
-        struct http_header *header = &head->at[i];
-        if (!http_is_value(header->value))
-            return 400;
-        header->value = http_trim(header->value);
-        if (header->name.len == 4 && memcmp(header->name.at, "host", 4) == 0) {
-            host = header->value;
-            host_count++;
-        } else if (header->name.len == 6 && memcmp(header->name.at, "expect", 6) == 0) {
-            if (!http_equal_nocase(header->value, "100-continue"))
-                return 417;
-            exchange->wants_continue = !exchange->is_http10;
-        } else if (header->name.len == 17 &&
-                   memcmp(header->name.at, "transfer-encoding", 17) == 0) {
-            /* HTTP/1.0 knows no chunks: a proxy between may have read another length. */
-            if (exchange->is_http10)
-                return 400;
-            if (!http_equal_nocase(header->value, "chunked"))
-                return 501;
-        }
-    }
-    if (host_count > 1 || (host_count == 0 && !exchange->is_http10))
-        return 400;
-    if (exchange->request.host.len == 0)
-        exchange->request.host = host;
-    if (!(h1->parser.flags & F_CHUNKED) && h1->parser.content_length != UINT64_MAX &&
-        h1->parser.content_length > h1->host->limits->body_bytes_max)
-        return 413;
-    return 0;
-}
-
-static int head_complete(struct http_parser *parser)
-{
-    struct h1 *h1 = parser->data;
-    struct exchange *exchange = h1->receiving;
-    if (exchange->head_done)
-        return 0;
-    exchange->head_done = true;
-    parser->upgrade = 0; /* an offer (h2c, websocket) that we decline by answering as usual */
-    if (parser->http_major != 1)
-        return fail(h1, 505);
-    exchange->is_http10 = parser->http_minor == 0;
-    const char *method = http_method_str((enum http_method)parser->method);
-    exchange->request.method = bytes_text(method);
-    exchange->is_head = parser->method == HTTP_HEAD;
-    exchange->keep_alive = http_should_keep_alive(parser) && parser->method != HTTP_CONNECT;
-    if (exchange->head.count) {
-        const struct http_header *last = &exchange->head.at[exchange->head.count - 1];
-        if (!h1->in_value)
-            return fail(h1, 400);
-        const uint8_t *end =
-            last->value.len ? last->value.at + last->value.len : last->name.at + last->name.len;
-        if (offset_of(h1, end) - h1->start > h1->host->limits->head_bytes_max)
-            return fail(h1, 431);
-    }
-    if (!settle_path(exchange))
-        return fail(h1, 400);
-    int status = settle_headers(h1, exchange);
-    if (status)
-        return fail(h1, status);
-    if (!(parser->flags & F_CHUNKED) &&
-        (parser->content_length == 0 || parser->content_length == UINT64_MAX))
-        exchange->wants_continue = false;
-    h1_continue(h1);
-    return 0;
-}
-
 /* Pieces of a chunked body are moved together over the chunk lines between them. */
 static int body_piece(struct http_parser *parser, const char *at, size_t len)
 {
@@ -218,14 +34,14 @@ static int body_piece(struct http_parser *parser, const char *at, size_t len)
     exchange->wants_continue = false;
     if (!exchange->body_begun) {
         exchange->body_begun = true;
-        exchange->body_at = exchange->body_end = offset_of(h1, at);
+        exchange->body_at = exchange->body_end = h1_offset(h1, at);
     }
     uint8_t *to = h1->block->at + exchange->body_end;
     if (to != (const uint8_t *)at)
         memmove(to, at, len);
     exchange->body_end += len;
     if (exchange->body_end - exchange->body_at > h1->host->limits->body_bytes_max)
-        return fail(h1, 413);
+        return h1_fail(h1, 413);
     return 0;
 }
 
@@ -244,7 +60,7 @@ static int message_complete(struct http_parser *parser)
     exchange->block = block_ref(h1->block);
     int status = exchange_body_status(exchange_decode_body(exchange));
     if (status)
-        return fail(h1, status);
+        return h1_fail(h1, status);
     h1->receiving = NULL;
     lifecycle_move(&exchange->life, EXCHANGE_HANDED);
     if (!exchange->keep_alive || h1->host->draining)
@@ -259,10 +75,10 @@ static int message_complete(struct http_parser *parser)
 
 static const struct http_parser_settings callbacks = {
     .on_message_begin = message_began,
-    .on_url = url_piece,
-    .on_header_field = name_piece,
-    .on_header_value = value_piece,
-    .on_headers_complete = head_complete,
+    .on_url = h1_url_piece,
+    .on_header_field = h1_name_piece,
+    .on_header_value = h1_value_piece,
+    .on_headers_complete = h1_head_complete,
     .on_body = body_piece,
     .on_message_complete = message_complete,
 };
@@ -379,25 +195,36 @@ static void tidy_block(struct h1 *h1)
         h1->parsed = 0;
 }
 
+/* Lets the parser read the rest of the block, until it fails or a request stops it. */
+static enum http_errno run_parser(struct h1 *h1)
+{
+    const struct block *block = h1->block;
+    enum http_errno error;
+    do {
+        h1->skip = 0;
+        h1->parsed += http_parser_execute(
+            &h1->parser, &callbacks, (const char *)block->at + h1->parsed, block->len - h1->parsed);
+        h1->parsed += h1->skip;
+        error = HTTP_PARSER_ERRNO(&h1->parser);
+        if (error == HPE_PAUSED)
+            http_parser_pause(&h1->parser, 0);
+    } while (h1->skip > 0);
+    return error == HPE_PAUSED ? HPE_OK : error;
+}
+
 static void parse(struct h1 *h1)
 {
     if (h1->deaf || h1->paused || h1->broken)
         return;
     struct block *block = h1->block;
-    size_t len = block->len - h1->parsed;
-    if (len == 0) { /* to the parser that would mean the end of input */
+    if (h1->parsed == block->len) { /* to the parser that would mean the end of input */
         tidy_block(h1);
         return;
     }
-    size_t done =
-        http_parser_execute(&h1->parser, &callbacks, (const char *)block->at + h1->parsed, len);
-    enum http_errno error = HTTP_PARSER_ERRNO(&h1->parser);
-    h1->parsed += done;
+    enum http_errno error = run_parser(h1);
     if (h1->broken)
         return;
-    if (error == HPE_PAUSED) {
-        http_parser_pause(&h1->parser, 0);
-    } else if (error != HPE_OK) {
+    if (error != HPE_OK) {
         h1_refuse(h1, h1->refuse_status ? h1->refuse_status : status_of_parser_error(error));
         return;
     }

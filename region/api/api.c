@@ -203,7 +203,8 @@ static bool parse_body(struct op *op, const struct api_config *config, struct by
     if (!json)
         return fail_silently(op, API_SERIALIZATION);
     const struct api_operation *operation = api_operation(op->kind);
-    const char *problem = shape_check_types(operation->request, json, op->arena);
+    const char *problem =
+        shape_check_form(operation->request, json, json_form_note(config->json), op->arena);
     if (problem)
         return op_fail(op, API_SERIALIZATION, "%s", problem);
     problem = constraints_check(op->kind, json, op->arena);

@@ -59,11 +59,13 @@ struct form {
     json_t *tree;   /* NULL: none is kept */
     json_t **texts; /* its empty values */
     uint32_t text_count;
+    const void *note;
 };
 
 struct json_reader {
     struct scan scan; /* for its memory */
     struct form forms[FORMS_KEPT];
+    struct form *filled; /* by the last read; NULL if that was parsed */
 };
 
 static void scan_deinit(struct scan *scan)
@@ -210,6 +212,7 @@ static void form_forget(struct form *form)
     json_release(&form->tree);
     buf_deinit(&form->text);
     free(steal(&form->texts));
+    form->note = NULL;
 }
 
 static void form_keep(struct form *form, uint64_t hash, struct bytes text, const struct scan *scan,
@@ -239,8 +242,10 @@ static json_t *parse_or_fill(struct json_reader *reader, struct scan *scan, stru
 {
     uint64_t hash = XXH3_64bits(text.at, text.len);
     struct form *form = &reader->forms[hash % FORMS_KEPT];
-    if (form->tree && form->hash == hash && bytes_equal(buf_view(&form->text), text))
+    if (form->tree && form->hash == hash && bytes_equal(buf_view(&form->text), text)) {
+        reader->filled = form;
         return form_fill(form, scan);
+    }
     json_t *json = parse(scan, text);
     if (json && form->seen == hash)
         form_keep(form, hash, text, scan, json);
@@ -306,12 +311,18 @@ json_t *json_read(struct json_reader *reader, struct bytes text)
         return read_with(NULL, &scan);
     }
     struct scan *scan = &reader->scan;
+    reader->filled = NULL;
     scan_begin(scan, text);
     json_t *json = read_with(reader, scan);
     if (scan->form.cap > SCRATCH_KEPT_MAX ||
         scan->lifted_cap > SCRATCH_KEPT_MAX / sizeof(*scan->lifted))
         scan_deinit(scan);
     return json;
+}
+
+const void **json_form_note(struct json_reader *reader)
+{
+    return reader && reader->filled ? &reader->filled->note : NULL;
 }
 
 struct json_reader *json_reader_new(void)

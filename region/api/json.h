@@ -26,6 +26,10 @@ struct json_reader *json_reader_free(struct json_reader *reader);
  * released, and not be changed, before the reader is used again. The reader may be NULL. */
 json_t *json_read(struct json_reader *reader, struct bytes text);
 void json_release(json_t **json);
+/* A place for what the caller has found out about the form of the text that was read last. Texts of
+ * one form differ in their string values only. The place holds NULL at first. NULL if the reader
+ * does not remember the form. */
+const void **json_form_note(struct json_reader *reader);
 /* Appends an object or an array in its compact form; nothing for NULL. */
 void json_append(const json_t *json, struct buf *to);
 

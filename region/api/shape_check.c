@@ -19,6 +19,7 @@ enum place { PLACE_MEMBER, PLACE_ELEMENT };
 struct walk {
     struct arena *arena;
     const char *problem;
+    bool read_text; /* so another body of the same form may fail */
 };
 
 static bool fail(struct walk *walk, const char *before, const char *name, const char *after)
@@ -84,6 +85,7 @@ static bool check_blob(struct walk *walk, const json_t *json)
     if (!json_is_string(json))
         return fail_with(walk, "only base-64-encoded strings are convertible to bytes");
     struct bytes text = json_text(json);
+    walk->read_text = true;
     if (text.len % 4 != 0) {
         char length[24];
         snprintf(length, sizeof(length), "%zu", text.len);
@@ -218,12 +220,24 @@ static bool check_value(struct walk *walk, const struct shape *shape, const json
     unreachable();
 }
 
-const char *shape_check_types(const struct shape *shape, const json_t *body, struct arena *arena)
+const char *shape_check_form(const struct shape *shape, const json_t *body, const void **note,
+                             struct arena *arena)
 {
     struct walk walk = {.arena = arena};
+    if (note && *note == shape)
+        return NULL;
     if (json_is_array(body))
         return "Start of list found where not expected";
     if (!json_is_object(body))
         return "Unexpected token received from parser";
-    return check_struct(&walk, shape, body, PLACE_MEMBER) ? NULL : walk.problem;
+    if (!check_struct(&walk, shape, body, PLACE_MEMBER))
+        return walk.problem;
+    if (note && !walk.read_text)
+        *note = shape;
+    return NULL;
+}
+
+const char *shape_check_types(const struct shape *shape, const json_t *body, struct arena *arena)
+{
+    return shape_check_form(shape, body, NULL, arena);
 }

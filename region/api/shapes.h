@@ -75,6 +75,9 @@ size_t shape_text_length(struct bytes text);
 
 /* NULL when all is well, else the message, in the arena. */
 const char *shape_check_types(const struct shape *shape, const json_t *body, struct arena *arena);
+/* The same, but a form that has passed is not walked again. `note` is from json_form_note. */
+const char *shape_check_form(const struct shape *shape, const json_t *body, const void **note,
+                             struct arena *arena);
 
 /* The constraints on all members, in the order of the table, or on one, if it is there. Faults that
  * are told the newer way (violations.h) are only lengths and values out of bounds. */

@@ -139,28 +139,9 @@ void buf_grow(struct buf *buf, size_t len)
     buf->cap = cap;
 }
 
-void buf_append(struct buf *buf, const void *at, size_t len)
-{
-    if (len == 0)
-        return;
-    memcpy(buf_reserve(buf, len), at, len);
-    buf->len += len;
-}
-
 void buf_append_bytes(struct buf *buf, struct bytes from)
 {
     buf_append(buf, from.at, from.len);
-}
-
-void buf_append_text(struct buf *buf, const char *text)
-{
-    buf_append(buf, text, strlen(text));
-}
-
-void buf_append_u8(struct buf *buf, uint8_t value)
-{
-    *buf_reserve(buf, 1) = value;
-    buf->len++;
 }
 
 void buf_append_be16(struct buf *buf, uint16_t value)
@@ -250,17 +231,15 @@ size_t decimal_encode(char *to, uint64_t value)
     static const char pairs[] = TENS("0") TENS("1") TENS("2") TENS("3") TENS("4") TENS("5")
         TENS("6") TENS("7") TENS("8") TENS("9");
 #undef TENS
-    if (value < 10) {
-        *to = (char)('0' + value);
-        return 1;
-    }
-    char digits[DECIMAL_LEN_MAX], *end = digits + sizeof(digits), *at = end;
-    for (; value > 0; value /= 100) {
+    size_t len = 1;
+    for (uint64_t power = 10; len < DECIMAL_LEN_MAX && value >= power; power *= 10)
+        len++;
+    char *at = to + len;
+    for (; value >= 10; value /= 100) {
         at -= 2;
         memcpy(at, pairs + 2 * (value % 100), 2);
     }
-    at += *at == '0';
-    size_t len = (size_t)(end - at);
-    memcpy(to, at, len);
+    if (at > to)
+        *to = (char)('0' + value);
     return len;
 }

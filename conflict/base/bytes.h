@@ -6,6 +6,7 @@
  * of a borrowed run and say whether there was enough: they never read past the end, so a decoder
  * built of them needs no length checks of its own. */
 
+#include <endian.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -77,10 +78,24 @@ static inline uint8_t *buf_reserve(struct buf *buf, size_t len)
         buf_grow(buf, len);
     return buf->at + buf->len;
 }
-void buf_append(struct buf *buf, const void *at, size_t len);
+/* These are inline so that a length known to the compiler needs no call of strlen or memcpy. */
+static inline void buf_append(struct buf *buf, const void *at, size_t len)
+{
+    if (len == 0)
+        return;
+    memcpy(buf_reserve(buf, len), at, len);
+    buf->len += len;
+}
+static inline void buf_append_text(struct buf *buf, const char *text)
+{
+    buf_append(buf, text, strlen(text));
+}
+static inline void buf_append_u8(struct buf *buf, uint8_t value)
+{
+    *buf_reserve(buf, 1) = value;
+    buf->len++;
+}
 void buf_append_bytes(struct buf *buf, struct bytes from);
-void buf_append_text(struct buf *buf, const char *text);
-void buf_append_u8(struct buf *buf, uint8_t value);
 void buf_append_be16(struct buf *buf, uint16_t value);
 void buf_append_be32(struct buf *buf, uint32_t value);
 void buf_append_be64(struct buf *buf, uint64_t value);
@@ -112,15 +127,14 @@ bool decimal_decode(struct bytes text, size_t digits_max, uint64_t *ret);
 
 static inline void be64_encode(uint8_t *to, uint64_t value)
 {
-    for (int i = 0; i < 8; i++)
-        to[i] = (uint8_t)(value >> (56 - 8 * i));
+    value = htobe64(value);
+    memcpy(to, &value, sizeof(value));
 }
 static inline uint64_t be64_decode(const uint8_t *from)
 {
-    uint64_t value = 0;
-    for (int i = 0; i < 8; i++)
-        value = value << 8 | from[i];
-    return value;
+    uint64_t value;
+    memcpy(&value, from, sizeof(value));
+    return be64toh(value);
 }
 
 #endif

@@ -38,12 +38,14 @@ static const char *printable(struct arena *arena, struct bytes text)
     return copy;
 }
 
-static bool type_is(struct bytes content_type, const char *type)
+static inline bool type_is(struct bytes content_type, const char *type)
 {
     size_t len = strlen(type);
-    if (content_type.len < len || strncasecmp((const char *)content_type.at, type, len) != 0)
+    if (content_type.len < len ||
+        (content_type.len > len && content_type.at[len] != ';' && content_type.at[len] != ' '))
         return false;
-    return content_type.len == len || content_type.at[len] == ';' || content_type.at[len] == ' ';
+    return memcmp(content_type.at, type, len) == 0 ||
+           strncasecmp((const char *)content_type.at, type, len) == 0;
 }
 
 static bool has_json_type(const struct api_request *request)

@@ -158,22 +158,26 @@ struct bytes sigv4_region(struct bytes authorization, struct bytes path)
     return sigv4_read(authorization, path, &signature) ? signature.region : BYTES_NONE;
 }
 
+/* The tail is in lower case and ends in a letter, which tells most tails apart. */
 static bool ends_with(struct bytes text, struct bytes tail)
 {
-    return text.len >= tail.len && strncasecmp((const char *)text.at + text.len - tail.len,
-                                               (const char *)tail.at, tail.len) == 0;
+    return text.len >= tail.len && (text.at[text.len - 1] | 0x20) == tail.at[tail.len - 1] &&
+           strncasecmp((const char *)text.at + text.len - tail.len, (const char *)tail.at,
+                       tail.len) == 0;
 }
 
 struct bytes host_region(struct bytes host)
 {
-#define TAILS(enumerator, name, domain, dual_stack) "." domain, "." dual_stack,
-    static const char *const tails[] = {REGION_PARTITION_MAP(TAILS) ".localhost"};
+#define TAIL(domain) {(const uint8_t *)"." domain, sizeof(domain)},
+#define TAILS(enumerator, name, domain, dual_stack) TAIL(domain) TAIL(dual_stack)
+    static const struct bytes tails[] = {REGION_PARTITION_MAP(TAILS) TAIL("localhost")};
 #undef TAILS
+#undef TAIL
     const uint8_t *colon = host.len > 0 ? memchr(host.at, ':', host.len) : NULL;
     if (colon)
         host.len = (size_t)(colon - host.at);
     for (size_t i = 0; i < sizeof(tails) / sizeof(*tails); i++) {
-        struct bytes tail = bytes_text(tails[i]);
+        struct bytes tail = tails[i];
         if (!ends_with(host, tail))
             continue;
         /* What is left is [service label.]REGION: the last label. */

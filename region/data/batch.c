@@ -111,7 +111,7 @@ static void recycle(struct region *region, struct batch *batch)
         batch_free(batch);
         return;
     }
-    list_append(&region->spare_batches, &batch->link);
+    list_append(region->spare_batches.next, &batch->link); /* in front: it is in the cache */
     region->spare_count++;
 }
 

@@ -84,7 +84,7 @@ static void request_recycle(struct serve *serve, struct request *request)
     arena_reset(&request->arena);
     request->exchange = NULL;
     request->op = NULL;
-    list_append(&serve->spares, &request->link);
+    list_append(serve->spares.next, &request->link); /* in front: its memory is in the cache */
     serve->spare_count++;
 }
 

@@ -31,4 +31,9 @@ void region_step(struct region *region, const struct region_input *in, struct re
 /* mono_ns by which a REGION_TIMEOUT is due; UINT64_MAX for never. */
 uint64_t region_deadline(const struct region *region);
 
+enum { REGION_PREFETCH_MAX = 32 };
+/* A hint: these requests are stepped soon. Their items are brought into the processor's cache side
+ * by side, where each step would wait for memory alone. No later effect depends on the hint. */
+void region_prefetch(struct region *region, const struct op *const *ops, uint32_t count);
+
 #endif

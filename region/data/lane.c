@@ -23,6 +23,7 @@
 #include "region/item/item.h"
 
 enum { BASE_SPARE_BYTES = 256, CHANCES_MAX = 16 };
+enum { CACHE_LINE_BYTES = 64, PREFETCH_KEY_BYTES = 48, PREFETCH_BASE_BYTES_MAX = 512 };
 
 /* What a kept lane counts for. */
 static size_t lane_bytes(const struct lane *lane)
@@ -47,15 +48,68 @@ static bool may_keep(const struct lane *lane)
 }
 
 /* Leaves the lane's key in key_scratch. */
-static struct lane *find(struct region *region, const struct table_state *table, struct bytes key)
+unsigned lane_hash(struct region *region, const struct table_state *table, struct bytes key)
 {
     struct buf *scratch = &region->key_scratch;
     buf_reset(scratch);
     buf_append_be32(scratch, table->d.table.number);
     buf_append_bytes(scratch, key);
+    unsigned hash;
+    HASH_VALUE(scratch->at, scratch->len, hash);
+    return hash;
+}
+
+/* Leaves the lane's key in key_scratch. */
+static struct lane *find(struct region *region, const struct table_state *table, struct bytes key)
+{
+    unsigned hash = lane_hash(region, table, key);
+    const struct buf *scratch = &region->key_scratch;
     struct lane *lane;
-    HASH_FIND(hh, region->lanes, scratch->at, (unsigned)scratch->len, lane);
+    HASH_FIND_BYHASHVALUE(hh, region->lanes, scratch->at, (unsigned)scratch->len, hash, lane);
     return lane;
+}
+
+/* A prefetch never faults, so the range may pass the end of an object. */
+static inline __attribute__((always_inline)) void prefetch(const void *at, size_t len)
+{
+    uintptr_t end = (uintptr_t)at + len;
+    for (uintptr_t line = (uintptr_t)at & -(uintptr_t)CACHE_LINE_BYTES; line < end;
+         line += CACHE_LINE_BYTES)
+        __builtin_prefetch((const void *)line);
+}
+
+/* A lookup waits for memory at the bucket, at each lane of the bucket's chain, and at the base.
+ * Each pass here takes all lookups one step further, so that their waits overlap. */
+void lanes_prefetch(const struct region *region, const unsigned *hashes, uint32_t count)
+{
+    const UT_hash_handle *at[LANES_PREFETCH_MAX];
+    check(count <= LANES_PREFETCH_MAX);
+    if (!region->lanes)
+        return;
+    const UT_hash_table *index = region->lanes->hh.tbl;
+    for (uint32_t i = 0; i < count; i++) {
+        unsigned bucket;
+        HASH_TO_BKT(hashes[i], index->num_buckets, bucket);
+        at[i] = index->buckets[bucket].hh_head;
+    }
+    for (bool more = true; more;) {
+        for (uint32_t i = 0; i < count; i++) {
+            if (at[i])
+                prefetch(at[i], sizeof(struct lane) + PREFETCH_KEY_BYTES);
+        }
+        more = false;
+        for (uint32_t i = 0; i < count; i++) {
+            if (at[i] && at[i]->hashv == hashes[i]) {
+                const struct buf *base = &container_of(at[i], struct lane, hh)->base;
+                prefetch(base->at,
+                         base->len < PREFETCH_BASE_BYTES_MAX ? base->len : PREFETCH_BASE_BYTES_MAX);
+                at[i] = NULL;
+            } else if (at[i]) {
+                at[i] = at[i]->hh_next;
+                more = true;
+            }
+        }
+    }
 }
 
 /* Its key is in key_scratch. */

@@ -66,6 +66,10 @@ struct lane_weight lane_weigh(struct bytes body);
 /* What the store holds for a key, if that can be told without asking it. */
 bool lane_durable(struct region *region, const struct table_state *table, struct bytes key,
                   struct bytes *ret_body);
+unsigned lane_hash(struct region *region, const struct table_state *table, struct bytes key);
+enum { LANES_PREFETCH_MAX = 32 };
+/* Loads the lanes with these hashes, and their bases, into the processor's cache. */
+void lanes_prefetch(const struct region *region, const unsigned *hashes, uint32_t count);
 /* Frees the lanes of a table whose rows are written directly. A busy lane is freed as soon as
  * nobody needs it. */
 void lanes_forget(struct region *region, const struct table_state *table);

@@ -42,6 +42,7 @@ struct driver {
     uint32_t held_cap, held_count;
     struct queued_input *inputs;
     uint32_t inputs_cap, inputs_first, input_count;
+    uint32_t prefetched; /* inputs at the front that prefetch() has seen */
     struct queued_read *reads;
     uint32_t reads_cap, reads_first, read_count;
 };
@@ -234,8 +235,25 @@ static size_t step_read(struct driver *driver)
     return bytes;
 }
 
+/* Tells the core of the next requests. A request alone has no other to share its wait with. */
+static void prefetch(struct driver *driver)
+{
+    const struct op *ops[REGION_PREFETCH_MAX];
+    uint32_t count = 0;
+    while (driver->prefetched < driver->input_count && count < REGION_PREFETCH_MAX) {
+        uint32_t slot = (driver->inputs_first + driver->prefetched++) & (driver->inputs_cap - 1);
+        if (driver->inputs[slot].in.kind == REGION_REQUEST)
+            ops[count++] = driver->inputs[slot].in.op;
+    }
+    if (count > 1)
+        region_prefetch(driver->core, ops, count);
+}
+
 static void step_input(struct driver *driver)
 {
+    if (driver->prefetched == 0)
+        prefetch(driver);
+    driver->prefetched--;
     struct queued_input queued = driver->inputs[driver->inputs_first];
     driver->inputs_first = (driver->inputs_first + 1) & (driver->inputs_cap - 1);
     driver->input_count--;

@@ -289,13 +289,12 @@ static void step_input(struct driver *driver)
     free(queued.owned);
 }
 
-/* Without fsync, handing a group to the storage thread costs more than writing it. So a group is
- * held until a round brings no input, for at most ROUNDS_HELD_MAX rounds. With fsync, a group grows
- * by itself while the one before it is written. */
+/* A group costs two thread switches and a write, and often an fsync, however small it is. So a
+ * group is held until a round brings no input, for at most ROUNDS_HELD_MAX rounds. The loop does
+ * not block meanwhile. */
 static void flush(struct driver *driver, bool busy)
 {
-    if (busy && !driver->config.sync && driver->rounds_held < ROUNDS_HELD_MAX &&
-        storage_can_flush(driver->storage)) {
+    if (busy && driver->rounds_held < ROUNDS_HELD_MAX && storage_can_flush(driver->storage)) {
         driver->rounds_held++;
         return;
     }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* HTTP/1.1 without sockets: each input is fed whole, byte by byte and cut at random, and must give
- * the same requests and the same answers. */
+ * the same requests and the same answers.
+ *
+ * The file passes 500 lines because all its cases share that way of feeding. */
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -134,6 +136,24 @@ static void test_refusals(void **state)
     EXPECT("GET / HTTP/1.1\r\nHost: a\r\nExpect: miracles\r\n\r\n", "refused 417\n");
     EXPECT("\x16\x03\x01\x02\x01", "refused 400\n");
     EXPECT("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 17000000\r\n\r\n", "refused 413\n");
+}
+
+#define LONG "0123456789 abcdefghij"
+#define GET "GET / HTTP/1.1\r\nHost: a\r\n"
+
+/* The parser does not see the inside of a long value, unless it acts on that header. */
+static void test_long_values(void **state)
+{
+    (void)state;
+    EXPECT(GET "X-A:  " LONG "  \r\nX-B:" LONG "\t" LONG "\n\r\n",
+           "GET / a x-a=" LONG " x-b=" LONG "\t" LONG " []\n");
+    EXPECT(GET "X-A: " LONG "\r\n " LONG "\r\n\r\n", "refused 400\n");
+    EXPECT(GET "X-A: " LONG "\001" LONG "\r\n\r\n", "refused 400\n");
+    EXPECT(GET "X-A: " LONG "\rContent-Length: 1\r\n\r\nx", "refused 400\n");
+    EXPECT(GET "Content-Length : 000000000000000001\r\n\r\nx", "refused 400\n");
+    EXPECT(GET "CONTENT-LENGTH: 000000000000000010\r\n\r\n0123456789", "GET / a [0123456789]\n");
+    EXPECT(GET "Connection: x-an-option, close\r\n\r\n" GET "\r\n", "GET / a []\n");
+    EXPECT(GET "Proxy-Connection: x-an-option, close\r\n\r\n" GET "\r\n", "GET / a []\n");
 }
 
 static void test_answer_bytes(void **state)
@@ -482,6 +502,7 @@ int main(void)
         cmocka_unit_test(test_requests),
         cmocka_unit_test(test_chunks),
         cmocka_unit_test(test_refusals),
+        cmocka_unit_test(test_long_values),
         cmocka_unit_test(test_answer_bytes),
         cmocka_unit_test(test_keep_alive_of_1_0),
         cmocka_unit_test(test_answers_keep_the_order_of_requests),

@@ -363,6 +363,41 @@ static void test_answers_in_the_order_of_asking(void **state)
         assert_int_equal(fixture->order.at[i], i + 1);
 }
 
+/* The core looks at queued requests before it has checked them. */
+static void test_requests_without_a_valid_key_among_others(void **state)
+{
+    static const char *const bodies[] = {
+        GET("a"), "{\"TableName\":\"absent\",\"Key\":{\"pk\":{\"S\":\"a\"}}}",
+        "{\"TableName\":\"orders\",\"Key\":{\"other\":{\"S\":\"a\"}}}",
+        "{\"TableName\":\"orders\",\"Key\":{\"pk\":{\"NULL\":true}}}", GET("b")};
+    struct fixture *fixture = *state;
+    begin(fixture);
+    unsigned before = fixture->replies;
+    push(fixture, 0, "PutItem", PUT("a"));
+    push(fixture, 1, "ListTables", "{}");
+    for (unsigned i = 2; i < 200; i++)
+        push(fixture, i, "GetItem", bodies[i % array_len(bodies)]);
+    await_replies(fixture, before + 200);
+    assert_true(holds(fixture, GET("a")));
+}
+
+/* With fsync too, writes that come in consecutive rounds share a group. */
+static void test_a_group_waits_while_input_comes(void **state)
+{
+    struct fixture *fixture = *state;
+    begin(fixture);
+    while (!driver_idle(fixture->driver))
+        uv_run(&fixture->loop.uv, UV_RUN_NOWAIT);
+    unsigned before = fixture->replies;
+    uint64_t groups = fixture->metrics.groups;
+    for (unsigned i = 0; i < 5; i++) {
+        push(fixture, i, "PutItem", PUT("a"));
+        uv_run(&fixture->loop.uv, UV_RUN_NOWAIT);
+    }
+    await_replies(fixture, before + 5);
+    assert_int_equal(fixture->metrics.groups, groups + 1);
+}
+
 /* What a peer sends before the core is ready waits until it is. */
 static void test_peers_wait_for_readiness(void **state)
 {
@@ -388,6 +423,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_rounds_are_bounded, setup, teardown),
         cmocka_unit_test_setup_teardown(test_large_reads_are_few_a_round, setup, teardown),
         cmocka_unit_test_setup_teardown(test_answers_in_the_order_of_asking, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_requests_without_a_valid_key_among_others, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_group_waits_while_input_comes, setup, teardown),
         cmocka_unit_test_setup_teardown(test_peers_wait_for_readiness, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

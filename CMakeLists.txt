@@ -11,6 +11,7 @@ option(TIDEMARK_FUZZ "Build the fuzz targets (clang)" OFF)
 option(TIDEMARK_FOR_SIMULATOR "Optimize only the libraries that the simulator runs; the rest builds faster" OFF)
 option(TIDEMARK_POSTGRESQL "Regions can keep their rows in PostgreSQL; needs the header of libpq" OFF)
 option(TIDEMARK_PORTABLE "Link the libraries into the programs, for the archive" OFF)
+set(TIDEMARK_PROFILE "" CACHE STRING "generate or use: the two builds of chaos/package/guided.sh (gcc)")
 set(TIDEMARK_SANITIZE "" CACHE STRING "Passed to -fsanitize, such as address,undefined")
 
 add_compile_options(-Wall -Wextra -Wpedantic -Wconversion -Wno-sign-conversion -Wshadow -Wswitch-enum
@@ -29,6 +30,17 @@ if(TIDEMARK_SANITIZE)
     add_link_options(-fuse-ld=lld)
   endif()
 endif()
+if(TIDEMARK_PROFILE STREQUAL "generate")
+  set(profile_options -fprofile-generate -fprofile-update=atomic)
+elseif(TIDEMARK_PROFILE STREQUAL "use")
+  # Without the last two, gcc would optimize for size what the workload runs never or seldom.
+  set(profile_options -fprofile-use -Wno-missing-profile -fprofile-partial-training
+                      --param=hot-bb-count-ws-permille=999)
+elseif(TIDEMARK_PROFILE)
+  message(FATAL_ERROR "TIDEMARK_PROFILE is generate, use or empty, not ${TIDEMARK_PROFILE}.")
+endif()
+add_compile_options(${profile_options})
+add_link_options(${profile_options})
 include_directories(${CMAKE_SOURCE_DIR})
 add_compile_definitions(_GNU_SOURCE TIDEMARK_VERSION="${PROJECT_VERSION}")
 

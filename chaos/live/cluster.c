@@ -43,10 +43,22 @@ static void on_line(void *context, struct bytes line)
     newcomers_take_line(context, line);
 }
 
+/* A link would go on delivering what a dead process had sent, until an answer met its closed
+ * socket. The RPO would then depend on the timing of that answer. */
+static void drop_sent_bytes(struct site *site)
+{
+    struct cluster *cluster = site->cluster;
+    for (uint32_t i = 0; i < cluster->link_count; i++)
+        if (cluster->links[i].from == site)
+            proxy_drop(cluster->links[i].proxy);
+}
+
 static void on_exited(void *context, int code, int signal)
 {
     struct site *site = context;
     site->process = NULL;
+    if (signal != 0)
+        drop_sent_bytes(site);
     restarts_follow_exit(site, code, signal);
 }
 
@@ -130,6 +142,8 @@ bool site_signal(struct site *site, int signal, struct buf *error)
     }
     outages_expect(site);
     process_signal(site->process, signal);
+    if (signal != SIGTERM && signal != SIGINT) /* these ask for an orderly end */
+        drop_sent_bytes(site);
     return true;
 }
 

@@ -183,6 +183,11 @@ struct proxy_instant proxy_disable(struct proxy *proxy)
                                   .mono_ns = clock_ns(CLOCK_MONOTONIC)};
 }
 
+void proxy_drop(struct proxy *proxy)
+{
+    list_each(link, spare, &proxy->pairs) pair_close(container_of(link, struct pair, link), true);
+}
+
 uint64_t proxy_held(const struct proxy *proxy)
 {
     uint64_t held = 0;

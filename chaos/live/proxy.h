@@ -80,6 +80,8 @@ void proxy_free(struct proxy *proxy);
 int proxy_enable(struct proxy *proxy);
 /* Nothing passes from the instant that is returned on. */
 struct proxy_instant proxy_disable(struct proxy *proxy);
+/* Resets its connections and drops the bytes on them. They do not count as blocked. */
+void proxy_drop(struct proxy *proxy);
 /* Bytes that have come, both ways, and wait here: delayed, held, or because nobody takes them. */
 uint64_t proxy_held(const struct proxy *proxy);
 /* Makes a link's proxy as new: enabled, without connections, toxics or counts. */

@@ -5,6 +5,7 @@ compare the cluster's list with their own ledger of acknowledged writes, version
 
 import json
 import os
+import signal
 import socket
 import subprocess
 import tempfile
@@ -206,20 +207,21 @@ class Lost(unittest.TestCase):
         self.assertIn("0 of 1 request failed", answer["summary"][1])
         self.assertIsNotNone(answer["figures"]["failover"])
 
-    def test_writes_on_a_slow_link_are_awaited(self):
+    def test_writes_on_a_slow_link_die_with_their_region(self):
         self.start()
         self.cluster.make_global("orders")
-        self.cluster.command("link", "delay", USA, EUROPE, "400")
+        self.settle()
+        self.cluster.command("link", "delay", USA, EUROPE, "60000")
         ledger = self.write("abc")
         self.do("wipe")
-        answer = wait_until("the list is complete", lambda: (lost := self.ask("lost"))["complete"] and lost)
-        self.do("restart")
+        self.assertEqual(self.lost(), ledger)
         self.cluster.command("link", "delay", USA, EUROPE, "0")
-        left = self.settle()
-        self.assertEqual(len(answer["lost"]) + len(left), len(ledger))
+        self.do("restart")
+        self.assertEqual(len(self.settle()), 0)
         self.cluster.command("link", "delay", USA, EUROPE, "10000")
         self.write("d")
-        self.do("kill")
+        os.kill(self.ask("status")["regions"][0]["pid"], signal.SIGTERM)  # an orderly end drops nothing
+        wait_until("its end", lambda: self.ask("status")["regions"][0]["state"] == "dead")
         self.assertIn("still on their way: ask again shortly", self.ask("lost")["why_incomplete"])
 
     def test_a_second_start_on_the_same_data(self):

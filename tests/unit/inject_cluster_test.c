@@ -406,6 +406,26 @@ static void processes_are_struck(void **state)
     assert_int_equal(sites[0].state, SITE_RUNNING);
 }
 
+static bool holds_bytes(void *proxy)
+{
+    return proxy_held(proxy) > 0;
+}
+
+/* At once: the loop does not run between the fault and the look at the link. */
+static void a_killed_region_loses_what_is_on_its_links(void **state)
+{
+    (void)state;
+    struct cluster *cluster = &grounds.cluster;
+    struct cluster_link *link = cluster_find_link(cluster, &cluster->sites[0], &cluster->sites[1]);
+    link_delay(link, 60000, 0);
+    grounds_run_until(&grounds, holds_bytes, link->proxy);
+    inject_begin(grounds.inject, grounds_fault(&grounds, "kill"));
+    uint64_t held = proxy_held(link->proxy);
+    link_delay(link, 1, 0);
+    grounds_heal(&grounds);
+    assert_int_equal(held, 0);
+}
+
 static bool started_thrice(void *context)
 {
     return ((struct site *)context)->starts >= starts_before + 3;
@@ -440,6 +460,7 @@ int main(void)
         cmocka_unit_test(an_end_of_nothing_is_ineffective),
         cmocka_unit_test(clocks_are_moved),
         cmocka_unit_test(processes_are_struck),
+        cmocka_unit_test(a_killed_region_loses_what_is_on_its_links),
         cmocka_unit_test(a_restart_loop_goes_round),
     };
     return cmocka_run_group_tests_name("links", on_links, open_links, close_grounds) +

@@ -46,6 +46,8 @@ void judge_say_homes_doubt(const struct outcome *outcome, const struct scenario_
 void judge_journal(const struct outcome *outcome, struct verdict *ret);
 /* Whether the run is unknown because no write of the program is known to be acknowledged. */
 bool judge_saw_no_write(const struct outcome *outcome);
+/* False: the journal is whole and has no acknowledged write, and none went past the front door. */
+bool judge_may_have_written(const struct outcome *outcome);
 void judge_say_no_write(const struct outcome *outcome, struct buf *to);
 /* Appends a clause if some writes passed the front door and others did not. */
 void judge_say_direct(const struct outcome *outcome, struct buf *to);

@@ -55,7 +55,21 @@ static bool regions_took_writes(const struct outcome *outcome)
     for (uint32_t i = 0; i < outcome->scan_count; i++)
         if (outcome->scans[i].count > 0)
             return true;
-    return outcome->omitted.items > 0 || outcome->logged_writes > 0;
+    return outcome->omitted.items > 0 || outcome->logged_writes > 0 ||
+           (outcome->region_rpo_count > 0 && outcome->region_rpo_count != UINT64_MAX);
+}
+
+/* Whether the Regions have writes that no request at the front door explains. */
+static bool bypassed_door(const struct outcome *outcome)
+{
+    const struct journal_tally *tally = &outcome->tally;
+    return tally->doubtful == 0 && tally->left_out == 0 && regions_took_writes(outcome);
+}
+
+bool judge_may_have_written(const struct outcome *outcome)
+{
+    return outcome->tally.promised > 0 || !outcome->has_journal || outcome->tally.has_gap ||
+           outcome->direct_writes > 0 || bypassed_door(outcome);
 }
 
 /* After a loss the log numbers are only a lower bound. */
@@ -108,7 +122,7 @@ void judge_say_no_write(const struct outcome *outcome, struct buf *to)
                             "the program wrote: run it again");
     else if (tally->has_gap)
         judge_say_gap(outcome, to);
-    else if (tally->doubtful == 0 && tally->left_out == 0 && regions_took_writes(outcome))
+    else if (bypassed_door(outcome))
         say_bypassed(outcome, to);
     else if (tally->requests == 0)
         buf_append_text(to, JUDGE_NO_REQUEST);

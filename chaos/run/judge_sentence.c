@@ -50,7 +50,7 @@ static bool say_check(const struct outcome *outcome, enum verdict_kind kind, str
 static void say_unknown(const struct outcome *outcome, enum scenario_metric metric, struct buf *to)
 {
     double doubt = measure_doubt(outcome, metric);
-    if (!measure_any_write(outcome))
+    if (!measure_any_write(outcome) && outcome->tally.left_out == 0)
         buf_append_text(to, "no write was acknowledged to measure it by");
     else if (metric == METRIC_LEDGER_COMPLETE && measure_check(outcome, "ledgers") != NULL)
         buf_append_text(to, "not all of what the ledgers tell can be judged");
@@ -211,7 +211,7 @@ static void say_extent(const struct outcome *outcome, struct buf *to)
 static void say_loss(const struct outcome *outcome, struct buf *to)
 {
     double count, doubt = measure_doubt(outcome, METRIC_RPO_COUNT);
-    if (!measure_any_write(outcome)) {
+    if (!measure_any_write(outcome) && outcome->tally.left_out == 0) {
         buf_append_text(to, "no write was acknowledged");
         return;
     }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "chaos/check/lineage.h"
+#include "chaos/run/judge.h"
 #include "chaos/run/measure.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -51,7 +52,7 @@ const char *measure_order_check(const struct scenario *scenario)
 static bool any_op(const struct outcome *outcome, bool writes)
 {
     if (outcome->scenario->workload.kind == SCENARIO_EXEC)
-        return true; /* judge_journal.c asks this of a program */
+        return !writes || judge_may_have_written(outcome);
     for (uint32_t i = 0; i < outcome->history.count; i++) {
         const struct history_op *op = &outcome->history.ops[i];
         bool done =
@@ -347,7 +348,8 @@ bool measure_data(const struct outcome *outcome, enum scenario_metric metric, do
         if (rows[i].metric == metric)
             return rows[i].measure(outcome, ret);
     if (metric == METRIC_RPO_ITEMS || metric == METRIC_REPEATED_WRITES)
-        return tables_known(outcome) && figure(outcome, "rpo", scenario_metric_name(metric), ret);
+        return measure_any_write(outcome) && tables_known(outcome) &&
+               figure(outcome, "rpo", scenario_metric_name(metric), ret);
     if (metric == METRIC_RPO_COUNT)
         return rpo(outcome, metric, "rpo_count", ret);
     if (metric == METRIC_RPO_TIME)

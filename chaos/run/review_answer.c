@@ -25,7 +25,8 @@ static void say_unseen(const struct review_job *job, struct buf *to)
         buf_append_text(to, REVIEW_SHORTENED);
 }
 
-/* Appends nothing if outcome->missing is exactly the writes that are missing. */
+/* Appends nothing if outcome->missing is exactly the writes that are missing. Without any
+ * acknowledged write the empty list is exact, although the RPO is unknown. */
 static void say_incomplete(const struct review_job *job, struct buf *to)
 {
     const struct outcome *outcome = &job->outcome;
@@ -41,7 +42,7 @@ static void say_incomplete(const struct review_job *job, struct buf *to)
     else if (outcome->direct_writes > 0)
         buf_append_text(to,
                         "writes were sent straight to a Region's port, and those are not judged");
-    else if (!measure_data(outcome, METRIC_RPO_COUNT, &count))
+    else if (measure_any_write(outcome) && !measure_data(outcome, METRIC_RPO_COUNT, &count))
         buf_append_text(to, outcome->verdict);
 }
 

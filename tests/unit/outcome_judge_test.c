@@ -211,6 +211,29 @@ static void test_losses(void **state)
     free_run(&made);
 }
 
+/* With or without a lost Region, and whether or not the Regions could count. */
+static void test_losses_of_a_program_that_never_wrote(void **state)
+{
+    (void)state;
+    static const struct journal_tally tallies[] = {
+        {0}, {.requests = 1, .good = 1}, {.requests = 1, .doubtful = 1}};
+    for (size_t i = 0; i < 2 * sizeof(tallies) / sizeof(tallies[0]); i++) {
+        struct made made;
+        make_run(&made, "eventual", "{kind: exec, exec: [true]}",
+                 "{rpo_count: '<=30', rpo_seconds: '<1', rpo_bytes: 0, rpo_items: 0, "
+                 "lost_updates: 0, lost_other: 0, repeated_writes: 0}");
+        made.outcome.tally = tallies[i / 2];
+        made.outcome.lost_regions = i % 2;
+        made.outcome.region_rpo_count = 0;
+        judge(&made);
+        assert_int_equal(made.outcome.expect_count, 7);
+        for (uint32_t j = 0; j < made.outcome.expect_count; j++)
+            assert_false(made.outcome.expects[j].known);
+        assert_null(strstr(made.outcome.verdict, "RPO 0"));
+        free_run(&made);
+    }
+}
+
 /* A program that the run had to end has no exit code of its own: the phases were too short for it.
  */
 static void test_program_cut_off(void **state)
@@ -435,6 +458,7 @@ int main(void)
         cmocka_unit_test(test_unknown),
         cmocka_unit_test(test_slow),
         cmocka_unit_test(test_losses),
+        cmocka_unit_test(test_losses_of_a_program_that_never_wrote),
         cmocka_unit_test(test_program_cut_off),
         cmocka_unit_test(test_no_write),
         cmocka_unit_test(test_recount),

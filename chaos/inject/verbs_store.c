@@ -214,6 +214,11 @@ static void take_report(struct fault *fault, struct place *place, const struct p
     buf_append_u8(&text, 0);
     outcome_event(fault->inject->config.outcome, inject_now(fault->inject), place->index, "store",
                   "%s", (const char *)text.at);
+    text.len--;
+    if (report->kind != PG_STRUCK) /* the evidence is told with the time of the fault's end */
+        buf_printf(&text, " %" PRIu64 " ms after the fault's end",
+                   (inject_now(fault->inject) - fault->ended_ns) / NS_PER_MS);
+    buf_append_u8(&text, 0);
     if (fault->regions == bit_of(place))
         fault_note(fault, "%s", (const char *)text.at);
     else

@@ -2,6 +2,7 @@
 # write with a database machine, even in an eventual table. The primary of us-east-1 is killed, and later
 # the next one hangs. The Region is cut off meanwhile, so no other Region could make up for a loss.
 # Compare region-loss-eventual. It needs PostgreSQL's server programs on this machine.
+# Each write makes a new item, so the last look tells of every acknowledged write whether it is there.
 # What to look for: RPO 0. After the kill, us-east-1 restarts and is back as soon as a standby is promoted.
 # The hang costs more, because the Region notices it only after four seconds of silence.
 name: store-failover
@@ -14,7 +15,7 @@ cluster:
   store_members: 3
   store_regions: [us-east-1]
   links: {default: {rtt: 40ms}}
-workload: {kind: swap-register, keys: 500, rate: 200/s, clients_per_region: 8, writers: [us-east-1], mix: {write: 0.8, read_eventual: 0.2}}
+workload: {kind: set, keys: 500, rate: 200/s, clients_per_region: 8, writers: [us-east-1], mix: {write: 0.8, read_eventual: 0.2}}
 phases:
   - {name: baseline, for: 2s}
   - name: kill
@@ -30,6 +31,7 @@ phases:
   - {name: heal, do: heal-all, for: 2s, until: {converged: true, timeout: 60s}}
 expect:
   rpo_count: 0
+  lost_updates: 0
   lost_other: 0
   phantoms: 0
   first_success: {us-east-1 write: "<=10s"}

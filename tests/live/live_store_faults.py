@@ -125,8 +125,8 @@ class StoreFaults(unittest.TestCase):
 
     @long_form
     def test_shipped_failover(self):
-        self.finish(self.start("store-failover"))
-        self.assertRegex(self.evidence["hang"], r"server [23] were frozen, .* with 1 standby, .* back as a standby")
+        self.assertNotIn("not judged", self.finish(self.start("store-failover"))["verdict"])
+        self.assertRegex(self.evidence["hang"], r"server [23] were frozen, .* with 1 standby, .* standby \d+ ms after")
 
     @long_form
     def test_shipped_two_owners(self):

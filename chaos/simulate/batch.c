@@ -13,6 +13,7 @@
 #include <xxhash.h>
 
 #include "chaos/live/command.h"
+#include "chaos/live/text.h"
 #include "chaos/run/outcome.h"
 #include "chaos/sim/diagram.h"
 #include "chaos/simulate/minimise.h"
@@ -47,13 +48,19 @@ static double children_seconds(void)
 
 /* ---- A failure ---- */
 
+static void write_scenario(const char *file, struct buf *to)
+{
+    buf_append_text(to, "tidemark sim --scenario ");
+    text_append_shell_word(to, file);
+}
+
 static void write_replay(const struct batch *batch, const struct sim_replay *replay, struct buf *to)
 {
     const struct sim_told *told = &batch->trial->told;
     if (batch->subject->world)
         buf_printf(to, "tidemark sim --mode %s", batch->subject->world->name);
     else
-        buf_printf(to, "tidemark sim --scenario %s", batch->subject->scenario_file);
+        write_scenario(batch->subject->scenario_file, to);
     buf_printf(to, " --first %" PRIu64 " --seeds 1", replay->seed);
     if (replay->faults != UINT64_MAX) {
         buf_append_text(to, " --faults ");
@@ -109,12 +116,15 @@ static void write_page(struct batch *batch, const struct sim_replay *replay, con
         printf("report: %s\n", subject.report);
 }
 
-static void print_failure(const struct batch *batch, const struct sim_replay *replay,
-                          const char *command, bool smaller)
+static void print_verdict(const struct batch *batch, uint64_t seed)
+{
+    printf("%s, seed %" PRIu64 ": %s\n%s", subject_name(batch->subject), seed,
+           batch->trial->violation, batch->trial->detail);
+}
+
+static void print_faults(const struct batch *batch, const char *command, bool smaller)
 {
     const struct trial *trial = batch->trial;
-    printf("%s, seed %" PRIu64 ": %s\n%s", subject_name(batch->subject), replay->seed,
-           trial->violation, trial->detail);
     printf("%u fault%s%s, %" PRIu64 " operation%s:\n", trial->told.fault_count,
            trial->told.fault_count == 1 ? "" : "s", smaller ? " needed" : "",
            trial->told.operations, plural(trial->told.operations));
@@ -157,12 +167,23 @@ static void fail(struct batch *batch, struct sim_replay *replay)
     batch->failed++;
     if (batch->exit_code == EXIT_DONE)
         batch->exit_code = batch->subject->world ? EXIT_FAILED : batch->trial->exit_code;
+    if (!options->quiet)
+        print_verdict(batch, replay->seed);
+    json_t *whole = json_string(batch->trial->violation);
     if (smaller)
         minimise(batch->subject, replay, batch->trial);
+    bool reduced = smaller && (replay->faults != UINT64_MAX || replay->luck != 0 ||
+                               replay->operations_max != UINT64_MAX);
     write_replay(batch, replay, &command);
+    if (reduced && !options->quiet)
+        printf("That was the whole run. The lines below are of a smaller run that fails in the "
+               "same way.\nsmaller run: %s\n%s",
+               batch->trial->violation, batch->trial->detail);
     if (!options->quiet)
-        print_failure(batch, replay, (const char *)command.at, smaller);
-    json_array_append_new(batch->failures, failure_json(batch, replay, (const char *)command.at));
+        print_faults(batch, (const char *)command.at, smaller);
+    json_t *failure = failure_json(batch, replay, (const char *)command.at);
+    json_object_set_new(failure, "whole_violation", whole);
+    json_array_append_new(batch->failures, failure);
     if (options->report && batch->failed == 1)
         write_page(batch, replay, (const char *)command.at);
     if (options->diagram && batch->failed == 1) {
@@ -219,8 +240,7 @@ static void run_seed(struct batch *batch, uint64_t seed)
     if (!batch->trial->violated) {
         bool good = !options->twice || is_same_again(batch, &replay);
         if (!batch->subject->world && good && !options->quiet)
-            printf("%s, seed %" PRIu64 ": %s\n%s", subject_name(batch->subject), seed,
-                   batch->trial->violation, batch->trial->detail);
+            print_verdict(batch, seed);
         if (options->report && options->seeds == 1) {
             struct buf command = {0};
             write_replay(batch, &replay, &command);

@@ -317,7 +317,7 @@ void play_request_begin(struct play *play, uint32_t client, uint8_t place,
         request->noted.client = play->clients[client].number;
     request->op = build(play, &request->arena, &request->noted);
     play->under_way++;
-    play->operations++;
+    play->operations += client != UINT32_MAX; /* as --operations counts: without the last looks */
     play_later(play, at, EVENT_SUBMIT, index, request->serial);
     play_later(play, at + play->scenario->workload.timeout_ns, EVENT_TIMEOUT, index,
                request->serial);

@@ -115,7 +115,7 @@ class Sim(ToolTest):
         self.assertIn("spares can't be simulated", run("--scenario", "store-two-owners").stderr)
 
     def test_a_scenario_that_fails_comes_smaller_and_again(self):
-        path = self.path("lost.yaml", SCENARIO % ("eventual", "converged"))
+        path = self.path("it's lost.yaml", SCENARIO % ("eventual", "converged"))
         svg = self.path("lost.svg")
         done = run("--scenario", path, "--first", "3", "--diagram", svg)
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
@@ -127,6 +127,10 @@ class Sim(ToolTest):
         repeated = run(*shlex.split(command)[2:])
         self.assertEqual(repeated.returncode, 1)
         self.assertIn("NO   rpo_count 0", repeated.stdout)
+        whole = run("--scenario", path, "--first", "3", "--luck", "0")  # with --luck it is not made smaller
+        self.assertEqual(done.stdout.splitlines()[0], whole.stdout.splitlines()[0])
+        self.assertIn("\nsmaller run: " + repeated.stdout.splitlines()[0].partition(": ")[2], done.stdout)
+        self.assertIn("needed, %s operations:" % re.search(r"--operations (\d+)", command)[1], done.stdout)
         tree.parse(svg)
         strong = self.path("kept.yaml", SCENARIO % ("strong", "caught_up"))
         self.assertEqual(run("--scenario", strong).returncode, 0)

@@ -48,6 +48,16 @@ void campaign_note(struct campaign *campaign, struct bytes sentence)
     campaign->notes[campaign->note_count++] = campaign_text(campaign, sentence);
 }
 
+enum share_reason campaign_commonest_reason(const struct campaign *campaign,
+                                            enum share_figure figure)
+{
+    enum share_reason commonest = 0;
+    for (enum share_reason reason = 1; reason < SHARE_REASON_COUNT; reason++)
+        if (campaign->reasons[figure][reason] > campaign->reasons[figure][commonest])
+            commonest = reason;
+    return commonest;
+}
+
 enum outcome_exit campaign_gravest(const uint64_t results[OUTCOME_SLOW + 1])
 {
     static const enum outcome_exit order[] = {OUTCOME_HARNESS, OUTCOME_WRONG, OUTCOME_UNKNOWN,
@@ -135,6 +145,8 @@ static void add_failure(struct campaign *campaign, const struct share_run *run)
         .again = campaign_command(campaign, &run->again),
         .smaller = run->smaller.count > 0 ? campaign_command(campaign, &run->smaller) : NULL,
         .took_ms = run->took_ms,
+        .figures_hash = campaign_text(campaign, bytes_text(run->figures_hash)),
+        .lost_hash = campaign_text(campaign, bytes_text(run->lost_hash)),
         .lost = run->lost};
 }
 
@@ -143,8 +155,10 @@ static void take_run(struct campaign *campaign, const struct share_run *run)
     struct campaign_share *share = campaign->file.share;
     if (run->result != OUTCOME_PASS)
         add_failure(campaign, run);
-    for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT; figure++)
+    for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT; figure++) {
         distribution_add(&campaign->figures[figure], run->figures[figure], run->seed);
+        campaign->reasons[figure][run->reasons[figure]] += run->figures[figure] == SHARE_UNKNOWN;
+    }
     share->runs++;
     share->results[run->result]++;
     share->took_ms += run->took_ms;

@@ -18,7 +18,7 @@ struct campaign_share {
     uint64_t runs, took_ms;
 };
 
-/* Its texts are on one line and without control characters, except for `folder`. */
+/* Its texts are on one line and without control characters, except for the paths. */
 struct campaign_failure {
     uint64_t seed;
     uint32_t mode; /* of the plan's modes; 0 with a scenario */
@@ -27,7 +27,9 @@ struct campaign_failure {
     const char *verdict, *again;
     const char *smaller; /* NULL: it was not made smaller */
     uint64_t took_ms, lost;
+    const char *figures_hash, *lost_hash;
     const char *folder; /* NULL: it has none, or it was not found */
+    const char *link;   /* the path from the page to the folder; NULL: there is none */
     struct {
         const char *verdict; /* NULL: it was not played */
         const char *again;   /* NULL: it passed there */
@@ -43,7 +45,8 @@ struct campaign {
     struct campaign_share *shares; /* plan.place.count */
     uint64_t results[OUTCOME_SLOW + 1], runs, took_ms;
     struct distribution figures[SHARE_FIGURE_COUNT];
-    struct campaign_failure *failures; /* by seed and mode, once concluded */
+    uint64_t reasons[SHARE_FIGURE_COUNT][SHARE_REASON_COUNT]; /* runs with an unknown figure */
+    struct campaign_failure *failures;                        /* by seed and mode, once concluded */
     uint32_t failure_count, failure_cap;
     bool has_lost; /* some run had a list of missing writes */
     bool programs_differ;
@@ -77,6 +80,9 @@ bool campaign_conclude(struct campaign *campaign);
 const char *campaign_text(struct campaign *campaign, struct bytes text);
 const char *campaign_command(struct campaign *campaign, const struct share_command *command);
 void campaign_note(struct campaign *campaign, struct bytes sentence);
+/* Why the figure is unknown in most of the runs in which it is. */
+enum share_reason campaign_commonest_reason(const struct campaign *campaign,
+                                            enum share_figure figure);
 /* The gravest of the results that are counted, as the exit code. */
 enum outcome_exit campaign_gravest(const uint64_t results[OUTCOME_SLOW + 1]);
 

@@ -10,11 +10,24 @@
 
 #define FOLDER_JUNIT_NAME "junit.xml"
 
+struct folder_runs {
+    uint64_t count, first_seed;
+};
+
+static inline void folder_count_run(struct folder_runs *runs, uint64_t seed)
+{
+    if (runs->count++ == 0)
+        runs->first_seed = seed;
+}
+
 /* folder_read.c: adds every share-*.ndjson below the directory. False: there is none, or the
  * directory can't be read; error says which. */
 bool folder_read(struct campaign *campaign, const char *directory, struct buf *error);
-/* Gives the failures of a concluded campaign their folders, and notes how many are absent. */
+/* Gives the failures of a concluded campaign their folders, and notes those that are absent or of
+ * another run. */
 void folder_find_runs(struct campaign *campaign);
+/* Notes "`before` 3 failed runs, first for seed 7.", unless the count is 0. */
+void folder_note_runs(struct campaign *campaign, const char *before, struct folder_runs runs);
 
 /* folder_write.c: removes the files of an earlier merge. False: a file of such a name is not
  * merge's own, and error says so. */

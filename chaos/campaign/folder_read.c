@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <fts.h>
+#include <inttypes.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -70,10 +71,29 @@ bool folder_read(struct campaign *campaign, const char *directory, struct buf *e
     return false;
 }
 
+void folder_note_runs(struct campaign *campaign, const char *before, struct folder_runs runs)
+{
+    struct buf note cleanup(buf_deinit) = {0};
+    if (runs.count == 0)
+        return;
+    buf_printf(&note, "%s ", before);
+    text_counted(runs.count, "failed run", &note);
+    buf_printf(&note, ", first for seed %" PRIu64 ".", runs.first_seed);
+    campaign_note(campaign, buf_view(&note));
+}
+
+/* A file that is absent proves nothing: CI may keep only some files. */
+static bool is_of_another_run(const struct campaign_failure *failure, const char *folder)
+{
+    char hash[SHARE_HASH_SIZE];
+    ndjson_hash(folder, SHARE_FIGURES_NAME, hash);
+    return *hash != 0 && *failure->figures_hash != 0 && strcmp(hash, failure->figures_hash) != 0;
+}
+
 void folder_find_runs(struct campaign *campaign)
 {
     struct buf text cleanup(buf_deinit) = {0};
-    uint32_t absent = 0;
+    struct folder_runs absent = {0}, foreign = {0};
     for (uint32_t i = 0; i < campaign->failure_count && !campaign->plan.simulated; i++) {
         struct campaign_failure *failure = &campaign->failures[i];
         const char *share = campaign->shares[failure->share - 1].path, *slash = strrchr(share, '/');
@@ -83,16 +103,14 @@ void folder_find_runs(struct campaign *campaign)
         buf_printf(&text, "%.*s/" SHARE_FOLDER_FORM, (int)(slash - share), share,
                    (unsigned long long)failure->seed);
         const char *folder = bytes_copy_text(&campaign->arena, buf_view(&text));
-        if (lstat(folder, &status) == 0 && S_ISDIR(status.st_mode))
-            failure->folder = folder;
+        if (lstat(folder, &status) != 0 || !S_ISDIR(status.st_mode))
+            folder_count_run(&absent, failure->seed);
+        else if (is_of_another_run(failure, folder))
+            folder_count_run(&foreign, failure->seed);
         else
-            absent++;
+            failure->folder = folder;
     }
-    if (absent == 0)
-        return;
-    buf_reset(&text);
-    buf_append_text(&text, "No folder seed-N lies beside the share's file for ");
-    text_counted(absent, "failed run", &text);
-    buf_append_u8(&text, '.');
-    campaign_note(campaign, buf_view(&text));
+    folder_note_runs(campaign, "No folder seed-N lies beside the share's file for", absent);
+    folder_note_runs(
+        campaign, "The folder seed-N is of another run of the seed, and is left out, for", foreign);
 }

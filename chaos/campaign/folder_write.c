@@ -6,8 +6,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "chaos/campaign/ndjson.h"
@@ -15,7 +15,6 @@
 #include "chaos/live/paths.h"
 #include "chaos/live/text.h"
 #include "chaos/report/report.h"
-#include "chaos/report/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -40,12 +39,16 @@ static bool copy_lost_line(void *context, struct bytes line, bool ended)
     return true;
 }
 
-/* Whether all lines that the run had were there. */
+/* Whether all lines that the run had were there. A list that is not the run's is left out. */
 static bool copy_lost(const struct campaign_failure *failure, FILE *to)
 {
     struct lost_copy copy = {.to = to, .seed = failure->seed};
-    if (failure->lost == 0 || failure->lost == SHARE_UNKNOWN || failure->folder == NULL)
+    char hash[SHARE_HASH_SIZE];
+    if (failure->lost == 0 || failure->folder == NULL)
         return failure->lost == 0;
+    ndjson_hash(failure->folder, REPORT_LOST_NAME, hash);
+    if (strcmp(hash, failure->lost_hash) != 0)
+        return false;
     char *path = text_new("%s/" REPORT_LOST_NAME, failure->folder);
     int fd = ndjson_open(path, O_RDONLY);
     free(path);
@@ -59,17 +62,20 @@ static bool copy_lost(const struct campaign_failure *failure, FILE *to)
 static void fill_lost(struct campaign *campaign, const char *directory, FILE *to)
 {
     (void)directory;
-    struct buf note cleanup(buf_deinit) = {0};
-    uint64_t incomplete = 0, first = 0;
-    for (uint32_t i = 0; i < campaign->failure_count; i++)
-        if (!copy_lost(&campaign->failures[i], to) && incomplete++ == 0)
-            first = campaign->failures[i].seed;
-    if (incomplete == 0)
-        return;
-    buf_append_text(&note, REPORT_LOST_NAME " is incomplete: the list is absent or damaged for ");
-    text_counted(incomplete, "failed run", &note);
-    buf_printf(&note, ", first for seed %" PRIu64 ".", first);
-    campaign_note(campaign, buf_view(&note));
+    struct folder_runs incomplete = {0}, unknown = {0};
+    for (uint32_t i = 0; i < campaign->failure_count; i++) {
+        const struct campaign_failure *failure = &campaign->failures[i];
+        if (failure->lost == SHARE_UNKNOWN)
+            folder_count_run(&unknown, failure->seed);
+        else if (!copy_lost(failure, to))
+            folder_count_run(&incomplete, failure->seed);
+    }
+    folder_note_runs(campaign, "Losses are unknown, and so not in " REPORT_LOST_NAME ", for",
+                     unknown);
+    folder_note_runs(campaign,
+                     REPORT_LOST_NAME
+                     " is incomplete: the list is absent, changed or of another run for",
+                     incomplete);
 }
 
 /* ---- All files ---- */
@@ -82,10 +88,36 @@ static void fill_junit(struct campaign *campaign, const char *directory, FILE *t
     fwrite(text.at, 1, text.len, to);
 }
 
+/* The path from one directory to another; NULL: one of them is gone. */
+static const char *path_between(struct arena *arena, const char *from, const char *to)
+{
+    struct buf path cleanup(buf_deinit) = {0};
+    char *start = realpath(from, NULL), *end = realpath(to, NULL);
+    if (start != NULL && end != NULL) {
+        size_t shared = 0; /* up to a slash */
+        for (size_t i = 0; end[i] != 0 && (i == 0 || start[i - 1] == end[i - 1]); i++) {
+            if (end[i] == '/' && (start[i] == '/' || start[i] == 0))
+                shared = i;
+        }
+        for (const char *at = start + shared; *at != 0; at++)
+            if (at[0] == '/' && at[1] != 0)
+                buf_append_text(&path, "../");
+        buf_append_text(&path, end + shared + 1);
+    }
+    free(start);
+    free(end);
+    return path.len > 0 ? bytes_copy_text(arena, buf_view(&path)) : NULL;
+}
+
 static void fill_page(struct campaign *campaign, const char *directory, FILE *to)
 {
     struct buf text cleanup(buf_deinit) = {0};
-    present_page(campaign, directory, &text);
+    for (uint32_t i = 0; i < campaign->failure_count; i++) {
+        struct campaign_failure *failure = &campaign->failures[i];
+        if (failure->folder != NULL)
+            failure->link = path_between(&campaign->arena, directory, failure->folder);
+    }
+    present_page(campaign, &text);
     fwrite(text.at, 1, text.len, to);
 }
 

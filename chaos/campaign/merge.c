@@ -62,6 +62,8 @@ static enum merge_play play_one(struct campaign *campaign, const struct argument
     struct buf text cleanup(buf_deinit) = {0};
     enum outcome_exit result;
     enum merge_play played = arguments->play(bytes_text(plan->text), failure->seed, &text, &result);
+    if (played == MERGE_PROGRAM)
+        return played;
     if (played != MERGE_PLAYED) {
         const uint8_t *newline = memchr(text.at, '\n', text.len);
         buf_reset(why);
@@ -97,8 +99,11 @@ static void play_failures(struct campaign *campaign, const struct arguments *arg
             buf_append_text(&why, "--simulate N plays more");
             possible = false;
         }
-        if (possible)
-            possible = play_one(campaign, arguments, failure, &why) != MERGE_SCENARIO_REFUSED;
+        enum merge_play played =
+            possible ? play_one(campaign, arguments, failure, &why) : MERGE_SCENARIO_REFUSED;
+        if (played == MERGE_PROGRAM)
+            return;
+        possible = played != MERGE_SCENARIO_REFUSED;
         left += failure->simulator.verdict == NULL;
     }
     if (left == 0)

@@ -8,6 +8,7 @@
 
 enum merge_play {
     MERGE_PLAYED,
+    MERGE_PROGRAM,         /* the workload is a user's program, which is never simulated */
     MERGE_SEED_REFUSED,    /* the faults that this seed draws can't be simulated */
     MERGE_SCENARIO_REFUSED /* nor will any other seed do */
 };

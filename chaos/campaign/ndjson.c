@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "chaos/campaign/share.h"
+#include "chaos/live/text.h"
 #include "conflict/base/alloc.h"
 
 enum { CHUNK = 1 << 16 };
@@ -49,4 +49,27 @@ const char *ndjson_read(int fd, bool (*take)(void *context, struct bytes line, b
     if (line.len > 0)
         take(context, buf_view(&line), false);
     return NULL;
+}
+
+static bool hash_line(void *hash, struct bytes line, bool ended)
+{
+    (void)ended;
+    struct buf text cleanup(buf_deinit) = {0};
+    buf_append_text(&text, hash);
+    buf_append_bytes(&text, share_skip_byte_order_mark(line));
+    buf_append_u8(&text, '\n');
+    share_hash(buf_view(&text), hash);
+    return true;
+}
+
+void ndjson_hash(const char *folder, const char *name, char ret[SHARE_HASH_SIZE])
+{
+    char *path = text_new("%s/%s", folder, name);
+    int fd = ndjson_open(path, O_RDONLY);
+    free(path);
+    share_hash(bytes_literal(""), ret);
+    if (fd < 0 || ndjson_read(fd, hash_line, ret) != NULL)
+        *ret = 0;
+    if (fd >= 0)
+        close(fd);
 }

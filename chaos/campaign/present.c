@@ -70,8 +70,10 @@ void present_details(const struct campaign_failure *failure, const char *indent,
 
 const char *present_figure_name(enum share_figure figure)
 {
-    static const char *const names[] = {
-        [SHARE_RPO_COUNT] = "RPO", [SHARE_FAILOVER] = "failover", [SHARE_RTO] = "RTO"};
+    static const char *const names[] = {[SHARE_RPO_COUNT] = "RPO",
+                                        [SHARE_RPO_TIME] = "RPO in time",
+                                        [SHARE_FAILOVER] = "failover",
+                                        [SHARE_RTO] = "RTO"};
     return names[figure];
 }
 
@@ -85,6 +87,19 @@ void present_value(enum share_figure figure, uint64_t value, struct buf *to)
         measure_print(share_figure_metric(figure), (double)value, to);
 }
 
+static void put_reason(const struct campaign *campaign, enum share_figure figure, struct buf *to)
+{
+    enum share_reason reason = campaign_commonest_reason(campaign, figure);
+    uint64_t runs = campaign->reasons[figure][reason];
+    buf_append_text(to, " (");
+    if (runs < campaign->figures[figure].unknown) {
+        buf_append_text(to, "in ");
+        text_count(runs, to);
+        buf_append_text(to, " of them, ");
+    }
+    buf_printf(to, "%s)", share_reason_text(reason));
+}
+
 void present_figure(const struct campaign *campaign, enum share_figure figure, struct buf *to)
 {
     const struct distribution *distribution = &campaign->figures[figure];
@@ -92,6 +107,7 @@ void present_figure(const struct campaign *campaign, enum share_figure figure, s
     uint64_t tail = distribution_percentile(distribution, 99);
     if (distribution->known == 0) {
         buf_append_text(to, "unknown in every run");
+        put_reason(campaign, figure, to);
         return;
     }
     buf_append_text(to, "median ");
@@ -112,6 +128,7 @@ void present_figure(const struct campaign *campaign, enum share_figure figure, s
     if (distribution->unknown > 0) {
         buf_append_text(to, "; unknown in ");
         text_counted(distribution->unknown, "run", to);
+        put_reason(campaign, figure, to);
     }
 }
 
@@ -180,8 +197,19 @@ bool present_lost_line(uint64_t seed, struct bytes line, struct buf *to)
     return true;
 }
 
-static json_t *figure_json(const struct distribution *distribution, enum share_figure figure)
+static json_t *reason_json(const struct campaign *campaign, enum share_figure figure)
 {
+    enum share_reason reason = campaign_commonest_reason(campaign, figure);
+    if (campaign->figures[figure].unknown == 0)
+        return json_null();
+    return json_pack("{ss,ss,sI}", "reason", share_reason_word(reason), "text",
+                     share_reason_text(reason), "runs",
+                     (json_int_t)campaign->reasons[figure][reason]);
+}
+
+static json_t *figure_json(const struct campaign *campaign, enum share_figure figure)
+{
+    const struct distribution *distribution = &campaign->figures[figure];
     static const struct {
         const char *name;
         uint32_t percent;
@@ -196,6 +224,7 @@ static json_t *figure_json(const struct distribution *distribution, enum share_f
     json_object_set_new(json, "max_seed",
                         distribution->known > 0 ? json_integer((json_int_t)distribution->worst_seed)
                                                 : json_null());
+    json_object_set_new(json, "why_unknown", reason_json(campaign, figure));
     return json;
 }
 
@@ -224,7 +253,7 @@ json_t *present_json(const struct campaign *campaign)
     for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT && plan->mode_count == 0;
          figure++)
         json_object_set_new(figures, scenario_metric_name(share_figure_metric(figure)),
-                            figure_json(&campaign->figures[figure], figure));
+                            figure_json(campaign, figure));
     for (uint32_t i = 0; i < campaign->failure_count; i++)
         json_array_append_new(failures, failure_json(campaign, &campaign->failures[i]));
     for (uint32_t i = 0; i < campaign->note_count; i++)

@@ -15,8 +15,7 @@
 void present_summary(const struct campaign *campaign, struct buf *to);
 json_t *present_json(const struct campaign *campaign);
 void present_junit(const struct campaign *campaign, struct buf *to);
-/* The page links to the folders of failed runs that lie under `directory`, its own. */
-void present_page(const struct campaign *campaign, const char *directory, struct buf *to);
+void present_page(const struct campaign *campaign, struct buf *to);
 /* A line of a run's lost.ndjson, with the seed in front. False: it is no such line. */
 bool present_lost_line(uint64_t seed, struct bytes line, struct buf *to);
 
@@ -36,7 +35,7 @@ void present_details(const struct campaign_failure *failure, const char *indent,
 const char *present_figure_name(enum share_figure figure);
 /* "12", "1.2 s", "never", "unknown" */
 void present_value(enum share_figure figure, uint64_t value, struct buf *to);
-/* "median 12 writes, 99 % at most 27, worst 31 (seed 117); unknown in 2 runs" */
+/* "median 12 writes, 99 % at most 27, worst 31 (seed 117); unknown in 2 runs (why)" */
 void present_figure(const struct campaign *campaign, enum share_figure figure, struct buf *to);
 
 /* present_chart.c: the histogram of one figure. */

@@ -80,13 +80,12 @@ static void put_distributions(struct page *page, const struct campaign *campaign
     page_table_end(page);
 }
 
-/* Each part of the path is encoded, so no folder's name can make the link leave the directory. */
-static void put_link(struct page *page, const char *folder, const char *directory)
+/* Each part of the path is encoded, so a folder's name stays a name. */
+static void put_link(struct page *page, const char *link)
 {
-    size_t len = strlen(directory);
-    if (folder == NULL || strncmp(folder, directory, len) != 0 || folder[len] != '/')
+    if (link == NULL)
         return;
-    char *path = xstrdup(folder + len + 1);
+    char *path = xstrdup(link);
     page_put(page, " <a href=\"./");
     for (char *rest = path, *part; (part = strsep(&rest, "/")) != NULL;) {
         text_percent_encode(part, &page->to);
@@ -108,7 +107,7 @@ static void put_command(struct page *page, const char *label, const char *comman
 }
 
 static void put_failure(struct page *page, const struct campaign *campaign,
-                        const struct campaign_failure *failure, const char *directory)
+                        const struct campaign_failure *failure)
 {
     struct buf name cleanup(buf_deinit) = {0};
     present_run_name(campaign, failure, &name);
@@ -117,7 +116,7 @@ static void put_failure(struct page *page, const struct campaign *campaign,
     page_bytes(page, buf_view(&name));
     page_put(page, "</span>");
     page_text(page, failure->verdict);
-    put_link(page, failure->folder, directory);
+    put_link(page, failure->link);
     put_command(page, NULL, failure->again);
     put_command(page, "With the fewest faults and operations:", failure->smaller);
     if (failure->simulator.verdict != NULL) {
@@ -129,7 +128,7 @@ static void put_failure(struct page *page, const struct campaign *campaign,
     page_put(page, "</li>\n");
 }
 
-static void put_failures(struct page *page, const struct campaign *campaign, const char *directory)
+static void put_failures(struct page *page, const struct campaign *campaign)
 {
     page_printf(page, "<h2 id=\"failures\">Failed runs</h2>\n<p>%s</p>\n<ol class=\"ops\">\n",
                 campaign->plan.simulated
@@ -137,7 +136,7 @@ static void put_failures(struct page *page, const struct campaign *campaign, con
                     : "A seed repeats the choices of a run on processes, but not its timing. The "
                       "simulator repeats its own runs exactly.");
     for (uint32_t i = 0; i < campaign->failure_count && i < FAILURES_SHOWN_MAX; i++)
-        put_failure(page, campaign, &campaign->failures[i], directory);
+        put_failure(page, campaign, &campaign->failures[i]);
     page_put(page, "</ol>\n");
     page_cut(page, "failed runs in junit.xml", FAILURES_SHOWN_MAX, campaign->failure_count);
 }
@@ -164,7 +163,7 @@ static void put_about(struct page *page, const struct campaign *campaign)
     page_fold_end(page);
 }
 
-void present_page(const struct campaign *campaign, const char *directory, struct buf *to)
+void present_page(const struct campaign *campaign, struct buf *to)
 {
     struct page page = {0};
     page_begin(&page, PRESENT_PAGE_TITLE, campaign->plan.name);
@@ -172,7 +171,7 @@ void present_page(const struct campaign *campaign, const char *directory, struct
     if (campaign->plan.mode_count == 0)
         put_distributions(&page, campaign);
     if (campaign->failure_count > 0)
-        put_failures(&page, campaign, directory);
+        put_failures(&page, campaign);
     put_about(&page, campaign);
     page_end(&page);
     buf_append_bytes(to, buf_view(&page.to));

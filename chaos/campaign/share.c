@@ -13,6 +13,7 @@
 #include "chaos/live/text.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/text.h"
+#include "chaos/run/measure.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -105,13 +106,15 @@ struct share_run share_run_at(const struct share_plan *plan, uint64_t number)
 {
     check(number < share_run_count(plan));
     uint64_t offset = number / runs_per_seed(plan) * plan->place.count + plan->place.index - 1;
-    return (struct share_run){.seed = plan->first + offset,
-                              .mode = plan->mode_count > 0 ? plan->modes[number % plan->mode_count]
-                                                           : "",
-                              .result = OUTCOME_HARNESS,
-                              .verdict = "",
-                              .figures = {SHARE_UNKNOWN, SHARE_UNKNOWN, SHARE_UNKNOWN},
-                              .lost = SHARE_UNKNOWN};
+    return (struct share_run){
+        .seed = plan->first + offset,
+        .mode = plan->mode_count > 0 ? plan->modes[number % plan->mode_count] : "",
+        .result = OUTCOME_HARNESS,
+        .verdict = "",
+        .figures = {SHARE_UNKNOWN, SHARE_UNKNOWN, SHARE_UNKNOWN, SHARE_UNKNOWN},
+        .figures_hash = "",
+        .lost_hash = "",
+        .lost = SHARE_UNKNOWN};
 }
 
 /* ---- Texts ---- */
@@ -163,16 +166,51 @@ void share_command_print(const struct share_command *command, struct buf *to)
 enum scenario_metric share_figure_metric(enum share_figure figure)
 {
     static const enum scenario_metric metrics[] = {[SHARE_RPO_COUNT] = METRIC_RPO_COUNT,
+                                                   [SHARE_RPO_TIME] = METRIC_RPO_TIME,
                                                    [SHARE_FAILOVER] = METRIC_FAILOVER,
                                                    [SHARE_RTO] = METRIC_RTO};
     return metrics[figure];
 }
 
-void share_figures_measure(const struct outcome *outcome, uint64_t ret[SHARE_FIGURE_COUNT])
+const char *share_reason_word(enum share_reason reason)
+{
+#define REASON(enumerator, word, text) word,
+    static const char *const words[] = {SHARE_REASON_MAP(REASON)};
+#undef REASON
+    return words[reason];
+}
+
+const char *share_reason_text(enum share_reason reason)
+{
+#define REASON(enumerator, word, text) text,
+    static const char *const texts[] = {SHARE_REASON_MAP(REASON)};
+#undef REASON
+    return texts[reason];
+}
+
+static enum share_reason reason_of(const struct outcome *outcome, enum share_figure figure,
+                                   struct facts_range range)
+{
+    bool has_bounds = !isnan(range.least);
+    if (outcome->exit == OUTCOME_HARNESS)
+        return SHARE_REASON_HARNESS;
+    if (!measure_has_all_requests(outcome))
+        return SHARE_REASON_JOURNAL_GAP;
+    if (figure == SHARE_RTO)
+        return has_bounds ? SHARE_REASON_NOT_ASKED : SHARE_REASON_NO_REQUEST;
+    if (has_bounds)
+        return figure == SHARE_FAILOVER ? SHARE_REASON_BOUNDS : SHARE_REASON_UNJUDGED;
+    return measure_any_write(outcome) || outcome->tally.left_out > 0 ? SHARE_REASON_UNMEASURED
+                                                                     : SHARE_REASON_NO_WRITE;
+}
+
+void share_figures_measure(const struct outcome *outcome, uint64_t ret[SHARE_FIGURE_COUNT],
+                           enum share_reason ret_reasons[SHARE_FIGURE_COUNT])
 {
     for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT; figure++) {
         struct facts_range range =
             facts_figure(outcome, share_figure_metric(figure), SCENARIO_REGION_ALL);
+        ret_reasons[figure] = reason_of(outcome, figure, range);
         if (outcome->exit == OUTCOME_HARNESS || range.least != range.most)
             ret[figure] = SHARE_UNKNOWN;
         else

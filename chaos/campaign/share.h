@@ -25,6 +25,8 @@ enum {
 
 #define SHARE_NAME_FORM "share-%u-of-%u.ndjson"
 #define SHARE_FOLDER_FORM "seed-%llu"
+#define SHARE_FIGURES_NAME                                                                         \
+    "figures.json" /* in that folder; its times tell two runs of a seed apart */
 
 struct share_place {
     uint32_t index, count; /* 1 <= index <= count */
@@ -51,18 +53,45 @@ struct share_command {
     uint32_t count; /* 0: there is no command */
 };
 
-enum share_figure { SHARE_RPO_COUNT, SHARE_FAILOVER, SHARE_RTO, SHARE_FIGURE_COUNT };
+enum share_figure {
+    SHARE_RPO_COUNT,
+    SHARE_RPO_TIME,
+    SHARE_FAILOVER,
+    SHARE_RTO,
+    SHARE_FIGURE_COUNT
+};
 #define SHARE_UNKNOWN UINT64_MAX
 #define SHARE_NEVER (UINT64_MAX - 1) /* a time that did not end */
+
+/* Why a figure is unknown: the word in a share's line and in JSON, and the text for people. */
+#define SHARE_REASON_MAP(X)                                                                        \
+    X(UNMEASURED, "unmeasured", "it was not measured")                                             \
+    X(HARNESS, "harness", "the harness failed")                                                    \
+    X(JOURNAL_GAP, "journal_gap", "the journal is not whole")                                      \
+    X(NO_WRITE, "no_write", "no write was acknowledged")                                           \
+    X(NO_REQUEST, "no_request", "there was no fault, or no request after it")                      \
+    X(UNJUDGED, "unjudged", "some writes could not be judged")                                     \
+    X(NOT_ASKED, "not_asked",                                                                      \
+      "the clients stopped asking a failed Region, so its return was not timed")                   \
+    X(BOUNDS, "bounds", "only its bounds are known")
+
+enum share_reason {
+#define REASON(enumerator, word, text) SHARE_REASON_##enumerator,
+    SHARE_REASON_MAP(REASON)
+#undef REASON
+        SHARE_REASON_COUNT
+};
 
 struct share_run {
     uint64_t seed;
     const char *mode; /* empty with a scenario */
     enum outcome_exit result;
     const char *verdict;
-    uint64_t figures[SHARE_FIGURE_COUNT]; /* a count or ns, SHARE_UNKNOWN or SHARE_NEVER */
-    uint64_t took_ms;                     /* 0 in the simulator, whose lines never vary */
+    uint64_t figures[SHARE_FIGURE_COUNT];          /* a count or ns, SHARE_UNKNOWN or SHARE_NEVER */
+    enum share_reason reasons[SHARE_FIGURE_COUNT]; /* of the unknown figures */
+    uint64_t took_ms;                              /* 0 in the simulator, whose lines never vary */
     uint64_t lost;                        /* lines of its lost.ndjson; SHARE_UNKNOWN: no list */
+    const char *figures_hash, *lost_hash; /* of these files in its folder; empty: there is none */
     struct share_command again, smaller;
 };
 
@@ -80,7 +109,10 @@ struct share_run share_run_at(const struct share_plan *plan, uint64_t number);
 void share_hash(struct bytes text, char ret[SHARE_HASH_SIZE]);
 enum scenario_metric share_figure_metric(enum share_figure figure);
 /* Only exact figures count. A run that the harness failed has none. */
-void share_figures_measure(const struct outcome *outcome, uint64_t ret[SHARE_FIGURE_COUNT]);
+void share_figures_measure(const struct outcome *outcome, uint64_t ret[SHARE_FIGURE_COUNT],
+                           enum share_reason ret_reasons[SHARE_FIGURE_COUNT]);
+const char *share_reason_word(enum share_reason reason);
+const char *share_reason_text(enum share_reason reason);
 /* As in figures.json: a number or seconds, null or "never". */
 json_t *share_figure_json(enum share_figure figure, uint64_t value);
 

@@ -63,6 +63,19 @@ void share_plan_encode(const struct share_plan *plan, struct buf *to)
     put_line_take(json, to);
 }
 
+static void set_reasons(json_t *object, const struct share_run *run)
+{
+    json_t *reasons = json_object();
+    for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT; figure++)
+        if (run->figures[figure] == SHARE_UNKNOWN &&
+            run->reasons[figure] != SHARE_REASON_UNMEASURED)
+            set_text(reasons, scenario_metric_name(share_figure_metric(figure)),
+                     share_reason_word(run->reasons[figure]));
+    if (json_object_size(reasons) > 0)
+        json_object_set(object, "unknown", reasons);
+    json_decref(reasons);
+}
+
 void share_run_encode(const struct share_run *run, struct buf *to)
 {
     struct buf verdict cleanup(buf_deinit) = {0};
@@ -75,10 +88,13 @@ void share_run_encode(const struct share_run *run, struct buf *to)
     for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT && *run->mode == 0; figure++)
         json_object_set_new(json, scenario_metric_name(share_figure_metric(figure)),
                             share_figure_json(figure, run->figures[figure]));
+    set_reasons(json, run);
     if (run->took_ms > 0)
         json_object_set_new(json, "took_ms", json_integer((json_int_t)run->took_ms));
     if (run->lost != SHARE_UNKNOWN)
         json_object_set_new(json, "lost", json_integer((json_int_t)run->lost));
+    set_text(json, "figures_hash", run->figures_hash);
+    set_text(json, "lost_hash", run->lost_hash);
     set_texts(json, "again", run->again.words, run->again.count);
     set_texts(json, "smaller", run->smaller.words, run->smaller.count);
     put_line_take(json, to);
@@ -155,6 +171,16 @@ static uint64_t get_figure(struct members *members, enum share_figure figure)
     return good ? (uint64_t)llround(seconds * 1e9) : SHARE_UNKNOWN;
 }
 
+static enum share_reason get_reason(const json_t *run, enum share_figure figure)
+{
+    const char *word = json_string_value(json_object_get(
+        json_object_get(run, "unknown"), scenario_metric_name(share_figure_metric(figure))));
+    for (enum share_reason reason = 0; word != NULL && reason < SHARE_REASON_COUNT; reason++)
+        if (strcmp(word, share_reason_word(reason)) == 0)
+            return reason;
+    return SHARE_REASON_UNMEASURED;
+}
+
 static enum outcome_exit get_result(struct members *members)
 {
     const char *word = get_text(members, "result");
@@ -227,8 +253,12 @@ static bool decode_run(struct share_reader *reader, const json_t *json, struct b
     }
     run->result = get_result(&members);
     run->verdict = get_text(&members, "verdict");
-    for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT; figure++)
+    for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT; figure++) {
         run->figures[figure] = get_figure(&members, figure);
+        run->reasons[figure] = get_reason(json, figure);
+    }
+    run->figures_hash = get_text(&members, "figures_hash");
+    run->lost_hash = get_text(&members, "lost_hash");
     run->took_ms = get_number_or(&members, "took_ms", 0);
     run->lost = get_number_or(&members, "lost", SHARE_UNKNOWN);
     run->again.count = get_texts(&members, "again", SHARE_WORDS_MAX, run->again.words);

@@ -50,6 +50,16 @@ struct share_place worker_take_place(const char *text, struct argp_state *state)
     return place;
 }
 
+bool worker_refuses_seeds(struct share_place place, bool given, const char *option)
+{
+    if (given || place.count == 1)
+        return false;
+    fprintf(stderr,
+            "tidemark: --shard I/%u needs %s N, the number of seeds of all shares together\n",
+            place.count, option);
+    return true;
+}
+
 const char *worker_number(struct arena *arena, uint64_t number)
 {
     char digits[DECIMAL_LEN_MAX];
@@ -151,7 +161,7 @@ static bool check_neighbours(struct worker *worker)
         share_text_print(worker->job->directory, &worker->error);
         buf_append_text(&worker->error, " holds a campaign with another number of shares (");
         share_text_print(entry->d_name, &worker->error);
-        buf_append_text(&worker->error, "): remove it, or choose another --out DIR");
+        buf_append_text(&worker->error, "): choose another --out DIR");
     }
     closedir(directory);
     return worker->error.len == 0;
@@ -200,8 +210,9 @@ static bool take_line(void *context, struct bytes line, bool ended)
     if (kind == SHARE_LINE_BAD || (kind == SHARE_LINE_PLAN && !plan_fits(worker, &why))) {
         share_text_print(worker->path, &worker->error);
         buf_printf(&worker->error,
-                   ":%" PRIu64 ": the share can't go on: %.*s\nremove the campaign's folder, or "
-                   "choose another --out DIR",
+                   ":%" PRIu64
+                   ": the share can't go on: %.*s\nfor a new campaign, choose another --out DIR; "
+                   "to begin only this share anew, remove this file",
                    worker->line, (int)why.len, (const char *)why.at);
         return false;
     }

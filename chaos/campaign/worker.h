@@ -38,6 +38,8 @@ void worker_plan_scenario(struct share_plan *plan, const struct scenario *scenar
                           const char *file, struct bytes text, struct arena *arena);
 /* The value of --shard. Ends the process if it is none. */
 struct share_place worker_take_place(const char *text, struct argp_state *state);
+/* Several shares need the option that gives the number of seeds. True: it has said so. */
+bool worker_refuses_seeds(struct share_place place, bool given, const char *option);
 /* In the arena, as a word of a command. */
 const char *worker_number(struct arena *arena, uint64_t number);
 

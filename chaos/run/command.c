@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
+#include <uv.h>
 
 #include "chaos/campaign/campaign.h"
 #include "chaos/campaign/worker.h"
@@ -43,7 +43,8 @@ enum option_key {
     KEY_STOP_IF,
     KEY_MAP,
     KEY_MAX_RUNS,
-    KEY_SHARD
+    KEY_SHARD,
+    KEY_SEEDS
 };
 
 #define NOT_GIVEN UINT64_MAX
@@ -53,7 +54,7 @@ struct arguments {
     const char *out;
     uint64_t seed, repeat, runs_max;
     struct share_place shard; /* count 0: not given */
-    bool keep_data, quiet;
+    bool has_repeat, keep_data, quiet;
     struct import_options import;
     char *regions; /* the names that import points into */
 };
@@ -81,6 +82,10 @@ static const struct argp_option options[] = {
     /* Release 0.1.0 took these abbreviations, which would also fit --max-runs. */
     {"m", KEY_MAP, "X", OPTION_HIDDEN, NULL, 0},
     {"ma", KEY_MAP, "X", OPTION_HIDDEN, NULL, 0},
+    /* The option of `tidemark sim` is refused with advice. Its abbreviations stay --seed. */
+    {"seeds", KEY_SEEDS, "X", OPTION_HIDDEN | OPTION_ARG_OPTIONAL, NULL, 0},
+    {"se", KEY_SEED, "X", OPTION_HIDDEN, NULL, 0},
+    {"see", KEY_SEED, "X", OPTION_HIDDEN, NULL, 0},
     {0},
 };
 
@@ -161,6 +166,12 @@ static void take_shard(void *arguments, char *text, struct argp_state *state)
     ((struct arguments *)arguments)->shard = worker_take_place(text, state);
 }
 
+static void refuse_seeds(void *arguments, char *text, struct argp_state *state)
+{
+    (void)arguments, (void)text;
+    argp_error(state, "--seeds is an option of `tidemark sim`; here it is --repeat N");
+}
+
 #define AT(member) offsetof(struct arguments, member)
 static const struct option_slot slots[] = {
     {KEY_OUT, OPTION_TEXT, AT(out), 0, 0, NULL},
@@ -168,6 +179,7 @@ static const struct option_slot slots[] = {
     {KEY_REPEAT, OPTION_NUMBER, AT(repeat), 1, REPEAT_MAX, NULL},
     {KEY_MAX_RUNS, OPTION_NUMBER, AT(runs_max), 0, UINT32_MAX, NULL},
     {KEY_SHARD, OPTION_CALL, 0, 0, 0, take_shard},
+    {KEY_SEEDS, OPTION_CALL, 0, 0, 0, refuse_seeds},
     {KEY_KEEP, OPTION_TRUTH, AT(keep_data), 0, 0, NULL},
     {KEY_QUIET, OPTION_TRUTH, AT(quiet), 0, 0, NULL},
     {KEY_REGIONS, OPTION_CALL, 0, 0, 0, take_regions},
@@ -357,7 +369,8 @@ static int run_share(const struct arguments *arguments)
     struct scenario scenario cleanup(scenario_deinit);
     struct buf text cleanup(buf_deinit) = {0}, error cleanup(buf_deinit) = {0};
     scenario_init(&scenario);
-    if (!load(arguments->words.at[1], &scenario, &text, &error)) {
+    if (worker_refuses_seeds(arguments->shard, arguments->has_repeat, "--repeat") ||
+        !load(arguments->words.at[1], &scenario, &text, &error)) {
         tell_lines(buf_view(&error));
         return EXIT_USAGE;
     }
@@ -371,13 +384,6 @@ static int run_share(const struct arguments *arguments)
         .place = arguments->shard,
         .keep_data = arguments->keep_data,
         .quiet = arguments->quiet});
-}
-
-static uint64_t now_ns(void)
-{
-    struct timespec time;
-    clock_gettime(CLOCK_MONOTONIC, &time);
-    return (uint64_t)time.tv_sec * UINT64_C(1000000000) + (uint64_t)time.tv_nsec;
 }
 
 static bool write_again(const struct outcome *outcome, const char *from, const char *directory,
@@ -400,7 +406,7 @@ static int recheck(const struct arguments *arguments)
     struct buf error = {0};
     int exit_code = OUTCOME_HARNESS;
     if (report_read(arguments->words.at[1], &scenario, &outcome, &error)) {
-        outcome_judge(&outcome, now_ns);
+        outcome_judge(&outcome, uv_hrtime);
         printf("%s: %s\n", scenario.name, outcome.verdict);
         exit_code = (int)outcome.exit;
         if (arguments->out != NULL &&
@@ -421,7 +427,8 @@ static int recheck(const struct arguments *arguments)
 static int import(const struct arguments *arguments)
 {
     const char *kind = arguments->words.at[1], *path = arguments->words.at[2];
-    struct buf text = {0}, to = {0}, error = {0};
+    struct buf text cleanup(buf_deinit) = {0}, to cleanup(buf_deinit) = {0};
+    struct buf error cleanup(buf_deinit) = {0};
     bool good = read_file(path, &text, &error);
     if (good)
         good = strcmp(kind, "fis") == 0
@@ -431,18 +438,14 @@ static int import(const struct arguments *arguments)
     if (good)
         fwrite(to.at, 1, to.len, stdout);
     tell_lines(buf_view(&error));
-    buf_deinit(&text);
-    buf_deinit(&to);
-    buf_deinit(&error);
     return good ? EXIT_DONE : EXIT_FAILED;
 }
 
 static int print_schema(void)
 {
-    struct buf schema = {0};
+    struct buf schema cleanup(buf_deinit) = {0};
     scenario_schema_write(&schema);
     fwrite(schema.at, 1, schema.len, stdout);
-    buf_deinit(&schema);
     return EXIT_DONE;
 }
 
@@ -486,8 +489,10 @@ static int obey(const struct arguments *arguments)
 
 int chaos_command(int argc, char **argv)
 {
-    struct arguments arguments = {.repeat = 1, .runs_max = RUNS_KEPT_DEFAULT, .seed = NOT_GIVEN};
+    struct arguments arguments = {.runs_max = RUNS_KEPT_DEFAULT, .seed = NOT_GIVEN};
     option_parse_topics(&chaos, topics, argc, argv, &arguments, &arguments.words);
+    arguments.has_repeat = arguments.repeat > 0;
+    arguments.repeat += !arguments.has_repeat;
     int exit_code = obey(&arguments);
     free(arguments.regions);
     return exit_code;

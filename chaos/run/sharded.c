@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "chaos/campaign/ndjson.h"
 #include "chaos/campaign/worker.h"
 #include "chaos/live/paths.h"
 #include "chaos/live/signals.h"
@@ -67,7 +68,7 @@ static void take_outcome(void *context, const struct outcome *outcome)
     share->concluded = true;
     run->result = outcome->exit;
     run->verdict = bytes_copy_text(share->turn->arena, bytes_text(outcome->verdict));
-    share_figures_measure(outcome, run->figures);
+    share_figures_measure(outcome, run->figures, run->reasons);
     if (outcome->began_ns != 0)
         run->took_ms = (outcome->ended_ns - outcome->began_ns) / 1000000;
     if (report_has_lost(outcome))
@@ -95,6 +96,13 @@ static void play(struct sharded *share, struct buf *error)
                                        .context = share});
 }
 
+static const char *hash_of(struct arena *arena, const char *folder, const char *name)
+{
+    char *hash = arena_alloc(arena, SHARE_HASH_SIZE);
+    ndjson_hash(folder, name, hash);
+    return hash;
+}
+
 static bool run_seed(void *context, struct worker_turn *turn)
 {
     struct sharded *share = context;
@@ -110,6 +118,8 @@ static bool run_seed(void *context, struct worker_turn *turn)
     /* Before the line is written: a share that is killed in between runs the seed again. */
     if (share->concluded && run->result == OUTCOME_PASS && !share->options->keep_data)
         remove_folder(folder, &error);
+    run->figures_hash = hash_of(turn->arena, folder, SHARE_FIGURES_NAME);
+    run->lost_hash = hash_of(turn->arena, folder, REPORT_LOST_NAME);
     run->again = (struct share_command){
         {"chaos", "run", share->file, "--seed", worker_number(turn->arena, run->seed)}, 5};
     if (share->plant != NULL) {

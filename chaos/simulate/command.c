@@ -34,6 +34,7 @@ enum option_key {
     KEY_OPERATIONS,
     KEY_SHARD,
     KEY_OUT,
+    KEY_REPEAT,
     KEY_PLANT
 };
 
@@ -72,6 +73,11 @@ static const struct argp_option options[] = {
 #endif
     /* Release 0.1.0 took this abbreviation, which would also fit --out. */
     {"o", KEY_OPERATIONS, "X", OPTION_HIDDEN, NULL, 0},
+    /* The option of `chaos run` is refused with advice. Its abbreviations stay --report. */
+    {"repeat", KEY_REPEAT, "X", OPTION_HIDDEN | OPTION_ARG_OPTIONAL, NULL, 0},
+    {"r", KEY_REPORT, "X", OPTION_HIDDEN, NULL, 0},
+    {"re", KEY_REPORT, "X", OPTION_HIDDEN, NULL, 0},
+    {"rep", KEY_REPORT, "X", OPTION_HIDDEN, NULL, 0},
     {0},
 };
 
@@ -114,6 +120,12 @@ static void take_shard(void *arguments, char *text, struct argp_state *state)
     ((struct arguments *)arguments)->shard = worker_take_place(text, state);
 }
 
+static void refuse_repeat(void *arguments, char *text, struct argp_state *state)
+{
+    (void)arguments, (void)text;
+    argp_error(state, "--repeat is an option of `tidemark chaos run`; here it is --seeds N");
+}
+
 #ifdef TIDEMARK_PLANTED
 static void take_plant(void *arguments, char *name, struct argp_state *state)
 {
@@ -136,6 +148,7 @@ static const struct option_slot slots[] = {
     {KEY_FIRST, OPTION_NUMBER, AT(batch.first), 0, INT64_MAX, NULL},
     {KEY_SHARD, OPTION_CALL, 0, 0, 0, take_shard},
     {KEY_OUT, OPTION_TEXT, AT(out), 0, 0, NULL},
+    {KEY_REPEAT, OPTION_CALL, 0, 0, 0, refuse_repeat},
     {KEY_TWICE, OPTION_TRUTH, AT(batch.twice), 0, 0, NULL},
     {KEY_DIAGRAM, OPTION_TEXT, AT(batch.diagram), 0, 0, NULL},
     {KEY_REPORT, OPTION_TEXT, AT(batch.report), 0, 0, NULL},
@@ -232,6 +245,8 @@ static int run_share(const struct arguments *arguments)
               stderr);
         return EXIT_USAGE;
     }
+    if (worker_refuses_seeds(arguments->shard, arguments->batch.seeds != NOT_GIVEN, "--seeds"))
+        return EXIT_USAGE;
     return seeds_run_share(&(struct seeds_options){.mode = arguments->mode,
                                                    .scenario = arguments->scenario,
                                                    .plant = arguments->plant,

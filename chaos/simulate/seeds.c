@@ -93,8 +93,10 @@ static void run_subject(struct seeds *seeds, const struct subject *subject,
                   : subject->world ? OUTCOME_WRONG
                                    : (enum outcome_exit)trial->exit_code;
     run->verdict = bytes_copy_text(turn->arena, bytes_text(trial->violation));
-    if (subject->world == NULL && !trial->aborted)
+    if (subject->world == NULL && !trial->aborted) {
         memcpy(run->figures, trial->measured, sizeof(run->figures));
+        memcpy(run->reasons, trial->reasons, sizeof(run->reasons));
+    }
     if (run->result == OUTCOME_PASS && batch->twice && !is_same_again(subject, &replay, trial)) {
         run->result = OUTCOME_WRONG;
         run->verdict = "two runs of one seed differ";
@@ -209,8 +211,11 @@ enum merge_play seeds_play(struct bytes scenario_text, uint64_t seed, struct buf
 {
     struct scenario scenario cleanup(scenario_deinit);
     scenario_init(&scenario);
-    if (!scenario_read(&scenario, "scenario", scenario_text, text) ||
-        !play_accepts(&scenario, text))
+    if (!scenario_read(&scenario, "scenario", scenario_text, text))
+        return MERGE_SCENARIO_REFUSED;
+    if (scenario.workload.kind == SCENARIO_EXEC)
+        return MERGE_PROGRAM;
+    if (!play_accepts(&scenario, text))
         return MERGE_SCENARIO_REFUSED;
     random_expand(&scenario, seed);
     if (!play_accepts(&scenario, text))

@@ -116,7 +116,7 @@ static void run_scenario(const struct subject *subject, const struct sim_replay 
              text.len ? (const char *)text.at : "");
     snprintf(to->violation, sizeof(to->violation), "%s", outcome.verdict);
     if (subject->of_share)
-        share_figures_measure(&outcome, to->measured);
+        share_figures_measure(&outcome, to->measured, to->reasons);
     to->violated = outcome.exit != OUTCOME_PASS;
     to->exit_code = (int)outcome.exit;
     to->hash = figures.hash;

@@ -58,7 +58,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     present_summary(&campaign, &text);
     check_printable(&text);
     present_junit(&campaign, &text);
-    present_page(&campaign, "folder", &text);
+    present_page(&campaign, &text);
     json_decref(present_json(&campaign));
     return 0;
 }

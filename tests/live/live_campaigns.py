@@ -143,10 +143,13 @@ class Campaigns(SideBySide):
         self.assertIn(failure["simulator"]["verdict"], place.run(unreduced, 1))
         figures = json.loads((place / "c/a b/seed-5/figures.json").read_text())["figures"]
         self.assertEqual({key: value["max"] for key, value in merged["figures"].items()},
-                         {key: figures[key] for key in ("rpo_count", "failover", "rto")})
+                         {key: figures[key] for key in ("rpo_count", "rpo_seconds", "failover", "rto")})
         self.assertIsNone(merged["lost"])
         self.assertEqual([link.get("href") for link in tree.parse(place / "c/report.html").iter("a")],
                          ["./a%20b/seed-5/report.html"])
+        place.run("tidemark merge c --out c2/d --simulate 0", 1)
+        self.assertEqual([link.get("href") for link in tree.parse(place / "c2/d/report.html").iter("a")],
+                         ["./../../c/a%20b/seed-5/report.html"])
         self.assertIn("did not play 1 failed seed: this is release", place.run(
             """sed -i '1s/"release":"/&0/' c/*/share-*; tidemark merge c""", 1))
 
@@ -177,10 +180,19 @@ class Campaigns(SideBySide):
                  for seed in (1, 2)]
         self.assertEqual([len(each) for each in lists], [1, 1])
         self.assertEqual([json.loads(line) for line in place.lines(merged["lost"])], lists[0] + lists[1])
-        self.assertRegex(*merged["notes"], "did not play 2 failed seeds: exec can't be simulated")
+        self.assertEqual(merged["notes"], [])
+        self.assertEqual(merged["figures"]["rto"]["why_unknown"]["reason"], "no_request")
+        place.run(r"sed -i 's/$/\r/' c/seed-2/lost.ndjson c/seed-2/figures.json; cp -r c/seed-1 own")
+        for name, note in ("lost.ndjson", "lost.ndjson is incomplete"), ("figures.json", "seed-N is of another run"):
+            place.run(f"cp c/seed-2/{name} c/seed-1")
+            self.assertRegex(place.merge("c", 1)["notes"][0], note + ".* 1 failed run, first for seed 1")
+            self.assertEqual([json.loads(line) for line in place.lines(merged["lost"])], lists[1])
+        place.run("cp own/lost.ndjson own/figures.json c/seed-1")
         place.run("mv c/seed-1/lost.ndjson elsewhere; ln -s ../../elsewhere c/seed-1/lost.ndjson")
         self.assertIn("lost.ndjson is incomplete", place.merge("c", 1)["notes"][-1])
         self.assertEqual([json.loads(line) for line in place.lines(merged["lost"])], lists[1])
+        place.run("""sed -i '2s/"lost":1,//' c/share-1-of-2.ndjson""")  # as of a run that saw no write
+        self.assertRegex(*place.merge("c", 1)["notes"], "^Losses are unknown")
         self.assertIn("program has changed", place.run("echo >>writer.py; " + share % 1, 2))
 
     def test_a_simulated_share_goes_on_to_the_same_bytes(self, place):
@@ -240,7 +252,11 @@ class Campaigns(SideBySide):
         self.assertFalse((place / "c/junit.xml").exists())
 
     def test_mistakes_are_named(self, place):
-        for command, reason in (("sim --shard 1/2", "needs --out"), ("sim --out c", "add --shard"),
+        for command, reason in (("sim --shard 1/1", "needs --out"), ("sim --out c", "add --shard"),
+                                ("sim --shard 1/2 --out c", "needs --seeds"), ("sim --repeat 2", "it is --seeds"),
+                                ("chaos run calm.yaml --shard 2/3 --out c", "needs --repeat"),
+                                ("chaos run calm.yaml --seeds 2", "it is --repeat"),
+                                ("chaos run calm.yaml --se x", "--seed: expected"), ("sim --rep x", "--report is of"),
                                 ("chaos run calm.yaml --shard /50 --out c", "expected I/N"),
                                 ("sim --shard 1/2 --out c --diagram d.svg", "not for --shard"),
                                 ("sim --o x", "--operations: expected"), ("merge", "one folder"),

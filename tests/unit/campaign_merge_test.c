@@ -34,6 +34,9 @@ static void write_share(const struct share_plan *plan, struct buf *to)
         run.result = wrong ? OUTCOME_WRONG : OUTCOME_PASS;
         run.verdict = plan->name;
         run.figures[SHARE_RPO_COUNT] = run.seed;
+        run.figures[SHARE_RPO_TIME] = run.seed <= 3 ? SHARE_UNKNOWN : 1000000 * run.seed;
+        run.reasons[SHARE_RPO_TIME] = run.seed == 1 ? SHARE_REASON_HARNESS : SHARE_REASON_NO_WRITE;
+        run.reasons[SHARE_FAILOVER] = SHARE_REASON_BOUNDS;
         run.figures[SHARE_FAILOVER] = wrong ? SHARE_UNKNOWN : 1000001 * (run.seed % 10);
         run.figures[SHARE_RTO] = run.seed == 7 ? SHARE_NEVER : 0;
         run.again = (struct share_command){{"chaos", "run", plan->name}, 3};
@@ -132,7 +135,10 @@ static void test_any_number_of_shares_gives_one_result(void **state)
             text.at,
             "loss: wrong: 98 of 100 runs passed, 2 wrong\n"
             "  RPO: median 50 writes, 99 % at most 99, worst 100 (seed 100)\n"
-            "  failover: median 5 ms, 99 % at most 9 ms, worst 9 ms (seed 9); unknown in 2 runs\n"
+            "  RPO in time: median 52 ms, 99 % at most 100 ms, worst 100 ms (seed 100); unknown in "
+            "3 runs (in 2 of them, no write was acknowledged)\n"
+            "  failover: median 5 ms, 99 % at most 9 ms, worst 9 ms (seed 9); unknown in 2 runs "
+            "(only its bounds are known)\n"
             "  RTO: median 0 ms, 99 % at most 0 ms, worst never (seed 7); no end seen in 1 run\n"
             "  seed 50: loss\n    again: tidemark chaos run loss\n"
             "  seed 100: loss\n    again: tidemark chaos run loss\n");
@@ -253,12 +259,13 @@ static void test_texts_stay_texts(void **state)
     add_share(&campaign, HOSTILE, plan);
     assert_true(campaign_conclude(&campaign));
     campaign.failures[0].folder = "in/" HOSTILE "/seed-50";
+    campaign.failures[0].link = HOSTILE "/seed-50";
     present_summary(&campaign, &text);
     assert_has(&text, "again: tidemark chaos run '<script>'\\''\"&]]>\uFFFD[2J\uFFFD$(x)'\n");
     assert_false(has(&text, "\033") || has(&text, "\n$"));
     buf_reset(&text);
     present_junit(&campaign, &text);
-    present_page(&campaign, "in", &text);
+    present_page(&campaign, &text);
     assert_has(&text,
                "href=\"./%3Cscript%3E%27%22%26%5D%5D%3E%1B%5B2J%0A%24%28x%29/seed-50/report");
     assert_false(has(&text, "<script>'") || has(&text, "\"&]") || has(&text, "\033"));

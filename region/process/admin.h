@@ -58,7 +58,7 @@ struct admin {
     struct clock *clock;
     struct store *store;
     struct store_readers *readers;  /* NULL with LevelDB */
-    struct bytes store_description; /* as JSON; empty with LevelDB */
+    const struct store *postgresql; /* within `store`; NULL with LevelDB */
     struct driver *driver;
     struct serve *serve;
     struct faults *faults;

@@ -14,6 +14,7 @@
 #include "region/data/home_tally.h"
 #include "region/item/item_json.h"
 #include "region/process/forgotten_watch.h"
+#include "region/process/store_postgresql.h"
 
 /* ---- Status ---- */
 
@@ -192,9 +193,9 @@ void admin_write_status(const struct admin *admin, uint64_t removed_from, struct
     }
     buf_append_text(to, "],\"groups\":");
     admin_write_groups(core, to);
-    if (admin->store_description.len > 0) {
+    if (admin->postgresql) {
         buf_append_text(to, ",\"store\":");
-        buf_append_bytes(to, admin->store_description);
+        store_postgresql_describe(admin->postgresql, to);
     }
     write_removed(core, removed_from, to);
     forgotten_watch_write_status(core, config->core.region, to);

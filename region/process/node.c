@@ -27,6 +27,7 @@
 #include "region/process/s3_thread.h"
 #include "region/process/serve.h"
 #include "region/process/store_engine.h"
+#include "region/process/store_tell.h"
 
 enum drain_state { SERVING, DRAINING, SETTLING, DRAINED };
 
@@ -48,7 +49,7 @@ struct node {
     struct admin admin;
     struct store *store;
     struct store_readers *readers;       /* NULL with LevelDB */
-    struct buf store_description;        /* as JSON; empty with LevelDB */
+    const struct store *postgresql;      /* within `store`; NULL with LevelDB */
     struct server *server, *peer_server; /* peer_server: NULL without --peer-listen */
     struct peers *peers;
     struct serve *serve;
@@ -238,7 +239,7 @@ static void start_driver(struct node *node)
         .clock = &node->clock,
         .store = node->store,
         .readers = node->readers,
-        .store_description = buf_view(&node->store_description),
+        .postgresql = node->postgresql,
         .driver = node->driver,
         .serve = node->serve,
         .faults = &node->faults,
@@ -279,7 +280,7 @@ static bool open_store(struct node *node, char *error, size_t error_len)
     node->store = store_engine_open(config, damage, node->log, error, error_len);
     if (node->store && config->store) {
         node->readers = store_postgresql_readers(node->store, node->loop);
-        store_postgresql_describe(node->store, &node->store_description);
+        node->postgresql = node->store;
         loop_update_time(node->loop); /* opening may have taken seconds */
     }
     return node->store != NULL;
@@ -300,6 +301,8 @@ static bool open_epoch_file(struct node *node, char *error, size_t error_len)
     }
     node->core.epoch_floor = found.epoch_floor;
     node->core.rewound = found.rewound;
+    if (found.rewound)
+        store_tell(STORE_LINE_REWOUND, "");
     return true;
 }
 
@@ -438,7 +441,6 @@ void node_free(struct node *node)
 {
     serve_free(node->serve);
     gate_close(&node->gate);
-    buf_deinit(&node->store_description);
     peers_free(node->peers);
     home_watch_deinit(&node->homes);
     metrics_deinit(&node->metrics);

@@ -52,7 +52,8 @@ bool store_postgresql_act(const struct store_postgresql_config *config, enum sto
 
 /* Reads that do not wait. Close them before the store is freed. */
 struct store_readers *store_postgresql_readers(struct store *store, struct loop *loop);
-/* Appends a JSON object with the engine, the server and the schema. */
+/* Appends a JSON object with the engine, the server, the schema, whether the server names
+ * synchronous standbys, and how long a group has waited if that is unusual. It asks no server. */
 void store_postgresql_describe(const struct store *store, struct buf *to);
 
 #endif

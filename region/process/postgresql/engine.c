@@ -23,6 +23,7 @@
 #include "region/process/postgresql/keeper.h"
 #include "region/process/postgresql/readers.h"
 #include "region/process/postgresql/rows.h"
+#include "region/process/store_tell.h"
 
 /* The lock's time-out comes first, so that the server does not wait on for a dead client. */
 enum { OPENING_STEP_MS_MAX = 10000, OPENING_LOCK_MS_MAX = 8000, STATEMENT_BYTES = 512 };
@@ -99,7 +100,9 @@ static enum store_outcome write_group(struct store *store, struct bytes batch, b
     const struct log *log = self->source.log;
     check(sync == self->sync);
     rows_call_write(&self->write_call, self->lease.owner, self->done, batch);
+    self->lease.group_began_ms = deadline_now_ms();
     PGresult *result cleanup(result_clear) = execute(self->writing, &self->write_call);
+    self->lease.group_began_ms = 0;
     if (strcmp(session_state(result), "53100") == 0 && pq.status(self->writing) == CONNECTION_OK)
         return STORE_FULL;
     if (pq.resultStatus(result) != PGRES_TUPLES_OK || pq.status(self->writing) != CONNECTION_OK)
@@ -147,6 +150,16 @@ static void close_store(struct store *store)
 
 /* ---- Opening ---- */
 
+static const char *explain_state(const char *state)
+{
+    if (strcmp(state, "55P03") == 0)
+        return "an earlier write still holds the rows; it may wait for a standby";
+    if (strcmp(state, "42501") == 0)
+        return "the role lacks a right. It needs GRANT CREATE ON DATABASE, and must own the schema "
+               "if that exists";
+    return "the schema cannot be used";
+}
+
 /* Runs statements in the session that writes. Returns the last result, or ends the process. */
 static PGresult *run(const struct postgresql_store *self, const char *statements)
 {
@@ -159,10 +172,7 @@ static PGresult *run(const struct postgresql_store *self, const char *statements
     bool lasting = strncmp(state, "42", 2) == 0 || strncmp(state, "3F", 2) == 0 ||
                    strncmp(state, "0A", 2) == 0;
     session_exit(self->source.log, lasting ? STORE_EXIT_REFUSED : STORE_EXIT_RESTART,
-                 strcmp(state, "55P03") == 0
-                     ? "an earlier write still holds the rows; it may wait for a standby"
-                     : "the schema cannot be used",
-                 pq.errorMessage(self->writing));
+                 explain_state(state), pq.errorMessage(self->writing));
 }
 
 static void run_formatted(const struct postgresql_store *self, const char *format, ...)
@@ -183,8 +193,9 @@ static int64_t number_at(const PGresult *result, int column)
     return strtoll(pq.getvalue(result, 0, column), NULL, 10);
 }
 
-/* An administrator may have made the schema, for a role that may make none. */
-static void create_missing(const struct postgresql_store *self)
+/* An administrator may have made the schema, for a role that may make none. Returns whether
+ * the tables were missing. */
+static bool create_missing(const struct postgresql_store *self)
 {
     PGresult *found cleanup(result_clear) = run(
         self, "SELECT (current_schema IS NOT NULL)::int, (to_regclass('groups') IS NOT NULL)::int");
@@ -192,6 +203,20 @@ static void create_missing(const struct postgresql_store *self)
         run_formatted(self, "CREATE SCHEMA \"%s\"", self->source.schema);
     if (!number_at(found, 1))
         pq.clear(run(self, ROWS_CREATE));
+    return !number_at(found, 1);
+}
+
+static _Noreturn void refuse_missing_tables(const struct postgresql_store *self)
+{
+    struct buf text = {0};
+    buf_printf(&text,
+               "the schema %s at %.*s has no tables, but this data directory has been used with a "
+               "store. Check --store-name, and the database in --store. If the schema was dropped, "
+               "its acknowledged writes are gone: to begin empty, delete %s",
+               self->source.schema, (int)self->server.len, (const char *)self->server.at,
+               self->file.path);
+    buf_append_u8(&text, 0);
+    session_exit(self->source.log, STORE_EXIT_REFUSED, (const char *)text.at, NULL);
 }
 
 static _Noreturn void refuse_lost_groups(const struct postgresql_store *self)
@@ -199,7 +224,9 @@ static _Noreturn void refuse_lost_groups(const struct postgresql_store *self)
     struct buf text = {0};
     buf_printf(&text,
                "the schema %s at %.*s lacks acknowledged writes: it ends with group %" PRIu64
-               ", but group %" PRIu64 " was durable. Name the server that has them. To go on "
+               ", but group %" PRIu64
+               " was durable. Name the server, the database and the --store-name that have "
+               "them. To go on "
                "without them, as after restoring a backup, delete %s",
                self->source.schema, (int)self->server.len, (const char *)self->server.at,
                self->done, self->file.record.durable, self->file.path);
@@ -211,7 +238,8 @@ static _Noreturn void refuse_lost_groups(const struct postgresql_store *self)
 static int64_t claim(struct postgresql_store *self, bool needs_all_groups)
 {
     run_formatted(self, "BEGIN; SET LOCAL lock_timeout = %d", OPENING_LOCK_MS_MAX);
-    create_missing(self);
+    if (create_missing(self) && needs_all_groups && self->file.record.durable > 0)
+        refuse_missing_tables(self);
     PGresult *row cleanup(result_clear) =
         run(self, "SELECT layout, done, owner FROM groups FOR UPDATE");
     if (pq.ntuples(row) != 1 || number_at(row, 0) != ROWS_LAYOUT)
@@ -306,6 +334,8 @@ struct store *store_postgresql_open(const struct store_postgresql_config *config
         pq.clear(run(self, "SET synchronous_commit = off"));
     log_line(config->log, TRACE_INFO, "store: the rows are in the schema %s at %.*s",
              self->source.schema, (int)self->server.len, (const char *)self->server.at);
+    if (!self->lease.has_standby)
+        store_tell(STORE_LINE_NO_STANDBY, "");
     return &self->store;
 }
 
@@ -370,5 +400,10 @@ void store_postgresql_describe(const struct store *store, struct buf *to)
     const struct postgresql_store *self = store_of(store);
     buf_append_text(to, "{\"engine\":\"postgresql\",\"server\":");
     json_write_string(to, buf_view(&self->server));
-    buf_printf(to, ",\"schema\":\"%s\"}", self->source.schema);
+    buf_printf(to, ",\"schema\":\"%s\",\"synchronous_standby\":%s", self->source.schema,
+               self->lease.has_standby ? "true" : "false");
+    uint64_t wait_ms = lease_group_wait_ms(&self->lease);
+    if (wait_ms > 0)
+        buf_printf(to, ",\"write_waits_ms\":%" PRIu64, wait_ms);
+    buf_append_u8(to, '}');
 }

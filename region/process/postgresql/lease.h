@@ -5,10 +5,12 @@
 /* The right to answer from a Region's rows. It is an advisory lock, held by a session that the
  * server ends after LEASE_SILENCE_MS without a statement. A thread sends one each second. The
  * process ends LEASE_MS after it sent the last one that was answered, which is before the server
- * frees the lock. */
+ * frees the lock. The thread also notes whether the server names standbys, and logs a group that
+ * waits. */
 
 #include <pthread.h>
 #include <semaphore.h>
+#include <stdatomic.h>
 
 #include "region/process/postgresql/deadline.h"
 #include "region/process/postgresql/session.h"
@@ -17,10 +19,12 @@ enum { LEASE_RENEWAL_MS = 1000, LEASE_MS = 4000, LEASE_SILENCE_MS = 5000 };
 
 struct lease {
     const struct session_source *source;
-    uint32_t host, timeline; /* of struct server_choice */
-    int64_t owner;           /* a random number for this process, above 0 */
-    uint64_t taken_ms;       /* by deadline_now_ms; not before the server gave the lock */
-    PGconn *session;         /* the thread's */
+    uint32_t host, timeline;         /* of struct server_choice */
+    int64_t owner;                   /* a random number for this process, above 0 */
+    uint64_t taken_ms;               /* by deadline_now_ms; not before the server gave the lock */
+    PGconn *session;                 /* the thread's */
+    atomic_bool has_standby;         /* synchronous_standby_names is not empty */
+    _Atomic uint64_t group_began_ms; /* the storage thread sets it; 0: no group is under way */
     struct deadline deadline;
     pthread_t thread;
     sem_t stop;
@@ -34,6 +38,8 @@ void lease_take(struct lease *lease, const struct session_source *source, uint32
                 bool first_start);
 /* A further session with the same server. A failure ends the process. */
 PGconn *lease_connect(const struct lease *lease);
+/* How long the group under way has waited for the server; 0: less than a few seconds. */
+uint64_t lease_group_wait_ms(const struct lease *lease);
 void lease_release(struct lease *lease);
 
 #endif

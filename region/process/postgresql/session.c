@@ -6,10 +6,12 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/process/store_tell.h"
 
 /* They are sent with the connection's first packet, so that a role's own never apply. */
 static const char *const settings[] = {
@@ -110,6 +112,16 @@ static void take_options(struct session_source *source, const PQconninfoOption *
     source->application = bytes_copy_text(&source->texts, buf_view(&text));
 }
 
+/* libpq ignores a password file that others may read, and prints a warning at each connection. It
+ * has printed the first by now. It says nothing of a file that cannot exist. */
+static void pass_over_open_passfile(struct session_source *source, const PQconninfoOption *options)
+{
+    struct stat status;
+    if (stat(option_value(options, "passfile"), &status) == 0 &&
+        (!S_ISREG(status.st_mode) || (status.st_mode & (S_IRWXG | S_IRWXO))))
+        source->passfile = "/dev/null/none";
+}
+
 /* Hosts and options may also come from a service file or from the environment. libpq tells what it
  * has found there only of a connection that has been begun. */
 static const char *resolve_url(struct session_source *source)
@@ -120,6 +132,7 @@ static const char *resolve_url(struct session_source *source)
     check(options != NULL);
     const char *problem = take_hosts(source, options);
     take_options(source, options);
+    pass_over_open_passfile(source, options);
     pq.conninfoFree(options);
     pq.finish(begun);
     return problem;
@@ -166,12 +179,13 @@ static struct session_keywords keywords_of(const struct session_source *source, 
 {
     const struct session_host *to = &source->hosts[host];
     const char *const pairs[][2] = {
-        {"connect_timeout", "2"},     {"keepalives_idle", "2"},
-        {"keepalives_interval", "1"}, {"keepalives_count", "3"},
-        {"tcp_user_timeout", "5000"}, {"fallback_application_name", source->application},
-        {"dbname", source->url},      {"host", to->name},
-        {"hostaddr", to->address},    {"port", to->port},
-        {"options", source->options}, {"target_session_attrs", "any"},
+        {"connect_timeout", "2"},       {"keepalives_idle", "2"},
+        {"keepalives_interval", "1"},   {"keepalives_count", "3"},
+        {"tcp_user_timeout", "5000"},   {"fallback_application_name", source->application},
+        {"dbname", source->url},        {"host", to->name},
+        {"hostaddr", to->address},      {"port", to->port},
+        {"options", source->options},   {"target_session_attrs", "any"},
+        {"passfile", source->passfile},
     };
     _Static_assert(array_len(pairs) < KEYWORDS_MAX, "the lists end with NULL");
     struct session_keywords keywords = {0};
@@ -248,6 +262,8 @@ void session_exit(const struct log *log, int code, const char *what, const char 
         buf_append_text(&text, ": ");
         session_append_message(&text, message);
     }
-    log_line(log, TRACE_ERROR, "store: %.*s", (int)text.len, (const char *)text.at);
+    buf_append_u8(&text, 0);
+    log_line(log, TRACE_ERROR, "store: %s", (const char *)text.at);
+    store_tell(STORE_LINE_TROUBLE, (const char *)text.at);
     _exit(code);
 }

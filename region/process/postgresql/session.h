@@ -23,6 +23,7 @@ struct session_source {
     const char *url;
     char schema[SCHEMA_NAME_MAX + 1];
     const char *options, *application;
+    const char *passfile; /* in the place of the user's; NULL: none */
     struct session_host hosts[SESSION_HOSTS_MAX];
     uint32_t host_count;
     struct arena texts;

@@ -3,6 +3,7 @@
 """`cmake --install` gives a Tidemark that works after a move, through a link, and in a path with characters that
 LD_PRELOAD cannot hold. The target clean_roots runs the same tests on the packages."""
 
+import re
 import subprocess
 import tempfile
 import unittest
@@ -77,6 +78,15 @@ class Installed:
         for program in "tidemark", "tidemark-region", "tidemark-witness":
             unit = self.prefix / f"lib/systemd/system/{program}.service"
             self.assertIn(f"\nExecStart={program} ", unit.read_text())
+
+
+class Chart(unittest.TestCase):
+    def test_config_knows_the_keys_of_up(self):
+        source = Path(ROOT, "chaos/live/config_file.c").read_text().partition("} settings[] = {")[2].partition("};")[0]
+        template = Path(ROOT, "chaos/chart/templates/_helpers.tpl").read_text()
+        refused = re.findall(r'^ +"(\w+)" ', re.search(r"\$refusals := dict(.*?)-}}", template, re.S)[1], re.M)
+        allowed = re.findall(r'"(\w+)"', re.search(r"\$allowed := list(.*?)-}}", template, re.S)[1])
+        self.assertCountEqual(refused + allowed, re.findall(r'{"(\w+)"', source))
 
 
 class Moved(Installed, unittest.TestCase):

@@ -86,6 +86,15 @@ password with a / and a ?; and a parameter whose name is a secret's, or is perce
 {{- range $key, $reason := $refusals -}}
 {{- if hasKey $config $key }}{{ fail (printf "config.%s can't be set: %s" $key $reason) }}{{ end -}}
 {{- end -}}
+{{- $allowed := list
+    "allow_host" "auth" "baseline" "capacity" "clock" "durability" "homes" "items" "journal" "limits" "links" "log_level"
+    "mrsc" "parameters" "peer_tls" "restart_crashed" "s3" "seed" "tables" "tls" "transitions" -}}
+{{- range $key, $_ := $config -}}
+{{- if not (has $key $allowed) }}{{ fail (printf "config.%s is unknown: expected one of %s" $key (join ", " $allowed)) }}{{ end -}}
+{{- end -}}
+{{- if and .Values.store (eq (get $config "durability" | toString) "os") -}}
+{{- fail "config.durability can't be os with store: a failover would lose writes, and a pod on a new volume would not notice" -}}
+{{- end -}}
 {{- /* Helm reads a bare `on` or `off` as a truth. */ -}}
 {{- range list "baseline" "capacity" "journal" "tls" -}}
 {{- if kindIs "bool" (get $config .) }}{{ $_ := set $config . (get $config . | ternary "on" "off") }}{{ end -}}

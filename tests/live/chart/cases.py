@@ -91,6 +91,8 @@ class Templates(Case):
         for told, values in (
                 ("config.control can't be set", {"config": {"control": "0.0.0.0:8474"}}),
                 ("config.store can't be set", {"config": {"store": "postgresql://db"}}),
+                ("config.basline is unknown", {"config": {"basline": "off"}}),
+                ("config.durability", {"store": "postgresql://db", "config": {"durability": "os"}}),
                 ("replicas", {"replicas": 2}), ("regions", {"regions": []}), ("storage", {"storage": "much"}),
                 ("not both", {"tables": {"files": {"a.json": "{}"}, "existingConfigMap": "b"}}),
                 ("need store", {"storeSecret": "a"}), ("expected a URL", {"store": "host=db"}),

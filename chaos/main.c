@@ -154,7 +154,7 @@ static const struct argp_option options[] = {
     {"store-name", KEY_STORE_NAME, "NAME", 0,
      "With --store: a region's schema is NAME_us_east_1 (default: tidemark)", HELP_UP},
     {"baseline", KEY_BASELINE, "on|off", 0,
-     "off: keep no copy of the initial data for `tidemark reset` (default: on)", HELP_UP},
+     "off: refuse `tidemark reset`, and keep no copy of the data for it (default: on)", HELP_UP},
     {"s3", KEY_S3, "DIR", 0, "Stands for S3, with a folder for each bucket (default: DATA/s3)",
      HELP_UP},
     {"durability", KEY_DURABILITY, "fsync|os", 0,

@@ -386,8 +386,8 @@ bool baseline_files_mark(struct baseline_files *files, struct buf *error)
 {
     if (files->taken)
         return run(files, mark, "no reset can begin", error);
-    buf_append_text(error, "the cluster has no baseline, because of --baseline off or for a reason "
-                           "in the log of `tidemark up`; POST /v1/baseline takes one");
+    buf_append_text(error, "the cluster has no baseline, for a reason in the log of `tidemark up`; "
+                           "POST /v1/baseline takes one");
     return false;
 }
 

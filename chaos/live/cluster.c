@@ -34,10 +34,17 @@ static void on_ready(void *context)
     /* Paused before it was ready: it can't have printed since, but its line may come late. */
     if (site->state == SITE_STARTING)
         site_changed(site, SITE_RUNNING, NULL);
+    site_store_note_serving(site);
+}
+
+static void on_action_line(void *context, struct bytes line)
+{
+    site_store_take_line(context, line);
 }
 
 static void on_line(void *context, struct bytes line)
 {
+    site_store_take_line(context, line);
     access_take_line(context, line);
     homes_take_line(context, line);
     newcomers_take_line(context, line);
@@ -103,7 +110,8 @@ static bool site_start(struct site *site)
 {
     const struct site_seat own = {site->address, site->peer_address, ""};
     const struct process_events events = events_of(site);
-    const struct process_events acting = {.exited = on_action_exited, .context = site};
+    const struct process_events acting = {
+        .exited = on_action_exited, .context = site, .line = on_action_line};
     site->store.action = store_action_due(site);
     if (site->store.action != SITE_ACTION_NONE) {
         site->end_expected = site->wiped = false;

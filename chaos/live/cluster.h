@@ -125,6 +125,7 @@ struct cluster {
     struct survey *survey;      /* access_api.h; NULL: no watch runs */
     uint64_t survey_began_ns;
     bool stopping, killing, resetting;
+    bool before_ready; /* of `up`, which then ends if a Region can't start */
     uv_timer_t stop_timer;
     void (*changed)(void *context, struct site *site, const char *line);
     void *changed_context;

@@ -50,6 +50,7 @@ static void print_ca_option(const char *ca_file)
 
 static void print_stores(const struct cluster *cluster)
 {
+    struct buf alone cleanup(buf_deinit) = {0};
     for (uint32_t i = 0; i < cluster->site_count; i++) {
         struct buf name cleanup(buf_deinit) = {0};
         if (site_store_url(&cluster->sites[i]) == NULL)
@@ -57,7 +58,12 @@ static void print_stores(const struct cluster *cluster)
         site_store_append_name(&cluster->sites[i], &name);
         printf("  %-16s %.*s   keeps the rows of %s, also after the end\n", "store", (int)name.len,
                (const char *)name.at, cluster->sites[i].name);
+        if (cluster->sites[i].store.no_standby)
+            buf_printf(&alone, "%s%s", alone.len > 0 ? ", " : "", cluster->sites[i].name);
     }
+    if (alone.len > 0)
+        printf("  %-16s %.*s: " SITE_STORE_NO_STANDBY_NOTE "\n", "note", (int)alone.len,
+               (const char *)alone.at);
 }
 
 void first_screen_print(const struct first_screen *screen)

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The routes /v1/converged and /v1/rpo. */
 
+#include "chaos/live/absent.h"
 #include "chaos/live/control.h"
 #include "chaos/live/forgotten_sites.h"
 #include "chaos/live/positions_wait.h"
 #include "chaos/live/risk.h"
+#include "chaos/live/status.h"
 #include "conflict/base/alloc.h"
 #include "net/query.h"
 
@@ -13,6 +15,7 @@ struct inquiry {
     struct exchange *exchange;
     char table[TABLE_NAME_BYTES_MAX + 1]; /* empty: all */
     uint64_t regions;
+    bool regions_named; /* by the request; else they are all */
     json_t *(*tell)(const struct inquiry *inquiry, const struct positions_result *result);
 };
 
@@ -48,6 +51,21 @@ static json_t *denied_json(const struct inquiry *inquiry, const struct positions
     return denied;
 }
 
+/* Adds the Regions outside the cluster that have a replica. Returns whether there is one. */
+static bool add_absent(const struct inquiry *inquiry, json_t *silent)
+{
+    json_t *absent = absent_replicas(inquiry->control->cluster, table_of(inquiry));
+    uint64_t regions = 0;
+    for (size_t i = 0; i < json_array_size(absent); i++)
+        regions |= UINT64_C(1) << status_region(json_array_get(absent, i), "region");
+    json_decref(absent);
+    for (uint16_t id = 1; id <= REGION_ID_MAX; id++)
+        if (regions >> id & 1)
+            json_array_append_new(
+                silent, json_pack("{s:s, s:s}", "region", region_id_name(id), "state", "absent"));
+    return regions != 0;
+}
+
 static json_t *tell_converged(const struct inquiry *inquiry, const struct positions_result *result)
 {
     const struct cluster *cluster = inquiry->control->cluster;
@@ -56,7 +74,8 @@ static json_t *tell_converged(const struct inquiry *inquiry, const struct positi
     for (uint32_t i = 0; i < cluster->site_count; i++)
         if (gap->silent >> cluster->sites[i].region & 1)
             json_array_append_new(silent, region_json(&cluster->sites[i]));
-    bool known = gap->lack_count > 0 || (gap->closed && gap->table_count > 0);
+    bool absent = !inquiry->regions_named && add_absent(inquiry, silent);
+    bool known = gap->lack_count > 0 || (gap->closed && gap->table_count > 0 && !absent);
     return json_pack("{s:o, s:I, s:I, s:o, s:o, s:o*}", "converged",
                      known ? json_boolean(gap->closed) : json_null(), "tables",
                      (json_int_t)gap->table_count, "waited_ms", (json_int_t)result->waited_ms,
@@ -146,6 +165,8 @@ static struct inquiry *inquiry_new(const struct control_request *request, const 
                      CONTROL_INQUIRIES_MAX);
         return NULL;
     }
+    read.regions_named =
+        query_value(exchange_request(request->exchange)->path, regions_name).at != NULL;
     request->control->inquiry_count++;
     struct inquiry *inquiry = xmalloc(sizeof(*inquiry));
     *inquiry = read;

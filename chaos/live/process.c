@@ -64,6 +64,21 @@ static void on_closed(uv_handle_t *handle)
         free(process);
 }
 
+static void take_output(struct process *process, size_t count);
+
+/* The signal may come before the last lines have been read, and those may say why it has ended. It
+ * is too late for `ready`. */
+static void take_last_lines(struct process *process)
+{
+    uv_os_fd_t output;
+    process->ready = true;
+    if (process->events.line == NULL || uv_fileno((uv_handle_t *)&process->output, &output) != 0)
+        return;
+    for (ssize_t count; (count = read(output, process->line + process->line_len,
+                                      sizeof(process->line) - process->line_len)) > 0;)
+        take_output(process, (size_t)count);
+}
+
 static void on_child(uv_signal_t *handle, int number)
 {
     (void)number;
@@ -72,6 +87,7 @@ static void on_child(uv_signal_t *handle, int number)
     if (process->reaped || waitpid(process->pid, &status, WNOHANG) != process->pid)
         return;
     process->reaped = true;
+    take_last_lines(process);
     uv_close((uv_handle_t *)&process->child, on_closed);
     uv_close((uv_handle_t *)&process->output, on_closed);
     bool killed = WIFSIGNALED(status);
@@ -95,7 +111,12 @@ static void on_output(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer
         uv_read_stop(stream);
         return;
     }
-    process->line_len += (size_t)count;
+    take_output(process, (size_t)count);
+}
+
+static void take_output(struct process *process, size_t count)
+{
+    process->line_len += count;
     char *line = process->line, *limit = line + process->line_len;
     for (char *end; (end = memchr(line, '\n', (size_t)(limit - line))) != NULL; line = end + 1) {
         size_t len = (size_t)(end - line);

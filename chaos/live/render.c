@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "chaos/live/absent.h"
+#include "chaos/live/site_store.h"
 #include "chaos/live/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -418,6 +420,47 @@ static void render_denied(json_t *regions, struct buf *to)
     }
 }
 
+static void render_stores(json_t *regions, struct buf *to)
+{
+    struct buf alone cleanup(buf_deinit) = {0};
+    size_t i;
+    json_t *region;
+    json_array_foreach(regions, i, region)
+    {
+        json_t *store = json_object_get(region, "store");
+        json_t *standby = json_object_get(store, "synchronous_standby");
+        if (json_object_get(store, "trouble") != NULL)
+            buf_printf(to, "  %s: %s\n", text(region, "name"), text(store, "trouble"));
+        if (integer(store, "write_waits_ms") > 0)
+            buf_printf(to, "  %s: a write has waited %" JSON_INTEGER_FORMAT " s for PostgreSQL%s\n",
+                       text(region, "name"), integer(store, "write_waits_ms") / 1000,
+                       json_is_true(standby) ? "; check that a synchronous standby answers" : "");
+        if (json_is_false(standby)) {
+            comma(&alone);
+            buf_append_text(&alone, text(region, "name"));
+        }
+    }
+    if (alone.len > 0)
+        buf_printf(to, "  %.*s: " SITE_STORE_NO_STANDBY_NOTE "\n", (int)alone.len,
+                   (const char *)alone.at);
+}
+
+static void render_notes(json_t *status, struct buf *to)
+{
+    struct buf notes cleanup(buf_deinit) = {0};
+    size_t i;
+    json_t *replica;
+    render_stores(json_object_get(status, "regions"), &notes);
+    json_array_foreach(json_object_get(status, "absent_replicas"), i, replica)
+    {
+        buf_append_text(&notes, "  ");
+        absent_explain(replica, &notes);
+        buf_append_u8(&notes, '\n');
+    }
+    if (notes.len > 0)
+        buf_printf(to, "\nNOTES\n%.*s", (int)notes.len, (const char *)notes.at);
+}
+
 void render_status(json_t *status, struct buf *to)
 {
     json_t *groups = json_object_get(status, "groups");
@@ -425,6 +468,7 @@ void render_status(json_t *status, struct buf *to)
     json_t *links = json_object_get(status, "links");
     json_t *replication = json_object_get(status, "replication");
     render_regions(json_object_get(status, "regions"), to);
+    render_notes(status, to);
     render_failing(json_object_get(status, "regions"), to);
     render_denied(json_object_get(status, "regions"), to);
     if (json_array_size(links) > 0) {

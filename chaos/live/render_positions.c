@@ -14,6 +14,8 @@ static void render_silent(json_t *region, struct buf *to)
 {
     if (status_is(region, "state", "running"))
         buf_printf(to, "%s gives no answer", text(region, "region"));
+    else if (status_is(region, "state", "absent"))
+        buf_printf(to, "%s has a replica, but is not in this cluster", text(region, "region"));
     else if (json_is_true(json_object_get(region, "forgotten")))
         buf_printf(to, "%s was forgotten", text(region, "region"));
     else

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <uthash.h>
 
+#include "chaos/live/absent.h"
 #include "chaos/live/control.h"
 #include "chaos/live/missing.h"
 #include "chaos/live/said.h"
@@ -86,11 +87,10 @@ static void on_answer(void *context, const struct http_answer *answer)
 {
     struct ask *ask = context;
     struct report *report = ask->report;
-    json_t *said = NULL;
-    if (answer->status == 200)
-        said = said_parse(answer->body);
+    json_t *said = answer->status == 200 ? said_parse(answer->body) : NULL;
     if (report->kind != REPORT_CONFLICTS) {
         ask->said = said;
+        site_keep_status(ask->site, said);
         ask_done(ask);
         return;
     }
@@ -214,8 +214,7 @@ static void add_replication(json_t *all, const struct ask *ask)
         json_array_foreach(json_object_get(table, "replication"), j, peer)
         {
             json_t *line = json_object();
-            json_t *name = json_object_get(table, "name");
-            json_object_set(line, "table", name == NULL ? json_null() : name);
+            copy_as(line, "table", table, "name");
             json_object_set_new(line, "from", json_string(ask->site->name));
             for (size_t k = 0; k < array_len(fields); k++)
                 copy(line, peer, fields[k]);
@@ -290,8 +289,9 @@ static json_t *status_of(struct report *report)
     }
     for (uint32_t i = 0; i < report->ask_count * (report->ask_count - 1); i++)
         json_array_append_new(links, cluster_api_link(&cluster->links[i]));
-    json_t *all = json_pack("{s:o, s:o, s:o, s:o}", "regions", regions, "links", links,
-                            "replication", replication, "groups", groups);
+    json_t *all =
+        json_pack("{s:o, s:o, s:o, s:o, s:o*}", "regions", regions, "links", links, "replication",
+                  replication, "groups", groups, "absent_replicas", absent_replicas(cluster, NULL));
     if (console)
         add_console(all, report);
     return all;

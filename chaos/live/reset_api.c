@@ -56,6 +56,9 @@ bool reset_api(struct control_request *request)
         control_fail(control, request->exchange, 409,
                      "this cluster belongs to a chaos run, which a reset would leave without its "
                      "history");
+    } else if (control->cluster->config->baseline_off) {
+        control_fail(control, request->exchange, 409,
+                     "this cluster was started with --baseline off, which forbids resets");
     } else if (control->starting) {
         control_fail(control, request->exchange, 503, "the cluster is starting");
     } else {

@@ -141,6 +141,8 @@ static void explain(const struct site *site, struct restart_end end, struct rest
         buf_append_text(line, ": it has no server for its store, or is a spare; it starts again");
     else if (plan.kind == RESTART_LATER)
         buf_printf(line, "; it starts again in %u s", (unsigned)(plan.pause_ms / MS_IN_S));
+    else if (site->cluster->before_ready)
+        buf_append_text(line, ", so the cluster can't start");
     else if (site->cluster->restarts.after_crash)
         buf_printf(line,
                    " and stays dead: its store is forgotten, damaged, lacks acknowledged writes or "

@@ -43,7 +43,7 @@ bool site_store_check_directory(const struct site *site, struct buf *error)
     if (site_store_url(site) != NULL && has_file(site, "CURRENT"))
         buf_printf(error,
                    "%s/%s holds a LevelDB store, which --store would not use: choose another "
-                   "--data; `tidemark tables save` and --tables move tables to the other engine",
+                   "--data; `tidemark tables save` and `load` move tables to the other engine",
                    data, site->name);
     else if (site_store_url(site) == NULL && has_file(site, "GROUPS"))
         buf_printf(error,
@@ -74,12 +74,45 @@ void site_store_tell_wait(const struct site *site)
             site->name, (int)name.len, (const char *)name.at);
 }
 
+static bool take_trouble(struct site_store *store, struct bytes line, const char *tag)
+{
+    struct bytes word;
+    if (!bytes_take(&line, strlen(tag), &word) || !bytes_is(word, tag))
+        return false;
+    snprintf(store->trouble, sizeof(store->trouble), "%.*s", (int)line.len, (const char *)line.at);
+    return true;
+}
+
+void site_store_take_line(struct site *site, struct bytes line)
+{
+    struct site_store *store = &site->store;
+    struct cluster *cluster = site->cluster;
+    store->rewound |= bytes_is(line, STORE_LINE_REWOUND);
+    store->no_standby |= bytes_is(line, STORE_LINE_NO_STANDBY);
+    if (take_trouble(store, line, STORE_LINE_TROUBLE)) {
+        store->owned = false;
+    } else if (take_trouble(store, line, STORE_LINE_OWNED)) {
+        store->owned = true;
+        if (cluster->before_ready)
+            cluster->changed(cluster->changed_context, site, NULL);
+    }
+}
+
+void site_store_note_serving(struct site *site)
+{
+    site->store.rewound = site->store.owned = false;
+    site->store.trouble[0] = 0;
+}
+
 void site_store_describe(const struct site *site, json_t *region)
 {
     if (site_store_url(site) == NULL)
         return;
     struct bytes hosts = store_url_hosts(site_store_url(site));
+    bool stuck = site->state == SITE_STARTING || site->restarts.exit_code != 0;
+    const char *trouble = stuck && site->store.trouble[0] != 0 ? site->store.trouble : NULL;
     json_object_set_new(region, "store",
-                        json_pack("{s:s, s:o?}", "engine", "postgresql", "hosts",
-                                  json_stringn((const char *)hosts.at, hosts.len)));
+                        json_pack("{s:s, s:o?, s:s*}", "engine", "postgresql", "hosts",
+                                  json_stringn((const char *)hosts.at, hosts.len), "trouble",
+                                  trouble));
 }

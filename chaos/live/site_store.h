@@ -8,10 +8,14 @@
 #include <jansson.h>
 
 #include "conflict/base/bytes.h"
+#include "region/api/store_line.h"
 
 struct site;
 
 enum { SITE_STORE_ARGUMENTS_MAX = 2 };
+
+#define SITE_STORE_NO_STANDBY_NOTE                                                                 \
+    "PostgreSQL has no synchronous standby, so acknowledged writes are as safe as its own disk"
 
 enum site_action { /* store_action.h */
                    SITE_ACTION_NONE,
@@ -34,6 +38,11 @@ struct site_store { /* a reset keeps it */
     struct process *eraser;  /* wipe_api.h; NULL: none runs */
     struct process *keeper;  /* baseline_rows.h; NULL: none runs */
     enum keeper_stage keeper_stage;
+    /* What its processes have told (store_line.h). */
+    bool rewound;    /* since the Region last began to serve; on either engine */
+    bool no_standby; /* at any start */
+    bool owned;      /* by the live process that `trouble` names */
+    char trouble[STORE_LINE_REASON_MAX + 1]; /* empty: none since it last began to serve */
 };
 
 /* NULL: the site uses LevelDB, as every witness does. */
@@ -46,6 +55,10 @@ bool site_store_check_directory(const struct site *site, struct buf *error);
 void site_store_append_name(const struct site *site, struct buf *to);
 /* Prints a line if the site is still opening a store in PostgreSQL. */
 void site_store_tell_wait(const struct site *site);
+/* Takes any line of a process of the site. */
+void site_store_take_line(struct site *site, struct bytes line);
+/* Call it when all have heard that the Region serves. */
+void site_store_note_serving(struct site *site);
 /* Adds `store` to a Region of the control API, if its rows are in PostgreSQL. */
 void site_store_describe(const struct site *site, json_t *region);
 

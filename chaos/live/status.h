@@ -21,7 +21,7 @@ bool status_check_table(const json_t *table);
  * that member of its status. NULL: there is none. */
 json_t *status_denied_tables(const json_t *tables);
 /* Gives `region` these names as its member `denied_tables`, if there are any. Its member `store`,
- * if it has one, gets the server and the schema. */
+ * if it has one, gets what the Region says of its store. */
 void status_describe_region(const json_t *said, json_t *region);
 /* Raises `into` by one of a table's `logs`. False: it is malformed. */
 bool status_read_known(const json_t *log, struct vv *into);

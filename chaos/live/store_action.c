@@ -87,7 +87,8 @@ struct process *store_action_start(const struct site *site, enum site_action act
         text_new("--store-action=%s", names[action])};
     (void)site_store_arguments(site, &argv[6]);
     events.errors = cluster->log_fd;
-    struct process *process = process_start(cluster->loop, argv, &events);
+    const char *const environment[] = {STORE_LINE_VARIABLE "=1", NULL};
+    struct process *process = process_start_with(cluster->loop, argv, environment, &events);
     int reason = errno;
     for (size_t i = 0; i < array_len(argv); i++)
         free(argv[i]);

@@ -65,12 +65,13 @@ bool tables_api(struct control_request *request)
     bool baseline = strcmp(request->path[1], "baseline") == 0;
     if (!baseline && strcmp(request->path[1], "endpoint") != 0)
         return false;
+    bool in_run = control->stop == NULL;
     const char *method = baseline ? "POST" : "GET";
     if (!bytes_is(request->method, method))
         control_fail(control, request->exchange, 405, "method not allowed: expected %s", method);
     else if (control->starting)
         control_fail(control, request->exchange, 503, "the cluster is starting");
-    else if (baseline && control->stop == NULL) /* a chaos run has no resets */
+    else if (baseline && (in_run || control->cluster->config->baseline_off)) /* no resets */
         control_answer(control, request->exchange, 200, json_pack("{s:b}", "taken", false));
     else if (baseline)
         serve_baseline(request);

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "chaos/journal/writer.h"
+#include "chaos/live/absent.h"
 #include "chaos/live/baseline.h"
 #include "chaos/live/baseline_files.h"
 #include "chaos/live/cluster.h"
@@ -26,6 +27,7 @@
 #include "chaos/live/identity.h"
 #include "chaos/live/janitor.h"
 #include "chaos/live/paths.h"
+#include "chaos/live/positions_wait.h"
 #include "chaos/live/signals.h"
 #include "chaos/live/tell.h"
 #include "chaos/live/text.h"
@@ -172,7 +174,7 @@ static void announce(struct up *up)
                                   .log = up->options.detach ? up->detach.log : NULL,
                                   .load = up->load};
     find_addresses(up, screen.door, screen.control);
-    up->control->starting = false;
+    up->control->starting = up->cluster.before_ready = false;
     uv_timer_stop(&up->wait_timer);
     up->cluster.restarts.after_crash = up->config->restart_crashed;
     if (up->options.json)
@@ -240,16 +242,25 @@ static void on_first_baseline(struct baseline_wait *wait, const char *error)
         stop(up);
 }
 
-static void take_first_baseline(struct up *up)
+static void on_tables_heard(void *context, const struct positions_result *result)
+{
+    struct up *up = context;
+    if (result == NULL)
+        return;
+    absent_warn(&up->cluster);
+    if (up->config->baseline_off)
+        on_first_baseline(&up->first_baseline, NULL);
+    else
+        baseline_take(&up->cluster, &up->first_baseline);
+}
+
+static void finish_start(struct up *up)
 {
     if (up->first_baseline.done != NULL) /* a Region was started on demand meanwhile */
         return;
     up->first_baseline.done = on_first_baseline;
     up->first_baseline.early = true;
-    if (up->config->baseline_off)
-        on_first_baseline(&up->first_baseline, NULL);
-    else
-        baseline_take(&up->cluster, &up->first_baseline);
+    positions_ask(&up->cluster, on_tables_heard, up);
 }
 
 static void on_loaded(void *context, const char *error)
@@ -257,7 +268,7 @@ static void on_loaded(void *context, const char *error)
     struct up *up = context;
     tell_lines(buf_view(&up->plans->notes));
     if (error == NULL) {
-        take_first_baseline(up);
+        finish_start(up);
         return;
     }
     tell_lines(bytes_text(error));
@@ -286,7 +297,12 @@ static void on_changed(void *context, struct site *site, const char *line)
     baseline_notice_change(&up->cluster);
     if (!up->control->starting || site->restarting)
         return;
-    if (site->state == SITE_DEAD) { /* its own log has said why */
+    if (site->store.owned)
+        fprintf(stderr,
+                "tidemark: region %s can't start: %s. That process is alive: stop it, or give "
+                "this cluster another --store-name\n",
+                site->name, site->store.trouble);
+    if (site->store.owned || site->state == SITE_DEAD) { /* then its own log has said why */
         up->exit_code = EXIT_FAILED;
         stop(up);
         return;
@@ -295,7 +311,7 @@ static void on_changed(void *context, struct site *site, const char *line)
         if (up->cluster.sites[i].state != SITE_RUNNING && !site_is_forgotten(&up->cluster.sites[i]))
             return;
     if (up->plans->count == 0)
-        take_first_baseline(up);
+        finish_start(up);
     else if (up->load == NULL) /* else the load has started this Region */
         load_tables(up);
 }
@@ -380,7 +396,7 @@ static bool start(struct up *up, struct buf *error)
     if (up->control == NULL)
         return false;
     up->control->allowed_hosts = up->config->allowed_hosts;
-    up->control->starting = true;
+    up->control->starting = up->cluster.before_ready = true;
     up->control->door_port = door_port(up->door);
     up->control->stop = stop_soon;
     up->control->stop_context = up;

@@ -24,13 +24,21 @@ static void finish(struct region_answer *answer, const char *failure)
         control_answer(answer->control, answer->exchange, 200, cluster_api_site(site));
     } else {
         control_fail(answer->control, answer->exchange, interruption != NULL ? 503 : 500,
-                     "region %s is dead, but its data could not all be deleted: %s", site->name,
+                     "region %s is dead, but %s: %s", site->name,
+                     site_store_url(site) != NULL ? "its rows could not be erased"
+                                                  : "its data could not all be deleted",
                      interruption != NULL ? interruption : failure);
     }
     free(answer);
 }
 
 static void erase_rows(struct region_answer *answer);
+
+static void on_line(void *context, struct bytes line)
+{
+    const struct region_answer *answer = context;
+    site_store_take_line(answer->site, line);
+}
 
 static void on_exited(void *context, int code, int signal)
 {
@@ -40,8 +48,8 @@ static void on_exited(void *context, int code, int signal)
     site->store.eraser = NULL;
     site->store.action = SITE_ACTION_NONE;
     if (!store_action_end(site, action, code, signal))
-        finish(answer, "its store could not be opened or changed, and the log of `tidemark up` "
-                       "says why");
+        finish(answer, site->store.trouble[0] != 0 ? site->store.trouble
+                                                   : "the log of `tidemark up` says why");
     else if (action == SITE_ACTION_ERASE)
         finish(answer, NULL);
     else
@@ -60,8 +68,10 @@ static void erase_rows(struct region_answer *answer)
     }
     enum site_action due = store_action_due(site);
     enum site_action action = due != SITE_ACTION_NONE ? due : SITE_ACTION_ERASE;
+    site->store.trouble[0] = 0;
     site->store.eraser = store_action_start(
-        site, action, (struct process_events){.exited = on_exited, .context = answer});
+        site, action,
+        (struct process_events){.exited = on_exited, .context = answer, .line = on_line});
     if (site->store.eraser != NULL)
         site->store.action = action;
     else

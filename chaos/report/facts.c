@@ -223,7 +223,7 @@ const char *const facts_disk_losses[] = {
     [OUTCOME_LOSS_WIPED] = "wiped",     [OUTCOME_LOSS_DISCARDED] = "discarded",
     [OUTCOME_LOSS_DAMAGED] = "damaged", [OUTCOME_LOSS_UNSYNCED] = "unsynced",
     [OUTCOME_LOSS_DOWN] = "down",       [OUTCOME_LOSS_FORGOTTEN] = "forgotten",
-    [OUTCOME_LOSS_WHY_COUNT] = NULL,
+    [OUTCOME_LOSS_REWOUND] = "rewound", [OUTCOME_LOSS_WHY_COUNT] = NULL,
 };
 
 struct bytes facts_verdict(const struct outcome_check *check)

@@ -165,6 +165,7 @@ static void say_regions(const struct outcome *outcome, struct buf *to)
         [OUTCOME_LOSS_UNSYNCED] = "kept only the data that was synced to disk",
         [OUTCOME_LOSS_DOWN] = outcome->ongoing ? still : "did not come back",
         [OUTCOME_LOSS_FORGOTTEN] = several ? "were forgotten" : "was forgotten",
+        [OUTCOME_LOSS_REWOUND] = "came back with older data",
     };
     for (uint32_t why = 0; why < OUTCOME_LOSS_WHY_COUNT; why++) {
         if (texts[why] == NULL || regions[why] == 0)

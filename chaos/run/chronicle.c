@@ -107,7 +107,8 @@ static void note_loss(struct chronicle *chronicle, const struct site *site,
 /* A Region may come back with another store: it has set a damaged one aside, or the user has
  * deleted its directory. LevelDB's LOCK file lasts as long as its store, and an open descriptor
  * keeps the file's number from being used again. Rows in PostgreSQL outlast their directory, so
- * there the descriptor only says that the Region has served. */
+ * there the descriptor only says that the Region has served. A store that is only older looks the
+ * same from outside, so the Region tells of that. */
 static void compare_store(struct chronicle *chronicle, const struct site *site)
 {
     bool leveldb = site_store_url(site) == NULL;
@@ -118,6 +119,8 @@ static void compare_store(struct chronicle *chronicle, const struct site *site)
         before.st_ino != now.st_ino)
         note_loss(chronicle, site,
                   before.st_nlink == 0 ? OUTCOME_LOSS_WIPED : OUTCOME_LOSS_DISCARDED);
+    if (site->store.rewound)
+        note_loss(chronicle, site, OUTCOME_LOSS_REWOUND);
     if (*store < 0)
         *store = open(path, O_PATH | O_CLOEXEC);
     free(path);

@@ -286,6 +286,7 @@ static void say_disks(const struct outcome *outcome, struct buf *to)
         [OUTCOME_LOSS_DAMAGED] = "%s went on with a damaged store",
         [OUTCOME_LOSS_DOWN] = "%s did not come back",
         [OUTCOME_LOSS_FORGOTTEN] = "%s was forgotten",
+        [OUTCOME_LOSS_REWOUND] = "%s came back with older data",
     };
     uint64_t told[OUTCOME_LOSS_WHY_COUNT] = {0};
     for (uint32_t i = 0; i < outcome->disk_loss_count; i++) {

@@ -183,6 +183,8 @@ const char *outcome_loss_text(enum outcome_loss_why why)
         return "it did not come back";
     case OUTCOME_LOSS_FORGOTTEN:
         return "it was forgotten";
+    case OUTCOME_LOSS_REWOUND:
+        return "its store came back in an older state";
     case OUTCOME_LOSS_WHY_COUNT:
         break;
     }

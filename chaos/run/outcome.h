@@ -70,6 +70,7 @@ enum outcome_loss_why {
     OUTCOME_LOSS_UNSYNCED,  /* lose_unsynced, where nobody waited for the disk */
     OUTCOME_LOSS_DOWN,      /* it was not running when the run ended */
     OUTCOME_LOSS_FORGOTTEN, /* `tidemark region forget`; never in a chaos run */
+    OUTCOME_LOSS_REWOUND, /* its store came back without its newest writes; never in a chaos run */
     OUTCOME_LOSS_WHY_COUNT
 };
 

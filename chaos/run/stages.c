@@ -242,6 +242,7 @@ static const char *uncounted(const struct outcome_loss *loss)
     case OUTCOME_LOSS_DAMAGED:
         return "not counted: a Region serves what was left of its damaged store";
     case OUTCOME_LOSS_UNSYNCED:
+    case OUTCOME_LOSS_REWOUND:
         return "not counted: it had not reached the disk";
     case OUTCOME_LOSS_DOWN:
         return "not counted: a Region did not come back";

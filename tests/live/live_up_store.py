@@ -15,6 +15,7 @@ import unittest
 from pathlib import Path
 
 import engine
+import postgresql
 from cluster import BUILD, DEADLINE, EUROPE, JAPAN, ROOT, TIDEMARK, USA, Client, Cluster, main, wait_until
 from live_reset import ask, data_of, reset
 from processes import free_ports
@@ -76,7 +77,9 @@ class Starting(StoreTest):
             self.assertEqual(len([line for line in cluster.output if f"PostgreSQL at {address}" in line]), 1)
             self.assertEqual([region.get("store") for region in ask(cluster, "GET", "/v1/status")["regions"]], [
                 None, {"engine": "postgresql", "hosts": address, "server": address,
-                       "schema": engine.schema(self.data, EUROPE)}])
+                       "schema": engine.schema(self.data, EUROPE), "synchronous_standby": False}])
+            for told in "\n".join(cluster.output), cluster.command("status"):
+                self.assertEqual(told.count(f" {EUROPE}: PostgreSQL has no synchronous standby"), 1)
             self.assertRegex(cluster.command("status"), rf"{EUROPE} .* PostgreSQL at {address}, schema t")
             refusal = ask(cluster, "POST", f"/v1/regions/{EUROPE}/restart", {"discard_damaged_store": True}, 409)
             self.assertIn("is for LevelDB", refusal["error"])
@@ -84,6 +87,18 @@ class Starting(StoreTest):
             done = self.up("--data", data_of(cluster), *options)
             self.assertEqual(done.returncode, 1, done)
             self.assertRegex(done.stderr, rf"^tidemark: .*{told}.*\n$")
+        done = self.up("--data", data_of(cluster), "--regions", EUROPE, "--store", url, "--store-name", "mistyped")
+        self.assertRegex(done.stderr, "has no tables.*Check --store-name")
+        self.assertNotIn("region restart", done.stderr)
+
+    def test_a_refused_role_is_told_what_it_lacks_and_warned_once(self):
+        self.server.psql("CREATE ROLE guest LOGIN")
+        passwords = Path(self.data, "pgpass")
+        passwords.write_text("")
+        passwords.chmod(0o644)
+        done = self.up("--regions", USA, "--store", self.server.url("guest"), PGPASSFILE=str(passwords))
+        self.assertEqual(done.stderr.count("WARNING: password file"), 1, done.stderr)
+        self.assertIn("GRANT CREATE", done.stderr)
 
     def test_a_new_volume_finds_its_tables_and_loads_none_again(self):
         file, items = Path(self.data, "orders.json"), Path(self.data, "items.json")
@@ -98,6 +113,11 @@ class Starting(StoreTest):
             cluster.client(USA).delete("orders", pk="loaded")
             put(cluster, "old")
         self.lose_volume()
+        with self.cluster() as cluster:
+            self.assertIn(f"{EUROPE} has a replica, but is not in", cluster.command("wait", "converged", status=3))
+            cluster.command("wait", "converged", "--regions", USA)
+            for told in cluster.log_tail(), cluster.command("status"):
+                self.assertIn(f"table orders has a replica in {EUROPE}, which is not in this cluster", told)
         with self.cluster((USA, EUROPE), *options) as cluster:
             put(cluster, "new", EUROPE)
             cluster.wait_converged("orders")
@@ -165,8 +185,12 @@ class Commands(StoreTest):
         kept = f"{engine.schema(self.data, USA)}.kept"
         with self.cluster((USA,), "--baseline", "off") as cluster:
             self.fill(cluster)
-            self.assertIn("--baseline off", ask(cluster, "POST", "/v1/reset", status=500)["error"])
-            self.server.psql(f"CREATE VIEW {kept} AS SELECT 1")  # there is no copy, and now none can be made
+            cluster.command("tables", "save", f"{self.data}/saved")
+            cluster.command("tables", "load", f"{self.data}/saved")
+            self.assertIn("--baseline off", ask(cluster, "POST", "/v1/reset", status=409)["error"])
+            self.assertEqual(ask(cluster, "POST", "/v1/baseline"), {"taken": False})
+        self.server.psql(f"CREATE VIEW {kept} AS SELECT 1")  # there is no copy, and now none can be made
+        with self.cluster() as cluster:
             self.assertIn("could not be copied", ask(cluster, "POST", "/v1/baseline", status=409)["error"])
             self.assertIn("lacks the rows", ask(cluster, "POST", "/v1/reset", status=500)["error"])
             self.assertEqual(keys(cluster), ["old"])
@@ -184,6 +208,64 @@ class Commands(StoreTest):
             self.assertEqual(cluster.client(JAPAN).call("ListTables")["TableNames"], [])
             aside = re.search(rf"set aside as ({schema}\.\w+)", cluster.log_tail())[1]
             self.assertEqual(self.server.psql(f"SELECT count(*) FROM {aside}"), count)
+
+    def test_a_store_that_comes_back_older_has_lost_its_newest_writes(self):
+        schema, older = engine.schema(self.data, EUROPE), f"{self.data}/older"
+        options = "--store", f"{EUROPE}={self.server.url()}", "--store-name", engine.store_name(self.data)
+        with Cluster((USA, EUROPE), data=self.data, options=options) as cluster:
+            def command(verb):
+                for region in cluster.regions:
+                    ask(cluster, "POST", f"/v1/regions/{region}/{verb}")
+
+            def lost():
+                return sorted((write["region"], write["key"]["pk"]["S"], write["why"])
+                              for write in ask(cluster, "GET", "/v1/lost")["lost"])
+
+            cluster.make_global("orders")
+            put(cluster, "old")
+            cluster.wait_converged("orders")
+            command("kill")
+            shutil.copytree(data_of(cluster, USA), older, ignore=shutil.ignore_patterns("LOCK"))
+            self.server.psql(f"CREATE TABLE {schema}.older AS TABLE {schema}.rows")
+            command("restart")
+            for region in cluster.regions:
+                put(cluster, region, region)
+            cluster.wait_converged("orders")
+            command("kill")
+            for file in Path(data_of(cluster, USA)).iterdir():
+                if file.name != "LOCK":  # the harness would notice another one
+                    file.unlink()
+            shutil.copytree(older, data_of(cluster, USA), dirs_exist_ok=True)
+            self.server.psql(f"TRUNCATE {schema}.rows", f"INSERT INTO {schema}.rows TABLE {schema}.older")
+            command("restart")
+            self.assertEqual(lost(), [(region, region, "lost_with_disk") for region in (EUROPE, USA)])
+            self.assertIn("lost so far: 2 acknowledged writes", cluster.command("rpo", status=1))
+
+
+class Waiting(StoreTest):
+    def test_status_tells_why_writes_wait_and_a_second_cluster_is_no_spare(self):
+        # The server is this case's own, because its commits wait.
+        server = self.enterContext(postgresql.Servers())
+        options = "--store", server.url()
+        with Cluster((USA,), "fsync", self.data, options=(*options, "--baseline", "off")) as cluster, \
+                concurrent.futures.ThreadPoolExecutor() as pool:
+            def shows(words):
+                wait_until(f"status says '{words}'", lambda: words in cluster.command("status"), poll=0.3)
+
+            self.fill(cluster)
+            second = pool.submit(self.up, "--regions", USA, *options)
+            server.primary.configure(synchronous_standby_names="nobody")
+            wait_until("the Region knows", lambda: cluster.region_status(USA)["store"].get("synchronous_standby"))
+            written = pool.submit(put, cluster, "late")
+            shows("s for PostgreSQL; check that a synchronous standby answers")
+            wait_until("the log warns", lambda: "a write has waited" in cluster.log_tail())
+            server.primary.configure(synchronous_standby_names="")
+            written.result()
+            self.assertEqual(second.result().returncode, 1)
+            self.assertRegex(second.result().stderr,
+                             r"can't start: .*client 127\.0\.0\.1, connected at 2.*another --store-name")
+            server.primary.kill()
+            shows("Connection refused")
 
 
 if __name__ == "__main__":

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef LIVE_ABSENT_H
+#define LIVE_ABSENT_H
+
+/* Replicas in Regions that are not in the cluster, as after an `up` with a shorter --regions.
+ * Writes wait for such a replica until its Region runs again. */
+
+#include <jansson.h>
+
+#include "conflict/base/bytes.h"
+
+struct cluster;
+
+/* [{table, region}], by the last status that each running Region has given (site_keep_status).
+ * `table` is a name, or NULL for all. Returns NULL if there is none. */
+json_t *absent_replicas(const struct cluster *cluster, const char *table);
+/* Appends a sentence about one element of that list. */
+void absent_explain(const json_t *replica, struct buf *to);
+/* Prints that sentence for each of them on standard error. */
+void absent_warn(const struct cluster *cluster);
+
+#endif

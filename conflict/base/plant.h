@@ -101,6 +101,8 @@
     PLANT(LOSER_RECORDED, "loser-recorded") /* a replicated write that lost gives a record */      \
     PLANT(RECORD_NOT_UNDONE, "record-not-undone") /* numbers of void batches are not given back */ \
     PLANT(SNAPSHOT_NO_RECORDS, "snapshot-no-records") /* a strong snapshot brings items only */    \
+    PLANT(SNAPSHOT_NO_BEGIN, "snapshot-no-begin")     /* nor that the history has begun */         \
+    PLANT(HISTORY_UNASKED, "history-unasked")         /* one member's stream begins no history */  \
     PLANT(TTL_UNSEEN, "ttl-unseen")                 /* TTL deletes what the index says, unseen */  \
     PLANT(TRANSACTION_HALVES, "transaction-halves") /* one batch for each partition */             \
     PLANT(TOKEN_APART, "token-apart")               /* the token goes in a batch of its own */     \

@@ -17,6 +17,7 @@
 #include "region/control/s3_jobs.h"
 #include "region/control/transition.h"
 #include "region/op/index_check.h"
+#include "region/strong/strong.h"
 #include "region/table/kms.h"
 
 enum { LIST_TABLES_MAX = 100 };
@@ -360,6 +361,10 @@ static bool update_table(struct region *region, struct op *op, uint64_t token)
     if (!quota_check_change(region, op, &table->d, &next) ||
         !settings_check_size(region, op, &table->d, &next))
         return false;
+    if (control->stream_given && control->stream_enabled && strong_history_missing(table)) {
+        strong_history_await(region, table, op, token, control_begin);
+        return true;
+    }
     struct change_op *change = change_new(table);
     description_replace(&change->next, &next);
     bool stays_active = !control->billing_given && !control->throughput_given &&

@@ -318,7 +318,7 @@ static void forget_groups(struct table_state *table)
     for (uint32_t i = 0; i < table->d.table.partition_count; i++) {
         struct partition_meta *meta = &table->partitions[i].meta;
         meta->applied_index = meta->applied_term = meta->history_mark = 0;
-        meta->history_lost = 0;
+        meta->history_begin = meta->history_lost = 0;
         meta->history_torn = false;
         meta->sealed = REGION_ID_NONE;
     }
@@ -337,6 +337,8 @@ static void made(struct region *region, struct change_op *change)
         group_set_member(region, next, member, own ? MEMBER_ACTIVE : MEMBER_CREATING);
     }
     next->strong.incarnations[0] = strong_incarnation_after(region, known);
+    next->strong.history_on_demand =
+        next->table.stream == STREAM_NONE && next->table.recovery_days == 0;
     change->strong_first = true;
     /* From now on no write may pass by the groups; if this cannot be written, group_settle puts it
      * back. */

@@ -46,7 +46,8 @@ bool strong_take_part(const struct region *region, struct description *d, bool *
 bool strong_setup_equal(const struct strong_setup *a, const struct strong_setup *b)
 {
     bool equal = a->epoch == b->epoch && a->witness == b->witness && a->ended == b->ended &&
-                 a->dissolver == b->dissolver && stamp_compare(a->dissolved, b->dissolved) == 0;
+                 a->history_on_demand == b->history_on_demand && a->dissolver == b->dissolver &&
+                 stamp_compare(a->dissolved, b->dissolved) == 0;
     for (int i = 0; i < STRONG_MEMBERS; i++)
         equal = equal && a->regions[i] == b->regions[i] && a->incarnations[i] == b->incarnations[i];
     return equal;

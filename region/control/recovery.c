@@ -6,6 +6,7 @@
 #include "region/control/backup.h"
 #include "region/control/control.h"
 #include "region/data/window.h"
+#include "region/strong/strong.h"
 
 /* By which LatestRestorableDateTime is behind the clock on AWS. */
 enum { LAG_MS = 5 * 60 * 1000 };
@@ -147,6 +148,10 @@ bool recovery_update(struct region *region, struct op *op, uint64_t token)
     }
     if (op->control->backup->recovery_days == table->d.table.recovery_days)
         return recovery_describe(region, op, token);
+    if (op->control->backup->recovery_days > 0 && strong_history_missing(table)) {
+        strong_history_await(region, table, op, token, control_begin);
+        return true;
+    }
     cleanup(description_deinit) struct description next = description_copy(&table->d);
     if (next.table.recovery_days == 0)
         next.table.recovery_wall_ms = region->wall_ms;

@@ -24,7 +24,7 @@ void row_change(struct region *region, struct batch *batch, struct bytes key, st
                 struct bytes new)
 {
     struct table_state *table = batch->partition->table;
-    if (!table->followed)
+    if (!table->followed || (table->index_count == 0 && !history_kept_in(batch->partition)))
         return;
     struct bytes before = live_item(old), after = live_item(new);
     if (bytes_equal(before, after))

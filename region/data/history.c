@@ -90,12 +90,28 @@ bool history_empty(const struct partition_meta *meta)
     return meta->history_last == 0 || meta->history_first > meta->history_last;
 }
 
-/* A strong table always keeps its history: its members have equal ones, and so any of them can send
- * a member that was away the records that it missed, whatever streams are switched on where. */
+static bool is_needed_here(const struct table_state *table)
+{
+    return table->stream != NULL || window_kept(table) || !list_empty(&table->holds);
+}
+
+bool history_shared(const struct partition *partition, uint64_t log_index)
+{
+    uint64_t begin = partition->meta.history_begin;
+    return !partition->table->d.strong.history_on_demand || (begin > 0 && log_index > begin);
+}
+
 bool history_kept(const struct table_state *table)
 {
-    return table->stream != NULL || window_kept(table) || !list_empty(&table->holds) ||
+    return is_needed_here(table) ||
            (strong_setup_runs(&table->d.strong) && !table->witness && !table->d.dropped);
+}
+
+bool history_kept_in(const struct partition *partition)
+{
+    const struct table_state *table = partition->table;
+    return is_needed_here(table) ||
+           (history_kept(table) && history_shared(partition, partition->meta.applied_index + 1));
 }
 
 void history_hold(struct table_state *table, struct history_hold *hold)
@@ -177,7 +193,7 @@ void history_put(struct region *region, struct batch *batch, const struct histor
 void history_add(struct region *region, struct batch *batch, struct bytes key, struct bytes before,
                  struct bytes after)
 {
-    if (!history_kept(batch->partition->table))
+    if (!history_kept_in(batch->partition))
         return;
     if (!is_recorded(batch)) {
         /* A snapshot has brought the record of this change, unless its sender had lost it. */

@@ -39,8 +39,13 @@ struct history_hold {
 void history_hold(struct table_state *table, struct history_hold *hold);
 void history_release(struct region *region, struct table_state *table, struct history_hold *hold);
 
-/* Whether changes of the table's items are recorded. */
+/* Whether changes of the table's items may be recorded. */
 bool history_kept(const struct table_state *table);
+/* Whether the partition's next change is. */
+bool history_kept_in(const struct partition *partition);
+/* Of a strong table: whether all data members record what this entry of the log changes. Other
+ * entries are recorded only by a member that has a hold. */
+bool history_shared(const struct partition *partition, uint64_t log_index);
 /* row_change calls it; before and after are items that differ. */
 void history_add(struct region *region, struct batch *batch, struct bytes key, struct bytes before,
                  struct bytes after);

@@ -15,7 +15,8 @@ enum {
     PARTITION_MARK = 8,
     PARTITION_HOME = 16,
     PARTITION_LOST = 32,
-    PARTITION_WINDOW = 64
+    PARTITION_WINDOW = 64,
+    PARTITION_BEGIN = 128
 };
 
 static struct buf *start(struct buf *to, enum keyspace_tag tag)
@@ -374,7 +375,8 @@ void partition_meta_encode(const struct partition_meta *meta, struct buf *to)
                                 (meta->history_mark > 0 ? PARTITION_MARK : 0) |
                                 (meta->home_writes > 0 ? PARTITION_HOME : 0) |
                                 (meta->history_lost > 0 ? PARTITION_LOST : 0) |
-                                (has_window(meta) ? PARTITION_WINDOW : 0)));
+                                (has_window(meta) ? PARTITION_WINDOW : 0) |
+                                (meta->history_begin > 0 ? PARTITION_BEGIN : 0)));
     buf_append_varint(to, meta->seq);
     buf_append_varint(to, meta->log_first);
     buf_append_varint(to, meta->log_bytes);
@@ -406,6 +408,8 @@ void partition_meta_encode(const struct partition_meta *meta, struct buf *to)
         buf_append_varint(to, meta->history_lost << 1 | meta->history_torn);
     if (has_window(meta))
         put_window(meta, to);
+    if (meta->history_begin > 0)
+        buf_append_varint(to, meta->history_begin);
 }
 
 static bool take_counts(struct bytes *from, struct partition_meta *to)
@@ -444,7 +448,7 @@ static bool take_lost(struct bytes *from, struct partition_meta *to)
 static bool take_format_2(struct bytes *from, struct partition_meta *to)
 {
     uint8_t parts;
-    return bytes_take_u8(from, &parts) && parts < 2 * PARTITION_WINDOW && take_counts(from, to) &&
+    return bytes_take_u8(from, &parts) && take_counts(from, to) &&
            (!(parts & PARTITION_STRONG) || (take_strong(from, to) && to->applied_index > 0)) &&
            (!(parts & PARTITION_PARTIAL) ||
             (vv_decode(from, &to->partial) && to->partial.count > 0)) &&
@@ -460,7 +464,9 @@ static bool take_format_2(struct bytes *from, struct partition_meta *to)
              bytes_take_varint(from, &to->home_first_ms) &&
              bytes_take_varint(from, &to->home_last_ms) && to->home_writes > 0)) &&
            (!(parts & PARTITION_LOST) || take_lost(from, to)) &&
-           (!(parts & PARTITION_WINDOW) || take_window(from, to));
+           (!(parts & PARTITION_WINDOW) || take_window(from, to)) &&
+           (!(parts & PARTITION_BEGIN) ||
+            (bytes_take_varint(from, &to->history_begin) && to->history_begin > 0));
 }
 
 bool partition_meta_decode(struct bytes from, struct partition_meta *ret)

@@ -184,6 +184,7 @@ struct partition_meta {
     uint16_t sealed; /* strong: nothing comes behind that entry; the Region it was sealed for */
     uint64_t history_first, history_last; /* records; first > last: none */
     uint64_t history_bytes;
+    uint64_t history_begin; /* strong: the first STRONG_HISTORY entry; 0: none is known */
     uint64_t history_mark; /* strong: entries up to here make no record, as a snapshot brought it */
     uint64_t history_lost; /* strong: the records of entries up to here may be missing */
     bool history_torn;     /* strong: the snapshot that is coming in lacks some records */

@@ -14,6 +14,7 @@
  *      strong_evaluate.c  proposals at the leader
  *      strong_apply.c  entries into items, in order
  *      strong_read.c   barriers before strong reads
+ *      strong_history.c  the entry that begins the history
  *      strong_snapshot.c
  *      strong_net.c    streams, relay, bundles of frames */
 
@@ -43,6 +44,14 @@ enum strong_sealed {
     STRONG_SEALED_OTHER /* partition 0 was sealed for another dissolver: *ret_region */
 };
 enum strong_sealed strong_sealed(const struct table_state *table, uint16_t *ret_region);
+
+/* Whether the table is strong, and its members must begin their history before this Region may
+ * switch on a stream or recovery. */
+bool strong_history_missing(const struct table_state *table);
+/* Has them begin it. Then the operation is given to `resume`, or it is answered with a refusal. */
+typedef void strong_resume(struct region *region, struct op *op, uint64_t token);
+void strong_history_await(struct region *region, struct table_state *table, struct op *op,
+                          uint64_t token, strong_resume *resume);
 
 /* A snapshot is coming in: its rows go past the lanes. It waits while the partition is `walked`. */
 bool strong_installing(const struct partition *partition);

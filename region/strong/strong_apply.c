@@ -19,7 +19,7 @@ enum { BATCH_BYTES_MAX = 1024 * 1024 };
 
 static bool payload_fits(const struct strong *strong, const struct strong_payload *payload)
 {
-    if (payload->kind == STRONG_SEAL)
+    if (!strong_payload_writes(payload))
         return true;
     struct bytes key = payload->key;
     return key.len >= KEYSPACE_ROW_KEY_MIN && key.len <= KEYSPACE_ROW_KEY_MAX &&
@@ -52,7 +52,7 @@ static void begin(struct region *region, struct strong *strong, struct strong_ap
                    (unsigned long long)apply->index);
         apply->noop = true;
     }
-    if (apply->noop || payload->kind == STRONG_SEAL) {
+    if (apply->noop || !strong_payload_writes(payload)) {
         apply->known = true;
         return;
     }
@@ -148,6 +148,9 @@ static void apply_one(struct region *region, struct strong *strong, struct batch
         if (payload->kind == STRONG_SEAL) {
             if (!meta->sealed)
                 meta->sealed = payload->dissolver;
+        } else if (payload->kind == STRONG_HISTORY) {
+            if (meta->history_begin == 0)
+                meta->history_begin = apply->index;
         } else if (!meta->sealed || planted(PLANT_SEAL_IGNORED)) {
             put_row(region, strong, batch, apply, payload);
         }

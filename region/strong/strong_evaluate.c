@@ -77,6 +77,15 @@ static void answer_tag(struct region *region, struct strong *strong, uint64_t id
     answer(region, strong, id, CONSENSUS_EVALUATED_FAILED, buf_view(bytes));
 }
 
+static void answer_entry(struct region *region, struct strong *strong, uint64_t id,
+                         const struct strong_payload *payload)
+{
+    struct buf *bytes = &region->strong->payload;
+    buf_reset(bytes);
+    strong_payload_encode(payload, bytes);
+    answer(region, strong, id, CONSENSUS_EVALUATED_WRITE, buf_view(bytes));
+}
+
 static void free_evaluation(struct region *region, struct strong_evaluation *evaluation)
 {
     list_remove(&evaluation->link);
@@ -139,10 +148,7 @@ static void judge(struct region *region, struct strong *strong,
         .key = op.keys[0].key,
         .item = change.kind == OP_CHANGE_PUT ? change.item : BYTES_NONE};
     put_image(strong, payload.key, evaluation, &change);
-    struct buf *bytes = &region->strong->payload;
-    buf_reset(bytes);
-    strong_payload_encode(&payload, bytes);
-    answer(region, strong, evaluation->id, CONSENSUS_EVALUATED_WRITE, buf_view(bytes));
+    answer_entry(region, strong, evaluation->id, &payload);
 }
 
 /* What the key holds, from an image that is not applied yet or from its lane. False: its row cannot
@@ -236,10 +242,17 @@ static void seal(struct region *region, struct strong *strong, uint64_t id, stru
     }
     strong->sealing = dissolver;
     struct strong_payload payload = {.kind = STRONG_SEAL, .dissolver = dissolver};
-    struct buf *bytes = &region->strong->payload;
-    buf_reset(bytes);
-    strong_payload_encode(&payload, bytes);
-    answer(region, strong, id, CONSENSUS_EVALUATED_WRITE, buf_view(bytes));
+    answer_entry(region, strong, id, &payload);
+}
+
+/* Each proposal gets an entry, so that its origin is answered when it has applied one. */
+static void begin_history(struct region *region, struct strong *strong, uint64_t id)
+{
+    if (strong->sealing || strong->partition->meta.sealed) {
+        answer_tag(region, strong, id, STRONG_ANSWER_SEALED, BYTES_NONE);
+        return;
+    }
+    answer_entry(region, strong, id, &(struct strong_payload){.kind = STRONG_HISTORY});
 }
 
 /* What was evaluated while another reign began, or none, is void. A reign may have begun in the
@@ -263,6 +276,10 @@ void strong_evaluate(struct region *region, struct strong *strong,
     bytes_take_u8(&operation, &proposal);
     if (proposal == STRONG_PROPOSAL_SEAL) {
         seal(region, strong, effect->id, operation);
+        return;
+    }
+    if (proposal == STRONG_PROPOSAL_HISTORY && operation.len == 0) {
+        begin_history(region, strong, effect->id);
         return;
     }
     if (proposal != STRONG_PROPOSAL_WRITE) {

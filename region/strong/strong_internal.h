@@ -19,7 +19,12 @@
 #include "witness/relay.h"
 
 /* A proposal or a strong read of this Region, by the token that the consensus knows it by. */
-enum strong_call_kind { STRONG_CALL_WRITE, STRONG_CALL_READ, STRONG_CALL_SEAL };
+enum strong_call_kind {
+    STRONG_CALL_WRITE,
+    STRONG_CALL_READ,
+    STRONG_CALL_SEAL,
+    STRONG_CALL_HISTORY
+};
 struct strong_call {
     UT_hash_handle hh;
     struct list link; /* strong.calls_new or calls_open or calls_read */
@@ -28,6 +33,7 @@ struct strong_call {
     struct request *request; /* NULL: SEAL */
     uint32_t index;          /* WRITE: of the key */
     bool executed;           /* WRITE: the result is filled */
+    strong_resume *resume;   /* HISTORY */
     uint64_t read_index;     /* READ: what must be durable among the items first */
     uint64_t deadline_ns;    /* READ, while it waits for that: a full disk is no reason to hang */
 };
@@ -225,7 +231,7 @@ enum strong_answer {
     STRONG_ANSWER_REFUSED
 };
 /* First byte of a proposal. */
-enum strong_proposal { STRONG_PROPOSAL_WRITE = 1, STRONG_PROPOSAL_SEAL };
+enum strong_proposal { STRONG_PROPOSAL_WRITE = 1, STRONG_PROPOSAL_SEAL, STRONG_PROPOSAL_HISTORY };
 
 enum { STRONG_RETRY_MS = 200 };
 
@@ -286,10 +292,15 @@ void strong_seal_retry(struct region *region, struct strong *strong);
 struct strong_call *strong_call_new(struct region *region, struct strong *strong,
                                     enum strong_call_kind kind, struct request *request,
                                     uint32_t index);
+/* Proposes it, at once or when the group runs. The call may be gone on return. */
+void strong_call_begin(struct region *region, struct strong *strong, struct strong_call *call);
 struct strong_call *strong_call_find(struct region *region, uint64_t token);
 void strong_call_free(struct region *region, struct strong_call *call);
 void strong_calls_begin(struct region *region, struct strong *strong);
 void strong_calls_fail(struct region *region, struct strong *strong);
+
+/* strong_history.c */
+void strong_history_end(struct region *region, struct strong_call *call, bool committed);
 
 /* strong_apply.c */
 void strong_apply(struct region *region, struct strong *strong,

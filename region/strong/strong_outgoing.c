@@ -73,6 +73,7 @@ static void send(struct region *region, struct strong *strong, struct strong_out
     buf_init(&bytes);
     piece->sealed = planted(PLANT_SEAL_AHEAD) ? strong->partition->meta.sealed : outgoing->sealed;
     piece->lost = strong->partition->meta.history_lost;
+    piece->begin = strong->partition->meta.history_begin;
     piece_encode(piece, &bytes);
     outgoing->next_offset = outgoing->offset + bytes.len;
     strong_input(region, strong,

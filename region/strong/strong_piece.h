@@ -7,7 +7,7 @@
  * its last row, or, in the last piece, to the end of the partition.
  *
  *   piece   format u8 | sealed be16 | mark | record count | records, all together length-prefixed
- *           | flags u8 | lost, if a flag says so | row count | rows
+ *           | flags u8 | lost and begin, each if a flag says so | row count | rows
  *
  *   record  length-prefixed (history.h)      row   row key, body, each length-prefixed
  *
@@ -23,6 +23,7 @@ struct piece {
     uint16_t sealed; /* as of the snapshot's index */
     uint64_t mark;   /* 0: this first piece only asks how far the receiver's history goes */
     uint64_t lost;   /* the sender may lack the records of entries up to here */
+    uint64_t begin;  /* the entry that begins the history (strong_history.c); 0: none is known */
     uint64_t record_count;
     struct bytes records;
     bool covers; /* rows follow, perhaps none */

@@ -197,6 +197,7 @@ void strong_payload_encode(const struct strong_payload *payload, struct buf *to)
         buf_append_bytes(to, payload->item);
         return;
     case STRONG_DELETE:
+    case STRONG_HISTORY:
         return;
     case STRONG_SEAL:
         check(payload->key.len == 0);
@@ -215,7 +216,7 @@ static bool take_payload_head(struct bytes *from, struct strong_payload *ret)
 {
     uint8_t format, kind;
     if (!bytes_take_u8(from, &format) || format != ROW_FORMAT || !bytes_take_u8(from, &kind) ||
-        kind < STRONG_PUT || kind > STRONG_SEAL || !bytes_take_prefixed(from, &ret->key))
+        kind < STRONG_PUT || kind > STRONG_HISTORY || !bytes_take_prefixed(from, &ret->key))
         return false;
     ret->kind = (enum strong_payload_kind)kind;
     return true;
@@ -250,6 +251,10 @@ bool strong_payload_decode(struct bytes from, struct strong_payload *ret)
             !region_id_valid(dissolver))
             return false;
         payload.dissolver = (uint16_t)dissolver;
+        break;
+    case STRONG_HISTORY:
+        if (payload.key.len || from.len)
+            return false;
         break;
     }
     *ret = payload;

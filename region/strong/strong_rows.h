@@ -11,7 +11,7 @@
  *                   | incarnation | seq | payload, length-prefixed
  *     of 0.1.0    crc32c be32 | format 1 | an index below its own | term | kind | origin
  *                   | incarnation | seq | payload
- *   payload       format | kind | key, length-prefixed | item, or the dissolver
+ *   payload       format | kind | key, length-prefixed | item, the dissolver, or nothing
  *
  * The slots are written in turn, each with the next generation, the first with 0 or 1; the higher
  * counts. Numbers are varints but where a width is given.
@@ -49,13 +49,17 @@ bool strong_log_decode(uint64_t index, struct bytes from, struct strong_log_row 
 /* False: none is left. */
 bool strong_log_take(struct strong_log_row *row, struct consensus_entry *ret);
 
-enum strong_payload_kind { STRONG_PUT = 1, STRONG_DELETE, STRONG_SEAL };
+enum strong_payload_kind { STRONG_PUT = 1, STRONG_DELETE, STRONG_SEAL, STRONG_HISTORY };
 struct strong_payload {
     enum strong_payload_kind kind;
-    struct bytes key;   /* row key; empty for SEAL */
+    struct bytes key;   /* row key; empty for SEAL and HISTORY */
     struct bytes item;  /* PUT: canonical (item.h) */
     uint16_t dissolver; /* SEAL: a Region */
 };
+static inline bool strong_payload_writes(const struct strong_payload *payload)
+{
+    return payload->kind == STRONG_PUT || payload->kind == STRONG_DELETE;
+}
 void strong_payload_encode(const struct strong_payload *payload, struct buf *to);
 /* Views into from. False for anything else, so that nobody's log can bring a Region down. */
 bool strong_payload_decode(struct bytes from, struct strong_payload *ret);

@@ -143,7 +143,8 @@ static uint64_t recorded_upto(const struct strong *strong)
     return meta->history_mark > meta->applied_index ? meta->history_mark : meta->applied_index;
 }
 
-/* The records that are new here, and the mark, go ahead of the rows. */
+/* The records that are new here, and the mark, go ahead of the rows. Those that the sender has
+ * made for a hold of its own are left out. */
 static void put_records(struct region *region, struct strong *strong, struct piece *piece)
 {
     struct strong_incoming *incoming = &strong->incoming;
@@ -152,7 +153,9 @@ static void put_records(struct region *region, struct strong *strong, struct pie
     batch->cause = CAUSE_INSTALL;
     batch->owner_seq = incoming->id;
     uint64_t upto = recorded_upto(strong);
-    if (piece->lost > upto) {
+    if (meta->history_begin == 0 && !planted(PLANT_SNAPSHOT_NO_BEGIN))
+        meta->history_begin = piece->begin;
+    if (piece->lost > upto && history_shared(strong->partition, piece->lost)) {
         meta->history_lost = piece->lost;
         meta->history_torn = true;
         window_break(region, strong->partition);
@@ -164,7 +167,7 @@ static void put_records(struct region *region, struct strong *strong, struct pie
         arena_reset(&room);
         bool decoded = history_decode(value, &room, &record);
         check(decoded);
-        if (record.log_index > upto)
+        if (record.log_index > upto && history_shared(strong->partition, record.log_index))
             history_put(region, batch, &record);
     }
     if (piece->mark > meta->history_mark)

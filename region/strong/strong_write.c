@@ -85,6 +85,9 @@ static void propose(struct region *region, struct strong *strong, struct strong_
         buf_append_u8(&operation, STRONG_PROPOSAL_SEAL);
         buf_append_be16(&operation, region->config.region);
         break;
+    case STRONG_CALL_HISTORY:
+        buf_append_u8(&operation, STRONG_PROPOSAL_HISTORY);
+        break;
     case STRONG_CALL_WRITE:
         buf_append_u8(&operation, STRONG_PROPOSAL_WRITE);
         if (!op_wire_encode(call->request->op, call->index, &operation)) {
@@ -99,6 +102,12 @@ static void propose(struct region *region, struct strong *strong, struct strong_
     in.kind = CONSENSUS_PROPOSE;
     in.bytes = buf_view(&operation);
     strong_input(region, strong, &in);
+}
+
+void strong_call_begin(struct region *region, struct strong *strong, struct strong_call *call)
+{
+    if (strong->state == STRONG_RUNNING)
+        propose(region, strong, call);
 }
 
 void strong_calls_begin(struct region *region, struct strong *strong)
@@ -128,6 +137,9 @@ static void fail_call(struct region *region, struct strong_call *call, bool prop
         return;
     case STRONG_CALL_SEAL:
         strong_call_free(region, call);
+        return;
+    case STRONG_CALL_HISTORY:
+        strong_history_end(region, call, false);
         return;
     }
     unreachable();
@@ -165,9 +177,8 @@ void strong_write(struct region *region, struct request *request, uint32_t index
         request_settle(region, request);
         return;
     }
-    struct strong_call *call = strong_call_new(region, strong, STRONG_CALL_WRITE, request, index);
-    if (strong->state == STRONG_RUNNING)
-        propose(region, strong, call);
+    strong_call_begin(region, strong,
+                      strong_call_new(region, strong, STRONG_CALL_WRITE, request, index));
 }
 
 void strong_execute(struct strong_call *call, const struct record *stored, struct version version)
@@ -276,6 +287,9 @@ void strong_reply(struct region *region, struct strong *strong,
         if (effect->outcome != CONSENSUS_COMMITTED)
             strong->seal_after_ns = region->mono_ns + (uint64_t)STRONG_RETRY_MS * NS_PER_MS;
         strong_mark(region, strong);
+        return;
+    case STRONG_CALL_HISTORY:
+        strong_history_end(region, call, effect->outcome == CONSENSUS_COMMITTED);
         return;
     }
     unreachable();

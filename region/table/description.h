@@ -68,6 +68,7 @@ struct strong_setup {
     struct stamp dissolved;                /* of the dissolver; the later one wins */
     bool ended; /* the groups are sealed: the dissolver has everything. Without a dissolver:
                    this epoch has no groups, the table is eventual (strong_setup_blank) */
+    bool history_on_demand; /* see strong_history.c. False: all data members always keep it */
 };
 /* The table is strong now, or is becoming so, or ceasing to be. */
 static inline bool strong_setup_runs(const struct strong_setup *setup)

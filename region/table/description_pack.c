@@ -108,6 +108,7 @@ static PB(Strong) * pack_strong(const struct strong_setup *from, struct arena *a
     to->dissolved = from->dissolved.time;
     to->dissolved_region = from->dissolved.region;
     to->ended = from->ended;
+    to->history_on_demand = from->history_on_demand;
     return to;
 }
 

@@ -236,6 +236,7 @@ static bool unpack_strong(const PB(Strong) * from, struct description *to)
     setup->epoch = from->epoch;
     setup->witness = (uint8_t)from->witness;
     setup->ended = from->ended;
+    setup->history_on_demand = from->history_on_demand;
     return unpack_strong_regions(from, to) && unpack_dissolver(from, setup);
 }
 

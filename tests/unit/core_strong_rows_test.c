@@ -167,6 +167,7 @@ static void payloads_come_back(void **state)
         {.kind = STRONG_PUT, .key = KEY, .item = ITEM},
         {.kind = STRONG_DELETE, .key = KEY},
         {.kind = STRONG_SEAL, .dissolver = 9},
+        {.kind = STRONG_HISTORY},
     };
     cleanup(buf_deinit) struct buf run = {0};
     for (size_t i = 0; i < array_len(payloads); i++) {
@@ -199,7 +200,9 @@ static void foreign_payloads_are_refused(void **state)
         bytes_literal("\2\2\13"
                       "12345678a\0\1"), /* another format */
         bytes_literal("\1\0\0"),        /* no kind */
-        bytes_literal("\1\4\0"),
+        bytes_literal("\1\5\0"),
+        bytes_literal("\1\4\1k"),     /* the history of a key */
+        bytes_literal("\1\4\0\0"),    /* more behind it */
         bytes_literal("\1\2\5short"), /* a key that is none */
         bytes_literal("\1\3\0\0"),    /* no Region */
         bytes_literal("\1\3\0\177"),  /* none of ours */

@@ -20,7 +20,9 @@
 struct place {
     uint32_t table;
     uint32_t partition; /* UINT32_MAX: meta has not been read */
-    bool kept;          /* changes are recorded */
+    bool kept;          /* changes are recorded, once the history has begun */
+    bool streams;       /* the table has a stream here */
+    bool on_demand;     /* strong: an entry of each log begins the history */
     bool creating;      /* the member is: it copies items, and copies have no record */
     /* A snapshot is coming in. Its last rows may be copies, too: they were on their way when the
      * store came to say that the member has been created. */
@@ -53,6 +55,13 @@ static bool is_creating(const struct description *d, uint16_t region)
             return d->members[i].state == MEMBER_CREATING;
     }
     return false;
+}
+
+static bool has_begun(const struct place *place)
+{
+    const struct partition_meta *meta = &place->meta;
+    return !place->on_demand ||
+           (meta->history_begin > 0 && meta->applied_index >= meta->history_begin);
 }
 
 /* A transaction comes back to a partition: what it has done there so far. */
@@ -106,6 +115,8 @@ static bool read_table(struct judge *judge, uint32_t table)
     judge->place = (struct place){
         .table = table,
         .partition = UINT32_MAX,
+        .streams = !d.dropped && d.table.stream != STREAM_NONE,
+        .on_demand = strong_setup_runs(&d.strong) && d.strong.history_on_demand,
         .kept = !d.dropped && (d.table.stream != STREAM_NONE || strong_setup_runs(&d.strong)),
         .creating = is_creating(&d, judge->batch->cluster->nodes[judge->batch->node].region),
         .partition_count = d.table.partition_count,
@@ -287,7 +298,8 @@ static const char *judge_item(struct judge *judge, const struct derived_item *it
     if (!changed || !go_to_table(judge, item->table) || !place->kept || place->creating)
         return NULL;
     go_to(judge, item->table, key_partition(item->key, place->partition_count));
-    return place->behind || place->filling ? NULL : "a visible change has no record";
+    return place->behind || place->filling || !has_begun(place) ? NULL
+                                                                : "a visible change has no record";
 }
 
 /* What the partition says of its history must be true once the batch is in the store. */
@@ -303,6 +315,11 @@ static const char *judge_meta(struct judge *judge, const struct derived_row *row
         return NULL;
     if (!partition_meta_decode(row->new, &meta))
         return "the meta of a partition cannot be read";
+    if (judge->place.streams && !has_begun(&judge->place))
+        return "a member has a stream, and the others keep no history";
+    if (judge->place.on_demand && meta.history_begin == 0 &&
+        meta.history_last > judge->place.meta.history_last)
+        return "there is a record although nobody wants the history";
     if (meta.history_last != judge->last)
         return "a partition does not know its last record";
     if (meta.history_last > 0 && meta.history_first != judge->first)

@@ -216,6 +216,7 @@ static void run_init(struct strong_run *run, const struct sim_replay *replay,
     run->dissolves = rng_one_in(rng, 3);
     run->dissolves_early = run->dissolves && rng_one_in(rng, 2);
     run->remakes = run->dissolves && rng_one_in(rng, 2);
+    strong_control_plan(run);
     index_load_init(&run->indexes, replay->seed, &run->cluster.config);
     run->workload.indexes = &run->indexes;
     sim_strong_workload_init(&run->workload, rng);

@@ -17,6 +17,7 @@
  *   not done is not done  a refused write is nowhere
  *   committed reads       an eventual read shows an item that was once committed, whole
  *   equal                 healed members hold the same items at the same index, with right counts
+ *   one history           members begin it behind the same entry, before any of them has a stream
  *   progress              requests are answered, groups serve, the control plane finishes */
 
 #include <stdbool.h>

@@ -118,7 +118,7 @@ static void note_entry(struct strong_run *run, uint32_t node, uint32_t partition
     struct strong_payload payload;
     /* A witness keeps the entry without its payload once both data members have it. */
     if (entry->kind != CONSENSUS_WRITE || entry->payload.len == 0 ||
-        !strong_payload_decode(entry->payload, &payload) || payload.kind == STRONG_SEAL)
+        !strong_payload_decode(entry->payload, &payload) || !strong_payload_writes(&payload))
         return;
     seen->item_hash = hash_of(payload.key, payload.item);
     seen->removes = payload.kind == STRONG_DELETE;
@@ -136,7 +136,7 @@ static void note_log_row(struct strong_run *run, uint32_t node, struct bytes row
         return;
     if (key.epoch > log->epoch) {
         log->epoch = key.epoch;
-        log->count = 0;
+        log->count = log->history_begin = 0;
     }
     if (!strong_log_decode(key.index, value, &row)) {
         strong_violate(run, "a row of the log cannot be read", "node %u", node);
@@ -195,6 +195,22 @@ static void note_item(struct strong_run *run, uint32_t node, struct bytes row_ke
     by->number = number;
 }
 
+/* All members begin the history behind the same entry. */
+static void note_begin(struct strong_run *run, uint32_t node, uint32_t partition,
+                       const struct partition_meta *meta)
+{
+    const struct table *table = strong_table(run, node);
+    uint64_t *begin = &run->logs[partition].history_begin;
+    if (run->phase != PHASE_STRONG || !table || table->mode != TABLE_STRONG)
+        return;
+    if (*begin == 0)
+        *begin = meta->history_begin;
+    if (meta->applied_index >= *begin && meta->history_begin != *begin)
+        strong_violate(run, "members begin their histories behind different entries",
+                       "node %u, partition %u: %" PRIu64 ", not %" PRIu64, node, partition,
+                       meta->history_begin, *begin);
+}
+
 static void note_partition(struct strong_run *run, uint32_t node, struct bytes row_key,
                            struct bytes value)
 {
@@ -218,6 +234,7 @@ static void note_partition(struct strong_run *run, uint32_t node, struct bytes r
                        "node %u, partition %u, from %" PRIu64 " to %" PRIu64, node, partition,
                        *applied, meta.applied_index);
     *applied = meta.applied_index;
+    note_begin(run, node, partition, &meta);
 }
 
 void strong_persisted(void *context, uint32_t node, struct bytes batch, bool durable)

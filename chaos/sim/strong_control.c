@@ -47,17 +47,64 @@ static bool up(const struct strong_run *run, uint32_t node)
            !sim_cluster_paused(&run->cluster, node);
 }
 
+/* ---- Streams ---- */
+
+void strong_control_plan(struct strong_run *run)
+{
+    /* The older kept seeds ran with a history from the start, and have remainders that say so. */
+    static const bool from_start[11] = {[1] = true, [2] = true, [6] = true, [7] = true, [8] = true};
+    static const uint64_t generator = UINT64_C(32) << 32;
+    struct rng rng;
+    rng_init(&rng, run->replay->seed ^ generator);
+    run->created_with_stream = from_start[run->replay->seed % array_len(from_start)];
+    for (uint32_t i = 0; i < run->data_count && !run->created_with_stream; i++) {
+        if (!rng_one_in(&rng, 3))
+            run->stream_after_ns[run->data[i]] = rng_between(&rng, 1, 8 * second);
+    }
+}
+
+static struct op *with_stream(struct op *op)
+{
+    op->control->stream_given = op->control->stream_enabled = true;
+    op->control->stream = STREAM_BOTH;
+    return op;
+}
+
+static void switch_a_stream_on(struct strong_run *run)
+{
+    for (uint32_t node = 0; node < MEMBERS; node++) {
+        const struct table *table = strong_table(run, node);
+        uint64_t after_ns = run->stream_after_ns[node];
+        if (after_ns == 0 || run->cluster.sim.now_ns < after_ns || !up(run, node) || !table ||
+            table->status != TABLE_ACTIVE || table->stream != STREAM_NONE)
+            continue;
+        struct op *op = workload_op_new(&run->control_arena, OP_UPDATE_TABLE);
+        op->control = arena_new(&run->control_arena, struct op_control);
+        request(run, node, with_stream(op));
+        return;
+    }
+}
+
+/* ---- Asking ---- */
+
+static void create_table(struct strong_run *run)
+{
+    struct op *op = tight_limit_table(sim_strong_create_table(&run->workload, &run->control_arena),
+                                      run->replay->seed);
+    request(run, run->maker, run->created_with_stream ? with_stream(op) : op);
+}
+
 /* Without a request: there was nothing to ask for. */
 static void ask(struct strong_run *run)
 {
     if (run->phase == PHASE_MAKE && up(run, run->maker)) {
         const struct table *table = strong_table(run, run->maker);
         if (!table)
-            request(run, run->maker,
-                    tight_limit_table(sim_strong_create_table(&run->workload, &run->control_arena),
-                                      run->replay->seed));
+            create_table(run);
         else if (table->mode == TABLE_REGIONAL && table->status == TABLE_ACTIVE)
             update(run, run->maker, true);
+    } else if (run->phase == PHASE_STRONG && !run->clients_stopped) {
+        switch_a_stream_on(run);
     } else if (run->phase == PHASE_DISSOLVE) {
         uint32_t node = rng_one_in(&run->cluster.sim.rng, 2) ? run->rival : run->dissolver;
         const struct table *table = strong_table(run, node);

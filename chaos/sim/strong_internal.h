@@ -56,6 +56,7 @@ struct strong_log { /* of one partition, in one epoch */
     uint32_t epoch;
     struct strong_slot *slots; /* [i] is index i + 1 */
     uint64_t count, cap;
+    uint64_t history_begin; /* the first that a member had in its store */
 };
 
 struct strong_writer {
@@ -99,6 +100,8 @@ struct strong_run {
     enum strong_phase phase;
     uint32_t maker;            /* a node */
     uint32_t dissolver, rival; /* nodes; where they differ, both want to keep the table */
+    bool created_with_stream;
+    uint64_t stream_after_ns[MEMBERS]; /* from when on a node switches its stream on; 0: never */
     struct arena control_arena;
     bool control_busy;
     uint32_t control_node;
@@ -133,6 +136,8 @@ void strong_clients_judge(struct strong_run *run);
 bool strong_clients_idle(const struct strong_run *run);
 
 /* strong_control.c */
+/* Decides which nodes get a stream, and when, with a generator of its own. */
+void strong_control_plan(struct strong_run *run);
 void strong_control_event(struct strong_run *run);
 void strong_control_later(struct strong_run *run, uint64_t after_ns);
 void strong_control_replied(struct strong_run *run, struct op *op);

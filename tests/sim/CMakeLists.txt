@@ -116,7 +116,8 @@ set(bugs_consensus read-own-term read-commit nonce-reused mark-early claim-unsyn
     no-prevote no-check-quorum no-relay cut-matching damage-as-torn new-disk-votes mark-kept snapshot-term
     trim-committed append-twice any-term unknown-as-failed fail-at-once evaluate-stale applied-apart turn-ungated)
 set(bugs_strong persisted-early stable-early read-unstable evaluate-on-lane index-apart install-keeps
-    seal-ignored seal-ahead first-again batch-undone reply-early snapshot-no-records walk-beside-install lanes-stale)
+    seal-ignored seal-ahead first-again batch-undone reply-early snapshot-no-records walk-beside-install lanes-stale
+    snapshot-no-begin history-unasked)
 set(bugs_rules read-no-round read-own-term read-commit read-old-term nonce-reused round-reused mark-early mark-kept
     mark-old-term claim-unsynced leader-unsynced figure-8 vote-not-persisted cut-matching damage-as-torn old-life
     turn-ungated)
@@ -133,7 +134,7 @@ set(first_floor-ignored 250)
 set(first_round-again 220)
 set(first_seal-ignored 200)
 set(first_first-again 250)
-set(first_seal-ahead 4600)
+set(first_seal-ahead 4690)
 set(first_walk-beside-install 2950)
 set(first_drain-durable 241)
 foreach(bug ${bugs_disks} ${bugs_moves})

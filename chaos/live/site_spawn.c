@@ -66,8 +66,8 @@ static struct process *start_process(struct site *site, char *const argv[],
     char *board = text_new(HOME_BOARD_VARIABLE "=%d", events->shared);
     char key[sizeof(CLUSTER_KEY_VARIABLE "=") + CLUSTER_KEY_LEN];
     snprintf(key, sizeof(key), CLUSTER_KEY_VARIABLE "=%s", cluster->auth.key);
-    const char *environment[5 + VARIABLES_MAX + 1] = {word, faults, board, key,
-                                                      STORE_LINE_VARIABLE "=1"};
+    const char *store_lines = STORE_LINE_VARIABLE "=1";
+    const char *environment[5 + VARIABLES_MAX + 1] = {word, faults, board, key, store_lines};
     for (size_t i = 0; site->environment != NULL && site->environment[i] != NULL; i++) {
         check(i < VARIABLES_MAX);
         environment[5 + i] = site->environment[i];

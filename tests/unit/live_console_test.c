@@ -129,8 +129,9 @@ static int set_up(void **state)
                                   .name = "us-east-1",
                                   .dial = "127.0.0.1:1",
                                   .state = SITE_DEAD};
-    fixture->cluster =
-        (struct cluster){.loop = &fixture->loop, .sites = &fixture->site, .site_count = 1};
+    static const struct config defaults;
+    fixture->cluster = (struct cluster){
+        .loop = &fixture->loop, .config = &defaults, .sites = &fixture->site, .site_count = 1};
     fixture->run = (struct control_run){.faults = show_faults, .context = fixture};
     fixture->control = control_open(&fixture->cluster, "127.0.0.1:0", &error);
     assert_non_null(fixture->control);

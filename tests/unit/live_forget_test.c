@@ -31,7 +31,9 @@ static void hear(struct positions *sample, uint16_t region, int generation, int 
 static void expect(int generation_in_europe, uint64_t at_least, bool complete)
 {
     struct site sites[] = {{.region = US}, {.region = EU}, {.region = AP}};
-    struct cluster cluster = {.sites = sites,
+    static const struct config defaults;
+    struct cluster cluster = {.config = &defaults,
+                              .sites = sites,
                               .site_count = array_len(sites),
                               .data = "no-such-directory",
                               .forgotten.list = {.of[AP].number = 2, .away = 1 << AP}};

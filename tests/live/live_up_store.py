@@ -195,6 +195,18 @@ class Commands(StoreTest):
             self.assertIn("lacks the rows", ask(cluster, "POST", "/v1/reset", status=500)["error"])
             self.assertEqual(keys(cluster), ["old"])
 
+    def test_no_reset_to_the_copy_of_another_cluster(self):
+        with self.cluster() as cluster, tempfile.TemporaryDirectory() as other:
+            self.fill(cluster)
+            ask(cluster, "POST", "/v1/baseline")
+            put(cluster, "new")
+            os.kill(cluster.pid(USA), signal.SIGTERM)  # the next owner need not wait after an orderly end
+            wait_until("its end", lambda: cluster.status()["regions"][0]["state"] == "dead")
+            with Cluster((USA,), data=other, options=engine.store_options(self.data)) as second:
+                ask(second, "POST", "/v1/baseline")
+            cluster.command("reset", status=1)
+            self.assertIn("Another cluster", cluster.log_tail())
+
     def test_a_forgotten_region_lists_its_rows_and_sets_them_aside(self):
         with self.cluster((USA, JAPAN)) as cluster:
             self.fill(cluster)

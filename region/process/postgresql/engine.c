@@ -227,7 +227,8 @@ static _Noreturn void refuse_lost_groups(const struct postgresql_store *self)
                ", but group %" PRIu64
                " was durable. Name the server, the database and the --store-name that have "
                "them. To go on "
-               "without them, as after restoring a backup, delete %s",
+               "without them, as after restoring a backup, delete %s. If the Region has strong "
+               "tables, read \"Backups of the server\" in the manual first",
                self->source.schema, (int)self->server.len, (const char *)self->server.at,
                self->done, self->file.record.durable, self->file.path);
     buf_append_u8(&text, 0);
@@ -290,7 +291,11 @@ static void own_rows(struct postgresql_store *self, enum store_action action)
     self->writing = lease_connect(&self->lease);
     pq.setNoticeReceiver(self->writing, on_write_warning, (void *)self->source.log);
     buf_printf(&self->server, "%s:%s", pq.host(self->writing), pq.port(self->writing));
+    if (self->lease.has_standby) /* the harness shows it only until the Region serves */
+        store_tell(STORE_LINE_TROUBLE, "opening the store waits for a synchronous standby");
     int64_t last_owner = claim(self, action != STORE_ACTION_ERASE);
+    if (self->lease.has_standby)
+        store_tell(STORE_LINE_TROUBLE, "");
     prepare_writing(self);
     for (int i = 0; action == STORE_ACTION_NONE && i <= READER_SESSIONS; i++) {
         deadline_set(&step, deadline_now_ms() + OPENING_STEP_MS_MAX);
@@ -341,16 +346,35 @@ struct store *store_postgresql_open(const struct store_postgresql_config *config
 
 /* ---- Beside the seam ---- */
 
-static const char *action_statements(enum store_action action)
+static void restore_own_copy(const struct postgresql_store *self, const char *mark)
+{
+    PGresult *found cleanup(result_clear) =
+        run(self, "SELECT obj_description(to_regclass('kept'), 'pg_class')");
+    if (strcmp(pq.getvalue(found, 0, 0), mark) != 0)
+        session_exit(self->source.log, STORE_EXIT_REFUSED,
+                     "the rows were not reset: this cluster's copy of them is gone. Another "
+                     "cluster with the "
+                     "same --store-name may have replaced it",
+                     NULL);
+    run_formatted(self, "TRUNCATE rows; INSERT INTO rows TABLE kept");
+}
+
+static void perform(const struct postgresql_store *self, enum store_action action, const char *mark)
 {
     switch (action) {
-    case STORE_ACTION_ERASE:
     case STORE_ACTION_SET_ASIDE:
-        return "TRUNCATE rows";
+        run_formatted(self, "CREATE TABLE aside_%" PRIu64 " AS TABLE rows; TRUNCATE rows",
+                      self->done);
+        return;
+    case STORE_ACTION_ERASE:
+        run_formatted(self, "TRUNCATE rows");
+        return;
     case STORE_ACTION_KEEP:
-        return KEEPER_COPY;
+        run_formatted(self, KEEPER_COPY, mark);
+        return;
     case STORE_ACTION_RESTORE:
-        return "TRUNCATE rows; INSERT INTO rows TABLE kept";
+        restore_own_copy(self, mark);
+        return;
     case STORE_ACTION_KEEP_LIVE:
     case STORE_ACTION_NONE:
         break;
@@ -374,9 +398,10 @@ bool store_postgresql_act(const struct store_postgresql_config *config, enum sto
     PGresult *ours cleanup(result_clear) = run(self, statement);
     if (pq.ntuples(ours) != 1)
         session_exit(config->log, STORE_EXIT_RESTART, "another process owns the rows now", NULL);
-    if (action == STORE_ACTION_SET_ASIDE)
-        run_formatted(self, "CREATE TABLE aside_%" PRIu64 " AS TABLE rows", self->done);
-    run_formatted(self, "%s; COMMIT", action_statements(action));
+    char mark[KEEPER_MARK_BYTES];
+    keeper_mark(config, mark);
+    perform(self, action, mark);
+    run_formatted(self, "COMMIT");
     if (action == STORE_ACTION_SET_ASIDE)
         log_line(config->log, TRACE_WARN, "store: the rows are set aside as %s.aside_%" PRIu64,
                  self->source.schema, self->done);

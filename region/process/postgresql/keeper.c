@@ -3,8 +3,10 @@
 
 #include "region/process/postgresql/keeper.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -18,6 +20,19 @@ static const char FIX[] = "BEGIN ISOLATION LEVEL REPEATABLE READ; LOCK rows IN A
 static const char COPY[] =
     "SET enable_seqscan = on; SET client_connection_check_interval = 1000;" KEEPER_COPY
     "; COMMIT; SELECT 1";
+
+/* A cluster is known by the inode and birth time of its data directory, which holds the Region's.
+ * Unlike files in it, these outlast a reset and a wipe. */
+void keeper_mark(const struct store_postgresql_config *config, char ret[KEEPER_MARK_BYTES])
+{
+    struct buf parent cleanup(buf_deinit) = {0};
+    struct statx status = {0};
+    buf_printf(&parent, "%s/..", config->directory);
+    buf_append_u8(&parent, 0);
+    (void)statx(AT_FDCWD, (const char *)parent.at, 0, STATX_INO | STATX_BTIME, &status);
+    snprintf(ret, KEEPER_MARK_BYTES, "cluster %llu %lld.%u", (unsigned long long)status.stx_ino,
+             (long long)status.stx_btime.tv_sec, status.stx_btime.tv_nsec);
+}
 
 static _Noreturn void fail(const struct log *log, const char *reason)
 {
@@ -71,7 +86,10 @@ bool keeper_run(const struct store_postgresql_config *config, char *error, size_
     if ((uint64_t)run(config->log, session, FIX) < seen.durable)
         fail(config->log, "this server lacks acknowledged writes");
     tell("fixed");
-    (void)run(config->log, session, COPY);
+    char mark[KEEPER_MARK_BYTES], copy[sizeof(COPY) + KEEPER_MARK_BYTES];
+    keeper_mark(config, mark);
+    snprintf(copy, sizeof(copy), COPY, mark);
+    (void)run(config->log, session, copy);
     pq.finish(session);
     session_source_deinit(&source);
     return true;

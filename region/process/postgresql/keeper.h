@@ -12,7 +12,15 @@
 
 #include "region/process/store_postgresql.h"
 
-#define KEEPER_COPY "DROP TABLE IF EXISTS kept; CREATE TABLE kept AS TABLE rows"
+enum { KEEPER_MARK_BYTES = 80 };
+
+/* A format with one %s, for the mark. */
+#define KEEPER_COPY                                                                                \
+    "DROP TABLE IF EXISTS kept; CREATE TABLE kept AS TABLE rows; COMMENT ON TABLE kept IS '%s'"
+
+/* The mark tells which cluster has made a copy. Another cluster that gets the rows by mistake
+ * replaces the copy, and a reset must not restore that one. */
+void keeper_mark(const struct store_postgresql_config *config, char ret[KEEPER_MARK_BYTES]);
 
 /* False: the URL or libpq is unusable, and the reason is in error. Any other failure ends the
  * process. */

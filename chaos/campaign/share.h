@@ -66,7 +66,7 @@ enum share_figure {
 /* Why a figure is unknown: the word in a share's line and in JSON, and the text for people. */
 #define SHARE_REASON_MAP(X)                                                                        \
     X(UNMEASURED, "unmeasured", "it was not measured")                                             \
-    X(HARNESS, "harness", "the harness failed")                                                    \
+    X(HARNESS, "harness", "the run ended with an error")                                           \
     X(JOURNAL_GAP, "journal_gap", "the journal is not whole")                                      \
     X(NO_WRITE, "no_write", "no write was acknowledged")                                           \
     X(NO_REQUEST, "no_request", "there was no fault, or no request after it")                      \

@@ -182,7 +182,7 @@ if(PYTHON3)
   # The live tests of the API, replication and killed Regions, with the rows in PostgreSQL.
   add_custom_target(on_postgresql COMMAND ${run_live}/on_postgresql.py ${live_programs})
 
-  # Fifty Regions lost under each mode, of which ./check loses three; and ten minutes of random faults on both.
+  # Fifty Regions lost under each mode, of which ./check loses two; and ten minutes of random faults on both.
   add_custom_target(losses
     COMMAND ${live_environment} ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/live/live_losses.py --runs 50
     ${live_programs})

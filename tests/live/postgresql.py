@@ -24,7 +24,7 @@ import unittest
 
 import warden
 from cluster import DEADLINE, wait_until
-from processes import children_of, free_ports
+from processes import children_of, free_ports, hold_port
 
 USER, DATABASE = "tidemark", "postgres"
 SETTINGS = {
@@ -142,6 +142,8 @@ class Server:
         return self
 
     def _start_on(self, port):
+        if port != self.port:
+            self.hold = hold_port(port)
         self.port = port
         self.configure(port=port)
         with open(self.data + ".log", "ab") as log:

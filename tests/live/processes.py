@@ -41,3 +41,11 @@ def free_ports(count: int) -> int:
             for each in sockets:
                 each.close()
     raise AssertionError("No free ports were found")
+
+
+def hold_port(port: int) -> socket.socket:
+    """Keeps free_ports from giving the port away while its server is down. That server can still listen on it."""
+    hold = socket.socket()
+    hold.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    hold.bind(("127.0.0.1", port))
+    return hold

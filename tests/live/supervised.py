@@ -12,7 +12,7 @@ import threading
 import postgresql
 import warden
 from cluster import BUILD, DEADLINE, ROOT, USA, Client, wait_until
-from processes import free_ports
+from processes import free_ports, hold_port
 
 PROGRAM = os.path.abspath(os.path.join(BUILD, "tidemark-region"))
 START_AGAIN = 75
@@ -32,6 +32,7 @@ class Region:
         self.data = os.path.join(self.directory, "data")
         self.port = free_ports(2)
         self.peer_port = self.port + 1
+        self.holds = [hold_port(self.port), hold_port(self.peer_port)]
         self.exits = []  # the status of each process that has ended; a signal is negative
         self.process, self.supervisor, self.ending = None, None, False
         self.ready, self.lock = threading.Event(), threading.Lock()

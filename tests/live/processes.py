@@ -4,6 +4,7 @@
 import os
 import random
 import socket
+import time
 
 
 def children_of(pid: int) -> list[int]:
@@ -47,5 +48,10 @@ def hold_port(port: int) -> socket.socket:
     """Keeps free_ports from giving the port away while its server is down. That server can still listen on it."""
     hold = socket.socket()
     hold.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    hold.bind(("127.0.0.1", port))
-    return hold
+    for _ in range(500):
+        try:
+            hold.bind(("127.0.0.1", port))
+            return hold
+        except OSError:  # a child that another thread has forked keeps the socket of free_ports until its exec
+            time.sleep(0.01)
+    raise AssertionError(f"Port {port} is taken")

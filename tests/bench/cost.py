@@ -2,11 +2,16 @@
 """What a request costs beside an answer of nginx, a strong write beside a plain one, and both beside another build.
 
 A cost is the processor time of the Regions' processes for one request: user and kernel, all threads. The links' proxies
-stand in for the network, so they are not counted. All servers share one core, and the load has the other. The cases of
-a part take turns. Each turn gives a ratio, and the median of the ratios is judged."""
+stand in for the network, so they are not counted. All servers share one core, and the load has the other.
+
+A shared machine changes its speed from second to second. So the cases of a run take turns in short slices, in random
+order: the load of one case goes on while the others are stopped. Each run gives a ratio, and their median is judged."""
 
 import contextlib
+import ctypes
 import functools
+import random
+import signal
 import statistics
 import subprocess
 import time
@@ -18,11 +23,14 @@ from load import (CONNECTIONS, LOAD_CORE, Load, PinnedCluster, Verdict, filled_r
 from cluster import BUILD, REGIONS, USA, Cluster
 
 SECONDS = 3
+SLICE_SECONDS = 0.1
+SETTLE_SECONDS = 2  # until new tables cause no more work
 LOW_RATE = 1000  # requests a second
 STRONG_GOALS = (("os", 64, 3.5), ("fsync", 256, 4))  # durability, connections, and plain writes for a strong one
 OTHER = ", other build"
-Cases = dict[str, Callable[[], float]]
-Figures = dict[str, list[float]]  # of each case, turn by turn
+Run = dict[str, float]  # a figure for each case
+Figures = dict[str, list[float]]  # of each case, run by run
+Wrk = subprocess.Popen[str]
 
 
 class Stream(NamedTuple):
@@ -36,16 +44,11 @@ class Stream(NamedTuple):
     prefix: str = "k"
 
 
-def take_turns(heading: str, cases: Cases, turns: int) -> Figures:
-    """Every other turn goes through the cases backwards, as the first to run may have it easier."""
-    figures: Figures = {name: [] for name in cases}
-    for turn in range(turns):
-        for name in list(cases)[::-1 if turn % 2 else 1]:
-            figures[name].append(cases[name]())
-    print(f"{heading:<54}" + "".join(f"{f'run {turn + 1}':>10}" for turn in range(turns)) + f"{'median':>10}")
-    for name, row in figures.items():
-        print(f"  {name:<52}" + "".join(f"{figure:>10.2f}" for figure in (*row, statistics.median(row))), flush=True)
-    return figures
+class Case(NamedTuple):
+    """Servers that no other case uses, and their load."""
+
+    pids: list[int]
+    streams: list[Stream]
 
 
 def ratio(name: str, above: list[float], below: list[float], target: float) -> Verdict:
@@ -83,59 +86,122 @@ def strong_writes(cluster: Cluster, origins: Sequence[str], connections: int,
             for n, region in enumerate(origins)]
 
 
+def plain_case(server: tuple[int, int], operation: str, connections: int = CONNECTIONS) -> Case:
+    port, pid = server
+    return Case([pid], [Stream(port, operation, connections)])
+
+
+def strong_case(cluster: Cluster, connections: int, spread: bool = False) -> Case:
+    return Case(region_pids(cluster), strong_writes(cluster, REGIONS if spread else [leader(cluster)], connections))
+
+
+def spent(pids: list[int]) -> float:
+    """Microseconds of the processor that those processes have used."""
+    return sum(map(processor_seconds, pids)) * 1e6
+
+
+@contextlib.contextmanager
+def started(streams: list[Stream], seconds: int) -> Iterator[list[Wrk]]:
+    processes = [subprocess.Popen(pinned(LOAD_CORE, *wrk_command(
+        s.port, s.operation, seconds, s.rate, s.region, s.connections, s.prefix)),
+        stdout=subprocess.PIPE, text=True) for s in streams]
+    try:
+        yield processes
+    finally:
+        for process in processes:
+            process.kill()
+            process.wait()
+
+
+def loads(streams: list[Stream], processes: list[Wrk]) -> list[Load]:
+    """Waits for their end."""
+    return [wrk_load(stream.operation, process.communicate()[0]) for stream, process in zip(streams, processes)]
+
+
+def send_signal(processes: list[Wrk], number: signal.Signals) -> None:
+    for process in processes:
+        process.send_signal(number)
+
+
+def run_slice(processes: list[Wrk]) -> None:
+    send_signal(processes, signal.SIGCONT)
+    time.sleep(SLICE_SECONDS)
+    send_signal(processes, signal.SIGSTOP)
+
+
+def interrupt(processes: list[Wrk]) -> None:
+    """wrk ends early only if its main thread takes the signal."""
+    for process in processes:
+        if ctypes.CDLL(None).tgkill(process.pid, process.pid, signal.SIGINT) != 0:
+            raise ProcessLookupError("wrk has ended before its time")
+    send_signal(processes, signal.SIGCONT)
+
+
+def request_costs(cases: dict[str, Case], seconds: int) -> Run:
+    """Microseconds for one request. Each case is loaded for that many seconds, in slices."""
+    before = {name: spent(case.pids) for name, case in cases.items()}
+    wrk_seconds = 2 * len(cases) * (seconds + 1)  # it is interrupted sooner
+    running: dict[str, list[Wrk]] = {}
+    requests: dict[str, int] = {}
+    with contextlib.ExitStack() as stack:
+        for name, case in cases.items():
+            running[name] = stack.enter_context(started(case.streams, wrk_seconds))
+            run_slice(running[name])
+        for _ in range(round(seconds / SLICE_SECONDS)):
+            for processes in random.sample(list(running.values()), len(running)):
+                run_slice(processes)
+        for name, case in cases.items():
+            interrupt(running[name])
+            requests[name] = sum(load.requests for load in loads(case.streams, running[name]))
+    return {name: (spent(case.pids) - before[name]) / requests[name] for name, case in cases.items()}
+
+
+def idle_costs(clusters: dict[str, Cluster], seconds: int) -> Run:
+    """Microseconds of all Regions of each cluster in a second."""
+    pids = {name: region_pids(cluster) for name, cluster in clusters.items()}
+    before = {name: spent(pids[name]) for name in clusters}
+    time.sleep(seconds)
+    return {name: (spent(pids[name]) - before[name]) / seconds for name in clusters}
+
+
+def p99(streams: list[Stream]) -> float:
+    """Of the first stream in one second, in milliseconds. A stopped wrk would count its stop as latency."""
+    with started(streams, 1) as processes:
+        milliseconds = loads(streams, processes)[0].p99_ms
+    assert milliseconds is not None
+    return milliseconds
+
+
+def latencies(cases: dict[str, list[Stream]], seconds: int) -> Run:
+    """Each case's median p99 of that many single seconds."""
+    seen: Figures = {name: [] for name in cases}
+    for _ in range(seconds):
+        for name in random.sample(list(cases), len(cases)):
+            seen[name].append(p99(cases[name]))
+    return {name: statistics.median(seen[name]) for name in sorted(cases)}
+
+
 class Costs:
-    def __init__(self, other_build: str | None, turns: int, seconds: int) -> None:
+    def __init__(self, other_build: str | None, runs: int, seconds: int) -> None:
         self.builds: dict[str, str | None] = {"": None, OTHER: other_build} if other_build else {"": None}
-        self.turns, self.seconds = turns, seconds
+        self.runs, self.seconds = runs, seconds
 
-    def send(self, streams: list[Stream]) -> list[Load]:
-        """All streams at the same time."""
-        running = [subprocess.Popen(pinned(LOAD_CORE, *wrk_command(
-            s.port, s.operation, self.seconds, s.rate, s.region, s.connections, s.prefix)),
-            stdout=subprocess.PIPE, text=True) for s in streams]
-        outputs = [process.communicate()[0] for process in running]
-        return [wrk_load(stream.operation, output) for stream, output in zip(streams, outputs)]
-
-    def cost(self, pids: list[int], streams: list[Stream]) -> float:
-        """Microseconds of those processes for one request."""
-        before = sum(map(processor_seconds, pids))
-        requests = sum(load.requests for load in self.send(streams))
-        return (sum(map(processor_seconds, pids)) - before) / requests * 1e6
-
-    def plain_cost(self, server: tuple[int, int], operation: str, connections: int = CONNECTIONS) -> float:
-        port, pid = server
-        return self.cost([pid], [Stream(port, operation, connections)])
-
-    def strong_cost(self, cluster: Cluster, connections: int, spread: bool = False) -> float:
-        origins = REGIONS if spread else [leader(cluster)]
-        return self.cost(region_pids(cluster), strong_writes(cluster, origins, connections))
-
-    def idle_cost(self, cluster: Cluster) -> float:
-        """Microseconds of all Regions in a second."""
-        pids = region_pids(cluster)
-        before = sum(map(processor_seconds, pids))
-        time.sleep(self.seconds)
-        return (sum(map(processor_seconds, pids)) - before) / self.seconds * 1e6
-
-    def p99(self, *streams: Stream) -> float:
-        """Of the first stream, in milliseconds."""
-        milliseconds = self.send(list(streams))[0].p99_ms
-        assert milliseconds is not None
-        return milliseconds
-
-    def strong_p99(self, cluster: Cluster) -> float:
-        return self.p99(*strong_writes(cluster, [leader(cluster)], CONNECTIONS, LOW_RATE))
+    def measure(self, heading: str, run: Callable[[int], Run]) -> Figures:
+        runs = [run(self.seconds) for _ in range(self.runs)]
+        figures = {name: [each[name] for each in runs] for name in runs[0]}
+        print(f"{heading:<54}" + "".join(f"{f'run {n + 1}':>10}" for n in range(self.runs)) + f"{'median':>10}")
+        for name, row in figures.items():
+            print(f"  {name:<52}" + "".join(f"{each:>10.2f}" for each in (*row, statistics.median(row))), flush=True)
+        return figures
 
     def plain(self) -> list[Verdict]:
         with contextlib.ExitStack() as stack:
-            regions = {(durability, whose): stack.enter_context(filled_region(durability, build))
-                       for durability in ("os", "fsync") for whose, build in self.builds.items()}
-            cases: Cases = {"nginx": functools.partial(self.plain_cost, stack.enter_context(nginx()), "get")}
+            cases = {"nginx": plain_case(stack.enter_context(nginx()), "get")}
             for name, durability, operation in (("GetItem", "os", "get"), ("PutItem, os", "os", "put"),
                                                 ("PutItem, fsync", "fsync", "put")):
-                for whose in self.builds:
-                    cases[name + whose] = functools.partial(self.plain_cost, regions[durability, whose], operation)
-            figures = take_turns(f"us a request, {CONNECTIONS} connections", cases, self.turns)
+                for whose, build in self.builds.items():
+                    cases[name + whose] = plain_case(stack.enter_context(filled_region(durability, build)), operation)
+            figures = self.measure(f"us a request, {CONNECTIONS} connections", functools.partial(request_costs, cases))
         return show([ratio("nginx / GetItem", figures["nginx"], figures["GetItem"],
                            0.88 if is_profile_guided() else 0.85),
                      *beside_other(figures, "GetItem", 1), *beside_other(figures, "PutItem, os", 0.92),
@@ -146,51 +212,55 @@ class Costs:
         for durability, connections, goal in STRONG_GOALS:
             names = {f"strong, {durability}, one writes": False, f"strong, {durability}, all write": True}
             with contextlib.ExitStack() as stack:
-                region = stack.enter_context(filled_region(durability))
-                clusters = {whose: stack.enter_context(strong_cluster(durability, build))
-                            for whose, build in self.builds.items()}
-                cases: Cases = {"plain": functools.partial(self.plain_cost, region, "put", connections)}
+                cases = {"plain": plain_case(stack.enter_context(filled_region(durability)), "put", connections)}
                 for name, spread in names.items():
-                    for whose, cluster in clusters.items():
-                        cases[name + whose] = functools.partial(self.strong_cost, cluster, connections, spread)
-                figures = take_turns(f"us a PutItem, {durability}, {connections} connections", cases, self.turns)
+                    for whose, build in self.builds.items():
+                        cluster = stack.enter_context(strong_cluster(durability, build))
+                        cases[name + whose] = strong_case(cluster, connections, spread)
+                figures = self.measure(f"us a PutItem, {durability}, {connections} connections",
+                                       functools.partial(request_costs, cases))
             verdicts += show([*(ratio(f"{name} / plain", figures[name], figures["plain"], -goal) for name in names),
                               *(verdict for name in names for verdict in beside_other(figures, name, 1))])
         return verdicts
 
     def latency(self) -> list[Verdict]:
         names = "p99, reads beside writes", "p99, writes with fsync", f"p99, {LOW_RATE:,} strong writes/s"
-        cases: Cases = {}
+        cases: dict[str, list[Stream]] = {}
         with contextlib.ExitStack() as stack:
             for whose, build in self.builds.items():
                 port, _ = stack.enter_context(filled_region("os", build))
                 synced_port, _ = stack.enter_context(filled_region("fsync", build))
                 cluster = stack.enter_context(strong_cluster("os", build))
-                cases[names[0] + whose] = functools.partial(self.p99, Stream(port, "get", 4, LOW_RATE),
-                                                            Stream(port, "put"))
-                cases[names[1] + whose] = functools.partial(self.p99, Stream(synced_port, "put"))
-                cases[names[2] + whose] = functools.partial(self.strong_p99, cluster)
-            figures = take_turns("ms", dict(sorted(cases.items())), self.turns)
+                cases[names[0] + whose] = [Stream(port, "get", 4, LOW_RATE), Stream(port, "put")]
+                cases[names[1] + whose] = [Stream(synced_port, "put")]
+                cases[names[2] + whose] = strong_writes(cluster, [leader(cluster)], CONNECTIONS, LOW_RATE)
+            figures = self.measure("ms", functools.partial(latencies, cases))
         return show([verdict for name in names for verdict in beside_other(figures, name, 1.1)])
 
     def idle(self) -> list[Verdict]:
-        """The idle cluster has a strong table and an eventual one. A single writer waits for each answer."""
-        names = "idle cluster", "single writer, plain", "single writer, strong"
-        cases: Cases = {}
-        resting: dict[str, Cluster] = {}
+        """The idle cluster has a strong table and an eventual one."""
+        name = "idle cluster"
+        with contextlib.ExitStack() as stack:
+            clusters = {name + whose: stack.enter_context(strong_cluster("os", build))
+                        for whose, build in self.builds.items()}
+            for cluster in clusters.values():
+                cluster.make_global("eventual")
+            time.sleep(SETTLE_SECONDS)
+            figures = self.measure("us an idle second", functools.partial(idle_costs, clusters))
+            for whose in self.builds:
+                print(f"  {'MiB of the largest idle Region' + whose:<52}"
+                      f"{max(map(clusters[name + whose].resident_kib, REGIONS)) / 1024:>10.2f}")
+        return show(beside_other(figures, name, 1)) + self.single_writers()
+
+    def single_writers(self) -> list[Verdict]:
+        """A single writer waits for each answer."""
+        names = "single writer, plain", "single writer, strong"
+        cases = {}
         with contextlib.ExitStack() as stack:
             for whose, build in self.builds.items():
-                resting[whose] = stack.enter_context(strong_cluster("os", build))
-                resting[whose].make_global("eventual")
-                region = stack.enter_context(filled_region("os", build))
-                cluster = stack.enter_context(strong_cluster("os", build))
-                cases[names[0] + whose] = functools.partial(self.idle_cost, resting[whose])
-                cases[names[1] + whose] = functools.partial(self.plain_cost, region, "put", 1)
-                cases[names[2] + whose] = functools.partial(self.strong_cost, cluster, 1)
-            figures = take_turns("us an idle second, or a write", dict(sorted(cases.items())), self.turns)
-            for whose, cluster in resting.items():
-                print(f"  {'MiB of the largest idle Region' + whose:<52}"
-                      f"{max(map(cluster.resident_kib, REGIONS)) / 1024:>10.2f}")
+                cases[names[0] + whose] = plain_case(stack.enter_context(filled_region("os", build)), "put", 1)
+                cases[names[1] + whose] = strong_case(stack.enter_context(strong_cluster("os", build)), 1)
+            figures = self.measure("us a write", functools.partial(request_costs, dict(sorted(cases.items()))))
         return show([verdict for name in names for verdict in beside_other(figures, name, 1)])
 
 
@@ -198,7 +268,7 @@ PARTS = {"cost-plain": Costs.plain, "cost-strong": Costs.strong, "cost-latency":
          "cost-idle": Costs.idle}
 
 
-def cost(part: str, other_build: str | None, turns: int, seconds: int) -> list[Verdict]:
+def cost(part: str, other_build: str | None, runs: int, seconds: int) -> list[Verdict]:
     """One of PARTS, or `cost`: all of them that have a target. Latency and idling have one only beside a build."""
     parts = [part] if part in PARTS else list(PARTS) if other_build else ["cost-plain", "cost-strong"]
-    return [verdict for name in parts for verdict in PARTS[name](Costs(other_build, turns, seconds))]
+    return [verdict for name in parts for verdict in PARTS[name](Costs(other_build, runs, seconds))]

@@ -57,6 +57,7 @@ void conn_close(struct conn *conn)
     if (conn->life.state == CONN_CLOSED)
         return;
     conn_move(conn, CONN_CLOSED);
+    loop_task_cancel(&conn->parse);
     tcp_close(&conn->tcp);
 }
 
@@ -108,6 +109,7 @@ static void sniff(struct conn *conn)
 /* `len` bytes of HTTP have been put into h1's space. */
 static void take_into_h1(struct conn *conn, size_t len)
 {
+    loop_task_cancel(&conn->parse);
     if (conn->life.state == CONN_SNIFF) {
         h1_received(&conn->h1, len, false);
         sniff(conn);
@@ -232,6 +234,28 @@ static void take_first_byte(struct conn *conn, uint8_t first)
     take_into_h1(conn, 1);
 }
 
+/* A full line stops reading before the next bytes come, which bounds its memory. */
+static void stop_at_full_line(struct conn *conn)
+{
+    if (conn->life.state == CONN_HTTP1 && !h1_wants_input(&conn->h1))
+        tcp_read(&conn->tcp, false);
+}
+
+static void parse_task(struct loop_task *task)
+{
+    struct conn *conn = container_of(task, struct conn, parse);
+    take_into_h1(conn, 0);
+    stop_at_full_line(conn);
+}
+
+/* A system call pushes the parsers out of the processor's caches. So all sockets are read first,
+ * and then all requests are parsed. A read that leaves room is its socket's last of the round. */
+static void parse_later(struct conn *conn, size_t len)
+{
+    h1_received(&conn->h1, len, false);
+    loop_after_input(conn->tcp.loop, &conn->parse);
+}
+
 static uint8_t *conn_space(struct tcp *tcp, size_t *ret_len)
 {
     struct conn *conn = conn_of_tcp(tcp);
@@ -260,12 +284,11 @@ static void conn_received(struct tcp *tcp, size_t len)
         take_first_byte(conn, input.at[0]);
     else if (conn->life.state == CONN_HTTP2)
         h2_receive(&conn->h2, input, conn->host.now_ms);
+    else if (conn->life.state == CONN_HTTP1 && h1_has_room_after(&conn->h1, len))
+        parse_later(conn, len);
     else
         take_into_h1(conn, len);
-    /* What a request line costs is bounded: a full line stops reading before the next bytes come.
-     */
-    if (conn->life.state == CONN_HTTP1 && !h1_wants_input(&conn->h1))
-        tcp_read(tcp, false);
+    stop_at_full_line(conn);
 }
 
 /* ---- Output ---- */
@@ -371,6 +394,8 @@ static void conn_ended(struct tcp *tcp)
 {
     struct conn *conn = conn_of_tcp(tcp);
     conn_update_time(conn);
+    if (!list_empty(&conn->parse.link))
+        take_into_h1(conn, 0);
     client_ended(conn);
 }
 
@@ -461,6 +486,7 @@ void conn_accept(struct server *server, uv_stream_t *listener)
     conn->state_ms = conn->host.now_ms;
     tcp_init(&conn->tcp, server->loop, &conn_owner);
     h1_init(&conn->h1, &conn->host);
+    loop_task_init(&conn->parse, parse_task);
     conn->host.out = &conn->tcp.out;
     if (!server->tls)
         conn_move(conn, CONN_SNIFF);

@@ -61,6 +61,11 @@ static inline bool h1_wants_input(const struct h1 *h1)
 {
     return !h1->paused;
 }
+/* Whether that many bytes, put into h1_space, have not filled it. */
+static inline bool h1_has_room_after(const struct h1 *h1, size_t len)
+{
+    return !h1->deaf && len < h1->block->cap - h1->block->len;
+}
 static inline bool h1_is_idle(const struct h1 *h1)
 {
     return h1->line_len == 0;

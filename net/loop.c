@@ -3,7 +3,8 @@
  * flush what the hook produced; then the loop blocks. The hook runs in libuv's prepare phase, the
  * last before it blocks, so nothing can be enqueued behind its back and wait for the next event.
  *
- *     poll -> callbacks -> closing -> timers -> [prepare: clocks, hook, tasks, arm timer] -> poll
+ *     poll -> callbacks -> [check: input tasks] -> closing -> timers
+ *          -> [prepare: clocks, hook, tasks, arm timer] -> poll
  */
 
 #include "net/loop.h"
@@ -28,10 +29,10 @@ void loop_update_time(struct loop *loop)
     loop->seen_uv_ms = uv_now(&loop->uv);
 }
 
-static void run_tasks(struct loop *loop)
+static void run_tasks(struct list *tasks)
 {
     struct list *link;
-    while ((link = list_take(&loop->tasks)) != NULL) {
+    while ((link = list_take(tasks)) != NULL) {
         struct loop_task *task = container_of(link, struct loop_task, link);
         task->run(task);
     }
@@ -66,13 +67,15 @@ static void before_blocking(uv_prepare_t *prepare)
     loop->again = false;
     if (loop->round)
         loop->round(loop->round_context);
-    run_tasks(loop);
+    run_tasks(&loop->tasks);
     arm_timer(loop);
 }
 
 static void after_blocking(uv_check_t *handle)
 {
-    loop_refresh_time(container_of(handle, struct loop, check));
+    struct loop *loop = container_of(handle, struct loop, check);
+    loop_refresh_time(loop);
+    run_tasks(&loop->input_tasks);
 }
 
 static void signal_came(uv_signal_t *handle, int signal)
@@ -86,6 +89,7 @@ void loop_init(struct loop *loop)
 {
     *loop = (struct loop){.deadline_ns = UINT64_MAX};
     list_init(&loop->tasks);
+    list_init(&loop->input_tasks);
     loop->scratch = xmalloc(LOOP_SCRATCH_BYTES);
     check(uv_loop_init(&loop->uv) == 0);
     check(uv_prepare_init(&loop->uv, &loop->prepare) == 0);
@@ -117,7 +121,7 @@ void loop_deinit(struct loop *loop)
     uv_close((uv_handle_t *)&loop->interrupt, NULL);
     uv_close((uv_handle_t *)&loop->terminate, NULL);
     do {
-        run_tasks(loop);
+        run_tasks(&loop->tasks);
         /* Whatever was forgotten open must not keep us here; closing it below then fails loudly. */
         uv_walk(&loop->uv, let_go, NULL);
         uv_run(&loop->uv, UV_RUN_DEFAULT);
@@ -171,6 +175,12 @@ void loop_soon(struct loop *loop, struct loop_task *task)
 {
     if (list_empty(&task->link))
         list_append(&loop->tasks, &task->link);
+}
+
+void loop_after_input(struct loop *loop, struct loop_task *task)
+{
+    if (list_empty(&task->link))
+        list_append(&loop->input_tasks, &task->link);
 }
 
 void loop_task_cancel(struct loop_task *task)

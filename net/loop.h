@@ -35,7 +35,7 @@ struct loop {
     bool stopping;
     void (*on_signal)(void *context, int signal);
     void *signal_context;
-    struct list tasks;
+    struct list tasks, input_tasks;
     bool again;          /* a task has brought new input: the next round begins at once */
     uint64_t seen_uv_ms; /* libuv's own clock when ours were read last */
     uint8_t *scratch;    /* LOOP_SCRATCH_BYTES to read into; valid within one read callback */
@@ -70,6 +70,9 @@ static inline void loop_refresh_time(struct loop *loop)
 void loop_task_init(struct loop_task *task, void (*run)(struct loop_task *task));
 /* Does nothing when it is queued already. */
 void loop_soon(struct loop *loop, struct loop_task *task);
+/* Likewise, but it runs when this round's sockets have been read, before the hook. Only for their
+ * callbacks. */
+void loop_after_input(struct loop *loop, struct loop_task *task);
 void loop_task_cancel(struct loop_task *task);
 
 /* An empty buffer with memory, if there is one to spare; give it back empty. */

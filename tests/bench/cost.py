@@ -9,7 +9,6 @@ order: the load of one case goes on while the others are stopped. Each run gives
 
 import contextlib
 import ctypes
-import functools
 import random
 import signal
 import statistics
@@ -23,7 +22,8 @@ from load import (CONNECTIONS, LOAD_CORE, Load, PinnedCluster, Verdict, filled_r
 from cluster import BUILD, REGIONS, USA, Cluster
 
 SECONDS = 3
-SLICE_SECONDS = 0.1
+SLICE_SECONDS = 0.05
+WARM_UP_SECONDS = 1  # until the item cache is filled and LevelDB compacts
 SETTLE_SECONDS = 2  # until new tables cause no more work
 LOW_RATE = 1000  # requests a second
 STRONG_GOALS = (("os", 64, 3.5), ("fsync", 256, 4))  # durability, connections, and plain writes for a strong one
@@ -182,85 +182,105 @@ def latencies(cases: dict[str, list[Stream]], seconds: int) -> Run:
 
 
 class Costs:
+    """Each run starts its own servers, as two processes of one program differ by a few percent."""
+
     def __init__(self, other_build: str | None, runs: int, seconds: int) -> None:
         self.builds: dict[str, str | None] = {"": None, OTHER: other_build} if other_build else {"": None}
         self.runs, self.seconds = runs, seconds
 
-    def measure(self, heading: str, run: Callable[[int], Run]) -> Figures:
-        runs = [run(self.seconds) for _ in range(self.runs)]
+    def measure(self, heading: str, run: Callable[[contextlib.ExitStack], Run]) -> Figures:
+        runs = []
+        for _ in range(self.runs):
+            with contextlib.ExitStack() as servers:
+                runs.append(run(servers))
         figures = {name: [each[name] for each in runs] for name in runs[0]}
         print(f"{heading:<54}" + "".join(f"{f'run {n + 1}':>10}" for n in range(self.runs)) + f"{'median':>10}")
         for name, row in figures.items():
             print(f"  {name:<52}" + "".join(f"{each:>10.2f}" for each in (*row, statistics.median(row))), flush=True)
         return figures
 
+    def warm_costs(self, cases: dict[str, Case]) -> Run:
+        request_costs(cases, WARM_UP_SECONDS)
+        return request_costs(cases, self.seconds)
+
     def plain(self) -> list[Verdict]:
-        with contextlib.ExitStack() as stack:
-            cases = {"nginx": plain_case(stack.enter_context(nginx()), "get")}
+        def run(servers: contextlib.ExitStack) -> Run:
+            cases = {"nginx": plain_case(servers.enter_context(nginx()), "get")}
             for name, durability, operation in (("GetItem", "os", "get"), ("PutItem, os", "os", "put"),
                                                 ("PutItem, fsync", "fsync", "put")):
                 for whose, build in self.builds.items():
-                    cases[name + whose] = plain_case(stack.enter_context(filled_region(durability, build)), operation)
-            figures = self.measure(f"us a request, {CONNECTIONS} connections", functools.partial(request_costs, cases))
+                    cases[name + whose] = plain_case(servers.enter_context(filled_region(durability, build)), operation)
+            return self.warm_costs(cases)
+
+        figures = self.measure(f"us a request, {CONNECTIONS} connections", run)
         return show([ratio("nginx / GetItem", figures["nginx"], figures["GetItem"],
                            0.88 if is_profile_guided() else 0.85),
                      *beside_other(figures, "GetItem", 1), *beside_other(figures, "PutItem, os", 0.92),
                      *beside_other(figures, "PutItem, fsync", 0.85)])
 
     def strong(self) -> list[Verdict]:
-        verdicts = []
-        for durability, connections, goal in STRONG_GOALS:
-            names = {f"strong, {durability}, one writes": False, f"strong, {durability}, all write": True}
-            with contextlib.ExitStack() as stack:
-                cases = {"plain": plain_case(stack.enter_context(filled_region(durability)), "put", connections)}
-                for name, spread in names.items():
-                    for whose, build in self.builds.items():
-                        cluster = stack.enter_context(strong_cluster(durability, build))
-                        cases[name + whose] = strong_case(cluster, connections, spread)
-                figures = self.measure(f"us a PutItem, {durability}, {connections} connections",
-                                       functools.partial(request_costs, cases))
-            verdicts += show([*(ratio(f"{name} / plain", figures[name], figures["plain"], -goal) for name in names),
-                              *(verdict for name in names for verdict in beside_other(figures, name, 1))])
-        return verdicts
+        return [verdict for goal in STRONG_GOALS for verdict in self.strong_with(*goal)]
+
+    def strong_with(self, durability: str, connections: int, goal: float) -> list[Verdict]:
+        names = {f"strong, {durability}, one writes": False, f"strong, {durability}, all write": True}
+
+        def run(servers: contextlib.ExitStack) -> Run:
+            cases = {"plain": plain_case(servers.enter_context(filled_region(durability)), "put", connections)}
+            for name, spread in names.items():
+                for whose, build in self.builds.items():
+                    cluster = servers.enter_context(strong_cluster(durability, build))
+                    cases[name + whose] = strong_case(cluster, connections, spread)
+            return self.warm_costs(cases)
+
+        figures = self.measure(f"us a PutItem, {durability}, {connections} connections", run)
+        return show([*(ratio(f"{name} / plain", figures[name], figures["plain"], -goal) for name in names),
+                     *(verdict for name in names for verdict in beside_other(figures, name, 1))])
 
     def latency(self) -> list[Verdict]:
         names = "p99, reads beside writes", "p99, writes with fsync", f"p99, {LOW_RATE:,} strong writes/s"
-        cases: dict[str, list[Stream]] = {}
-        with contextlib.ExitStack() as stack:
+
+        def run(servers: contextlib.ExitStack) -> Run:
+            cases = {}
             for whose, build in self.builds.items():
-                port, _ = stack.enter_context(filled_region("os", build))
-                synced_port, _ = stack.enter_context(filled_region("fsync", build))
-                cluster = stack.enter_context(strong_cluster("os", build))
+                port, _ = servers.enter_context(filled_region("os", build))
+                synced_port, _ = servers.enter_context(filled_region("fsync", build))
+                cluster = servers.enter_context(strong_cluster("os", build))
                 cases[names[0] + whose] = [Stream(port, "get", 4, LOW_RATE), Stream(port, "put")]
                 cases[names[1] + whose] = [Stream(synced_port, "put")]
                 cases[names[2] + whose] = strong_writes(cluster, [leader(cluster)], CONNECTIONS, LOW_RATE)
-            figures = self.measure("ms", functools.partial(latencies, cases))
+            return latencies(cases, self.seconds)
+
+        figures = self.measure("ms", run)
         return show([verdict for name in names for verdict in beside_other(figures, name, 1.1)])
 
     def idle(self) -> list[Verdict]:
         """The idle cluster has a strong table and an eventual one."""
-        name = "idle cluster"
-        with contextlib.ExitStack() as stack:
-            clusters = {name + whose: stack.enter_context(strong_cluster("os", build))
+        cost_name, memory_name = "idle cluster, us a second", "largest idle Region, MiB"
+
+        def run(servers: contextlib.ExitStack) -> Run:
+            clusters = {whose: servers.enter_context(strong_cluster("os", build))
                         for whose, build in self.builds.items()}
             for cluster in clusters.values():
                 cluster.make_global("eventual")
             time.sleep(SETTLE_SECONDS)
-            figures = self.measure("us an idle second", functools.partial(idle_costs, clusters))
-            for whose in self.builds:
-                print(f"  {'MiB of the largest idle Region' + whose:<52}"
-                      f"{max(map(clusters[name + whose].resident_kib, REGIONS)) / 1024:>10.2f}")
-        return show(beside_other(figures, name, 1)) + self.single_writers()
+            costs = idle_costs({cost_name + whose: cluster for whose, cluster in clusters.items()}, self.seconds)
+            return costs | {memory_name + whose: max(map(cluster.resident_kib, REGIONS)) / 1024
+                            for whose, cluster in clusters.items()}
+
+        return show(beside_other(self.measure("idle", run), cost_name, 1)) + self.single_writers()
 
     def single_writers(self) -> list[Verdict]:
         """A single writer waits for each answer."""
         names = "single writer, plain", "single writer, strong"
-        cases = {}
-        with contextlib.ExitStack() as stack:
+
+        def run(servers: contextlib.ExitStack) -> Run:
+            cases = {}
             for whose, build in self.builds.items():
-                cases[names[0] + whose] = plain_case(stack.enter_context(filled_region("os", build)), "put", 1)
-                cases[names[1] + whose] = strong_case(stack.enter_context(strong_cluster("os", build)), 1)
-            figures = self.measure("us a write", functools.partial(request_costs, dict(sorted(cases.items()))))
+                cases[names[0] + whose] = plain_case(servers.enter_context(filled_region("os", build)), "put", 1)
+                cases[names[1] + whose] = strong_case(servers.enter_context(strong_cluster("os", build)), 1)
+            return self.warm_costs(dict(sorted(cases.items())))
+
+        figures = self.measure("us a write", run)
         return show([verdict for name in names for verdict in beside_other(figures, name, 1)])
 
 

@@ -195,21 +195,33 @@ static void tidy_block(struct h1 *h1)
         h1->parsed = 0;
 }
 
+/* What the parser gets next: one line of a head, and else all that is there. The empty line that
+ * ends a head goes with what follows it. */
+static struct bytes next_input(struct h1 *h1)
+{
+    bool in_head = !h1->receiving || !h1->receiving->head_done;
+    if (in_head)
+        h1_take_plain_lines(h1);
+    struct bytes rest = h1_pending(h1);
+    bool by_line = in_head && rest.len > 0 && rest.at[0] != '\r';
+    const uint8_t *end = by_line ? memchr(rest.at, '\n', rest.len) : NULL;
+    return end ? bytes_make(rest.at, (size_t)(end + 1 - rest.at)) : rest;
+}
+
 /* Lets the parser read the rest of the block, until it fails or a request stops it. */
 static enum http_errno run_parser(struct h1 *h1)
 {
-    const struct block *block = h1->block;
-    enum http_errno error;
-    do {
-        h1->skip = 0;
-        h1->parsed += http_parser_execute(
-            &h1->parser, &callbacks, (const char *)block->at + h1->parsed, block->len - h1->parsed);
-        h1->parsed += h1->skip;
+    enum http_errno error = HPE_OK;
+    /* To the parser an empty input would mean the end of the connection. */
+    for (struct bytes input; error == HPE_OK && (input = next_input(h1)).len > 0;) {
+        h1->parsed +=
+            http_parser_execute(&h1->parser, &callbacks, (const char *)input.at, input.len);
         error = HTTP_PARSER_ERRNO(&h1->parser);
-        if (error == HPE_PAUSED)
-            http_parser_pause(&h1->parser, 0);
-    } while (h1->skip > 0);
-    return error == HPE_PAUSED ? HPE_OK : error;
+    }
+    if (error != HPE_PAUSED)
+        return error;
+    http_parser_pause(&h1->parser, 0);
+    return HPE_OK;
 }
 
 static void parse(struct h1 *h1)
@@ -217,10 +229,6 @@ static void parse(struct h1 *h1)
     if (h1->deaf || h1->paused || h1->broken)
         return;
     struct block *block = h1->block;
-    if (h1->parsed == block->len) { /* to the parser that would mean the end of input */
-        tidy_block(h1);
-        return;
-    }
     enum http_errno error = run_parser(h1);
     if (h1->broken)
         return;

@@ -21,7 +21,6 @@ struct h1 {
     struct http_parser parser;
     struct block *block;        /* NULL while nothing is kept */
     size_t parsed, start;       /* in block; start: first byte that the request needs */
-    size_t skip;                /* bytes of a value that the paused parser need not see */
     struct exchange *receiving; /* the last in line, or NULL */
     struct list line;
     uint32_t line_len;

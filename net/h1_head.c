@@ -2,21 +2,18 @@
 /* The head of a request. The parser's callbacks for its pieces note where they lie, and
  * h1_head_complete judges the whole.
  *
- * http_parser spends about twenty instructions on each byte of a value, and most of a signed head
- * is a few long values. It acts on the values of five headers only. In any other value it only
- * looks for control characters. So h1.c passes over the printable front of such a value, and the
- * parser goes on at its last byte. The parser still sees every name and every control character,
- * and it alone decides where a line and a request end.
+ * http_parser spends about twenty instructions on each byte of a header, and it acts on five
+ * headers only. So it gets a head line by line, and not the plain lines of other headers: a token,
+ * a colon, a printable value, CR LF. It sees every other line, and it alone decides where a request
+ * ends.
  *
- *     Authorization: AWS4-HMAC-SHA256 Credential=... Signature=5d67 CR LF
- *                  ^ the parser pauses                            ^ and goes on */
+ *     POST / HTTP/1.1            the parser
+ *     Authorization: AWS4-...    h1_take_plain_lines
+ *     Content-Length: 61         the parser */
 
 #include "net/h1_internal.h"
 
 #include <string.h>
-
-/* To pause the parser costs as much as to let it read about so many bytes. */
-enum { SKIP_BYTES_MIN = 12 };
 
 int h1_url_piece(struct http_parser *parser, const char *at, size_t len)
 {
@@ -35,15 +32,38 @@ static bool parser_reads_value(struct bytes name)
     return http_is_framing(name) || bytes_is(name, "upgrade") || bytes_is(name, "proxy-connection");
 }
 
-/* Begins the header's value with what need not be parsed of `rest`, the input behind its colon. */
-static void skip_printable(struct h1 *h1, struct http_header *header, struct bytes rest)
+/* The length of the plain line at the front, whose name is then in lower case; 0 if there is none.
+ */
+static size_t read_plain_line(uint8_t *at, size_t len, struct http_header *ret)
 {
-    struct bytes value = http_trim(bytes_make(rest.at, http_printable_end(rest, 0)));
-    if (value.len <= SKIP_BYTES_MIN || parser_reads_value(header->name))
+    size_t colon = 0;
+    for (uint8_t lower; colon < len && (lower = http_token[at[colon]]) != 0; colon++)
+        at[colon] = lower;
+    if (colon == 0 || colon == len || at[colon] != ':' || parser_reads_value(bytes_make(at, colon)))
+        return 0;
+    size_t end = http_printable_end(bytes_make(at, len), colon + 1);
+    if (len - end < 2 || at[end] != '\r' || at[end + 1] != '\n')
+        return 0;
+    ret->name = bytes_make(at, colon);
+    ret->value = http_trim(bytes_make(at + colon + 1, end - colon - 1));
+    return ret->value.len > 0 ? end + 2 : 0;
+}
+
+void h1_take_plain_lines(struct h1 *h1)
+{
+    struct block *block = h1->block;
+    struct exchange *exchange = h1->receiving;
+    /* The parser tells of an empty value only when it has seen the next line. */
+    if (!exchange || h1->start == SIZE_MAX || !h1->in_value || block->at[h1->parsed - 1] != '\n')
         return;
-    header->value = bytes_make(value.at, value.len - 1);
-    h1->skip = (size_t)(value.at - rest.at) + header->value.len;
-    http_parser_pause(&h1->parser, 1);
+    while (exchange->head.count < HTTP_HEADERS_MAX) {
+        struct http_header header;
+        size_t len = read_plain_line(block->at + h1->parsed, block->len - h1->parsed, &header);
+        if (len == 0)
+            return;
+        *head_push(&exchange->head) = header;
+        h1->parsed += len;
+    }
 }
 
 int h1_name_piece(struct http_parser *parser, const char *at, size_t len)
@@ -67,7 +87,6 @@ int h1_name_piece(struct http_parser *parser, const char *at, size_t len)
         return 0; /* else the parser has stopped at the name's colon */
     if (!http_lower_name(block->at + h1_offset(h1, header->name.at), header->name.len))
         return h1_fail(h1, 400);
-    skip_printable(h1, header, bytes_make(block->at + end + 1, block->len - end - 1));
     return 0;
 }
 
@@ -90,6 +109,8 @@ int h1_value_piece(struct http_parser *parser, const char *text, size_t len)
     const uint8_t *at = (const uint8_t *)text;
     struct http_header *header = &exchange->head.at[exchange->head.count - 1];
     h1->in_value = true;
+    if (!http_is_value(bytes_make(at, len)))
+        return h1_fail(h1, 400);
     if (header->value.len == 0) {
         if (len && !is_unfolded(header, at))
             return h1_fail(h1, 400);
@@ -139,8 +160,6 @@ static int settle_headers(struct h1 *h1, struct exchange *exchange)
     struct bytes host = BYTES_NONE;
     for (uint32_t i = 0; i < head->count; i++) {
         struct http_header *header = &head->at[i];
-        if (!http_is_value(header->value))
-            return 400;
         header->value = http_trim(header->value);
         if (header->name.len == 4 && memcmp(header->name.at, "host", 4) == 0) {
             host = header->value;

@@ -23,6 +23,9 @@ int h1_name_piece(struct http_parser *parser, const char *at, size_t len);
 int h1_value_piece(struct http_parser *parser, const char *text, size_t len);
 int h1_head_complete(struct http_parser *parser);
 
+/* Takes header lines at `parsed` that the parser need not see. Only before the head is done. */
+void h1_take_plain_lines(struct h1 *h1);
+
 /* Says 100 Continue when the request being received waits for that and it is its turn. */
 void h1_continue(struct h1 *h1);
 

@@ -156,6 +156,21 @@ static void test_long_values(void **state)
     EXPECT(GET "Proxy-Connection: x-an-option, close\r\n\r\n" GET "\r\n", "GET / a []\n");
 }
 
+/* The parser does not see plain lines, so to it the lines around them are neighbours. */
+static void test_lines_around_plain_ones(void **state)
+{
+    (void)state;
+    EXPECT(GET "Content-Length: 1\r\nX-A: b\r\n\r\nx", "GET / a x-a=b [x]\n");
+    EXPECT(GET "Content-Length: 1\r\nX-A: b\r\n 0\r\n\r\n0123456789", "refused 400\n");
+    EXPECT(GET "Content-Length: 1\r\nX-A: b\r\n \r\n\r\nx", "refused 400\n");
+    EXPECT(GET "Content-Length: 1\r\nX-A: b\r\nContent-Length: 2\r\n\r\nxx", "refused 400\n");
+    EXPECT(GET "Connection: a,\r\nX-A: b\r\n close\r\n\r\n", "refused 400\n");
+    EXPECT(GET "X-A:\r\nX-B: b\r\nX-C: \r\nX-D: d\r\n\r\n", "GET / a x-a= x-b=b x-c= x-d=d []\n");
+    EXPECT(GET "X-A:\r\n \r\n\r\n", "GET / a x-a= []\n");
+    EXPECT(GET "Content-Length: 8\r\n\nX-A: b\r\n", "GET / a [X-A: b\r\n]\n");
+    EXPECT("\nX-A: b\r\n" GET "\r\n", "refused 400\n");
+}
+
 static void test_answer_bytes(void **state)
 {
     (void)state;
@@ -503,6 +518,7 @@ int main(void)
         cmocka_unit_test(test_chunks),
         cmocka_unit_test(test_refusals),
         cmocka_unit_test(test_long_values),
+        cmocka_unit_test(test_lines_around_plain_ones),
         cmocka_unit_test(test_answer_bytes),
         cmocka_unit_test(test_keep_alive_of_1_0),
         cmocka_unit_test(test_answers_keep_the_order_of_requests),

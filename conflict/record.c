@@ -22,22 +22,22 @@ void record_encode_body(const struct record *record, struct buf *to)
 
 bool record_decode_body(struct bytes from, struct record *ret)
 {
-    struct record record = {0};
-    uint8_t format, kind;
-    if (!bytes_take_u8(&from, &format) || format != RECORD_FORMAT || !bytes_take_u8(&from, &kind))
+    uint8_t format, flagged;
+    struct version version;
+    struct vv dep;
+    if (!bytes_take_u8(&from, &format) || format != RECORD_FORMAT ||
+        !bytes_take_u8(&from, &flagged) || !version_decode(&from, &version) ||
+        version_is_none(version) || !vv_decode(&from, &dep))
         return false;
-    record.away = (kind & KIND_AWAY) != 0;
-    kind &= KIND_AWAY - 1;
-    if (kind < RECORD_PUT || kind > RECORD_TTL_DELETE)
+    uint8_t kind = flagged & (KIND_AWAY - 1);
+    if (kind < RECORD_PUT || kind > RECORD_TTL_DELETE || (kind != RECORD_PUT && from.len))
         return false;
-    if (!version_decode(&from, &record.version) || version_is_none(record.version) ||
-        !vv_decode(&from, &record.dep))
-        return false;
-    record.kind = (enum record_kind)kind;
-    if (record_is_tombstone(&record) && from.len)
-        return false;
-    record.item = from;
-    *ret = record;
+    ret->key = BYTES_NONE;
+    ret->kind = (enum record_kind)kind;
+    ret->version = version;
+    vv_copy(&dep, &ret->dep);
+    ret->item = from;
+    ret->away = (flagged & KIND_AWAY) != 0;
     return true;
 }
 

@@ -196,10 +196,11 @@ static bool in_order(const struct vv *vv)
 bool vv_decode(struct bytes *from, struct vv *ret)
 {
     struct bytes rest = *from;
-    struct vv vv = {0};
+    struct vv vv;
     uint8_t count;
     if (!bytes_take_u8(&rest, &count) || count > VV_MAX)
         return false;
+    vv.count = 0;
     for (uint32_t i = 0; i < count; i++) {
         uint64_t origin, seq;
         if (!bytes_take_varint(&rest, &origin) || !bytes_take_varint(&rest, &seq))
@@ -213,6 +214,6 @@ bool vv_decode(struct bytes *from, struct vv *ret)
             return false;
     }
     *from = rest;
-    *ret = vv;
+    vv_copy(&vv, ret);
     return true;
 }

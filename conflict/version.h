@@ -65,6 +65,14 @@ struct vv {
     } at[VV_MAX]; /* by origin and epoch, ascending */
 };
 
+/* Copies the entries in use. A vector is large, and that of most records is empty. */
+static inline void vv_copy(const struct vv *from, struct vv *to)
+{
+    to->count = from->count;
+    for (uint32_t i = 0; i < from->count; i++)
+        to->at[i] = from->at[i];
+}
+
 /* The sequence number of the origin's newest epoch; 0 if the origin is not in the vector. */
 uint64_t vv_get(const struct vv *vv, uint16_t origin);
 /* The sequence number in that epoch; 0 if there is none. */

@@ -9,7 +9,7 @@
 
 #include "conflict/base/alloc.h"
 
-enum { BLOCK_SIZE = 4096 - 64, ALIGNMENT = 16 };
+enum { BLOCK_SIZE = 4096 - 64, ALIGNMENT = 16, KEPT_BYTES_MAX = 32 * 1024 };
 
 struct arena_block {
     struct arena_block *next;
@@ -69,6 +69,10 @@ void arena_reset(struct arena *arena)
     if (!arena->first)
         return;
     release_holds(arena);
+    if (arena->used > arena->first->size && arena->used <= KEPT_BYTES_MAX) {
+        blocks_free(arena->first);
+        arena->first = block_new(arena->used);
+    }
     blocks_free(arena->first->next);
     arena->first->next = NULL;
     arena->first->used = 0;

@@ -21,7 +21,7 @@ struct arena {
 
 void arena_init(struct arena *arena);
 void arena_deinit(struct arena *arena);
-/* Frees all blocks but the first. Everything allocated before is gone. */
+/* Keeps one block, which grows to what was used, up to 32 KiB. All that was allocated is gone. */
 void arena_reset(struct arena *arena);
 /* 16-byte aligned, uninitialised. Never NULL. */
 void *arena_alloc(struct arena *arena, size_t size);

@@ -157,6 +157,20 @@ static void arena_reuses_its_first_block(void **state)
     arena_deinit(&arena);
 }
 
+static void arena_grows_its_block_to_what_was_used(void **state)
+{
+    (void)state;
+    struct arena arena;
+    arena_init(&arena);
+    for (int round = 0; round < 2; round++) {
+        arena_reset(&arena);
+        for (int i = 0; i < 10; i++)
+            memset(arena_alloc(&arena, 3000), i, 3000);
+        assert_int_equal(arena.first == arena.last, round == 1);
+    }
+    arena_deinit(&arena);
+}
+
 static void draws_stay_in_range_and_repeat(void **state)
 {
     (void)state;
@@ -202,6 +216,7 @@ int main(void)
         cmocka_unit_test(order_is_unsigned_and_prefix_first),
         cmocka_unit_test(checksum_matches_published_values),
         cmocka_unit_test(arena_reuses_its_first_block),
+        cmocka_unit_test(arena_grows_its_block_to_what_was_used),
         cmocka_unit_test(arena_releases_what_it_holds),
         cmocka_unit_test(draws_stay_in_range_and_repeat),
     };

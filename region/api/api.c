@@ -162,26 +162,33 @@ static bool check_signature_form(struct op *op, const struct api_request *reques
     return true;
 }
 
+static void resolve_first_region(const struct op *op, const struct api_config *config,
+                                 struct sigv4 *signature)
+{
+    if (config->is_first && sigv4_means_first(signature->region))
+        signature->region = bytes_text(region_id_name(op->region));
+}
+
 bool api_check_authentication(struct op *op, const struct api_config *config,
                               const struct api_request *request, const char *service)
 {
-    struct sigv4 signature = {0};
+    struct sigv4 signature;
     bool is_signed = sigv4_read(request->authorization, request->path, &signature);
     const char *here = endpoint_region(op, request->host);
-    const struct sigv4 as_signed = signature;
-    if (is_signed && config->is_first && sigv4_means_first(signature.region))
-        signature.region = bytes_text(region_id_name(op->region));
     if (!config->strict_credentials && !request->client) {
         /* Even here a request that was signed for another Region is not served: it is the classic
          * slip of a failover, and the reason why one runs several Regions. */
         if (!is_signed || !signature.credential_whole)
             return true;
+        resolve_first_region(op, config, &signature);
         signature.service = bytes_text(service);
         signature.terminator = bytes_literal("aws4_request");
         return check_scope(op, &signature, here, service, BYTES_NONE);
     }
     if (!is_signed)
         return op_fail(op, API_MISSING_TOKEN, "Request is missing Authentication Token");
+    const struct sigv4 as_signed = signature;
+    resolve_first_region(op, config, &signature);
     return check_signature_form(op, request, &signature) &&
            check_scope(op, &signature, here, service,
                        request->amz_date.len > 0 ? request->amz_date : signature.date) &&

@@ -144,11 +144,10 @@ static bool read_query(struct bytes path, struct sigv4 *ret)
 
 bool sigv4_read(struct bytes authorization, struct bytes path, struct sigv4 *ret)
 {
-    struct sigv4 found = {0};
-    if (!read_header(trim(authorization), &found) && !read_query(path, &found))
+    *ret = (struct sigv4){0};
+    if (!read_header(trim(authorization), ret) && !read_query(path, ret))
         return false;
-    split_credential(&found);
-    *ret = found;
+    split_credential(ret);
     return true;
 }
 
@@ -176,6 +175,8 @@ struct bytes host_region(struct bytes host)
     const uint8_t *colon = host.len > 0 ? memchr(host.at, ':', host.len) : NULL;
     if (colon)
         host.len = (size_t)(colon - host.at);
+    if (host.len == 0 || host.at[host.len - 1] <= '9') /* an address */
+        return BYTES_NONE;
     for (size_t i = 0; i < sizeof(tails) / sizeof(*tails); i++) {
         struct bytes tail = tails[i];
         if (!ends_with(host, tail))

@@ -113,7 +113,8 @@ static void answer(struct serve *serve, struct exchange *exchange, enum api_erro
         {bytes_literal("server"), bytes_literal("tidemark")},
         {bytes_literal("content-type"),
          bytes_text(api_service_of(op ? op->kind : OP_KIND_COUNT)->content_type)},
-        {bytes_literal("x-amzn-requestid"), bytes_text(answer.request_id)},
+        {bytes_literal("x-amzn-requestid"),
+         bytes_make(answer.request_id, sizeof(answer.request_id) - 1)},
         {bytes_literal("x-amz-crc32"), bytes_text(answer.crc32)},
     };
     uint32_t count = 4;

@@ -33,7 +33,7 @@ void consensus_read_begin(struct consensus *c, uint64_t token, bool strong)
         return;
     }
     consensus_wake(c);
-    struct request *request = consensus_request_new(c, REQUEST_READ, token);
+    struct request *request = consensus_request_new(c, REQUEST_READ, token, BYTES_NONE);
     list_append(&c->reads_new, &request->link);
 }
 

@@ -327,12 +327,13 @@ static void take(struct consensus *c, const struct consensus_input *in)
 
 /* Within a turn the owner gets its work at once, so that its answers join the same turn. A proposal
  * says how far its origin has applied the log. It waits for entries that are being applied, as the
- * leader would otherwise take them for conflicts. */
+ * leader would otherwise take them for conflicts. A follower's proposals wait for the turn's end,
+ * and share frames. */
 static void continue_turn(struct consensus *c)
 {
     flush_apply(c);
     consensus_proposals_pump(c);
-    if (c->applied == c->emitted)
+    if (c->leader == c->config.self && c->applied == c->emitted)
         consensus_requests_flush(c);
     if (planted(PLANT_TURN_UNGATED))
         consensus_gate_flush(c);
@@ -398,8 +399,8 @@ struct consensus *consensus_new(const struct consensus_config *config)
     c->leader = c->transfer_to = c->placement_favourite = CONSENSUS_NOBODY;
     c->hard.voted_for = CONSENSUS_NOBODY;
     c->shown.leader = CONSENSUS_NOBODY;
-    struct list *lists[] = {&c->queue, &c->requests,  &c->writes,      &c->unsent,  &c->sent,
-                            &c->limbo, &c->reads_new, &c->reads_asked, &c->waiting, &c->gated};
+    struct list *lists[] = {&c->queue, &c->requests,  &c->writes,      &c->unsent, &c->sent,
+                            &c->limbo, &c->reads_new, &c->reads_asked, &c->waiting};
     for (size_t i = 0; i < array_len(lists); i++)
         list_init(lists[i]);
     return c;
@@ -412,7 +413,7 @@ struct consensus *consensus_free(struct consensus *c)
     consensus_proposals_drop(c);
     list_each(link, spare, &c->requests)
         consensus_request_free(c, container_of(link, struct request, by_age));
-    consensus_gate_drop(c);
+    buf_deinit(&c->gated);
     for (int i = 0; i < CONSENSUS_MEMBERS; i++)
         buf_deinit(&c->peers[i].snapshot.piece);
     consensus_log_deinit(&c->log);

@@ -93,7 +93,6 @@ struct request {
     uint64_t deadline_ns;
     uint64_t seq; /* WRITE */
     UT_hash_handle hh;
-    struct buf operation;
     uint64_t term_sent; /* 0: no leader can have it */
     uint64_t sent_ns;
     uint64_t nonce;                 /* asked: of the ReadIndex, or the leader's round */
@@ -101,6 +100,8 @@ struct request {
     uint64_t index_term;            /* ... that the entry there must be of; 0: any */
     enum consensus_outcome outcome; /* WRITE, waiting or asking */
     struct buf answer;
+    size_t operation_len;
+    uint8_t operation[];
 };
 
 enum proposal_state { PROPOSAL_QUEUED, PROPOSAL_EVALUATING, PROPOSAL_SETTLED };
@@ -209,7 +210,7 @@ struct consensus {
     struct written *writing;
     uint32_t writing_head, writing_count, writing_cap;
     uint64_t last_write_seq, persisted_seq, hard_seq;
-    struct list gated;
+    struct buf gated; /* of each message: its member u8 | its frame, length-prefixed */
     uint32_t gated_count;
     struct shown_role shown; /* as of the last ROLE_CHANGED */
     struct arena arena;
@@ -335,7 +336,8 @@ void consensus_on_evaluated(struct consensus *c, const struct consensus_input *i
 /* request.c: the origin's side */
 void consensus_request_propose(struct consensus *c, uint64_t token, struct bytes operation);
 void consensus_request_free(struct consensus *c, struct request *request);
-struct request *consensus_request_new(struct consensus *c, enum request_kind kind, uint64_t token);
+struct request *consensus_request_new(struct consensus *c, enum request_kind kind, uint64_t token,
+                                      struct bytes operation);
 void consensus_request_wait(struct consensus *c, struct request *request, uint64_t index);
 void consensus_requests_restart(struct consensus *c);
 void consensus_requests_flush(struct consensus *c);

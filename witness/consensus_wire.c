@@ -157,6 +157,10 @@ static struct bytes encode_request(const struct consensus_message *from, PB(Fram
         propose.low = from->low;
         propose.applied = from->applied;
         propose.operation = binary(from->bytes);
+        propose.n_following = from->following_count;
+        propose.following = arena_array(arena, ProtobufCBinaryData, from->following_count);
+        for (uint32_t i = 0; i < from->following_count; i++)
+            propose.following[i] = binary(from->following[i]);
     } else if (from->kind == MESSAGE_PROPOSE_RESPONSE) {
         frame->body_case = PB_IS(PROPOSE_RESPONSE);
         frame->propose_response = &propose_response;
@@ -338,6 +342,23 @@ static bool decode_snapshot(const PB(Snapshot) * from, struct consensus_message 
            from->index_term <= to->term && from->offset <= index_max;
 }
 
+static bool decode_propose(const PB(Propose) * from, struct budget *budget,
+                           struct consensus_message *to)
+{
+    to->kind = MESSAGE_PROPOSE;
+    to->seq = from->seq;
+    to->low = from->low;
+    to->applied = from->applied;
+    to->bytes = view(from->operation);
+    if (from->n_following > CONSENSUS_FOLLOWING_MAX || from->seq > UINT64_MAX - from->n_following)
+        return false;
+    to->following_count = (uint32_t)from->n_following;
+    to->following = budget_alloc(budget, from->n_following * sizeof(to->following[0]));
+    for (uint32_t i = 0; to->following && i < to->following_count; i++)
+        to->following[i] = view(from->following[i]);
+    return to->following != NULL;
+}
+
 static bool decode_propose_response(const PB(ProposeResponse) * from, struct consensus_message *to)
 {
     to->kind = MESSAGE_PROPOSE_RESPONSE;
@@ -379,12 +400,7 @@ static bool decode_body(const PB(Frame) * from, struct budget *budget, struct co
     case PB_IS(APPEND_RESPONSE):
         return decode_append_response(from->append_response, to);
     case PB_IS(PROPOSE):
-        to->kind = MESSAGE_PROPOSE;
-        to->seq = from->propose->seq;
-        to->low = from->propose->low;
-        to->applied = from->propose->applied;
-        to->bytes = view(from->propose->operation);
-        return true;
+        return decode_propose(from->propose, budget, to);
     case PB_IS(PROPOSE_RESPONSE):
         return decode_propose_response(from->propose_response, to);
     case PB_IS(READ_INDEX):

@@ -40,6 +40,8 @@ enum propose_outcome {
     PROPOSE_BUSY
 };
 
+enum { CONSENSUS_FOLLOWING_MAX = 63 };
+
 struct consensus_message {
     enum consensus_message_kind kind;
     struct consensus_place place;
@@ -64,9 +66,11 @@ struct consensus_message {
     bool ok, full, quiesced; /* APPEND_RESPONSE */
     uint64_t durable, received, conflict_index, conflict_term;
 
-    uint64_t seq;          /* PROPOSE, PROPOSE_RESPONSE */
-    uint64_t low, applied; /* PROPOSE */
-    struct bytes bytes;    /* PROPOSE: operation; PROPOSE_RESPONSE: answer; SNAPSHOT: piece */
+    struct bytes *following;  /* PROPOSE: the operations of seq + 1, seq + 2, and so on */
+    uint32_t following_count; /* at most CONSENSUS_FOLLOWING_MAX */
+    uint64_t seq;             /* PROPOSE, PROPOSE_RESPONSE */
+    uint64_t low, applied;    /* PROPOSE */
+    struct bytes bytes;       /* PROPOSE: operation; PROPOSE_RESPONSE: answer; SNAPSHOT: piece */
     enum propose_outcome outcome;
     uint64_t index; /* PROPOSE_RESPONSE, READ_INDEX_RESPONSE, SNAPSHOT, SNAPSHOT_RESPONSE */
 

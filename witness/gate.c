@@ -5,12 +5,7 @@
 
 #include "witness/consensus_internal.h"
 
-struct gated {
-    struct list link; /* consensus.gated */
-    uint8_t peer;
-    size_t len;
-    uint8_t frame[];
-};
+enum { GATE_BYTES_KEPT_MAX = 32 * 1024 };
 
 struct consensus_message consensus_message_to(const struct consensus *c,
                                               enum consensus_message_kind kind, uint8_t to)
@@ -30,11 +25,8 @@ void consensus_send(struct consensus *c, const struct consensus_message *m)
 {
     if (c->gated_count == GATED_MAX)
         return;
-    struct bytes frame = consensus_encode(m, &c->arena);
-    struct gated *gated = xmalloc(sizeof(*gated) + frame.len);
-    *gated = (struct gated){.peer = m->destination, .len = frame.len};
-    memcpy(gated->frame, frame.at, frame.len);
-    list_append(&c->gated, &gated->link);
+    buf_append_u8(&c->gated, m->destination);
+    buf_append_prefixed(&c->gated, consensus_encode(m, &c->arena));
     c->gated_count++;
 }
 
@@ -42,19 +34,18 @@ void consensus_gate_flush(struct consensus *c)
 {
     if (c->hard_seq > c->persisted_seq && !planted(PLANT_VOTE_NOT_PERSISTED))
         return;
-    list_each(link, spare, &c->gated)
-    {
-        const struct gated *gated = container_of(link, struct gated, link);
+    for (struct bytes rest = bytes_copy(&c->arena, buf_view(&c->gated)); rest.len > 0;) {
         struct consensus_effect *out = consensus_emit(c, CONSENSUS_SEND);
-        out->peer = gated->peer;
-        out->bytes = bytes_copy(&c->arena, bytes_make(gated->frame, gated->len));
+        bool whole = bytes_take_u8(&rest, &out->peer) && bytes_take_prefixed(&rest, &out->bytes);
+        check(whole);
     }
     consensus_gate_drop(c);
 }
 
 void consensus_gate_drop(struct consensus *c)
 {
-    for (struct list *link; (link = list_take(&c->gated));)
-        free(container_of(link, struct gated, link));
+    if (c->gated.cap > GATE_BYTES_KEPT_MAX)
+        buf_deinit(&c->gated);
+    buf_reset(&c->gated);
     c->gated_count = 0;
 }

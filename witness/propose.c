@@ -86,12 +86,12 @@ static void answer(struct consensus *c, const struct proposal *proposal)
 static struct proposal *proposal_add(struct consensus *c, const struct consensus_message *m)
 {
     struct origin *origin = &c->origins[m->source];
-    struct proposal *proposal = xcalloc(1, sizeof(*proposal));
-    proposal->id = ++c->next_id;
-    proposal->origin = m->source;
-    proposal->incarnation = m->incarnation;
-    proposal->seq = m->seq;
-    proposal->applied = m->applied;
+    struct proposal *proposal = xmalloc(sizeof(*proposal));
+    *proposal = (struct proposal){.id = ++c->next_id,
+                                  .origin = m->source,
+                                  .incarnation = m->incarnation,
+                                  .seq = m->seq,
+                                  .applied = m->applied};
     buf_append_bytes(&proposal->operation, m->bytes);
     HASH_ADD(by_id, c->proposals, id, sizeof(proposal->id), proposal);
     HASH_ADD(by_seq, origin->proposals, seq, sizeof(proposal->seq), proposal);
@@ -130,9 +130,8 @@ enum propose_outcome consensus_leader_propose(struct consensus *c,
     return PROPOSE_APPENDED;
 }
 
-void consensus_on_propose(struct consensus *c, const struct consensus_message *m)
+static void take_proposal(struct consensus *c, const struct consensus_message *m)
 {
-    consensus_wake(c);
     struct proposal *proposal = NULL;
     enum propose_outcome outcome = consensus_leader_propose(c, m, &proposal);
     if (!proposal) {
@@ -140,6 +139,18 @@ void consensus_on_propose(struct consensus *c, const struct consensus_message *m
         consensus_send(c, &no);
     } else if (proposal->state == PROPOSAL_SETTLED) {
         answer(c, proposal);
+    }
+}
+
+void consensus_on_propose(struct consensus *c, const struct consensus_message *m)
+{
+    consensus_wake(c);
+    struct consensus_message each = *m;
+    take_proposal(c, &each);
+    for (uint32_t i = 0; i < m->following_count; i++) {
+        each.seq++;
+        each.bytes = m->following[i];
+        take_proposal(c, &each);
     }
 }
 

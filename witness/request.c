@@ -9,11 +9,13 @@
 
 #include "witness/consensus_internal.h"
 
-struct request *consensus_request_new(struct consensus *c, enum request_kind kind, uint64_t token)
+struct request *consensus_request_new(struct consensus *c, enum request_kind kind, uint64_t token,
+                                      struct bytes operation)
 {
-    struct request *request = xcalloc(1, sizeof(*request));
-    request->kind = kind;
-    request->token = token;
+    struct request *request = xmalloc(sizeof(*request) + operation.len);
+    *request = (struct request){.kind = kind, .token = token, .operation_len = operation.len};
+    if (operation.len > 0)
+        memcpy(request->operation, operation.at, operation.len);
     request->deadline_ns = c->now + c->config.request_timeout_ns;
     list_init(&request->link);
     list_init(&request->of_write);
@@ -29,7 +31,6 @@ void consensus_request_free(struct consensus *c, struct request *request)
     list_remove(&request->of_write);
     if (request->kind == REQUEST_WRITE)
         HASH_DELETE(hh, c->by_seq, request);
-    buf_deinit(&request->operation);
     buf_deinit(&request->answer);
     free(request);
     c->request_count--;
@@ -61,9 +62,8 @@ void consensus_request_propose(struct consensus *c, uint64_t token, struct bytes
         return;
     }
     consensus_wake(c);
-    struct request *request = consensus_request_new(c, REQUEST_WRITE, token);
+    struct request *request = consensus_request_new(c, REQUEST_WRITE, token, operation);
     request->seq = ++c->next_seq;
-    buf_append_bytes(&request->operation, operation);
     HASH_ADD(hh, c->by_seq, seq, sizeof(request->seq), request);
     list_append(&c->writes, &request->of_write);
     move(request, &c->unsent);
@@ -135,16 +135,33 @@ static struct consensus_message propose_message(const struct consensus *c,
     m.seq = request->seq;
     m.low = container_of(c->writes.next, struct request, of_write)->seq;
     m.applied = c->applied;
-    m.bytes = buf_view(&request->operation);
+    m.bytes = bytes_make(request->operation, request->operation_len);
     return m;
 }
 
-static void forward(struct consensus *c, struct request *request)
+static void note_sent(struct consensus *c, struct request *request)
 {
-    struct consensus_message m = propose_message(c, request);
     request->term_sent = c->hard.term;
     request->sent_ns = c->now;
     move(request, &c->sent);
+}
+
+/* The unsent requests that come next by seq go in the same frame, as far as they fit. */
+static void forward(struct consensus *c, struct request *first)
+{
+    struct bytes following[CONSENSUS_FOLLOWING_MAX];
+    struct consensus_message m = propose_message(c, first);
+    m.following = following;
+    note_sent(c, first);
+    uint64_t bytes = first->operation_len;
+    while (!list_empty(&c->unsent) && m.following_count < CONSENSUS_FOLLOWING_MAX) {
+        struct request *next = container_of(c->unsent.next, struct request, link);
+        bytes += next->operation_len;
+        if (next->seq != m.seq + m.following_count + 1 || bytes > c->config.batch_bytes_max)
+            break;
+        following[m.following_count++] = bytes_make(next->operation, next->operation_len);
+        note_sent(c, next);
+    }
     consensus_send(c, &m);
 }
 
@@ -163,17 +180,18 @@ void consensus_requests_flush(struct consensus *c)
 {
     if (c->leader == CONSENSUS_NOBODY || c->hard.standing != CONSENSUS_FULL)
         return;
+    if (c->leader != c->config.self) {
+        while (!list_empty(&c->unsent))
+            forward(c, container_of(c->unsent.next, struct request, link));
+        return;
+    }
     list_each(link, spare, &c->unsent)
     {
-        struct request *request = container_of(link, struct request, link);
-        if (c->leader != c->config.self)
-            forward(c, request);
-        else if (!is_witness(c))
-            propose_here(c, request);
+        if (!is_witness(c))
+            propose_here(c, container_of(link, struct request, link));
     }
     /* Whoever was here while the leader was another member may have changed the log's end. */
-    if (c->leader == c->config.self)
-        consensus_proposals_pump(c);
+    consensus_proposals_pump(c);
 }
 
 /* The leader or the term is another. Reads ask again, from the start; a write that some leader may

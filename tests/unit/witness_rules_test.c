@@ -716,6 +716,75 @@ static void test_origin_repeats_only_what_is_in_no_append(void **state)
     one_end(&one);
 }
 
+static void propose_in_turn(struct one *one, struct bytes operation, bool more)
+{
+    step(one, (struct consensus_input){
+                  .kind = CONSENSUS_PROPOSE, .more = more, .token = 1, .bytes = operation});
+}
+
+static void test_proposals_of_a_turn_share_frames(void **state)
+{
+    (void)state;
+    static const uint8_t large[999]; /* a frame holds 1000 bytes of operations */
+    struct one one = {0};
+    one_start(&one, NULL, 0, 1);
+    struct consensus_message m = append(1, 1, 0, 0, NULL, 0);
+    frame(&one, &m);
+    one.sent_count = 0;
+    propose_in_turn(&one, bytes_literal("a"), true);
+    propose_in_turn(&one, bytes_literal("b"), true);
+    propose_in_turn(&one, bytes_make(large, sizeof(large)), true);
+    propose_in_turn(&one, bytes_literal("d"), false);
+    assert_int_equal(one.sent_count, 2);
+    assert_true(bytes_is(one.sent[0].bytes, "a"));
+    assert_int_equal(one.sent[0].following_count, 1);
+    assert_true(bytes_is(one.sent[0].following[0], "b"));
+    assert_int_equal(one.sent[1].seq, one.sent[0].seq + 2);
+    assert_int_equal(one.sent[1].following_count, 1);
+    assert_true(bytes_is(one.sent[1].following[0], "d"));
+    one_end(&one);
+}
+
+static void test_a_repeated_proposal_takes_no_later_number_along(void **state)
+{
+    (void)state;
+    struct one one = {0};
+    one_start(&one, NULL, 0, 1);
+    struct consensus_message m = append(1, 1, 0, 0, NULL, 0);
+    frame(&one, &m);
+    propose_in_turn(&one, bytes_literal("a"), false);
+    propose_in_turn(&one, bytes_literal("b"), false);
+    one.sent_count = 0;
+    one.now += 5000 * ms;
+    frame_in_turn(&one, &m, true);
+    propose_in_turn(&one, bytes_literal("c"), false);
+    const struct consensus_message *last = last_sent(&one, 1, MESSAGE_PROPOSE);
+    assert_true(bytes_is(last->bytes, "b"));
+    assert_int_equal(last->following_count, 1);
+    assert_true(bytes_is(last->following[0], "c"));
+    one_end(&one);
+}
+
+static void test_each_proposal_of_a_frame_is_evaluated_once(void **state)
+{
+    (void)state;
+    struct one one = {0};
+    serve(&one);
+    struct consensus_message m = from(1, MESSAGE_PROPOSE, 1);
+    m.seq = m.low = 7;
+    frame(&one, &m);
+    struct bytes following[] = {bytes_literal("b"), bytes_literal("c")};
+    m.following = following;
+    m.following_count = 2;
+    frame(&one, &m);
+    assert_int_equal(one.out.count, 2);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(one.out.at[i].kind, CONSENSUS_EVALUATE);
+        assert_true(bytes_equal(one.out.at[i].bytes, following[i]));
+    }
+    one_end(&one);
+}
+
 static void test_marks_alone_are_not_answered(void **state)
 {
     (void)state;
@@ -782,6 +851,9 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_quiet_answer_cancels_no_heartbeat),
         cmocka_unit_test(test_only_a_repeated_proposal_is_told_appended),
         cmocka_unit_test(test_origin_repeats_only_what_is_in_no_append),
+        cmocka_unit_test(test_proposals_of_a_turn_share_frames),
+        cmocka_unit_test(test_a_repeated_proposal_takes_no_later_number_along),
+        cmocka_unit_test(test_each_proposal_of_a_frame_is_evaluated_once),
         cmocka_unit_test(test_marks_alone_are_not_answered),
         cmocka_unit_test(test_standing)};
     return cmocka_run_group_tests(tests, NULL, NULL);

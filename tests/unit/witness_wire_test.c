@@ -42,6 +42,8 @@ static struct consensus_message sample(enum consensus_message_kind kind)
     m.marks_only = true, m.round = 99, m.ok = true, m.full = true, m.quiesced = true;
     m.durable = 6, m.received = 7, m.conflict_index = 5, m.conflict_term = 2;
     m.seq = 1ull << 42, m.low = 1ull << 41, m.applied = 20, m.bytes = bytes_literal("bytes");
+    static struct bytes following[CONSENSUS_FOLLOWING_MAX + 1] = {{(const uint8_t *)"next", 4}};
+    m.following = following, m.following_count = 2;
     m.outcome = PROPOSE_CONFLICT, m.index = 21, m.for_incarnation = 88, m.nonce = 23;
     m.refused = true, m.index_term = 4, m.offset = 24, m.last = true, m.installed = true;
     return m;
@@ -131,6 +133,8 @@ static void test_refused(void **state)
     REFUSED(MESSAGE_APPEND, entries[1].origin = 3);
     REFUSED(MESSAGE_APPEND, entries[1].kind = (enum consensus_entry_kind)2);
     REFUSED(MESSAGE_APPEND_RESPONSE, m.durable = 8);
+    REFUSED(MESSAGE_PROPOSE, m.following_count = CONSENSUS_FOLLOWING_MAX + 1);
+    REFUSED(MESSAGE_PROPOSE, m.seq = UINT64_MAX - 1);
     REFUSED(MESSAGE_PROPOSE_RESPONSE, m.outcome = (enum propose_outcome)5);
     REFUSED(MESSAGE_READ_INDEX_RESPONSE, m.index = UINT64_MAX);
     REFUSED(MESSAGE_SNAPSHOT, m.index = 0);

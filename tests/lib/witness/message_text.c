@@ -40,6 +40,8 @@ void message_print(const struct consensus_message *m, struct buf *to)
         buf_append_text(to, m->granted ? " yes" : " no");
     if (m->kind == MESSAGE_PROPOSE)
         buf_printf(to, " %.*s", (int)m->bytes.len, m->bytes.at);
+    for (uint32_t i = 0; i < m->following_count; i++)
+        buf_printf(to, " %.*s", (int)m->following[i].len, m->following[i].at);
     if (m->kind == MESSAGE_PROPOSE_RESPONSE) {
         static const char *const names[] = {"appended", "failed", "conflict", "refused", "busy"};
         buf_printf(to, " %s %llu", names[m->outcome], u(m->index));

@@ -41,6 +41,11 @@ elseif(TIDEMARK_PROFILE)
 endif()
 add_compile_options(${profile_options})
 add_link_options(${profile_options})
+# gcc clears and copies structs with `rep stos` and `rep movs`, which start slowly. With -flto the link makes the code.
+if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64" AND CMAKE_C_FLAGS MATCHES "-flto")
+  add_link_options(-mmemset-strategy=unrolled_loop:64:noalign,vector_loop:512:noalign,libcall:-1:noalign
+                   -mmemcpy-strategy=vector_loop:512:noalign,libcall:-1:noalign)
+endif()
 include_directories(${CMAKE_SOURCE_DIR})
 add_compile_definitions(_GNU_SOURCE TIDEMARK_VERSION="${PROJECT_VERSION}")
 

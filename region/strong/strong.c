@@ -101,6 +101,8 @@ static void step(struct region *region, struct strong *strong, struct consensus_
     strong->stepped = in->bytes;
     strong->stepping = true;
     consensus_step(strong->core, in, &out);
+    if (out.count > 1)
+        strong_applies_prefetch(region, strong, &out);
     for (uint32_t i = 0; i < out.count; i++)
         perform(region, strong, &out.at[i]);
     strong->stepping = false;

@@ -102,6 +102,22 @@ void strong_apply(struct region *region, struct strong *strong,
     strong_mark(region, strong);
 }
 
+void strong_applies_prefetch(struct region *region, const struct strong *strong,
+                             const struct consensus_output *out)
+{
+    unsigned hashes[LANES_PREFETCH_MAX];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < out->count && count < LANES_PREFETCH_MAX; i++) {
+        if (out->at[i].kind != CONSENSUS_APPLY)
+            continue;
+        struct bytes key = strong_payload_key(out->at[i].entry.payload);
+        if (key.len > 0)
+            hashes[count++] = lane_hash(region, strong->table, key);
+    }
+    if (count > 1)
+        lanes_prefetch(region, hashes, count);
+}
+
 static void put_row(struct region *region, struct strong *strong, struct batch *batch,
                     const struct strong_apply *apply, const struct strong_payload *payload)
 {

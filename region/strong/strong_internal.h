@@ -305,6 +305,9 @@ void strong_history_end(struct region *region, struct strong_call *call, bool co
 /* strong_apply.c */
 void strong_apply(struct region *region, struct strong *strong,
                   const struct consensus_effect *effect);
+/* Fetches the lanes of the output's APPLY effects into the processor's cache, all at once. */
+void strong_applies_prefetch(struct region *region, const struct strong *strong,
+                             const struct consensus_output *out);
 void strong_applies_begin(struct region *region, struct strong *strong);
 void strong_applies_drain(struct region *region, struct strong *strong);
 void strong_apply_durable(struct region *region, struct strong *strong, uint64_t index);

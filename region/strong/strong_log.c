@@ -13,6 +13,7 @@
 
 /* A row ends with the entry that fills it. An entry counts with its numbers. */
 enum { ROW_BYTES_FULL = 64 * 1024, ENTRY_NUMBERS_BYTES = 32 };
+enum { ROWS_BYTES_AHEAD = 128 }; /* of a PERSIST, for keys */
 
 static void put_hard(struct region *region, struct strong *strong,
                      const struct consensus_hard *hard, struct buf *rows)
@@ -138,6 +139,10 @@ void strong_persist(struct region *region, struct strong *strong, uint64_t seq,
     struct strong_persist *persist = xcalloc(1, sizeof(*persist));
     persist->seq = seq;
     struct buf *rows = &persist->rows;
+    size_t bytes = ROWS_BYTES_AHEAD;
+    for (uint32_t i = 0; i < write->entry_count; i++)
+        bytes += ENTRY_NUMBERS_BYTES + write->entries[i].payload.len;
+    buf_reserve(rows, bytes);
     if (write->hard)
         put_hard(region, strong, write->hard, rows);
     if (write->truncate_from)

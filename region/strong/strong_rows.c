@@ -225,9 +225,7 @@ static bool take_payload_head(struct bytes *from, struct strong_payload *ret)
 struct bytes strong_payload_key(struct bytes from)
 {
     struct strong_payload payload;
-    bool taken = take_payload_head(&from, &payload);
-    check(taken);
-    return payload.key;
+    return take_payload_head(&from, &payload) ? payload.key : BYTES_NONE;
 }
 
 bool strong_payload_decode(struct bytes from, struct strong_payload *ret)

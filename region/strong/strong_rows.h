@@ -63,7 +63,7 @@ static inline bool strong_payload_writes(const struct strong_payload *payload)
 void strong_payload_encode(const struct strong_payload *payload, struct buf *to);
 /* Views into from. False for anything else, so that nobody's log can bring a Region down. */
 bool strong_payload_decode(struct bytes from, struct strong_payload *ret);
-/* Of a payload that was encoded here. Its item is not looked at. */
+/* Empty if the payload names no key. Neither the key nor the item is checked. */
 struct bytes strong_payload_key(struct bytes from);
 
 /* Collects rows, then judges. */

@@ -37,11 +37,9 @@ struct strong_call *strong_call_new(struct region *region, struct strong *strong
                                     enum strong_call_kind kind, struct request *request,
                                     uint32_t index)
 {
-    struct strong_call *call = xcalloc(1, sizeof(*call));
-    call->token = ++region->strong->token_last;
-    call->kind = kind;
-    call->request = request;
-    call->index = index;
+    struct strong_call *call = xmalloc(sizeof(*call));
+    *call = (struct strong_call){
+        .token = ++region->strong->token_last, .kind = kind, .request = request, .index = index};
     HASH_ADD(hh, region->strong->calls, token, sizeof(call->token), call);
     list_append(strong->state == STRONG_LOADING ? &strong->calls_new : &strong->calls_open,
                 &call->link);

@@ -194,6 +194,7 @@ static void run_init(struct strong_run *run, const struct sim_replay *replay,
     /* No draw decides this, so that the kept seeds run as they did. */
     run->cluster.config.strong.elect_at_start =
         replay->seed % EAGER_SEEDS_APART == EAGER_SEED_FIRST;
+    run->cluster.config.strong.creator_leads = run->cluster.config.strong.elect_at_start;
     run->cluster.config.capacity_declared = tight_write_units(replay->seed) > 0;
     run->cluster.config.trace =
         (struct trace){trace ? trace_line : count_snapshots, run, trace ? TRACE_DEBUG : TRACE_INFO};

@@ -37,6 +37,7 @@ struct strong_config {
     uint32_t trim_entries;       /* 0: 64 */
     uint32_t snapshot_rows_max;  /* of one piece; 0: 1024 */
     uint32_t elect_at_start;     /* 1: all Regions start together, so no group has a leader */
+    bool creator_leads; /* the Region that makes a table strong stands for election at once */
 };
 
 /* Of index_delay_ms and transaction_hold_ms, which can be set while the Region runs. */

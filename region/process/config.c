@@ -371,6 +371,7 @@ static void fill_cores(struct config *config)
     /* An item in the cache needs no read, which is dear across a network. */
     if (core->item_cache_bytes_max == UINT64_MAX)
         core->item_cache_bytes_max = config->store ? 256 << 20 : 8 << 20;
+    core->strong.creator_leads = true;
     core->call_bytes_max = config->server.message_bytes_max - CALL_ENVELOPE_BYTES;
     core->peer_count = core->replication.peer_count = config->peer_count;
     core->replication.region = core->region;

@@ -154,7 +154,7 @@ struct strong {
     enum strong_state state;
     uint8_t self;
     bool witness; /* this member */
-    bool eager;   /* opened at a start with strong_config.elect_at_start */
+    bool eager;   /* by strong_config: elect_at_start, or creator_leads for a new group */
     struct consensus *core;
     struct relay relay;
     uint32_t uses; /* reads and batches that point here */

@@ -144,8 +144,11 @@ void strong_settle(struct region *region, struct table_state *table)
     table->strong_listed = true;
     for (uint32_t i = 0; i < table->d.table.partition_count; i++) {
         struct partition *partition = &table->partitions[i];
-        if (!partition->strong)
-            open_group(region, partition);
+        if (partition->strong)
+            continue;
+        open_group(region, partition);
+        /* Groups with one leader share their messages and their writes to the store. */
+        partition->strong->eager = region->config.strong.creator_leads;
     }
 }
 

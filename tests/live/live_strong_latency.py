@@ -95,6 +95,14 @@ class Latency(ClusterTest):
         self.cluster.make_strong(self.table)
         self.everywhere(LONG_DELAY_MS)
 
+    def test_the_creator_leads_at_first(self):
+        def leaders_of_a_new_table(number):
+            """Regions that are held up for an election's time elect by chance."""
+            table = f"{self.table}{number}"
+            self.cluster.make_strong(table, REGIONS[::-1])
+            return {group["leader"] for group in groups_of(self.cluster, table)}
+        self.assertIn({REGIONS[-1]}, map(leaders_of_a_new_table, range(3)))
+
     def test_others_serve_when_the_leader_dies(self):
         self.kill_leaders(2)
 
@@ -193,6 +201,7 @@ class Measured(Latency):
 
     test_eventual_reads_wait_for_no_link = None
     test_a_round_trip_longer_than_an_election = None
+    test_the_creator_leads_at_first = None
     test_others_serve_when_the_leader_dies = None
 
 

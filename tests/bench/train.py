@@ -88,7 +88,8 @@ def main() -> None:
         cluster.wait_converged("bench")
     with DiskCluster(REGIONS, "os") as cluster:
         cluster.make_strong("bench", sort=True)
-        train(cluster, "put", "put", "get", transactions=False)
+        train(cluster, "put", "get", transactions=False)
+        saturate(cluster.port(EUROPE), "put", "put", region=EUROPE)  # by way of the leader
 
 
 if __name__ == "__main__":

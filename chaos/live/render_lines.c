@@ -145,8 +145,8 @@ void render_region(json_t *region, struct buf *to)
     buf_append_text(to, "\n");
     if (json_is_true(json_object_get(region, "wiped")) &&
         strcmp(text(region, "kind"), "witness") != 0)
-        buf_append_text(to, "  its replicas will return without their own settings, such as "
-                            "resource policies, tags and deletion protection\n");
+        buf_append_text(to, "  a table returns only if another Region has it, and without its own "
+                            "settings, such as resource policies, tags and deletion protection\n");
     render_cut(json_object_get(region, "cut"), to);
 }
 

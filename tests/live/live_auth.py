@@ -222,7 +222,7 @@ class Auth(unittest.TestCase):
 
     def test_a_wipe_tells_that_policies_are_lost(self):
         self.addCleanup(self.cluster.command, "reset")
-        self.assertIn("without their own settings", self.cluster.command("region", "wipe", USA))
+        self.assertIn("without its own settings", self.cluster.command("region", "wipe", USA))
         self.cluster.command("region", "restart", USA)
         self.cluster.command("wait", "converged")
         self.assertIn("Items", self.admin.scan(TableName="orders"))

@@ -453,14 +453,6 @@ static bool host_has_room(struct http_host *host, size_t len)
     return true;
 }
 
-static void host_wake(struct http_host *host)
-{
-    struct conn *conn = conn_of_host(host);
-    conn_update_time(conn);
-    if (conn->life.state != CONN_CLOSED)
-        tcp_wake(&conn->tcp);
-}
-
 static void host_released(struct http_host *host)
 {
     struct conn *conn = conn_of_host(host);
@@ -480,7 +472,6 @@ void conn_accept(struct server *server, uv_stream_t *listener)
     lifecycle_init(&conn->life, &conn_table, NULL);
     conn_host_init(conn);
     conn->host.has_room = host_has_room;
-    conn->host.wake = host_wake;
     conn->host.released = host_released;
     conn_update_time(conn);
     conn->state_ms = conn->host.now_ms;

@@ -29,11 +29,11 @@ struct conn {
     bool ended;            /* the client will send no more */
     uint64_t noted_unsent; /* its share of the server's answer_bytes */
     struct tls tls;
-    struct buf plain;  /* under TLS: output before encryption */
-    struct h1 h1;      /* until HTTP2 */
-    struct h2 h2;      /* in HTTP2 */
+    struct buf plain;       /* under TLS: output before encryption */
+    struct h1 h1;           /* until HTTP2 */
+    struct h2 h2;           /* in HTTP2 */
     struct loop_task parse; /* queued while h1 holds input that it has not looked at */
-    uint64_t state_ms; /* since when it has been in this state */
+    uint64_t state_ms;      /* since when it has been in this state */
     uint64_t
         pinged_ms; /* HTTP/2: when it was asked for a sign of life; 0: not since it last gave one */
 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The part of a connection's http_host that only passes things on to the server's handler, or tells
- * who the client is. conn.c has the part that deals with output and with the connection's life. */
+/* The part of a connection's http_host that only passes things on, or tells who the client is.
+ * conn.c has the part that bounds output and deals with the connection's life. */
 
 #include "conflict/base/list.h"
 #include "net/conn.h"
@@ -39,6 +39,14 @@ static bool host_grpc(struct http_host *host, struct grpc_call *call, struct byt
     return server->handler.grpc(server->handler.context, call, path);
 }
 
+static void host_wake(struct http_host *host)
+{
+    struct conn *conn = container_of(host, struct conn, host);
+    conn_update_time(conn);
+    if (conn->life.state != CONN_CLOSED)
+        tcp_wake(&conn->tcp);
+}
+
 void conn_host_init(struct conn *conn)
 {
     struct server *server = conn->server;
@@ -48,6 +56,7 @@ void conn_host_init(struct conn *conn)
         .request = host_request,
         .abandoned = host_abandoned,
         .refuse = host_refuse,
+        .wake = host_wake,
         .grpc = server->handler.grpc ? host_grpc : NULL,
     };
 }

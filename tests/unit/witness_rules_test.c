@@ -13,176 +13,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/plant.h"
-#include "witness/consensus_wire.h"
-
-static const uint64_t ms = 1000000;
-
-/* The member under test is 0. */
-struct one {
-    struct consensus *core;
-    struct arena arena;
-    uint64_t now;
-    bool disk_stalled;
-    uint64_t written; /* last PERSIST */
-    struct consensus_output out;
-    struct consensus_message sent[64]; /* in the last step, or the one that its PERSISTED began */
-    int sent_count;
-    uint64_t read_ok;         /* token */
-    uint64_t election_ns_max; /* 0: 200 ms */
-    bool eager, quiesce;
-};
-
-static void step(struct one *one, struct consensus_input in)
-{
-    in.mono_ns = one->now;
-    consensus_step(one->core, &in, &one->out);
-    uint64_t persist = 0, applied = 0;
-    for (uint32_t i = 0; i < one->out.count; i++) {
-        const struct consensus_effect *effect = &one->out.at[i];
-        if (effect->kind == CONSENSUS_PERSIST)
-            persist = effect->seq;
-        if (effect->kind == CONSENSUS_APPLY)
-            applied = effect->index;
-        if (effect->kind == CONSENSUS_READ_OK)
-            one->read_ok = effect->token;
-        if (effect->kind == CONSENSUS_SEND)
-            assert_true(consensus_decode(effect->bytes, 1 << 20, &one->arena,
-                                         &one->sent[one->sent_count++ % 64]));
-        assert_int_not_equal(effect->kind, CONSENSUS_BAD_FRAME);
-    }
-    if (persist)
-        one->written = persist;
-    if (applied)
-        step(one, (struct consensus_input){.kind = CONSENSUS_APPLIED, .index = applied});
-    if (persist && !one->disk_stalled)
-        step(one, (struct consensus_input){.kind = CONSENSUS_PERSISTED, .seq = persist});
-}
-
-static void disk_goes_on(struct one *one)
-{
-    one->disk_stalled = false;
-    step(one, (struct consensus_input){.kind = CONSENSUS_PERSISTED, .seq = one->written});
-}
-
-static const struct consensus_message *last_sent(const struct one *one, uint8_t to,
-                                                 enum consensus_message_kind kind)
-{
-    for (int i = one->sent_count - 1; i >= 0 && i > one->sent_count - 64; i--)
-        if (one->sent[i % 64].destination == to && one->sent[i % 64].kind == kind)
-            return &one->sent[i % 64];
-    return NULL;
-}
-
-static struct consensus_message from(uint8_t member, enum consensus_message_kind kind,
-                                     uint64_t term)
-{
-    return (struct consensus_message){.kind = kind,
-                                      .epoch = 1,
-                                      .source = member,
-                                      .destination = 0,
-                                      .term = term,
-                                      .incarnation = 100 + member,
-                                      .boot = 1};
-}
-
-static void frame_in_turn(struct one *one, const struct consensus_message *m, bool more)
-{
-    step(one, (struct consensus_input){.kind = CONSENSUS_FRAME,
-                                       .more = more,
-                                       .peer = m->source,
-                                       .bytes = consensus_encode(m, &one->arena)});
-}
-
-static void frame(struct one *one, const struct consensus_message *m)
-{
-    frame_in_turn(one, m, false);
-}
-
-static void one_start(struct one *one, const struct consensus_entry *entries, uint32_t count,
-                      uint64_t term)
-{
-    struct consensus_config config = {.epoch = 1,
-                                      .heartbeat_ns = 50 * ms,
-                                      .election_ns = 200 * ms,
-                                      .election_ns_max =
-                                          one->election_ns_max ? one->election_ns_max : 200 * ms,
-                                      .request_timeout_ns = 10000 * ms,
-                                      .retry_ns = 5000 * ms,
-                                      .batch_bytes_max = 1000,
-                                      .inflight_bytes_max = 10000,
-                                      .log_bytes_max = 10000,
-                                      .frame_bytes_max = 10000,
-                                      .pending_max = 10,
-                                      .evaluate_max = 10,
-                                      .trim_entries = 100,
-                                      .quiesce = one->quiesce,
-                                      .eager = one->eager};
-    *one = (struct one){
-        .core = consensus_new(&config), .now = ms, .election_ns_max = one->election_ns_max};
-    arena_init(&one->arena);
-    struct consensus_start start = {.found = true,
-                                    .hard = consensus_hard_initial(100),
-                                    .entries = entries,
-                                    .entry_count = count};
-    start.hard.term = term;
-    step(one, (struct consensus_input){.kind = CONSENSUS_START, .start = &start});
-}
-
-static void one_end(struct one *one)
-{
-    consensus_free(one->core);
-    arena_deinit(&one->arena);
-}
-
-static uint64_t commit(const struct one *one)
-{
-    return consensus_status(one->core).commit;
-}
-
-static void elect(struct one *one)
-{
-    uint64_t term = consensus_status(one->core).term;
-    one->now = consensus_deadline(one->core);
-    step(one, (struct consensus_input){.kind = CONSENSUS_TIMEOUT});
-    struct consensus_message yes = from(1, MESSAGE_PRE_VOTE_RESPONSE, term);
-    yes.next_term = term + 1;
-    yes.granted = true;
-    if (consensus_status(one->core).role == CONSENSUS_PRECANDIDATE)
-        frame(one, &yes);
-    yes.kind = MESSAGE_VOTE_RESPONSE;
-    yes.term = term + 1;
-    frame(one, &yes);
-    assert_int_equal(consensus_status(one->core).role, CONSENSUS_LEADER);
-}
-
-/* What a member has durably, as an answer to a round. */
-static struct consensus_message has(uint8_t member, uint64_t term, uint64_t durable, uint64_t round)
-{
-    struct consensus_message m = from(member, MESSAGE_APPEND_RESPONSE, term);
-    m.ok = true;
-    m.durable = m.received = durable;
-    m.round = round;
-    return m;
-}
-
-static struct consensus_message append(uint8_t leader, uint64_t term, uint64_t prev,
-                                       uint64_t prev_term, struct consensus_entry *entries,
-                                       uint32_t count)
-{
-    struct consensus_message m = from(leader, MESSAGE_APPEND, term);
-    m.prev_index = prev;
-    m.prev_term = prev_term;
-    m.entries = entries;
-    m.entry_count = count;
-    m.last_index = prev + count;
-    m.round = 1;
-    return m;
-}
-
-static struct consensus_entry noop(uint64_t index, uint64_t term)
-{
-    return (struct consensus_entry){.index = index, .term = term, .origin = 1};
-}
+#include "tests/lib/witness/one_member.h"
 
 static uint64_t min_ms(uint64_t a, uint64_t b)
 {
@@ -573,35 +404,6 @@ static void test_standing(void **state)
 
 /* ---- Turns ---- */
 
-static void end_turn(struct one *one)
-{
-    step(one, (struct consensus_input){.kind = CONSENSUS_TIMEOUT});
-}
-
-/* The member leads term 1, and both others have its first entry. */
-static void serve(struct one *one)
-{
-    one_start(one, NULL, 0, 0);
-    elect(one);
-    for (uint8_t member = 1; member <= 2; member++) {
-        struct consensus_message m = has(member, 1, 1, 1);
-        frame(one, &m);
-    }
-    assert_true(consensus_status(one->core).serving);
-    one->sent_count = 0;
-}
-
-/* Answers the EVALUATE of the last step. */
-static void evaluate(struct one *one, bool more)
-{
-    assert_true(one->out.count > 0);
-    assert_int_equal(one->out.at[0].kind, CONSENSUS_EVALUATE);
-    step(one, (struct consensus_input){.kind = CONSENSUS_EVALUATED,
-                                       .more = more,
-                                       .id = one->out.at[0].id,
-                                       .bytes = bytes_literal("image")});
-}
-
 static void test_turn_has_one_write_and_one_append(void **state)
 {
     (void)state;
@@ -676,115 +478,6 @@ static void test_quiet_answer_cancels_no_heartbeat(void **state)
 
 /* ---- Answers that are left out ---- */
 
-static void test_only_a_repeated_proposal_is_told_appended(void **state)
-{
-    (void)state;
-    struct one one = {0};
-    serve(&one);
-    struct consensus_message m = from(1, MESSAGE_PROPOSE, 1);
-    m.seq = m.low = 7;
-    frame(&one, &m);
-    evaluate(&one, false);
-    assert_null(last_sent(&one, 1, MESSAGE_PROPOSE_RESPONSE));
-    frame(&one, &m);
-    assert_int_equal(last_sent(&one, 1, MESSAGE_PROPOSE_RESPONSE)->outcome, PROPOSE_APPENDED);
-    assert_int_equal(consensus_status(one.core).last, 2);
-    one_end(&one);
-}
-
-static void test_origin_repeats_only_what_is_in_no_append(void **state)
-{
-    (void)state;
-    struct one one = {0};
-    one_start(&one, NULL, 0, 1);
-    struct consensus_message m = append(1, 1, 0, 0, NULL, 0);
-    frame(&one, &m);
-    step(&one, (struct consensus_input){.kind = CONSENSUS_PROPOSE, .token = 1});
-    step(&one, (struct consensus_input){.kind = CONSENSUS_PROPOSE, .token = 2});
-    uint64_t second = last_sent(&one, 1, MESSAGE_PROPOSE)->seq;
-    /* The first is in the log. The other entry has the second's number, but is of an older disk. */
-    struct consensus_entry entries[] = {
-        {.term = 1, .kind = CONSENSUS_WRITE, .incarnation = 100, .seq = second - 1},
-        {.term = 1, .kind = CONSENSUS_WRITE, .incarnation = 99, .seq = second}};
-    m = append(1, 1, 0, 0, entries, 2);
-    frame(&one, &m);
-    one.sent_count = 0;
-    one.now += 5000 * ms;
-    frame(&one, &m);
-    assert_int_equal(one.sent_count, 2); /* with the answer to the Append */
-    assert_int_equal(last_sent(&one, 1, MESSAGE_PROPOSE)->seq, second);
-    one_end(&one);
-}
-
-static void propose_in_turn(struct one *one, struct bytes operation, bool more)
-{
-    step(one, (struct consensus_input){
-                  .kind = CONSENSUS_PROPOSE, .more = more, .token = 1, .bytes = operation});
-}
-
-static void test_proposals_of_a_turn_share_frames(void **state)
-{
-    (void)state;
-    static const uint8_t large[999]; /* a frame holds 1000 bytes of operations */
-    struct one one = {0};
-    one_start(&one, NULL, 0, 1);
-    struct consensus_message m = append(1, 1, 0, 0, NULL, 0);
-    frame(&one, &m);
-    one.sent_count = 0;
-    propose_in_turn(&one, bytes_literal("a"), true);
-    propose_in_turn(&one, bytes_literal("b"), true);
-    propose_in_turn(&one, bytes_make(large, sizeof(large)), true);
-    propose_in_turn(&one, bytes_literal("d"), false);
-    assert_int_equal(one.sent_count, 2);
-    assert_true(bytes_is(one.sent[0].bytes, "a"));
-    assert_int_equal(one.sent[0].following_count, 1);
-    assert_true(bytes_is(one.sent[0].following[0], "b"));
-    assert_int_equal(one.sent[1].seq, one.sent[0].seq + 2);
-    assert_int_equal(one.sent[1].following_count, 1);
-    assert_true(bytes_is(one.sent[1].following[0], "d"));
-    one_end(&one);
-}
-
-static void test_a_repeated_proposal_takes_no_later_number_along(void **state)
-{
-    (void)state;
-    struct one one = {0};
-    one_start(&one, NULL, 0, 1);
-    struct consensus_message m = append(1, 1, 0, 0, NULL, 0);
-    frame(&one, &m);
-    propose_in_turn(&one, bytes_literal("a"), false);
-    propose_in_turn(&one, bytes_literal("b"), false);
-    one.sent_count = 0;
-    one.now += 5000 * ms;
-    frame_in_turn(&one, &m, true);
-    propose_in_turn(&one, bytes_literal("c"), false);
-    const struct consensus_message *last = last_sent(&one, 1, MESSAGE_PROPOSE);
-    assert_true(bytes_is(last->bytes, "b"));
-    assert_int_equal(last->following_count, 1);
-    assert_true(bytes_is(last->following[0], "c"));
-    one_end(&one);
-}
-
-static void test_each_proposal_of_a_frame_is_evaluated_once(void **state)
-{
-    (void)state;
-    struct one one = {0};
-    serve(&one);
-    struct consensus_message m = from(1, MESSAGE_PROPOSE, 1);
-    m.seq = m.low = 7;
-    frame(&one, &m);
-    struct bytes following[] = {bytes_literal("b"), bytes_literal("c")};
-    m.following = following;
-    m.following_count = 2;
-    frame(&one, &m);
-    assert_int_equal(one.out.count, 2);
-    for (int i = 0; i < 2; i++) {
-        assert_int_equal(one.out.at[i].kind, CONSENSUS_EVALUATE);
-        assert_true(bytes_equal(one.out.at[i].bytes, following[i]));
-    }
-    one_end(&one);
-}
-
 static void test_marks_alone_are_not_answered(void **state)
 {
     (void)state;
@@ -830,31 +523,25 @@ int main(int argc, char **argv)
 {
     if (argc > 1)
         plant(argv[1]);
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_leader_reads_after_a_round),
-        cmocka_unit_test(test_leader_reads_its_whole_log),
-        cmocka_unit_test(test_follower_reads_by_nonce_and_term),
-        cmocka_unit_test(test_slow_answers_are_not_thrown_away),
-        cmocka_unit_test(test_failed_elections_wait_longer),
-        cmocka_unit_test(test_eager_start),
-        cmocka_unit_test(test_figure_8),
-        cmocka_unit_test(test_mark_of_an_older_entry),
-        cmocka_unit_test(test_mark_does_not_outlive_its_term),
-        cmocka_unit_test(test_leader_marks_what_is_durable),
-        cmocka_unit_test(test_follower_answers_when_durable),
-        cmocka_unit_test(test_late_append_cuts_nothing),
-        cmocka_unit_test(test_acknowledgement_of_a_lost_disk),
-        cmocka_unit_test(test_vote_is_durable_before_it_is_told),
-        cmocka_unit_test(test_turn_has_one_write_and_one_append),
-        cmocka_unit_test(test_vote_in_a_turn_waits_for_the_disk),
-        cmocka_unit_test(test_long_turn_loses_no_message),
-        cmocka_unit_test(test_quiet_answer_cancels_no_heartbeat),
-        cmocka_unit_test(test_only_a_repeated_proposal_is_told_appended),
-        cmocka_unit_test(test_origin_repeats_only_what_is_in_no_append),
-        cmocka_unit_test(test_proposals_of_a_turn_share_frames),
-        cmocka_unit_test(test_a_repeated_proposal_takes_no_later_number_along),
-        cmocka_unit_test(test_each_proposal_of_a_frame_is_evaluated_once),
-        cmocka_unit_test(test_marks_alone_are_not_answered),
-        cmocka_unit_test(test_standing)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_leader_reads_after_a_round),
+                                       cmocka_unit_test(test_leader_reads_its_whole_log),
+                                       cmocka_unit_test(test_follower_reads_by_nonce_and_term),
+                                       cmocka_unit_test(test_slow_answers_are_not_thrown_away),
+                                       cmocka_unit_test(test_failed_elections_wait_longer),
+                                       cmocka_unit_test(test_eager_start),
+                                       cmocka_unit_test(test_figure_8),
+                                       cmocka_unit_test(test_mark_of_an_older_entry),
+                                       cmocka_unit_test(test_mark_does_not_outlive_its_term),
+                                       cmocka_unit_test(test_leader_marks_what_is_durable),
+                                       cmocka_unit_test(test_follower_answers_when_durable),
+                                       cmocka_unit_test(test_late_append_cuts_nothing),
+                                       cmocka_unit_test(test_acknowledgement_of_a_lost_disk),
+                                       cmocka_unit_test(test_vote_is_durable_before_it_is_told),
+                                       cmocka_unit_test(test_turn_has_one_write_and_one_append),
+                                       cmocka_unit_test(test_vote_in_a_turn_waits_for_the_disk),
+                                       cmocka_unit_test(test_long_turn_loses_no_message),
+                                       cmocka_unit_test(test_quiet_answer_cancels_no_heartbeat),
+                                       cmocka_unit_test(test_marks_alone_are_not_answered),
+                                       cmocka_unit_test(test_standing)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* An array whose front is given up as the base advances; the rest moves down when more than half of
- * it is free, so a trim costs constant time on average. */
+ * it is free, so a trim costs constant time on average. Payloads lie one behind the other in
+ * chunks. Entries leave at the ends only, so a chunk is freed with the last entry that is in it. */
 
 #include "witness/log.h"
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+
+enum { CHUNK_BYTES = 8 * 1024, SHARING_ENTRIES_MIN = 4 };
+
+struct log_chunk {
+    size_t cap;
+    uint8_t at[];
+};
 
 void consensus_log_init(struct consensus_log *log)
 {
@@ -19,9 +27,12 @@ static struct consensus_log_slot *slot(const struct consensus_log *log, uint64_t
     return &log->at[log->head + (uint32_t)(index - log->base_index - 1)];
 }
 
-static void drop(struct consensus_log *log, uint64_t index)
+/* Of the first or the last entry. */
+static void drop(struct consensus_log *log, uint64_t index, uint64_t neighbour)
 {
-    free((void *)slot(log, index)->entry.payload.at);
+    struct log_chunk *chunk = slot(log, index)->chunk;
+    if (log->count == 1 || slot(log, neighbour)->chunk != chunk)
+        free(chunk);
 }
 
 void consensus_log_deinit(struct consensus_log *log)
@@ -71,29 +82,47 @@ static void make_room(struct consensus_log *log)
     log->at = xrealloc(log->at, log->cap * sizeof(*log->at));
 }
 
+/* Copies a payload behind that of the last entry, or into a new chunk. */
+static void place_payload(const struct consensus_log *log, struct bytes payload,
+                          struct consensus_log_slot *to)
+{
+    size_t used = 0;
+    to->chunk = NULL;
+    if (log->count > 0) {
+        const struct consensus_log_slot *last = slot(log, consensus_log_last(log));
+        to->chunk = last->chunk;
+        used = (size_t)(last->entry.payload.at - last->chunk->at) + last->entry.payload.len;
+    }
+    if (!to->chunk || payload.len > to->chunk->cap - used) {
+        /* The logs of idle groups are short, and get no room to spare. */
+        bool shared = log->count >= SHARING_ENTRIES_MIN && payload.len <= CHUNK_BYTES / 8;
+        size_t cap = shared ? CHUNK_BYTES : payload.len;
+        to->chunk = xmalloc(sizeof(*to->chunk) + cap);
+        to->chunk->cap = cap;
+        used = 0;
+    }
+    if (payload.len > 0)
+        memcpy(to->chunk->at + used, payload.at, payload.len);
+    to->entry.payload = bytes_make(to->chunk->at + used, payload.len);
+}
+
 void consensus_log_append(struct consensus_log *log, const struct consensus_entry *entry)
 {
     uint64_t last = consensus_log_last(log);
     check(entry->index == last + 1);
     check(entry->term >= consensus_log_term(log, last));
     uint64_t end = end_of(log, last) + entry->payload.len;
+    struct consensus_log_slot added = {.entry = *entry, .end = end};
+    place_payload(log, entry->payload, &added);
     make_room(log);
-    struct consensus_log_slot *to = &log->at[log->head + log->count++];
-    to->entry = *entry;
-    to->end = end;
-    to->entry.payload = BYTES_NONE;
-    if (entry->payload.len) {
-        uint8_t *copy = xmalloc(entry->payload.len);
-        memcpy(copy, entry->payload.at, entry->payload.len);
-        to->entry.payload = bytes_make(copy, entry->payload.len);
-    }
+    log->at[log->head + log->count++] = added;
 }
 
 void consensus_log_truncate(struct consensus_log *log, uint64_t from)
 {
     check(from > log->base_index);
     while (consensus_log_last(log) >= from) {
-        drop(log, consensus_log_last(log));
+        drop(log, consensus_log_last(log), consensus_log_last(log) - 1);
         log->count--;
     }
 }
@@ -102,7 +131,7 @@ void consensus_log_trim(struct consensus_log *log, uint64_t upto)
 {
     uint64_t term = consensus_log_term(log, upto), end = end_of(log, upto);
     while (log->base_index < upto) {
-        drop(log, log->base_index + 1);
+        drop(log, log->base_index + 1, log->base_index + 2);
         log->head++;
         log->count--;
         log->base_index++;

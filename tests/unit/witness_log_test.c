@@ -44,10 +44,10 @@ static void compare(const struct consensus_log *log, const struct twin *twin, st
 
 static void append(struct consensus_log *log, struct twin *twin, struct rng *rng)
 {
-    uint8_t payload[40];
+    uint8_t payload[3000];
     uint64_t index = ++twin->last;
     twin->term[index] = twin->term[index - 1] + rng_one_in(rng, 10);
-    twin->len[index] = rng_below(rng, sizeof(payload));
+    twin->len[index] = rng_below(rng, rng_one_in(rng, 2) ? 40 : sizeof(payload));
     memset(payload, (int)(uint8_t)index, sizeof(payload));
     struct consensus_entry entry = {.index = index,
                                     .term = twin->term[index],

@@ -463,20 +463,19 @@ static bool take_turn(struct region *region, struct apply *apply)
     unreachable();
 }
 
+struct apply *apply_first_waiting(const struct partition *partition)
+{
+    for (struct list *at = partition->applies.next; at != &partition->applies; at = at->next)
+        if (!container_of(at, struct apply, link)->in_flight)
+            return container_of(at, struct apply, link);
+    return NULL;
+}
+
 void apply_advance(struct region *region, struct partition *partition)
 {
-    for (;;) {
-        struct apply *next = NULL;
-        for (struct list *link = partition->applies.next; link != &partition->applies;
-             link = link->next) {
-            next = container_of(link, struct apply, link);
-            if (!next->in_flight)
-                break;
-            next = NULL;
-        }
-        if (!next || !take_turn(region, next))
-            return;
-    }
+    struct apply *next = apply_first_waiting(partition);
+    while (next && take_turn(region, next))
+        next = apply_first_waiting(partition);
 }
 
 static void take_end(struct region *region, const struct batch *batch, bool durable)

@@ -134,6 +134,10 @@ void collect_begin(struct region *region, struct partition *partition,
     if (partition->collect || partition->meta.tombstones == 0 || region->wall_ms < grace_ms ||
         resting)
         return;
+    /* A record that waits, such as for write capacity, is in no vector. If its sender has lost its
+     * disk or has left since, no promise covers it, and it may be older than a tombstone. */
+    if (apply_first_waiting(partition))
+        return;
     partition->collect_after_ms = region->wall_ms + rest_ms;
     struct purge_rule rule = {
         .vv = *effect->vv,

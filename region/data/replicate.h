@@ -22,6 +22,8 @@ bool apply_valid(struct region *region, const struct partition *partition,
                  const struct replicator_effect *effect);
 void apply_begin(struct region *region, const struct replicator_effect *effect);
 void apply_swept(struct region *region, struct apply *apply, bool swept);
+/* The oldest that is not yet resolved against the items; NULL if there is none. */
+struct apply *apply_first_waiting(const struct partition *partition);
 void apply_advance(struct region *region, struct partition *partition);
 /* The partition is no longer shared: forgets what came for it. */
 void apply_abandon(struct region *region, struct partition *partition);

@@ -309,6 +309,10 @@ static void ask(struct strong_run *run, uint32_t node, enum sim_strong_kind kind
         const struct op_result *result = &run->clients[node].request.op->result;
         if (result->error == API_OK)
             return;
+        if (strong_client_was_unsuitable(run, node)) { /* drawn to be refused, so no attempt */
+            attempt--;
+            continue;
+        }
         if (api_error_throttles(result->error) && run->cluster.config.capacity_declared)
             sim_cluster_run(&run->cluster, run->cluster.sim.now_ns + second, violated);
         /* A snapshot with one record in each piece may take longer than all attempts. */

@@ -320,6 +320,11 @@ static bool unsuitable(const struct strong_run *run, const struct strong_client 
     return found;
 }
 
+bool strong_client_was_unsuitable(const struct strong_run *run, uint32_t index)
+{
+    return unsuitable(run, &run->clients[index], run->clients[index].request.op);
+}
+
 static void refused(struct strong_run *run, struct strong_client *client, struct op *op)
 {
     const struct op_result *result = &op->result;

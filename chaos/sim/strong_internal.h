@@ -127,6 +127,8 @@ void strong_client_event(struct strong_run *run, uint32_t index);
 /* One request outside of what is drawn. */
 void strong_client_ask(struct strong_run *run, uint32_t index, enum sim_strong_kind kind,
                        uint32_t key);
+/* Whether an index has refused the item of that client's last request, as it was drawn to. */
+bool strong_client_was_unsuitable(const struct strong_run *run, uint32_t index);
 void strong_client_replied(struct strong_run *run, uint32_t index, struct op *op);
 /* What was under way at a node that died: nobody knows what became of it. */
 void strong_clients_died(struct strong_run *run, uint32_t node);

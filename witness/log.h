@@ -12,9 +12,8 @@
 
 struct consensus_log_slot {
     struct consensus_entry entry;
-    struct log_chunk
-        *chunk;   /* holds the payload; owned together with the neighbours that share it */
-    uint64_t end; /* payload bytes up to and with this entry, ever */
+    struct log_chunk *chunk; /* holds the payload; neighbours share it */
+    uint64_t end;            /* payload bytes up to and with this entry, ever */
 };
 
 struct consensus_log {

@@ -79,6 +79,28 @@ static void replication_waits_for_capacity(void **state)
     assert_int_equal(lag_to_europe().pending, 0);
 }
 
+static void a_waiting_write_of_a_lost_disk_brings_no_deleted_item_back(void **state)
+{
+    (void)state;
+    make_global(true, ON_DEMAND "," MAXIMA(1, 1), NULL);
+    flood(US, 30);
+    fixture_advance(&f, 500);
+    struct op *ops[] = {
+        parse(EU, "PutItem", "{'TableName':'tab','Item':{" KEY("flood", "29") "}}"),
+        parse(EU, "DeleteItem", "{'TableName':'tab','Key':{" KEY("flood", "29") "}}")};
+    for (size_t i = 0; i < array_len(ops); i++) {
+        ops[i]->exempt = true;
+        EXPECT_OK(run(EU, ops[i]));
+    }
+    fixture_advance(&f, 500);
+    fixture_kill(&f, US);
+    fixture_lose_disk(&f, US);
+    fixture_start(&f, US);
+    fixture_advance(&f, 60000);
+    for (uint32_t node = US; node <= EU; node++)
+        assert_int_equal(table_in(node)->item_count, 29);
+}
+
 static void replication_and_clients_share_the_capacity(void **state)
 {
     (void)state;
@@ -166,6 +188,8 @@ int main(void)
                                                  table_is_tight),
         cmocka_unit_test_prestate_setup_teardown(replication_waits_for_capacity, NULL, end_regions,
                                                  index_is_tight),
+        cmocka_unit_test_teardown(a_waiting_write_of_a_lost_disk_brings_no_deleted_item_back,
+                                  end_regions),
         cmocka_unit_test_teardown(replication_and_clients_share_the_capacity, end_regions),
         cmocka_unit_test_teardown(a_replica_that_leaves_hands_over_at_once, end_regions),
         cmocka_unit_test_teardown(a_strong_write_costs_each_member, end_regions),

@@ -166,6 +166,7 @@ static void test_lines_around_plain_ones(void **state)
     EXPECT(GET "Content-Length: 1\r\nX-A: b\r\nContent-Length: 2\r\n\r\nxx", "refused 400\n");
     EXPECT(GET "Connection: a,\r\nX-A: b\r\n close\r\n\r\n", "refused 400\n");
     EXPECT(GET "X-A:\r\nX-B: b\r\nX-C: \r\nX-D: d\r\n\r\n", "GET / a x-a= x-b=b x-c= x-d=d []\n");
+    EXPECT(GET "X-A:\r\nX-B: b\r\n \r\n\r\n", "refused 400\n");
     EXPECT(GET "X-A:\r\n \r\n\r\n", "GET / a x-a= []\n");
     EXPECT(GET "Content-Length: 8\r\n\nX-A: b\r\n", "GET / a [X-A: b\r\n]\n");
     EXPECT("\nX-A: b\r\n" GET "\r\n", "refused 400\n");

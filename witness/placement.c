@@ -2,7 +2,8 @@
 /* When a leader should not lead any more: nobody hears it, its disk stalls, another Region proposes
  * most, or it is only the witness, keeping house until a data member has caught up. A hand-over is
  * TimeoutNow to a member that has the whole log (thesis, 3.10); until it comes to pass, or is given
- * up, no new proposal is evaluated, so that the member stays caught up. */
+ * up, no new proposal is evaluated, so that the member stays caught up. It waits for evaluations
+ * under way, whose entries would cost the member the election. */
 
 #include "witness/consensus_internal.h"
 
@@ -42,7 +43,7 @@ void consensus_transfer_begin(struct consensus *c, uint8_t to)
 
 void consensus_transfer_try(struct consensus *c)
 {
-    if (c->transfer_to == CONSENSUS_NOBODY || c->transfer_told ||
+    if (c->transfer_to == CONSENSUS_NOBODY || c->transfer_told || c->evaluating > 0 ||
         c->peers[c->transfer_to].match != last_index(c))
         return;
     struct consensus_message m = consensus_message_to(c, MESSAGE_TIMEOUT_NOW, c->transfer_to);

@@ -119,6 +119,24 @@ static void test_each_proposal_of_a_frame_is_evaluated_once(void **state)
     one_end(&one);
 }
 
+static void test_hand_over_waits_for_an_evaluation(void **state)
+{
+    (void)state;
+    struct one one = {0};
+    serve(&one);
+    struct consensus_message m = from(1, MESSAGE_PROPOSE, 1);
+    m.seq = m.low = 7;
+    frame(&one, &m);
+    uint64_t id = one.out.at[0].id;
+    step(&one, (struct consensus_input){.kind = CONSENSUS_TRANSFER, .peer = 1});
+    step(&one, (struct consensus_input){.kind = CONSENSUS_EVALUATED, .id = id});
+    assert_null(last_sent(&one, 1, MESSAGE_TIMEOUT_NOW)); /* it would lack the new entry */
+    m = has(1, 1, 2, 0);
+    frame(&one, &m);
+    assert_non_null(last_sent(&one, 1, MESSAGE_TIMEOUT_NOW));
+    one_end(&one);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -127,6 +145,7 @@ int main(void)
         cmocka_unit_test(test_proposals_of_a_turn_share_frames),
         cmocka_unit_test(test_a_repeated_proposal_takes_no_later_number_along),
         cmocka_unit_test(test_each_proposal_of_a_frame_is_evaluated_once),
+        cmocka_unit_test(test_hand_over_waits_for_an_evaluation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -46,7 +46,7 @@ def main():
     planted = []
     if arguments[:1] == ["--plants"]:
         with open(arguments[1], encoding="utf-8") as file:
-            planted = re.findall(r'PLANT\([A-Z0-9_]+,\s*"([a-z0-9-]+)"\)', file.read())
+            planted = re.findall(r'PLANT\([A-Z0-9_]+,[\s\\]*"([a-z0-9-]+)"\)', file.read())
         arguments = arguments[2:]
     caught, missed = set(), []
     print(f"{'bug':22} {'world':10} {'seconds':>7}  found")

@@ -40,7 +40,7 @@ static bool row_valid(struct region *region, const struct partition *partition,
         (record.version.origin != effect->origin || record.version.seq > effect->seq))
         return false;
     return record_is_tombstone(&record) ||
-           (item_check(record.item) && item_size(record.item) <= ITEM_SIZE_MAX &&
+           (item_check(record.item) && item_fits(record.item) &&
             key_matches(region, &table->schema->key, row->key, record.item));
 }
 

@@ -125,6 +125,15 @@ uint32_t value_depth(struct value value);
 
 /* Sizes as AWS counts them against 400 KB and for capacity units. */
 size_t item_size(struct bytes item);
+/* Not below item_size. An empty list inside a list counts most for its bytes: 4 for 2. */
+static inline size_t item_size_bound(struct bytes item)
+{
+    return 2 * item.len;
+}
+static inline bool item_fits(struct bytes item)
+{
+    return item_size_bound(item) <= ITEM_SIZE_MAX || item_size(item) <= ITEM_SIZE_MAX;
+}
 size_t value_size(struct value value);
 
 /* Writers append to a buf. */

@@ -27,6 +27,8 @@ uint64_t capacity_write(uint64_t bytes)
 
 uint64_t capacity_of_change(struct bytes old, struct bytes new)
 {
+    if (item_size_bound(old) <= WRITE_UNIT_BYTES && item_size_bound(new) <= WRITE_UNIT_BYTES)
+        return capacity_write(WRITE_UNIT_BYTES);
     size_t old_size = item_size(old), new_size = item_size(new);
     return capacity_write(old_size > new_size ? old_size : new_size);
 }

@@ -182,7 +182,7 @@ static bool check_updated(struct op *op, const struct op_key *key, struct bytes 
     const char *problem = schema ? index_write_check(op, schema, new) : NULL;
     if (problem)
         return op_fail(op, API_VALIDATION, "%s", problem);
-    bool fits = schema ? index_write_fits(schema, key->key, new) : item_size(new) <= ITEM_SIZE_MAX;
+    bool fits = schema ? index_write_fits(schema, key->key, new) : item_fits(new);
     return fits ||
            op_fail(op, API_VALIDATION, "Item size to update has exceeded the maximum allowed size");
 }

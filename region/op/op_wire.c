@@ -239,7 +239,7 @@ bool op_wire_decode(struct bytes from, const struct table *table, struct arena *
     if (!take_head(&rest, &kind, &key) || !bytes_take_u8(&rest, &flags) || flags > FLAGS_ALL ||
         (kind != WIRE_UPDATE && (flags & FLAG_UPDATE)) ||
         !bytes_take_prefixed(&rest, &attributes) || !item_check(attributes) ||
-        item_size(attributes) > ITEM_SIZE_MAX)
+        !item_fits(attributes))
         return false;
     struct op op = {.kind = op_kind_of((enum wire_kind)kind),
                     .arena = arena,

@@ -190,7 +190,7 @@ static bool plan_key(struct op *op, struct op_key *key, bool whole_item, op_find
     key->table = find(context, key->table_name);
     if (!key->table)
         return op_fail(op, API_RESOURCE_NOT_FOUND, "Requested resource not found");
-    if (whole_item && item_size(key->attributes) > ITEM_SIZE_MAX)
+    if (whole_item && !item_fits(key->attributes))
         return op_fail(op, API_VALIDATION, "Item size has exceeded the maximum allowed size");
     const char *problem = op_key_plan(op, key, whole_item);
     return !problem || op_fail(op, API_VALIDATION, "%s", problem);

@@ -236,7 +236,7 @@ bool strong_payload_decode(struct bytes from, struct strong_payload *ret)
         return false;
     switch (payload.kind) {
     case STRONG_PUT:
-        if (!row_key_check(payload.key) || !item_check(from) || item_size(from) > ITEM_SIZE_MAX)
+        if (!row_key_check(payload.key) || !item_check(from) || !item_fits(from))
             return false;
         payload.item = from;
         break;

@@ -11,6 +11,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/rng.h"
+#include "region/op/capacity.h"
 #include "tests/lib/value_text.h"
 
 static const char everything[] =
@@ -182,6 +183,7 @@ static void test_check_mutations(void **state)
             struct attribute attribute;
             while (attribute_take(&attributes, &attribute))
                 (void)value_size(attribute.value);
+            assert_true(item_size(rest) <= item_size_bound(rest));
             assert_int_equal(attributes.len, 0);
             accepted++;
         }
@@ -219,6 +221,33 @@ static void test_size(void **state)
     assert_int_equal(item_size(BYTES_NONE), 0);
 }
 
+/* An item with a list of empty lists, which counts twice its bytes. */
+static struct bytes empty_lists(struct buf *to, size_t count)
+{
+    buf_reset(to);
+    item_begin(to);
+    buf_append_prefixed(to, bytes_literal("a"));
+    size_t list = value_begin(to, VALUE_L);
+    for (size_t i = 0; i < count; i++)
+        value_write(to, VALUE_L, BYTES_NONE);
+    value_end(to, list);
+    return buf_view(to);
+}
+
+static void test_short_items_may_be_too_large(void **state)
+{
+    (void)state;
+    struct buf item cleanup(buf_deinit) = {0};
+    size_t count = ITEM_SIZE_MAX / 4 - 1;
+    assert_int_equal(item_size(empty_lists(&item, count)), ITEM_SIZE_MAX);
+    assert_true(item_fits(buf_view(&item)));
+    assert_false(item_fits(empty_lists(&item, count + 1)));
+    count = WRITE_UNIT_BYTES / 4 - 1;
+    assert_int_equal(capacity_of_change(BYTES_NONE, empty_lists(&item, count)), 2);
+    assert_int_equal(capacity_of_change(BYTES_NONE, empty_lists(&item, count + 1)), 4);
+    assert_int_equal(capacity_of_change(buf_view(&item), BYTES_NONE), 4);
+}
+
 static void test_compare(void **state)
 {
     static const char *const ascending[][2] = {
@@ -236,11 +265,17 @@ static void test_compare(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_find),          cmocka_unit_test(test_canonical),
-        cmocka_unit_test(test_duplicates),    cmocka_unit_test(test_type_names),
-        cmocka_unit_test(test_check_accepts), cmocka_unit_test(test_check_refuses),
-        cmocka_unit_test(test_depth),         cmocka_unit_test(test_check_mutations),
-        cmocka_unit_test(test_size),          cmocka_unit_test(test_compare),
+        cmocka_unit_test(test_find),
+        cmocka_unit_test(test_canonical),
+        cmocka_unit_test(test_duplicates),
+        cmocka_unit_test(test_type_names),
+        cmocka_unit_test(test_check_accepts),
+        cmocka_unit_test(test_check_refuses),
+        cmocka_unit_test(test_depth),
+        cmocka_unit_test(test_check_mutations),
+        cmocka_unit_test(test_size),
+        cmocka_unit_test(test_compare),
+        cmocka_unit_test(test_short_items_may_be_too_large),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -12,9 +12,10 @@
 /* What protoc-c makes of a package name, cut short. */
 #define PB(name) Tidemark__Consensus__V1__##name
 #define PB_INIT(name) TIDEMARK__CONSENSUS__V1__##name##__INIT
+#define PB_DESCRIPTOR(name) tidemark__consensus__v1__##name##__descriptor
 #define PB_IS(name) TIDEMARK__CONSENSUS__V1__FRAME__BODY_##name
 
-enum { CRC_LEN = 4 };
+enum { CRC_LEN = 4, FIELD_LEN_MAX = 2 + VARINT_LEN_MAX /* a tag, and a number or length */ };
 /* No index comes near it; beyond, sums could overflow. */
 static const uint64_t index_max = UINT64_MAX / 4;
 
@@ -41,11 +42,32 @@ static struct bytes view(ProtobufCBinaryData from)
 
 /* ---- Encoding ---- */
 
-static struct bytes pack(PB(Frame) * frame, struct arena *arena)
+/* Of a message's fields, apart from the contents of bytes and of inner messages. */
+static size_t fields_len_max(const ProtobufCMessageDescriptor *message)
 {
-    size_t len = tidemark__consensus__v1__frame__get_packed_size(frame);
-    uint8_t *to = arena_alloc(arena, CRC_LEN + len);
-    check(tidemark__consensus__v1__frame__pack(frame, to + CRC_LEN) == len);
+    return (size_t)message->n_fields * FIELD_LEN_MAX;
+}
+
+/* protobuf-c takes longer to measure a frame than to write it. No body has more fields than an
+ * Append. */
+static size_t frame_len_max(const struct consensus_message *from)
+{
+    size_t len = fields_len_max(&PB_DESCRIPTOR(frame)) + CONSENSUS_GROUP_ID_LEN +
+                 fields_len_max(&PB_DESCRIPTOR(append)) + from->bytes.len;
+    for (uint32_t i = 0; i < from->entry_count; i++)
+        len += FIELD_LEN_MAX + fields_len_max(&PB_DESCRIPTOR(entry)) + from->entries[i].payload.len;
+    for (uint32_t i = 0; i < from->following_count; i++)
+        len += FIELD_LEN_MAX + from->following[i].len;
+    return len;
+}
+
+static struct bytes pack(const struct consensus_message *from, PB(Frame) * frame,
+                         struct arena *arena)
+{
+    size_t len_max = frame_len_max(from);
+    uint8_t *to = arena_alloc(arena, CRC_LEN + len_max);
+    size_t len = tidemark__consensus__v1__frame__pack(frame, to + CRC_LEN);
+    check(len <= len_max);
     uint32_t crc = crc32c(0, bytes_make(to + CRC_LEN, len));
     for (int i = 0; i < CRC_LEN; i++)
         to[i] = (uint8_t)(crc >> (24 - 8 * i));
@@ -86,7 +108,7 @@ static struct bytes encode_append(const struct consensus_message *from, PB(Frame
     to.round_trip_us = from->round_trip_us;
     frame->body_case = PB_IS(APPEND);
     frame->append = &to;
-    return pack(frame, arena);
+    return pack(from, frame, arena);
 }
 
 static struct bytes encode_append_response(const struct consensus_message *from, PB(Frame) * frame,
@@ -103,7 +125,7 @@ static struct bytes encode_append_response(const struct consensus_message *from,
     to.quiesced = from->quiesced;
     frame->body_case = PB_IS(APPEND_RESPONSE);
     frame->append_response = &to;
-    return pack(frame, arena);
+    return pack(from, frame, arena);
 }
 
 static struct bytes encode_election(const struct consensus_message *from, PB(Frame) * frame,
@@ -140,7 +162,7 @@ static struct bytes encode_election(const struct consensus_message *from, PB(Fra
         frame->body_case = PB_IS(TIMEOUT_NOW);
         frame->timeout_now = &timeout_now;
     }
-    return pack(frame, arena);
+    return pack(from, frame, arena);
 }
 
 static struct bytes encode_request(const struct consensus_message *from, PB(Frame) * frame,
@@ -183,7 +205,7 @@ static struct bytes encode_request(const struct consensus_message *from, PB(Fram
         read_index_response.refused = from->refused;
         read_index_response.for_incarnation = from->for_incarnation;
     }
-    return pack(frame, arena);
+    return pack(from, frame, arena);
 }
 
 static struct bytes encode_snapshot(const struct consensus_message *from, PB(Frame) * frame,
@@ -209,7 +231,7 @@ static struct bytes encode_snapshot(const struct consensus_message *from, PB(Fra
         snapshot_response.installed = from->installed;
         snapshot_response.transfer_id = from->transfer_id;
     }
-    return pack(frame, arena);
+    return pack(from, frame, arena);
 }
 
 struct bytes consensus_encode(const struct consensus_message *from, struct arena *arena)

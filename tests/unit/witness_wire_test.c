@@ -9,6 +9,8 @@
 
 #include <cmocka.h>
 
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
 #include "conflict/base/rng.h"
 #include "witness/consensus_wire.h"
 
@@ -47,6 +49,35 @@ static struct consensus_message sample(enum consensus_message_kind kind)
     m.outcome = PROPOSE_CONFLICT, m.index = 21, m.for_incarnation = 88, m.nonce = 23;
     m.refused = true, m.index_term = 4, m.offset = 24, m.last = true, m.installed = true;
     return m;
+}
+
+/* The encoder estimates a frame's length, and checks that the frame was no longer. */
+static void test_longest_frames(void **state)
+{
+    (void)state;
+    static const uint8_t payload[300];
+    struct consensus_entry entries[100];
+    struct bytes following[CONSENSUS_FOLLOWING_MAX];
+    struct consensus_message m;
+    memset(&m, 0xff, sizeof(m));
+    memset(entries, 0xff, sizeof(entries));
+    m.transfer = m.granted = m.quiesce = m.marks_only = m.ok = m.full = m.quiesced = true;
+    m.refused = m.last = m.installed = true;
+    m.entries = entries, m.following = following;
+    for (size_t i = 0; i < array_len(entries); i++)
+        entries[i].payload = following[i % array_len(following)] =
+            bytes_make(payload, sizeof(payload));
+    struct arena arena cleanup(arena_deinit) = {0};
+    for (int kind = MESSAGE_PRE_VOTE; kind <= MESSAGE_SNAPSHOT_RESPONSE; kind++) {
+        bool has_bytes =
+            kind == MESSAGE_PROPOSE || kind == MESSAGE_PROPOSE_RESPONSE || kind == MESSAGE_SNAPSHOT;
+        m.kind = (enum consensus_message_kind)kind;
+        m.entry_count = kind == MESSAGE_APPEND ? array_len(entries) : 0;
+        m.following_count = kind == MESSAGE_PROPOSE ? array_len(following) : 0;
+        m.bytes = bytes_make(payload, has_bytes ? sizeof(payload) : 0);
+        size_t carried = m.bytes.len + (m.entry_count + m.following_count) * sizeof(payload);
+        assert_true(consensus_encode(&m, &arena).len > carried);
+    }
 }
 
 /* What a kind does not carry comes back as zero, so two encodings are compared, not two structs. */
@@ -143,8 +174,8 @@ static void test_refused(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_round_trip),
-                                       cmocka_unit_test(test_any_bit),
-                                       cmocka_unit_test(test_refused)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_round_trip), cmocka_unit_test(test_longest_frames),
+        cmocka_unit_test(test_any_bit), cmocka_unit_test(test_refused)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -19,7 +19,7 @@ enum { ROUNDS_HELD_MAX = 16 };
 struct queued_input {
     struct region_input in;
     uint64_t tag;
-    uint8_t *owned; /* what in.bytes views; NULL when empty */
+    struct buf owned; /* what in.bytes views; its memory is one of the loop's spares */
 };
 
 struct queued_read {
@@ -105,9 +105,9 @@ void driver_push(struct driver *driver, const struct region_input *in, uint64_t 
     struct queued_input *queued = hold ? held_append(driver) : input_append(driver);
     *queued = (struct queued_input){.in = *in, .tag = tag};
     if (in->bytes.len > 0) {
-        queued->owned = xmalloc(in->bytes.len);
-        memcpy(queued->owned, in->bytes.at, in->bytes.len);
-        queued->in.bytes.at = queued->owned;
+        queued->owned = loop_take_buf(driver->config.loop);
+        buf_append_bytes(&queued->owned, in->bytes);
+        queued->in.bytes.at = queued->owned.at;
     }
 }
 
@@ -286,7 +286,8 @@ static void step_input(struct driver *driver)
         break;
     }
     step(driver, &queued.in);
-    free(queued.owned);
+    buf_reset(&queued.owned);
+    loop_give_buf(driver->config.loop, &queued.owned);
 }
 
 /* A group costs two thread switches and a write, and often an fsync, however small it is. So a
@@ -385,9 +386,9 @@ void driver_free(struct driver *driver)
     storage_free(driver->storage);
     region_free(driver->core);
     for (uint32_t i = 0; i < driver->input_count; i++)
-        free(driver->inputs[(driver->inputs_first + i) & (driver->inputs_cap - 1)].owned);
+        buf_deinit(&driver->inputs[(driver->inputs_first + i) & (driver->inputs_cap - 1)].owned);
     for (uint32_t i = 0; i < driver->held_count; i++)
-        free(driver->held[i].owned);
+        buf_deinit(&driver->held[i].owned);
     free(driver->held);
     for (uint32_t i = 0; i < driver->reads_cap; i++)
         buf_deinit(&driver->reads[i].keys);

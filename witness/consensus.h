@@ -14,7 +14,10 @@
  * that write is durable.
  *
  * A turn is a run of inputs that ends with the first one without `more`. PERSIST and SEND effects
- * come only at the end of a turn, so all its entries share one write and one Append. */
+ * come only at the end of a turn, so all its entries share one write and one Append.
+ *
+ * The payload of a committed entry, from APPLY or consensus_entry_at, outlasts the step. It is
+ * valid until APPLIED says that the entry is stable, or until SNAPSHOT_INSTALLED. */
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -91,6 +91,26 @@ static void perform(struct region *region, struct strong *strong,
     unreachable();
 }
 
+/* Fetches the lanes that the effects will need into the processor's cache, all at once. */
+static void prefetch(struct region *region, const struct strong *strong,
+                     const struct consensus_output *out)
+{
+    unsigned hashes[LANES_PREFETCH_MAX];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < out->count && count < LANES_PREFETCH_MAX; i++) {
+        const struct consensus_effect *effect = &out->at[i];
+        struct bytes key = BYTES_NONE;
+        if (effect->kind == CONSENSUS_APPLY)
+            key = strong_payload_key(effect->entry.payload);
+        else if (effect->kind == CONSENSUS_EVALUATE)
+            key = strong_proposal_key(effect->bytes);
+        if (key.len > 0)
+            hashes[count++] = lane_hash(region, strong->table, key);
+    }
+    if (count > 1)
+        lanes_prefetch(region, hashes, count);
+}
+
 static void step(struct region *region, struct strong *strong, struct consensus_input *in,
                  bool more)
 {
@@ -102,7 +122,7 @@ static void step(struct region *region, struct strong *strong, struct consensus_
     strong->stepping = true;
     consensus_step(strong->core, in, &out);
     if (out.count > 1)
-        strong_applies_prefetch(region, strong, &out);
+        prefetch(region, strong, &out);
     for (uint32_t i = 0; i < out.count; i++)
         perform(region, strong, &out.at[i]);
     strong->stepping = false;

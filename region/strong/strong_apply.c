@@ -43,8 +43,8 @@ static void take_lane(struct region *region, struct wait *wait, struct lane *lan
 static void begin(struct region *region, struct strong *strong, struct strong_apply *apply)
 {
     struct strong_payload *payload = &apply->decoded;
-    struct bytes from = bytes_make(apply->payload, apply->payload_len);
-    if (!apply->noop && (!strong_payload_decode(from, payload) || !payload_fits(strong, payload))) {
+    if (!apply->noop &&
+        (!strong_payload_decode(apply->payload, payload) || !payload_fits(strong, payload))) {
         /* All replicas see the same bytes, so all of them pass over it. */
         trace_emit(&region->config.trace, TRACE_ERROR,
                    "strong: an entry cannot be read table=%s partition=%u index=%llu",
@@ -64,17 +64,15 @@ static void begin(struct region *region, struct strong *strong, struct strong_ap
 static void add(struct region *region, struct strong *strong, const struct consensus_entry *entry,
                 uint64_t token, struct list *to)
 {
-    struct strong_apply *apply = xmalloc(sizeof(*apply) + entry->payload.len);
+    struct strong_apply *apply = spares_take(&region->strong->spare_applies, sizeof(*apply));
     *apply = (struct strong_apply){.index = entry->index,
                                    .term = entry->term,
                                    .token = token,
                                    .origin = entry->origin,
                                    .noop = entry->kind == CONSENSUS_NOOP,
-                                   .payload_len = entry->payload.len};
+                                   .payload = entry->payload};
     apply->wait = (struct wait){.known = take_lane, .owner = strong};
     list_init(&apply->wait.link);
-    if (entry->payload.len > 0)
-        memcpy(apply->payload, entry->payload.at, entry->payload.len);
     list_append(to, &apply->link);
     apply->held = strong->incoming.busy;
     if (!apply->held)
@@ -100,22 +98,6 @@ void strong_apply(struct region *region, struct strong *strong,
     strong->incoming.id = 0; /* a snapshot that was coming in has been given up */
     add(region, strong, &effect->entry, effect->token, &strong->applies);
     strong_mark(region, strong);
-}
-
-void strong_applies_prefetch(struct region *region, const struct strong *strong,
-                             const struct consensus_output *out)
-{
-    unsigned hashes[LANES_PREFETCH_MAX];
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < out->count && count < LANES_PREFETCH_MAX; i++) {
-        if (out->at[i].kind != CONSENSUS_APPLY)
-            continue;
-        struct bytes key = strong_payload_key(out->at[i].entry.payload);
-        if (key.len > 0)
-            hashes[count++] = lane_hash(region, strong->table, key);
-    }
-    if (count > 1)
-        lanes_prefetch(region, hashes, count);
 }
 
 static void put_row(struct region *region, struct strong *strong, struct batch *batch,
@@ -181,7 +163,7 @@ static void free_apply(struct region *region, struct strong_apply *apply)
     list_remove(&apply->wait.link);
     if (apply->lane)
         lane_unpin(region, apply->lane);
-    free(apply);
+    spares_give(&region->strong->spare_applies, apply, sizeof(*apply));
 }
 
 static struct strong_apply *ready(const struct strong *strong)

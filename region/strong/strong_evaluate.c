@@ -18,27 +18,22 @@ static struct strong_image *find_image(const struct strong *strong, struct bytes
 static void free_image(struct strong *strong, struct strong_image *image)
 {
     HASH_DELETE(hh, strong->images, image);
-    buf_deinit(&image->item);
     free(image);
 }
 
-static void put_image(struct strong *strong, struct bytes key, const struct strong_evaluation *by,
-                      const struct op_change *change)
+/* item: empty for a delete. */
+static void put_image(struct strong *strong, const struct strong_proposed *by, struct bytes key,
+                      struct bytes item)
 {
-    struct strong_image *image = find_image(strong, key);
-    if (!image) {
-        image = xmalloc(sizeof(*image) + key.len);
-        *image = (struct strong_image){.key_len = (uint32_t)key.len};
-        memcpy(image->key, key.at, key.len);
-        HASH_ADD_KEYPTR(hh, strong->images, image->key, image->key_len, image);
-    }
-    image->id = by->id;
-    image->index = 0;
-    image->origin = by->origin;
-    image->present = change->kind == OP_CHANGE_PUT;
-    buf_reset(&image->item);
-    if (image->present)
-        buf_append_bytes(&image->item, change->item);
+    struct strong_image *image = xmalloc(sizeof(*image) + key.len + item.len);
+    *image = (struct strong_image){
+        .id = by->id, .origin = by->origin, .item = bytes_make(image->key + key.len, item.len)};
+    memcpy(image->key, key.at, key.len);
+    if (item.len > 0)
+        memcpy(image->key + key.len, item.at, item.len);
+    struct strong_image *replaced;
+    HASH_REPLACE(hh, strong->images, key[0], (unsigned)key.len, image, replaced);
+    free(replaced);
 }
 
 void strong_appended(struct strong *strong, uint64_t id, uint64_t index)
@@ -105,50 +100,49 @@ struct held {
 
 /* Another Region's write of the item that the origin had not seen when it proposed (the rule is
  * ours: AWS only says "already being modified in another Region"). */
-static bool conflicts(const struct region *region, const struct strong_evaluation *evaluation,
+static bool conflicts(const struct region *region, const struct strong_proposed *proposed,
                       const struct held *held)
 {
     return region->config.strong.conflict == STRONG_CONFLICT_AWS &&
-           held->origin != CONSENSUS_NOBODY && held->origin != evaluation->origin &&
-           held->index > evaluation->origin_applied;
+           held->origin != CONSENSUS_NOBODY && held->origin != proposed->origin &&
+           held->index > proposed->origin_applied;
 }
 
 static void judge(struct region *region, struct strong *strong,
-                  const struct strong_evaluation *evaluation, const struct held *held)
+                  const struct strong_proposed *proposed, const struct held *held)
 {
     struct arena *arena = &region->strong->arena;
     arena_reset(arena);
     struct op op;
-    struct bytes operation = bytes_make(evaluation->operation, evaluation->operation_len);
     if ((strong->sealing || strong->partition->meta.sealed) && !planted(PLANT_SEAL_IGNORED)) {
-        answer_tag(region, strong, evaluation->id, STRONG_ANSWER_SEALED, BYTES_NONE);
+        answer_tag(region, strong, proposed->id, STRONG_ANSWER_SEALED, BYTES_NONE);
         return;
     }
-    if (!op_wire_decode(operation, &strong->table->d.table, arena, &op)) {
+    if (!op_wire_decode(proposed->operation, &strong->table->d.table, arena, &op)) {
         trace_emit(&region->config.trace, TRACE_WARN,
                    "strong: a proposal cannot be read table=%s from=%s",
                    strong->table->d.table.name,
-                   region_id_name(strong_region_of(strong, evaluation->origin)));
-        answer_tag(region, strong, evaluation->id, STRONG_ANSWER_REFUSED, BYTES_NONE);
+                   region_id_name(strong_region_of(strong, proposed->origin)));
+        answer_tag(region, strong, proposed->id, STRONG_ANSWER_REFUSED, BYTES_NONE);
         return;
     }
-    if (conflicts(region, evaluation, held)) {
-        answer(region, strong, evaluation->id, CONSENSUS_EVALUATED_CONFLICT, BYTES_NONE);
+    if (conflicts(region, proposed, held)) {
+        answer(region, strong, proposed->id, CONSENSUS_EVALUATED_CONFLICT, BYTES_NONE);
         return;
     }
     struct bytes item = held->present ? held->item : BYTES_NONE;
     struct op_change change;
     op_execute_key(&op, 0, item, &change);
     if (change.kind == OP_CHANGE_NONE) {
-        answer_tag(region, strong, evaluation->id, STRONG_ANSWER_IMAGE, item);
+        answer_tag(region, strong, proposed->id, STRONG_ANSWER_IMAGE, item);
         return;
     }
     struct strong_payload payload = {
         .kind = change.kind == OP_CHANGE_PUT ? STRONG_PUT : STRONG_DELETE,
         .key = op.keys[0].key,
         .item = change.kind == OP_CHANGE_PUT ? change.item : BYTES_NONE};
-    put_image(strong, payload.key, evaluation, &change);
-    answer_entry(region, strong, evaluation->id, &payload);
+    answer_entry(region, strong, proposed->id, &payload);
+    put_image(strong, proposed, payload.key, payload.item); /* may free what `held` views */
 }
 
 /* What the key holds, from an image that is not applied yet or from its lane. False: its row cannot
@@ -158,8 +152,8 @@ static bool hold(const struct strong *strong, const struct strong_image *image,
 {
     *ret = (struct held){.origin = CONSENSUS_NOBODY};
     if (image) {
-        *ret = (struct held){.present = image->present,
-                             .item = buf_view(&image->item),
+        *ret = (struct held){.present = image->item.len > 0,
+                             .item = image->item,
                              .origin = image->origin,
                              .index = image->index ? image->index : UINT64_MAX};
         return true;
@@ -181,53 +175,91 @@ static bool hold(const struct strong *strong, const struct strong_image *image,
 }
 
 static void evaluate_now(struct region *region, struct strong *strong,
-                         struct strong_evaluation *evaluation, const struct strong_image *image)
+                         const struct strong_proposed *proposed, const struct strong_image *image,
+                         const struct lane *lane)
 {
     struct held held;
-    if (hold(strong, image, evaluation->lane, &held))
-        judge(region, strong, evaluation, &held);
+    if (hold(strong, image, lane, &held))
+        judge(region, strong, proposed, &held);
     else
-        answer_tag(region, strong, evaluation->id, STRONG_ANSWER_REFUSED, BYTES_NONE);
-    free_evaluation(region, evaluation);
+        answer_tag(region, strong, proposed->id, STRONG_ANSWER_REFUSED, BYTES_NONE);
 }
 
-static void evaluate_begin(struct region *region, struct strong *strong,
-                           struct strong_evaluation *evaluation)
+/* Returns NULL if the write is answered. Else returns its key's lane, pinned, which is not known
+ * yet. */
+static struct lane *try_evaluate(struct region *region, struct strong *strong,
+                                 const struct strong_proposed *proposed)
 {
-    struct bytes key;
+    struct bytes key, body;
     bool fits =
-        op_wire_key(bytes_make(evaluation->operation, evaluation->operation_len), &key) &&
-        key.len >= KEYSPACE_ROW_KEY_MIN && key.len <= KEYSPACE_ROW_KEY_MAX &&
+        op_wire_key(proposed->operation, &key) && key.len >= KEYSPACE_ROW_KEY_MIN &&
+        key.len <= KEYSPACE_ROW_KEY_MAX &&
         key_partition(key, strong->table->d.table.partition_count) == strong->partition->index;
     if (!fits) {
-        answer_tag(region, strong, evaluation->id, STRONG_ANSWER_REFUSED, BYTES_NONE);
-        free_evaluation(region, evaluation);
-        return;
+        answer_tag(region, strong, proposed->id, STRONG_ANSWER_REFUSED, BYTES_NONE);
+        return NULL;
     }
     const struct strong_image *image =
         planted(PLANT_EVALUATE_ON_LANE) ? NULL : find_image(strong, key);
     if (image) {
-        evaluate_now(region, strong, evaluation, image);
-        return;
+        evaluate_now(region, strong, proposed, image, NULL);
+        return NULL;
     }
-    evaluation->lane = lane_get(region, strong->table, key);
-    lane_pin(evaluation->lane);
-    lane_wait(region, evaluation->lane, &evaluation->wait);
+    struct lane *lane = lane_get(region, strong->table, key);
+    lane_pin(lane);
+    if (!lane_image(lane, &body))
+        return lane;
+    evaluate_now(region, strong, proposed, NULL, lane);
+    lane_unpin(region, lane);
+    return NULL;
 }
 
 static void take_lane(struct region *region, struct wait *wait, struct lane *lane, bool broken)
 {
     struct strong_evaluation *evaluation = container_of(wait, struct strong_evaluation, wait);
     struct strong *strong = wait->owner;
-    if (broken) {
-        answer_tag(region, strong, evaluation->id, STRONG_ANSWER_REFUSED, BYTES_NONE);
-        free_evaluation(region, evaluation);
+    /* One that came before may have been evaluated in the same moment. */
+    const struct strong_image *image =
+        planted(PLANT_EVALUATE_ON_LANE) ? NULL : find_image(strong, lane_key(lane));
+    if (broken)
+        answer_tag(region, strong, evaluation->proposed.id, STRONG_ANSWER_REFUSED, BYTES_NONE);
+    else
+        evaluate_now(region, strong, &evaluation->proposed, image, lane);
+    free_evaluation(region, evaluation);
+}
+
+static struct strong_evaluation *evaluation_new(struct strong *strong,
+                                                const struct strong_proposed *proposed)
+{
+    size_t len = proposed->operation.len;
+    struct strong_evaluation *evaluation = xmalloc(sizeof(*evaluation) + len);
+    *evaluation = (struct strong_evaluation){.proposed = *proposed,
+                                             .wait = {.known = take_lane, .owner = strong}};
+    list_init(&evaluation->wait.link);
+    if (len > 0)
+        memcpy(evaluation->operation, proposed->operation.at, len);
+    evaluation->proposed.operation.at = evaluation->operation;
+    list_append(&strong->evaluations, &evaluation->link);
+    return evaluation;
+}
+
+static void await_lane(struct region *region, struct strong_evaluation *evaluation,
+                       struct lane *lane)
+{
+    evaluation->lane = lane;
+    lane_wait(region, lane, &evaluation->wait);
+}
+
+static void take_write(struct region *region, struct strong *strong,
+                       const struct strong_proposed *proposed)
+{
+    if (strong->behind != STRONG_UP_TO_DATE) {
+        evaluation_new(strong, proposed);
         return;
     }
-    /* One that came before may have been evaluated in the same moment. */
-    struct bytes key = lane_key(lane);
-    evaluate_now(region, strong, evaluation,
-                 planted(PLANT_EVALUATE_ON_LANE) ? NULL : find_image(strong, key));
+    struct lane *lane = try_evaluate(region, strong, proposed);
+    if (lane)
+        await_lane(region, evaluation_new(strong, proposed), lane);
 }
 
 static void seal(struct region *region, struct strong *strong, uint64_t id, struct bytes operation)
@@ -286,18 +318,20 @@ void strong_evaluate(struct region *region, struct strong *strong,
         answer_tag(region, strong, effect->id, STRONG_ANSWER_REFUSED, BYTES_NONE);
         return;
     }
-    struct strong_evaluation *evaluation = xmalloc(sizeof(*evaluation) + operation.len);
-    *evaluation = (struct strong_evaluation){.id = effect->id,
-                                             .origin = effect->origin,
-                                             .origin_applied = effect->index,
-                                             .operation_len = operation.len};
-    evaluation->wait = (struct wait){.known = take_lane, .owner = strong};
-    list_init(&evaluation->wait.link);
-    if (operation.len > 0)
-        memcpy(evaluation->operation, operation.at, operation.len);
-    list_append(&strong->evaluations, &evaluation->link);
-    if (strong->behind == STRONG_UP_TO_DATE)
-        evaluate_begin(region, strong, evaluation);
+    take_write(region, strong,
+               &(struct strong_proposed){.id = effect->id,
+                                         .origin = effect->origin,
+                                         .origin_applied = effect->index,
+                                         .operation = operation});
+}
+
+struct bytes strong_proposal_key(struct bytes proposal)
+{
+    uint8_t kind;
+    struct bytes key;
+    bool names_key = bytes_take_u8(&proposal, &kind) && kind == STRONG_PROPOSAL_WRITE &&
+                     op_wire_key(proposal, &key);
+    return names_key ? key : BYTES_NONE;
 }
 
 /* The items have all they should again. */
@@ -306,8 +340,13 @@ void strong_evaluations_wake(struct region *region, struct strong *strong)
     list_each(link, spare, &strong->evaluations)
     {
         struct strong_evaluation *evaluation = container_of(link, struct strong_evaluation, link);
-        if (!evaluation->lane)
-            evaluate_begin(region, strong, evaluation);
+        if (evaluation->lane)
+            continue;
+        struct lane *lane = try_evaluate(region, strong, &evaluation->proposed);
+        if (lane)
+            await_lane(region, evaluation, lane);
+        else
+            free_evaluation(region, evaluation);
     }
 }
 

@@ -11,6 +11,7 @@
  * freed when none is left. */
 
 #include "conflict/base/plant.h"
+#include "conflict/base/spares.h"
 #include "region/data/fetch.h"
 #include "region/data/replicate.h"
 #include "region/data/upward.h"
@@ -47,20 +48,24 @@ struct strong_apply {
     bool held;         /* until the rows of a snapshot are not on their way any more */
     struct lane *lane; /* pinned; NULL: none is needed */
     struct wait wait;
-    struct strong_payload decoded; /* views into payload; set once it is not held, unless noop */
-    size_t payload_len;
-    uint8_t payload[];
+    struct bytes payload;          /* in the consensus's log */
+    struct strong_payload decoded; /* set once it is not held, unless noop */
 };
 
-/* A proposal that is being evaluated here, at the leader. */
-struct strong_evaluation {
-    struct list link; /* strong.evaluations */
+/* A write that the leader is asked to evaluate. */
+struct strong_proposed {
     uint64_t id, origin_applied;
     uint8_t origin;
-    struct lane *lane; /* pinned */
+    struct bytes operation;
+};
+
+/* A write whose evaluation waits for its key's row, or for the items to be up to date. */
+struct strong_evaluation {
+    struct list link; /* strong.evaluations */
+    struct strong_proposed proposed;
+    struct lane *lane; /* pinned; NULL while the items are behind */
     struct wait wait;
-    size_t operation_len;
-    uint8_t operation[];
+    uint8_t operation[]; /* what proposed.operation views */
 };
 
 /* What a key will hold once all that was evaluated here is applied. */
@@ -69,9 +74,7 @@ struct strong_image {
     uint64_t id;    /* of the evaluation */
     uint64_t index; /* of its entry; 0: not appended yet */
     uint8_t origin;
-    bool present;
-    struct buf item;
-    uint32_t key_len;
+    struct bytes item; /* behind the key; empty: the key will hold none */
     uint8_t key[];
 };
 
@@ -221,7 +224,10 @@ struct strong_region {
     uint64_t bad_frame_after_ns; /* when the next may be told of */
     uint64_t bad_frames_untold;
     struct arena arena; /* of one evaluation */
-    struct buf scratch, payload;
+    struct buf scratch, payload, operation;
+    struct spares spare_calls, spare_applies;
+    struct list spare_persists; /* with the memory of their rows */
+    uint32_t spare_persist_count;
 };
 
 /* The leader's word to an origin about a proposal that did not enter the log. */
@@ -274,11 +280,13 @@ void strong_persist(struct region *region, struct strong *strong, uint64_t seq,
 void strong_persist_durable(struct region *region, struct strong *strong, uint64_t seq);
 void strong_persist_failed(struct region *region, struct strong *strong);
 void strong_persist_retry(struct region *region, struct strong *strong);
-void strong_persists_free(struct strong *strong);
+void strong_persists_free(struct list *persists);
 
 /* strong_write.c */
 void strong_evaluate(struct region *region, struct strong *strong,
                      const struct consensus_effect *effect);
+/* Empty if the proposal names no key. The key is not checked. */
+struct bytes strong_proposal_key(struct bytes proposal);
 void strong_appended(struct strong *strong, uint64_t id, uint64_t index);
 void strong_role(struct region *region, struct strong *strong);
 void strong_reply(struct region *region, struct strong *strong,
@@ -305,9 +313,6 @@ void strong_history_end(struct region *region, struct strong_call *call, bool co
 /* strong_apply.c */
 void strong_apply(struct region *region, struct strong *strong,
                   const struct consensus_effect *effect);
-/* Fetches the lanes of the output's APPLY effects into the processor's cache, all at once. */
-void strong_applies_prefetch(struct region *region, const struct strong *strong,
-                             const struct consensus_output *out);
 void strong_applies_begin(struct region *region, struct strong *strong);
 void strong_applies_drain(struct region *region, struct strong *strong);
 void strong_apply_durable(struct region *region, struct strong *strong, uint64_t index);

@@ -43,7 +43,7 @@ static void free_group(struct strong *strong)
     check(strong->state == STRONG_CLOSED);
     list_remove(&strong->dirty);
     free_inputs(strong);
-    strong_persists_free(strong);
+    strong_persists_free(&strong->persists);
     free(strong->log_keys.at);
     strong_found_deinit(&strong->found);
     consensus_free(strong->core);
@@ -185,6 +185,7 @@ void strong_new(struct region *region)
     list_init(&region->strong->dirty);
     list_init(&region->strong->open);
     list_init(&region->strong->closing);
+    list_init(&region->strong->spare_persists);
     arena_init(&region->strong->arena);
 }
 
@@ -207,6 +208,10 @@ void strong_free(struct region *region)
     arena_deinit(&all->arena);
     buf_deinit(&all->scratch);
     buf_deinit(&all->payload);
+    buf_deinit(&all->operation);
+    spares_deinit(&all->spare_calls);
+    spares_deinit(&all->spare_applies);
+    strong_persists_free(&all->spare_persists);
     free(all->heap);
     free(all->all);
     free(all);

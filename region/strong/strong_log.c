@@ -14,6 +14,7 @@
 /* A row ends with the entry that fills it. An entry counts with its numbers. */
 enum { ROW_BYTES_FULL = 64 * 1024, ENTRY_NUMBERS_BYTES = 32 };
 enum { ROWS_BYTES_AHEAD = 128 }; /* of a PERSIST, for keys */
+enum { SPARE_PERSISTS_MAX = 32, SPARE_ROWS_BYTES_MAX = 32 * 1024 };
 
 static void put_hard(struct region *region, struct strong *strong,
                      const struct consensus_hard *hard, struct buf *rows)
@@ -133,11 +134,21 @@ static void emit(struct region *region, struct strong *strong, struct strong_per
         strong->persisted = persist->seq;
 }
 
+static struct strong_persist *persist_take(struct strong_region *all, uint64_t seq)
+{
+    struct list *spare = list_take(&all->spare_persists);
+    struct strong_persist *persist =
+        spare ? container_of(spare, struct strong_persist, link) : xcalloc(1, sizeof(*persist));
+    all->spare_persist_count -= spare != NULL;
+    *persist = (struct strong_persist){.seq = seq, .rows = persist->rows};
+    buf_reset(&persist->rows);
+    return persist;
+}
+
 void strong_persist(struct region *region, struct strong *strong, uint64_t seq,
                     const struct consensus_write *write)
 {
-    struct strong_persist *persist = xcalloc(1, sizeof(*persist));
-    persist->seq = seq;
+    struct strong_persist *persist = persist_take(region->strong, seq);
     struct buf *rows = &persist->rows;
     size_t bytes = ROWS_BYTES_AHEAD;
     for (uint32_t i = 0; i < write->entry_count; i++)
@@ -164,15 +175,26 @@ static void free_persist(struct strong_persist *persist)
     free(persist);
 }
 
+static void persist_recycle(struct strong_region *all, struct strong_persist *persist)
+{
+    if (all->spare_persist_count == SPARE_PERSISTS_MAX ||
+        persist->rows.cap > SPARE_ROWS_BYTES_MAX) {
+        free_persist(persist);
+        return;
+    }
+    list_remove(&persist->link);
+    list_append(all->spare_persists.next, &persist->link); /* in front: it is in the cache */
+    all->spare_persist_count++;
+}
+
 void strong_persist_durable(struct region *region, struct strong *strong, uint64_t seq)
 {
-    (void)region;
     while (!list_empty(&strong->persists)) {
         struct strong_persist *first =
             container_of(strong->persists.next, struct strong_persist, link);
         if (first->seq > seq)
             break;
-        free_persist(first);
+        persist_recycle(region->strong, first);
     }
     strong->persisted = seq;
 }
@@ -199,9 +221,9 @@ void strong_persist_retry(struct region *region, struct strong *strong)
     }
 }
 
-void strong_persists_free(struct strong *strong)
+void strong_persists_free(struct list *persists)
 {
-    list_each(link, spare, &strong->persists)
+    list_each(link, spare, persists)
     {
         free_persist(container_of(link, struct strong_persist, link));
     }

@@ -37,7 +37,7 @@ struct strong_call *strong_call_new(struct region *region, struct strong *strong
                                     enum strong_call_kind kind, struct request *request,
                                     uint32_t index)
 {
-    struct strong_call *call = xmalloc(sizeof(*call));
+    struct strong_call *call = spares_take(&region->strong->spare_calls, sizeof(*call));
     *call = (struct strong_call){
         .token = ++region->strong->token_last, .kind = kind, .request = request, .index = index};
     HASH_ADD(hh, region->strong->calls, token, sizeof(call->token), call);
@@ -57,7 +57,7 @@ void strong_call_free(struct region *region, struct strong_call *call)
 {
     HASH_DELETE(hh, region->strong->calls, call);
     list_remove(&call->link);
-    free(call);
+    spares_give(&region->strong->spare_calls, call, sizeof(*call));
 }
 
 static void end_write(struct region *region, struct strong_call *call)
@@ -71,8 +71,8 @@ static void propose(struct region *region, struct strong *strong, struct strong_
 {
     /* The consensus may answer at once, which frees the call. */
     struct consensus_input in = {.token = call->token};
-    struct buf operation cleanup(buf_deinit);
-    buf_init(&operation);
+    struct buf *operation = &region->strong->operation; /* is copied before any effect */
+    buf_reset(operation);
     switch (call->kind) {
     case STRONG_CALL_READ:
         in.kind = CONSENSUS_READ;
@@ -80,15 +80,15 @@ static void propose(struct region *region, struct strong *strong, struct strong_
         strong_input(region, strong, &in);
         return;
     case STRONG_CALL_SEAL:
-        buf_append_u8(&operation, STRONG_PROPOSAL_SEAL);
-        buf_append_be16(&operation, region->config.region);
+        buf_append_u8(operation, STRONG_PROPOSAL_SEAL);
+        buf_append_be16(operation, region->config.region);
         break;
     case STRONG_CALL_HISTORY:
-        buf_append_u8(&operation, STRONG_PROPOSAL_HISTORY);
+        buf_append_u8(operation, STRONG_PROPOSAL_HISTORY);
         break;
     case STRONG_CALL_WRITE:
-        buf_append_u8(&operation, STRONG_PROPOSAL_WRITE);
-        if (!op_wire_encode(call->request->op, call->index, &operation)) {
+        buf_append_u8(operation, STRONG_PROPOSAL_WRITE);
+        if (!op_wire_encode(call->request->op, call->index, operation)) {
             request_fail(call->request, API_VALIDATION,
                          "The item and the values of the expressions are larger together than what "
                          "one write of a strongly consistent table may carry between Regions.");
@@ -98,7 +98,7 @@ static void propose(struct region *region, struct strong *strong, struct strong_
         break;
     }
     in.kind = CONSENSUS_PROPOSE;
-    in.bytes = buf_view(&operation);
+    in.bytes = buf_view(operation);
     strong_input(region, strong, &in);
 }
 

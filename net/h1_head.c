@@ -164,7 +164,7 @@ static int settle_headers(struct h1 *h1, struct exchange *exchange)
         if (header->name.len == 4 && memcmp(header->name.at, "host", 4) == 0) {
             host = header->value;
             host_count++;
-        } else if (header->name.len == 6 && memcmp(header->name.at, "expect", 6) == 0) {
+        } else if (bytes_is(header->name, "expect") && header->value.len > 0) {
             if (!http_equal_nocase(header->value, "100-continue"))
                 return 417;
             exchange->wants_continue = !exchange->is_http10;

@@ -134,6 +134,7 @@ static void test_refusals(void **state)
     EXPECT("BREW / HTTP/1.1\r\nHost: a\r\n\r\n", "refused 400\n");
     EXPECT("GET relative HTTP/1.1\r\nHost: a\r\n\r\n", "refused 400\n");
     EXPECT("GET / HTTP/1.1\r\nHost: a\r\nExpect: miracles\r\n\r\n", "refused 417\n");
+    EXPECT("GET / HTTP/1.1\r\nHost: a\r\nExpect: \r\n\r\n", "GET / a []\n");
     EXPECT("\x16\x03\x01\x02\x01", "refused 400\n");
     EXPECT("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 17000000\r\n\r\n", "refused 413\n");
 }

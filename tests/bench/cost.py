@@ -25,6 +25,7 @@ SECONDS = 3
 SLICE_SECONDS = 0.05
 WARM_UP_SECONDS = 1  # until the item cache is filled and LevelDB compacts
 SETTLE_SECONDS = 2  # until new tables cause no more work
+LATENCY_TURNS = 3  # for each second of a cost: the p99 of one second varies by a quarter
 LOW_RATE = 1000  # requests a second
 STRONG_GOALS = (("os", 64, 3.5), ("fsync", 256, 4))  # durability, connections, and plain writes for a strong one
 OTHER = ", other build"
@@ -248,7 +249,7 @@ class Costs:
                 cases[names[0] + whose] = [Stream(port, "get", 4, LOW_RATE), Stream(port, "put")]
                 cases[names[1] + whose] = [Stream(synced_port, "put")]
                 cases[names[2] + whose] = strong_writes(cluster, [leader(cluster)], CONNECTIONS, LOW_RATE)
-            return latencies(cases, self.seconds)
+            return latencies(cases, LATENCY_TURNS * self.seconds)
 
         figures = self.measure("ms", run)
         return show([verdict for name in names for verdict in beside_other(figures, name, 1.1)])

@@ -7,15 +7,13 @@
 #include <math.h>
 #include <stdio.h>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "chaos/live/text.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/text.h"
 #include "chaos/run/measure.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/hash.h"
 
 /* ---- Plans ---- */
 

@@ -3,11 +3,9 @@
 
 #include "chaos/check/numbering.h"
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/hash.h"
 
 struct numbering_slot {
     uint32_t hash; /* 0: the slot is free */

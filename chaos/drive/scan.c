@@ -4,12 +4,10 @@
 
 #include <stdlib.h>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "chaos/drive/drive_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/hash.h"
 
 static void lane_ask(struct lane *lane);
 

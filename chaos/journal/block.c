@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/journal/block.h"
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "conflict/base/check.h"
+#include "conflict/base/hash.h"
 #include "conflict/region_id.h"
 
 enum { STORED_RESET = JOURNAL_OUTCOME_COUNT };          /* in the place of an outcome */

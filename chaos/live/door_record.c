@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/live/door_record.h"
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "chaos/journal/body.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/hash.h"
 #include "conflict/base/plant.h"
 #include "conflict/region_id.h"
 #include "region/api/client_proof.h"

@@ -13,9 +13,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "chaos/live/identity.h"
 #include "chaos/live/paths.h"
 #include "chaos/live/runs.h"
@@ -23,6 +20,7 @@
 #include "chaos/run/claim.h"
 #include "chaos/run/output.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/hash.h"
 
 #define SEAL ".seal"
 #define SEAL_FORM "{s:I, s:I, s:i, s:I}"

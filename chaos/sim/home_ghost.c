@@ -4,11 +4,9 @@
 
 #include <stdio.h>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/hash.h"
 #include "region/data/home_tally.h"
 #include "region/data/stray.h"
 #include "region/item/key.h"

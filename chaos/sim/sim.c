@@ -3,11 +3,9 @@
 
 #include "chaos/sim/sim.h"
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/hash.h"
 
 void sim_init(struct sim *sim, uint64_t seed)
 {

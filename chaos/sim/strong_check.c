@@ -4,13 +4,11 @@
 
 #include <inttypes.h>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "chaos/sim/derived.h"
 #include "chaos/sim/strong_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/hash.h"
 #include "conflict/record.h"
 #include "region/item/key.h"
 #include "region/store/keyspace.h"

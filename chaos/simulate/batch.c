@@ -9,15 +9,13 @@
 #include <string.h>
 #include <sys/resource.h>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "chaos/live/command.h"
 #include "chaos/live/text.h"
 #include "chaos/run/outcome.h"
 #include "chaos/sim/diagram.h"
 #include "chaos/simulate/minimise.h"
 #include "conflict/base/check.h"
+#include "conflict/base/hash.h"
 
 enum {
     FAILURES_MAX = 3,    /* then the rest is not run */

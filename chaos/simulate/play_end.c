@@ -3,14 +3,12 @@
  * clients are shown it, the ledgers, and all rows of the stores, once more after the tombstones
  * have gone. */
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "chaos/drive/request.h"
 #include "chaos/run/measure.h"
 #include "chaos/simulate/play_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/hash.h"
 #include "region/store/keyspace.h"
 #include "region/store/ledger_store.h"
 

@@ -7,12 +7,10 @@
 
 #include "chaos/tables/load_internal.h"
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "chaos/tables/item_reader.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/hash.h"
 #include "region/item/item_json.h"
 #include "region/op/op.h"
 

@@ -22,11 +22,9 @@
 
 #include "region/api/json.h"
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/hash.h"
 #include "conflict/base/span.h"
 #include "region/api/json_names.h"
 

@@ -2,10 +2,8 @@
 
 #include "region/api/statement_json.h"
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "conflict/base/alloc.h"
+#include "conflict/base/hash.h"
 #include "conflict/base/hex.h"
 #include "region/api/json.h"
 #include "region/api/value_json.h"

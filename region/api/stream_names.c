@@ -5,11 +5,9 @@
 
 #include <inttypes.h>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "conflict/base/alloc.h"
 #include "conflict/base/calendar.h"
+#include "conflict/base/hash.h"
 #include "conflict/region_id.h"
 #include "region/api/api.h"
 #include "region/api/shapes.h"

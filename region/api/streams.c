@@ -3,11 +3,9 @@
 
 #include <inttypes.h>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/hash.h"
 #include "conflict/region_id.h"
 #include "region/api/api_internal.h"
 #include "region/api/stream_names.h"

@@ -18,8 +18,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
+#include "conflict/base/hash.h"
 
 #define HASH_FUNCTION(at, len, to) ((to) = (unsigned)XXH3_64bits((at), (len)))
 #include <uthash.h>

@@ -4,8 +4,7 @@
 
 #include "region/expr/expr_internal.h"
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
+#include "conflict/base/hash.h"
 
 enum { INDEX_MIN = 16 };
 

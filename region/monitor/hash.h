@@ -4,8 +4,7 @@
 
 /* uthash, with the hash function that the Region's other tables use. */
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
+#include "conflict/base/hash.h"
 
 #ifndef HASH_FUNCTION
 #define HASH_FUNCTION(at, len, to) ((to) = (unsigned)XXH3_64bits((at), (len)))

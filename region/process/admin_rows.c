@@ -6,10 +6,8 @@
 
 #include <inttypes.h>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "conflict/base/alloc.h"
+#include "conflict/base/hash.h"
 #include "conflict/base/hex.h"
 #include "conflict/region_id.h"
 #include "conflict/version_text.h"

@@ -10,11 +10,9 @@
 #include <libgen.h>
 #include <unistd.h>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "conflict/base/alloc.h"
 #include "conflict/base/crc32c.h"
+#include "conflict/base/hash.h"
 #include "conflict/base/list.h"
 #include "region/store/keyspace.h"
 

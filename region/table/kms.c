@@ -2,10 +2,9 @@
 #include "region/table/kms.h"
 
 #include <stdio.h>
-#define XXH_INLINE_ALL
-#include <xxhash.h>
 
 #include "conflict/base/check.h"
+#include "conflict/base/hash.h"
 #include "conflict/region_id.h"
 
 enum { ACCOUNT_LEN = 12, KEY_ID_LEN = 36, ALIAS_LEN_MAX = 256 };

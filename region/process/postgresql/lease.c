@@ -9,11 +9,9 @@
 #include <stdio.h>
 #include <sys/random.h>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/hash.h"
 #include "region/process/postgresql/choice.h"
 #include "region/process/store_tell.h"
 #include "region/process/thread.h"

@@ -112,6 +112,7 @@ leveldb/ region/process/store_leveldb
 libpq region/process/postgresql/libpq
 protobuf-c/ replicator/replicator_wire|region/table/description|witness/consensus_wire
 (zstd|csv)\.h region/format/
+xxhash\.h conflict/base/hash
 jansson region/(api|cloud|process)|chaos/(main|access|camp|journal|live|scen|tables|drive|inject|report|run|simulate)
 yaml\.h chaos/scenario/
 cyaml/ region/process/|chaos/live/|chaos/main
@@ -366,12 +367,11 @@ run_rule() {
 }
 
 if [[ -n $self_test ]]; then
-    scratch=$(mktemp -d)
-    trap 'rm -rf "$scratch"' EXIT
-    for rule in "${rules[@]}"; do
-        copy=$scratch/$rule
-        mkdir "$copy"
-        tar -C "$tree" --exclude=./build --exclude=node_modules --exclude=./.git -cf - . | tar -C "$copy" -xf -
+    copy=$(mktemp -d)
+    trap 'rm -rf "$copy"' EXIT
+    tar -C "$tree" --exclude=./build --exclude=node_modules --exclude=./.git -cf - . | tar -C "$copy" -xf -
+    for rule in "${rules[@]}"; do # what was planted for earlier rules stays, and counts before and after
+        rm -rf "$copy/planted"
         before=$(cd "$copy" && "rule_$rule" 2>/dev/null | wc -l)
         after=$(cd "$copy" && { plant "$rule"; "rule_$rule" 2>/dev/null | wc -l; })
         if [[ $rule =~ ^(symbols|globals)$ ]]; then before=0; fi

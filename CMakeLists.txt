@@ -106,7 +106,7 @@ function(tm_library name)
   if(TIDEMARK_FOR_SIMULATOR AND NOT name MATCHES "^(base|conflict|replicator|witness|region_core|check|sim|simulate)$")
     target_compile_options(${name} PRIVATE -O0)
   endif()
-  # These libraries compute little. With sanitizers they build more than twice as fast without optimization.
+  # These libraries compute little. With sanitizers they build faster without optimization.
   if(TIDEMARK_SANITIZE AND NOT TIDEMARK_FUZZ AND name MATCHES "^(access|inject|live|postgresql|run|scenario|shares|simulate|tables)$")
     target_compile_options(${name} PRIVATE -O0)
   endif()

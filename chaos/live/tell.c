@@ -53,6 +53,8 @@ void tell_begin(void)
 
 void tell_lines(struct bytes text)
 {
+    if (text.len == 0)
+        return;
     const char *at = (const char *)text.at, *end = at + text.len;
     while (at < end) {
         const char *line = memchr(at, '\n', (size_t)(end - at));

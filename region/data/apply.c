@@ -392,8 +392,9 @@ static void begin_sweep(struct region *region, struct apply *apply)
     for (uint32_t i = 0; i < apply->count; i++)
         rule.keep[i] = row_key(apply, i); /* the apply outlives the purge, or tells it to stop */
     qsort(rule.keep, apply->count, sizeof(*rule.keep), compare_keys);
-    struct bytes begin = bytes_make(apply->bytes.at, apply->end_at);
-    struct bytes end = bytes_make(apply->bytes.at + apply->end_at, apply->seq - apply->end_at);
+    struct bytes begin, end = bytes_make(apply->bytes.at, apply->seq);
+    bool whole = bytes_take(&end, apply->end_at, &begin);
+    check(whole);
     apply->purge = purge_begin(region, apply->partition, begin, end, &rule, apply);
 }
 

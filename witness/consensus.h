@@ -23,6 +23,7 @@
 #include <stdint.h>
 
 #include "conflict/base/bytes.h"
+#include "conflict/base/spares.h"
 #include "conflict/base/trace.h"
 
 struct consensus;
@@ -73,6 +74,7 @@ struct consensus_config {
     uint32_t trim_entries;    /* a trim waits for this many, unless the log is nearly full; 64 */
     bool quiesce;             /* an idle group falls silent until somebody needs it */
     bool eager; /* all members start together: this one stands at once. For one data member only */
+    struct spares *spares; /* for requests and proposals; groups may share it. May be NULL */
     struct trace trace;
 };
 

@@ -113,8 +113,9 @@ struct proposal {
     uint64_t id;
     uint8_t origin;
     uint64_t incarnation, seq;
-    uint64_t applied; /* at the origin */
-    struct buf operation;
+    uint64_t applied;   /* at the origin */
+    uint8_t *operation; /* until it is evaluated */
+    size_t operation_len;
     enum proposal_state state;
     enum propose_outcome outcome;
     uint64_t index, index_term;

@@ -10,6 +10,12 @@
 
 #include "witness/consensus_internal.h"
 
+static void operation_free(struct consensus *c, struct proposal *proposal)
+{
+    if (proposal->operation)
+        spares_give(c->config.spares, steal(&proposal->operation), proposal->operation_len);
+}
+
 static void proposal_free(struct consensus *c, struct proposal *proposal)
 {
     struct origin *origin = &c->origins[proposal->origin];
@@ -17,9 +23,9 @@ static void proposal_free(struct consensus *c, struct proposal *proposal)
     HASH_DELETE(by_seq, origin->proposals, proposal);
     list_remove(&proposal->link);
     c->evaluating -= proposal->state == PROPOSAL_EVALUATING;
-    buf_deinit(&proposal->operation);
+    operation_free(c, proposal);
     buf_deinit(&proposal->answer);
-    free(proposal);
+    spares_give(c->config.spares, proposal, sizeof(*proposal));
 }
 
 void consensus_proposals_drop(struct consensus *c)
@@ -86,13 +92,16 @@ static void answer(struct consensus *c, const struct proposal *proposal)
 static struct proposal *proposal_add(struct consensus *c, const struct consensus_message *m)
 {
     struct origin *origin = &c->origins[m->source];
-    struct proposal *proposal = xmalloc(sizeof(*proposal));
+    struct proposal *proposal = spares_take(c->config.spares, sizeof(*proposal));
     *proposal = (struct proposal){.id = ++c->next_id,
                                   .origin = m->source,
                                   .incarnation = m->incarnation,
                                   .seq = m->seq,
-                                  .applied = m->applied};
-    buf_append_bytes(&proposal->operation, m->bytes);
+                                  .applied = m->applied,
+                                  .operation_len = m->bytes.len};
+    if (m->bytes.len > 0)
+        proposal->operation =
+            memcpy(spares_take(c->config.spares, m->bytes.len), m->bytes.at, m->bytes.len);
     HASH_ADD(by_id, c->proposals, id, sizeof(proposal->id), proposal);
     HASH_ADD(by_seq, origin->proposals, seq, sizeof(proposal->seq), proposal);
     list_append(&c->queue, &proposal->link);
@@ -183,7 +192,7 @@ void consensus_proposals_pump(struct consensus *c)
         evaluate->id = proposal->id;
         evaluate->origin = proposal->origin;
         evaluate->index = proposal->applied;
-        evaluate->bytes = buf_view(&proposal->operation);
+        evaluate->bytes = bytes_make(proposal->operation, proposal->operation_len);
     }
 }
 
@@ -226,7 +235,7 @@ void consensus_on_evaluated(struct consensus *c, const struct consensus_input *i
         proposal->outcome = PROPOSE_CONFLICT;
         break;
     }
-    buf_deinit(&proposal->operation);
+    operation_free(c, proposal);
     /* The origin sees its entry in an Append. If it does not, it asks again and is answered. */
     if (proposal->outcome != PROPOSE_APPENDED)
         answer(c, proposal);

@@ -12,7 +12,7 @@
 struct request *consensus_request_new(struct consensus *c, enum request_kind kind, uint64_t token,
                                       struct bytes operation)
 {
-    struct request *request = xmalloc(sizeof(*request) + operation.len);
+    struct request *request = spares_take(c->config.spares, sizeof(*request) + operation.len);
     *request = (struct request){.kind = kind, .token = token, .operation_len = operation.len};
     if (operation.len > 0)
         memcpy(request->operation, operation.at, operation.len);
@@ -32,7 +32,7 @@ void consensus_request_free(struct consensus *c, struct request *request)
     if (request->kind == REQUEST_WRITE)
         HASH_DELETE(hh, c->by_seq, request);
     buf_deinit(&request->answer);
-    free(request);
+    spares_give(c->config.spares, request, sizeof(*request) + request->operation_len);
     c->request_count--;
 }
 

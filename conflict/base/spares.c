@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A stack whose links lie in the kept memory. The links are not poisoned, so that the leak checker
- * follows them. */
+/* Each class is a stack whose links lie in the kept memory. The links are not poisoned, so that the
+ * leak checker follows them. */
 
 #include "conflict/base/spares.h"
 
@@ -12,45 +12,61 @@
 #endif
 
 #include "conflict/base/alloc.h"
-#include "conflict/base/check.h"
 
 struct spare {
     struct spare *next;
 };
 
-static struct spare *pop(struct spares *spares)
+/* NULL: objects of this size are not kept. */
+static struct spare_class *class_of(struct spares *spares, size_t size)
 {
-    struct spare *spare = spares->first;
-    spares->first = spare->next;
-    spares->count--;
+    if (!spares || size == 0 || size > SPARES_CLASSES * SPARES_CLASS_BYTES)
+        return NULL;
+    return &spares->classes[(size - 1) / SPARES_CLASS_BYTES];
+}
+
+static size_t rounded(size_t size)
+{
+    return (size + SPARES_CLASS_BYTES - 1) / SPARES_CLASS_BYTES * SPARES_CLASS_BYTES;
+}
+
+static struct spare *pop(struct spare_class *kept)
+{
+    struct spare *spare = kept->first;
+    kept->first = spare->next;
+    kept->count--;
     return spare;
 }
 
 void *spares_take(struct spares *spares, size_t size)
 {
-    check(size >= sizeof(struct spare));
-    if (!spares->first)
+    struct spare_class *kept = class_of(spares, size);
+    if (!kept)
         return xmalloc(size);
-    struct spare *spare = pop(spares);
-    ASAN_UNPOISON_MEMORY_REGION(spare, size);
-    return spare;
+    void *at = kept->first ? pop(kept) : xmalloc(rounded(size));
+    ASAN_POISON_MEMORY_REGION(at, rounded(size));
+    ASAN_UNPOISON_MEMORY_REGION(at, size);
+    return at;
 }
 
 void spares_give(struct spares *spares, void *at, size_t size)
 {
-    if (spares->count == SPARES_KEPT_MAX) {
+    struct spare_class *kept = class_of(spares, size);
+    if (!kept || kept->count == SPARES_KEPT_MAX) {
         free(at);
         return;
     }
     struct spare *spare = at;
-    spare->next = spares->first;
-    spares->first = spare;
-    spares->count++;
-    ASAN_POISON_MEMORY_REGION(spare + 1, size - sizeof(*spare));
+    ASAN_POISON_MEMORY_REGION(spare, rounded(size));
+    ASAN_UNPOISON_MEMORY_REGION(spare, sizeof(*spare));
+    spare->next = kept->first;
+    kept->first = spare;
+    kept->count++;
 }
 
 void spares_deinit(struct spares *spares)
 {
-    while (spares->first)
-        free(pop(spares));
+    for (size_t i = 0; i < SPARES_CLASSES; i++)
+        while (spares->classes[i].first)
+            free(pop(&spares->classes[i]));
 }

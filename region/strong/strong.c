@@ -136,7 +136,7 @@ static void drain_inputs(struct region *region, struct strong *strong)
          strong->state == STRONG_RUNNING && (link = list_take(&strong->inputs));) {
         struct strong_input *input = container_of(link, struct strong_input, link);
         step(region, strong, &input->in, true);
-        free(input);
+        spares_give(&region->strong->spares, input, input->size);
     }
 }
 
@@ -163,8 +163,9 @@ void strong_input_later(struct region *region, struct strong *strong,
     if (strong->state != STRONG_RUNNING)
         return;
     strong_mark(region, strong);
-    struct strong_input *input = xmalloc(sizeof(*input) + in->bytes.len);
-    *input = (struct strong_input){.in = *in, .len = in->bytes.len};
+    size_t size = sizeof(struct strong_input) + in->bytes.len;
+    struct strong_input *input = spares_take(&region->strong->spares, size);
+    *input = (struct strong_input){.in = *in, .size = size};
     check(in->kind != CONSENSUS_START);
     if (in->bytes.len > 0)
         memcpy(input->bytes, in->bytes.at, in->bytes.len);

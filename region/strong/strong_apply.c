@@ -64,7 +64,7 @@ static void begin(struct region *region, struct strong *strong, struct strong_ap
 static void add(struct region *region, struct strong *strong, const struct consensus_entry *entry,
                 uint64_t token, struct list *to)
 {
-    struct strong_apply *apply = spares_take(&region->strong->spare_applies, sizeof(*apply));
+    struct strong_apply *apply = spares_take(&region->strong->spares, sizeof(*apply));
     *apply = (struct strong_apply){.index = entry->index,
                                    .term = entry->term,
                                    .token = token,
@@ -123,7 +123,7 @@ static void put_row(struct region *region, struct strong *strong, struct batch *
         meter_count_replicated(region, &write);
         meter_take_replicated(region, &write);
     }
-    strong_image_applied(strong, payload->key, apply->index);
+    strong_image_applied(region, strong, payload->key, apply->index);
     if (payload->kind == STRONG_DELETE) {
         if (body.len > 0)
             batch_item(region, batch, apply->lane, BYTES_NONE);
@@ -163,7 +163,7 @@ static void free_apply(struct region *region, struct strong_apply *apply)
     list_remove(&apply->wait.link);
     if (apply->lane)
         lane_unpin(region, apply->lane);
-    spares_give(&region->strong->spare_applies, apply, sizeof(*apply));
+    spares_give(&region->strong->spares, apply, sizeof(*apply));
 }
 
 static struct strong_apply *ready(const struct strong *strong)

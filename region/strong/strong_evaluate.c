@@ -15,17 +15,24 @@ static struct strong_image *find_image(const struct strong *strong, struct bytes
     return image;
 }
 
-static void free_image(struct strong *strong, struct strong_image *image)
+static void give_image(struct region *region, struct strong_image *image)
+{
+    spares_give(&region->strong->spares, image,
+                sizeof(*image) + image->hh.keylen + image->item.len);
+}
+
+static void free_image(struct region *region, struct strong *strong, struct strong_image *image)
 {
     HASH_DELETE(hh, strong->images, image);
-    free(image);
+    give_image(region, image);
 }
 
 /* item: empty for a delete. */
-static void put_image(struct strong *strong, const struct strong_proposed *by, struct bytes key,
-                      struct bytes item)
+static void put_image(struct region *region, struct strong *strong,
+                      const struct strong_proposed *by, struct bytes key, struct bytes item)
 {
-    struct strong_image *image = xmalloc(sizeof(*image) + key.len + item.len);
+    struct strong_image *image =
+        spares_take(&region->strong->spares, sizeof(*image) + key.len + item.len);
     *image = (struct strong_image){
         .id = by->id, .origin = by->origin, .item = bytes_make(image->key + key.len, item.len)};
     memcpy(image->key, key.at, key.len);
@@ -33,7 +40,8 @@ static void put_image(struct strong *strong, const struct strong_proposed *by, s
         memcpy(image->key + key.len, item.at, item.len);
     struct strong_image *replaced;
     HASH_REPLACE(hh, strong->images, key[0], (unsigned)key.len, image, replaced);
-    free(replaced);
+    if (replaced)
+        give_image(region, replaced);
 }
 
 void strong_appended(struct strong *strong, uint64_t id, uint64_t index)
@@ -45,11 +53,12 @@ void strong_appended(struct strong *strong, uint64_t id, uint64_t index)
         image->index = index;
 }
 
-void strong_image_applied(struct strong *strong, struct bytes key, uint64_t index)
+void strong_image_applied(struct region *region, struct strong *strong, struct bytes key,
+                          uint64_t index)
 {
     struct strong_image *image = strong->images ? find_image(strong, key) : NULL;
     if (image && image->index == index)
-        free_image(strong, image);
+        free_image(region, strong, image);
 }
 
 /* Later, as the reign may end with it, and every evaluation then goes. */
@@ -142,7 +151,7 @@ static void judge(struct region *region, struct strong *strong,
         .key = op.keys[0].key,
         .item = change.kind == OP_CHANGE_PUT ? change.item : BYTES_NONE};
     answer_entry(region, strong, proposed->id, &payload);
-    put_image(strong, proposed, payload.key, payload.item); /* may free what `held` views */
+    put_image(region, strong, proposed, payload.key, payload.item); /* may free what `held` views */
 }
 
 /* What the key holds, from an image that is not applied yet or from its lane. False: its row cannot
@@ -359,7 +368,7 @@ void strong_evaluations_drop(struct region *region, struct strong *strong)
     struct strong_image *image, *next;
     HASH_ITER(hh, strong->images, image, next)
     {
-        free_image(strong, image);
+        free_image(region, strong, image);
     }
     strong->sealing = 0;
 }

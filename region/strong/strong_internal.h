@@ -81,7 +81,7 @@ struct strong_image {
 struct strong_input {
     struct list link; /* strong.inputs */
     struct consensus_input in;
-    size_t len;
+    size_t size; /* of all of it */
     uint8_t bytes[];
 };
 
@@ -225,7 +225,7 @@ struct strong_region {
     uint64_t bad_frames_untold;
     struct arena arena; /* of one evaluation */
     struct buf scratch, payload, operation;
-    struct spares spare_calls, spare_applies;
+    struct spares spares;       /* for all that a request needs on its way, in the consensus too */
     struct list spare_persists; /* with the memory of their rows */
     uint32_t spare_persist_count;
 };
@@ -293,7 +293,8 @@ void strong_reply(struct region *region, struct strong *strong,
                   const struct consensus_effect *effect);
 /* The entry of this call is about to replace `stored` (NULL: no row) with this version. */
 void strong_execute(struct strong_call *call, const struct record *stored, struct version version);
-void strong_image_applied(struct strong *strong, struct bytes key, uint64_t index);
+void strong_image_applied(struct region *region, struct strong *strong, struct bytes key,
+                          uint64_t index);
 void strong_evaluations_drop(struct region *region, struct strong *strong);
 void strong_evaluations_wake(struct region *region, struct strong *strong);
 void strong_seal_retry(struct region *region, struct strong *strong);

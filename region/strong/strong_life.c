@@ -209,8 +209,7 @@ void strong_free(struct region *region)
     buf_deinit(&all->scratch);
     buf_deinit(&all->payload);
     buf_deinit(&all->operation);
-    spares_deinit(&all->spare_calls);
-    spares_deinit(&all->spare_applies);
+    spares_deinit(&all->spares);
     strong_persists_free(&all->spare_persists);
     free(all->heap);
     free(all->all);

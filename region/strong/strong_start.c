@@ -83,6 +83,7 @@ static void configure(struct region *region, const struct strong *strong,
         .pending_max = 1024,
         .evaluate_max =
             config->evaluate_max ? config->evaluate_max : evaluate_max(config->log_bytes_max),
+        .spares = &region->strong->spares,
         .trim_entries = config->trim_entries ? config->trim_entries : 64,
         .quiesce = true,
         .eager = strong->eager && strong->self == (setup->witness == 0 ? 1 : 0),

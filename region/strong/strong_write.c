@@ -37,7 +37,7 @@ struct strong_call *strong_call_new(struct region *region, struct strong *strong
                                     enum strong_call_kind kind, struct request *request,
                                     uint32_t index)
 {
-    struct strong_call *call = spares_take(&region->strong->spare_calls, sizeof(*call));
+    struct strong_call *call = spares_take(&region->strong->spares, sizeof(*call));
     *call = (struct strong_call){
         .token = ++region->strong->token_last, .kind = kind, .request = request, .index = index};
     HASH_ADD(hh, region->strong->calls, token, sizeof(call->token), call);
@@ -57,7 +57,7 @@ void strong_call_free(struct region *region, struct strong_call *call)
 {
     HASH_DELETE(hh, region->strong->calls, call);
     list_remove(&call->link);
-    spares_give(&region->strong->spare_calls, call, sizeof(*call));
+    spares_give(&region->strong->spares, call, sizeof(*call));
 }
 
 static void end_write(struct region *region, struct strong_call *call)

@@ -27,7 +27,7 @@ set(room_postgresql postgresql)
 set(room_inject inject)
 
 # A test's own code runs for a moment. With sanitizers it builds three times as fast without optimization.
-if(TIDEMARK_SANITIZE AND NOT TIDEMARK_FUZZ)
+if(TIDEMARK_SANITIZE)
   add_compile_options(-O0)
 endif()
 
@@ -45,9 +45,6 @@ function(add_test_library room)
 endfunction()
 
 file(GLOB unit_tests CONFIGURE_DEPENDS unit/*.c)
-if(TIDEMARK_FUZZ)
-  set(unit_tests) # built and run by the other presets
-endif()
 foreach(source ${unit_tests})
   get_filename_component(stem ${source} NAME_WE)
   string(REGEX MATCH "^([a-z]+)_[a-z0-9_]+_test$" matched ${stem})
@@ -80,8 +77,9 @@ foreach(stem inject_cluster_test inject_disks_test inject_door_test inject_leade
   endif()
 endforeach()
 
-# tests/fuzz/fuzz_<room>_<decoder>.c defines LLVMFuzzerTestOneInput. With TIDEMARK_FUZZ it becomes a fuzzer;
-# always, it is linked with fuzz/replay_main.c and run over its corpus as an ordinary test.
+# tests/fuzz/fuzz_<room>_<decoder>.c defines LLVMFuzzerTestOneInput. With TIDEMARK_FUZZ it becomes a fuzzer,
+# and its test runs the corpus and then new inputs: 10,000 in all, or for a second. Otherwise it is linked with
+# fuzz/replay_main.c, and its test runs the corpus only.
 # The target `fuzz` runs every fuzzer for TIDEMARK_FUZZ_SECONDS, starting from its corpus; what it finds new
 # stays in the build directory, to be looked at and, if worth it, copied into the corpus.
 set(TIDEMARK_FUZZ_SECONDS 60 CACHE STRING "How long the target fuzz runs each fuzzer")
@@ -98,30 +96,27 @@ foreach(source ${fuzz_targets})
   set(room ${room_${CMAKE_MATCH_1}})
   if(TIDEMARK_FUZZ)
     add_executable(${stem} ${source})
-    target_compile_options(${stem} PRIVATE -fsanitize=fuzzer)
     target_link_options(${stem} PRIVATE -fsanitize=fuzzer)
     target_link_libraries(${stem} ${room})
     set(found ${CMAKE_CURRENT_BINARY_DIR}/found/${stem})
     file(MAKE_DIRECTORY ${found})
+    set(arguments -timeout=5 -rss_limit_mb=1024 -artifact_prefix=${CMAKE_CURRENT_BINARY_DIR}/
+                  ${found} ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${stem})
+    add_test(NAME ${stem} COMMAND ${stem} -runs=10000 -max_total_time=1 -print_funcs=0 ${arguments})
     add_custom_target(run_${stem}
-      COMMAND ${stem} -max_total_time=${TIDEMARK_FUZZ_SECONDS} -timeout=5 -rss_limit_mb=1024
-              -print_final_stats=1 -artifact_prefix=${CMAKE_CURRENT_BINARY_DIR}/
-              ${found} ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${stem}
+      COMMAND ${stem} -max_total_time=${TIDEMARK_FUZZ_SECONDS} -print_final_stats=1 ${arguments}
       DEPENDS ${stem} USES_TERMINAL)
     add_dependencies(fuzz run_${stem})
   else()
     add_executable(${stem} ${source} fuzz/replay_main.c)
     target_link_libraries(${stem} ${room})
     add_test(NAME ${stem} COMMAND ${stem} ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${stem})
-    set_tests_properties(${stem} PROPERTIES LABELS fuzz TIMEOUT 300)
   endif()
+  set_tests_properties(${stem} PROPERTIES LABELS fuzz TIMEOUT 300)
 endforeach()
 
-# Fuzzers bring a main of their own and a coverage that the simulator has no use for.
-if(NOT TIDEMARK_FUZZ)
-  add_subdirectory(sim)
-  include(extra.cmake)
-endif()
+add_subdirectory(sim)
+include(extra.cmake)
 
 # The model of strong mode, all of it: under ten minutes. Wants spin; `model/run.sh --quick` is the short one.
 add_custom_target(model COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/model/run.sh USES_TERMINAL)

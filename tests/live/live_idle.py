@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""What a cluster costs that does nothing: ready within two seconds, under 40 MB and a few wake-ups a
+"""What a cluster costs that does nothing: ready within two seconds, under 40 MB and 60 wake-ups a
 second for each Region. Only for a build without sanitizers, which keep memory of their own."""
 
 import re
@@ -35,8 +35,9 @@ class Idle(ClusterTest):
         before = {region: switches(pid) for region, pid in pids.items()}
         time.sleep(2)  # the span that is measured
         for region, pid in pids.items():
-            # Heartbeats of two peers, five a second each way, are the most of it.
-            self.assertLess((switches(pid) - before[region]) / 2, 40, region)
+            # Heartbeats of two peers, five a second each way, and their answers are the most of it. They make 20 to
+            # 45, as some of them coincide. A timer that polls every 20 ms would pass the limit.
+            self.assertLess((switches(pid) - before[region]) / 2, 60, region)
 
 
 if __name__ == "__main__":

@@ -26,6 +26,7 @@ SLICE_SECONDS = 0.05
 WARM_UP_SECONDS = 1  # until the item cache is filled and LevelDB compacts
 SETTLE_SECONDS = 2  # until new tables cause no more work
 LATENCY_TURNS = 3  # for each second of a cost: the p99 of one second varies by a quarter
+IDLE_CLUSTERS = 10  # of each build: two clusters of one program differ by up to 70 %
 LOW_RATE = 1000  # requests a second
 STRONG_GOALS = (("os", 64, 3.5), ("fsync", 256, 4))  # durability, connections, and plain writes for a strong one
 OTHER = ", other build"
@@ -157,12 +158,12 @@ def request_costs(cases: dict[str, Case], seconds: int) -> Run:
     return {name: (spent(case.pids) - before[name]) / requests[name] for name, case in cases.items()}
 
 
-def idle_costs(clusters: dict[str, Cluster], seconds: int) -> Run:
-    """Microseconds of all Regions of each cluster in a second."""
-    pids = {name: region_pids(cluster) for name, cluster in clusters.items()}
+def idle_costs(clusters: dict[str, list[Cluster]], seconds: int) -> Run:
+    """Microseconds of all Regions of a cluster in a second: the mean of each list."""
+    pids = {name: [pid for cluster in alike for pid in region_pids(cluster)] for name, alike in clusters.items()}
     before = {name: spent(pids[name]) for name in clusters}
     time.sleep(seconds)
-    return {name: (spent(pids[name]) - before[name]) / seconds for name in clusters}
+    return {name: (spent(pids[name]) - before[name]) / seconds / len(alike) for name, alike in clusters.items()}
 
 
 def p99(streams: list[Stream]) -> float:
@@ -255,18 +256,18 @@ class Costs:
         return show([verdict for name in names for verdict in beside_other(figures, name, 1.1)])
 
     def idle(self) -> list[Verdict]:
-        """The idle cluster has a strong table and an eventual one."""
+        """An idle cluster has a strong table and an eventual one."""
         cost_name, memory_name = "idle cluster, us a second", "largest idle Region, MiB"
 
         def run(servers: contextlib.ExitStack) -> Run:
-            clusters = {whose: servers.enter_context(strong_cluster("os", build))
-                        for whose, build in self.builds.items()}
-            for cluster in clusters.values():
-                cluster.make_global("eventual")
+            clusters: dict[str, list[Cluster]] = {whose: [] for whose in self.builds}
+            for whose, build in list(self.builds.items()) * IDLE_CLUSTERS:
+                clusters[whose].append(servers.enter_context(strong_cluster("os", build)))
+                clusters[whose][-1].make_global("eventual")
             time.sleep(SETTLE_SECONDS)
-            costs = idle_costs({cost_name + whose: cluster for whose, cluster in clusters.items()}, self.seconds)
-            return costs | {memory_name + whose: max(map(cluster.resident_kib, REGIONS)) / 1024
-                            for whose, cluster in clusters.items()}
+            costs = idle_costs({cost_name + whose: alike for whose, alike in clusters.items()}, self.seconds)
+            return costs | {memory_name + whose: max(map(alike[0].resident_kib, REGIONS)) / 1024
+                            for whose, alike in clusters.items()}
 
         return show(beside_other(self.measure("idle", run), cost_name, 1)) + self.single_writers()
 

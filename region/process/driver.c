@@ -11,10 +11,12 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/process/storage.h"
+#include "region/process/thread.h"
 
 /* Either limit ends a round. Bytes are limited too, because large reads make large answers. */
 enum { STEPS_PER_ROUND_MAX = 1024, READ_BYTES_PER_ROUND_MAX = 4 << 20 };
 enum { ROUNDS_HELD_MAX = 16 };
+enum { CROWDED_GROUP_BATCHES = 12, CROWDED_NS = 1000 * 1000 * 1000 };
 
 struct queued_input {
     struct region_input in;
@@ -35,6 +37,9 @@ struct driver {
     struct region *core;
     struct storage *storage;
     struct store_asker asker;
+
+    uint64_t stored_id;        /* the batch that the last group ended with */
+    uint64_t crowded_until_ns; /* the loop has short time slices until then; 0: it has none */
 
     bool ready;
     uint32_t rounds_held;      /* for which flush() has held batches back */
@@ -303,8 +308,29 @@ static void flush(struct driver *driver, bool busy)
     storage_flush(driver->storage);
 }
 
+/* While many writes share a group, the storage thread and LevelDB's compaction compute much, and
+ * requests would wait behind them. Short slices cost thread switches, so they last only a second
+ * beyond such a group. With fsync the storage thread mostly waits. */
+static void shorten_slices(struct driver *driver, uint64_t group_batches)
+{
+    if (driver->config.sync || group_batches < CROWDED_GROUP_BATCHES)
+        return;
+    if (driver->crowded_until_ns == 0)
+        thread_ask_slices(true);
+    driver->crowded_until_ns = driver->config.loop->mono_ns + CROWDED_NS;
+}
+
+static void restore_slices(struct driver *driver)
+{
+    if (driver->crowded_until_ns == 0 || driver->config.loop->mono_ns < driver->crowded_until_ns)
+        return;
+    thread_ask_slices(false);
+    driver->crowded_until_ns = 0;
+}
+
 void driver_round(struct driver *driver)
 {
+    restore_slices(driver);
     uint32_t steps = 0;
     size_t read_bytes = 0;
     if (region_deadline(driver->core) <= driver->config.loop->mono_ns) {
@@ -351,6 +377,8 @@ static void on_stored(void *context, enum store_outcome outcome, uint64_t id, ui
     struct driver *driver = context;
     bool written = outcome == STORE_OK;
     metrics_group(driver->config.metrics, bytes, ns, written);
+    shorten_slices(driver, id - driver->stored_id);
+    driver->stored_id = id;
     struct region_input in = {
         .kind = written ? REGION_PERSISTED : REGION_PERSIST_FAILED, .id = id, .outcome = outcome};
     driver_push(driver, &in, 0);

@@ -15,7 +15,6 @@
 #include "region/process/lost_list.h"
 #include "region/process/node.h"
 #include "region/process/store_engine.h"
-#include "region/process/thread.h"
 
 /* Its readers are in libc. */
 __attribute__((visibility("default"))) const char *argp_program_version;
@@ -137,8 +136,6 @@ int process_run(int argc, char **argv, bool witness)
     signal(SIGXFSZ, SIG_IGN); /* a file that may not grow is a full disk, not the end */
     loop_on_signal(&process.loop, on_signal, &process);
     loop_on_round(&process.loop, on_round, &process);
-    if (!process.config.sync)
-        thread_ask_short_slices();
     loop_run(&process.loop);
 
     log_line(&process.log, TRACE_INFO, "stopped");

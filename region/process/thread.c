@@ -35,13 +35,26 @@ pthread_t thread_start(void *(*run)(void *context), void *context)
     return thread;
 }
 
-void thread_ask_short_slices(void)
+static bool scheduling_get(struct scheduling_attributes *ret)
+{
+    return syscall(SYS_sched_getattr, 0, ret, sizeof(*ret), 0) == 0 && ret->policy == SCHED_OTHER &&
+           ret->runtime_ns > 0;
+}
+
+/* 0: the default. */
+static void scheduling_set_slice(struct scheduling_attributes *attributes, uint64_t ns)
+{
+    attributes->flags = SCHEDULING_NOT_INHERITED;
+    attributes->runtime_ns = ns;
+    (void)syscall(SYS_sched_setattr, 0, attributes, 0);
+}
+
+void thread_ask_slices(bool halved)
 {
     struct scheduling_attributes attributes = {0};
-    if (syscall(SYS_sched_getattr, 0, &attributes, sizeof(attributes), 0) != 0 ||
-        attributes.policy != SCHED_OTHER || attributes.runtime_ns == 0)
+    if (!scheduling_get(&attributes))
         return;
-    attributes.flags = SCHEDULING_NOT_INHERITED;
-    attributes.runtime_ns /= 2;
-    (void)syscall(SYS_sched_setattr, 0, &attributes, 0);
+    scheduling_set_slice(&attributes, 0);
+    if (halved && scheduling_get(&attributes))
+        scheduling_set_slice(&attributes, attributes.runtime_ns / 2);
 }

@@ -1,12 +1,15 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """What a cluster costs that does nothing: ready within two seconds, under 40 MB and 60 wake-ups a
-second for each Region. Only for a build without sanitizers, which keep memory of their own."""
+second for each Region, with time slices of the usual length. Only for a build without sanitizers, which
+keep memory of their own."""
 
+import contextlib
+import os
 import re
 import time
 
-from cluster import SANITIZED, ClusterTest, main
+from cluster import SANITIZED, USA, Cluster, ClusterTest, item, main, wait_until
 
 
 class Idle(ClusterTest):
@@ -36,8 +39,30 @@ class Idle(ClusterTest):
         time.sleep(2)  # the span that is measured
         for region, pid in pids.items():
             # Heartbeats of two peers, five a second each way, and their answers are the most of it. They make 20 to
-            # 45, as some of them coincide. A timer that polls every 20 ms would pass the limit.
+            # 45, as some of them coincide. A timer that polls every 20 ms would exceed the limit.
             self.assertLess((switches(pid) - before[region]) / 2, 60, region)
+
+    def test_time_slices_are_short_only_while_writes_crowd(self):
+        def slice_ns():
+            with contextlib.suppress(FileNotFoundError), open(f"/proc/{pid}/sched") as file:
+                return next((int(line.split(":")[1]) for line in file if line.startswith("se.slice")), None)
+
+        def shortened():
+            client.call("BatchWriteItem", RequestItems={self.table: puts})
+            return slice_ns() == usual // 2
+        if tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) < (6, 12):
+            self.skipTest("a thread can ask for its time slice since Linux 6.12")
+        puts = [{"PutRequest": {"Item": item(pk=str(n))}} for n in range(25)]
+        with Cluster([USA], "os") as cluster:
+            pid, client = cluster.pid(USA), cluster.client(USA)
+            usual = slice_ns()
+            if usual is None:
+                self.skipTest("this kernel does not show time slices")
+            client.create(self.table)
+            client.put(self.table, pk="alone")
+            self.assertEqual(slice_ns(), usual)
+            wait_until("the slice is short", shortened)
+            wait_until("the slice is as before", lambda: client.get(self.table, pk="0") and slice_ns() == usual)
 
 
 if __name__ == "__main__":

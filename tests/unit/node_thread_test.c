@@ -16,7 +16,7 @@
 enum { NICE = 19 };
 
 struct seen_slices {
-    uint64_t before_ns, after_ns, child_ns; /* 0: the kernel does not tell */
+    uint64_t before_ns, after_ns, child_ns, restored_ns; /* 0: the kernel does not tell */
     int nice;
 };
 
@@ -34,10 +34,13 @@ static void *ask(void *context)
     struct seen_slices *seen = context;
     (void)setpriority(PRIO_PROCESS, (id_t)gettid(), NICE);
     read_slice(&seen->before_ns);
-    thread_ask_short_slices();
+    thread_ask_slices(true);
+    thread_ask_slices(true);
     read_slice(&seen->after_ns);
     seen->nice = getpriority(PRIO_PROCESS, (id_t)gettid());
     pthread_join(thread_start(read_slice, &seen->child_ns), NULL);
+    thread_ask_slices(false);
+    read_slice(&seen->restored_ns);
     return NULL;
 }
 
@@ -48,6 +51,7 @@ static void only_the_slice_of_that_thread_changes(void **state)
     pthread_join(thread_start(ask, &seen), NULL);
     assert_int_equal(seen.nice, NICE);
     assert_int_equal(seen.child_ns, seen.before_ns);
+    assert_int_equal(seen.restored_ns, seen.before_ns);
     if (seen.before_ns == 0)
         skip(); /* before Linux 6.12 */
     assert_int_equal(seen.after_ns, seen.before_ns / 2);

@@ -39,6 +39,7 @@ struct driver {
     struct store_asker asker;
 
     uint64_t stored_id;        /* the batch that the last group ended with */
+    bool read_requested;       /* since that group */
     uint64_t crowded_until_ns; /* the loop has short time slices until then; 0: it has none */
 
     bool ready;
@@ -271,8 +272,10 @@ static void step_input(struct driver *driver)
     case REGION_PERSIST_FAILED:
         storage_resume(driver->storage);
         break;
-    case REGION_START:
     case REGION_REQUEST:
+        driver->read_requested |= !op_writes(queued.in.op->kind);
+        break;
+    case REGION_START:
     case REGION_READ_DONE:
     case REGION_PERSISTED:
     case REGION_CALL:
@@ -309,11 +312,11 @@ static void flush(struct driver *driver, bool busy)
 }
 
 /* While many writes share a group, the storage thread and LevelDB's compaction compute much, and
- * requests would wait behind them. Short slices cost thread switches, so they last only a second
- * beyond such a group. With fsync the storage thread mostly waits. */
+ * reads would wait behind them. Short slices cost thread switches, so they last only a second
+ * beyond a read beside such a group. With fsync the storage thread mostly waits. */
 static void shorten_slices(struct driver *driver, uint64_t group_batches)
 {
-    if (driver->config.sync || group_batches < CROWDED_GROUP_BATCHES)
+    if (driver->config.sync || !driver->read_requested || group_batches < CROWDED_GROUP_BATCHES)
         return;
     if (driver->crowded_until_ns == 0)
         thread_ask_slices(true);
@@ -379,6 +382,7 @@ static void on_stored(void *context, enum store_outcome outcome, uint64_t id, ui
     metrics_group(driver->config.metrics, bytes, ns, written);
     shorten_slices(driver, id - driver->stored_id);
     driver->stored_id = id;
+    driver->read_requested = false;
     struct region_input in = {
         .kind = written ? REGION_PERSISTED : REGION_PERSIST_FAILED, .id = id, .outcome = outcome};
     driver_push(driver, &in, 0);

@@ -42,12 +42,14 @@ class Idle(ClusterTest):
             # 45, as some of them coincide. A timer that polls every 20 ms would exceed the limit.
             self.assertLess((switches(pid) - before[region]) / 2, 60, region)
 
-    def test_time_slices_are_short_only_while_writes_crowd(self):
+    def test_time_slices_are_short_only_while_reads_meet_many_writes(self):
         def slice_ns():
             with contextlib.suppress(FileNotFoundError), open(f"/proc/{pid}/sched") as file:
                 return next((int(line.split(":")[1]) for line in file if line.startswith("se.slice")), None)
 
-        def shortened():
+        def shortened(with_read=True):
+            if with_read:
+                client.get(self.table, pk="0")
             client.call("BatchWriteItem", RequestItems={self.table: puts})
             return slice_ns() == usual // 2
         if tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) < (6, 12):
@@ -61,6 +63,7 @@ class Idle(ClusterTest):
             client.create(self.table)
             client.put(self.table, pk="alone")
             self.assertEqual(slice_ns(), usual)
+            self.assertFalse(any(shortened(with_read=False) for _ in range(10)))
             wait_until("the slice is short", shortened)
             wait_until("the slice is as before", lambda: client.get(self.table, pk="0") and slice_ns() == usual)
 

@@ -49,6 +49,35 @@ static void budget_free(void *data, void *at)
     (void)at;
 }
 
+static bool decode_entries(const PB(Append) * from, struct budget *budget,
+                           struct consensus_message *to)
+{
+    if (from->n_payloads > UINT32_MAX || from->n_numbers != from->n_payloads * ENTRY_NUMBERS)
+        return false;
+    to->entry_count = (uint32_t)from->n_payloads;
+    to->entries = budget_alloc(budget, from->n_payloads * sizeof(to->entries[0]));
+    if (!to->entries)
+        return false;
+    uint64_t term = from->prev_term;
+    for (uint32_t i = 0; i < to->entry_count; i++) {
+        const uint64_t *numbers = &from->numbers[(size_t)i * ENTRY_NUMBERS];
+        if (numbers[ENTRY_TERM] < term || numbers[ENTRY_TERM] > to->term ||
+            numbers[ENTRY_TERM] == 0 || numbers[ENTRY_KIND] > CONSENSUS_WRITE ||
+            numbers[ENTRY_ORIGIN] >= CONSENSUS_MEMBERS)
+            return false;
+        term = numbers[ENTRY_TERM];
+        to->entries[i] =
+            (struct consensus_entry){.index = from->prev_index + 1 + i,
+                                     .term = term,
+                                     .kind = (enum consensus_entry_kind)numbers[ENTRY_KIND],
+                                     .origin = (uint8_t)numbers[ENTRY_ORIGIN],
+                                     .incarnation = numbers[ENTRY_INCARNATION],
+                                     .seq = numbers[ENTRY_SEQ],
+                                     .payload = view(from->payloads[i])};
+    }
+    return true;
+}
+
 static bool decode_append(const PB(Append) * from, struct budget *budget,
                           struct consensus_message *to)
 {
@@ -66,31 +95,12 @@ static bool decode_append(const PB(Append) * from, struct budget *budget,
     to->quiesce = from->quiesce;
     to->marks_only = from->marks_only;
     to->round_trip_us = from->round_trip_us;
-    if (from->prev_index > index_max || from->n_entries > UINT32_MAX ||
-        from->last_index < from->prev_index + from->n_entries || from->last_index > index_max ||
-        from->commit > from->last_index || from->leader_durable > from->last_index ||
-        from->all_durable > from->commit || from->rejoin_index > from->last_index)
+    if (from->prev_index > index_max || from->last_index < from->prev_index + from->n_payloads ||
+        from->last_index > index_max || from->commit > from->last_index ||
+        from->leader_durable > from->last_index || from->all_durable > from->commit ||
+        from->rejoin_index > from->last_index)
         return false;
-    to->entry_count = (uint32_t)from->n_entries;
-    to->entries = budget_alloc(budget, from->n_entries * sizeof(to->entries[0]));
-    if (!to->entries)
-        return false;
-    uint64_t term = from->prev_term;
-    for (uint32_t i = 0; i < to->entry_count; i++) {
-        const PB(Entry) *entry = from->entries[i];
-        if (entry->term < term || entry->term > to->term || entry->term == 0 ||
-            entry->kind > CONSENSUS_WRITE || entry->origin >= CONSENSUS_MEMBERS)
-            return false;
-        term = entry->term;
-        to->entries[i] = (struct consensus_entry){.index = from->prev_index + 1 + i,
-                                                  .term = term,
-                                                  .kind = (enum consensus_entry_kind)entry->kind,
-                                                  .origin = (uint8_t)entry->origin,
-                                                  .incarnation = entry->incarnation,
-                                                  .seq = entry->seq,
-                                                  .payload = view(entry->payload)};
-    }
-    return true;
+    return decode_entries(from, budget, to);
 }
 
 static bool decode_append_response(const PB(AppendResponse) * from, struct consensus_message *to)

@@ -28,7 +28,7 @@ static size_t frame_len_max(const struct consensus_message *from)
     size_t len = fields_len_max(&PB_DESCRIPTOR(frame)) + CONSENSUS_GROUP_ID_LEN +
                  fields_len_max(&PB_DESCRIPTOR(append)) + from->bytes.len;
     for (uint32_t i = 0; i < from->entry_count; i++)
-        len += FIELD_LEN_MAX + fields_len_max(&PB_DESCRIPTOR(entry)) + from->entries[i].payload.len;
+        len += FIELD_LEN_MAX + ENTRY_NUMBERS * VARINT_LEN_MAX + from->entries[i].payload.len;
     for (uint32_t i = 0; i < from->following_count; i++)
         len += FIELD_LEN_MAX + from->following[i].len;
     return len;
@@ -51,23 +51,22 @@ static struct bytes encode_append(const struct consensus_message *from, PB(Frame
                                   struct arena *arena)
 {
     PB(Append) to = PB_INIT(APPEND);
-    PB(Entry) *entries = arena_array(arena, PB(Entry), from->entry_count);
-    PB(Entry) **list = arena_array(arena, PB(Entry) *, from->entry_count);
+    to.n_payloads = from->entry_count;
+    to.payloads = arena_array(arena, ProtobufCBinaryData, to.n_payloads);
+    to.n_numbers = to.n_payloads * ENTRY_NUMBERS;
+    to.numbers = arena_array(arena, uint64_t, to.n_numbers);
     for (uint32_t i = 0; i < from->entry_count; i++) {
         const struct consensus_entry *entry = &from->entries[i];
-        entries[i] = (PB(Entry))PB_INIT(ENTRY);
-        entries[i].term = entry->term;
-        entries[i].kind = entry->kind;
-        entries[i].origin = entry->origin;
-        entries[i].incarnation = entry->incarnation;
-        entries[i].seq = entry->seq;
-        entries[i].payload = binary(entry->payload);
-        list[i] = &entries[i];
+        uint64_t *numbers = &to.numbers[(size_t)i * ENTRY_NUMBERS];
+        numbers[ENTRY_TERM] = entry->term;
+        numbers[ENTRY_KIND] = entry->kind;
+        numbers[ENTRY_ORIGIN] = entry->origin;
+        numbers[ENTRY_INCARNATION] = entry->incarnation;
+        numbers[ENTRY_SEQ] = entry->seq;
+        to.payloads[i] = binary(entry->payload);
     }
     to.prev_index = from->prev_index;
     to.prev_term = from->prev_term;
-    to.entries = list;
-    to.n_entries = from->entry_count;
     to.commit = from->commit;
     to.leader_durable = from->leader_durable;
     to.all_durable = from->all_durable;

@@ -2,7 +2,8 @@
 #ifndef WITNESS_CONSENSUS_WIRE_PROTO_H
 #define WITNESS_CONSENSUS_WIRE_PROTO_H
 
-/* What the encoder and the decoder of frames share: short forms of protoc-c's names. */
+/* What the encoder and the decoder of frames share: short forms of protoc-c's names, and
+ * the layout of frames. */
 
 #include "witness/consensus.pb-c.h"
 
@@ -12,5 +13,7 @@
 #define PB_IS(name) TIDEMARK__CONSENSUS__V1__FRAME__BODY_##name
 
 enum { CRC_LEN = 4 }; /* in front of each frame */
+/* The numbers of one entry in an Append. */
+enum { ENTRY_TERM, ENTRY_KIND, ENTRY_ORIGIN, ENTRY_INCARNATION, ENTRY_SEQ, ENTRY_NUMBERS };
 
 #endif

@@ -11,6 +11,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/crc32c.h"
 #include "conflict/base/rng.h"
 #include "witness/consensus_wire.h"
 
@@ -172,10 +173,45 @@ static void test_refused(void **state)
     REFUSED(MESSAGE_SNAPSHOT, m.index_term = 6);
 }
 
+/* Whether the sample of an Append decodes with more fields at its end. */
+static bool decodes_with(struct bytes more)
+{
+    enum { CRC_LEN = 4, TAG_APPEND = 14 << 3 | 2 };
+    struct arena arena cleanup(arena_deinit) = {0};
+    struct buf body cleanup(buf_deinit) = {0}, frame cleanup(buf_deinit) = {0};
+    struct consensus_message m = sample(MESSAGE_APPEND), back;
+    struct bytes plain = consensus_encode(&m, &arena);
+    const uint8_t *append = memchr(plain.at + CRC_LEN, TAG_APPEND, plain.len - CRC_LEN);
+    struct bytes rest = bytes_make(append + 1, (size_t)(plain.at + plain.len - append - 1)), fields;
+    assert_true(bytes_take_prefixed(&rest, &fields));
+    assert_int_equal(rest.len, 0);
+    buf_append_bytes(&body,
+                     bytes_make(plain.at + CRC_LEN, (size_t)(append + 1 - plain.at - CRC_LEN)));
+    buf_append_varint(&body, fields.len + more.len);
+    buf_append_bytes(&body, fields);
+    buf_append_bytes(&body, more);
+    buf_append_be32(&frame, crc32c(0, buf_view(&body)));
+    buf_append_bytes(&frame, buf_view(&body));
+    return consensus_decode(buf_view(&frame), MEMORY_MAX, &arena, &back);
+}
+
+#define ONE_PAYLOAD "\x1a\x01p"
+#define FIVE_NUMBERS "\x7a\x05\x04\x01\x02\x4d\x09"
+
+static void test_lists_of_entries_must_agree(void **state)
+{
+    (void)state;
+    assert_true(decodes_with(bytes_literal(ONE_PAYLOAD FIVE_NUMBERS)));
+    assert_false(decodes_with(bytes_literal(ONE_PAYLOAD)));
+    assert_false(decodes_with(bytes_literal(FIVE_NUMBERS)));
+    assert_false(decodes_with(bytes_literal(ONE_PAYLOAD "\x7a\x04\x04\x01\x02\x4d")));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_round_trip), cmocka_unit_test(test_longest_frames),
-        cmocka_unit_test(test_any_bit), cmocka_unit_test(test_refused)};
+        cmocka_unit_test(test_any_bit), cmocka_unit_test(test_refused),
+        cmocka_unit_test(test_lists_of_entries_must_agree)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

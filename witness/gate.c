@@ -34,7 +34,11 @@ void consensus_gate_flush(struct consensus *c)
 {
     if (c->hard_seq > c->persisted_seq && !planted(PLANT_VOTE_NOT_PERSISTED))
         return;
-    for (struct bytes rest = bytes_copy(&c->arena, buf_view(&c->gated)); rest.len > 0;) {
+    /* The effects view a buffer that is kept, as nothing is sent before the next step. */
+    struct bytes rest = buf_view(&c->gated);
+    if (c->gated.cap > GATE_BYTES_KEPT_MAX)
+        rest = bytes_copy(&c->arena, rest);
+    while (rest.len > 0) {
         struct consensus_effect *out = consensus_emit(c, CONSENSUS_SEND);
         bool whole = bytes_take_u8(&rest, &out->peer) && bytes_take_prefixed(&rest, &out->bytes);
         check(whole);

@@ -15,23 +15,18 @@ static bool is_cut_off(const struct table_state *table)
     return table->denied && table->d.strong.dissolver == 0;
 }
 
-static void put(struct region *region, uint32_t peer, struct bytes envelope)
-{
-    struct buf *outbox = &region->strong->outbox[peer];
-    buf_append_be32(outbox, (uint32_t)envelope.len);
-    buf_append_bytes(outbox, envelope);
-    region->strong->outbox_filled = true;
-}
-
-/* False: there is no stream to that member. */
-static bool put_member(struct region *region, const struct strong *strong, uint8_t member,
-                       struct bytes envelope)
+/* Returns where the caller must append an envelope of that length. NULL: there is no stream to that
+ * member. */
+static struct buf *begin_envelope(struct region *region, const struct strong *strong,
+                                  uint8_t member, size_t len)
 {
     uint32_t peer = peer_index(region, strong_region_of(strong, member));
     if (peer == VV_MAX || !region->strong->stream_up[peer])
-        return false;
-    put(region, peer, envelope);
-    return true;
+        return NULL;
+    struct buf *outbox = &region->strong->outbox[peer];
+    buf_append_be32(outbox, (uint32_t)len);
+    region->strong->outbox_filled = true;
+    return outbox;
 }
 
 void strong_send(struct region *region, struct strong *strong, uint8_t peer, struct bytes frame)
@@ -39,15 +34,15 @@ void strong_send(struct region *region, struct strong *strong, uint8_t peer, str
     if (is_cut_off(strong->table))
         return;
     struct relay_route route = relay_route(&strong->relay, peer, region->mono_ns);
-    struct buf *envelope = &region->strong->scratch;
-    buf_reset(envelope);
-    relay_wrap(&strong->relay, peer, &route, frame, envelope);
-    bool sent = false;
-    for (uint8_t i = 0; i < route.count; i++)
-        sent |= put_member(region, strong, route.via[i], buf_view(envelope));
-    if (!sent && route.count == 1)
-        put_member(region, strong, (uint8_t)(STRONG_MEMBERS - strong->self - peer),
-                   buf_view(envelope));
+    for (uint8_t i = 0; i < route.count; i++) {
+        size_t len = RELAY_HEADER_LEN + frame.len;
+        struct buf *outbox = begin_envelope(region, strong, route.via[i], len);
+        if (!outbox && route.count == 1)
+            outbox = begin_envelope(region, strong, (uint8_t)(STRONG_MEMBERS - strong->self - peer),
+                                    len);
+        if (outbox)
+            relay_wrap(&strong->relay, peer, &route, frame, outbox);
+    }
 }
 
 void strong_net_flush(struct region *region)
@@ -112,9 +107,12 @@ static void receive(struct region *region, uint16_t peer, struct bytes envelope)
             region, strong,
             &(struct consensus_input){.kind = CONSENSUS_FRAME, .peer = source, .bytes = frame});
         return;
-    case RELAY_FORWARD:
-        put_member(region, strong, source, buf_view(forward));
+    case RELAY_FORWARD: {
+        struct buf *outbox = begin_envelope(region, strong, source, forward->len);
+        if (outbox)
+            buf_append_bytes(outbox, buf_view(forward));
         return;
+    }
     case RELAY_DROP:
         return;
     }

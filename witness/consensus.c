@@ -399,8 +399,9 @@ struct consensus *consensus_new(const struct consensus_config *config)
     c->leader = c->transfer_to = c->placement_favourite = CONSENSUS_NOBODY;
     c->hard.voted_for = CONSENSUS_NOBODY;
     c->shown.leader = CONSENSUS_NOBODY;
-    struct list *lists[] = {&c->queue, &c->requests,  &c->writes,      &c->unsent, &c->sent,
-                            &c->limbo, &c->reads_new, &c->reads_asked, &c->waiting};
+    struct list *lists[] = {&c->queue,       &c->evaluations, &c->requests, &c->writes,
+                            &c->unsent,      &c->sent,        &c->limbo,    &c->reads_new,
+                            &c->reads_asked, &c->waiting};
     for (size_t i = 0; i < array_len(lists); i++)
         list_init(lists[i]);
     return c;

@@ -17,6 +17,9 @@
 #include "witness/log.h"
 #include "witness/quorum.h"
 
+/* The keys of all tables here are 64-bit counters. Their low bits spread evenly, and neighbours
+ * share a cache line of buckets. */
+#define HASH_FUNCTION(at, len, to) ((to) = (unsigned)*(const uint64_t *)(at))
 #include <uthash.h>
 
 enum {
@@ -109,7 +112,7 @@ enum proposal_state { PROPOSAL_QUEUED, PROPOSAL_EVALUATING, PROPOSAL_SETTLED };
 /* A proposal at the leader. It is remembered until its origin says that it is settled, so that one
  * sent twice is appended once. */
 struct proposal {
-    struct list link; /* consensus.queue while QUEUED */
+    struct list link; /* consensus.queue while QUEUED, consensus.evaluations while EVALUATING */
     uint64_t id;
     uint8_t origin;
     uint64_t incarnation, seq;
@@ -120,7 +123,6 @@ struct proposal {
     enum propose_outcome outcome;
     uint64_t index, index_term;
     struct buf answer;
-    UT_hash_handle by_id;
     UT_hash_handle by_seq; /* of the origin's table */
 };
 
@@ -184,9 +186,8 @@ struct consensus {
     uint64_t round_times[ROUNDS_TIMED]; /* when each of the last did */
     uint64_t beat_at, stall_at;
     struct origin origins[CONSENSUS_MEMBERS];
-    struct proposal *proposals;
-    struct list queue;
-    uint32_t evaluating;
+    struct list queue, evaluations;
+    uint32_t evaluating; /* the length of evaluations */
     uint64_t next_id;
     uint8_t transfer_to;
     bool transfer_told;

@@ -19,23 +19,12 @@ static void operation_free(struct consensus *c, struct proposal *proposal)
 static void proposal_free(struct consensus *c, struct proposal *proposal)
 {
     struct origin *origin = &c->origins[proposal->origin];
-    HASH_DELETE(by_id, c->proposals, proposal);
     HASH_DELETE(by_seq, origin->proposals, proposal);
     list_remove(&proposal->link);
     c->evaluating -= proposal->state == PROPOSAL_EVALUATING;
     operation_free(c, proposal);
     buf_deinit(&proposal->answer);
     spares_give(c->config.spares, proposal, sizeof(*proposal));
-}
-
-void consensus_proposals_drop(struct consensus *c)
-{
-    struct proposal *proposal, *next;
-    HASH_ITER(by_id, c->proposals, proposal, next)
-    proposal_free(c, proposal);
-    for (int i = 0; i < CONSENSUS_MEMBERS; i++)
-        c->origins[i] = (struct origin){0};
-    check(c->evaluating == 0);
 }
 
 /* A member with a new disk counts its proposals anew. */
@@ -46,6 +35,15 @@ static void origin_begin(struct consensus *c, struct origin *origin, uint64_t in
     proposal_free(c, proposal);
     origin->incarnation = incarnation;
     origin->low = 0;
+}
+
+void consensus_proposals_drop(struct consensus *c)
+{
+    for (int i = 0; i < CONSENSUS_MEMBERS; i++) {
+        origin_begin(c, &c->origins[i], 0);
+        c->origins[i] = (struct origin){0};
+    }
+    check(c->evaluating == 0);
 }
 
 /* Everything below low is settled at its origin. */
@@ -102,7 +100,6 @@ static struct proposal *proposal_add(struct consensus *c, const struct consensus
     if (m->bytes.len > 0)
         proposal->operation =
             memcpy(spares_take(c->config.spares, m->bytes.len), m->bytes.at, m->bytes.len);
-    HASH_ADD(by_id, c->proposals, id, sizeof(proposal->id), proposal);
     HASH_ADD(by_seq, origin->proposals, seq, sizeof(proposal->seq), proposal);
     list_append(&c->queue, &proposal->link);
     origin->proposed++;
@@ -187,6 +184,7 @@ void consensus_proposals_pump(struct consensus *c)
            !list_empty(&c->queue) && c->evaluating < c->config.evaluate_max && !no_room(c)) {
         struct proposal *proposal = container_of(list_take(&c->queue), struct proposal, link);
         proposal->state = PROPOSAL_EVALUATING;
+        list_append(&c->evaluations, &proposal->link);
         c->evaluating++;
         struct consensus_effect *evaluate = consensus_emit(c, CONSENSUS_EVALUATE);
         evaluate->id = proposal->id;
@@ -212,12 +210,24 @@ static void append_write(struct consensus *c, struct proposal *proposal, struct 
     appended->index = entry.index;
 }
 
+/* The owner mostly answers in order, so it is mostly the first of at most evaluate_max. */
+static struct proposal *evaluation_find(struct consensus *c, uint64_t id)
+{
+    list_each(link, spare, &c->evaluations)
+    {
+        struct proposal *proposal = container_of(link, struct proposal, link);
+        if (proposal->id == id)
+            return proposal;
+    }
+    return NULL;
+}
+
 void consensus_on_evaluated(struct consensus *c, const struct consensus_input *in)
 {
-    struct proposal *proposal;
-    HASH_FIND(by_id, c->proposals, &in->id, sizeof(in->id), proposal);
-    if (!proposal || proposal->state != PROPOSAL_EVALUATING)
+    struct proposal *proposal = evaluation_find(c, in->id);
+    if (!proposal)
         return;
+    list_remove(&proposal->link);
     proposal->state = PROPOSAL_SETTLED;
     c->evaluating--;
     switch (in->verdict) {

@@ -9,6 +9,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "conflict/base/prefetch.h"
 #include "witness/consensus_internal.h"
 
 static const struct lifecycle_state role_states[] = {
@@ -168,6 +169,7 @@ static void flush_apply(struct consensus *c)
     while (!is_witness(c) && !c->staging_index && c->emitted < upto &&
            c->emitted - c->applied < APPLY_MAX) {
         const struct consensus_entry *entry = consensus_log_get(&c->log, ++c->emitted);
+        prefetch_range(entry->payload.at, entry->payload.len); /* for the owner */
         uint64_t token = consensus_request_committed(c, entry);
         struct consensus_effect *apply = consensus_emit(c, CONSENSUS_APPLY);
         apply->index = entry->index;

@@ -7,6 +7,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/prefetch.h"
 
 enum { CHUNK_BYTES = 8 * 1024, SHARING_ENTRIES_MIN = 4 };
 
@@ -116,6 +117,9 @@ void consensus_log_append(struct consensus_log *log, const struct consensus_entr
     place_payload(log, entry->payload, &added);
     make_room(log);
     log->at[log->head + log->count++] = added;
+    /* Entries come in runs, and the next one is likely of the same size. */
+    prefetch_range(log->at + log->head + log->count, 2 * sizeof(*log->at));
+    prefetch_range(added.entry.payload.at + entry->payload.len, entry->payload.len);
 }
 
 void consensus_log_truncate(struct consensus_log *log, uint64_t from)

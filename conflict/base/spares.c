@@ -12,6 +12,7 @@
 #endif
 
 #include "conflict/base/alloc.h"
+#include "conflict/base/prefetch.h"
 
 struct spare {
     struct spare *next;
@@ -44,6 +45,8 @@ void *spares_take(struct spares *spares, size_t size)
     if (!kept)
         return xmalloc(size);
     void *at = kept->first ? pop(kept) : xmalloc(rounded(size));
+    if (kept->first)
+        prefetch_range(kept->first, size); /* objects are taken in runs */
     ASAN_POISON_MEMORY_REGION(at, rounded(size));
     ASAN_UNPOISON_MEMORY_REGION(at, size);
     return at;

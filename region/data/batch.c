@@ -10,6 +10,7 @@
 
 #include "region/data/batch.h"
 #include "conflict/base/plant.h"
+#include "conflict/base/prefetch.h"
 #include "conflict/record.h"
 #include "region/data/change.h"
 #include "region/data/history.h"
@@ -160,6 +161,8 @@ void batch_item(struct region *region, struct batch *batch, struct lane *lane, s
         region->spare_changes = change->next;
     else
         change = xmalloc(sizeof(*change));
+    if (region->spare_changes)
+        prefetch_range(region->spare_changes, sizeof(*change));
     *change = (struct change){.next = batch->changes,
                               .lane = lane,
                               .batch = batch,
@@ -242,6 +245,8 @@ static void free_changes(struct region *region, struct batch *batch, bool durabl
     struct change *at = batch->changes, *oldest = NULL;
     while (at) {
         struct change *next = at->next;
+        prefetch_range(at->lane, sizeof(*at->lane));
+        prefetch_range(batch->bytes.at + at->body_at, at->body_len);
         at->next = oldest;
         oldest = at;
         at = next;
@@ -250,6 +255,8 @@ static void free_changes(struct region *region, struct batch *batch, bool durabl
     while (oldest) {
         struct change *change = oldest;
         oldest = change->next;
+        if (oldest)
+            prefetch_range(oldest->lane->base.at, oldest->lane->base.len);
         struct lane *lane = change->lane;
         list_remove(&change->in_lane);
         if (durable)

@@ -17,13 +17,14 @@
  * it calls it again when they are durable. */
 
 #include "region/data/lane.h"
+#include "conflict/base/prefetch.h"
 #include "conflict/record.h"
 #include "region/data/batch.h"
 #include "region/data/fetch.h"
 #include "region/item/item.h"
 
 enum { BASE_SPARE_BYTES = 256, CHANCES_MAX = 16 };
-enum { CACHE_LINE_BYTES = 64, PREFETCH_KEY_BYTES = 48, PREFETCH_BASE_BYTES_MAX = 512 };
+enum { PREFETCH_KEY_BYTES = 48 };
 
 /* What a kept lane counts for. */
 static size_t lane_bytes(const struct lane *lane)
@@ -69,15 +70,6 @@ static struct lane *find(struct region *region, const struct table_state *table,
     return lane;
 }
 
-/* A prefetch never faults, so the range may pass the end of an object. */
-static inline __attribute__((always_inline)) void prefetch(const void *at, size_t len)
-{
-    uintptr_t end = (uintptr_t)at + len;
-    for (uintptr_t line = (uintptr_t)at & -(uintptr_t)CACHE_LINE_BYTES; line < end;
-         line += CACHE_LINE_BYTES)
-        __builtin_prefetch((const void *)line);
-}
-
 /* A lookup waits for memory at the bucket, at each lane of the bucket's chain, and at the base.
  * Each pass here takes all lookups one step further, so that their waits overlap. */
 void lanes_prefetch(const struct region *region, const unsigned *hashes, uint32_t count)
@@ -95,14 +87,13 @@ void lanes_prefetch(const struct region *region, const unsigned *hashes, uint32_
     for (bool more = true; more;) {
         for (uint32_t i = 0; i < count; i++) {
             if (at[i])
-                prefetch(at[i], sizeof(struct lane) + PREFETCH_KEY_BYTES);
+                prefetch_range(at[i], sizeof(struct lane) + PREFETCH_KEY_BYTES);
         }
         more = false;
         for (uint32_t i = 0; i < count; i++) {
             if (at[i] && at[i]->hashv == hashes[i]) {
                 const struct buf *base = &container_of(at[i], struct lane, hh)->base;
-                prefetch(base->at,
-                         base->len < PREFETCH_BASE_BYTES_MAX ? base->len : PREFETCH_BASE_BYTES_MAX);
+                prefetch_range(base->at, base->len);
                 at[i] = NULL;
             } else if (at[i]) {
                 at[i] = at[i]->hh_next;

@@ -245,11 +245,12 @@ rule_promises() { # do it, or leave it out and say so in the design page
 }
 
 rule_spdx() {
-    { files c h py sh js mjs ts proto lua cmake go; ls up check .ci/run; } | grep -v '/extra\.cmake$' |
-        while read -r file; do
-            head -n 3 "$file" | grep -q 'SPDX-License-Identifier: Apache-2.0' ||
-                echo "$file: no SPDX-License-Identifier in its first lines"
-        done
+    { files c h py sh js mjs ts proto lua cmake go; ls up check .ci/run; } | xargs awk '
+        FNR <= 3 && /SPDX-License-Identifier: Apache-2.0/ { named[FILENAME] }
+        END {
+            for (i = 1; i < ARGC; i++)
+                if (!(ARGV[i] in named)) print ARGV[i] ": no SPDX-License-Identifier in its first lines"
+        }'
 }
 
 rule_typedefs() { # struct x is spelled out; only a function's type, or protobuf's long one, has an alias
@@ -267,7 +268,7 @@ rule_tests_registered() { # CMake finds tests by their names: others would never
         sed 's|$|: a unit test is <room>_<module>_test.c|'
     local target
     for target in tests/fuzz/fuzz_*.c; do
-        target=$(basename "$target" .c)
+        target=${target##*/} target=${target%.c}
         [[ -n $(ls -A "tests/fuzz/corpus/$target" 2>/dev/null) || $target == 'fuzz_*' ]] ||
             echo "tests/fuzz/$target.c: has no corpus in tests/fuzz/corpus/$target"
     done
@@ -276,17 +277,22 @@ rule_tests_registered() { # CMake finds tests by their names: others would never
 }
 
 rule_opening() { # a file, or its header, opens with the idea
-    sources | while read -r file; do
-        head -n 20 "$file" | grep -v SPDX | grep -qE '^/\* ?[A-Za-z`]' && continue
-        head -n 20 "${file%.*}.h" 2>/dev/null | grep -v SPDX | grep -qE '^/\* ?[A-Za-z`]' && continue
-        echo "$file: neither it nor its header opens with a comment on the idea"
-    done
+    sources | xargs awk '
+        FNR <= 20 && !/SPDX/ && /^\/\* ?[A-Za-z`]/ { opens[FILENAME] }
+        END {
+            for (i = 1; i < ARGC; i++) {
+                header = ARGV[i]
+                sub(/\.c$/, ".h", header)
+                if (!(ARGV[i] in opens) && !(header in opens))
+                    print ARGV[i] ": neither it nor its header opens with a comment on the idea"
+            }
+        }'
 }
 
 rule_links() { # what a page points to exists
     files md | while read -r page; do
         grep -oE '\]\([^)#]+' "$page" | sed 's/^](//' | grep -vE '^(https?|mailto):' | while read -r link; do
-            [[ -e $(dirname "$page")/$link ]] || echo "$page: points to $link, which is not there"
+            [[ -e ${page%"${page##*/}"}$link ]] || echo "$page: points to $link, which is not there"
         done
     done
 }

@@ -43,30 +43,24 @@ class Cli(ClusterTest):
                  "AttributeName=pk,AttributeType=S", "AttributeName=sk,AttributeType=S", *attributes,
                  "--key-schema", "AttributeName=pk,KeyType=HASH", "AttributeName=sk,KeyType=RANGE",
                  table_name=self.table, billing_mode="PAY_PER_REQUEST", **options)
-        self.aws(regions[0], "wait", "table-exists", table_name=self.table)
+        wait_until("the table serves", lambda: self.client(regions[0]).describe(self.table)["TableStatus"] == "ACTIVE")
         for region in regions[1:]:
             self.aws(regions[0], "update-table", table_name=self.table,
                      replica_updates=[{"Create": {"RegionName": region}}])
             self.cluster.wait_members(self.table, regions[:regions.index(region) + 1])
-        shown = self.aws(regions[-1], "describe-table", table_name=self.table)["Table"]
-        self.assertEqual({r["RegionName"] for r in shown.get("Replicas", [])}, set(regions[:-1]))
-
-    def test_two_regions(self):
-        self.global_table((USA, EUROPE))
 
     def test_three_regions(self):
-        self.global_table(REGIONS)
-
-    def global_table(self, regions):
+        regions, home = REGIONS, REGIONS[0]
         self.make(regions)
-        home = regions[0]
+        self.aws(home, "wait", "table-exists", table_name=self.table)
+        shown = self.aws(regions[-1], "describe-table", table_name=self.table)["Table"]
+        self.assertEqual({r["RegionName"] for r in shown["Replicas"]}, set(regions[:-1]))
         self.aws(home, "put-item", table_name=self.table, item=item(pk="hello", sk="1", v=1))
         for region in regions[1:]:
             wait_until(f"{region} has it", lambda: self.aws(
                 region, "get-item", table_name=self.table, key=item(pk="hello", sk="1")).get("Item") ==
                 item(pk="hello", sk="1", v=1))
-        if regions == REGIONS:  # each call takes a second to start, so only one of the two tests makes them all
-            self.every_operation(home)
+        self.every_operation(home)
         for region in regions[1:]:
             self.aws(home, "update-table", table_name=self.table,
                      replica_updates=[{"Delete": {"RegionName": region}}])
@@ -112,7 +106,7 @@ class Cli(ClusterTest):
         self.assertEqual(aws("get-item", "--consistent-read", table_name=self.table, key=key), {})
 
     def test_five_thousand_items_page_by_page(self):
-        self.make((USA, JAPAN))
+        self.cluster.make_global(self.table, (USA, JAPAN), sort=True)
         # A process per 25 items would measure Python's start: the CLI writes the first batch from a
         # file, as its users do, and the rest are put by the test's own client.
         batch = lambda first: {self.table: [{"PutRequest": {"Item": item(

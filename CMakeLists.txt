@@ -32,7 +32,7 @@ if(TIDEMARK_SANITIZE)
   endif()
   find_program(LLD ld.lld) # links the hundreds of test programs several times as fast
   if(LLD)
-    add_link_options(-fuse-ld=lld)
+    add_link_options(-fuse-ld=lld LINKER:--threads=1) # the links run side by side
   endif()
 endif()
 if(TIDEMARK_FUZZ) # what libFuzzer needs at least; other programs run with these counters at nearly full speed

@@ -63,6 +63,12 @@ foreach(source ${unit_tests})
     ENVIRONMENT "TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/tsan.supp")
 endforeach()
 
+# The preset asan runs only a part of these (lib/rounds.h). ./check runs them whole among the simulations.
+set(long_tests replicator_converge_test check_lineage_ends_test core_control_merge_test report_reach_model_test
+    report_html_test)
+set_property(TEST ${long_tests} APPEND PROPERTY LABELS sim)
+add_custom_target(long_tests DEPENDS ${long_tests})
+
 # qemu-user refuses PR_SET_CHILD_SUBREAPER, without which a program's orphans cannot be ended.
 if(CMAKE_CROSSCOMPILING_EMULATOR)
   set_tests_properties(drive_exec_test PROPERTIES DISABLED ON)

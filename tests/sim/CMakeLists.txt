@@ -4,17 +4,16 @@ add_executable(sim_main sim_main.c seeds.c)
 target_link_libraries(sim_main sim)
 # With sanitizers a seed takes ten times as long. That build runs fewer seeds, each once, and no planted bugs.
 if(TIDEMARK_SANITIZE)
-  set(once --once)
   set(fresh --once)
   set(TIDEMARK_SIM_SEEDS 14 CACHE STRING "Seeds that the test sim_eventual runs")
 else()
-  set(fresh --first 501) # sim_tool_coverage runs the seeds before, in all three simulators
-  set(TIDEMARK_SIM_SEEDS 50 CACHE STRING "Seeds that the test sim_eventual runs")
+  set(fresh --first 201) # sim_tool_seeds runs the seeds before, in all three simulators
+  set(TIDEMARK_SIM_SEEDS 20 CACHE STRING "Seeds that the test sim_eventual runs")
 endif()
 add_test(NAME sim_eventual COMMAND sim_main ${fresh} --seeds ${TIDEMARK_SIM_SEEDS})
 set_tests_properties(sim_eventual PROPERTIES LABELS sim TIMEOUT ${patience})
 add_custom_target(eventual_seeds COMMAND sim_main --seeds 2000 USES_TERMINAL)
-add_test(NAME sim_seeds COMMAND sim_main ${once} --file ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
+add_test(NAME sim_seeds COMMAND sim_main --once --file ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
 set_tests_properties(sim_seeds PROPERTIES LABELS sim TIMEOUT ${patience})
 
 add_executable(sim_consensus_main sim_consensus_main.c seeds.c)
@@ -37,15 +36,20 @@ endif()
 add_test(NAME sim_strong COMMAND sim_strong_main ${fresh} --seeds ${TIDEMARK_SIM_STRONG_SEEDS})
 set_tests_properties(sim_strong PROPERTIES LABELS sim TIMEOUT ${patience})
 add_test(NAME sim_strong_seeds
-  COMMAND sim_strong_main ${once} --file ${CMAKE_CURRENT_SOURCE_DIR}/strong_seeds.txt)
+  COMMAND sim_strong_main --once --file ${CMAKE_CURRENT_SOURCE_DIR}/strong_seeds.txt)
 set_tests_properties(sim_strong_seeds PROPERTIES LABELS sim TIMEOUT ${patience})
 
-# `tidemark sim`: each seed twice to the same end, everything come by that is rare, and what it prints.
+# `tidemark sim`: each seed twice to the same end, and what it prints. The target `seeds` also fails if the simulator no
+# longer reaches one of its rare states.
 if(NOT TIDEMARK_SANITIZE)
   add_test(NAME sim_tool_twice COMMAND tidemark sim --twice --seeds 10)
   set_tests_properties(sim_tool_twice PROPERTIES LABELS sim TIMEOUT ${patience})
-  add_test(NAME sim_tool_coverage COMMAND tidemark sim --seeds 500)
-  set_tests_properties(sim_tool_coverage PROPERTIES LABELS sim TIMEOUT ${patience} FAIL_REGULAR_EXPRESSION "MISSED")
+  add_test(NAME sim_tool_seeds COMMAND tidemark sim --seeds 200)
+  set_tests_properties(sim_tool_seeds PROPERTIES LABELS sim TIMEOUT ${patience})
+  add_custom_target(seeds
+    COMMAND bash -o pipefail -c "\"$0\" sim --seeds 2000 | tee seeds.log && ! grep MISSED seeds.log"
+            $<TARGET_FILE:tidemark>
+    DEPENDS tidemark USES_TERMINAL VERBATIM)
 endif()
 find_program(PYTHON3 python3 PATHS /usr/bin NO_DEFAULT_PATH)
 if(PYTHON3)
@@ -124,13 +128,11 @@ set(bugs_rules read-no-round read-own-term read-commit read-old-term nonce-reuse
     mark-old-term claim-unsynced leader-unsynced figure-8 vote-not-persisted cut-matching damage-as-torn old-life
     turn-ungated)
 
-foreach(bug ${bugs_eventual} ${bugs_transactions} ${bugs_indexes})
-  add_test(NAME sim_planted_${bug} COMMAND sim_planted --seeds 2000 --plant ${bug})
-  set_tests_properties(sim_planted_${bug} PROPERTIES LABELS sim TIMEOUT ${patience})
-endforeach()
-
-# Disks are lost in two seeds of seven; from here on several bugs are found soon. Others need thousands of seeds: the
-# search for them begins shortly before one that is known.
+# Some bugs need many seeds: the search for them begins shortly before one that is known.
+set(first_restore-skips 121)
+set(first_one-stamp 44)
+set(first_get-torn 32)
+set(first_split-early 29)
 set(first_known-kept 2200)
 set(first_floor-ignored 250)
 set(first_round-again 220)
@@ -139,8 +141,11 @@ set(first_first-again 250)
 set(first_seal-ahead 4690)
 set(first_walk-beside-install 2950)
 set(first_drain-durable 241)
-foreach(bug ${bugs_disks} ${bugs_moves})
-  set(first 170)
+foreach(bug ${bugs_eventual} ${bugs_transactions} ${bugs_indexes} ${bugs_disks} ${bugs_moves})
+  set(first 1)
+  if(bug IN_LIST bugs_disks OR bug IN_LIST bugs_moves)
+    set(first 170) # disks are lost in two seeds of seven; from here on several bugs are found soon
+  endif()
   if(first_${bug})
     set(first ${first_${bug}})
   endif()

@@ -67,6 +67,7 @@ endforeach()
 set(long_tests replicator_converge_test check_lineage_ends_test core_control_merge_test report_reach_model_test
     report_html_test)
 set_property(TEST ${long_tests} APPEND PROPERTY LABELS sim)
+set_property(TEST ${long_tests} PROPERTY TIMEOUT 1500) # they run at the lowest priority
 add_custom_target(long_tests DEPENDS ${long_tests})
 
 # qemu-user refuses PR_SET_CHILD_SUBREAPER, without which a program's orphans cannot be ended.

@@ -158,8 +158,22 @@ include(chaos/run/shipped.cmake)
 tm_library(simulate DIRS chaos/simulate LINKS sim outcome drive live run PkgConfig::JANSSON m)
 
 add_executable(tidemark-region region/main.c)
-target_link_libraries(tidemark-region region_node)
 add_executable(tidemark-witness region/witness_main.c)
+# These two differ only in main(), and with -flto each link would compile all their code. So a partial link compiles it
+# once, as a program whose only entry is process_run. Its object comes first and leaves the archives unused. This is
+# tested with Debian 12's gcc; other compilers link twice.
+if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION MATCHES "^12\\." AND CMAKE_C_FLAGS MATCHES "-flto")
+  set(objects base conflict replicator witness region_core region_api region_format region_leveldb net region_node)
+  list(TRANSFORM objects REPLACE ".+" "$<TARGET_OBJECTS:\\0>")
+  add_executable(region_whole ${objects})
+  set_target_properties(region_whole PROPERTIES LINKER_LANGUAGE C SUFFIX .o)
+  target_link_options(region_whole PRIVATE -r -nostdlib -flinker-output=pie -uprocess_run)
+  foreach(program tidemark-region tidemark-witness)
+    target_link_libraries(${program} $<TARGET_FILE:region_whole>)
+    add_dependencies(${program} region_whole)
+  endforeach()
+endif()
+target_link_libraries(tidemark-region region_node)
 target_link_libraries(tidemark-witness region_node)
 add_executable(tidemark chaos/main.c)
 target_link_libraries(tidemark simulate run live sim)

@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-/* Returns the exit code. */
-int process_run(int argc, char **argv, bool witness);
+/* Returns the exit code. It is visible, so that the partial link of CMakeLists.txt keeps it. */
+__attribute__((visibility("default"))) int process_run(int argc, char **argv, bool witness);
 
 #endif

@@ -238,8 +238,9 @@ static bool peer_known(struct consensus *c, const struct consensus_message *m)
         peer->rejoin_incarnation = m->incarnation;
         peer->rejoin_index = last_index(c) + 1;
         consensus_leader_noop(c);
-        consensus_trace(c, TRACE_WARN, "member %u rebuilds, and counts again after %llu", m->source,
-                        (unsigned long long)peer->rejoin_index);
+        consensus_trace(c, TRACE_WARN,
+                        "member %u has a new disk, and counts again once it has entry %llu",
+                        m->source, (unsigned long long)peer->rejoin_index);
     }
     return true;
 }

@@ -160,7 +160,8 @@ struct strong {
     bool eager;   /* by strong_config: elect_at_start, or creator_leads for a new group */
     struct consensus *core;
     struct relay relay;
-    uint32_t uses; /* reads and batches that point here */
+    const struct trace *trace; /* the Region's */
+    uint32_t uses;             /* reads and batches that point here */
 
     struct list dirty; /* strong_region.dirty; once it is closed, strong_region.closing */
     struct list open;  /* strong_region.open */

@@ -3,6 +3,7 @@
  * by page; what they show decides in which standing the member begins. A hard state of an earlier
  * incarnation than the table's description knows of is that of a lost life: it does not count. */
 
+#include "conflict/region_id.h"
 #include "region/strong/strong_internal.h"
 
 enum { PART_HARD, PART_BASE, PART_LOG, PARTS };
@@ -61,9 +62,19 @@ static uint32_t evaluate_max(uint64_t log_bytes_max)
     return fit < 1 ? 1 : fit > EVALUATE_MAX ? EVALUATE_MAX : (uint32_t)fit;
 }
 
-static void configure(struct region *region, const struct strong *strong,
-                      struct consensus_config *ret)
+/* The consensus knows no table, and its members only by their numbers. */
+static void trace_named(void *context, enum trace_level level, const char *line)
 {
+    const struct strong *strong = context;
+    const struct description *d = &strong->table->d;
+    trace_emit(strong->trace, level, "strong: %s table=%s partition=%u members=0:%s,1:%s,2:%s",
+               line, d->table.name, strong->partition->index, region_id_name(d->strong.regions[0]),
+               region_id_name(d->strong.regions[1]), region_id_name(d->strong.regions[2]));
+}
+
+static void configure(struct region *region, struct strong *strong, struct consensus_config *ret)
+{
+    strong->trace = &region->config.trace;
     const struct strong_config *config = &region->config.strong;
     const struct strong_setup *setup = &strong->table->d.strong;
     *ret = (struct consensus_config){
@@ -87,7 +98,7 @@ static void configure(struct region *region, const struct strong *strong,
         .trim_entries = config->trim_entries ? config->trim_entries : 64,
         .quiesce = true,
         .eager = strong->eager && strong->self == (setup->witness == 0 ? 1 : 0),
-        .trace = region->config.trace,
+        .trace = {strong->trace->line ? trace_named : NULL, strong, strong->trace->level_min},
     };
     memcpy(ret->place.group_id, strong->table->d.table.group_id, CONSENSUS_GROUP_ID_LEN);
     ret->place.partition = strong->partition->index;

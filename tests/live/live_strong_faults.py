@@ -130,6 +130,8 @@ class DataMembers(Disks):
             self.restart(JAPAN)
             load.wait_writes(*self.regions)
             wait_full(self.cluster, table, EUROPE)
+            self.assertRegex(self.cluster.log_tail(10000),
+                             rf"member (\d) has a new disk, .* table={table} partition=0 members=\S*\1:{EUROPE}")
             self.survives_the_loss_of(load, USA, JAPAN)
 
     @leveldb_only("it limits the size of LevelDB's files")

@@ -71,7 +71,7 @@ struct consensus_config {
     uint64_t frame_bytes_max; /* larger frames are refused; 2 MiB */
     uint32_t pending_max;     /* proposals and reads under way here, together; 1024 */
     uint32_t evaluate_max;    /* EVALUATEs not answered; 64 */
-    uint32_t trim_entries;    /* a trim waits for this many, unless the log is nearly full; 64 */
+    uint32_t trim_entries;    /* a trim waits for this many, 256 KiB, or a nearly full log; 256 */
     bool quiesce;             /* an idle group falls silent until somebody needs it */
     bool eager; /* all members start together: this one stands at once. For one data member only */
     struct spares *spares; /* for requests and proposals; groups may share it. May be NULL */

@@ -10,6 +10,8 @@
 
 #include "witness/consensus_internal.h"
 
+enum { TRIM_BYTES = 256 * 1024 }; /* so many bytes do not wait for trim_entries */
+
 static uint64_t held(const struct consensus *c)
 {
     return consensus_log_bytes(&c->log, c->log.base_index, last_index(c));
@@ -42,7 +44,9 @@ void consensus_trim(struct consensus *c)
     upto = min_u64(upto, c->unwritten - 1);
     if (upto <= c->log.base_index)
         return;
-    if (upto - c->log.base_index < c->config.trim_entries && !crowded)
+    bool due = upto - c->log.base_index >= c->config.trim_entries ||
+               consensus_log_bytes(&c->log, c->log.base_index, upto) >= TRIM_BYTES;
+    if (!due && !crowded)
         return;
     consensus_log_trim(&c->log, upto);
     c->base_dirty = true;

@@ -34,7 +34,7 @@ struct strong_config {
                                     third member, too; 300 */
     uint64_t log_bytes_max;      /* 16 MiB */
     uint32_t evaluate_max;       /* 0: as many as surely fit log_bytes_max; 256 at most */
-    uint32_t trim_entries;       /* 0: 64 */
+    uint32_t trim_entries;       /* 0: 256 */
     uint32_t snapshot_rows_max;  /* of one piece; 0: 1024 */
     uint32_t elect_at_start;     /* 1: all Regions start together, so no group has a leader */
     bool creator_leads; /* the Region that makes a table strong stands for election at once */

@@ -95,7 +95,7 @@ static void configure(struct region *region, struct strong *strong, struct conse
         .evaluate_max =
             config->evaluate_max ? config->evaluate_max : evaluate_max(config->log_bytes_max),
         .spares = &region->strong->spares,
-        .trim_entries = config->trim_entries ? config->trim_entries : 64,
+        .trim_entries = config->trim_entries ? config->trim_entries : 256,
         .quiesce = true,
         .eager = strong->eager && strong->self == (setup->witness == 0 ? 1 : 0),
         .trace = {strong->trace->line ? trace_named : NULL, strong, strong->trace->level_min},

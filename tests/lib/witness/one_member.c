@@ -80,22 +80,22 @@ void frame(struct one *one, const struct consensus_message *m)
 void one_start(struct one *one, const struct consensus_entry *entries, uint32_t count,
                uint64_t term)
 {
-    struct consensus_config config = {.epoch = 1,
-                                      .heartbeat_ns = 50 * ms,
-                                      .election_ns = 200 * ms,
-                                      .election_ns_max =
-                                          one->election_ns_max ? one->election_ns_max : 200 * ms,
-                                      .request_timeout_ns = 10000 * ms,
-                                      .retry_ns = 5000 * ms,
-                                      .batch_bytes_max = 1000,
-                                      .inflight_bytes_max = 10000,
-                                      .log_bytes_max = 10000,
-                                      .frame_bytes_max = 10000,
-                                      .pending_max = 10,
-                                      .evaluate_max = 10,
-                                      .trim_entries = 100,
-                                      .quiesce = one->quiesce,
-                                      .eager = one->eager};
+    struct consensus_config config = {
+        .epoch = 1,
+        .heartbeat_ns = 50 * ms,
+        .election_ns = 200 * ms,
+        .election_ns_max = one->election_ns_max ? one->election_ns_max : 200 * ms,
+        .request_timeout_ns = 10000 * ms,
+        .retry_ns = 5000 * ms,
+        .batch_bytes_max = 1000,
+        .inflight_bytes_max = 10000,
+        .log_bytes_max = one->log_bytes_max ? one->log_bytes_max : 10000,
+        .frame_bytes_max = 10000,
+        .pending_max = 10,
+        .evaluate_max = 10,
+        .trim_entries = 100,
+        .quiesce = one->quiesce,
+        .eager = one->eager};
     *one = (struct one){
         .core = consensus_new(&config), .now = ms, .election_ns_max = one->election_ns_max};
     arena_init(&one->arena);

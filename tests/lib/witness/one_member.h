@@ -20,6 +20,7 @@ struct one {
     int sent_count;
     uint64_t read_ok;         /* token */
     uint64_t election_ns_max; /* 0: 200 ms */
+    uint64_t log_bytes_max;   /* 0: 10,000 */
     bool eager, quiesce;
 };
 

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The AWS CLI, unchanged but for the endpoint: a global table over two Regions and over three, operations
+"""The AWS CLI, unchanged but for the endpoint: a global table over three Regions, operations
 on items, 5,000 items page by page, indexes, transactions, streams, expiry and tags."""
 
 import json

@@ -6,8 +6,10 @@ They are opened once as they are. Then copies of them are opened while all proce
 moments that TIDEMARK_SEED decides: during the start and during the first writes. What was stored, and what
 was acknowledged since, must be there afterwards."""
 
+import functools
 import json
 import lzma
+import operator
 import os
 import random
 import tarfile
@@ -19,14 +21,15 @@ import unittest
 from cluster import EUROPE, JAPAN, REGIONS, ROOT, USA, ApiError, Client, Cluster, Unknown, main, wait_until
 from tables_program import disassociate, stands_alone
 
-RELEASED = os.path.join(ROOT, "tests", "fixtures", "store-1")
+FIXTURES = os.path.join(ROOT, "tests", "fixtures")
 WITNESS = "us-west-2"
 SEED = int(os.environ.get("TIDEMARK_SEED", "0")) or random.SystemRandom().randrange(1, 1 << 31)
 COPIES, KILLS = 2, 3  # of each data directory; of all processes on each copy
 START_SECONDS = 0.25  # about as long as a start takes
 WRITES_MAX = 150  # before a kill
-# Where the second test writes. In each table, every writer has keys of its own, so that no write can lose to another.
-WRITERS = {"orders": REGIONS, "accounts": (USA, EUROPE), "sessions": (EUROPE,)}
+LATE = "late"  # the partition key of the items that only one Region had: a write elsewhere could conflict with them
+# The Regions of each table. Each has a writer with keys of its own, so that no write can lose to another.
+HOLDERS = {"orders": REGIONS, "accounts": (USA, EUROPE), "sessions": (EUROPE,)}
 
 
 def name_of(item):
@@ -38,20 +41,25 @@ def lost_write(entry):
     return json.dumps([entry["table"], entry["key"], entry["winner"], entry["loser"]], sort_keys=True)
 
 
+def by_key(items):
+    return {name_of(item): item for item in items}
+
+
 class Stored:
     """What a release stored: its data directory, and what its Regions answered."""
 
-    def __init__(self, kind, place):
-        with lzma.open(os.path.join(RELEASED, f"{kind}.json.xz"), "rt", encoding="utf-8") as file:
-            told = json.load(file, object_hook=lambda value: value.get("base64", value))
-        with tarfile.open(os.path.join(RELEASED, f"{kind}.tar.xz")) as archive:
+    def __init__(self, folder, kind, place):
+        with lzma.open(os.path.join(FIXTURES, folder, f"{kind}.json.xz"), "rt", encoding="utf-8") as file:
+            self.answers = json.load(file, object_hook=lambda value: value.get("base64", value))
+        with tarfile.open(os.path.join(FIXTURES, folder, f"{kind}.tar.xz")) as archive:
             archive.extractall(place)
         os.rename(os.path.join(place, "data"), os.path.join(place, "regions"))
-        self.tables, self.items = told["tables"], told["items"]
-        self.lost_writes = {lost_write(entry) for entry in told["conflicts"]}
-        # The links were cut when the release ended: JAPAN had every write, and the others lacked its last 30.
-        self.complete = {table: {name_of(item): item for item in held.get(JAPAN, held[EUROPE])}
-                         for table, held in self.items.items()}
+        self.lost_writes = {lost_write(entry) for entry in self.answers["conflicts"]}
+
+
+def as_stored(stored):
+    """For each key of each table, the items that a Region may hold before the test writes."""
+    return {table: {name_of(item): [item] for item in items} for table, items in stored.items.items()}
 
 
 class Writer(threading.Thread):
@@ -90,30 +98,30 @@ class Writer(threading.Thread):
             return False
 
 
-class Released(unittest.TestCase):
+class Released:
+    """The tests of every format. For a TestCase that has `folder`, `items` and `check_tables`."""
+
     maxDiff = 2000
 
     def stored(self, kind):
         """The release's data in a new directory, and a cluster that is to open it."""
         place = tempfile.mkdtemp(prefix="tidemark-live-")
-        stored = Stored(kind, place)
+        stored = Stored(self.folder, kind, place)
+        stored.items = self.items(stored.answers)
         cluster = Cluster(REGIONS, data=place, witnesses=[WITNESS])
         cluster.own_data = True  # removed when the test has passed
         self.addCleanup(cluster.stop, check=False)  # when the test has failed
         return stored, cluster
 
-    def check_tables(self, stored, cluster):
-        for region, tables in stored.tables.items():
-            self.assertEqual(cluster.client(region).call("ListTables")["TableNames"], tables, region)
-
-    def check_lost_writes(self, stored, cluster):
+    def check_all(self, stored, cluster, possible):
+        self.check_items(cluster, possible)
+        self.check_tables(stored.answers, cluster)
         self.assertEqual({lost_write(entry) for entry in cluster.conflicts()}, stored.lost_writes)
 
-    def check_items(self, stored, cluster, possible):
+    def check_items(self, cluster, possible):
         """Each Region that has a table holds, for every key of it, one of the possible items, and all the same."""
-        for table, by_region in stored.items.items():
-            images = cluster.wait_converged(table, list(by_region))
-            found = {name_of(item): item for item in images}
+        for table, regions in HOLDERS.items():
+            found = by_key(cluster.wait_converged(table, regions))
             wrong = [(key, found.get(key), images) for key, images in possible[table].items()
                      if found.get(key) not in images]
             self.assertEqual(wrong[:3], [], f"{table}: {len(wrong)} keys are wrong")
@@ -122,16 +130,13 @@ class Released(unittest.TestCase):
     def open_whole(self, kind):
         stored, cluster = self.stored(kind)
         cluster.start()
-        self.check_tables(stored, cluster)
-        self.check_items(stored, cluster, {table: {key: [item] for key, item in items.items()}
-                                           for table, items in stored.complete.items()})
-        self.check_lost_writes(stored, cluster)
-        for table, regions in WRITERS.items():
+        self.check_all(stored, cluster, as_stored(stored))
+        for table, regions in HOLDERS.items():
             new = [{"pk": {"S": "new in " + region}, **({"sk": {"N": "1"}} if table == "orders" else {})}
                    for region in regions]
             for region, item in zip(regions, new):
                 cluster.client(region).call("PutItem", TableName=table, Item=item)
-            held = cluster.wait_converged(table, list(stored.items[table]))
+            held = cluster.wait_converged(table, regions)
             self.assertEqual([item for item in new if item not in held], [], table)
         europe = cluster.client(EUROPE)
         self.assertTrue(europe.describe("orders")["DisassociationProtectionEnabled"])
@@ -150,9 +155,10 @@ class Released(unittest.TestCase):
 
     def start_writers(self, cluster, stored, possible, life):
         writers = []
-        for table, regions in WRITERS.items():
+        for table, regions in HOLDERS.items():
             for number, region in enumerate(regions):
-                old = stored.items[table][EUROPE][life + number * KILLS::len(regions) * KILLS]
+                everywhere = [item for item in stored.items[table] if item["pk"]["S"] != LATE]
+                old = everywhere[life + number * KILLS::len(regions) * KILLS]
                 keys = []
                 for count, item in enumerate(old):
                     new = {**item, "pk": {"S": f"new {life} {region} {count}"}}
@@ -187,13 +193,11 @@ class Released(unittest.TestCase):
 
     def open_copy_under_kills(self, kind, rng):
         stored, cluster = self.stored(kind)
-        possible = {table: {key: [item] for key, item in items.items()} for table, items in stored.complete.items()}
+        possible = as_stored(stored)
         writes = [self.one_life(cluster, stored, possible, life, rng) for life in range(KILLS)]
         print(f"seed {SEED}, {kind}: killed after {writes} writes")
         cluster.start()
-        self.check_tables(stored, cluster)
-        self.check_items(stored, cluster, possible)
-        self.check_lost_writes(stored, cluster)
+        self.check_all(stored, cluster, possible)
         cluster.stop()
 
     def test_killed_while_opening_data_of_a_stopped_release(self):
@@ -201,6 +205,48 @@ class Released(unittest.TestCase):
 
     def test_killed_while_opening_data_of_a_killed_release(self):
         self.open_under_kills("killed")
+
+
+class Format1(Released, unittest.TestCase):
+    folder = "store-1"
+
+    def items(self, answers):
+        # The links were cut when the release ended: JAPAN had every write, and the others lacked its last 30.
+        return {table: held.get(JAPAN, held[EUROPE]) for table, held in answers["items"].items()}
+
+    def check_tables(self, answers, cluster):
+        for region, tables in answers["tables"].items():
+            self.assertEqual(cluster.client(region).call("ListTables")["TableNames"], tables, region)
+
+
+class Format2(Released, unittest.TestCase):
+    folder = "store-2"
+
+    def items(self, answers):
+        return {scan["table"]: scan["items"] for scan in answers["scans"] if not scan["index"]}
+
+    def check_tables(self, answers, cluster):
+        for call in answers["calls"]:
+            answer = cluster.client(call["region"]).call(call["operation"], **call["body"])
+            self.assertEqual(functools.reduce(operator.getitem, call["path"], answer), call["answer"], call)
+        for scan in answers["scans"]:
+            for region in scan["regions"] if scan["index"] else ():
+                self.check_index(cluster.client(region), scan)
+        self.assertIn(answers["home_rule"], cluster.command("home", "orders"))
+        backup = answers["backup"]
+        client = cluster.client(backup["region"])
+        client.call("RestoreTableFromBackup", TargetTableName="restored", BackupArn=backup["arn"])
+        wait_until("the backup is restored", lambda: client.describe("restored")["TableStatus"] == "ACTIVE")
+        self.assertEqual(by_key(client.scan("restored")), by_key(backup["items"]))
+
+    def check_index(self, client, scan):
+        """The index has the stored entries. Whatever the writers have added is left out."""
+        def is_whole():
+            pages = client.pages("Scan", TableName=scan["table"], IndexName=scan["index"])
+            old = [{name: value for name, value in entry.items() if name != "life"}
+                   for page in pages for entry in page["Items"] if not entry["pk"]["S"].startswith("new ")]
+            return len(old) == len(scan["items"]) and by_key(old) == by_key(scan["items"])
+        wait_until(f"{scan['index']} is whole in {client.region}", is_whole)
 
 
 if __name__ == "__main__":

@@ -12,5 +12,5 @@ from ._report import Report
 from ._start import attach, start
 from ._trigger import Delivery, Trigger
 
-__version__ = "0.2.0"
+__version__ = "0.3.0"
 __all__ = ["Cluster", "Delivery", "LambdaContext", "Report", "TidemarkError", "Trigger", "attach", "start"]

@@ -24,6 +24,7 @@ import unittest
 import zlib
 
 import engine
+import inheritance
 from processes import children_of, free_ports, is_running
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -38,8 +39,7 @@ except OSError as missing:
 DEADLINE = float(os.environ.get("TIDEMARK_DEADLINE", "60"))
 USA, EUROPE, JAPAN = "us-east-1", "eu-west-1", "ap-northeast-1"
 REGIONS = (USA, EUROPE, JAPAN)
-# A shell ignores it for what it runs in the background, and the programs under test would go on doing so.
-signal.signal(signal.SIGINT, signal.default_int_handler)
+inheritance.reset()
 
 
 class ApiError(Exception):

@@ -25,8 +25,6 @@ def leveldb_only(reason):
 @functools.cache
 def _started():
     import postgresql  # it imports cluster.py, which imports this file
-    for name in [name for name in os.environ if name.startswith("PG")]:
-        del os.environ[name]  # they could lead a Region to another server
     return postgresql.Servers(settings={"max_connections": 300, "shared_buffers": "64MB"}).start()
 
 

@@ -20,7 +20,6 @@ from cluster import (DEADLINE, EUROPE, JAPAN, TIDEMARK, USA, ApiError, Client, C
 FRANKFURT, LONDON, PARIS, OHIO, OREGON = "eu-central-1", "eu-west-2", "eu-west-3", "us-east-2", "us-west-2"
 UNRECOGNIZED, VALIDATION = "UnrecognizedClientException", "ValidationException"
 KEY = "1234abcd-12ab-34cd-56ef-1234567890ab"
-os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
 
 
 def has_ipv6():

@@ -16,9 +16,7 @@ try:
 except ImportError:
     boto3 = None
 
-os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret",
-                  AWS_EC2_METADATA_DISABLED="true", AWS_CONFIG_FILE="/dev/null",
-                  AWS_SHARED_CREDENTIALS_FILE="/dev/null")
+os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret")
 GOV, CHINA = "us-gov-west-1", "cn-north-1"
 KEY = "1234abcd-12ab-34cd-56ef-1234567890ab"
 PAGE = {"Origin": "https://app.example"}

@@ -24,8 +24,7 @@ from cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, Client, Cluster, item
 sys.path.insert(0, os.path.join(ROOT, "chaos", "clients", "python"))
 import tidemark  # noqa: E402
 
-os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret", AWS_EC2_METADATA_DISABLED="true",
-                  AWS_CONFIG_FILE="/dev/null", AWS_SHARED_CREDENTIALS_FILE="/dev/null")
+os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret")
 
 SECRET, TOKEN = "very/secret+key", "very/secret+token=="
 ADMIN, SHOP = Credentials("ADMIN", SECRET), Credentials("SHOP", SECRET, TOKEN)

@@ -23,9 +23,7 @@ try:
 except ImportError:
     boto3 = None
 
-os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret",
-                  AWS_EC2_METADATA_DISABLED="true", AWS_CONFIG_FILE="/dev/null",
-                  AWS_SHARED_CREDENTIALS_FILE="/dev/null")
+os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret")
 WRITES = int(os.environ.get("TIDEMARK_RESTORE_WRITES", "400"))
 SEED = int(os.environ.get("TIDEMARK_SEED") or random.randrange(1 << 32))
 SECONDS, RESTORES = 40, 20

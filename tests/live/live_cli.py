@@ -32,8 +32,7 @@ class Cli(ClusterTest):
              "--endpoint-url", self.cluster.endpoint(), "--no-cli-pager"],
             capture_output=True, text=True, timeout=300, check=False, env={
                 **os.environ, "AWS_ACCESS_KEY_ID": "AKIDEXAMPLE", "AWS_SECRET_ACCESS_KEY": "secret",
-                "AWS_EC2_METADATA_DISABLED": "true", "AWS_CONFIG_FILE": "/dev/null",
-                "AWS_SHARED_CREDENTIALS_FILE": "/dev/null", "PYTHONWARNINGS": "ignore"})
+                "PYTHONWARNINGS": "ignore"})
         if done.returncode:
             raise CommandFailed(done.stderr)
         return json.loads(done.stdout) if done.stdout.strip() else {}

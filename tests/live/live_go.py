@@ -41,10 +41,9 @@ class Go(ClusterTest):
         done = subprocess.run(
             [program, "-test.v"], text=True, capture_output=True, timeout=20 * DEADLINE, check=False, env={
                 **os.environ, "AWS_ENDPOINT_URL": cls.cluster.endpoint(scheme=scheme),
-                "AWS_CA_BUNDLE": cls.cluster.ca_file(), "AWS_EC2_METADATA_DISABLED": "true",
+                "AWS_CA_BUNDLE": cls.cluster.ca_file(),
                 "TIDEMARK_REGIONS": ",".join(cls.regions), "TIDEMARK_DEADLINE": str(DEADLINE),
-                "AWS_ACCESS_KEY_ID": "AKIDEXAMPLE", "AWS_SECRET_ACCESS_KEY": "secret",
-                "AWS_CONFIG_FILE": "/dev/null", "AWS_SHARED_CREDENTIALS_FILE": "/dev/null"})
+                "AWS_ACCESS_KEY_ID": "AKIDEXAMPLE", "AWS_SECRET_ACCESS_KEY": "secret"})
         return done.stdout + done.stderr
 
     def passed(self, name):

@@ -19,8 +19,7 @@ from collections import Counter, defaultdict
 from cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, ApiError, Cluster, ClusterTest, item, main, wait_until
 
 JS = os.path.join(ROOT, "tests", "live", "js")
-os.environ.update(AWS_ACCESS_KEY_ID="any", AWS_SECRET_ACCESS_KEY="any", AWS_EC2_METADATA_DISABLED="true",
-                  AWS_CONFIG_FILE="/dev/null", AWS_SHARED_CREDENTIALS_FILE="/dev/null", PYTHONDONTWRITEBYTECODE="1")
+os.environ.update(AWS_ACCESS_KEY_ID="any", AWS_SECRET_ACCESS_KEY="any", PYTHONDONTWRITEBYTECODE="1")
 try:
     import boto3
 except ImportError:

@@ -25,8 +25,7 @@ class JavaScript(ClusterTest):
             capture_output=True, timeout=20 * DEADLINE, check=False, env={
                 **os.environ, "AWS_ENDPOINT_URL_DYNAMODB": cls.cluster.endpoint(),
                 "TIDEMARK_REGIONS": ",".join(REGIONS), "TIDEMARK_DEADLINE": str(DEADLINE),
-                "AWS_ACCESS_KEY_ID": "AKIDEXAMPLE", "AWS_SECRET_ACCESS_KEY": "secret",
-                "AWS_CONFIG_FILE": "/dev/null", "AWS_SHARED_CREDENTIALS_FILE": "/dev/null"})
+                "AWS_ACCESS_KEY_ID": "AKIDEXAMPLE", "AWS_SECRET_ACCESS_KEY": "secret"})
         cls.output = done.stdout + done.stderr
         cls.results = {name: ok for ok, name in re.findall(
             r"^\s*(not ok|ok) \d+ - (.*?)(?: #.*)?$", cls.output, re.M)}

@@ -32,10 +32,9 @@ class Libraries(ClusterTest):
                 ["node", "--test", "--test-reporter=tap", program], cwd=HERE, text=True, capture_output=True,
                 timeout=20 * DEADLINE, check=False, env={
                     **os.environ, "AWS_ENDPOINT_URL_DYNAMODB": self.cluster.endpoint(scheme="https"),
-                    "NODE_EXTRA_CA_CERTS": self.cluster.ca_file(), "AWS_EC2_METADATA_DISABLED": "true",
+                    "NODE_EXTRA_CA_CERTS": self.cluster.ca_file(),
                     "TIDEMARK_REGIONS": ",".join(self.regions), "TIDEMARK_DEADLINE": str(DEADLINE),
-                    "AWS_ACCESS_KEY_ID": "AKIDEXAMPLE", "AWS_SECRET_ACCESS_KEY": "secret",
-                    "AWS_CONFIG_FILE": "/dev/null", "AWS_SHARED_CREDENTIALS_FILE": "/dev/null"})
+                    "AWS_ACCESS_KEY_ID": "AKIDEXAMPLE", "AWS_SECRET_ACCESS_KEY": "secret"})
             self.outputs[program] = done.stdout + done.stderr
             print(f"{program}: {time.monotonic() - started:.1f} s")
         return self.outputs[program]

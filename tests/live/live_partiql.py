@@ -10,9 +10,7 @@ from botocore.exceptions import ClientError
 
 from cluster import EUROPE, USA, ClusterTest, item, main, value
 
-os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret",
-                  AWS_EC2_METADATA_DISABLED="true", AWS_CONFIG_FILE="/dev/null",
-                  AWS_SHARED_CREDENTIALS_FILE="/dev/null")
+os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret")
 
 
 class Boto3(ClusterTest):

@@ -17,8 +17,7 @@ import unittest.mock
 from cluster import DEADLINE, EUROPE, JAPAN, REGIONS, USA, ApiError, Client, Cluster, item, main, wait_until
 from engine import leveldb_only
 
-os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret", AWS_EC2_METADATA_DISABLED="true",
-                  AWS_CONFIG_FILE="/dev/null", AWS_SHARED_CREDENTIALS_FILE="/dev/null")
+os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret")
 try:
     import boto3
     import botocore.config

@@ -10,7 +10,6 @@ import boto3
 
 from cluster import EUROPE, USA, ClusterTest, main, wait_until
 
-os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
 SESSION = boto3.Session(aws_access_key_id="test", aws_secret_access_key="test")
 KEYS = {"AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}],
         "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}]}

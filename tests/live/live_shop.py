@@ -16,8 +16,7 @@ from cluster import BUILD, DEADLINE, EUROPE, JAPAN, REGIONS, ROOT, TIDEMARK, USA
 
 EXAMPLE = os.path.join("chaos", "run", "example")
 DAY = os.path.join(EXAMPLE, "shop", "day.py")
-os.environ.update(AWS_ACCESS_KEY_ID="any", AWS_SECRET_ACCESS_KEY="any", AWS_EC2_METADATA_DISABLED="true",
-                  AWS_CONFIG_FILE="/dev/null", AWS_SHARED_CREDENTIALS_FILE="/dev/null", PYTHONDONTWRITEBYTECODE="1")
+os.environ.update(AWS_ACCESS_KEY_ID="any", AWS_SECRET_ACCESS_KEY="any", PYTHONDONTWRITEBYTECODE="1")
 try:
     sys.path.insert(0, os.path.join(ROOT, EXAMPLE, "shop"))
     import boto3  # noqa: F401

@@ -19,9 +19,7 @@ try:
 except ImportError:
     boto3 = None
 
-os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret",
-                  AWS_EC2_METADATA_DISABLED="true", AWS_CONFIG_FILE="/dev/null",
-                  AWS_SHARED_CREDENTIALS_FILE="/dev/null")
+os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret")
 INVALID = "One or more parameter values were invalid: "
 BOTH = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
 HOUR_MS = 3600 * 1000

@@ -43,8 +43,7 @@ class Serving(ClusterTest):
                 "TIDEMARK_REGIONS": ",".join(cls.regions + cls.witnesses), "TIDEMARK_DEADLINE": str(DEADLINE),
                 "TIDEMARK_WITNESS_ONLY": str(len(cls.witnesses)), "TIDEMARK_ROUNDS": str(-(-READS // 6)),
                 "TIDEMARK_TABLES": ",".join(cls.tables_kept),
-                "AWS_ACCESS_KEY_ID": "AKIDEXAMPLE", "AWS_SECRET_ACCESS_KEY": "secret",
-                "AWS_CONFIG_FILE": "/dev/null", "AWS_SHARED_CREDENTIALS_FILE": "/dev/null"})
+                "AWS_ACCESS_KEY_ID": "AKIDEXAMPLE", "AWS_SECRET_ACCESS_KEY": "secret"})
         cls.output = done.stdout + done.stderr
         cls.results = {name: ok for ok, name in re.findall(
             r"^\s*(not ok|ok) \d+ - (.*?)(?: #.*)?$", cls.output, re.M)}
@@ -73,9 +72,7 @@ class Serving(ClusterTest):
                 for name in self.tables_kept}
 
     def dynamodb(self, region):
-        os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret",
-                          AWS_EC2_METADATA_DISABLED="true", AWS_CONFIG_FILE="/dev/null",
-                          AWS_SHARED_CREDENTIALS_FILE="/dev/null")
+        os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret")
         return boto3.session.Session().client("dynamodb", region_name=region,
                                               endpoint_url=self.cluster.endpoint())
 

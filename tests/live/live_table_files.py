@@ -95,8 +95,7 @@ class Template(ClusterTest):
         return subprocess.run(
             [AWS, "dynamodb", *words, "--region", EUROPE, "--endpoint-url", self.cluster.endpoint()],
             capture_output=True, check=True, timeout=DEADLINE,
-            env={**os.environ, "AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test", "AWS_PAGER": "",
-                 "AWS_EC2_METADATA_DISABLED": "true"}).stdout
+            env={**os.environ, "AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test", "AWS_PAGER": ""}).stdout
 
     def test_1_at_ready_every_region_has_the_table_and_its_items(self):
         for region, side in ((JAPAN, []), (EUROPE, ["europe"]), (USA, ["us-east-1-test"])):

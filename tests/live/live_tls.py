@@ -22,8 +22,7 @@ from pathlib import Path
 from cluster import BUILD, DEADLINE, EUROPE, JAPAN, ROOT, TIDEMARK, USA, Client, Cluster, ClusterTest, main, wait_until
 from processes import free_ports
 
-os.environ.update(AWS_EC2_METADATA_DISABLED="true", AWS_CONFIG_FILE="/dev/null",
-                  AWS_SHARED_CREDENTIALS_FILE="/dev/null", GRPC_VERBOSITY="NONE")
+os.environ.update(GRPC_VERBOSITY="NONE")
 sys.path.insert(0, os.path.join(ROOT, "chaos", "clients", "python"))
 tidemark = importlib.import_module("tidemark")
 

@@ -71,8 +71,7 @@ class Vectors(ClusterTest):
                 "TIDEMARK_VECTORS": "500", **os.environ, "AWS_ENDPOINT_URL_DYNAMODB": self.cluster.endpoint(),
                 "TIDEMARK_CONTROL": self.cluster.control, "TIDEMARK_REGIONS": ",".join(self.regions),
                 "TIDEMARK_DEADLINE": str(DEADLINE), "AWS_ACCESS_KEY_ID": "AKIDEXAMPLE",
-                "AWS_SECRET_ACCESS_KEY": "secret", "AWS_EC2_METADATA_DISABLED": "true",
-                "AWS_CONFIG_FILE": "/dev/null", "AWS_SHARED_CREDENTIALS_FILE": "/dev/null"})
+                "AWS_SECRET_ACCESS_KEY": "secret"})
         self.assertIn("# pass 2\n", done.stdout, done.stdout + done.stderr)
 
 

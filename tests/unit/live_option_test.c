@@ -109,6 +109,16 @@ static void test_negative_numbers_are_words(void **state)
     assert_string_equal(words.at[3], "b");
 }
 
+/* nohup, or a shell that starts this test in the background, leaves some signals ignored. */
+static void reset_signals(void)
+{
+    sigset_t none;
+    for (int number = 1; number < SIGRTMIN; number++)
+        signal(number, SIG_DFL);
+    sigemptyset(&none);
+    sigprocmask(SIG_SETMASK, &none, NULL);
+}
+
 /* Runs in a child, whose standard output and error are these; gives its status. */
 static int in_child(void (*run)(void), int output, char *ret_errors, size_t size)
 {
@@ -120,6 +130,7 @@ static int in_child(void (*run)(void), int output, char *ret_errors, size_t size
         dup2(output, STDOUT_FILENO);
         dup2(errors[1], STDERR_FILENO);
         close(errors[0]);
+        reset_signals();
         run();
         exit(0);
     }

@@ -49,11 +49,6 @@ elseif(TIDEMARK_PROFILE)
 endif()
 add_compile_options(${profile_options})
 add_link_options(${profile_options})
-# gcc clears and copies structs with `rep stos` and `rep movs`, which start slowly. With -flto the link makes the code.
-if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64" AND CMAKE_C_FLAGS MATCHES "-flto")
-  add_link_options(-mmemset-strategy=unrolled_loop:64:noalign,vector_loop:512:noalign,libcall:-1:noalign
-                   -mmemcpy-strategy=vector_loop:512:noalign,libcall:-1:noalign)
-endif()
 include_directories(${CMAKE_SOURCE_DIR})
 add_compile_definitions(_GNU_SOURCE TIDEMARK_VERSION="${PROJECT_VERSION}")
 
@@ -159,20 +154,6 @@ tm_library(simulate DIRS chaos/simulate LINKS sim outcome drive live run PkgConf
 
 add_executable(tidemark-region region/main.c)
 add_executable(tidemark-witness region/witness_main.c)
-# These two differ only in main(), and with -flto each link would compile all their code. So a partial link compiles it
-# once, as a program whose only entry is process_run. Its object comes first and leaves the archives unused. This is
-# tested with Debian 12's gcc; other compilers link twice.
-if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION MATCHES "^12\\." AND CMAKE_C_FLAGS MATCHES "-flto")
-  set(objects base conflict replicator witness region_core region_api region_format region_leveldb net region_node)
-  list(TRANSFORM objects REPLACE ".+" "$<TARGET_OBJECTS:\\0>")
-  add_executable(region_whole ${objects})
-  set_target_properties(region_whole PROPERTIES LINKER_LANGUAGE C SUFFIX .o)
-  target_link_options(region_whole PRIVATE -r -nostdlib -flinker-output=pie -uprocess_run)
-  foreach(program tidemark-region tidemark-witness)
-    target_link_libraries(${program} $<TARGET_FILE:region_whole>)
-    add_dependencies(${program} region_whole)
-  endforeach()
-endif()
 target_link_libraries(tidemark-region region_node)
 target_link_libraries(tidemark-witness region_node)
 add_executable(tidemark chaos/main.c)
@@ -180,6 +161,9 @@ target_link_libraries(tidemark simulate run live sim)
 foreach(program tidemark tidemark-region tidemark-witness)
   set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endforeach()
+if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_FLAGS MATCHES "-flto")
+  include(chaos/package/optimize.cmake)
+endif()
 
 # Preloaded into the Regions of chaos runs, between LevelDB and the kernel; never sanitized, as it stands below
 # what the sanitizers stand on.

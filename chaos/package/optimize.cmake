@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: Apache-2.0
+# A build with gcc's -flto: which files are optimized at link time, and how the three programs share that work.
+#
+# The hot files serve requests or check histories. They are optimized as one unit, so that the small readers and writers
+# of base are inlined. A link for each program would compile that unit three times. So one partial link compiles it, and
+# each program keeps the functions that it calls. The other files get levels that compile faster.
+# docs/figures.md has the measurements.
+set(hot_files
+    "^(conflict|replicator|witness|net|region)/"
+    "^chaos/(check|journal)/"
+    "^chaos/live/(chain|door|pair|proxy)"
+    "\\.pb-c\\.c$")
+set(never_hot # settings of tables, membership, backups, files, CloudWatch's queries, and the Region's own routes
+    "^region/(cloudwatch|format)/"
+    "^region/control/(backup|control|image|quota|recovery|restore|s3_|settings|split)"
+    "^region/control/(forgotten|membership|newcomer|refill)"
+    "^region/api/(describe|parse_(backups|control|index|sse|tags|throughput)|policy_|resource_|s3_|scaling_)"
+    "^region/process/(admin|config|s3_)"
+    "main\\.c$")
+set(mostly_waiting live run inject postgresql scenario tables access shares simulate) # -Og; other libraries get -O1
+list(JOIN hot_files "|" hot_files)
+list(JOIN never_hot "|" never_hot)
+
+set(hot_objects)
+get_property(targets DIRECTORY PROPERTY BUILDSYSTEM_TARGETS)
+foreach(target ${targets})
+  get_target_property(sources ${target} SOURCES)
+  list(FILTER sources INCLUDE REGEX "${hot_files}")
+  list(FILTER sources EXCLUDE REGEX "${never_hot}")
+  set_property(SOURCE ${sources} APPEND PROPERTY COMPILE_OPTIONS -O2 -flto=auto)
+  set_property(SOURCE ${sources} PROPERTY SKIP_PRECOMPILE_HEADERS ON)
+  if(sources)
+    list(TRANSFORM sources REPLACE "^.*/" "")
+    list(JOIN sources "|" names)
+    list(APPEND hot_objects "$<FILTER:$<TARGET_OBJECTS:${target}>,INCLUDE,/(${names})\\.o$>")
+  endif()
+  target_compile_options(${target} PRIVATE -fno-lto)
+  if(NOT TIDEMARK_PORTABLE AND NOT TIDEMARK_PROFILE) # these packages keep -O2 everywhere
+    target_compile_options(${target} PRIVATE "$<IF:$<IN_LIST:${target},${mostly_waiting}>,-Og,-O1>")
+  endif()
+endforeach()
+
+# Parsing these headers takes a fifth of the time of a file in the harness.
+foreach(target live run inject)
+  target_precompile_headers(${target} PRIVATE <argp.h> <inttypes.h> <jansson.h> <stdio.h> <stdlib.h> <string.h> <uv.h>)
+endforeach()
+
+# Each function gets a section of its own. --unique keeps apart static functions of one name.
+add_executable(hot_code ${hot_objects})
+set_target_properties(hot_code PROPERTIES LINKER_LANGUAGE C SUFFIX .o)
+target_link_options(hot_code PRIVATE -r -nostdlib -flinker-output=nolto-rel -ffunction-sections -fdata-sections
+                    LINKER:--unique,--no-gc-sections)
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64") # gcc would clear and copy structs with `rep`, which starts slowly
+  target_link_options(hot_code PRIVATE
+                      -mmemset-strategy=unrolled_loop:64:noalign,vector_loop:512:noalign,libcall:-1:noalign
+                      -mmemcpy-strategy=vector_loop:512:noalign,libcall:-1:noalign)
+endif()
+
+# The object comes before the archives, so the linker takes only their other files.
+foreach(program tidemark tidemark-region tidemark-witness)
+  target_link_options(${program} PRIVATE $<TARGET_FILE:hot_code> -fno-lto LINKER:--gc-sections)
+  set_property(TARGET ${program} APPEND PROPERTY LINK_DEPENDS $<TARGET_FILE:hot_code>)
+  add_dependencies(${program} hot_code)
+endforeach()

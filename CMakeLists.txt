@@ -30,6 +30,8 @@ if(TIDEMARK_SANITIZE)
   if(TIDEMARK_SANITIZE MATCHES address AND CMAKE_C_COMPILER_ID STREQUAL "Clang")
     add_compile_definitions(__SANITIZE_ADDRESS__) # as gcc does
   endif()
+endif()
+if(TIDEMARK_TESTS AND NOT CMAKE_CROSSCOMPILING AND NOT CMAKE_C_FLAGS MATCHES "-flto")
   find_program(LLD ld.lld) # links the hundreds of test programs several times as fast
   if(LLD)
     add_link_options(-fuse-ld=lld LINKER:--threads=1) # the links run side by side
@@ -180,8 +182,9 @@ add_dependencies(tidemark tidemark-disk)
 
 include(chaos/package/install.cmake)
 
+enable_testing()
+include(tests/live/tests.cmake OPTIONAL) # a container or an sdist is built without tests/
 if(TIDEMARK_TESTS)
   find_library(CMOCKA cmocka REQUIRED)
-  enable_testing()
   add_subdirectory(tests)
 endif()

@@ -26,10 +26,35 @@ set(room_live live)
 set(room_postgresql postgresql)
 set(room_inject inject)
 
-# A test's own code runs for a moment. With sanitizers it builds three times as fast without optimization.
-if(TIDEMARK_SANITIZE)
-  add_compile_options(-O0)
-endif()
+# For `./check PATH`. The target and the label room_<room> are the tests of a room. Each line of rooms.txt names a room
+# and one of its files.
+set(programs tidemark tidemark-region tidemark-witness)
+set(programs_node tidemark-region tidemark-witness)
+set(programs_live tidemark)
+set(programs_inject tidemark-disk)
+function(add_to_room room test source)
+  if(NOT TARGET room_${room})
+    add_custom_target(room_${room} DEPENDS ${programs})
+    list(GET room_${room} 0 library)
+    foreach(target ${library} ${programs_${room}})
+      get_target_property(sources ${target} SOURCES)
+      list(APPEND source ${sources})
+    endforeach()
+  endif()
+  add_dependencies(room_${room} ${test})
+  add_dependencies(check_programs ${test})
+  set_property(TEST ${test} APPEND PROPERTY LABELS room_${room})
+  list(TRANSFORM source PREPEND "${room} ")
+  set_property(DIRECTORY APPEND PROPERTY ROOM_LINES ${source})
+endfunction()
+
+# All that ./check runs. The programs with planted bugs are not among them.
+add_custom_target(check_programs DEPENDS ${programs})
+
+add_subdirectory(sim)
+
+# A test's own code runs for a moment, and builds much faster without optimization.
+add_compile_options(-O0)
 
 # lib/ is for all unit tests, lib/<room>/ for those of one room, as it may link no more than they do. Each room's
 # share is compiled once. Tests of the API, the process and access patterns also use the Regions of lib/core/.
@@ -61,27 +86,19 @@ foreach(source ${unit_tests})
   add_test(NAME ${stem} COMMAND ${stem} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(${stem} PROPERTIES LABELS unit TIMEOUT 300
     ENVIRONMENT "TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/tsan.supp")
+  add_to_room(${room} ${stem} ${source})
 endforeach()
-
-# The preset asan runs only a part of these (lib/rounds.h). ./check runs them whole among the simulations.
-set(long_tests replicator_converge_test check_lineage_ends_test core_control_merge_test report_reach_model_test
-    report_html_test)
-set_property(TEST ${long_tests} APPEND PROPERTY LABELS sim)
-set_property(TEST ${long_tests} PROPERTY TIMEOUT 1500) # they run at the lowest priority
-add_custom_target(long_tests DEPENDS ${long_tests})
 
 # qemu-user refuses PR_SET_CHILD_SUBREAPER, without which a program's orphans cannot be ended.
 if(CMAKE_CROSSCOMPILING_EMULATOR)
   set_tests_properties(drive_exec_test PROPERTIES DISABLED ON)
 endif()
 
-# These start the real programs.
+# These start the real programs, so they run among the live tests.
 foreach(stem inject_cluster_test inject_disks_test inject_door_test inject_leaders_test inject_outage_test
              inject_settings_test)
-  if(TARGET ${stem})
-    add_dependencies(${stem} tidemark-region tidemark-witness tidemark-disk)
-    set_tests_properties(${stem} PROPERTIES LABELS live)
-  endif()
+  add_dependencies(${stem} tidemark-region tidemark-witness tidemark-disk)
+  set_tests_properties(${stem} PROPERTIES LABELS "live;features;asan;room_inject")
 endforeach()
 
 # tests/fuzz/fuzz_<room>_<decoder>.c defines LLVMFuzzerTestOneInput. With TIDEMARK_FUZZ it becomes a fuzzer,
@@ -100,11 +117,11 @@ foreach(source ${fuzz_targets})
   if(NOT matched OR NOT DEFINED room_${CMAKE_MATCH_1})
     message(FATAL_ERROR "${source}: a fuzz target is named fuzz_<room>_<decoder>.c")
   endif()
-  set(room ${room_${CMAKE_MATCH_1}})
+  set(room ${CMAKE_MATCH_1})
   if(TIDEMARK_FUZZ)
     add_executable(${stem} ${source})
     target_link_options(${stem} PRIVATE -fsanitize=fuzzer)
-    target_link_libraries(${stem} ${room})
+    target_link_libraries(${stem} ${room_${room}})
     set(found ${CMAKE_CURRENT_BINARY_DIR}/found/${stem})
     file(MAKE_DIRECTORY ${found})
     set(arguments -timeout=5 -rss_limit_mb=1024 -artifact_prefix=${CMAKE_CURRENT_BINARY_DIR}/
@@ -116,17 +133,40 @@ foreach(source ${fuzz_targets})
     add_dependencies(fuzz run_${stem})
   else()
     add_executable(${stem} ${source} fuzz/replay_main.c)
-    target_link_libraries(${stem} ${room})
+    target_link_libraries(${stem} ${room_${room}})
     add_test(NAME ${stem} COMMAND ${stem} ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${stem})
   endif()
   set_tests_properties(${stem} PROPERTIES LABELS fuzz TIMEOUT 300)
+  add_to_room(${room} ${stem} ${source})
 endforeach()
 
-add_subdirectory(sim)
-include(extra.cmake)
+# Most threads are in a Region's process: its driver, its storage thread, and the one for exports and imports.
+add_custom_target(threaded_tests)
+add_dependencies(threaded_tests room_net room_node room_leveldb)
 
-# The model of strong mode, all of it: under ten minutes. Wants spin; `model/run.sh --quick` is the short one.
-add_custom_target(model COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/model/run.sh USES_TERMINAL)
+get_directory_property(room_lines ROOM_LINES)
+list(JOIN room_lines "\n" room_lines)
+string(REPLACE " ${CMAKE_SOURCE_DIR}/" " " room_lines "${room_lines}")
+file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/rooms.txt "${room_lines}\n")
 
-# The packages and the containers, on clean Debian systems. It needs root, and builds the presets release and portable.
-add_custom_target(clean_roots COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package/run.sh USES_TERMINAL)
+# Programs that live tests run.
+function(add_live_helper name) # and its libraries
+  add_executable(${name} live/${name}.c)
+  target_link_libraries(${name} ${ARGN})
+  add_dependencies(check_programs ${name})
+endfunction()
+add_live_helper(report_pages_main testlib_report) # reports of made-up runs, for live_report.py
+add_live_helper(linear_main check) # judges the histories of strong tables
+add_live_helper(opinion_main drive) # the built-in workloads as clients of a front door, for live_opinions.py
+add_live_helper(store_twin_main region_node) # the PostgreSQL engine beside the store in memory
+
+# A Region as it is built without PostgreSQL, for live_store_engine.py. The linker takes absent.c's functions, and
+# leaves the engine in the archive.
+add_executable(store_absent_main ../region/main.c ../region/process/postgresql/absent.c)
+target_link_libraries(store_absent_main region_node)
+
+# One large group of deletes, for `bench.py --only store`.
+add_executable(store_deletes_main bench/store_deletes_main.c)
+target_link_libraries(store_deletes_main region_node)
+
+include(long_runs.cmake)

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Deliberately broken builds, on real processes: each bug is failed by a shipped scenario, by the checker whose
 matter it is, and the same programs without the bug pass the scenario. Wants programs that have the bugs in them
-(conflict/base/plant.h): the target planted_programs, in build/sim/planted.
+(conflict/base/plant.h): the target planted_programs, in build/test/planted.
 
     live_broken.py [--all] [--at-once 4] [--keep DIR]        without --all: the two that are the quickest to show"""
 
@@ -15,7 +15,7 @@ import sys
 import tempfile
 
 NAME = "live_broken"
-BUILD = os.environ.get("TIDEMARK_BUILD", os.path.join("build", "sim", "planted"))
+BUILD = os.environ.get("TIDEMARK_BUILD", os.path.join("build", "test", "planted"))
 TIDEMARK = os.path.join(BUILD, "tidemark")
 PASS, WRONG, SLOW = 0, 1, 4
 DEADLINE_S = 360

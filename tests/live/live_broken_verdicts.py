@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Planted bugs in the journal and its judge (conflict/base/plant.h). Each must fail its case of live_verdicts.py,
 and the same programs must pass that case without the bug. TIDEMARK_BUILD names the programs of the target
-planted_programs: build/sim/planted."""
+planted_programs: build/test/planted."""
 
 import live_verdicts as cases
 from cluster import EUROPE, REGIONS

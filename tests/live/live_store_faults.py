@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Scenarios whose Regions keep their rows on PostgreSQL servers of the harness's own.
 
-./check has one short run with a failover. TIDEMARK_STORE_FAULTS=all (the target `store_faults`) adds the shipped
+./check deep has one short run with a failover. TIDEMARK_STORE_FAULTS=all (the target `store_faults`) adds the shipped
 scenarios, strong tables, faults that overlap, and runs that are interrupted or killed."""
 
 import glob

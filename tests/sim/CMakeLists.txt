@@ -1,66 +1,56 @@
-# The simulator over seeds, and the same with a deliberate bug each, which it must find.
-set(patience 1500) # seconds for a test: ./check runs these at the lowest priority
-add_executable(sim_main sim_main.c seeds.c)
-target_link_libraries(sim_main sim)
-# With sanitizers a seed takes ten times as long. That build runs fewer seeds, each once, and no planted bugs.
+# The simulator over seeds, and the same with a deliberate bug each, which it must find. Each test has the label sim.
+# ./check runs those that also have `few_seeds`. ./check deep runs those with `timed` first, as they have deadlines, and
+# the others at the lowest priority.
+set(patience 3600) # seconds for a test at that priority
+function(add_sim_test name label) # and its command
+  add_test(NAME ${name} COMMAND ${ARGN} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set_tests_properties(${name} PROPERTIES LABELS "sim;${label}" TIMEOUT ${patience}
+    ENVIRONMENT "TIDEMARK_BUILD=${CMAKE_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
+endfunction()
+
+foreach(program sim_main sim_consensus_main sim_strong_main)
+  add_executable(${program} ${program}.c seeds.c)
+  target_link_libraries(${program} sim)
+  add_dependencies(check_programs ${program})
+endforeach()
+
+# With sanitizers a seed takes ten times as long. That build runs each seed once, and no planted bugs.
+set(deep_seeds 2000)
 if(TIDEMARK_SANITIZE)
   set(fresh --once)
-  set(TIDEMARK_SIM_SEEDS 8 CACHE STRING "Seeds that the test sim_eventual runs")
+  set(seed_counts 40 300 80)
 else()
-  set(fresh --first 201) # sim_tool_seeds runs the seeds before, in all three simulators
-  set(TIDEMARK_SIM_SEEDS 20 CACHE STRING "Seeds that the test sim_eventual runs")
+  math(EXPR first "${deep_seeds} + 1")
+  set(fresh --first ${first})
+  set(seed_counts 20 600 80)
 endif()
-add_test(NAME sim_eventual COMMAND sim_main ${fresh} --seeds ${TIDEMARK_SIM_SEEDS})
-set_tests_properties(sim_eventual PROPERTIES LABELS sim TIMEOUT ${patience})
-add_custom_target(eventual_seeds COMMAND sim_main --seeds 2000 USES_TERMINAL)
-add_test(NAME sim_seeds COMMAND sim_main --once --file ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
-set_tests_properties(sim_seeds PROPERTIES LABELS sim TIMEOUT ${patience})
-
-add_executable(sim_consensus_main sim_consensus_main.c seeds.c)
-target_link_libraries(sim_consensus_main sim)
-if(TIDEMARK_SANITIZE)
-  set(TIDEMARK_SIM_CONSENSUS_SEEDS 150 CACHE STRING "Seeds that the test sim_consensus runs")
-else()
-  set(TIDEMARK_SIM_CONSENSUS_SEEDS 600 CACHE STRING "Seeds that the test sim_consensus runs")
-endif()
-add_test(NAME sim_consensus COMMAND sim_consensus_main ${fresh} --seeds ${TIDEMARK_SIM_CONSENSUS_SEEDS})
-set_tests_properties(sim_consensus PROPERTIES LABELS sim TIMEOUT ${patience})
-
-add_executable(sim_strong_main sim_strong_main.c seeds.c)
-target_link_libraries(sim_strong_main sim)
-if(TIDEMARK_SANITIZE)
-  set(TIDEMARK_SIM_STRONG_SEEDS 30 CACHE STRING "Seeds that the test sim_strong runs")
-else()
-  set(TIDEMARK_SIM_STRONG_SEEDS 80 CACHE STRING "Seeds that the test sim_strong runs")
-endif()
-add_test(NAME sim_strong COMMAND sim_strong_main ${fresh} --seeds ${TIDEMARK_SIM_STRONG_SEEDS})
-set_tests_properties(sim_strong PROPERTIES LABELS sim TIMEOUT ${patience})
-add_test(NAME sim_strong_seeds
-  COMMAND sim_strong_main --once --file ${CMAKE_CURRENT_SOURCE_DIR}/strong_seeds.txt)
-set_tests_properties(sim_strong_seeds PROPERTIES LABELS sim TIMEOUT ${patience})
-
-# `tidemark sim`: each seed twice to the same end, and what it prints. The target `seeds` also fails if the simulator no
-# longer reaches one of its rare states.
-if(NOT TIDEMARK_SANITIZE)
-  add_test(NAME sim_tool_twice COMMAND tidemark sim --twice --seeds 10)
-  set_tests_properties(sim_tool_twice PROPERTIES LABELS sim TIMEOUT ${patience})
-  add_test(NAME sim_tool_seeds COMMAND tidemark sim --seeds 200)
-  set_tests_properties(sim_tool_seeds PROPERTIES LABELS sim TIMEOUT ${patience})
-  add_custom_target(seeds
-    COMMAND bash -o pipefail -c "\"$0\" sim --seeds 2000 | tee seeds.log && ! grep MISSED seeds.log"
-            $<TARGET_FILE:tidemark>
-    DEPENDS tidemark USES_TERMINAL VERBATIM)
-endif()
-find_program(PYTHON3 python3 PATHS /usr/bin NO_DEFAULT_PATH)
+set(worlds eventual consensus strong)
+set(world_programs sim_main sim_consensus_main sim_strong_main)
+set(variables TIDEMARK_SIM_SEEDS TIDEMARK_SIM_CONSENSUS_SEEDS TIDEMARK_SIM_STRONG_SEEDS) # each overrides a count
+foreach(world program variable count IN ZIP_LISTS worlds world_programs variables seed_counts)
+  if(${variable})
+    set(count ${${variable}})
+  endif()
+  add_sim_test(sim_${world} few_seeds ${program} ${fresh} --seeds ${count})
+endforeach()
+add_sim_test(sim_seeds few_seeds sim_main --once --file ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
+add_sim_test(sim_strong_seeds few_seeds sim_strong_main --once --file ${CMAKE_CURRENT_SOURCE_DIR}/strong_seeds.txt)
 if(PYTHON3)
-  add_test(NAME sim_tool COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/sim_tool_test.py
-           WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties(sim_tool PROPERTIES LABELS sim TIMEOUT ${patience}
-    ENVIRONMENT "TIDEMARK_BUILD=${CMAKE_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
+  add_sim_test(sim_tool few_seeds ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/sim_tool_test.py)
 endif()
+add_custom_target(eventual_seeds COMMAND sim_main --seeds ${deep_seeds} USES_TERMINAL)
 if(TIDEMARK_SANITIZE)
   return()
 endif()
+
+# `tidemark sim`. A seed that runs twice must end alike. A mode's test also fails if no seed reaches one of its rare
+# states.
+add_sim_test(sim_tool_twice few_seeds tidemark sim --twice --seeds 10)
+foreach(mode mrec mrsc consensus)
+  add_sim_test(sim_tool_seeds_${mode} many_seeds tidemark sim --mode ${mode} --seeds ${deep_seeds})
+  set_tests_properties(sim_tool_seeds_${mode} PROPERTIES FAIL_REGULAR_EXPRESSION MISSED COST 100)
+endforeach()
+add_custom_target(seeds COMMAND ${CMAKE_CTEST_COMMAND} --verbose -L many_seeds DEPENDS tidemark USES_TERMINAL)
 
 # The library `planted` is the pure rooms with their bugs. Files that hold a bug are compiled once more, and all others
 # are shared with the sound rooms. A new bug changes plant.h, and so the files are sorted again.
@@ -97,10 +87,7 @@ add_executable(sim_tool_planted sim_tool_main.c ${simulate_sources})
 target_link_libraries(sim_tool_planted planted run live outcome drive scenario PkgConfig::JANSSON m)
 add_dependencies(sim_tool_planted simulate)
 if(PYTHON3)
-  add_test(NAME sim_tool_planted COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/sim_tool_test.py Planted
-           WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties(sim_tool_planted PROPERTIES LABELS sim TIMEOUT ${patience}
-    ENVIRONMENT "TIDEMARK_BUILD=${CMAKE_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
+  add_sim_test(sim_tool_planted timed ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/sim_tool_test.py Planted)
   # 1,000 seeds with a planted bug, in one share and in ten that are killed and started again.
   add_custom_target(campaign
     COMMAND ${CMAKE_COMMAND} -E env TIDEMARK_BUILD=${CMAKE_BINARY_DIR} TIDEMARK_CAMPAIGN_SEEDS=1000
@@ -109,8 +96,8 @@ if(PYTHON3)
 endif()
 
 # Every planted bug is to be found within its budget: by random schedules, in so many seeds; or by schedules made
-# by hand (the test of the rules, which must then fail), where random ones would need too long. ./check runs these;
-# the target `mutations` runs them all and prints a table.
+# by hand (the test of the rules, which must then fail), where random ones would need too long. ./check deep runs
+# these; the target `mutations` runs them all and prints a table.
 set(bugs_eventual ttl-unseen skip-tie-break forget-tombstone ack-early reply-early drop-batch one-stamp loser-recorded
     record-not-undone leave-early split-early forgotten-let-in ledger-late home-new-image image-fuzzy restore-skips)
 set(bugs_moves late-mark-early drain-durable)
@@ -149,26 +136,23 @@ foreach(bug ${bugs_eventual} ${bugs_transactions} ${bugs_indexes} ${bugs_disks} 
   if(first_${bug})
     set(first ${first_${bug}})
   endif()
-  add_test(NAME sim_planted_${bug} COMMAND sim_planted --first ${first} --seeds 2000 --plant ${bug})
-  set_tests_properties(sim_planted_${bug} PROPERTIES LABELS sim TIMEOUT ${patience})
+  add_sim_test(sim_planted_${bug} planted sim_planted --first ${first} --seeds 2000 --plant ${bug})
 endforeach()
 foreach(bug ${bugs_consensus})
-  add_test(NAME sim_consensus_planted_${bug} COMMAND sim_consensus_planted --seeds 5000 --plant ${bug})
-  set_tests_properties(sim_consensus_planted_${bug} PROPERTIES LABELS sim TIMEOUT ${patience})
+  add_sim_test(sim_consensus_planted_${bug} planted sim_consensus_planted --seeds 5000 --plant ${bug})
 endforeach()
 foreach(bug ${bugs_strong})
   set(first 1)
   if(first_${bug})
     set(first ${first_${bug}})
   endif()
-  add_test(NAME sim_strong_planted_${bug} COMMAND sim_strong_planted --first ${first} --seeds 5000 --plant ${bug})
-  set_tests_properties(sim_strong_planted_${bug} PROPERTIES LABELS sim TIMEOUT ${patience})
+  add_sim_test(sim_strong_planted_${bug} planted sim_strong_planted --first ${first} --seeds 5000 --plant ${bug})
 endforeach()
 add_executable(witness_rules_planted ../unit/witness_rules_test.c ../lib/witness/one_member.c)
 target_link_libraries(witness_rules_planted planted ${CMOCKA})
 foreach(bug ${bugs_rules})
-  add_test(NAME witness_rules_planted_${bug} COMMAND witness_rules_planted ${bug})
-  set_tests_properties(witness_rules_planted_${bug} PROPERTIES LABELS sim TIMEOUT ${patience} WILL_FAIL TRUE)
+  add_sim_test(witness_rules_planted_${bug} planted witness_rules_planted ${bug})
+  set_tests_properties(witness_rules_planted_${bug} PROPERTIES WILL_FAIL TRUE)
 endforeach()
 
 # Bugs that seeds do not come by are caught by unit tests of the core, with schedules made by hand.
@@ -181,8 +165,8 @@ macro(caught_by_hand test) # and the bugs
   target_link_libraries(${test}_planted planted_fixture)
   add_dependencies(planted_tests ${test}_planted)
   foreach(bug ${ARGN})
-    add_test(NAME ${test}_planted_${bug} COMMAND ${test}_planted ${bug} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-    set_tests_properties(${test}_planted_${bug} PROPERTIES LABELS sim TIMEOUT ${patience} WILL_FAIL TRUE)
+    add_sim_test(${test}_planted_${bug} planted ${test}_planted ${bug})
+    set_tests_properties(${test}_planted_${bug} PROPERTIES WILL_FAIL TRUE)
     list(APPEND by_hand "rules 0 $<TARGET_FILE:${test}_planted> ${bug}")
   endforeach()
 endmacro()
@@ -233,16 +217,14 @@ add_custom_target(planted_programs
   DEPENDS planted_tidemark planted_region planted_witness tidemark-disk)
 
 # Each bug that a user could feel is failed by a shipped scenario on real processes: all of them in the target
-# `broken`, two in ./check.
+# `broken`, two in ./check deep.
 if(PYTHON3)
-  set(broken ${CMAKE_COMMAND} -E env TIDEMARK_BUILD=${planted_bin} PYTHONDONTWRITEBYTECODE=1
-             ${PYTHON3} ${CMAKE_SOURCE_DIR}/tests/live/live_broken.py)
-  add_custom_target(broken COMMAND ${broken} --all USES_TERMINAL)
+  set(on_planted ${CMAKE_COMMAND} -E env TIDEMARK_BUILD=${planted_bin} ${PYTHON3} -B ${CMAKE_SOURCE_DIR}/tests/live)
+  add_custom_target(broken COMMAND ${on_planted}/live_broken.py --all USES_TERMINAL)
   add_dependencies(broken planted_programs)
   add_dependencies(planted_programs opinion_main)
-  add_test(NAME live_broken_verdicts COMMAND ${PYTHON3} -B ${CMAKE_SOURCE_DIR}/tests/live/live_broken_verdicts.py)
-  set_tests_properties(live_broken_verdicts PROPERTIES LABELS sim TIMEOUT 600
-                       ENVIRONMENT TIDEMARK_BUILD=${planted_bin})
-  add_test(NAME live_broken COMMAND ${broken} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties(live_broken PROPERTIES LABELS sim TIMEOUT 600 PROCESSORS 2 SKIP_RETURN_CODE 77)
+  add_sim_test(live_broken_verdicts timed ${on_planted}/live_broken_verdicts.py)
+  add_sim_test(live_broken timed ${on_planted}/live_broken.py)
+  set_tests_properties(live_broken_verdicts live_broken PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
+  set_tests_properties(live_broken PROPERTIES PROCESSORS 2)
 endif()

@@ -106,7 +106,7 @@ class SmallProject(unittest.TestCase):
         for argument, names in (("features", ["feature"]), ("code/first/a.c", ["one"]), ("code/first/a.h", ["one"]),
                                 ("code/second/only.h", ["two"]), ("code/", ["one", "two"])):
             with self.subTest(argument):
-                self.ends(self.start(argument), 0, f"{1 + 2 * len(names)} passed, 0 failed, 0 skipped")
+                self.ends(self.start(argument), 0, f"{2 + len(names)} passed, 0 failed, 0 skipped")
                 self.assertEqual(self.ran(), names)
 
     def test_what_chooses_no_test_does_not_pass(self):

@@ -12,7 +12,7 @@
 #include "region/api/permissions.h"
 #include "region/iam/policy.h"
 
-enum { ARN_SERVICE = 2, ARN_ACCOUNT = 4, ARN_RESOURCE, ARN_FIELDS };
+enum { ARN_SERVICE = 2, ARN_REGION, ARN_ACCOUNT, ARN_RESOURCE, ARN_FIELDS };
 
 struct policy_survey {
     struct policy_notes *notes;
@@ -65,15 +65,15 @@ static const char *check_variables(struct policy_survey *survey, const char *tex
                : "A policy variable is plain text unless the policy's Version is 2012-10-17";
 }
 
-/* False: there are too few fields, or a variable stands before the last. */
+/* False: the text has no colon, or a variable before the last field. Missing fields are *. */
 static bool split_arn(struct policy_survey *survey, const char *text, const char *ret[ARN_FIELDS])
 {
     for (int i = 0; i < ARN_RESOURCE; i++) {
         size_t len = strcspn(text, ":$");
-        if (text[len] != ':')
+        if (text[len] == '$' || (i == 0 && text[len] == 0))
             return false;
         ret[i] = copy_span(survey, text, len);
-        text += len + 1;
+        text = text[len] == ':' ? text + len + 1 : "*";
     }
     ret[ARN_RESOURCE] = text;
     return true;
@@ -97,7 +97,11 @@ static const char *check_resource(struct policy_survey *survey, const char *text
         return reason;
     if (strcmp(fields[ARN_SERVICE], "dynamodb") != 0)
         return is_misspelt_service(fields[ARN_SERVICE]) ? other_service : NULL;
-    const char *resource = fields[ARN_RESOURCE];
+    const char *resource = fields[ARN_RESOURCE], *star = strrchr(fields[ARN_REGION], '*');
+    if (star && star[1] == 0 && strchr(fields[ARN_ACCOUNT], '/'))
+        return NULL; /* the Region's * runs on over the account */
+    if (strchr(fields[ARN_REGION], '/') || strchr(fields[ARN_ACCOUNT], '/'))
+        return "This never matches: an ARN has a Region and an account before :table/NAME";
     if (!may_begin_with(resource, "table/") && !may_begin_with(resource, "global-table/") &&
         !may_begin_with(resource, "bulk-operation/"))
         return "This never matches: the ARN of a table ends with :table/NAME";

@@ -32,6 +32,8 @@ struct ip_network {
     unsigned bits;
 };
 
+static const struct ip_network ipv4_start = {.address = {[10] = 0xff, [11] = 0xff}};
+
 union condition_operand {
     struct policy_pattern pattern;
     struct number number;
@@ -70,6 +72,10 @@ static const struct condition_operator operators[] = {
     {"Null", OPERAND_TRUTH, EQUAL, false, true},
 };
 
+/* Bool with a policy variable, whose value is known only in a request. */
+static const struct condition_operator variable_bool = {"Bool", OPERAND_TEXT, PATTERN_NOCASE, false,
+                                                        false};
+
 /* ---- Values that are not text ---- */
 
 /* Seconds since 1970, or ISO 8601. */
@@ -90,7 +96,7 @@ static bool read_network(struct bytes text, struct ip_network *ret)
     if (len == 0 || len >= sizeof(address) || memchr(text.at, 0, len))
         return false;
     memcpy(address, text.at, len);
-    struct ip_network network = {.address = {[10] = 0xff, [11] = 0xff}};
+    struct ip_network network = ipv4_start;
     bool is_ipv4 = inet_pton(AF_INET, address, network.address + 12) == 1;
     if (!is_ipv4 && inet_pton(AF_INET6, address, network.address) != 1)
         return false;
@@ -103,10 +109,18 @@ static bool read_network(struct bytes text, struct ip_network *ret)
     return true;
 }
 
+static bool is_of_ipv4(const struct ip_network *network)
+{
+    return network->bits >= ADDRESS_BITS - IPV4_BITS &&
+           memcmp(network->address, ipv4_start.address, (ADDRESS_BITS - IPV4_BITS) / 8) == 0;
+}
+
+/* No block of IPv6 holds an address of IPv4, not even ::/0. */
 static bool network_contains(const struct ip_network *network, const struct ip_network *host)
 {
     unsigned whole = network->bits / 8, rest = network->bits % 8;
-    return memcmp(network->address, host->address, whole) == 0 &&
+    return is_of_ipv4(network) == is_of_ipv4(host) &&
+           memcmp(network->address, host->address, whole) == 0 &&
            (rest == 0 || (network->address[whole] ^ host->address[whole]) >> (8 - rest) == 0);
 }
 
@@ -184,6 +198,11 @@ bool condition_read_operator(struct bytes name, struct policy_condition *to)
 const char *condition_read_operands(struct policy_values texts, bool has_variables,
                                     struct arena *arena, struct policy_condition *to)
 {
+    for (uint32_t i = 0; has_variables && i < texts.count; i++) {
+        if (strcmp(to->test->name, variable_bool.name) == 0 &&
+            bytes_starts_with(texts.at[i], bytes_literal("${")))
+            to->test = &variable_bool;
+    }
     const struct condition_operator *test = to->test;
     unsigned flags = test->flags | (has_variables ? PATTERN_VARIABLES : 0);
     to->operands = arena_array(arena, union condition_operand, texts.count);

@@ -37,7 +37,8 @@ static bool applies(const struct policy *policy, const struct policy_statement *
 {
     const struct policy_request *request = evaluation->request;
     if (!list_matches(&statement->actions, PATTERN_NOCASE, request->action, evaluation) ||
-        !list_matches(&statement->resources, PATTERN_ARN, request->resource, evaluation) ||
+        !list_matches(&statement->resources, PATTERN_ARN | PATTERN_RESOURCE, request->resource,
+                      evaluation) ||
         (policy->kind == POLICY_OF_RESOURCE && !principal_matches(statement, evaluation)))
         return false;
     for (uint32_t i = 0; i < statement->condition_count; i++) {

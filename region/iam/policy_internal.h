@@ -76,7 +76,8 @@ enum pattern_flag {
     PATTERN_WILDCARDS = 1,
     PATTERN_VARIABLES = 2,
     PATTERN_NOCASE = 4,
-    PATTERN_ARN = 8 /* the first five fields are matched one by one */
+    PATTERN_ARN = 8,      /* the first five fields are matched one by one */
+    PATTERN_RESOURCE = 16 /* with PATTERN_ARN: the wider rules of Resource and NotResource */
 };
 
 /* NULL, or the reason for a refusal. */

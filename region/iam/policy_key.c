@@ -38,6 +38,8 @@ static const struct {
     {"aws:SourceIp", OF_REQUEST(SOURCE_IP, false)},
     {"aws:SecureTransport", OF_REQUEST(SECURE_TRANSPORT, false)},
     {"aws:UserAgent", OF_REQUEST(USER_AGENT, false)},
+    {"application-autoscaling:service-namespace", OF_REQUEST(SCALING_NAMESPACE, false)},
+    {"application-autoscaling:scalable-dimension", OF_REQUEST(SCALING_DIMENSION, false)},
     {"aws:ResourceTag/", FROM(RESOURCE_TAG, false)},
     {"aws:RequestTag/", FROM(REQUEST_TAG, false)},
     {"aws:PrincipalTag/", FROM(PRINCIPAL_TAG, false)},
@@ -62,7 +64,21 @@ static const struct {
     {"aws:SourceOrgPaths", FROM(CLAIM, true)},
     {"aws:SourceVpc", FROM(CLAIM, true)},
     {"aws:SourceVpce", FROM(CLAIM, true)},
+    {"aws:SourceVpcArn", FROM(CLAIM, true)},
+    {"aws:VpceAccount", FROM(CLAIM, true)},
+    {"aws:VpceOrgID", FROM(CLAIM, true)},
+    {"aws:VpceOrgPaths", FROM(CLAIM, true)},
     {"aws:Ec2InstanceSourceVpc", FROM(CLAIM, true)},
+    {"aws:Ec2InstanceSourcePrivateIPv4", FROM(CLAIM, false)},
+    {"aws:ResourceOrgPaths", FROM(CLAIM, false)},
+    {"aws:AssumedRoot", FROM(CLAIM, false)},
+    {"aws:ChatbotSourceArn", FROM(CLAIM, false)},
+    {"aws:SignInSessionArn", FROM(CLAIM, false)},
+    {"aws:referer", FROM(CLAIM, false)},
+    {"aws:CalledViaAWSMCP", FROM(CLAIM, false)},
+    {"aws:IsMcpServiceAction", FROM(CLAIM, false)},
+    {"aws:ViaAWSMCPService", FROM(CLAIM, false)},
+    {"aws:ViaCustomerDomain", FROM(CLAIM, false)},
     {"aws:VpcSourceIp", FROM(CLAIM, false)},
     {"aws:ResourceOrgID", FROM(CLAIM, false)},
     {"aws:SourceIdentity", FROM(CLAIM, false)},
@@ -88,15 +104,26 @@ bool iam_equal_nocase(struct bytes a, struct bytes b)
     return true;
 }
 
-/* "cognito-identity.amazonaws.com:sub" or "saml:sub". */
-static bool is_of_identity_provider(struct bytes name)
+/* A key of an identity provider or of another service, as in "saml:sub" or "iam:PassedToService".
+ * A misspelt key of a service here is none: its absence would let ForAllValues pass. */
+static bool is_foreign(struct bytes name)
 {
     const uint8_t *colon = name.len > 0 ? memchr(name.at, ':', name.len) : NULL;
     if (!colon)
         return false;
-    struct bytes provider = bytes_make(name.at, (size_t)(colon - name.at));
-    return iam_equal_nocase(provider, bytes_literal("saml")) ||
-           memchr(provider.at, '.', provider.len) != NULL;
+    struct bytes service = bytes_make(name.at, (size_t)(colon - name.at));
+    struct bytes rest = bytes_make(colon, name.len - service.len);
+    if (memchr(service.at, '.', service.len))
+        return true;
+    for (size_t i = 0; i < array_len(keys); i++) {
+        const char *known_rest = strchr(keys[i].name, ':');
+        struct bytes known_service = bytes_make(keys[i].name, (size_t)(known_rest - keys[i].name));
+        if (keys[i].key.source == KEY_OF_REQUEST &&
+            (iam_equal_nocase(service, known_service) ||
+             iam_equal_nocase(rest, bytes_text(known_rest))))
+            return false;
+    }
+    return true;
 }
 
 bool condition_key_find(struct bytes name, struct condition_key *ret)
@@ -111,7 +138,7 @@ bool condition_key_find(struct bytes name, struct condition_key *ret)
         ret->name = is_prefix ? rest : name;
         return true;
     }
-    if (!is_of_identity_provider(name))
+    if (!is_foreign(name))
         return false;
     *ret = (struct condition_key){.source = KEY_CLAIM, .name = name};
     return true;

@@ -121,26 +121,37 @@ static bool run_matches(struct token_run run, struct bytes text, bool nocase,
     return next == run.len;
 }
 
-/* A wildcard in one of an ARN's first five fields does not reach into the next. The last field of
- * the pattern takes the rest of the text, so "arn:aws:dynamodb:*" matches every table. */
-static bool fields_match(struct token_run run, struct bytes text, struct evaluation *evaluation)
+/* Matches from the ARN's field of that number on. A wildcard in one of the first five fields stays
+ * in its field, and the pattern's last field takes the rest of the text. IAM's reference has two
+ * more rules for a Resource: a * at the end of a field may run on past colons, and missing fields
+ * are taken as *. */
+static bool fields_match(struct token_run run, struct bytes text, int field, bool of_resource,
+                         struct evaluation *evaluation)
 {
-    for (int field = 0; field < ARN_COLONS; field++) {
-        size_t len = 0;
-        while (len < run.len && run.at[len] != ':')
-            len++;
-        evaluation->steps += len + text.len;
-        if (len == run.len)
-            break;
-        const uint8_t *colon = text.len > 0 ? memchr(text.at, ':', text.len) : NULL;
-        size_t text_len = colon ? (size_t)(colon - text.at) : 0;
-        if (!colon || !run_matches((struct token_run){run.at, len}, bytes_make(text.at, text_len),
-                                   false, evaluation))
-            return false;
-        run = (struct token_run){run.at + len + 1, run.len - len - 1};
-        text = bytes_make(colon + 1, text.len - text_len - 1);
+    size_t len = 0, text_len = 0;
+    while (len < run.len && run.at[len] != ':')
+        len++;
+    while (text_len < text.len && text.at[text_len] != ':')
+        text_len++;
+    evaluation->steps += len + text_len;
+    if ((field == ARN_COLONS || len == run.len) && run_matches(run, text, false, evaluation))
+        return true;
+    if (field == ARN_COLONS || text_len == text.len ||
+        !run_matches((struct token_run){run.at, len}, bytes_make(text.at, text_len), false,
+                     evaluation))
+        return false;
+    if (len == run.len)
+        return of_resource;
+    bool runs_on = of_resource && len > 0 && run.at[len - 1] == TOKEN_ANY_RUN;
+    struct token_run rest = {run.at + len + 1, run.len - len - 1};
+    for (size_t at = text_len, end = runs_on ? text.len : at + 1;
+         at < end && ++evaluation->steps <= POLICY_STEPS_MAX; at++) {
+        if (text.at[at] == ':' &&
+            fields_match(rest, bytes_make(text.at + at + 1, text.len - at - 1), field + 1,
+                         of_resource, evaluation))
+            return true;
     }
-    return run_matches(run, text, false, evaluation);
+    return false;
 }
 
 /* False: a variable has no value, or no single one. */
@@ -178,7 +189,7 @@ static bool substitute(const struct policy_pattern *pattern, struct evaluation *
 static bool tokens_match(struct token_run run, unsigned flags, struct bytes text,
                          struct evaluation *evaluation)
 {
-    return flags & PATTERN_ARN ? fields_match(run, text, evaluation)
+    return flags & PATTERN_ARN ? fields_match(run, text, 0, flags & PATTERN_RESOURCE, evaluation)
                                : run_matches(run, text, flags & PATTERN_NOCASE, evaluation);
 }
 

@@ -242,13 +242,14 @@ static bool read_principals(struct policy_reader *reader, struct bytes members, 
 static bool read_operator(struct policy_reader *reader, struct attribute block,
                           struct policy_statement *to)
 {
-    struct policy_condition condition = {0};
+    struct policy_condition of_block = {0};
     size_t place_len = reader->place.len;
-    if (!condition_read_operator(block.name, &condition))
+    if (!condition_read_operator(block.name, &of_block))
         return refuse(reader, "There is no such condition operator");
     if (block.value.type != VALUE_M)
         return refuse(reader, "Expected an object of condition keys");
     for (struct attribute entry; attribute_take(&block.value.payload, &entry);) {
+        struct policy_condition condition = of_block;
         struct policy_values texts;
         enter(reader, place_len, entry.name);
         if (!condition_key_find(entry.name, &condition.key))

@@ -6,6 +6,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
+#include "region/op/op_scaling.h"
 #include "region/table/policies.h"
 
 enum { RESOURCE_SHOWN_BYTES_MAX = 1024 };
@@ -30,6 +31,20 @@ static void add_request_tags(const struct op *op, struct policy_request *to)
     to->request_tag_count = control->tag_count;
 }
 
+/* Only the operations that change a scalable target or its policies have these keys. */
+static void add_scaling_keys(const struct op *op, struct policy_request *to)
+{
+    if (op->kind != OP_REGISTER_SCALABLE_TARGET && op->kind != OP_DEREGISTER_SCALABLE_TARGET &&
+        op->kind != OP_PUT_SCALING_POLICY && op->kind != OP_DELETE_SCALING_POLICY)
+        return;
+    const struct scaling_address *address = &op->control->scaling->address;
+    struct bytes *values = arena_array(op->arena, struct bytes, 2);
+    values[0] = bytes_literal("dynamodb");
+    values[1] = bytes_text(scaling_dimension_name(address->index.len > 0, address->writes));
+    to->values[POLICY_KEY_SCALING_NAMESPACE] = if_known(&values[0]);
+    to->values[POLICY_KEY_SCALING_DIMENSION] = if_known(&values[1]);
+}
+
 static enum policy_verdict decide(const struct authorizer *authorizer,
                                   const struct permission *need, const struct description *table,
                                   const struct policy *of_resource, struct policy_request request)
@@ -46,6 +61,7 @@ static enum policy_verdict decide(const struct authorizer *authorizer,
     request.values[POLICY_KEY_USER_AGENT] = if_known(&caller->user_agent);
     request.values[POLICY_KEY_SECURE_TRANSPORT] = if_known(&secure);
     add_request_tags(op, &request);
+    add_scaling_keys(op, &request);
     if (table && table->table.lists && need->stream_ms == 0) {
         request.resource_tags = table->table.lists->tags;
         request.resource_tag_count = table->table.lists->tag_count;

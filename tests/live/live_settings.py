@@ -5,10 +5,11 @@
 import json
 import os
 import tempfile
+import unittest
 
 import boto3
 
-from cluster import EUROPE, USA, ClusterTest, main, wait_until
+from cluster import EUROPE, USA, Cluster, ClusterTest, main, wait_until
 
 SESSION = boto3.Session(aws_access_key_id="test", aws_secret_access_key="test")
 KEYS = {"AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}],
@@ -142,6 +143,32 @@ class Settings(ClusterTest):
                     file.write(text)
             self.cluster.command("tables", "load", saved)
             self.assertEqual({r: self.settings(r, "provisioned2", "demand2") for r in self.regions}, wanted)
+
+
+class UnderAuth(unittest.TestCase):
+    def test_a_policy_can_name_the_namespace_and_the_dimension(self):
+        def register(dimension):
+            scaling.register_scalable_target(ServiceNamespace="dynamodb", ResourceId="table/orders", MinCapacity=1,
+                                             MaxCapacity=9, ScalableDimension=dimension)
+
+        reads = "dynamodb:table:ReadCapacityUnits"
+        condition = {"StringEquals": {"application-autoscaling:service-namespace": "dynamodb",
+                                      "application-autoscaling:scalable-dimension": reads}}
+        statements = [{"Effect": "Allow", "Action": "dynamodb:*", "Resource": "*"},
+                      {"Effect": "Allow", "Action": "application-autoscaling:*", "Resource": "*",
+                       "Condition": condition}]
+        users = self.enterContext(tempfile.NamedTemporaryFile("w", suffix=".json"))
+        json.dump({"Users": [{"UserName": "u", "AccessKeys": [{"AccessKeyId": "test", "SecretAccessKey": "test"}],
+                              "Policies": [{"Version": "2012-10-17", "Statement": statements}]}]}, users)
+        users.flush()
+        with Cluster([USA], options=("--auth", users.name)) as cluster:
+            dynamodb, scaling = (SESSION.client(service, region_name=USA, endpoint_url=cluster.endpoint())
+                                 for service in ("dynamodb", "application-autoscaling"))
+            dynamodb.create_table(TableName="orders", **KEYS,
+                                  ProvisionedThroughput={"ReadCapacityUnits": 1, "WriteCapacityUnits": 1})
+            register(reads)
+            with self.assertRaisesRegex(scaling.exceptions.ClientError, "AccessDenied"):
+                register("dynamodb:table:WriteCapacityUnits")
 
 
 if __name__ == "__main__":

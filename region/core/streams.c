@@ -307,6 +307,10 @@ static bool get_iterator(struct region *region, struct op *op, uint64_t token)
     *iterator = (struct shard_iterator){.shard = ask->shard, .born_ms = region->wall_ms};
     switch (ask->type) {
     case ITERATOR_TRIM_HORIZON:
+        /* While the shard's oldest records go, a fixed place would often be gone at the first read.
+         */
+        if (horizon_of(&place) == place.view.shard->first || horizon_of(&place) > place.view.last)
+            iterator->next = horizon_of(&place);
         return false;
     case ITERATOR_LATEST:
         iterator->next = place.view.last + 1;
@@ -345,12 +349,12 @@ static bool get_records(struct region *region, struct op *op, uint64_t token)
         return false;
     describe(op, place.stream);
     uint64_t horizon = horizon_of(&place), last = place.view.last;
-    if (iterator->next == 0 && (horizon <= last || place.view.closed))
+    if (iterator->next == 0)
         iterator->next = horizon;
-    else if (iterator->next > 0 && iterator->next < horizon)
+    else if (iterator->next < horizon)
         return op_fail(op, API_TRIMMED_DATA, "%s", trimmed);
     iterator->born_ms = region->wall_ms;
-    if (iterator->next == 0 || iterator->next > last) {
+    if (iterator->next > last) {
         ask->ended = place.view.closed;
         return false;
     }

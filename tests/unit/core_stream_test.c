@@ -348,6 +348,35 @@ static void the_limit_in_bytes_trims_the_oldest(void **state)
     fixture_deinit(&f);
 }
 
+/* Whether it has polled or not, a reader from the start of a shard misses no record in silence. */
+static void a_reader_of_an_empty_shard_learns_of_a_trim(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_init(&f, 1);
+    f.config.history_bytes_max = 4000;
+    fixture_restart(&f, 0);
+    create(&f, "tbl");
+    uint64_t label_ms = label(&f, 0, "tbl");
+    struct op_stream *stream = consumer_describe(&f, 0, "tbl", label_ms);
+    struct shard_iterator readers[4];
+    for (uint32_t i = 0; i < 2; i++) {
+        readers[i] =
+            consumer_iterate(&f, 0, "tbl", label_ms, stream->shards[i].name, ITERATOR_TRIM_HORIZON);
+        readers[2 + i] = consumer_read(&f, 0, "tbl", label_ms, readers[i])->stream->iterator;
+    }
+    for (int i = 0; i < 200; i++)
+        fixture_do(&f, 0, fixture_put(&f, "tbl", "a", i % 2 ? "1" : "2"));
+    uint32_t refused = 0;
+    for (size_t i = 0; i < array_len(readers); i++) {
+        struct op *op = consumer_read(&f, 0, "tbl", label_ms, readers[i]);
+        refused += op->result.error == API_TRIMMED_DATA;
+        assert_int_equal(op->stream->record_count, 0);
+    }
+    assert_int_equal(refused, 2); /* the other shard is still empty */
+    fixture_deinit(&f);
+}
+
 static void iterators_live_a_quarter_of_an_hour(void **state)
 {
     (void)state;
@@ -440,6 +469,7 @@ int main(void)
         cmocka_unit_test(a_deleted_table_leaves_its_stream),
         cmocka_unit_test(many_deleted_tables_are_not_kept),
         cmocka_unit_test(the_limit_in_bytes_trims_the_oldest),
+        cmocka_unit_test(a_reader_of_an_empty_shard_learns_of_a_trim),
         cmocka_unit_test(iterators_live_a_quarter_of_an_hour),
         cmocka_unit_test(each_region_records_what_changed_there),
         cmocka_unit_test(a_stream_of_an_earlier_release_goes_on),

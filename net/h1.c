@@ -45,6 +45,13 @@ static int body_piece(struct http_parser *parser, const char *at, size_t len)
     return 0;
 }
 
+static int chunk_began(struct http_parser *parser)
+{
+    struct h1 *h1 = parser->data;
+    h1->in_chunk = parser->content_length > 0;
+    return 0;
+}
+
 static int message_complete(struct http_parser *parser)
 {
     struct h1 *h1 = parser->data;
@@ -79,6 +86,7 @@ static const struct http_parser_settings callbacks = {
     .on_header_field = h1_name_piece,
     .on_header_value = h1_value_piece,
     .on_headers_complete = h1_head_complete,
+    .on_chunk_header = chunk_began,
     .on_body = body_piece,
     .on_message_complete = message_complete,
 };
@@ -196,16 +204,36 @@ static void tidy_block(struct h1 *h1)
 }
 
 /* What the parser gets next: one line of a head, and else all that is there. The empty line that
- * ends a head goes with what follows it. */
+ * ends a head goes with what follows it, unless chunks follow. */
 static struct bytes next_input(struct h1 *h1)
 {
     bool in_head = !h1->receiving || !h1->receiving->head_done;
     if (in_head)
         h1_take_plain_lines(h1);
     struct bytes rest = h1_pending(h1);
-    bool by_line = in_head && rest.len > 0 && rest.at[0] != '\r';
+    bool by_line =
+        in_head && rest.len > 0 && (rest.at[0] != '\r' || h1->parser.uses_transfer_encoding);
     const uint8_t *end = by_line ? memchr(rest.at, '\n', rest.len) : NULL;
     return end ? bytes_make(rest.at, (size_t)(end + 1 - rest.at)) : rest;
+}
+
+/* Without its strict mode, the parser takes any bytes in place of the CRLF of a chunk. So it gets
+ * the lines between the chunks byte by byte. False: the byte is wrong. */
+static bool cut_chunked(struct h1 *h1, struct bytes *input)
+{
+    if (h1->in_chunk) {
+        if (input->len >= h1->parser.content_length) {
+            input->len = (size_t)h1->parser.content_length;
+            h1->in_chunk = false;
+            h1->due_byte = '\r';
+        }
+        return true;
+    }
+    if (h1->due_byte != 0 && input->at[0] != h1->due_byte)
+        return false;
+    h1->due_byte = input->at[0] == '\r' ? '\n' : 0;
+    input->len = 1;
+    return true;
 }
 
 /* Lets the parser read the rest of the block, until it fails or a request stops it. */
@@ -214,6 +242,9 @@ static enum http_errno run_parser(struct h1 *h1)
     enum http_errno error = HPE_OK;
     /* To the parser an empty input would mean the end of the connection. */
     for (struct bytes input; error == HPE_OK && (input = next_input(h1)).len > 0;) {
+        if (h1->receiving && h1->receiving->head_done && (h1->parser.flags & F_CHUNKED) &&
+            !cut_chunked(h1, &input))
+            return HPE_STRICT;
         h1->parsed +=
             http_parser_execute(&h1->parser, &callbacks, (const char *)input.at, input.len);
         error = HTTP_PARSER_ERRNO(&h1->parser);

@@ -28,11 +28,13 @@ struct h1 {
     uint64_t since_ms;   /* the request's first byte; while idle, the end of the last answer */
     int refuse_status;   /* found inside the parser's callbacks */
     bool in_value;
-    bool paused;   /* the line is full: the rest of the block waits */
-    bool deaf;     /* no further request is wanted; input is thrown away */
-    bool finished; /* the last answer is out: close once it has been sent */
-    bool linger;   /* ... after reading on for a while, for the client still sends */
-    bool broken;   /* close at once, no answer */
+    bool in_chunk;    /* the parser is in the data of a chunk */
+    uint8_t due_byte; /* the next byte of a chunked body must be this one; 0: any */
+    bool paused;      /* the line is full: the rest of the block waits */
+    bool deaf;        /* no further request is wanted; input is thrown away */
+    bool finished;    /* the last answer is out: close once it has been sent */
+    bool linger;      /* ... after reading on for a while, for the client still sends */
+    bool broken;      /* close at once, no answer */
 };
 
 void h1_init(struct h1 *h1, struct http_host *host);

@@ -102,6 +102,13 @@ static void test_chunks(void **state)
            "POST / a []\n");
     EXPECT("POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\nZ\r\n",
            "refused 400\n");
+#define CHUNKED "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n"
+    EXPECT(CHUNKED "2\r\n\rX\r\n0\r\n\r\n", "POST / a [\rX]\n");
+    EXPECT(CHUNKED "2\r\nabXX0\r\n\r\n", "refused 400\n");
+    EXPECT(CHUNKED "2\r\nab\rX0\r\n\r\n", "refused 400\n");
+    EXPECT(CHUNKED "2\r\nabX\n0\r\n\r\n", "refused 400\n");
+    EXPECT(CHUNKED "2\rXab\r\n0\r\n\r\n", "refused 400\n");
+    EXPECT(CHUNKED "2\r\nab\r\n0\r\n\rX", "refused 400\n");
 }
 
 /* Each of these has been used to make two servers see different requests, or is malformed. */

@@ -274,11 +274,39 @@ static bool take_event(struct builder *builder, const yaml_event_t *event)
     unreachable();
 }
 
+/* libyaml compares each %TAG line with all before it, and gives no event until the last. So its
+ * input ends when it holds too many. Its own two directives count as well. */
+static bool has_too_many_directives(const yaml_parser_t *parser)
+{
+    return parser->tag_directives.top - parser->tag_directives.start >
+           DOCUMENT_TAG_DIRECTIVES_MAX + 2;
+}
+
+struct source {
+    const yaml_parser_t *parser;
+    struct bytes rest;
+};
+
+static int read_source(void *context, unsigned char *to, size_t room, size_t *ret_len)
+{
+    struct source *source = context;
+    struct bytes piece;
+    *ret_len = room < source->rest.len ? room : source->rest.len;
+    if (*ret_len > 0 && bytes_take(&source->rest, *ret_len, &piece))
+        memcpy(to, piece.at, piece.len);
+    return !has_too_many_directives(source->parser);
+}
+
 static bool take_events(struct builder *builder, yaml_parser_t *parser)
 {
     for (bool ended = false; !ended;) {
         yaml_event_t event;
-        if (!yaml_parser_parse(parser, &event)) {
+        bool parsed = yaml_parser_parse(parser, &event);
+        if (has_too_many_directives(parser)) {
+            yaml_event_delete(&event);
+            return fail(builder, parser->mark.line, "too many %TAG lines (more than 64)");
+        }
+        if (!parsed) {
             document_tell_syntax(builder->file, builder->text, parser, builder->error);
             return false;
         }
@@ -305,7 +333,8 @@ bool document_parse(struct arena *arena, const char *file, struct bytes text, un
     yaml_parser_t parser;
     if (!yaml_parser_initialize(&parser))
         return fail(&builder, 0, "no memory for a parser");
-    yaml_parser_set_input_string(&parser, text.at, text.len);
+    struct source source = {&parser, text};
+    yaml_parser_set_input(&parser, read_source, &source);
     bool good = take_events(&builder, &parser);
     yaml_parser_delete(&parser);
     *ret_count = good ? builder.document_count : 0;

@@ -21,6 +21,7 @@ enum {
     DOCUMENT_KEYS_MAX = 512,             /* of one mapping */
     DOCUMENT_ANCHORS_MAX = 512,          /* in one file */
     DOCUMENT_COPIED_BYTES_MAX = 1 << 20, /* of the text that all aliases stand for */
+    DOCUMENT_TAG_DIRECTIVES_MAX = 64,    /* before one document */
     DOCUMENTS_MAX = 64,                  /* in one file */
 };
 

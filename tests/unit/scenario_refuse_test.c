@@ -246,6 +246,21 @@ static void limits(void **state)
                 "`expect`\n");
 }
 
+static void tag_directives_have_a_limit(void **state)
+{
+    (void)state;
+    static const int counts[] = {64, 65, 30000};
+    for (size_t i = 0; i < array_len(counts); i++) {
+        struct buf text = {0};
+        for (int line = 0; line < counts[i]; line++)
+            buf_printf(&text, "%%TAG !t%d! t\n", line);
+        buf_append(&text, "--- []", sizeof("--- []"));
+        must_refuse_with((const char *)text.at, i == 0 ? "expected a scenario, which is a mapping"
+                                                       : "too many %TAG lines (more than 64)");
+        buf_deinit(&text);
+    }
+}
+
 static void hostile_files(void **state)
 {
     (void)state;
@@ -344,6 +359,7 @@ int main(void)
         cmocka_unit_test(phases),
         cmocka_unit_test(faults),
         cmocka_unit_test(limits),
+        cmocka_unit_test(tag_directives_have_a_limit),
         cmocka_unit_test(hostile_files),
         cmocka_unit_test(all_mistakes_at_once_but_not_without_end),
         cmocka_unit_test(files_that_cannot_be_read),

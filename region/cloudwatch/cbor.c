@@ -115,34 +115,36 @@ static json_t *simple_value(const struct head *head)
     }
 }
 
-static json_t *take_item(struct bytes *from, uint32_t depth);
+static json_t *take_item(struct bytes *from, uint32_t depth, uint32_t *values);
 
-static json_t *take_array(struct bytes *from, const struct head *head, uint32_t depth)
+static json_t *take_array(struct bytes *from, const struct head *head, uint32_t depth,
+                          uint32_t *values)
 {
     json_t *array cleanup(json_release) = json_array();
     for (uint64_t i = 0; has_more(from, head, i); i++) {
-        if (json_array_append_new(array, take_item(from, depth)) != 0)
+        if (json_array_append_new(array, take_item(from, depth, values)) != 0)
             return NULL;
     }
     return steal(&array);
 }
 
-static json_t *take_map(struct bytes *from, const struct head *head, uint32_t depth)
+static json_t *take_map(struct bytes *from, const struct head *head, uint32_t depth,
+                        uint32_t *values)
 {
     json_t *map cleanup(json_release) = json_object();
     for (uint64_t i = 0; has_more(from, head, i); i++) {
-        json_t *key cleanup(json_release) = take_item(from, depth);
+        json_t *key cleanup(json_release) = take_item(from, depth, values);
         if (!json_is_string(key) ||
-            json_object_set_new(map, json_string_value(key), take_item(from, depth)) != 0)
+            json_object_set_new(map, json_string_value(key), take_item(from, depth, values)) != 0)
             return NULL;
     }
     return steal(&map);
 }
 
-static json_t *take_item(struct bytes *from, uint32_t depth)
+static json_t *take_item(struct bytes *from, uint32_t depth, uint32_t *values)
 {
     struct head head;
-    if (depth++ == CBOR_DEPTH_MAX || !take_head(from, &head))
+    if (depth++ == CBOR_DEPTH_MAX || ++*values > WIRE_VALUES_MAX || !take_head(from, &head))
         return NULL;
     switch (head.major) {
     case UNSIGNED:
@@ -154,11 +156,11 @@ static json_t *take_item(struct bytes *from, uint32_t depth)
     case TEXT:
         return take_text(from, &head);
     case ARRAY:
-        return take_array(from, &head, depth);
+        return take_array(from, &head, depth, values);
     case MAP:
-        return take_map(from, &head, depth);
+        return take_map(from, &head, depth, values);
     case TAG:
-        return take_item(from, depth);
+        return take_item(from, depth, values);
     case SIMPLE:
         return simple_value(&head);
     }
@@ -167,7 +169,8 @@ static json_t *take_item(struct bytes *from, uint32_t depth)
 
 json_t *cbor_read(struct bytes from)
 {
-    json_t *tree cleanup(json_release) = take_item(&from, 0);
+    uint32_t values = 0;
+    json_t *tree cleanup(json_release) = take_item(&from, 0, &values);
     return from.len == 0 ? steal(&tree) : NULL;
 }
 

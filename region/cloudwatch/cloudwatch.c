@@ -138,18 +138,33 @@ static void authorize(struct cloudwatch_call *call, struct op *op,
         call_fail(call, CALL_ERROR_DENIED, "%s", op->result.message);
 }
 
-/* The signature is checked as DynamoDB's is, on an op that only carries the caller. */
-static json_t *run(struct cloudwatch_call *call, const struct operation *operation,
-                   const struct api_config *config, const struct api_request *request)
+/* The signature is checked as DynamoDB's is, on an op that only carries the caller. The body is
+ * read only after that, because its tree takes many times its size. */
+static json_t *take_input(struct cloudwatch_call *call, struct op *op,
+                          const struct api_config *config, const struct api_request *request)
 {
-    struct op op = {.kind = OP_KIND_COUNT, .arena = &call->arena, .region = config->region};
-    if (!api_check_authentication(&op, config, request, "monitoring"))
+    if (!api_check_authentication(op, config, request, "monitoring")) {
         call_fail(call,
-                  op.result.error == API_UNRECOGNIZED_CLIENT ? CALL_ERROR_KEY
-                                                             : CALL_ERROR_SIGNATURE,
-                  "%s", op.result.message);
-    else if (op.caller)
-        authorize(call, &op, operation, request->client->wall_ms);
+                  op->result.error == API_UNRECOGNIZED_CLIENT ? CALL_ERROR_KEY
+                                                              : CALL_ERROR_SIGNATURE,
+                  "%s", op->result.message);
+        return NULL;
+    }
+    json_t *input = request->body.len <= CLOUDWATCH_BODY_MAX
+                        ? read_input(protocol_of(request), request->body)
+                        : NULL;
+    if (!json_is_object(input))
+        call_fail(call, CALL_ERROR_MALFORMED,
+                  "The request's body is malformed, or larger than %d bytes or %d values.",
+                  CLOUDWATCH_BODY_MAX, WIRE_VALUES_MAX);
+    return input;
+}
+
+static json_t *run(struct cloudwatch_call *call, struct op *op, const struct operation *operation,
+                   const struct api_request *request)
+{
+    if (op->caller)
+        authorize(call, op, operation, request->client->wall_ms);
     if (!call->monitor)
         call_fail(call, CALL_ERROR_OPERATION,
                   "This Region measures nothing, because its limit metrics-bytes-max is 0.");
@@ -168,14 +183,12 @@ struct cloudwatch_answer cloudwatch_serve(const struct region *core,
                                                 [WIRE_JSON] = "application/x-amz-json-1.0",
                                                 [WIRE_CBOR] = "application/cbor"};
     enum wire_protocol protocol = protocol_of(request);
-    json_t *input cleanup(json_release) =
-        request->body.len <= CLOUDWATCH_BODY_MAX ? read_input(protocol, request->body) : NULL;
-    struct cloudwatch_call call = {.core = core, .monitor = region_monitor(core), .input = input};
-    if (!json_is_object(input))
-        call_fail(&call, CALL_ERROR_MALFORMED,
-                  "The request's body is malformed, or larger than %d bytes.", CLOUDWATCH_BODY_MAX);
+    struct cloudwatch_call call = {.core = core, .monitor = region_monitor(core)};
+    struct op op = {.kind = OP_KIND_COUNT, .arena = &call.arena, .region = config->region};
+    json_t *input cleanup(json_release) = take_input(&call, &op, config, request);
+    call.input = input;
     const struct operation *operation = call_failed(&call) ? NULL : find_operation(&call, request);
-    json_t *tree cleanup(json_release) = operation ? run(&call, operation, config, request) : NULL;
+    json_t *tree cleanup(json_release) = operation ? run(&call, &op, operation, request) : NULL;
     struct cloudwatch_answer answer = {200, protocol, content_types[protocol], NULL};
     bool failed = call_failed(&call);
     check(failed == (tree == NULL));

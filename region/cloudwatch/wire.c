@@ -40,7 +40,7 @@ static bool decode(struct bytes text, struct buf *to)
     return true;
 }
 
-static bool put(json_t *object, struct bytes path, struct bytes value)
+static bool put(json_t *object, struct bytes path, struct bytes value, uint32_t *values)
 {
     for (uint32_t depth = 0; depth < FORM_DEPTH_MAX && json_is_object(object); depth++) {
         struct bytes step = take_until(&path, '.');
@@ -49,6 +49,8 @@ static bool put(json_t *object, struct bytes path, struct bytes value)
         if (step.len == 0 || memchr(name, 0, step.len) || (member && path.len == 0))
             return false;
         if (!member) {
+            if (++*values > WIRE_VALUES_MAX)
+                return false;
             member = path.len > 0 ? json_object() : json_stringn((const char *)value.at, value.len);
             if (json_object_setn_new(object, name, step.len, member) != 0)
                 return false;
@@ -89,12 +91,13 @@ json_t *form_read(struct bytes body)
 {
     json_t *tree cleanup(json_release) = json_object();
     struct buf path cleanup(buf_deinit) = {0}, value cleanup(buf_deinit) = {0};
+    uint32_t values = 0;
     while (body.len > 0) {
         struct bytes pair = take_until(&body, '&');
         if (pair.len == 0)
             continue;
         if (!decode(take_until(&pair, '='), &path) || !decode(pair, &value) ||
-            !put(tree, buf_view(&path), buf_view(&value)))
+            !put(tree, buf_view(&path), buf_view(&value), &values))
             return NULL;
     }
     return with_lists(tree);

@@ -19,7 +19,11 @@ enum wire_protocol {
     WIRE_CBOR   /* rpc-v2-cbor */
 };
 
-enum { FORM_DEPTH_MAX = 12 };
+enum {
+    FORM_DEPTH_MAX = 12,
+    /* Of a form or of CBOR, names included. 500 queries of 30 dimensions each have 85,000. */
+    WIRE_VALUES_MAX = 100 * 1000
+};
 
 /* In an answer, the integers of a member with this name are seconds since 1970. */
 static inline bool wire_is_time(const char *name)
@@ -28,7 +32,7 @@ static inline bool wire_is_time(const char *name)
 }
 
 /* `A.member.1.B=x` becomes {"A": [{"B": "x"}]}. NULL: the form is malformed, is not UTF-8, names
- * something twice, or has a list with a gap. */
+ * something twice, has a list with a gap, or has more than WIRE_VALUES_MAX values. */
 json_t *form_read(struct bytes body);
 /* Appends <name>tree</name>. */
 void xml_write(const char *name, const json_t *tree, struct buf *to);

@@ -268,6 +268,9 @@ class UnderAuth(unittest.TestCase):
         with Cluster([USA], options=("--auth", users.name)) as cluster:
             self.assertEqual([list_metrics(*pair) for pair in (("OPS", "s"), ("APP", "s"), ("OPS", "x"), ("X", "s"))],
                              [[], "AccessDenied", "SignatureDoesNotMatch", "InvalidClientTokenId"])
+            unsigned = cluster.client(USA).http("POST", "/service/GraniteServiceVersion20100801/operation/ListMetrics",
+                                                b"no CBOR", {"Content-Type": "application/cbor"})
+            self.assertIn("SignatureDoesNotMatch", unsigned[1]["x-amzn-query-error"])
 
 
 if __name__ == "__main__":

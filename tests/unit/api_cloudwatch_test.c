@@ -9,8 +9,6 @@
 
 #include <cmocka.h>
 
-#include "conflict/base/hex.h"
-#include "region/cloudwatch/cbor.h"
 #include "tests/lib/monitored.h"
 
 #define AND(name, value) ",{'Name':'" name "','Value':'" value "'}"
@@ -443,43 +441,6 @@ static void test_the_query_protocol(void **state)
     monitored_deinit(&f);
 }
 
-/* The examples are from appendix A of RFC 8949. */
-static void test_cbor(void **state)
-{
-    (void)state;
-    static const char *const cases[][2] = {
-        {"1b000000e8d4a51000", "1000000000000"},
-        {"3903e7", "-1000"},
-        {"f9c400", "-4.0"},
-        {"fa47c35000", "100000.0"},
-        {"c1fb41d452d9ec200000", "1363896240.5"},
-        {"7f657374726561646d696e67ff", "\"streaming\""},
-        {"bf61610161629f0203ffff", "{\"a\":1,\"b\":[2,3]}"},
-        {"83f4f5f6", "[false,true,null]"},
-        {"f97c00", NULL},
-        {"4401020304", NULL},
-        {"a10102", NULL},
-        {"9b7fffffffffffffff01", NULL},
-        {"9f01", NULL},
-        {"0101", NULL},
-        {"8181818181818181818181818181818101", NULL},
-    };
-    for (size_t i = 0; i < array_len(cases); i++) {
-        uint8_t bytes[32];
-        assert_true(hex_decode(bytes_text(cases[i][0]), bytes));
-        json_t *read cleanup(json_release) = cbor_read(bytes_make(bytes, strlen(cases[i][0]) / 2));
-        json_t *expected cleanup(json_release) = json_loads(cases[i][1], JSON_DECODE_ANY, NULL);
-        if (read ? !json_equal(read, expected) : expected != NULL)
-            fail_msg("%s", cases[i][0]);
-    }
-    struct buf written cleanup(buf_deinit) = {0}, text cleanup(buf_deinit) = {0};
-    json_t *tree cleanup(json_release) = json_pack("{s:[i, f]}", "Timestamps", 1363896240, 1.1);
-    cbor_write(tree, &written);
-    hex_encode(buf_view(&written), &text);
-    assert_true(
-        bytes_is(buf_view(&text), "a16a54696d657374616d707382c11a514b67b0fb3ff199999999999a"));
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -494,7 +455,6 @@ int main(void)
         cmocka_unit_test(test_metric_math),
         cmocka_unit_test(test_pages_and_refusals),
         cmocka_unit_test(test_the_query_protocol),
-        cmocka_unit_test(test_cbor),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

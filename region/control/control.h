@@ -75,9 +75,9 @@ bool replicas_reach(const struct region *region, uint16_t target);
 /* Refusals that both kinds of global tables share; they return false. */
 bool replicas_refuse_region(const struct region *region, struct op *op, struct bytes name);
 bool replicas_refuse_local(struct op *op);
-bool replicas_refuse_stranger(struct op *op, struct bytes name);
+bool replicas_refuse_stranger(struct op *op, const struct table *table, struct bytes name);
 bool replicas_refuse_key(struct op *op);
-/* The KMS keys of the replicas that are to be created. */
+/* The KMS keys of the replicas that are to be created or updated. */
 void replicas_set_keys(struct region *region, const struct op_control *control,
                        struct description *next);
 bool table_has_replica(const struct table *table, uint16_t region);

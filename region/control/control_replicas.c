@@ -157,8 +157,13 @@ bool replicas_refuse_region(const struct region *region, struct op *op, struct b
                    (int)name.len, (const char *)name.at, (int)list.len, (const char *)list.at);
 }
 
-bool replicas_refuse_stranger(struct op *op, struct bytes name)
+/* Terraform's destroy goes on after the first text, and stops at the second. */
+bool replicas_refuse_stranger(struct op *op, const struct table *table, struct bytes name)
 {
+    if (table->replica_count == 0)
+        return op_fail(op, API_VALIDATION,
+                       "Replica specified in the Replica Update or Replica Delete action of the "
+                       "request was not found.");
     return op_fail(
         op, API_VALIDATION,
         "Update global table operation failed because one or more replicas were not part "
@@ -180,17 +185,38 @@ bool replicas_refuse_key(struct op *op)
                    "for each replica.");
 }
 
-/* All replicas have keys of the user's or none has. A key is changed by UpdateTable in its Region,
- * and never as an update of a replica. */
+static bool updates_key_of(const struct op_control *control, uint16_t region)
+{
+    for (uint32_t i = 0; i < control->replica_count; i++) {
+        const struct op_replica_update *update = &control->replicas[i];
+        if (update->kind == REPLICA_UPDATE_UPDATE && update->kms_key_given &&
+            region_id_find(update->region) == region)
+            return true;
+    }
+    return false;
+}
+
+static bool updates_every_key(const struct op_control *control, const struct table *table)
+{
+    bool every = updates_key_of(control, table->region);
+    for (uint32_t i = 0; every && i < table->replica_count; i++)
+        every = updates_key_of(control, table->replicas[i].region);
+    return every;
+}
+
+/* All replicas have keys of the user's or none has. Updates of replicas change the keys of all
+ * Regions together; UpdateTable's SSESpecification changes that of one. */
 static bool check_keys(struct op *op, const struct table *table)
 {
     const struct op_control *control = op->control;
+    bool updates_all = updates_every_key(control, table);
     for (uint32_t i = 0; i < control->replica_count; i++) {
         const struct op_replica_update *update = &control->replicas[i];
         bool creates = update->kind == REPLICA_UPDATE_CREATE;
-        if (creates ? table->key_count > 0 && !update->kms_key_given : update->kms_key_given)
+        if (creates ? table->key_count > 0 && !update->kms_key_given
+                    : update->kms_key_given && !updates_all)
             return replicas_refuse_key(op);
-        if (creates && update->kms_key_given && (table->key_count > 0) != (update->kms_key != NULL))
+        if (update->kms_key_given && (table->key_count > 0) != (update->kms_key != NULL))
             return op_fail(op, API_VALIDATION,
                            "One or more parameter values were invalid: All replica keys must "
                            "either be Customer Managed CMK or AWS Managed CMK.");
@@ -204,7 +230,7 @@ void replicas_set_keys(struct region *region, const struct op_control *control,
     bool changed = false;
     for (uint32_t i = 0; i < control->replica_count; i++) {
         const struct op_replica_update *update = &control->replicas[i];
-        if (update->kind == REPLICA_UPDATE_CREATE)
+        if (update->kind == REPLICA_UPDATE_CREATE || update->kms_key_given)
             changed |= table_key_set(&next->table, region_id_find(update->region), update->kms_key);
     }
     if (changed)
@@ -308,6 +334,7 @@ bool replicas_update(struct region *region, struct op *op, uint64_t token,
         return strong_refuse_existing(op);
     cleanup(description_deinit) struct description next = description_copy(&table->d);
     overrides_set(region, op->control, &next);
+    replicas_set_keys(region, op->control, &next);
     control_change(region, table, &next, op, token, false);
     return true;
 }
@@ -335,7 +362,7 @@ bool replicas_begin(struct region *region, struct op *op, uint64_t token, struct
         return replicas_refuse_local(op);
     if (target != REGION_ID_NONE && update->kind != REPLICA_UPDATE_CREATE &&
         !table_has_replica(&table->d.table, target))
-        return replicas_refuse_stranger(op, update->region);
+        return replicas_refuse_stranger(op, &table->d.table, update->region);
     if (!replicas_reach(region, target))
         return replicas_refuse_region(region, op, update->region);
     if ((update->kind == REPLICA_UPDATE_CREATE && !check_create(region, op, table, target)) ||
@@ -351,8 +378,8 @@ bool replicas_begin(struct region *region, struct op *op, uint64_t token, struct
     change->request->pending = 1;
     overrides_set(region, control, &change->next);
     change->target = target;
+    replicas_set_keys(region, control, &change->next);
     if (update->kind == REPLICA_UPDATE_CREATE) {
-        replicas_set_keys(region, control, &change->next);
         change->adding = true;
         ask(region, change, CALL_CHECK_CREATE);
     } else {

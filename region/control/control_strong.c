@@ -363,7 +363,7 @@ static bool check_deletes(const struct region *region, struct op *op, const stru
         if (target == region->config.region)
             return replicas_refuse_local(op);
         if (!table_has_replica(shown, target))
-            return replicas_refuse_stranger(op, update->region);
+            return replicas_refuse_stranger(op, shown, update->region);
     }
     for (uint32_t i = 0; i < control->witness_count; i++) {
         if (shown->witness == 0 || region_id_find(control->witnesses[i].region) != shown->witness)

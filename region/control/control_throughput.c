@@ -221,7 +221,7 @@ static bool check_update(struct op *op, const struct table *table,
     bool member =
         target == table->region ? table->replica_count > 0 : table_has_replica(table, target);
     if (update->kind == REPLICA_UPDATE_UPDATE && !member)
-        return replicas_refuse_stranger(op, update->region);
+        return replicas_refuse_stranger(op, table, update->region);
     if (update->override_count == 0)
         return check_override(op, table, update, &(struct op_override){0});
     for (uint32_t i = 0; i < update->override_count; i++) {

@@ -171,7 +171,7 @@ class OnDemand(Test):
         for error, text, members in (
                 ("ResourceNotFoundException", "not found", dict(TableName="missing", ReplicaUpdates=creates(region))),
                 (VALIDATION, "cn-north-1 is not supported", dict(ReplicaUpdates=creates("cn-north-1"))),
-                (VALIDATION, "not part of the global table", dict(ReplicaUpdates=[{"Delete": {"RegionName": region}}])),
+                (VALIDATION, "request was not found", dict(ReplicaUpdates=[{"Delete": {"RegionName": region}}])),
                 (VALIDATION, "Unsupported Region", dict(ReplicaUpdates=creates(region, "ap-south-1"),
                                                         MultiRegionConsistency="STRONG"))):
             self.refused(error, text, usa.call, "UpdateTable", **{"TableName": table, **members})

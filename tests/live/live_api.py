@@ -143,6 +143,13 @@ class Api(ApiTest):
             self.assertEqual(table["SSEDescription"],
                              {"Status": "ENABLED", "SSEType": "KMS", "KMSMasterKeyArn": own})
             self.assertEqual(table["Replicas"][0]["KMSMasterKeyId"], theirs)
+        keys = {region: f"arn:aws:kms:{region}:444455556666:key/{KEY}" for region in (USA, EUROPE)}
+        updates = [{"Update": {"RegionName": region, "KMSMasterKeyId": key}} for region, key in keys.items()]
+        for one in updates:
+            self.assertIn("must be specified for each replica", self.told(usa.update_table, ReplicaUpdates=[one]))
+        usa.update_table(TableName=self.table, ReplicaUpdates=updates)
+        for client, key in zip((usa, europe), keys.values()):
+            wait_until("the key has changed", lambda: self.describe(client)["SSEDescription"]["KMSMasterKeyArn"] == key)
 
     def describe(self, client):
         try:

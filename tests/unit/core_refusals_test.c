@@ -121,11 +121,9 @@ static void refusals_of_regions(void **state)
         &f, 0, fixture_replica(&f, "tbl", true, "us-west-2"), API_VALIDATION,
         "Region us-west-2 is not supported. The latest version of global tables are only "
         "supported in the following regions: [us-east-1, eu-west-1]");
-    expect_refusal(
-        &f, 0, fixture_replica(&f, "tbl", false, "ca-central-1"), API_VALIDATION,
-        "Update global table operation failed because one or more replicas were not part "
-        "of the global table. Please retry the request without these replicas: "
-        "[ca-central-1].");
+    expect_refusal(&f, 0, fixture_replica(&f, "tbl", false, "ca-central-1"), API_VALIDATION,
+                   "Replica specified in the Replica Update or Replica Delete action of the "
+                   "request was not found.");
     expect_refusal(&f, 0, fixture_replica(&f, "none", true, "eu-west-1"), API_RESOURCE_NOT_FOUND,
                    "Requested resource not found: Table: none not found");
     /* Two tables of one name stay two: C008, C020. */

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The AWS CLI, unchanged but for the endpoint: a global table over three Regions, operations
+"""The AWS CLI, unchanged but for the endpoint: a global table over two Regions and over three, operations
 on items, 5,000 items page by page, indexes, transactions, streams, expiry and tags."""
 
 import json
@@ -48,8 +48,14 @@ class Cli(ClusterTest):
                      replica_updates=[{"Create": {"RegionName": region}}])
             self.cluster.wait_members(self.table, regions[:regions.index(region) + 1])
 
+    def test_two_regions(self):
+        self.global_table((USA, EUROPE))
+
     def test_three_regions(self):
-        regions, home = REGIONS, REGIONS[0]
+        self.global_table(REGIONS)
+
+    def global_table(self, regions):
+        home = regions[0]
         self.make(regions)
         self.aws(home, "wait", "table-exists", table_name=self.table)
         shown = self.aws(regions[-1], "describe-table", table_name=self.table)["Table"]

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Regions lost, by seeds: whatever is drawn, the RPO that the clients' histories come to is the one that the
 Regions count in their own data, and under strong consistency it is 0. A seed draws which Region dies, when, how
-and how far away the others are. Two of each mode, or as many as said:
+and how far away the others are. Three of each mode, or as many as said:
 
     live_losses.py [--runs 50] [--at-once 4] [--seed 1] [--mode eventual|strong] [--keep DIR]
 
@@ -111,7 +111,7 @@ def lose(mode, seed, folder):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--runs", type=int, default=2)
+    parser.add_argument("--runs", type=int, default=3)
     parser.add_argument("--at-once", type=int, default=1 if SANITIZED else 3)
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--mode", choices=SCENARIOS)

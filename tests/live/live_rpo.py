@@ -20,7 +20,7 @@ from cluster import DEADLINE, REGIONS, TIDEMARK, Cluster, main, wait_until
 
 
 class Rpo(unittest.TestCase):
-    runs = 1
+    runs = 2
 
     def write(self, region, count):
         for _ in range(count):

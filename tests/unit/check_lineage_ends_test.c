@@ -6,7 +6,6 @@
 
 #include "chaos/check/chain.h"
 #include "chaos/check/lineage.h"
-#include "tests/lib/rounds.h"
 
 static const struct chain_options eventual = {.eventual = true};
 
@@ -289,7 +288,7 @@ static void against_all_explanations(uint64_t seed, bool infos, uint32_t *ret_op
     rng_init(&rng, seed);
     uint32_t some = 0, none = 0;
     *ret_open = 0;
-    for (int round = 0; round < ROUNDS_OF(20000); round++) {
+    for (int round = 0; round < 20000; round++) {
         struct history history = new_history();
         struct twin twin;
         struct verdict verdict;
@@ -315,7 +314,7 @@ static void against_all_explanations(uint64_t seed, bool infos, uint32_t *ret_op
         verdict_deinit(&verdict);
         history_deinit(&history);
     }
-    assert_true(some > ROUNDS_OF(2000) && none > ROUNDS_OF(500));
+    assert_true(some > 2000 && none > 500);
 }
 
 static void test_deletions_against_all_explanations(void **state)
@@ -325,7 +324,7 @@ static void test_deletions_against_all_explanations(void **state)
     against_all_explanations(11, false, &open);
     assert_int_equal(open, 0); /* so it was exact */
     against_all_explanations(12, true, &open);
-    assert_true(open > ROUNDS_OF(1000));
+    assert_true(open > 1000);
 }
 
 int main(void)

@@ -11,7 +11,6 @@
 
 #include "region/control/membership.h"
 #include "tests/lib/core/fixture.h"
-#include "tests/lib/rounds.h"
 
 /* What a stamp was given with is a function of the stamp, as it is in life. */
 static struct stamp draw_stamp(struct rng *rng)
@@ -189,7 +188,7 @@ static void merging_is_a_join(void **state)
     fixture_init(&f, 1);
     struct region *region = f.nodes[0].core;
     rng_init(&rng, 20);
-    for (int round = 0; round < ROUNDS_OF(20000); round++)
+    for (int round = 0; round < 20000; round++)
         join_three(region, &rng);
     fixture_deinit(&f);
 }

@@ -6,9 +6,8 @@
  * common ones. */
 
 #include "tests/lib/replicator_cluster.h"
-#include "tests/lib/rounds.h"
 
-enum { KEYS = 12, STEPS = 400, SEEDS = ROUNDS_OF(300) };
+enum { KEYS = 12, STEPS = 400, SEEDS = 300 };
 
 struct ghost {
     struct version version;

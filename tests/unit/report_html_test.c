@@ -178,8 +178,6 @@ static void pages_keep_to_their_size(void **state)
     buf_deinit(&page);
 }
 
-#ifndef __SANITIZE_ADDRESS__ /* with it, this takes half a minute; ./check runs it in the preset   \
-                                sim */
 /* A curve has at most 2,000 steps, however long the run. */
 static void a_million_operations_are_drawn(void **state)
 {
@@ -203,7 +201,6 @@ static void a_million_operations_are_drawn(void **state)
     outcomes_free(&run);
     buf_deinit(&page);
 }
-#endif
 
 static void a_program_has_its_items_named(void **state)
 {
@@ -245,9 +242,7 @@ int main(void)
         cmocka_unit_test(pages_say_what_it_is_about),
         cmocka_unit_test(every_finding_is_drawn),
         cmocka_unit_test(pages_keep_to_their_size),
-#ifndef __SANITIZE_ADDRESS__
         cmocka_unit_test(a_million_operations_are_drawn),
-#endif
         cmocka_unit_test(a_program_has_its_items_named),
         cmocka_unit_test(the_script_is_xml_as_well),
     };

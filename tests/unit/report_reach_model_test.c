@@ -13,9 +13,8 @@
 #include "conflict/base/rng.h"
 #include "conflict/hlc.h"
 #include "tests/lib/report/replicas.h"
-#include "tests/lib/rounds.h"
 
-enum { SEEDS = ROUNDS_OF(400), STEPS = 60 };
+enum { SEEDS = 400, STEPS = 60 };
 
 struct plan {
     enum table_mode mode;

@@ -63,6 +63,7 @@ live_test(live_strong_latency 15 alone)
 if(TIDEMARK_POSTGRESQL)
   set(on_postgresql WITH TIDEMARK_ENGINE=postgresql TIDEMARK_KILL_ROUNDS=3 TIDEMARK_KILL_WRITES=300)
   live_test(live_store 25 release asan)
+  set_tests_properties(live_store PROPERTIES PROCESSORS 3) # its cases run side by side, against the lease's deadlines
   live_test(live_up_store 25 release asan)
   live_test(live_store_engine 15 asan)
   live_test(live_store_faults 10 asan)

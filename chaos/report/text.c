@@ -8,21 +8,15 @@
 #include <time.h>
 
 #include "conflict/base/check.h"
+#include "conflict/base/unicode.h"
 
 #define REPLACEMENT UINT32_C(0xfffd)
 
 static bool is_shown(uint32_t character)
 {
-    if (character < 0x20)
+    if (unicode_is_control(character))
         return character == '\t' || character == '\n' || character == '\r';
-    if (character >= 0x7f && character < 0xa0)
-        return false;
     if (character >= 0xd800 && character < 0xe000)
-        return false;
-    /* Marks and overrides of direction: with them a text reads as another. */
-    if ((character >= 0x200e && character <= 0x200f) ||
-        (character >= 0x202a && character <= 0x202e) ||
-        (character >= 0x2066 && character <= 0x2069) || character == 0x061c)
         return false;
     return character < 0x110000 && (character & 0xfffe) != 0xfffe;
 }

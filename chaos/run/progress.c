@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "chaos/live/tell.h"
 #include "chaos/live/traffic.h"
 #include "chaos/run/run_internal.h"
 #include "conflict/base/alloc.h"
@@ -33,8 +34,10 @@ void progress_init(struct progress *progress, bool quiet)
 
 static void clear_lines(struct progress *progress)
 {
+    char sequence[32];
+    snprintf(sequence, sizeof(sequence), "\x1b[%uA\x1b[J", progress->lines);
     if (progress->lines > 0)
-        printf("\x1b[%uA\x1b[J", progress->lines);
+        tell_terminal(sequence);
     progress->lines = 0;
 }
 
@@ -72,11 +75,13 @@ static void draw_region(struct run *run, uint32_t place)
     }
     for (uint32_t i = 0; i < outcome->fault_count; i++) {
         const struct outcome_fault *fault = &outcome->faults[i];
-        if (fault->to_ns == 0 && !fault->refused && fault->regions >> place & 1)
-            printf("  \x1b[33m%s\x1b[0m",
-                   scenario_verb_info((enum scenario_verb)fault->verb)->name);
+        if (fault->to_ns == 0 && !fault->refused && fault->regions >> place & 1) {
+            tell_terminal("\x1b[33m");
+            printf("  %s", scenario_verb_info((enum scenario_verb)fault->verb)->name);
+            tell_terminal("\x1b[0m");
+        }
     }
-    printf("\x1b[K\n");
+    tell_terminal("\x1b[K\n");
 }
 
 static void draw(struct run *run)
@@ -86,16 +91,16 @@ static void draw(struct run *run)
     uint64_t into = run->loop.mono_ns - run->outcome.began_ns;
     uint32_t filled = length == 0 || into > length ? BAR_LEN : (uint32_t)(into * BAR_LEN / length);
     clear_lines(progress);
-    printf("\x1b[?7l"); /* what is too long is cut, or the lines could not be counted */
+    tell_terminal("\x1b[?7l"); /* what is too long is cut, or the lines could not be counted */
     printf("  %-16s [", run->outcome.phases[run->outcome.phase_count - 1].name);
     for (uint32_t i = 0; i < BAR_LEN; i++)
         putchar(i < filled ? '=' : ' ');
-    printf("] %.0f of %.0f s\x1b[K\n", (double)into / 1e9, (double)length / 1e9);
+    printf("] %.0f of %.0f s", (double)into / 1e9, (double)length / 1e9);
+    tell_terminal("\x1b[K\n");
     for (uint32_t i = 0; i < run->cluster.site_count; i++)
         draw_region(run, i);
-    printf("\x1b[?7h");
+    tell_terminal("\x1b[?7h");
     progress->lines = run->cluster.site_count + 1;
-    fflush(stdout);
 }
 
 /* ---- Lines that stay ---- */

@@ -208,6 +208,30 @@ static void test_output_that_is_lost(void **state)
     close(pipes[1]);
 }
 
+/* Standard error is not buffered, so each byte is a write of its own. */
+static void say_control_characters(void)
+{
+    static const char text[] =
+        "\x1b[2J\r\x7f \xc2\x9b \xe2\x80\xae\t\xc3\xa9\xe2\x80\xa6\xf0\x9f\x8c\x8a "
+        "\xe2\x80\x1b\xff\n";
+    tell_begin();
+    for (const char *at = text; *at != 0; at++)
+        fputc(*at, stderr);
+    dup2(STDERR_FILENO, STDOUT_FILENO);
+    printf("\x1b");
+    tell_terminal("\x1b[K");
+}
+
+static void test_control_characters_are_escaped(void **state)
+{
+    char errors[1000];
+    (void)state;
+    assert_int_equal(in_child(say_control_characters, STDOUT_FILENO, errors, sizeof(errors)), 0);
+    assert_string_equal(
+        errors, "\\u001b[2J\\u000d\\u007f \\u009b \\u202e\t\xc3\xa9\xe2\x80\xa6\xf0\x9f\x8c\x8a "
+                "\xe2\x80\\u001b\xff\n\\u001b\x1b[K");
+}
+
 static void say_into_the_void(void)
 {
     close(STDOUT_FILENO);
@@ -338,6 +362,7 @@ int main(void)
         cmocka_unit_test(test_refusal),
         cmocka_unit_test(test_output_that_is_lost),
         cmocka_unit_test(test_output_that_is_closed),
+        cmocka_unit_test(test_control_characters_are_escaped),
         cmocka_unit_test(test_signals),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -18,6 +18,7 @@
 #include "chaos/scenario/value.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "net/http.h"
 #include "net/query.h"
 
 enum { BODY_MAX = 1024 * 1024, CONNECTIONS_MAX = 256 };
@@ -27,17 +28,6 @@ enum { BODY_MAX = 1024 * 1024, CONNECTIONS_MAX = 256 };
 static struct bytes header(const struct http_request *request, const char *name)
 {
     return http_request_header(request, name);
-}
-
-static bool host_is_allowed(const char *list, const char *name)
-{
-    for (const char *at = list; at != NULL && *at != 0; at += strspn(at, ",")) {
-        size_t len = strcspn(at, ",");
-        if (len == strlen(name) && strncasecmp(at, name, len) == 0)
-            return true;
-        at += len;
-    }
-    return false;
 }
 
 /* A page elsewhere can make a browser send here any Host that it can make resolve to us, but never
@@ -56,7 +46,7 @@ static bool host_is_ours(const struct control *control, struct bytes host)
     if (!parsed)
         return false;
     if (strcasecmp(address.host, "localhost") == 0 || address_is_loopback(&address) ||
-        host_is_allowed(control->allowed_hosts, address.host))
+        http_name_is_listed(bytes_text(address.host), control->allowed_hosts))
         return true;
     /* Listening wider was asked for: then an address in numbers is ours, as no name is rebound by
      * it. */

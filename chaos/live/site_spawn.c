@@ -10,10 +10,11 @@
 #include "conflict/base/plant.h"
 
 enum { VARIABLES_MAX = 8 };
-enum { KEPT_MAX = 5 + SETTING_COUNT + CLUSTER_TLS_ARGUMENTS_MAX + SITE_STORE_ARGUMENTS_MAX };
+enum { KEPT_MAX = 6 + SETTING_COUNT + CLUSTER_TLS_ARGUMENTS_MAX + SITE_STORE_ARGUMENTS_MAX };
 
 /* Arguments for what a Region forgets with its process: its certificates, its store, how its clock
- * is off, its settings, and its users. They are the caller's to free. Returns how many there are.
+ * is off, its settings, its users, and its names. They are the caller's to free. Returns how many
+ * there are.
  */
 static size_t kept_arguments(const struct site *site, char *ret[KEPT_MAX])
 {
@@ -28,6 +29,8 @@ static size_t kept_arguments(const struct site *site, char *ret[KEPT_MAX])
         ret[count++] = xstrdup("--set=elect-at-start=1");
     if (cluster_auth_key(&site->cluster->auth) != NULL)
         ret[count++] = text_new("--auth=%s", site->cluster->auth.path);
+    const char *names = site->cluster->config->allowed_hosts;
+    ret[count++] = text_new("--allow-host=%s", names != NULL ? names : "localhost");
     if (site->ttl_held)
         ret[count++] = xstrdup("--set=ttl-hold=1");
     for (uint32_t i = 0; i < SETTING_COUNT; i++)

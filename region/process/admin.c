@@ -16,6 +16,7 @@
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
 #include "net/cors.h"
+#include "net/http.h"
 #include "net/query.h"
 
 enum { CONFLICTS_LIMIT = 100, CONFLICTS_LIMIT_MAX = 1000, CLOCK_BODY_MAX = 4096 };
@@ -207,6 +208,19 @@ static void handle_items(const struct admin *admin, struct exchange *exchange, b
     unreachable();
 }
 
+/* A page whose name points at this machine is of our origin to the browser, and may read answers.
+ * A Region that serves other machines does not know its names unless it is given them. */
+static bool is_asked_by_foreign_name(const struct config *config,
+                                     const struct http_request *request)
+{
+    struct bytes listen = bytes_text(config->listen);
+    bool on_loopback = bytes_starts_with(listen, bytes_literal("127.")) ||
+                       bytes_starts_with(listen, bytes_literal("[::1]:")) ||
+                       bytes_starts_with(listen, bytes_literal("localhost:"));
+    return (on_loopback || config->allowed_hosts) &&
+           http_host_is_foreign(request->host, config->allowed_hosts);
+}
+
 bool admin_handle(struct admin *admin, struct exchange *exchange)
 {
     const struct http_request *request = exchange_request(exchange);
@@ -217,6 +231,10 @@ bool admin_handle(struct admin *admin, struct exchange *exchange)
         handle_health(admin, exchange);
     else if (!ours)
         return false;
+    else if (!bytes_is(path, "/metrics") && is_asked_by_foreign_name(admin->config, request))
+        admin_respond_error(exchange, 403,
+                            "a web page could point this host name at this machine: use localhost "
+                            "or an address, or allow the name with --allow-host");
     else if (bytes_is(request->method, "PUT") && !exchange_is_local(exchange))
         admin_respond_error(exchange, 403,
                             "only programs on this Region's own machine may change it: send the "

@@ -248,7 +248,7 @@ static bool apply_flags(struct config *config, const struct flags *flags, char *
 static void parse_flags(int argc, char **argv, bool witness, struct flags *ret)
 {
     enum { PARTITIONS = CONFIG_OPTIONS }; /* the first limit, the only one with a flag of its own */
-    struct argp_option listed[CONFIG_OPTIONS + 6] = {0};
+    struct argp_option listed[CONFIG_OPTIONS + 7] = {0};
     for (unsigned i = 0; i < CONFIG_OPTIONS; i++) {
         struct config_name name = config_name_at(i);
         int hidden = witness && strncmp(name.name, "store", 5) == 0 ? OPTION_HIDDEN : 0;
@@ -271,6 +271,9 @@ static void parse_flags(int argc, char **argv, bool witness, struct flags *ret)
         (struct argp_option){"peer-", KEY_FIRST + CONFIG_PEER_LISTEN, "X", OPTION_HIDDEN, NULL, 0};
     listed[CONFIG_OPTIONS + 4] =
         (struct argp_option){"st", KEY_FIRST + CONFIG_STRICT, NULL, OPTION_HIDDEN, NULL, 0};
+    /* Release 0.2.0 took this one, which would also fit --allow-host. */
+    listed[CONFIG_OPTIONS + 5] =
+        (struct argp_option){"a", KEY_FIRST + CONFIG_AUTH, "X", OPTION_HIDDEN, NULL, 0};
     const struct argp argp = {
         listed,
         take_flag,
@@ -430,6 +433,7 @@ void config_deinit(struct config *config)
     free(config->peer_tls);
     free(config->homes);
     free(config->auth);
+    free(config->allowed_hosts);
     free(config->s3);
     free(config->forgotten);
     free(config->list_lost);

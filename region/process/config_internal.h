@@ -13,12 +13,13 @@
 #define CONFIG_SECTION "mrsc"
 
 enum {
-    CONFIG_OPTIONS = 29,
+    CONFIG_OPTIONS = 30,
     CONFIG_LIMITS = 47 + STRONG_LIMIT_COUNT,
     CONFIG_NAMES = CONFIG_OPTIONS + CONFIG_LIMITS,
     CONFIG_PEER_LISTEN = 2,
     CONFIG_PEER = 4, /* the option that is a list */
-    CONFIG_STRICT = 12
+    CONFIG_STRICT = 12,
+    CONFIG_AUTH = 13
 };
 
 struct config_name {

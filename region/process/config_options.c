@@ -321,6 +321,13 @@ static bool set_auth(struct config *config, const char *text, struct buf *expect
     return set_path(&config->auth, text, expected);
 }
 
+static bool set_allow_host(struct config *config, const char *text, struct buf *expected)
+{
+    buf_append_text(expected, "host names without ports, separated by commas");
+    set_text(&config->allowed_hosts, text);
+    return *text != '\0' && !strpbrk(text, ":/* ");
+}
+
 static bool set_homes(struct config *config, const char *text, struct buf *expected)
 {
     return set_path(&config->homes, text, expected);
@@ -394,6 +401,10 @@ static const struct {
     {"strict-credentials", NULL, "Refuse unsigned requests", set_strict},
     {"auth", "FILE", "Users, access keys and IAM policies: verify signatures, and apply policies",
      set_auth},
+    {"allow-host", "NAME[,...]",
+     "The routes under /tidemark/ answer only to these names, localhost and addresses (default: "
+     "any name, unless --listen is on loopback)",
+     set_allow_host},
     {"tls-certificate", "FILE", "PEM; with --tls-key, the port speaks TLS", set_certificate},
     {"tls-key", "FILE", "PEM", set_key},
     {"tls-optional", NULL, "The port of --tls-certificate takes plain HTTP too", set_tls_optional},

@@ -5,7 +5,7 @@
 import collections
 import json
 
-from cluster import REGIONS, ClusterTest, main, wait_until
+from cluster import REGIONS, Cluster, ClusterTest, main, wait_until
 
 HOME, OTHER = REGIONS[:2]
 
@@ -34,6 +34,16 @@ class Status(ClusterTest):
             self.assertLessEqual(len(page["items"]), limit)
             rows, token = rows + page["items"], page["next"]
         return rows
+
+    def test_a_name_that_a_web_page_could_own_is_refused(self):
+        def status(cluster, path, host):
+            return cluster.client(HOME).http("GET", path, headers={"Host": host})[0]
+
+        hosts = {"page.example:8001": 403, "127.0.0.1.example": 403, "named": 403, "LocalHost:1": 200, "[::1]:1": 200}
+        self.assertEqual({host: status(self.cluster, "/tidemark/conflicts", host) for host in hosts}, hosts)
+        self.assertEqual(status(self.cluster, "/metrics", "page.example"), 200)
+        with Cluster([HOME], options=("--allow-host", "other,named")) as cluster:
+            self.assertEqual([status(cluster, "/tidemark/status", host) for host in ("Named:1", "name")], [200, 403])
 
     def test_life_of_a_table(self):
         home = self.client(HOME)

@@ -262,6 +262,15 @@ static void test_bad_files(void **state)
 #define STORE "--store", "postgresql://db/staging"
 #define NAME_40 "0123456789-0123456789_0123456789abcdeFGH"
 
+static void test_allowed_hosts(void **state)
+{
+    struct fixture *fixture = *state;
+    assert_true(load(fixture, REGION, "--a", "users.json", "--allow-host", "a,b", NULL));
+    assert_string_equal(fixture->config.auth, "users.json"); /* as in release 0.2.0 */
+    assert_string_equal(fixture->config.allowed_hosts, "a,b");
+    assert_false(load(fixture, REGION, "--allow-host", "a:80", NULL));
+}
+
 static void test_store(void **state)
 {
     struct fixture *fixture = *state;
@@ -299,6 +308,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_file_and_flags_over_it, setup, teardown),
         cmocka_unit_test_setup_teardown(test_strong_tables, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_witness, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_allowed_hosts, setup, teardown),
         cmocka_unit_test_setup_teardown(test_store, setup, teardown),
         cmocka_unit_test_setup_teardown(test_bad_flags, setup, teardown),
         cmocka_unit_test_setup_teardown(test_bad_files, setup, teardown),

@@ -15,7 +15,9 @@ static enum delay delay_of(const struct downtime *down, const struct versions_en
     if (!write->named || write->mode != VERSIONS_EVENTUAL || write->version.origin != down->region)
         return DELAY_NONE;
     const struct history_op *op = &down->history->ops[write->op];
-    if (op->outcome != HISTORY_OK || op->return_ns >= down->back_ns)
+    /* The harness learns of each end of the outage a moment late, so the new process may answer
+     * before back_ns. No process answers in the middle. */
+    if (op->outcome != HISTORY_OK || op->return_ns >= down->down_ns / 2 + down->back_ns / 2)
         return DELAY_NONE;
     const struct versions_item *item = &down->history->versions->items[write->item];
     const struct remains *remains = versions_remains(down->history->versions, item);

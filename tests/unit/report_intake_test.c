@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "chaos/check/delayed.h"
 #include "chaos/run/measure.h"
 #include "conflict/base/alloc.h"
 #include "tests/lib/report/replicas.h"
@@ -322,6 +323,27 @@ static void a_teardown_is_told(void **state)
     assert_verdict(replicas, OUTCOME_PASS, "(7 ms), 4 items deleted later");
 }
 
+static void a_write_of_the_restarted_region_was_not_delayed(void **state)
+{
+    (void)state;
+    struct replicas *replicas cleanup(release) = replicas_new(TABLE_EVENTUAL, "");
+    put(replicas, EU, 0);
+    uint64_t down_ns = replicas->now_ns;
+    replicas->now_ns += 1000000000;
+    put(replicas, EU, 1);
+    uint64_t back_ns = replicas->now_ns + 1;
+    uint16_t region = replicas->scenario.cluster.region[EU].id;
+    struct remains_absence absence = {
+        .region = region, .others_knew = &(struct vv){0}, .log_count = 1};
+    replicas->remains->absences = &absence;
+    replicas->remains->absence_count = 1;
+    finish(replicas);
+    struct delayed_writes delayed = delayed_count(
+        &replicas->outcome.history, &replicas->outcome.missing, region, down_ns, back_ns);
+    assert_int_equal(delayed.count, 1);
+    assert_int_equal(delayed.unknown, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -336,6 +358,7 @@ int main(void)
         cmocka_unit_test(a_lost_update_needs_a_ledger_row),
         cmocka_unit_test(a_write_that_only_lost_regions_saw_needs_no_ledger_row),
         cmocka_unit_test(a_retry_is_a_repeated_write_if_both_tries_were_carried_out),
+        cmocka_unit_test(a_write_of_the_restarted_region_was_not_delayed),
         cmocka_unit_test(a_consistent_read_of_an_old_absence_is_not_linearizable),
         cmocka_unit_test(no_read_waits_for_a_write_that_is_lost),
         cmocka_unit_test(a_table_that_was_emptied_may_become_strong),

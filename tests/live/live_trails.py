@@ -192,8 +192,13 @@ def compare(drill, oracle):
         pairs.append((write, line))
         if line["doubtful"] or line["why"] not in oracle.reasons(write) or line["now"] not in oracle.states(write):
             wrong.append(f"should be certain, {oracle.reasons(write)} and {oracle.states(write)}: {line}")
-    wrong += [f"listed, and not missing: {line}" for line in lines]
+    # The journal cannot tell what a write without an answer has replaced, so the run is right to doubt it.
+    unanswered = {write["key"] for write in oracle.writes.values() if write["outcome"] == "unknown"}
+    doubts = [line for line in lines if line["doubtful"] and line["key"]["pk"]["S"] in unanswered]
+    wrong += [f"listed, and not missing: {line}" for line in lines if line not in doubts]
     assert not wrong, "\n".join([f"{len(wrong)} differences; {drill.verdict}", *wrong[:10]])
+    if doubts:
+        raise Late("a fault cut off an answer, and the run's figures are bounds")
     rpo = [write for write, line in pairs if line["why"] == DISK]
     drill.expect_figures(writes=len(oracle.promised), rpo_count=len(rpo), lost_updates=len(pairs) - len(rpo),
                          lost_other=0, repeated_writes=0)

@@ -212,7 +212,7 @@ foreach(name tidemark region witness)
     target_link_libraries(planted_${name} $<LINK_LIBRARY:WHOLE_ARCHIVE,planted> region_node)
   endif()
 endforeach()
-add_custom_target(planted_programs
+add_custom_target(planted_programs ALL
   COMMAND ${CMAKE_COMMAND} -E copy_if_different $<TARGET_FILE:tidemark-disk> ${planted_bin}
   DEPENDS planted_tidemark planted_region planted_witness tidemark-disk)
 

@@ -3,7 +3,8 @@
 """Counts the results in ctest's JUnit file, for ./check: count_results.py FILE
 
 It prints the numbers of passed, failed and skipped tests. A program that ends with `NAME: N passed, N failed,
-N skipped` counts as that many tests, and any other as one. Failures and the reasons of skips go to standard error."""
+N skipped` counts as that many tests, and any other as one. Each case that cmocka skips counts too.
+Failures and the reasons of skips go to standard error."""
 
 import re
 import sys
@@ -27,7 +28,12 @@ def count_case(case: tree.Element) -> tuple[int, int, int]:
     if status != "run" or failed:
         print(f"FAILED: {name}\n{output[-OUTPUT_SHOWN:] or excuse}", file=sys.stderr)
         return passed, max(failed, 1), skipped
-    return (passed, 0, skipped) if closing else (1, 0, 0)
+    if closing:
+        return passed, 0, skipped
+    cases = dict.fromkeys(re.findall(r"^\[  SKIPPED \] (\w+)$", output, re.M))  # cmocka names each twice
+    for each in cases:
+        print(f"{name}: skipped {each}: its source says why", file=sys.stderr)
+    return int(not cases or "[       OK ]" in output), 0, len(cases)
 
 
 def count_file(path: str) -> list[int]:

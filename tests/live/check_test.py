@@ -84,8 +84,9 @@ class SmallProject(unittest.TestCase):
 
     def test_closing_lines_and_skips_are_counted(self):
         self.scripts(one="echo 'one: skipped a: no client'; echo 'one: 7 passed, 0 failed, 1 skipped'",
-                     two="echo no browser; exit 77")
-        output = self.ends(self.start(), 0, "10 passed, 0 failed, 2 skipped")  # with the configuration and the build
+                     two="echo no browser; exit 77",
+                     feature="printf '[  SKIPPED ] b\\n[  SKIPPED ] 1 test(s), listed below:\\n[  SKIPPED ] b\\n'")
+        output = self.ends(self.start(), 0, "7 passed, 0 failed, 3 skipped")
         self.assertIn("one: skipped a: no client\n", output)
         self.assertIn("two: skipped: no browser\n", output)
 
@@ -93,27 +94,28 @@ class SmallProject(unittest.TestCase):
         self.scripts(one="echo 'one: 3 passed, 0 failed, 0 skipped'; kill -ABRT $$",
                      feature="echo 'feature: 1 passed, 2 failed, 0 skipped'")
         (self.root / "two").unlink()
-        output = self.ends(self.start(), 1, "6 passed, 4 failed, 0 skipped")
+        output = self.ends(self.start(), 1, "4 passed, 4 failed, 0 skipped")
         self.assertEqual(re.findall(r"^FAILED: (\w+)", output, re.M), ["one", "two", "feature"])
         self.assertIn("one has failed", output)
 
     def test_no_test_runs_after_a_failed_build(self):
         self.write({"build.sh": "echo a mistake; exit 1"})
-        self.assertIn("a mistake", self.ends(self.start(), 1, "1 passed, 1 failed, 0 skipped"))
+        self.assertIn("a mistake", self.ends(self.start(), 1, "0 passed, 1 failed, 0 skipped"))
         self.assertEqual(self.ran(), [])
 
     def test_a_stage_or_a_path_chooses_its_tests(self):
         for argument, names in (("features", ["feature"]), ("code/first/a.c", ["one"]), ("code/first/a.h", ["one"]),
                                 ("code/second/only.h", ["two"]), ("code/", ["one", "two"])):
             with self.subTest(argument):
-                self.ends(self.start(argument), 0, f"{2 + len(names)} passed, 0 failed, 0 skipped")
+                self.ends(self.start(argument), 0, f"{len(names)} passed, 0 failed, 0 skipped")
                 self.assertEqual(self.ran(), names)
 
     def test_what_chooses_no_test_does_not_pass(self):
-        self.assertIn("no room", self.ends(self.start("build.sh"), 1, "1 passed, 1 failed, 0 skipped"))
-        process = self.start("feature-x")
-        self.assertIn("feature-x is neither a stage nor a file", process.communicate(timeout=DEADLINE)[0])
-        self.assertEqual((process.returncode, self.ran()), (2, []))
+        self.assertIn("no room", self.ends(self.start("build.sh"), 1, "0 passed, 1 failed, 0 skipped"))
+        for word in "feature-x", "":
+            process = self.start(word)
+            self.assertIn(f"{word} is neither a stage nor a file", process.communicate(timeout=DEADLINE)[0])
+            self.assertEqual((process.returncode, self.ran()), (2, []))
 
     def test_ci_runs_both_checks_and_fails_with_either(self):
         for failing, status in ("x", 0), ("", 1), ("deep", 1):
@@ -123,7 +125,7 @@ class SmallProject(unittest.TestCase):
 
     def test_tests_inherit_nothing_from_the_caller(self):
         self.scripts(one=f"({SHOW_INHERITED}) >inherited; true")
-        self.ends(self.start("unit", before=CALLER), 0, "4 passed, 0 failed, 0 skipped")
+        self.ends(self.start("unit", before=CALLER), 0, "2 passed, 0 failed, 0 skipped")
         self.assertEqual((self.root / "inherited").read_text().split(), NOTHING_INHERITED)
 
     def start_waiting_test(self, before=()):
@@ -136,7 +138,7 @@ class SmallProject(unittest.TestCase):
         process, _ = self.start_waiting_test(before=CALLER)
         os.killpg(process.pid, signal.SIGHUP)
         (self.root / "pid").unlink()
-        self.ends(process, 0, "3 passed, 0 failed, 0 skipped")
+        self.ends(process, 0, "1 passed, 0 failed, 0 skipped")
 
     def test_an_interrupt_ends_the_tests(self):
         process, pid = self.start_waiting_test()

@@ -10,7 +10,9 @@ import re
 import signal
 import sys
 
-FOREIGN_VARIABLES = re.compile(r"AWS_\w+|PG[A-Z_]+|(?i:\w+_proxy)|TIDEMARK_(UP_\w+|CONTROL|ENDPOINT|PROGRAMS|REGIONS)")
+# With REWRITE, a unit test would replace the files that it should compare with.
+FOREIGN_VARIABLES = re.compile(r"AWS_\w+|PG[A-Z_]+|(?i:\w+_proxy)|TIDEMARK_(UP_\w+|CONTROL|ENDPOINT|PROGRAMS|REGIONS)"
+                               r"|REWRITE|CMOCKA_\w+")
 # A test's helper programs import cluster.py too. They need the variables that the test or the harness gives them.
 DONE = "INHERITANCE_IS_RESET"
 

@@ -25,15 +25,16 @@ def count_case(case: tree.Element) -> tuple[int, int, int]:
         if not closing:
             print(f"{name}: skipped: {(output.strip().splitlines() or ['no reason given'])[-1]}", file=sys.stderr)
         return passed, failed, max(skipped, 1)
-    if status != "run" or failed:
-        print(f"FAILED: {name}\n{output[-OUTPUT_SHOWN:] or excuse}", file=sys.stderr)
-        return passed, max(failed, 1), skipped
-    if closing:
-        return passed, 0, skipped
     cases = dict.fromkeys(re.findall(r"^\[  SKIPPED \] (\w+)$", output, re.M))  # cmocka names each twice
     for each in cases:
         print(f"{name}: skipped {each}: its source says why", file=sys.stderr)
-    return int(not cases or "[       OK ]" in output), 0, len(cases)
+    skipped += len(cases)
+    if name.endswith("_test") and output.rfind("[ RUN      ]") > output.rfind("test(s) run."):
+        status, output = "fail", output + "\nThe program ended before its last case.\n"
+    if status != "run" or failed:
+        print(f"FAILED: {name}\n{output[-OUTPUT_SHOWN:] or excuse}", file=sys.stderr)
+        return passed, max(failed, 1), skipped
+    return passed if closing else int(not cases or "[       OK ]" in output), 0, skipped
 
 
 def count_file(path: str) -> list[int]:

@@ -29,8 +29,11 @@ def count_case(case: tree.Element) -> tuple[int, int, int]:
     for each in cases:
         print(f"{name}: skipped {each}: its source says why", file=sys.stderr)
     skipped += len(cases)
-    if name.endswith("_test") and output.rfind("[ RUN      ]") > output.rfind("test(s) run."):
-        status, output = "fail", output + "\nThe program ended before its last case.\n"
+    if name.endswith("_test"):  # cmocka's output counts as well as the exit code
+        if output.rfind("[ RUN      ]") > output.rfind("test(s) run."):
+            status, output = "fail", output + "\nThe program ended before its last case.\n"
+        elif re.search(r"^\[  (FAILED|ERROR ) +\]", output, re.M):
+            status = "fail"
     if status != "run" or failed:
         print(f"FAILED: {name}\n{output[-OUTPUT_SHOWN:] or excuse}", file=sys.stderr)
         return passed, max(failed, 1), skipped

@@ -98,10 +98,12 @@ class SmallProject(unittest.TestCase):
         self.assertEqual(re.findall(r"^FAILED: (\w+)", output, re.M), ["one", "two", "feature"])
         self.assertIn("one has failed", output)
 
-    def test_a_unit_test_that_exits_in_the_middle_has_failed(self):
+    def test_a_unit_test_is_judged_by_its_output_too(self):
         self.write({"CMakeLists.txt": PROJECT + "script(early_test unit)"})
         self.scripts(early_test="echo '[ RUN      ] first'")
         self.assertIn("ended before its last case", self.ends(self.start("unit"), 1, "2 passed, 1 failed, 0 skipped"))
+        self.scripts(early_test="echo '[  FAILED  ] first'")
+        self.ends(self.start("unit"), 1, "2 passed, 1 failed, 0 skipped")
 
     def test_no_test_runs_after_a_failed_build(self):
         self.write({"build.sh": "echo a mistake; exit 1"})

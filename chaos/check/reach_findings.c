@@ -20,35 +20,42 @@ static void add(struct buf *findings, struct reach_finding finding)
 
 /* ---- Deleted items that came back ---- */
 
-/* The oldest write whose data the item still has: updates keep what they find. UINT64_MAX: the item
- * does not exist. Data that no try has written is from before the history, or from a Region's port.
- */
-static uint64_t oldest_data_ns(const struct reach *reach, const struct versions_item *item,
-                               bool *ret_doubtful)
+/* The version whose data an update has found, or 0. */
+static uint32_t base_of(const struct reach *reach, const struct versions_entry *entry)
+{
+    const struct history_op *op = op_at(reach, entry->maker);
+    bool builds_on = op->action == HISTORY_ACTION_UPDATES && op->saw != HISTORY_SAW_ABSENT;
+    const struct version parent = reach->versions->at[entry->parent].version;
+    return builds_on && version_compare(parent, entry->version) < 0 ? entry->parent : 0;
+}
+
+/* Whether the item stands on a write that ended before since_ns. Data that no try has written is
+ * from before the history, or from a Region's port. It is doubtful if later updates may have
+ * replaced all that this write had set. */
+static bool has_older_data(const struct reach *reach, const struct versions_item *item,
+                           uint64_t since_ns, bool *ret_doubtful)
 {
     const struct versions *versions = reach->versions;
     const struct remains *remains = versions_remains(versions, item);
-    uint64_t oldest_ns = UINT64_MAX;
+    const struct versions_entry *at = versions->at;
+    uint32_t old = item->absent || remains->lost ? 0 : item->last;
     *ret_doubtful =
         !item->read && !remains->deleted && (remains->expiring || item->unanswered_delete);
-    for (uint32_t i = item->absent || remains->lost ? 0 : item->last; i != 0;) {
-        const struct versions_entry *entry = &versions->at[i];
-        if (entry->deletion)
-            break;
-        if (entry->maker == VERSIONS_NO_OP) {
+    for (; old != 0 && !at[old].deletion; old = base_of(reach, &at[old])) {
+        if (at[old].maker == VERSIONS_NO_OP) {
             *ret_doubtful |=
-                versions->keys_unknown && hlc_ms(entry->version.hlc) >= versions->began_ms;
-            return 0;
+                versions->keys_unknown && hlc_ms(at[old].version.hlc) >= versions->began_ms;
+            break;
         }
-        const struct history_op *op = op_at(reach, entry->maker);
-        numbers_lower(&oldest_ns, op->return_ns);
-        *ret_doubtful |= reach->marks[i].doubtful && !reach->marks[i].late;
-        bool builds_on = op->action == HISTORY_ACTION_UPDATES && op->saw != HISTORY_SAW_ABSENT;
-        i = builds_on && version_compare(versions->at[entry->parent].version, entry->version) < 0
-                ? entry->parent
-                : 0;
+        *ret_doubtful |= reach->marks[old].doubtful && !reach->marks[old].late;
+        if (op_at(reach, at[old].maker)->return_ns < since_ns)
+            break;
     }
-    return oldest_ns;
+    if (old == 0 || at[old].deletion)
+        return false;
+    for (uint32_t i = item->last; i != old; i = base_of(reach, &at[i]))
+        *ret_doubtful |= reach_may_replace(reach, &at[i], &at[old]);
+    return true;
 }
 
 static void find_resurrected(const struct reach *reach, struct buf *findings)
@@ -79,8 +86,9 @@ static void find_resurrected(const struct reach *reach, struct buf *findings)
     }
     for (uint32_t i = 1; i < reach->versions->item_count; i++) {
         bool doubtful;
-        if (deletions[i] != 0 && oldest_data_ns(reach, &reach->versions->items[i], &doubtful) <
-                                     calls_surely_began_ns(&reach->calls, deletions[i] - 1))
+        if (deletions[i] != 0 &&
+            has_older_data(reach, &reach->versions->items[i],
+                           calls_surely_began_ns(&reach->calls, deletions[i] - 1), &doubtful))
             add(findings, (struct reach_finding){.kind = REACH_RESURRECTED,
                                                  .op = deletions[i] - 1,
                                                  .doubtful = doubtful});

@@ -81,6 +81,9 @@ void reach_mark_descent(struct reach *reach);
 bool reach_next_line(const struct reach *reach, struct reach_line *line);
 
 void reach_mark_order(struct reach *reach);
+/* Whether the update `over` may have replaced data of a write that it descends from. */
+bool reach_may_replace(const struct reach *reach, const struct versions_entry *over,
+                       const struct versions_entry *under);
 
 /* Of a call that is `unseen`. False: it is not missing. */
 bool reach_explain_unseen(const struct reach *reach, const struct call *call,

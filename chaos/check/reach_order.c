@@ -95,6 +95,14 @@ static enum harm harm_of(const struct reach *reach, const struct versions_entry 
     return worst;
 }
 
+bool reach_may_replace(const struct reach *reach, const struct versions_entry *over,
+                       const struct versions_entry *under)
+{
+    return under->maker == VERSIONS_NO_OP ||
+           op_at(reach, over->maker)->digest == op_at(reach, under->maker)->digest ||
+           harm_of(reach, over, under) != HARMLESS;
+}
+
 /* Whether the update `between` has created an attribute that `late` then wrote. */
 static bool has_created(const struct reach *reach, const struct versions_entry *between,
                         const struct versions_entry *late)

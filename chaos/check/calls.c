@@ -319,6 +319,9 @@ void calls_init(struct calls *calls, const struct history *history, struct versi
         hiding[versions->at[i].item] |=
             !versions->at[i].named && versions->at[i].maker != VERSIONS_NO_OP;
     calls->repeated = count_repeated(&joining, NULL);
+    for (uint32_t i = calls->count; i-- > 0;)
+        if (versions->at[calls->at[i].version].twin != 0)
+            calls->first_repeated = calls->at[i].last;
     calls->perhaps_repeated = count_repeated(&joining, hiding) - calls->repeated;
     free(hiding);
     free(joining.firsts);

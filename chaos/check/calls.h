@@ -29,6 +29,7 @@ struct calls {
     uint64_t *ends_ns; /* by unnamed version: the last end of the calls that may have made it */
     uint32_t by_retry; /* calls that a try without a version has acknowledged */
     uint32_t repeated; /* requests that changed an item again when they were sent again */
+    uint32_t first_repeated;   /* a try of the first of them */
     uint32_t perhaps_repeated; /* others, of which a version may have been replaced unseen */
     bool repeats_unknown;      /* the journal is too old to show a program's own retries */
 };

@@ -411,6 +411,7 @@ void check_reach(const struct history *history, struct versions *versions,
     reach_mark_descent(&reach);
     reach_mark_order(&reach);
     *ret_losses = (struct reach_losses){.repeats_unknown = reach.calls.repeats_unknown,
+                                        .first_repeated = reach.calls.first_repeated,
                                         .perhaps_repeated = reach.calls.perhaps_repeated,
                                         .replaced_by_twins = reach.replaced_by_twins};
     find_losses(&reach, ret_losses, ret);

@@ -85,9 +85,9 @@ struct reach_losses {
     uint32_t finding_count;
     uint32_t *questions; /* the items whose rows could tell more; the doubtful ones come first */
     uint32_t question_count;
-    bool grants_unknown;        /* a conditional write has met one from before the history */
-    bool repeats_unknown;       /* as in struct calls */
-    uint32_t perhaps_repeated;  /* likewise */
+    bool grants_unknown;  /* a conditional write has met one from before the history */
+    bool repeats_unknown; /* as in struct calls */
+    uint32_t first_repeated, perhaps_repeated; /* likewise */
     uint32_t replaced_by_twins; /* versions that are gone, though their call stands */
     uint32_t deleted_items; /* items that rpo_items leaves out because they were deleted later */
 };

@@ -34,7 +34,7 @@ static void render_exchange(json_t *report, struct buf *to)
         return;
     }
     put_names("not confirmed by ", report, "unconfirmed",
-              ", which may have some of what is told as lost", to);
+              ", which could not say what it has; it may have writes that are told as lost", to);
     json_array_foreach(json_object_get(report, "lacks"), i, lack)
     {
         buf_printf(to, "%s still lacks ", text(lack, "region"));
@@ -79,7 +79,8 @@ static void render_bounds(json_t *lost, bool gone, bool confirmed, struct buf *t
     buf_printf(to, "lost: unknown, because its disk %s\n",
                gone ? "is gone" : "could not be read; the log of `tidemark up` says why");
     buf_append_text(to,
-                    "  `tidemark rpo` lists the lost writes that the front door acknowledged\n");
+                    "  that is about all its writes; those that the front door acknowledged are "
+                    "judged in the last line, and `tidemark rpo` lists them\n");
     json_array_foreach(json_object_get(lost, "tables"), i, row)
     {
         buf_printf(to, "  %s: at least ", text(row, "table"));
@@ -137,7 +138,7 @@ static void render_report(json_t *report, struct buf *to)
         else
             buf_append_text(to, ") is in no survivor that has answered\n");
     }
-    put_names("strong tables that keep its seat: ", report, "strong", "", to);
+    put_names("strong tables that still count it as a member: ", report, "strong", "", to);
     put_names("tables whose home rules still name it: ", report, "homes", "", to);
     if (integer(lost, "counted") > 0 &&
         strstr(text(report, "summary"), "No acknowledged write") != NULL)

@@ -167,7 +167,7 @@ void findings_say_tables(const struct outcome *outcome, bool brief, struct buf *
     buf_append_text(to, ". ");
 }
 
-static void name_item(const struct outcome *outcome, uint32_t op, struct buf *to)
+void findings_name_item(const struct outcome *outcome, uint32_t op, struct buf *to)
 {
     lost_key(outcome, op_at(outcome, op)->key, key_of(outcome, op), to);
     buf_printf(to, " in table %s", table_of(outcome, op));
@@ -179,7 +179,7 @@ static void name_parts(const struct outcome *outcome, const struct reach_finding
     uint32_t count = 0;
     for (uint32_t i = 0; i < finding->count; i++)
         if (is_part(finding, i, standing) && count++ == 0)
-            name_item(outcome, finding->op + i, to);
+            findings_name_item(outcome, finding->op + i, to);
     if (count > 1)
         buf_printf(to, " and of %u more", count - 1);
 }
@@ -194,7 +194,7 @@ static void name_finding(const struct outcome *outcome, const struct reach_findi
         name_parts(outcome, finding, false, to);
         return;
     }
-    name_item(outcome, finding->op, to);
+    findings_name_item(outcome, finding->op, to);
     uint8_t region = history_writer(op_at(outcome, finding->op));
     bool twice = finding->kind == REACH_GRANTED_TWICE;
     uint8_t other = twice ? history_writer(op_at(outcome, finding->other)) : region;

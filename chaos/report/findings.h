@@ -17,6 +17,8 @@ bool findings_any(const struct outcome *outcome);
 /* An object with a list for each kind, and `lost_tables`. An empty list is null unless `complete`.
  */
 json_t *findings_json(const struct outcome *outcome, bool complete);
+/* "KEY in table NAME" */
+void findings_name_item(const struct outcome *outcome, uint32_t op, struct buf *to);
 /* Whole sentences, with a space after each. The brief ones name no item. */
 void findings_say_tables(const struct outcome *outcome, bool brief, struct buf *to);
 void findings_say(const struct outcome *outcome, bool brief, struct buf *to);

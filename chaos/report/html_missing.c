@@ -46,7 +46,7 @@ static const char *now_of(const struct reach_loss *loss, bool ongoing)
     static const char *const states[REACH_STATE_COUNT] = {
         [REACH_GONE] = "gone",
         [REACH_OLDER] = "has an older value",
-        [REACH_WRITTEN_AGAIN] = "was written again later",
+        [REACH_WRITTEN_AGAIN] = "has a later write, made without this one",
         [REACH_DELETED_LATER] = "was deleted later",
         [REACH_UNREAD] = "could not be read",
     };

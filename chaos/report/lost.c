@@ -319,7 +319,8 @@ void lost_states(const struct lost_group *group, struct buf *to)
         {states[REACH_GONE], "is gone", "are gone"},
         {states[REACH_OLDER] - group->back, "has an older value", "have an older value"},
         {group->back, "was deleted and is back", "were deleted and are back"},
-        {states[REACH_WRITTEN_AGAIN], "was written again later", "were written again later"},
+        {states[REACH_WRITTEN_AGAIN], "has a later write, made without the lost one",
+         "have later writes, made without the lost ones"},
         {states[REACH_DELETED_LATER], "was deleted later", "were deleted later"},
         {states[REACH_UNREAD], "could not be read", "could not be read"},
     };

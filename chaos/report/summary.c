@@ -5,6 +5,7 @@
 #include "chaos/report/summary.h"
 
 #include "chaos/report/facts.h"
+#include "chaos/report/findings.h"
 #include "chaos/report/report.h"
 #include "chaos/report/text.h"
 #include "chaos/run/judge.h"
@@ -150,7 +151,8 @@ static void explain_failover(const struct outcome *outcome, struct buf *to)
         [FAILOVER_WRITE] = "",
         [FAILOVER_READ] = "That wait began with a read or health check that failed or hung. ",
         [FAILOVER_FAULT] =
-            "No request failed in that wait: it runs from a fault to a write in another Region. "};
+            "That wait runs from a fault to the first write in another Region. The program moved "
+            "there without a failed request. "};
     const struct failover_figures *failover = &outcome->failover;
     if (failover->slowest_ns == RTO_NEVER || failover->waiting > 0)
         return;
@@ -246,7 +248,8 @@ static void say_unrecovered(const struct rto_row *row, struct buf *to)
     } else if (ending->slow_count == 0) {
         buf_append_text(to, "were not seen to get normal service again: ");
         say_last(row, ending->good_count, to);
-        buf_append_text(to, " got a regular answer, but it takes 2 s of good requests to tell. ");
+        buf_append_text(to, " got a regular answer, but service counts as normal only after 2 s "
+                            "without a failure. ");
     } else {
         buf_append_text(to, "did not get fast service again: ");
         say_last(row, ending->good_count, to);
@@ -290,8 +293,12 @@ static void say_repeated(const struct outcome *outcome, struct buf *to)
     text_counted((uint64_t)count, "write", to);
     buf_append_text(to, " took effect more than once");
     summary_limits(outcome, METRIC_REPEATED_WRITES, to);
-    buf_append_text(to,
-                    ". A retry is an equal request after a timeout, or one with the same token. ");
+    if (outcome->versions != NULL) {
+        buf_append_text(to, count > 1 ? ", first that of " : ": that of ");
+        findings_name_item(outcome, outcome->missing.first_repeated, to);
+    }
+    buf_append_text(to, ". A try got no answer but was carried out, and then an equal request was "
+                        "carried out too. ");
 }
 
 static void summary_service(const struct outcome *outcome, struct buf *to)

@@ -257,7 +257,7 @@ void summary_faults(const struct outcome *outcome, struct buf *to)
     say_heaviest(outcome, counts, to);
     if (count > NAMED_MAX) {
         text_counted(count - NAMED_MAX, "more fault", to);
-        buf_append_text(to, " struck");
+        buf_append_text(to, " took effect");
         if (counts[WEIGHT_WIPED] > NAMED_MAX) {
             buf_append_text(to, ", including ");
             text_counted(counts[WEIGHT_WIPED] - NAMED_MAX, "lost disk", to);

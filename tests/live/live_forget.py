@@ -111,7 +111,8 @@ class Cases(LedgerWrites, ForgetTest):
             rf"lost: 2 writes of global tables; the list is \S+/lost/{JAPAN}.ndjson\n"
             rf"  orders: 2 writes, the oldest from \S+ by the lost Region's clock\n"
             rf"table sessions \(1 item\) was only in {JAPAN}\n"
-            r"strong tables that keep its seat: accounts\ntables whose home rules still name it: orders\n.+\n$"))
+            r"strong tables that still count it as a member: accounts\n"
+            r"tables whose home rules still name it: orders\n.+\n$"))
         for region in USA, EUROPE:
             self.assertEqual(self.keys(region), set(KEYS))
             self.assertEqual(len(cluster.client(region).describe(TABLE)["Replicas"]), 1)

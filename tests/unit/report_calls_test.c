@@ -13,6 +13,7 @@
 #include "chaos/report/facts.h"
 #include "chaos/report/report.h"
 #include "conflict/base/alloc.h"
+#include "region/expr/expr.h"
 #include "tests/lib/report/replicas.h"
 
 enum { US, EU, KEY = 1 };
@@ -235,6 +236,89 @@ static void a_lock_without_an_answer_may_be_held(void **state)
     replicas_free(model);
 }
 
+/* An update of one attribute, in the numbers of tail.h. */
+static struct replicas_row *update(struct replicas *model, enum journal_outcome outcome,
+                                   uint8_t name, enum expr_method method, enum expr_change change)
+{
+    struct replicas_row *row = put(model, US, outcome);
+    const uint8_t path[TAIL_PATH_LEN] = {0, name, 0, (uint8_t)(change << 2 | method)};
+    row->row.kind = OP_UPDATE_ITEM;
+    row->item.action = TAIL_ACTION_UPDATE;
+    row->item.paths = bytes_copy(&model->outcome.arena, bytes_make(path, sizeof(path)));
+    return row;
+}
+
+static void an_item_is_perhaps_back_if_an_update_replaced_its_data(void **state)
+{
+    (void)state;
+    for (uint8_t name = 1; name <= 2; name++) {
+        struct replicas *model = replicas_new(TABLE_EVENTUAL, "");
+        update(model, JOURNAL_DONE, 1, EXPR_REPLACES, EXPR_CREATED);
+        replicas_request(model, EU, OP_DELETE_ITEM, KEY, JOURNAL_DONE);
+        update(model, JOURNAL_DONE, name, EXPR_REPLACES, name == 1 ? EXPR_CHANGED : EXPR_CREATED);
+        judge(model);
+        const struct facts_range back = figure(model, METRIC_RESURRECTED);
+        assert_true(back.least == name - 1 && back.most == 1);
+        replicas_free(model);
+    }
+}
+
+/* The late update has changed an attribute that the put had, or that an update between created. */
+static void a_put_is_perhaps_whole_if_it_lacked_the_attribute(void **state)
+{
+    (void)state;
+    for (int created = 0; created < 2; created++) {
+        struct replicas *model = replicas_new(TABLE_EVENTUAL, "");
+        put(model, US, JOURNAL_DONE);
+        update(model, JOURNAL_DONE, created ? 1 : 2, EXPR_REPLACES, EXPR_CREATED);
+        send_first(update(model, JOURNAL_UNTOLD, 1, EXPR_REPLACES, EXPR_CHANGED));
+        const struct reach_losses *missing = judge(model);
+        assert_int_equal(missing->count, 1 + created);
+        assert_true(missing->at->late && missing->at->doubtful == created);
+        replicas_free(model);
+    }
+}
+
+/* The acknowledged put had a first try, which was carried out after the late request. */
+static void a_further_try_may_have_restored_the_write(void **state)
+{
+    (void)state;
+    for (int retried = 0; retried < 2; retried++) {
+        struct replicas *model = replicas_new(TABLE_EVENTUAL, "");
+        const struct replicas_row *told = put(model, US, JOURNAL_DONE);
+        send_first(put(model, US, JOURNAL_UNTOLD));
+        if (retried) {
+            struct journal_row *first = &put(model, US, JOURNAL_UNTOLD)->row;
+            first->call = told->row.call;
+            first->digest = told->row.digest;
+            first->start_ns = 3;
+            first->left_ns = 4;
+        }
+        judge(model);
+        assert_true(figure(model, METRIC_LOST_UPDATES).least == !retried);
+        replicas_free(model);
+    }
+}
+
+static void an_equal_request_is_a_retry_only_within_30_s(void **state)
+{
+    (void)state;
+    for (uint64_t seconds = 29; seconds <= 31; seconds += 2) {
+        struct replicas *model = replicas_new(TABLE_EVENTUAL, "");
+        const struct replicas_row *first = put(model, US, JOURNAL_UNTOLD);
+        model->now_ns += seconds * 1000000000;
+        put(model, US, JOURNAL_DONE)->row.digest = first->row.digest;
+        judge(model);
+        assert_true(figure(model, METRIC_REPEATED_WRITES).most == (seconds < 30));
+        struct buf text cleanup(buf_deinit) = {0};
+        report_sentence(&model->outcome, REPORT_SERVICE, &text);
+        buf_append_u8(&text, 0);
+        assert_int_equal(strstr((const char *)text.at, "once: that of 1 in table orders") != NULL,
+                         seconds < 30);
+        replicas_free(model);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -248,6 +332,10 @@ int main(void)
         cmocka_unit_test(a_request_that_ended_first_is_not_late),
         cmocka_unit_test(an_older_journal_leaves_unknown_what_it_lacks),
         cmocka_unit_test(a_lock_that_is_lost_is_granted_twice),
+        cmocka_unit_test(an_item_is_perhaps_back_if_an_update_replaced_its_data),
+        cmocka_unit_test(a_put_is_perhaps_whole_if_it_lacked_the_attribute),
+        cmocka_unit_test(a_further_try_may_have_restored_the_write),
+        cmocka_unit_test(an_equal_request_is_a_retry_only_within_30_s),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

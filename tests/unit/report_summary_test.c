@@ -79,7 +79,7 @@ static void many_faults_do_not_hide_a_lost_disk(void **state)
         &run, REPORT_FAULTS,
         "At 5.0 s, a network cut began between us-east-1 and eu-west-1. This fault ended at 8.0 s. "
         "At 5.0 s, the fault link.flap struck us-east-1 and eu-west-1. This fault lasted to the "
-        "end. At 5.0 s, " WIPED "It was back at 8.2 s. 7 more faults struck.");
+        "end. At 5.0 s, " WIPED "It was back at 8.2 s. 7 more faults took effect.");
 }
 
 #define COUNTED "1 of 398 requests failed or got no answer. Batches left 1 item unprocessed. "
@@ -158,7 +158,8 @@ static void losses_are_named(void **state)
     says(&run, REPORT_MISSING,
          "28 acknowledged writes of 27 items in table orders are lost (limit <=300: kept; limit "
          "<5: broken): order-2, order-4, order-5 and 24 more. Of these items, 25 are gone and 2 "
-         "were written again later. 2 acknowledged writes were overwritten by "
+         "have later writes, made without the lost ones. "
+         "2 acknowledged writes were overwritten by "
          "writes that had not seen them: 1 in table carts (ada\uFFFD\uFFFD / 17) and 1 in table "
          "orders (order-29).");
 }
@@ -305,8 +306,9 @@ static void a_running_cluster_tells_its_newest_faults(void **state)
         faults[i].from_ns += 1000 * MS;
     }
     report_summary(&run.outcome, &text);
-    has(text_of(&text), "At 12:00:08 UTC, " WIPED
-                        "It was back at 12:00:08 UTC. 1 more fault struck, including 1 lost disk.");
+    has(text_of(&text),
+        "At 12:00:08 UTC, " WIPED
+        "It was back at 12:00:08 UTC. 1 more fault took effect, including 1 lost disk.");
     faults[0].verb = VERB_PARTITION;
     faults[1].verb = VERB_LINK_DELAY;
     report_summary(&run.outcome, &text);
@@ -463,7 +465,8 @@ static void service_that_is_not_normal_is_explained(void **state)
     report_summary(&run.outcome, &text);
     has(text_of(&text),
         "Clients of eu-west-1 were not seen to get normal service again: their last "
-        "read got a regular answer, but it takes 2 s of good requests to tell.");
+        "read got a regular answer, but service counts as normal only after 2 s without a "
+        "failure.");
     run.outcome.rto = (struct rto_table){0};
 }
 

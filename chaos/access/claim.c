@@ -126,6 +126,15 @@ static bool is_filled(const char *cell, struct arena *arena)
     return !pattern_is_blank(len > 0 ? bytes_copy_text(arena, bytes_make(cell, len)) : cell);
 }
 
+/* A key's cell that says "Any" tests nothing. In quotes or capitals, such a word is a value. */
+static bool selects(const char *cell, struct arena *arena)
+{
+    return is_filled(cell, arena) &&
+           (strpbrk(cell, "\"'#<{=") || !strpbrk(cell, "aeiouy") ||
+            !cell_among(cell, " any all every each anyvalue allvalues allitems allkeys anything "
+                              "everything anykey notspecified unspecified notused unused "));
+}
+
 /* The conditions of a write drop no items. */
 static void read_other_conditions(const char *cell, struct arena *arena, struct claim *to)
 {
@@ -163,9 +172,9 @@ struct claim claim_read(const struct access_pattern *pattern, struct arena *aren
         read_words(table, arena, &claim);
     if (!pattern_is_blank(cells[COLUMN_KEY_CONDITION]))
         condition_read(cells[COLUMN_KEY_CONDITION], arena, &claim.condition);
-    if (is_filled(cells[COLUMN_PARTITION_KEY], arena))
+    if (selects(cells[COLUMN_PARTITION_KEY], arena))
         condition_read_key(cells[COLUMN_PARTITION_KEY], "PK", arena, &claim.condition);
-    if (is_filled(cells[COLUMN_SORT_KEY], arena))
+    if (selects(cells[COLUMN_SORT_KEY], arena))
         condition_read_key(cells[COLUMN_SORT_KEY], "SK", arena, &claim.condition);
     if (claim.search && is_filled(cells[COLUMN_FILTER], arena))
         condition_read(cells[COLUMN_FILTER], arena, &claim.condition);

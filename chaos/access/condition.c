@@ -15,7 +15,8 @@
 #define JOINERS " and or scan filter filterexpression filtered filters "
 /* Words of a remark that tell how a read is made, and not which items it keeps. */
 #define MANNERS                                                                                    \
-    " no without none true false sort sorted order newest oldest latest first last backwards "     \
+    " no without a any the none true false sort sorted order newest oldest latest first last "     \
+    "backwards "                                                                                   \
     "strongly eventually consistent read reads paginated pagination select count "
 #define LABELS " keyconditionexpression keycondition where query getitem "
 
@@ -347,6 +348,7 @@ static bool take_part(struct condition_reader *reader)
     }
     if (!strchr("\"'#", *written))
         pattern_fold(bytes_text(name), word);
+    option_take_words(at, word);
     bool joins = pattern_among(word, JOINERS), is_not = strcmp(word, "not") == 0;
     const char *after = *at;
     bool inverse = take_word(&after, "not"); /* name NOT IN (...) */
@@ -372,7 +374,8 @@ static bool take_part(struct condition_reader *reader)
         *at = **at == ' ' ? *at : skip_value(*at);
     }
     reader->after_and = strcmp(word, "and") == 0;
-    reader->negated = pattern_among(word, " no not without ");
+    reader->negated = pattern_among(word, " no not without ") ||
+                      (reader->negated && pattern_among(word, " a any the "));
     return after_not || inverse;
 }
 

@@ -4,7 +4,6 @@
 
 #include <ctype.h>
 
-#include "chaos/access/pattern.h"
 #include "conflict/base/check.h"
 
 #define MEMBERS                                                                                    \
@@ -45,6 +44,26 @@ enum option_reading option_read(const char *word, const char *test, struct bytes
             return OPTION_SURE;
     }
     return equal && pattern_among(word, " orderby sortby ") ? OPTION_DOUBTFUL : OPTION_NONE;
+}
+
+void option_take_words(const char **at, char word[PATTERN_WORD_MAX])
+{
+    enum { FURTHER_WORDS_MAX = 2 };
+    char joined[PATTERN_WORD_MAX];
+    size_t len = strlen(word);
+    const char *end = *at;
+    memcpy(joined, word, len + 1);
+    for (int i = 0; i < FURTHER_WORDS_MAX && len > 0 && *end == ' '; i++) {
+        while (isalpha((unsigned char)*++end) && len + 1 < PATTERN_WORD_MAX)
+            joined[len++] = (char)tolower((unsigned char)*end);
+        joined[len] = 0;
+        if (strcmp(joined, word) != 0 &&
+            pattern_among(joined, MEMBERS SETTINGS "sortorder orderby sortby ")) {
+            memcpy(word, joined, len + 1);
+            *at = end;
+            return;
+        }
+    }
 }
 
 bool option_take_none(const char **at)

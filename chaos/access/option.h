@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "conflict/base/bytes.h"
+#include "chaos/access/pattern.h"
 
 enum option_reading { OPTION_NONE, OPTION_SURE, OPTION_DOUBTFUL };
 
@@ -15,6 +15,8 @@ enum option_reading { OPTION_NONE, OPTION_SURE, OPTION_DOUBTFUL };
 bool option_is_name(const char *word);
 /* What "WORD TEST VALUE" is. `test` is "=" for every spelling of equality. */
 enum option_reading option_read(const char *word, const char *test, struct bytes value);
+/* Takes the further words of an option such as "Page size", and adds them to `word`. */
+void option_take_words(const char **at, char word[PATTERN_WORD_MAX]);
 /* Takes the rest of "Filter: none". *at is behind the first word. */
 bool option_take_none(const char **at);
 /* Whether the cell, which may be NULL, says ConsistentRead=true or the like. */

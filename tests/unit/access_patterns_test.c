@@ -194,6 +194,63 @@ static void test_reasons(void **state)
     assert_int_equal(wrong, 0);
 }
 
+static const char *const rows_by_key[][2] = {
+    {"Base table | Query | PK=<owner> | SK begins_with \u201cdog#\u201d", "key"},
+    {"Base table | GetItem | Owner:17 | DOG#<id>#TAG<tag>", "key"},
+    {"Base table | GetItem | PK=owner | SK=\"dog\" + name", "key"},
+    {"Base table | Query | OWNER<id> | between(a, b)", "key"},
+    {"Base table | Query | PK=owner | \u2014 (all)", "key"},
+    {"Base table | Query | email=address", "nothing!"},
+    {"Base table | Query | SK=dog", "nothing!"},
+    {"Base table | Query | begins_with(PK, a)", "nothing!"},
+    {"Base table | Query | PK=owner | age > 3", "filter!"},
+    {"Base table | Query | PK=owner | begins_with(name, a)", "filter!"},
+    {"GSI-1 | Query | vet=name | Ward#Day begins_with \"a#\"", "key"},
+    {"GSI-1 | Query | vet=name | begins_with(Ward#Day, a)", "key"},
+    {"inverse | Query | <dog> | begins_with(owner)", "key"},
+    {"inverse | Query | SK=<dog> | <owner>", "key"},
+    {"Base table | Query | PK=owner | | filter-expression:<br>\"age = :a\"", "filter!"},
+    {"Base table | Query | PK=owner | | age > 3", "filter!"},
+    {"Base table | Query | PK=owner | | Limit 10 & ScanIndexForward = false", "key"},
+    {"Base table | Query | PK=owner | | No filter, newest first", "key"},
+    {"Base table | Query | PK=owner | | \u2014 (from the cache)", "key"},
+    {"Base table | Query | PK=owner | | only puppies", "unknown"},
+    {"GSI | GetItem | a | b", "nothing!"},
+    {"Primary index | GetItem | a | b", "key"},
+    {"GSI | Query | vet=a", "key"},
+    {"LSI | Query | a", "nothing!"},
+    {"LSI inverse | Query | a", "nothing!"},
+    {"GSI | Query | vet=a | | ConsistentRead=true", "nothing!"},
+    {"inverse | Query | a | | strongly consistent", "nothing!"},
+    {"inverse | Query | a | | ConsistentRead=false", "key"},
+    {"inverse | Query | a | | eventually consistent read", "key"},
+    {"Base table | Query | a | | ConsistentRead=true", "key"},
+    {"Base table | Query | a | not begins_with X", "nothing!"},
+    {"Base table | Query | a | SK not between a and b", "nothing!"},
+    {"Base table | Query | a | does not start with X", "nothing!"},
+    {"Base table | Query | a | | limit >= :amount", "filter!"},
+    {"Base table | Query | a | | limit = :amount", "unknown"},
+    {"Base table | Query | a | | desc = :text", "filter!"},
+    {"Base table | Query | a | | order = :desc", "filter!"},
+    {"Base table | Query | a | | Limit <= 10", "unknown"},
+    {"Base table | Query | a | | Limit <n>", "key"},
+    {"Base table | Query | a | | Scan index forward: false, Page size = 20", "key"},
+    {"Base table | Query | a | | Without a filter", "key"},
+    {"Base table | Query | a | | page = 20", "filter!"},
+    {"Base table | Query | a | Any", "key"},
+    {"Base table | GetItem | a | Any", "nothing!"},
+    {"Base table | Query | All values", "nothing!"},
+    {"Base table | Query | ALL", "key"},
+    {"Base table | Query | a | | Select=COUNT, PageSize=20, Order = DESC", "key"},
+    {"Base table | Query | a | | Select: ALL_ATTRIBUTES", "key"},
+    {"Base table | Query | a | | OrderBy = price", "unknown"},
+    {"Base table | Query | a | | FilterExpression: none", "key"},
+    {"Base table | Query, filter: none | a", "key"},
+    {"Base table | Query | a | | Filter: none; age > 3", "filter!"},
+    {"Base table | Query | a | | Filter: no puppies", "filter!"},
+    {"Base table | DeleteItem | PK=owner | SK=dog | keeper=<user>", "key"},
+};
+
 static void test_a_column_for_each_key(void **state)
 {
     (void)state;
@@ -201,64 +258,15 @@ static void test_a_column_for_each_key(void **state)
         "[{\"table\":\"dogs\",\"partition\":[\"PK\"],\"sort\":[\"SK\"]},"
         "{\"table\":\"dogs\",\"index\":\"inverse\",\"partition\":[\"SK\"],\"sort\":[\"PK\"]},"
         "{\"table\":\"dogs\",\"index\":\"GSI-1\",\"partition\":[\"vet\"],\"sort\":[\"Ward#Day\"]}]";
-    static const char *const cases[][2] = {
-        {"Base table | Query | PK=<owner> | SK begins_with \u201cdog#\u201d", "key"},
-        {"Base table | GetItem | Owner:17 | DOG#<id>#TAG<tag>", "key"},
-        {"Base table | GetItem | PK=owner | SK=\"dog\" + name", "key"},
-        {"Base table | Query | OWNER<id> | between(a, b)", "key"},
-        {"Base table | Query | PK=owner | \u2014 (all)", "key"},
-        {"Base table | Query | email=address", "nothing!"},
-        {"Base table | Query | SK=dog", "nothing!"},
-        {"Base table | Query | begins_with(PK, a)", "nothing!"},
-        {"Base table | Query | PK=owner | age > 3", "filter!"},
-        {"Base table | Query | PK=owner | begins_with(name, a)", "filter!"},
-        {"GSI-1 | Query | vet=name | Ward#Day begins_with \"a#\"", "key"},
-        {"GSI-1 | Query | vet=name | begins_with(Ward#Day, a)", "key"},
-        {"inverse | Query | <dog> | begins_with(owner)", "key"},
-        {"inverse | Query | SK=<dog> | <owner>", "key"},
-        {"Base table | Query | PK=owner | | filter-expression:<br>\"age = :a\"", "filter!"},
-        {"Base table | Query | PK=owner | | age > 3", "filter!"},
-        {"Base table | Query | PK=owner | | Limit 10 & ScanIndexForward = false", "key"},
-        {"Base table | Query | PK=owner | | No filter, newest first", "key"},
-        {"Base table | Query | PK=owner | | \u2014 (from the cache)", "key"},
-        {"Base table | Query | PK=owner | | only puppies", "unknown"},
-        {"GSI | GetItem | a | b", "nothing!"},
-        {"Primary index | GetItem | a | b", "key"},
-        {"GSI | Query | vet=a", "key"},
-        {"LSI | Query | a", "nothing!"},
-        {"LSI inverse | Query | a", "nothing!"},
-        {"GSI | Query | vet=a | | ConsistentRead=true", "nothing!"},
-        {"inverse | Query | a | | strongly consistent", "nothing!"},
-        {"inverse | Query | a | | ConsistentRead=false", "key"},
-        {"inverse | Query | a | | eventually consistent read", "key"},
-        {"Base table | Query | a | | ConsistentRead=true", "key"},
-        {"Base table | Query | a | not begins_with X", "nothing!"},
-        {"Base table | Query | a | SK not between a and b", "nothing!"},
-        {"Base table | Query | a | does not start with X", "nothing!"},
-        {"Base table | Query | a | | limit >= :amount", "filter!"},
-        {"Base table | Query | a | | limit = :amount", "unknown"},
-        {"Base table | Query | a | | desc = :text", "filter!"},
-        {"Base table | Query | a | | order = :desc", "filter!"},
-        {"Base table | Query | a | | Limit <= 10", "unknown"},
-        {"Base table | Query | a | | Limit <n>", "key"},
-        {"Base table | Query | a | | Select=COUNT, PageSize=20, Order = DESC", "key"},
-        {"Base table | Query | a | | Select: ALL_ATTRIBUTES", "key"},
-        {"Base table | Query | a | | OrderBy = price", "unknown"},
-        {"Base table | Query | a | | FilterExpression: none", "key"},
-        {"Base table | Query, filter: none | a", "key"},
-        {"Base table | Query | a | | Filter: none; age > 3", "filter!"},
-        {"Base table | Query | a | | Filter: no puppies", "filter!"},
-        {"Base table | DeleteItem | PK=owner | SK=dog | keeper=<user>", "key"},
-    };
     struct buf text cleanup(buf_deinit) = {0}, said cleanup(buf_deinit) = {0};
-    for (size_t i = 0; i < array_len(cases); i++) {
+    for (size_t i = 0; i < array_len(rows_by_key); i++) {
         buf_reset(&text);
         buf_printf(&text,
                    "| Base table/GSI/LSI | Operation | Partition key value | Sort key value | "
                    "Other conditions/filters |\n|-|-|-|-|-|\n| %s |",
-                   cases[i][0]);
-        if (strcmp(verdicts(buf_view(&text), keys, &said), cases[i][1]) != 0)
-            fail_msg("%s: %s", cases[i][0], (const char *)said.at);
+                   rows_by_key[i][0]);
+        if (strcmp(verdicts(buf_view(&text), keys, &said), rows_by_key[i][1]) != 0)
+            fail_msg("%s: %s", rows_by_key[i][0], (const char *)said.at);
     }
     struct bytes filters = bytes_literal("|Pattern|Key|Filter|\n|-|-|-|\n|a|PK = 1|- (backwards)|\n"
                                          "|b|PK = 1|(age > 3)|\n|c|PK = 1|size(name) > 3|");

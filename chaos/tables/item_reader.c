@@ -77,7 +77,7 @@ static const char *take_value(struct item_reader *reader)
     while (!scan.ended && fill(reader)) {
         size_t len = json_scan_part(&scan, reader->rest, &reader->line);
         if (reader->text.len + len > ITEM_TEXT_BYTES_MAX)
-            return "the item has more than 15 MiB of text, or a bracket is not closed";
+            return "the item has more than 20 MiB of text, or a bracket is not closed";
         buf_append(&reader->text, reader->rest.at, len);
         advance(reader, len);
     }

@@ -8,7 +8,7 @@
 #include "conflict/base/check.h"
 #include "region/api/json.h"
 #include "region/api/json_scan.h"
-#include "region/op/op.h"
+#include "region/format/object_reader.h"
 
 bool item_text_is_name(struct bytes string, const char *name)
 {
@@ -63,7 +63,7 @@ bool item_text_add_types(struct bytes plain, struct buf *to)
 {
     bool doubtful = false, opened = false;
     for (uint32_t depth = 0; !json_is_next(&plain, 0) && plain.len > 0;) {
-        if (to->len > REQUEST_BYTES_MAX)
+        if (to->len > ITEM_TEXT_BYTES_MAX)
             return doubtful; /* it is refused for its length */
         uint8_t c = *plain.at;
         if (c == '"') {
@@ -87,4 +87,40 @@ bool item_text_add_types(struct bytes plain, struct buf *to)
     }
     buf_append_bytes(to, plain);
     return doubtful;
+}
+
+static void add_short_number(struct bytes string, struct buf *to)
+{
+    const char *first = (const char *)string.at + 1, *end = first + string.len - 2;
+    const char *sign = *first == '-' ? "-" : "", *point = memchr(first, '.', string.len - 2);
+    int exponent = 0;
+    first += strlen(sign);
+    if (point == NULL) {
+        for (; end - first > 1 && end[-1] == '0'; end--)
+            exponent++;
+    } else if (*first == '0') {
+        exponent = (int)(point + 1 - end);
+        first += strspn(first, "0.");
+    }
+    buf_printf(to, "\"%s%.*sE%d\"", sign, (int)(end - first), first, exponent);
+}
+
+void item_text_shorten_numbers(struct bytes item, struct buf *to)
+{
+    for (bool of_numbers = false; item.len > 0;) {
+        struct bytes token;
+        if (*item.at != '"') {
+            bytes_take(&item, 1, &token);
+            buf_append_bytes(to, token);
+            continue;
+        }
+        token = json_take_value(&item);
+        bool is_name = json_is_next(&item, ':');
+        if (is_name)
+            of_numbers = bytes_is(token, "\"N\"") || bytes_is(token, "\"NS\"");
+        if (of_numbers && !is_name)
+            add_short_number(token, to);
+        else
+            buf_append_bytes(to, token);
+    }
 }

@@ -14,5 +14,8 @@ struct bytes item_text_member(struct bytes object, const char *name);
 /* Appends a plain JSON object in DynamoDB JSON, as a document client would send it. True: one of
  * its maps could also be a value in DynamoDB JSON, such as {"N": "1"}. */
 bool item_text_add_types(struct bytes plain, struct buf *to);
+/* Appends an item that item_write_json has written, with exponents for the zeros of its numbers.
+ * In plain digits, an item of 400 KB may be too long for a request. */
+void item_text_shorten_numbers(struct bytes item, struct buf *to);
 
 #endif

@@ -85,6 +85,18 @@ static void read_item(struct item_window *window)
     window->outcome = item_reader_next(&window->reader, &window->item, &window->error);
 }
 
+static void add_item(struct bytes encoded, struct buf *body)
+{
+    struct buf long_text cleanup(buf_deinit) = {0};
+    size_t start = body->len;
+    item_write_json(body, encoded);
+    if (body->len - start <= BATCH_BYTES)
+        return;
+    buf_append(&long_text, body->at + start, body->len - start);
+    body->len = start;
+    item_text_shorten_numbers(buf_view(&long_text), body);
+}
+
 /* False: no item can be sent now. */
 static bool send_batch(struct load_job *job, struct item_batch *batch)
 {
@@ -98,7 +110,7 @@ static bool send_batch(struct load_job *job, struct item_batch *batch)
         if (is_under_way(window, key))
             break;
         buf_printf(body, "%s{\"PutRequest\":{\"Item\":", batch->count > 0 ? "," : "");
-        item_write_json(body, window->item.encoded);
+        add_item(window->item.encoded, body);
         buf_append_text(body, "}}");
         batch->keys[batch->count++] = key;
         job->item_count++;

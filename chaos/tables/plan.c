@@ -10,6 +10,7 @@
 #include "conflict/region_id.h"
 #include "region/api/api.h"
 #include "region/api/service.h"
+#include "region/format/object_reader.h"
 #include "region/table/arn.h"
 
 enum { STRONG_REGIONS = 3, NOTE_BYTES_MAX = 1024 };
@@ -117,7 +118,8 @@ static struct op *parse(uint16_t region, const char *target, struct bytes body, 
                                         .path = bytes_literal("/"),
                                         .target = bytes_text(target),
                                         .content_type = bytes_literal("application/json"),
-                                        .body = body};
+                                        .body = body,
+                                        .of_file = true};
     return api_parse(&config, &request, arena);
 }
 
@@ -265,20 +267,43 @@ static const struct table *give_table(void *context, struct bytes name)
     return context;
 }
 
+/* A Region does not say what is wrong with a text. A tree of a long one would take too much memory.
+ */
+static void explain_syntax(struct bytes text, struct op *op)
+{
+    enum { EXPLAINED_BYTES_MAX = 1 << 20 };
+    json_error_t error;
+    if (text.len > EXPLAINED_BYTES_MAX)
+        return;
+    json_t *tree cleanup(json_release) = json_loadb(
+        (const char *)text.at, text.len, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
+    if (tree != NULL)
+        return;
+    enum json_error_code code = json_error_code(&error);
+    if (code == json_error_duplicate_key || code == json_error_invalid_utf8 ||
+        code == json_error_invalid_syntax)
+        op_fail(op, API_SERIALIZATION, "%s",
+                code == json_error_duplicate_key  ? "the item has a name twice"
+                : code == json_error_invalid_utf8 ? "this is not valid JSON: it is not in UTF-8"
+                                                  : "this is not valid JSON");
+}
+
 const char *plan_read_item(const struct table_plan *plan, struct bytes text, struct arena *arena,
                            struct plan_item *ret)
 {
     struct buf body cleanup(buf_deinit) = {0};
+    if (text.len > ITEM_TEXT_BYTES_MAX)
+        return "the item is too large: as DynamoDB JSON it has more than 20 MiB of text";
     buf_printf(&body, "{\"TableName\":\"%s\",\"Item\":", plan->name);
     buf_append_bytes(&body, text);
     buf_append_u8(&body, '}');
     struct op *op =
         parse(plan->replicas[0].region, "DynamoDB_20120810.PutItem", buf_view(&body), arena);
-    if (op->result.error == API_REQUEST_TOO_LARGE)
-        return "the item is too large: as DynamoDB JSON it has more than 16 MiB of text";
     if (op->result.error == API_SERIALIZATION && op->result.message != NULL)
         op_fail(op, API_SERIALIZATION,
                 "expected DynamoDB JSON, such as {\"id\": {\"N\": \"1\"}}: %s", op->result.message);
+    else if (op->result.error == API_SERIALIZATION)
+        explain_syntax(text, op);
     if (op->result.error != API_OK || !op_plan(op, give_table, (void *)(uintptr_t)&plan->shape))
         return refusal_of(op);
     *ret = (struct plan_item){op->keys[0].attributes, op->keys[0].key};

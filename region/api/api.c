@@ -68,7 +68,7 @@ static bool check_protocol(struct op *op, const struct api_request *request)
                        "with an X-Amz-Target header.");
     if (!bytes_is(request->method, "POST") || (request->body.len > 0 && !has_json_type(request)))
         return fail_silently(op, API_UNKNOWN_RESOURCE);
-    if (request->body.len > REQUEST_BYTES_MAX)
+    if (request->body.len > REQUEST_BYTES_MAX && !request->of_file)
         return fail_silently(op, API_REQUEST_TOO_LARGE);
     return true;
 }

@@ -30,6 +30,7 @@ struct api_request {     /* header values, empty when absent; all borrowed */
     struct bytes host;
     struct bytes body;
     const struct api_client *client; /* authenticate.h; NULL: the signature is not verified */
+    bool of_file; /* the body may be longer than a request; its reader has a limit of its own */
 };
 
 struct json_reader;

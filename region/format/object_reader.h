@@ -9,9 +9,10 @@
 #include "region/item/schema.h"
 
 /* Of an item's text. 400 KB grow sixfold by escapes, and further by types and indentation. */
-enum { ITEM_TEXT_BYTES_MAX = 15 << 20 };
+/* A list of 1E-130 that fills an item has 19 MB in plain digits. */
+enum { ITEM_TEXT_BYTES_MAX = 20 << 20 };
 #define ITEM_TEXT_TOO_LONG                                                                         \
-    "the record has more than 15 MiB of text, or a bracket or a quote is open"
+    "the record has more than 20 MiB of text, or a bracket or a quote is open"
 
 enum object_format { OBJECT_DYNAMODB_JSON, OBJECT_ION, OBJECT_CSV };
 

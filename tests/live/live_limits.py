@@ -18,7 +18,7 @@ from pathlib import Path
 
 from cluster import DEADLINE, EUROPE, JAPAN, SANITIZED, TIDEMARK, USA, Client, ClusterTest, main, wait_until
 
-ITEM_BYTES, REQUEST_BYTES, RECORD_BYTES, MEMORY_MB_MAX = 400 * 1024, 16 << 20, 15 << 20, 300
+ITEM_BYTES, REQUEST_BYTES, RECORD_BYTES, MEMORY_MB_MAX = 400 * 1024, 16 << 20, 20 << 20, 300
 ROOM = ITEM_BYTES - 20  # beside the key, and the name and brackets of one list
 SCHEMA = {"AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}], "BillingMode": "PAY_PER_REQUEST",
           "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}]}
@@ -206,6 +206,15 @@ class Full(Limits):
     def test_items_in_a_strong_table(self):
         self.cluster.make_strong(self.table)
         self.fill([USA, JAPAN])
+
+    def test_numbers_whose_plain_digits_exceed_a_request(self):
+        def item(tiny, huge):
+            others = {"NS": {"NS": ["-0.05", "0", "1.5", "120"]}, "N": {"S": "100"}}
+            return keyed("a", {**listed({"N": tiny}, 2, ROOM // 2), **others,
+                               "m": listed({"N": huge}, 2, ROOM // 2 - 40)["l"]})
+
+        self.send("PutItem", TableName=self.usa.create(self.table), Item=item("1E-130", "1E125"))
+        self.survives([item("0." + "0" * 129 + "1", "1" + "0" * 125)])
 
     def write_batch(self, regions):
         items = [keyed(key, {"l": {"L": [{"M": {}}] * (REQUEST_BYTES // 25 // 9 - 10)}}) for key in range(25)]

@@ -220,7 +220,7 @@ static void expect_repeated(enum object_format format, const char *first, char r
 static void test_limits(void **state)
 {
     (void)state;
-    const char *too_long = "1 broken: the record has more than 15 MiB";
+    const char *too_long = "1 broken: the record has more than 20 MiB";
     expect_repeated(OBJECT_DYNAMODB_JSON, "{`", 'a', ITEM_TEXT_BYTES_MAX, too_long);
     expect_repeated(OBJECT_CSV, "`", 'a', ITEM_TEXT_BYTES_MAX, too_long);
     expect_repeated(OBJECT_ION, "{//", 'a', ITEM_TEXT_BYTES_MAX, too_long);

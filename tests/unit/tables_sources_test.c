@@ -75,77 +75,78 @@ static void assert_outcome(const char *items, const char *parameter, const char 
         fail_msg("wanted '%.300s', came '%.300s'", wanted, text);
 }
 
+static const char *const forms[][2] = {
+    {"", ""},
+    {LINE("a") "\r\n \n" LINE("}\\\"]\\\\"), ITEM("a") ITEM("}\\\"]\\\\")},
+    {"\xef\xbb\xbf{ \"Item\" :\n" ITEM("a") "}", ITEM("a")},
+    {"{\"Count\": 2, \"Items\": [" ITEM("a") " , " ITEM("b") "], \"NextToken\": null}",
+     ITEM("a") ITEM("b")},
+    {"{\"Items\": [], \"LastEvaluatedKey\": {}}{\"Items\": [" ITEM("a") "]}", ITEM("a")},
+    {"{\"Items\": [" ITEM("a") "], \"NextToken\": \"x\"}",
+     "t.yaml:1: users: i has only a part of a scan\n" ITEM("a")},
+    {LINE("a") "\n{\"Item\": {\"other\": {\"N\": \"1\"}}}",
+     "i:3: One or more parameter values were invalid: Missing the key id"},
+    {"{\"Items\": [\n" ITEM("a") ",\n{\"id\": \"plain\"}]}", "i:3: expected DynamoDB JSON"},
+    {"{\"Items\": [" ITEM("a") ITEM("b") "]}", "i:1: expected a comma"},
+    {LINE("a") "{\"Item\":" ITEM("b") "\n" LINE("c"), "i:2: expected a comma"},
+    {LINE("a") "{\"Item\":{\"id\":{\"S\":\"cut\n" LINE("c"), "i:2: this is not valid JSON"},
+    {LINE("a") "{\"Item\":{\"id\":", "i:2: a bracket or a quote is not closed"},
+    {LINE("\xe9"), "i:1: this is not valid JSON: it is not in UTF-8"},
+    {"{\"id\": \"a\", \"id\": \"b\"}", "i:1: the item has a name twice"},
+    {"[" ITEM("a") "," ITEM("b") "] []", ITEM("a") ITEM("b")},
+    {"[" ITEM("a") ",\n]", "i:2: this is not valid JSON: a comma"},
+    {"{\"Items\": [],}", "i:1: this is not valid JSON: a comma"},
+    {"{\"Item\":" ITEM("a") "},\n" LINE("b"), "i:1: this is not valid JSON: a comma"},
+    {ITEM("a") "\n" ITEM("b"), ITEM("a") ITEM("b")},
+    {"{\"other\": 1}", "i:1: expected items in JSON that have the table's key"},
+    {"{\"RequestItems\": {\"x\": [" PUT("a") "], \"users\": [" PUT("b") "]}, \"y\": []}",
+     "t.yaml:1: users: only the list with the table's name is read from i\n" ITEM("b")},
+    {"{\"Responses\": {\"x\": [" ITEM("a") "]}, \"ConsumedCapacity\": [{}]}",
+     RENAMED("x") ITEM("a")},
+    {"{\"x\": [" PUT("a") "], \"y\": [1]}", "i:1: the object has several lists"},
+    {"{\"data\": {\"users\": [" ITEM("a") "]}, \"errors\": []}", "i:1: expected items in JSON"},
+    {"{\"Items\": [" PUT("a") "], \"users\": [" PUT("b") "]}",
+     "t.yaml:1: users: only the list with the table's name is read from i\n" ITEM("b")},
+    {"[{\"users\": [" PUT("a") "]},\n{\"x\": [" PUT("b") "]}]",
+     "i:3: the file has items of several"},
+    {"{\"x\": [" PUT("a") "]}\n{\"users\": [" PUT("b") "]}", "i:3: the file has items of"},
+    {"{\"Responses\": [" LINE("a") ", { }, " LINE("b") "]}", ITEM("a") ITEM("b")},
+    {"{\"users\": [\n{\"DeleteRequest\": {}}]}", "i:2: this request puts no item"},
+    {"[{\"Put\": {\"TableName\": \"users\", \"Item\": " ITEM("a") "}}," LINE("b") "]",
+     ITEM("a") ITEM("b")},
+    {"[{\"Put\": {\"TableName\": \"arn:aws:dynamodb:a:1:table/users\", \"Item\": " ITEM("a") "}}]",
+     ITEM("a")},
+    {"[{\"Put\": {\"TableName\": \"arn:aws:dynamodb:a:1:table/x\", \"Item\": {}}}]",
+     "i:1: this request names another"},
+    {"{\"ConsumedCapacity\": [{}], \"Responses\": [" LINE("a") "]}", ITEM("a")},
+    {"[{\"Get\": {}}]", "i:1: this request puts no item"},
+    {"{\"users\": {\"Keys\": [" ITEM("a") "]}}", "i:1: this is a request of `batch-get-item`"},
+    {"// users\n[]", "i:1: this is not valid JSON: remove the comment"},
+    {"[{\"Put\": {\"TableName\": \"x\", \"Item\": {}}}]", "i:1: this request names another"},
+    {"{\"Items\": [{\"id\": \"part\"}], \"\\u0069d\": \"a\"}",
+     "{\"Items\":{\"L\":[{\"M\":{\"id\":{\"S\":\"part\"}}}]},\"id\":{\"S\":\"a\"}}"},
+    {"[{\"id\": \"a\", \"x\": [12345678901234567890.123456789, -1e2, true, null, \":\", {}]}]",
+     "{\"id\":{\"S\":\"a\"},\"x\":{\"L\":[{\"N\":\"12345678901234567890.123456789\"},"
+     "{\"N\":\"-100\"},{\"BOOL\":true},{\"NULL\":true},{\"S\":\":\"},{\"M\":{}}]}}"},
+    {"{\"id\": \"a\", \"x\": {\"N\": \"1\"}}",
+     "t.yaml:1: users: i has plain keys, so values such as {\"N\": \"1\"} are loaded as maps; "
+     "for DynamoDB JSON, write the keys in it too\n"
+     "{\"id\":{\"S\":\"a\"},\"x\":{\"M\":{\"N\":{\"S\":\"1\"}}}}"},
+    {"[{\"id\": \"a\"},\n" ITEM("b") "]", "i:2: expected plain JSON"},
+    {"[{\"name\": \"a\"}]", "i:1: One or more parameter values were invalid: Missing the key"},
+    {"[{\"id\": \"a\", x: 1}]", "i:1: this is not valid JSON"},
+    {"[{\"id\": \"a\", \"x\": \u201cb\u201d}]", "i:1: this is not valid JSON"},
+    {"$ion_1_0 {Item:{id:\"a\"}}\n$ion_1_0 {Item:{id:\"b\"}}", ITEM("a") ITEM("b")},
+    {"\n$ion_1_0\n{Item:{id:7}}", "i:3: the number 7 is an Ion int"},
+    {"{\"Metadata\": {}, \"Keys\": {}}", "i:1: this is an incremental export"},
+};
+
 static void each_form_is_read_and_each_mistake_has_its_line(void **state)
 {
     (void)state;
-    static const char *const cases[][2] = {
-        {"", ""},
-        {LINE("a") "\r\n \n" LINE("}\\\"]\\\\"), ITEM("a") ITEM("}\\\"]\\\\")},
-        {"\xef\xbb\xbf{ \"Item\" :\n" ITEM("a") "}", ITEM("a")},
-        {"{\"Count\": 2, \"Items\": [" ITEM("a") " , " ITEM("b") "], \"NextToken\": null}",
-         ITEM("a") ITEM("b")},
-        {"{\"Items\": [], \"LastEvaluatedKey\": {}}{\"Items\": [" ITEM("a") "]}", ITEM("a")},
-        {"{\"Items\": [" ITEM("a") "], \"NextToken\": \"x\"}",
-         "t.yaml:1: users: i has only a part of a scan\n" ITEM("a")},
-        {LINE("a") "\n{\"Item\": {\"other\": {\"N\": \"1\"}}}",
-         "i:3: One or more parameter values were invalid: Missing the key id"},
-        {"{\"Items\": [\n" ITEM("a") ",\n{\"id\": \"plain\"}]}", "i:3: expected DynamoDB JSON"},
-        {"{\"Items\": [" ITEM("a") ITEM("b") "]}", "i:1: expected a comma"},
-        {LINE("a") "{\"Item\":" ITEM("b") "\n" LINE("c"), "i:2: expected a comma"},
-        {LINE("a") "{\"Item\":{\"id\":{\"S\":\"cut\n" LINE("c"), "i:2: this is not valid JSON"},
-        {LINE("a") "{\"Item\":{\"id\":", "i:2: a bracket or a quote is not closed"},
-        {LINE("\xe9"), "i:1: this is not valid JSON"},
-        {"[" ITEM("a") "," ITEM("b") "] []", ITEM("a") ITEM("b")},
-        {"[" ITEM("a") ",\n]", "i:2: this is not valid JSON: a comma"},
-        {"{\"Items\": [],}", "i:1: this is not valid JSON: a comma"},
-        {"{\"Item\":" ITEM("a") "},\n" LINE("b"), "i:1: this is not valid JSON: a comma"},
-        {ITEM("a") "\n" ITEM("b"), ITEM("a") ITEM("b")},
-        {"{\"other\": 1}", "i:1: expected items in JSON that have the table's key"},
-        {"{\"RequestItems\": {\"x\": [" PUT("a") "], \"users\": [" PUT("b") "]}, \"y\": []}",
-         "t.yaml:1: users: only the list with the table's name is read from i\n" ITEM("b")},
-        {"{\"Responses\": {\"x\": [" ITEM("a") "]}, \"ConsumedCapacity\": [{}]}",
-         RENAMED("x") ITEM("a")},
-        {"{\"x\": [" PUT("a") "], \"y\": [1]}", "i:1: the object has several lists"},
-        {"{\"data\": {\"users\": [" ITEM("a") "]}, \"errors\": []}", "i:1: expected items in JSON"},
-        {"{\"Items\": [" PUT("a") "], \"users\": [" PUT("b") "]}",
-         "t.yaml:1: users: only the list with the table's name is read from i\n" ITEM("b")},
-        {"[{\"users\": [" PUT("a") "]},\n{\"x\": [" PUT("b") "]}]",
-         "i:3: the file has items of several"},
-        {"{\"x\": [" PUT("a") "]}\n{\"users\": [" PUT("b") "]}", "i:3: the file has items of"},
-        {"{\"Responses\": [" LINE("a") ", { }, " LINE("b") "]}", ITEM("a") ITEM("b")},
-        {"{\"users\": [\n{\"DeleteRequest\": {}}]}", "i:2: this request puts no item"},
-        {"[{\"Put\": {\"TableName\": \"users\", \"Item\": " ITEM("a") "}}," LINE("b") "]",
-         ITEM("a") ITEM("b")},
-        {"[{\"Put\": {\"TableName\": \"arn:aws:dynamodb:a:1:table/users\", \"Item\": " ITEM(
-             "a") "}}]",
-         ITEM("a")},
-        {"[{\"Put\": {\"TableName\": \"arn:aws:dynamodb:a:1:table/x\", \"Item\": {}}}]",
-         "i:1: this request names another"},
-        {"{\"ConsumedCapacity\": [{}], \"Responses\": [" LINE("a") "]}", ITEM("a")},
-        {"[{\"Get\": {}}]", "i:1: this request puts no item"},
-        {"{\"users\": {\"Keys\": [" ITEM("a") "]}}", "i:1: this is a request of `batch-get-item`"},
-        {"// users\n[]", "i:1: this is not valid JSON: remove the comment"},
-        {"[{\"Put\": {\"TableName\": \"x\", \"Item\": {}}}]", "i:1: this request names another"},
-        {"{\"Items\": [{\"id\": \"part\"}], \"\\u0069d\": \"a\"}",
-         "{\"Items\":{\"L\":[{\"M\":{\"id\":{\"S\":\"part\"}}}]},\"id\":{\"S\":\"a\"}}"},
-        {"[{\"id\": \"a\", \"x\": [12345678901234567890.123456789, -1e2, true, null, \":\", {}]}]",
-         "{\"id\":{\"S\":\"a\"},\"x\":{\"L\":[{\"N\":\"12345678901234567890.123456789\"},"
-         "{\"N\":\"-100\"},{\"BOOL\":true},{\"NULL\":true},{\"S\":\":\"},{\"M\":{}}]}}"},
-        {"{\"id\": \"a\", \"x\": {\"N\": \"1\"}}",
-         "t.yaml:1: users: i has plain keys, so values such as {\"N\": \"1\"} are loaded as maps; "
-         "for DynamoDB JSON, write the keys in it too\n"
-         "{\"id\":{\"S\":\"a\"},\"x\":{\"M\":{\"N\":{\"S\":\"1\"}}}}"},
-        {"[{\"id\": \"a\"},\n" ITEM("b") "]", "i:2: expected plain JSON"},
-        {"[{\"name\": \"a\"}]", "i:1: One or more parameter values were invalid: Missing the key"},
-        {"[{\"id\": \"a\", x: 1}]", "i:1: this is not valid JSON"},
-        {"[{\"id\": \"a\", \"x\": \u201cb\u201d}]", "i:1: this is not valid JSON"},
-        {"$ion_1_0 {Item:{id:\"a\"}}\n$ion_1_0 {Item:{id:\"b\"}}", ITEM("a") ITEM("b")},
-        {"\n$ion_1_0\n{Item:{id:7}}", "i:3: the number 7 is an Ion int"},
-        {"{\"Metadata\": {}, \"Keys\": {}}", "i:1: this is an incremental export"},
-    };
-    for (size_t i = 0; i < array_len(cases); i++) {
-        write_file("i", bytes_text(cases[i][0]), i % 2 == 1);
-        assert_outcome("users=i", NULL, cases[i][1]);
+    for (size_t i = 0; i < array_len(forms); i++) {
+        write_file("i", bytes_text(forms[i][0]), i % 2 == 1);
+        assert_outcome("users=i", NULL, forms[i][1]);
     }
 }
 
@@ -224,7 +225,7 @@ static void an_item_has_a_limit(void **state)
     memset(buf_reserve(&file, ITEM_TEXT_BYTES_MAX), ' ', ITEM_TEXT_BYTES_MAX);
     file.len += ITEM_TEXT_BYTES_MAX;
     write_file("i", buf_view(&file), false);
-    assert_outcome("users=i", NULL, "i:1: the item has more than 15 MiB");
+    assert_outcome("users=i", NULL, "i:1: the item has more than 20 MiB");
 }
 
 static void an_export_is_read_by_its_summary(void **state)

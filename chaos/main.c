@@ -23,7 +23,6 @@
 #include "chaos/live/up.h"
 #include "chaos/live/variables.h"
 #include "chaos/live/verb.h"
-#include "chaos/run/chronicle.h"
 #include "chaos/run/command.h"
 #include "chaos/run/drill.h"
 #include "chaos/simulate/command.h"
@@ -381,10 +380,8 @@ static int run_up(struct arguments *arguments, const struct option_words *words)
     else if (!configure(&config, arguments, &error))
         tell_lines(buf_view(&error));
     else
-        exit_code =
-            up_run(&config,
-                   (struct up_options){arguments->json, arguments->detach, arguments->with_parent},
-                   &chronicle_observer);
+        exit_code = up_run(&config, (struct up_options){arguments->json, arguments->detach,
+                                                        arguments->with_parent});
     buf_deinit(&error);
     config_deinit(&config);
     return exit_code;

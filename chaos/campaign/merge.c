@@ -7,11 +7,9 @@
 #include "chaos/campaign/folder.h"
 #include "chaos/campaign/present.h"
 #include "chaos/campaign/worker.h"
-#include "chaos/live/command.h"
 #include "chaos/live/option.h"
 #include "chaos/live/tell.h"
 #include "chaos/live/text.h"
-#include "chaos/live/verb.h"
 #include "chaos/report/report.h"
 #include "chaos/report/text.h"
 #include "conflict/base/alloc.h"
@@ -184,9 +182,9 @@ int merge_command(int argc, char **argv,
     struct buf error cleanup(buf_deinit) = {0};
     option_parse(&merge, argc, argv, &arguments, &words);
     if (words.count != 2 || *words.at[1] == 0)
-        return verb_refuse("merge takes one folder, which holds the shares at any depth");
+        return tell_refuse("merge takes one folder, which holds the shares at any depth");
     if (arguments.out != NULL && *arguments.out == 0)
-        return verb_refuse("--out: expected a folder");
+        return tell_refuse("--out: expected a folder");
     char *directory = without_last_slashes(words.at[1]);
     char *out = without_last_slashes(arguments.out != NULL ? arguments.out : directory);
     int exit_code = run_merge(&arguments, directory, out, &error);

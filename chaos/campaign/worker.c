@@ -15,7 +15,6 @@
 
 #include "chaos/campaign/ndjson.h"
 #include "chaos/campaign/present.h"
-#include "chaos/live/command.h"
 #include "chaos/live/paths.h"
 #include "chaos/live/tell.h"
 #include "chaos/live/text.h"

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "chaos/live/cluster.h"
+#include "chaos/live/render.h"
 #include "chaos/live/status.h"
 #include "chaos/live/text.h"
 #include "conflict/base/alloc.h"
@@ -52,20 +53,12 @@ json_t *absent_replicas(const struct cluster *cluster)
     return list;
 }
 
-void absent_explain(const json_t *replica, struct buf *to)
-{
-    buf_printf(to,
-               "table %s has a replica in %s, which is not in this cluster and gets no writes: "
-               "name it in `up --regions`",
-               status_text(replica, "table"), status_text(replica, "region"));
-}
-
 void absent_warn(const struct cluster *cluster)
 {
     json_t *absent = absent_replicas(cluster);
     for (size_t i = 0; i < json_array_size(absent); i++) {
         struct buf text cleanup(buf_deinit) = {0};
-        absent_explain(json_array_get(absent, i), &text);
+        render_absent(json_array_get(absent, i), &text);
         fprintf(stderr, "tidemark: %.*s\n", (int)text.len, (const char *)text.at);
     }
     json_decref(absent);

@@ -14,9 +14,7 @@ struct cluster;
 /* [{table, region}], by the last status that each running Region has given (site_keep_status).
  * Returns NULL if there is none. */
 json_t *absent_replicas(const struct cluster *cluster);
-/* Appends a sentence about one element of that list. */
-void absent_explain(const json_t *replica, struct buf *to);
-/* Prints that sentence for each of them on standard error. */
+/* Prints render_absent's sentence for each of them on standard error. */
 void absent_warn(const struct cluster *cluster);
 
 #endif

@@ -80,14 +80,6 @@ static void serve_keys(struct control_request *request)
 
 /* ---- The watch ---- */
 
-void access_take_line(struct site *site, struct bytes line)
-{
-    struct bytes tag;
-    if (site->cluster->survey != NULL && bytes_take(&line, strlen(SIGHTING_TAG), &tag) &&
-        bytes_is(tag, SIGHTING_TAG))
-        survey_take(site->cluster->survey, site->name, line);
-}
-
 static void serve_watch(struct control_request *request)
 {
     struct cluster *cluster = request->control->cluster;

@@ -17,7 +17,5 @@
 enum { WATCH_LEASE_MS = 60000, KEYS_LIMIT_DEFAULT = 10 };
 
 bool access_api(struct control_request *request);
-/* A line that the Region has printed. */
-void access_take_line(struct site *site, struct bytes line);
 
 #endif

@@ -64,7 +64,7 @@ int access_command(int argc, char **argv)
     struct arguments arguments = {0};
     struct option_words words;
     option_parse(&both, argc, argv, &arguments, &words);
-    return verb_refuse("expected tidemark access check FILE, or tidemark access watch");
+    return tell_refuse("expected tidemark access check FILE, or tidemark access watch");
 }
 
 /* ---- The key schemas ---- */
@@ -174,7 +174,7 @@ int access_command_check(int argc, char **argv)
     struct option_words words = {0};
     option_parse(&command, argc, argv, &arguments, &words);
     int exit_code = words.count == 3 ? check_file(&arguments, words.at[2])
-                                     : verb_refuse("expected tidemark access check FILE");
+                                     : tell_refuse("expected tidemark access check FILE");
     sources_deinit(&arguments.sources);
     return exit_code;
 }

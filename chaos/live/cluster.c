@@ -12,17 +12,15 @@
 #include <unistd.h>
 
 #include "chaos/access/survey.h"
-#include "chaos/live/access_api.h"
 #include "chaos/live/cluster_ports.h"
-#include "chaos/live/forget.h"
 #include "chaos/live/paths.h"
 #include "chaos/live/positions_wait.h"
 #include "chaos/live/store_action.h"
 #include "chaos/live/text.h"
 #include "chaos/live/traffic.h"
-#include "chaos/live/wipe_api.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/monitor/sighting.h"
 
 enum { STOP_GRACE_MS = 5000 };
 
@@ -42,10 +40,18 @@ static void on_action_line(void *context, struct bytes line)
     site_store_take_line(context, line);
 }
 
+static void take_sighting(struct site *site, struct bytes line)
+{
+    struct bytes tag;
+    if (site->cluster->survey != NULL && bytes_take(&line, strlen(SIGHTING_TAG), &tag) &&
+        bytes_is(tag, SIGHTING_TAG))
+        survey_take(site->cluster->survey, site->name, line);
+}
+
 static void on_line(void *context, struct bytes line)
 {
     site_store_take_line(context, line);
-    access_take_line(context, line);
+    take_sighting(context, line);
     homes_take_line(context, line);
     newcomers_take_line(context, line);
 }
@@ -356,8 +362,8 @@ void cluster_stop(struct cluster *cluster)
     cluster->stopping = true;
     restarts_cancel_all(cluster);
     positions_stop(cluster);
-    forget_stop(cluster);
-    wipe_stop(cluster);
+    if (cluster->end_requests != NULL)
+        cluster->end_requests(cluster);
     signal_all(cluster, SIGTERM);
     signal_all(cluster, SIGCONT); /* a paused one must run to end */
     uv_timer_start(&cluster->stop_timer, on_grace_over, STOP_GRACE_MS, 0);

@@ -130,6 +130,9 @@ struct cluster {
     uv_timer_t stop_timer;
     void (*changed)(void *context, struct site *site, const char *line);
     void *changed_context;
+    /* Set by the control API. At a stop or a reset, it ends the work that its requests have begun.
+     */
+    void (*end_requests)(struct cluster *cluster);
 };
 
 /* Told once the region is dead or running, as asked, or can't become so. */

@@ -6,10 +6,8 @@
 
 #include <signal.h>
 
-#include "chaos/live/forget.h"
 #include "chaos/live/positions_wait.h"
 #include "chaos/live/traffic.h"
-#include "chaos/live/wipe_api.h"
 #include "conflict/base/check.h"
 
 void cluster_renew_begin(struct cluster *cluster)
@@ -24,8 +22,8 @@ void cluster_renew_begin(struct cluster *cluster)
     }
     restarts_cancel_all(cluster);
     positions_stop(cluster);
-    forget_stop(cluster);
-    wipe_stop(cluster);
+    if (cluster->end_requests != NULL)
+        cluster->end_requests(cluster);
     for (uint32_t i = 0; i < cluster->site_count; i++) {
         client_abort(cluster->sites[i].door, cluster_interruption(cluster));
         client_abort(cluster->sites[i].admin, cluster_interruption(cluster));

@@ -16,6 +16,7 @@
 #include "chaos/live/conflicts_command.h"
 #include "chaos/live/render.h"
 #include "chaos/live/setting.h"
+#include "chaos/live/text.h"
 #include "chaos/scenario/table_name.h"
 #include "chaos/scenario/value.h"
 #include "conflict/base/alloc.h"
@@ -243,7 +244,7 @@ static int run_link(const struct command_options *options, const char *const *wo
             return usage("the name of a region, such as us-east-1", words[i]);
     if (delay) {
         uint64_t delay_ms;
-        if (!parse_whole(words[4], 3600000, &delay_ms))
+        if (!text_parse_whole(words[4], 3600000, &delay_ms))
             return usage("a delay in whole milliseconds, at most 3600000", words[4]);
         snprintf(body, sizeof(body), "{\"delay_ms\":%llu}", (unsigned long long)delay_ms);
     }
@@ -408,7 +409,7 @@ static int run_site_command(const struct command_options *options,
             return usage(TABLE_NAME_EXPECTED, words[3]);
         snprintf(body, sizeof(body), "{\"table\":\"%s\"}", words[3]); /* needs no escapes */
     } else {
-        if (!parse_whole(words[3], SETTING_MS_MAX, &ms))
+        if (!text_parse_whole(words[3], SETTING_MS_MAX, &ms))
             return usage("a time in whole milliseconds, at most 3600000", words[3]);
         snprintf(body, sizeof(body), "{\"ms\":%llu}", (unsigned long long)ms);
     }

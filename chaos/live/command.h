@@ -9,8 +9,8 @@
 #include <stdint.h>
 
 #include "chaos/live/address.h"
+#include "chaos/live/tell.h"
 
-enum { EXIT_DONE = 0, EXIT_FAILED = 1, EXIT_USAGE = 2, EXIT_UNKNOWN = 3 };
 #define COMMAND_REPORT_FILE "tidemark-report.html"
 #define COMMAND_FOREIGN_ANSWER "the answer is not one of Tidemark's: is this its control address?"
 

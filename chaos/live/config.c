@@ -9,6 +9,7 @@
 
 #include "chaos/journal/writer.h"
 #include "chaos/live/address.h"
+#include "chaos/live/text.h"
 #include "chaos/scenario/document.h"
 #include "chaos/scenario/value.h"
 #include "conflict/base/alloc.h"
@@ -67,23 +68,6 @@ void config_deinit(struct config *config)
     buf_deinit(&config->users);
     json_decref(config->homes);
     sources_deinit(&config->sources);
-}
-
-bool parse_whole(const char *text, uint64_t max, uint64_t *ret)
-{
-    uint64_t value = 0;
-    if (*text == 0)
-        return false;
-    for (; *text != 0; text++) {
-        if (*text < '0' || *text > '9')
-            return false;
-        uint64_t digit = (uint64_t)(*text - '0');
-        if (value > (max - digit) / 10)
-            return false;
-        value = value * 10 + digit;
-    }
-    *ret = value;
-    return true;
 }
 
 bool config_find_region(struct bytes name, uint16_t *ret, struct buf *error)
@@ -174,7 +158,7 @@ bool config_load_users(struct config *config, struct buf *error)
 bool config_set_port(struct config *config, const char *text, struct buf *error)
 {
     uint64_t port;
-    if (!parse_whole(text, 65535, &port)) {
+    if (!text_parse_whole(text, 65535, &port)) {
         buf_printf(error, "'%.64s' is no port: expected a number from 0 to 65535 (0: any free one)",
                    text);
         return false;
@@ -302,7 +286,7 @@ bool config_set_clock(struct config *config, const char *text, struct buf *error
 
 bool config_set_seed(struct config *config, const char *text, struct buf *error)
 {
-    if (parse_whole(text, UINT64_MAX, &config->seed))
+    if (text_parse_whole(text, UINT64_MAX, &config->seed))
         return true;
     buf_printf(error, "'%.64s' is no seed: expected a whole number from 0 to %llu", text,
                (unsigned long long)UINT64_MAX);

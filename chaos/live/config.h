@@ -121,7 +121,4 @@ bool config_set_mrsc(struct config *config, uint32_t index, uint64_t value, stru
 /* The name of a number of strong tables, as tidemark-region knows it. */
 const char *config_mrsc_name(uint32_t index);
 
-/* A whole number up to max, decimal digits only. */
-bool parse_whole(const char *text, uint64_t max, uint64_t *ret);
-
 #endif

@@ -11,10 +11,12 @@
 
 #include "chaos/live/access_api.h"
 #include "chaos/live/console.h"
+#include "chaos/live/forget.h"
 #include "chaos/live/listener.h"
 #include "chaos/live/runs.h"
 #include "chaos/live/spell.h"
 #include "chaos/live/text.h"
+#include "chaos/live/wipe_api.h"
 #include "chaos/scenario/value.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -373,6 +375,12 @@ static void on_refuse(void *context, int status, struct buf *body, const char **
     *ret_content_type = "application/json";
 }
 
+static void end_requests(struct cluster *cluster)
+{
+    forget_stop(cluster);
+    wipe_stop(cluster);
+}
+
 struct control *control_open(struct cluster *cluster, const char *address, struct buf *error)
 {
     char reason[256];
@@ -382,6 +390,7 @@ struct control *control_open(struct cluster *cluster, const char *address, struc
     struct server_limits limits = server_limits_default();
     limits.connections_max = CONNECTIONS_MAX;
     limits.body_bytes_max = BODY_MAX;
+    cluster->end_requests = end_requests;
     control->cluster = cluster;
     control->runs = RUNS_DIRECTORY;
     list_init(&control->comparisons);

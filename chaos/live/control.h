@@ -124,6 +124,7 @@ bool reset_api(struct control_request *request);
 bool homes_api(struct control_request *request);
 /* Answers when the home has moved, or cannot. */
 void moves_begin(struct control_request *request, const char *table);
+enum { MOVE_WAIT_MS_DEFAULT = 30000, MOVE_WAIT_MS_MAX = 3600000 };
 /* The verbs of `/v1/regions/{r}/` that the Region itself carries out. */
 bool site_api(struct control_request *request, struct site *site);
 bool site_time_api(struct control_request *request, struct site *site);

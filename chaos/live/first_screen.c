@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "chaos/live/control.h"
+#include "chaos/live/render.h"
 #include "chaos/live/text.h"
 #include "conflict/base/alloc.h"
 
@@ -62,7 +63,7 @@ static void print_stores(const struct cluster *cluster)
             buf_printf(&alone, "%s%s", alone.len > 0 ? ", " : "", cluster->sites[i].name);
     }
     if (alone.len > 0)
-        printf("  %-16s %.*s: " SITE_STORE_NO_STANDBY_NOTE "\n", "note", (int)alone.len,
+        printf("  %-16s %.*s: " RENDER_NO_STANDBY_NOTE "\n", "note", (int)alone.len,
                (const char *)alone.at);
 }
 

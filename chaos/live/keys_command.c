@@ -213,9 +213,9 @@ int keys_command(int argc, char **argv)
     struct option_words words = {0};
     option_parse(&command, argc, argv, &arguments, &words);
     if (words.count != 2 || !table_name_allowed(words.at[1]))
-        return verb_refuse("expected tidemark keys TABLE, with " TABLE_NAME_EXPECTED);
+        return tell_refuse("expected tidemark keys TABLE, with " TABLE_NAME_EXPECTED);
     if (arguments.enable && arguments.disable)
-        return verb_refuse("--enable and --disable exclude each other");
+        return tell_refuse("--enable and --disable exclude each other");
     const char *table = words.at[1];
     bool switches = arguments.enable || arguments.disable;
     int exit_code = switches ? switch_all(&arguments, table) : EXIT_DONE;

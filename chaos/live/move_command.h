@@ -6,8 +6,6 @@
 
 #include <stdbool.h>
 
-enum { MOVE_WAIT_MS_DEFAULT = 30000, MOVE_WAIT_MS_MAX = 3600000 };
-
 int move_command(int argc, char **argv);
 
 #endif

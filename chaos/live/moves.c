@@ -5,7 +5,6 @@
 #include <inttypes.h>
 
 #include "chaos/live/control.h"
-#include "chaos/live/move_command.h"
 #include "chaos/live/positions_wait.h"
 #include "chaos/live/render_internal.h"
 #include "chaos/live/spell.h"

@@ -5,8 +5,7 @@
 
 #include <string.h>
 
-#include "chaos/live/command.h"
-#include "chaos/live/config.h"
+#include "chaos/live/tell.h"
 #include "chaos/live/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -22,7 +21,7 @@ bool option_number(const char *text, uint64_t low, uint64_t high, uint64_t *ret)
 {
     uint64_t value;
     check(low <= high);
-    if (!parse_whole(text, high, &value) || value < low)
+    if (!text_parse_whole(text, high, &value) || value < low)
         return false;
     *ret = value;
     return true;

@@ -9,8 +9,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "chaos/live/absent.h"
-#include "chaos/live/site_store.h"
+#include "chaos/live/render.h"
 #include "chaos/live/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -441,7 +440,7 @@ static void render_stores(json_t *regions, struct buf *to)
         }
     }
     if (alone.len > 0)
-        buf_printf(to, "  %.*s: " SITE_STORE_NO_STANDBY_NOTE "\n", (int)alone.len,
+        buf_printf(to, "  %.*s: " RENDER_NO_STANDBY_NOTE "\n", (int)alone.len,
                    (const char *)alone.at);
 }
 
@@ -454,7 +453,7 @@ static void render_notes(json_t *status, struct buf *to)
     json_array_foreach(json_object_get(status, "absent_replicas"), i, replica)
     {
         buf_append_text(&notes, "  ");
-        absent_explain(replica, &notes);
+        render_absent(replica, &notes);
         buf_append_u8(&notes, '\n');
     }
     if (notes.len > 0)

@@ -47,5 +47,10 @@ void render_strays_reset(json_t *answer, const char *table, struct buf *to);
 void render_stray(json_t *stray, struct buf *to);
 /* The same without the time and the newline. */
 void render_stray_write(json_t *stray, struct buf *to);
+/* A sentence about one element of absent_replicas. */
+void render_absent(const json_t *replica, struct buf *to);
+
+#define RENDER_NO_STANDBY_NOTE                                                                     \
+    "PostgreSQL has no synchronous standby, so acknowledged writes are as safe as its own disk"
 
 #endif

@@ -2,6 +2,7 @@
 /* Answers that are no table: what was lost, and what a command has done. */
 
 #include "chaos/live/render_internal.h"
+#include "chaos/live/status.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -269,4 +270,12 @@ void render_ttl_sweep(json_t *region, struct buf *to)
     if (!json_is_true(json_object_get(region, "complete")))
         buf_append_text(to, "; some may be left, as the store failed or a table is changing");
     buf_append_u8(to, '\n');
+}
+
+void render_absent(const json_t *replica, struct buf *to)
+{
+    buf_printf(to,
+               "table %s has a replica in %s, which is not in this cluster and gets no writes: "
+               "name it in `up --regions`",
+               status_text(replica, "table"), status_text(replica, "region"));
 }

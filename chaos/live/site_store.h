@@ -14,9 +14,6 @@ struct site;
 
 enum { SITE_STORE_ARGUMENTS_MAX = 2 };
 
-#define SITE_STORE_NO_STANDBY_NOTE                                                                 \
-    "PostgreSQL has no synchronous standby, so acknowledged writes are as safe as its own disk"
-
 enum site_action { /* store_action.h */
                    SITE_ACTION_NONE,
                    SITE_ACTION_RESTORE,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/live/spell.h"
 
-#include "chaos/live/move_command.h"
+#include "chaos/live/control.h"
 #include "chaos/live/text.h"
 #include "conflict/base/alloc.h"
 

@@ -98,7 +98,7 @@ bool tables_find_target(const struct command_options *common, const char *endpoi
     door.port = (uint16_t)port;
     address_print(&door, ret->door);
     if (endpoint != NULL && !command_find_address(endpoint, ret->door)) {
-        verb_refuse("--endpoint: expected HOST:PORT or http://HOST:PORT");
+        tell_refuse("--endpoint: expected HOST:PORT or http://HOST:PORT");
         return false;
     }
     return is_its_door(ret->door, told);
@@ -202,7 +202,7 @@ static int run_save(const struct arguments *arguments)
     struct tables_target target;
     struct buf error cleanup(buf_deinit) = {0};
     if (arguments->sources.items != NULL || arguments->sources.parameters != NULL)
-        return verb_refuse("--items and --parameters are for `tidemark tables load` only");
+        return tell_refuse("--items and --parameters are for `tidemark tables load` only");
     if (!tables_find_target(&arguments->common, arguments->endpoint, &target))
         return EXIT_USAGE;
     bool is_new = access(folder, F_OK) != 0;
@@ -234,7 +234,7 @@ int tables_command(int argc, char **argv)
     int exit_code = strcmp(verb, "load") == 0 ? run_load(&arguments)
                     : strcmp(verb, "save") == 0
                         ? run_save(&arguments)
-                        : verb_refuse("expected tidemark tables load "
+                        : tell_refuse("expected tidemark tables load "
                                       "PATH..., or tidemark tables save DIR");
     sources_deinit(&arguments.sources);
     return exit_code;

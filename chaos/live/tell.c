@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "chaos/live/command.h"
 #include "conflict/base/check.h"
 #include "conflict/base/unicode.h"
 
@@ -156,4 +155,10 @@ void tell_lines(struct bytes text)
         fprintf(stderr, "tidemark: %.*s\n", (int)len, at);
         at += len + 1;
     }
+}
+
+int tell_refuse(const char *reason)
+{
+    tell_lines(bytes_text(reason));
+    return EXIT_USAGE;
 }

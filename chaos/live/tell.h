@@ -13,11 +13,15 @@
 
 #include "conflict/base/bytes.h"
 
+enum { EXIT_DONE = 0, EXIT_FAILED = 1, EXIT_USAGE = 2, EXIT_UNKNOWN = 3 };
+
 /* The first thing in main. The check itself comes when the process exits, however it does. */
 void tell_begin(void);
 /* Writes a control sequence of our own to standard output. */
 void tell_terminal(const char *sequence);
 /* Each line of the text to standard error, after our name. */
 void tell_lines(struct bytes text);
+/* Prints the reason likewise, and returns EXIT_USAGE. */
+int tell_refuse(const char *reason);
 
 #endif

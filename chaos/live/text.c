@@ -63,3 +63,20 @@ void text_append_shell_word(struct buf *to, const char *word)
     }
     buf_append_u8(to, '\'');
 }
+
+bool text_parse_whole(const char *text, uint64_t max, uint64_t *ret)
+{
+    uint64_t value = 0;
+    if (*text == 0)
+        return false;
+    for (; *text != 0; text++) {
+        if (*text < '0' || *text > '9')
+            return false;
+        uint64_t digit = (uint64_t)(*text - '0');
+        if (value > (max - digit) / 10)
+            return false;
+        value = value * 10 + digit;
+    }
+    *ret = value;
+    return true;
+}

@@ -16,5 +16,7 @@ void text_percent_encode(const char *from, struct buf *to);
 void text_add_parameter(struct buf *path, const char *name, const char *value);
 /* Appends the text as one word of a shell command, in quotes if it needs them. */
 void text_append_shell_word(struct buf *to, const char *word);
+/* A whole number up to max, decimal digits only. */
+bool text_parse_whole(const char *text, uint64_t max, uint64_t *ret);
 
 #endif

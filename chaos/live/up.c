@@ -31,6 +31,7 @@
 #include "chaos/live/signals.h"
 #include "chaos/live/tell.h"
 #include "chaos/live/text.h"
+#include "chaos/run/chronicle.h"
 #include "chaos/tables/load.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -51,8 +52,7 @@ struct up {
     struct cluster cluster;
     struct door *door;
     struct control *control;
-    const struct up_observer *observer;
-    void *observing;
+    struct chronicle *chronicle;
     struct table_plans *plans;
     struct table_load *load; /* NULL: none has begun */
     struct baseline_wait first_baseline;
@@ -336,11 +336,11 @@ static void on_signal(void *context, int signal)
 
 /* ---- Resets ---- */
 
-/* A new observer follows each reset, so none takes it for a fault or a loss. */
+/* A new chronicle follows each reset, so none takes it for a fault or a loss. */
 static void on_reset_began(void *context)
 {
     struct up *up = context;
-    up->observer->close(steal(&up->observing));
+    chronicle_close(steal(&up->chronicle));
     diff_api_stop(up->control);
     door_suspend(up->door);
 }
@@ -349,7 +349,7 @@ static void on_restored(void *context)
 {
     struct up *up = context;
     up->control->resets++;
-    up->observing = up->observer->open(up->control, up->door);
+    up->chronicle = chronicle_open(up->control, up->door);
 }
 
 static void on_reset_ended(void *context)
@@ -400,7 +400,7 @@ static bool start(struct up *up, struct buf *error)
     up->control->door_port = door_port(up->door);
     up->control->stop = stop_soon;
     up->control->stop_context = up;
-    up->observing = up->observer->open(up->control, up->door);
+    up->chronicle = chronicle_open(up->control, up->door);
     baseline_open(&up->cluster, &(struct baseline_events){on_reset_began, on_restored,
                                                           on_reset_ended, on_reset_broken, up});
     return cluster_start(&up->cluster, error);
@@ -434,8 +434,8 @@ static void serve(struct up *up, struct buf *error)
     if (!up->cluster.stopping || !cluster_stopped(&up->cluster))
         loop_run(&up->loop);
     load_free(up->load);
-    if (up->observing != NULL)
-        up->observer->close(up->observing);
+    if (up->chronicle != NULL)
+        chronicle_close(up->chronicle);
     baseline_close(&up->cluster);
     cluster_deinit(&up->cluster);
     if (up->door != NULL)
@@ -448,13 +448,11 @@ static void serve(struct up *up, struct buf *error)
     loop_deinit(&up->loop);
 }
 
-int up_run(const struct config *config, struct up_options options,
-           const struct up_observer *observer)
+int up_run(const struct config *config, struct up_options options)
 {
     struct table_plans plans cleanup(plans_deinit);
     plans_init(&plans, config->regions[0]);
-    struct up up = {
-        .config = config, .options = options, .observer = observer, .plans = &plans, .lock_fd = -1};
+    struct up up = {.config = config, .options = options, .plans = &plans, .lock_fd = -1};
     struct buf error cleanup(buf_deinit) = {0};
     if (options.with_parent && !identity_find_parent(&up.parent)) {
         buf_printf(&error, "--with-parent: the process that started this one has ended, or is "

@@ -6,17 +6,6 @@
 
 #include "chaos/live/config.h"
 
-struct control;
-struct door;
-
-/* Judges the cluster while it runs; that code lies above this room. */
-struct up_observer {
-    /* Called before the Regions start. `close` gets the result after they have ended, or
-     * when a reset begins. */
-    void *(*open)(struct control *control, struct door *door);
-    void (*close)(void *opened);
-};
-
 struct up_options {
     bool json;
     bool detach;      /* return when the cluster is ready, and leave it running */
@@ -25,7 +14,6 @@ struct up_options {
 
 /* Returns the exit code. Prints the first screen and `ready`, or the first screen as one line of
  * JSON. */
-int up_run(const struct config *config, struct up_options options,
-           const struct up_observer *observer);
+int up_run(const struct config *config, struct up_options options);
 
 #endif

@@ -27,12 +27,6 @@ bool verb_is(int argc, char **argv, const char *first, const char *second)
            (second == NULL || (next < argc && strcmp(argv[next], second) == 0));
 }
 
-int verb_refuse(const char *reason)
-{
-    tell_lines(bytes_text(reason));
-    return EXIT_USAGE;
-}
-
 void verb_print(const struct command_options *options, json_t *answer,
                 void (*render)(json_t *answer, struct buf *to))
 {
@@ -66,7 +60,7 @@ bool verb_read_timeout(const char *text, struct command_options *options)
     if (text == NULL)
         return true;
     if (!value_time(bytes_text(text), &ns) || ns / 1000000 > CONTROL_WAIT_MS_MAX) {
-        verb_refuse("--timeout: expected a time such as 500ms or 30s, at most 1h");
+        tell_refuse("--timeout: expected a time such as 500ms or 30s, at most 1h");
         return false;
     }
     options->wait_ms = ns / 1000000;

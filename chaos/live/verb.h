@@ -23,8 +23,6 @@
 
 /* Whether the command begins with these words. `second` may be NULL. */
 bool verb_is(int argc, char **argv, const char *first, const char *second);
-/* Prints the reason and returns EXIT_USAGE. */
-int verb_refuse(const char *reason);
 /* Prints the answer as JSON or in words, as the options say. */
 void verb_print(const struct command_options *options, json_t *answer,
                 void (*render)(json_t *answer, struct buf *to));

@@ -9,7 +9,6 @@
 #include <math.h>
 
 #include "chaos/report/facts.h"
-#include "chaos/report/lines.h"
 #include "chaos/report/measures.h"
 #include "chaos/report/text.h"
 #include "chaos/run/measure.h"

@@ -233,7 +233,7 @@ static void begin_record(struct chronicle *chronicle)
     uv_timer_start(&chronicle->timer, ask, SLOW_MS, 0);
 }
 
-static void *open_chronicle(struct control *control, struct door *door)
+struct chronicle *chronicle_open(struct control *control, struct door *door)
 {
     struct chronicle *chronicle = xcalloc(1, sizeof(*chronicle));
     const char *refusal = NULL;
@@ -257,9 +257,8 @@ static void on_timer_closed(uv_handle_t *handle)
     free(container_of((uv_timer_t *)handle, struct chronicle, timer));
 }
 
-static void close_chronicle(void *opened)
+void chronicle_close(struct chronicle *chronicle)
 {
-    struct chronicle *chronicle = opened;
     review_close(chronicle->review);
     if (chronicle->watch != NULL) {
         chronicle->cluster->events.listener = NULL;
@@ -272,5 +271,3 @@ static void close_chronicle(void *opened)
     }
     uv_close((uv_handle_t *)&chronicle->timer, on_timer_closed);
 }
-
-const struct up_observer chronicle_observer = {open_chronicle, close_chronicle};

@@ -6,8 +6,11 @@
  * and losses. A cluster may run for days, so each of them has a limit. Beyond it the oldest part
  * goes, and a report that reaches so far back says that it is not complete. */
 
-#include "chaos/live/up.h"
+struct control;
+struct door;
 
-extern const struct up_observer chronicle_observer;
+/* Called before the Regions start. It is closed after they have ended, or when a reset begins. */
+struct chronicle *chronicle_open(struct control *control, struct door *door);
+void chronicle_close(struct chronicle *chronicle);
 
 #endif

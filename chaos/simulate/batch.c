@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/resource.h>
 
-#include "chaos/live/command.h"
+#include "chaos/live/tell.h"
 #include "chaos/live/text.h"
 #include "chaos/run/outcome.h"
 #include "chaos/sim/diagram.h"

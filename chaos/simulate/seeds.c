@@ -7,7 +7,6 @@
 #include <stdio.h>
 
 #include "chaos/campaign/worker.h"
-#include "chaos/live/command.h"
 #include "chaos/live/tell.h"
 #include "chaos/run/shipped.h"
 #include "chaos/scenario/document.h"

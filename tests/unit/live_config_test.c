@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "chaos/live/config.h"
+#include "chaos/live/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -240,14 +241,15 @@ static void whole_numbers_only(void **state)
 {
     (void)state;
     uint64_t value;
-    assert_true(parse_whole("0", 10, &value) && value == 0);
-    assert_true(parse_whole("10", 10, &value) && value == 10);
-    assert_true(parse_whole("18446744073709551615", UINT64_MAX, &value) && value == UINT64_MAX);
+    assert_true(text_parse_whole("0", 10, &value) && value == 0);
+    assert_true(text_parse_whole("10", 10, &value) && value == 10);
+    assert_true(text_parse_whole("18446744073709551615", UINT64_MAX, &value) &&
+                value == UINT64_MAX);
     static const char *const bad[] = {
         "", "11", "-1", "+1", " 1", "1 ", "0x1", "1.0", "99999999999999"};
     for (size_t i = 0; i < array_len(bad); i++)
-        assert_false(parse_whole(bad[i], 10, &value));
-    assert_false(parse_whole("18446744073709551616", UINT64_MAX, &value));
+        assert_false(text_parse_whole(bad[i], 10, &value));
+    assert_false(text_parse_whole("18446744073709551616", UINT64_MAX, &value));
 }
 
 static void a_region_has_its_own_store_or_the_common_one(void **state)

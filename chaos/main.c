@@ -6,26 +6,26 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "chaos/live/access_command.h"
-#include "chaos/live/command.h"
-#include "chaos/live/config.h"
-#include "chaos/live/diff_command.h"
-#include "chaos/live/forget.h"
-#include "chaos/live/help.h"
-#include "chaos/live/homes_command.h"
-#include "chaos/live/life_command.h"
-#include "chaos/live/move_command.h"
-#include "chaos/live/option.h"
-#include "chaos/live/positions_command.h"
-#include "chaos/live/tables_command.h"
-#include "chaos/live/tell.h"
-#include "chaos/live/time_command.h"
-#include "chaos/live/up.h"
-#include "chaos/live/variables.h"
-#include "chaos/live/verb.h"
-#include "chaos/run/command.h"
-#include "chaos/run/drill.h"
-#include "chaos/simulate/command.h"
+#include "chaos/base/os/option.h"
+#include "chaos/base/os/tell.h"
+#include "chaos/base/os/variables.h"
+#include "chaos/cli/access_command.h"
+#include "chaos/cli/chaos_command.h"
+#include "chaos/cli/command.h"
+#include "chaos/cli/diff_command.h"
+#include "chaos/cli/drill.h"
+#include "chaos/cli/help.h"
+#include "chaos/cli/homes_command.h"
+#include "chaos/cli/life_command.h"
+#include "chaos/cli/move_command.h"
+#include "chaos/cli/positions_command.h"
+#include "chaos/cli/sim_command.h"
+#include "chaos/cli/tables_command.h"
+#include "chaos/cli/time_command.h"
+#include "chaos/cli/up.h"
+#include "chaos/cli/verb.h"
+#include "chaos/live/config/config.h"
+#include "chaos/live/control/forget.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/plant.h"
@@ -275,7 +275,7 @@ static const struct option_slot slots[] = {
 static const struct option_command tidemark = {"tidemark",       options,   slots,
                                                array_len(slots), "COMMAND", help_commands};
 
-/* The commands of chaos/live/verb.h. */
+/* The commands of chaos/cli/verb.h. */
 static const struct {
     const char *name, *second;
     int (*run)(int argc, char **argv);

@@ -15,7 +15,7 @@
 #include "net/h1.h"
 #include "net/h2.h"
 #include "net/tcp.h"
-#include "net/tls.h"
+#include "net/tls/tls.h"
 
 enum conn_state { CONN_HANDSHAKE, CONN_SNIFF, CONN_HTTP1, CONN_HTTP2, CONN_LINGER, CONN_CLOSED };
 

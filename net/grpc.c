@@ -15,7 +15,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "net/tls.h"
+#include "net/tls/tls.h"
 
 enum { PREFIX_BYTES = 5, REASON_BYTES = 256, CALL_HEADERS_MAX = 32 };
 

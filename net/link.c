@@ -24,7 +24,7 @@
 #include "net/lookup.h"
 #include "net/name_watch.h"
 #include "net/tcp.h"
-#include "net/tls.h"
+#include "net/tls/tls.h"
 
 enum link_state { LINK_WAITING, LINK_LOOKING, LINK_CONNECTING, LINK_UP, LINK_CLOSED };
 

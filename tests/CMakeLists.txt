@@ -10,19 +10,19 @@ set(room_format region_format)
 set(room_leveldb region_leveldb)
 set(room_net net)
 set(room_node region_node)
-set(room_check check)
+set(room_check check sim)
 set(room_journal journal)
 set(room_scenario scenario)
-set(room_outcome outcome)
+set(room_outcome judge)
 set(room_run run)
 set(room_report report)
 set(room_campaign shares)
-set(room_drive drive region_node) # a test may run Regions in its own process
-set(room_sim sim)
+set(room_drive workload region_node) # a test may run Regions in its own process
+set(room_sim simulate)
 set(room_simulate simulate)
 set(room_tables tables)
 set(room_access access)
-set(room_live live)
+set(room_live cli)
 set(room_postgresql postgresql)
 set(room_inject inject)
 
@@ -157,7 +157,7 @@ function(add_live_helper name) # and its libraries
 endfunction()
 add_live_helper(report_pages_main testlib_report) # reports of made-up runs, for live_report.py
 add_live_helper(linear_main check) # judges the histories of strong tables
-add_live_helper(opinion_main drive) # the built-in workloads as clients of a front door, for live_opinions.py
+add_live_helper(opinion_main workload) # the built-in workloads as clients of a front door, for live_opinions.py
 add_live_helper(store_twin_main region_node) # the PostgreSQL engine beside the store in memory
 
 # A Region as it is built without PostgreSQL, for live_store_engine.py. The linker takes absent.c's functions, and

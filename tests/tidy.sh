@@ -30,72 +30,41 @@ files() { # files EXTENSION...: of the tree, not of what was built or installed 
         -type f \( "${names[@]:1}" \) -print | sed 's|^\./||' | sort
 }
 sources() { files c h | grep -v '^tests/'; }
-pure() { sources | grep -E '^(conflict|replicator|witness|region/[a-z]+|chaos/check)/' | grep -v '^region/process/'; }
+pure() { sources | grep -E '^(conflict|replicator|witness|region/[a-z]+|chaos/(check|history))/' |
+    grep -v '^region/process/'; }
 
 # ---- the rules; each prints file:line and what to do instead
 
-rule_arrows() { # an include may only go down (CONTRIBUTING.md, the map)
-    sources | xargs awk '
-        function room(path) {
-            if (path ~ /^conflict\/base\//) return "base"
-            if (path ~ /^region\/process\/(store_leveldb|directories)\./) return "leveldb"
-            if (path ~ /^region\/op\/(op_map|error|throttle_reason)\.h$/) return "names"
-            if (match(path, /^region\/[a-z]+\//)) return substr(path, 8, RLENGTH - 8)
-            if (path ~ /^region\//) return "process"
-            if (path ~ /^chaos\/run\/(outcome|judge|judge_sentence|measure)\./) return "outcome"
-            if (path ~ /^chaos\/access\//) return "access"
-            if (path ~ /^chaos\/campaign\//) return "campaign"
-            if (path ~ /^chaos\/postgresql\//) return "postgresql"
-            if (match(path, /^chaos\/(check|journal|scenario|tables|drive|sim|live|shim|inject|report|run|simulate)\//))
-                return substr(path, 7, RLENGTH - 7)
-            sub(/\/.*/, "", path)
-            return path
+# For awk: reads tests/tidy/rooms.txt, and defines room(path) and may_use(path, path).
+rooms='
+    BEGIN {
+        while ((getline <table) > 0) {
+            if (/^#/ || !NF) continue
+            below[$1] = " " $1 " "
+            for (i = 2; i <= NF; i++)
+                for (n = split(below[$i], lower, " "); n > 0; n--)
+                    if (!index(below[$1], " " lower[n] " ")) below[$1] = below[$1] lower[n] " "
         }
-        BEGIN {
-            below["base"] = "base"
-            below["conflict"] = "conflict base"
-            below["replicator"] = "replicator conflict base"
-            below["witness"] = "witness conflict base"
-            below["item"] = "item conflict base"
-            below["expr"] = "expr " below["item"]
-            below["store"] = "store conflict base"
-            below["iam"] = "iam " below["item"]
-            below["table"] = "table store " below["iam"]
-            below["op"] = "op names expr " below["table"]
-            below["monitor"] = "monitor " below["op"]
-            below["data"] = "data replicator witness " below["monitor"]
-            below["strong"] = "strong " below["data"]
-            below["control"] = "control " below["strong"]
-            below["core"] = "core " below["control"]
-            below["api"] = "api " below["core"]
-            below["format"] = "format " below["api"]
-            below["leveldb"] = "leveldb " below["core"]
-            below["net"] = "net base"
-            below["cloudwatch"] = "cloudwatch " below["api"]
-            below["process"] = "process cloudwatch leveldb net " below["format"]
-            below["check"] = "check conflict base"
-            below["scenario"] = "scenario names conflict base"
-            below["drive"] = "drive net check scenario conflict base"
-            below["sim"] = "sim check scenario " below["core"]
-            below["journal"] = "journal check net " below["api"]
-            below["tables"] = "tables net scenario " below["format"]
-            below["access"] = "access scenario " below["format"]
-            below["live"] = "live access tables journal check net scenario " below["cloudwatch"]
-            below["postgresql"] = "postgresql live net scenario conflict base"
-            below["shim"] = "shim"
-            below["outcome"] = "outcome journal check scenario conflict base"
-            below["report"] = "report " below["outcome"]
-            below["inject"] = "inject postgresql shim outcome check live net scenario " below["api"]
-            below["campaign"] = "campaign live " below["report"]
-            below["run"] = "run journal drive inject postgresql net " below["campaign"] " " below["api"]
-            below["simulate"] = "simulate sim report " below["run"]
-            below["chaos"] = "chaos simulate sim " below["run"]
-        }
-        match($0, /^#include "[^"]+"/) {
-            target = substr($0, 11, RLENGTH - 11)
-            if (index(" " below[room(FILENAME)] " ", " " room(target) " ") == 0)
-                print FILENAME ":" FNR ": " room(FILENAME) " may not include " target
+    }
+    function room(path, part) {
+        part = path
+        sub(/\.[ch]$/, "", part)
+        if (path in below) return path
+        if (part in below) return part
+        sub(/[^\/]*$/, "", path)
+        return path
+    }
+    function may_use(user, used) { return room(user) in below && index(below[room(user)], " " room(used) " ") }'
+
+rule_arrows() { # an include may only go down
+    sources | xargs awk -v table="$here/tidy/rooms.txt" "$rooms"'
+        match($0, /^#include "[^"]+"/) && !may_use(FILENAME, target = substr($0, 11, RLENGTH - 11)) {
+            print FILENAME ":" FNR ": " room(FILENAME) " may not include " target " (tests/tidy/rooms.txt)"
         }'
+}
+
+rule_room_size() { # a folder holds at most 25 modules
+    sources | sed -n 's|/[^/]*\.c$||p' | sort | uniq -c | awk '$1 > 25 { print $2 ": " $1 " modules; make a room" }'
 }
 
 rule_third_party() { # a library is known only where the design puts it
@@ -104,7 +73,7 @@ rule_third_party() { # a library is known only where the design puts it
         sources | grep -vE "^($rooms)" | xargs grep -nE "^#include <($pattern)" |
             sed "s#\$#  (belongs in ${rooms//|/, })#"
     done <<'TABLE'
-uv\.h net/|region/process/|chaos/live/|chaos/postgresql/|chaos/drive/|chaos/inject/|chaos/run/|chaos/main
+uv\.h net/|region/process/|chaos/(base/os|live|postgresql|workload|inject|run|cli)/|chaos/main
 nghttp2/ net/
 openssl/ net/|region/api/|region/process/
 http_parser\.h net/
@@ -113,9 +82,9 @@ libpq region/process/postgresql/libpq
 protobuf-c/ replicator/replicator_wire|region/table/description|witness/consensus_wire
 (zstd|csv)\.h region/format/
 xxhash\.h conflict/base/hash
-jansson region/(api|cloud|process)|chaos/(main|access|camp|journal|live|scen|tables|drive|inject|report|run|simulate)
-yaml\.h chaos/scenario/
-cyaml/ region/process/|chaos/live/|chaos/main
+jansson region/(api|cloud|process)|chaos/(main|base|acce|camp|j|live|scen|tables|work|inje|repo|run|sim/s|cli)
+yaml\.h chaos/base/text/document
+cyaml/ region/process/
 TABLE
 }
 
@@ -153,25 +122,24 @@ rule_symbols() { # what a pure library imports is pure: tests/tidy/symbols.txt
     done
 }
 
-rule_upward() { # within libregion_core a call may only go down, too, but for those of region/data/upward.h
-    [[ -f $build/libregion_core.a ]] || return 0
+rule_upward() { # a call may only go down, too, but for those that an upward.h names
     {
-        local height=0 room
-        for room in item expr store iam table op monitor data strong control core; do
-            height=$((height + 1))
-            ls region/$room/*.c | sed "s|.*/\(.*\)|file \1.o $height|"
-        done
-        grep -oE '^[a-z].*\(' region/data/upward.h | sed -E 's/.*[ *]([a-z_]+)\($/may \1/'
-        nm -A --format=posix "$build/libregion_core.a" | sed -E 's/^[^[]*\[([^]]*)\]: /symbol \1 /'
-    } | awk '
-        $1 == "file" { height[$2] = $3 }
-        $1 == "may" { may[$2] }
-        $1 == "symbol" && $4 ~ /[TDRB]/ { home[$3] = $2 }
+        sources | grep '/upward\.h$' | xargs grep -ohE '^[a-z].*\(' | sed -E 's/.*[ *]([a-z_]+)\($/may \1/'
+        echo may store_postgresql_{act,describe,open,readers} # the build chooses one of two engines
+        sources | grep -vE '^chaos/(shim/|main)' | while read -r source; do
+            printf '%s\n' "$build"/CMakeFiles/*.dir/"$source".o
+        done | grep -vF '*' | xargs nm -A -g --format=posix | sed -E 's|^.*\.dir/(.*)\.o: |symbol \1 |'
+    } | awk -v table="$here/tidy/rooms.txt" "$rooms"'
+        $1 == "may" { for (i = 2; i <= NF; i++) may[$i] }
+        $1 == "symbol" && $4 != "U" { homes[$3] = homes[$3] " " $2 }
         $1 == "symbol" && $4 == "U" { user[++count] = $2; used[count] = $3 }
         END {
-            for (i = 1; i <= count; i++)
-                if (height[home[used[i]]] > height[user[i]] && !(used[i] in may))
-                    print user[i] ": calls up to " used[i] " in " home[used[i]]
+            for (i = 1; i <= count; i++) {
+                n = split(homes[used[i]], home, " ")
+                allowed = n == 0 || used[i] in may
+                for (; n > 0; n--) allowed += may_use(user[i], home[n])
+                if (!allowed) print user[i] ": calls up to " used[i] " in" homes[used[i]]
+            }
         }'
 }
 
@@ -311,14 +279,15 @@ for name in sys.argv[1:]:
         print(f"{name}:{error.lineno}: {error.msg}")'
 }
 
-rules=(arrows third_party symbols upward globals function_length file_length line_length banned_calls promises
-    spdx typedefs machine tests_registered opening links scripts)
+rules=(arrows room_size third_party symbols upward globals function_length file_length line_length
+    banned_calls promises spdx typedefs machine tests_registered opening links scripts)
 
 # ---- the self-test: for each rule, a line that breaks it
 
 plant() { # plant RULE, in the scratch copy that is the working directory
     case $1 in
     arrows) echo '#include "region/op/op.h"' >>net/loop.h ;;
+    room_size) mkdir net/full && touch net/full/{a..z}.c ;;
     third_party) echo '#include <uv.h>' >>region/op/op.h ;;
     symbols | globals)
         mkdir planted
@@ -331,11 +300,11 @@ plant() { # plant RULE, in the scratch copy that is the working directory
         build=$PWD/planted
         ;;
     upward)
-        mkdir planted
+        mkdir -p planted/CMakeFiles/core.dir/region/{data,core}
         echo 'void call(void); void start_begin(void); void call(void) { start_begin(); }' >planted/lane.c
         echo 'void start_begin(void); void start_begin(void) {}' >planted/start.c
-        gcc -c planted/lane.c -o planted/lane.c.o && gcc -c planted/start.c -o planted/start.c.o
-        ar rc planted/libregion_core.a planted/*.o
+        gcc -c planted/lane.c -o planted/CMakeFiles/core.dir/region/data/lane.c.o
+        gcc -c planted/start.c -o planted/CMakeFiles/core.dir/region/core/start.c.o
         build=$PWD/planted
         ;;
     function_length) { echo 'int f(void)'; echo '{'; yes '    g();' | head -n 71; echo '}'; } >>net/loop.h ;;

@@ -8,7 +8,7 @@
 #include "chaos/scenario/fields.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 
 /* The targets with this index and these attributes. NULL stands for any. */
 struct group {

@@ -9,7 +9,7 @@
 #include "chaos/access/pattern.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/item/item_json.h"
 
 #define JOINERS " and or scan filter filterexpression filtered filters "

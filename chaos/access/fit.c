@@ -6,7 +6,7 @@
 #include <strings.h>
 
 #include "conflict/base/alloc.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 
 /* A claim beside one table or index. */
 struct match {

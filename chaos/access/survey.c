@@ -8,7 +8,7 @@
 #include "chaos/access/verdict.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/monitor/sighting.h"
 
 /* Objects whose keys tell their values apart. Each value is the first such sighting, with sums. */

@@ -6,7 +6,7 @@
 
 #include "chaos/access/fit.h"
 #include "conflict/base/alloc.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 
 /* ---- Without schemas ---- */
 

@@ -5,8 +5,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "chaos/check/items.h"
-#include "chaos/report/text.h"
+#include "chaos/base/text/text_output.h"
+#include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

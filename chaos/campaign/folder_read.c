@@ -12,8 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "chaos/base/text/text_output.h"
 #include "chaos/campaign/ndjson.h"
-#include "chaos/report/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -10,10 +10,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "chaos/base/os/paths.h"
+#include "chaos/base/text/text.h"
 #include "chaos/campaign/ndjson.h"
 #include "chaos/campaign/present.h"
-#include "chaos/live/paths.h"
-#include "chaos/live/text.h"
 #include "chaos/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"

@@ -4,14 +4,14 @@
 
 #include <stdio.h>
 
+#include "chaos/base/os/option.h"
+#include "chaos/base/os/tell.h"
+#include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/campaign/folder.h"
 #include "chaos/campaign/present.h"
 #include "chaos/campaign/worker.h"
-#include "chaos/live/option.h"
-#include "chaos/live/tell.h"
-#include "chaos/live/text.h"
 #include "chaos/report/report.h"
-#include "chaos/report/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "chaos/live/text.h"
+#include "chaos/base/text/text.h"
 #include "conflict/base/alloc.h"
 
 enum { CHUNK = 1 << 16 };

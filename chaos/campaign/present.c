@@ -5,9 +5,9 @@
 
 #include <inttypes.h>
 
+#include "chaos/base/text/text_output.h"
+#include "chaos/judge/measure.h"
 #include "chaos/report/facts.h"
-#include "chaos/report/text.h"
-#include "chaos/run/measure.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -7,8 +7,8 @@
 
 #include <math.h>
 
-#include "chaos/check/items.h"
-#include "chaos/report/text.h"
+#include "chaos/base/text/text_output.h"
+#include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 
 enum {

@@ -7,8 +7,8 @@
 
 #include <inttypes.h>
 
+#include "chaos/base/text/text_output.h"
 #include "chaos/report/facts.h"
-#include "chaos/report/text.h"
 #include "conflict/base/alloc.h"
 
 static void put_time(uint64_t ms, struct buf *to)

@@ -6,9 +6,9 @@
 
 #include <inttypes.h>
 
-#include "chaos/live/text.h"
+#include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/report/report.h"
-#include "chaos/report/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -7,10 +7,10 @@
 #include <math.h>
 #include <stdio.h>
 
-#include "chaos/live/text.h"
+#include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
+#include "chaos/judge/measure.h"
 #include "chaos/report/facts.h"
-#include "chaos/report/text.h"
-#include "chaos/run/measure.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"

@@ -7,8 +7,8 @@
 #include <inttypes.h>
 #include <math.h>
 
+#include "chaos/base/text/text_output.h"
 #include "chaos/report/facts.h"
-#include "chaos/report/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -13,13 +13,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "chaos/base/os/paths.h"
+#include "chaos/base/os/tell.h"
+#include "chaos/base/text/document.h"
+#include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/campaign/ndjson.h"
 #include "chaos/campaign/present.h"
-#include "chaos/live/paths.h"
-#include "chaos/live/tell.h"
-#include "chaos/live/text.h"
-#include "chaos/report/text.h"
-#include "chaos/scenario/document.h"
 #include "conflict/base/alloc.h"
 
 enum { HASHED_BYTES_MAX = 64 << 20 }; /* of a file that a scenario names */

@@ -4,8 +4,8 @@
 
 #include "chaos/check/calls.h"
 
-#include "chaos/check/items.h"
 #include "chaos/check/rto.h"
+#include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 #include "conflict/hlc.h"
 

@@ -10,7 +10,7 @@
  * A call is acknowledged if any try is. That try may have changed nothing, because an earlier one
  * had done the work. Then it acknowledges the version of the earlier try. */
 
-#include "chaos/check/versions.h"
+#include "chaos/history/versions.h"
 
 struct call {
     uint64_t began_ns, end_ns; /* of its first and its last try */

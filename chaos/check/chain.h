@@ -20,8 +20,8 @@
 
 #include <stdbool.h>
 
-#include "chaos/check/history.h"
-#include "chaos/check/verdict.h"
+#include "chaos/history/history.h"
+#include "chaos/history/verdict.h"
 
 struct chain_options {
     /* Two writes over one value are wrong in strong mode, and so is any order against real time. In

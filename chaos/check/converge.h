@@ -5,8 +5,8 @@
 /* Once all is healed and quiet, every region must hold the same items; deleted ones must not come
  * back when the tombstones have gone; and nobody may hold what nobody wrote. */
 
-#include "chaos/check/history.h"
-#include "chaos/check/verdict.h"
+#include "chaos/history/history.h"
+#include "chaos/history/verdict.h"
 
 struct converge_item {
     uint64_t digest;  /* of the whole item, whatever hash the caller likes */

@@ -9,8 +9,8 @@
 
 #include <stdbool.h>
 
-#include "chaos/check/history.h"
-#include "chaos/check/verdict.h"
+#include "chaos/history/history.h"
+#include "chaos/history/verdict.h"
 
 struct counter_options {
     bool eventual;

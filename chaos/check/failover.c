@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "chaos/check/items.h"
 #include "chaos/check/mistakes.h"
 #include "chaos/check/outage.h"
+#include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 
 /* The door may hear of a retry just before it hears that the client has left the try before. */

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "chaos/check/items.h"
+#include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 
 /* The idle times of one Region, in order. */

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 
 #include "chaos/check/chain.h"
-#include "chaos/check/lineage.h"
-#include "chaos/check/versions.h"
+#include "chaos/history/lineage.h"
+#include "chaos/history/versions.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -8,8 +8,8 @@
 
 #include <stdbool.h>
 
-#include "chaos/check/history.h"
-#include "chaos/check/verdict.h"
+#include "chaos/history/history.h"
+#include "chaos/history/verdict.h"
 
 struct ledgers_row { /* the same pair may come from several regions, in one row or in many */
     /* The values that they put. 0: a deletion, or one that the caller cannot read. */

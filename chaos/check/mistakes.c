@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-#include "chaos/check/items.h"
 #include "chaos/check/rto.h"
+#include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 
 static int by_item(const void *a, const void *b)

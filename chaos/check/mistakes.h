@@ -5,7 +5,7 @@
 /* The writes that were refused as the program's own mistakes. They say nothing about the service,
  * but one that retries a failed write ends that write (failover.h). */
 
-#include "chaos/check/history.h"
+#include "chaos/history/history.h"
 
 struct mistakes {
     const struct history_op **at; /* by table, key and start; the caller frees the array */

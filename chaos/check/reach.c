@@ -7,8 +7,8 @@
 
 #include <inttypes.h>
 
-#include "chaos/check/items.h"
 #include "chaos/check/reach_internal.h"
+#include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 
 /* ---- Evidence ---- */

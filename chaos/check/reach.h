@@ -8,8 +8,8 @@
  * The survivors' log numbers say whether a write left its Region. Their items say whether anything
  * stands on it. A table that was deleted, or is still in use, is judged by the numbers alone. */
 
-#include "chaos/check/verdict.h"
-#include "chaos/check/versions.h"
+#include "chaos/history/verdict.h"
+#include "chaos/history/versions.h"
 
 /* The first three are the RPO. */
 #define REACH_REASONS(X)                                                                           \

@@ -4,7 +4,7 @@
 
 #include "chaos/check/reach_internal.h"
 
-#include "chaos/check/items.h"
+#include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 #include "conflict/hlc.h"
 

@@ -12,7 +12,7 @@
 
 #include "chaos/check/reach_internal.h"
 
-#include "chaos/check/items.h"
+#include "chaos/history/items.h"
 #include "conflict/base/plant.h"
 
 /* So long after a process has stopped, its last bytes may still be read and stored. */

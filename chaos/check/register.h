@@ -9,8 +9,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "chaos/check/history.h"
-#include "chaos/check/verdict.h"
+#include "chaos/history/history.h"
+#include "chaos/history/verdict.h"
 
 struct register_options {
     uint64_t steps_max; /* of the search, for each item; about 10 million a second. 0: 50 million */

@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "chaos/check/lineage.h"
+#include "chaos/history/lineage.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -18,9 +18,9 @@
 
 #include <stdbool.h>
 
-#include "chaos/check/history.h"
 #include "chaos/check/ledgers.h"
-#include "chaos/check/verdict.h"
+#include "chaos/history/history.h"
+#include "chaos/history/verdict.h"
 
 #define RPO_NEVER UINT64_MAX
 

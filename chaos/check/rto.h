@@ -10,7 +10,7 @@
  * for 2 s, 99 % of the requests are good and fast. It counts from the start of the fault that
  * caused it, unless service was good after that start. The longest outage is the RTO. */
 
-#include "chaos/check/history.h"
+#include "chaos/history/history.h"
 
 #define RTO_NEVER UINT64_MAX
 #define RTO_UNKNOWN (UINT64_MAX - 1) /* nobody asked, so nobody knows */

@@ -17,8 +17,8 @@
 
 #include <stdbool.h>
 
-#include "chaos/check/history.h"
-#include "chaos/check/verdict.h"
+#include "chaos/history/history.h"
+#include "chaos/history/verdict.h"
 
 struct set_options {
     bool linearizable; /* strong scans must not be stale either */

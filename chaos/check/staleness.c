@@ -16,8 +16,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "chaos/check/items.h"
-#include "chaos/check/lineage.h"
+#include "chaos/history/items.h"
+#include "chaos/history/lineage.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -13,8 +13,8 @@
  *
  * The last is what "after t ms, a write is seen with probability p" is about. */
 
-#include "chaos/check/history.h"
-#include "chaos/check/verdict.h"
+#include "chaos/history/history.h"
+#include "chaos/history/verdict.h"
 
 enum { STALENESS_POINTS = 64 };
 

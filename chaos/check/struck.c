@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "chaos/check/items.h"
+#include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 
 struct struck struck_index(const struct rto_fault *faults, uint32_t count)

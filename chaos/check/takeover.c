@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-#include "chaos/check/items.h"
 #include "chaos/check/rto.h"
+#include "chaos/history/items.h"
 
 static uint64_t since(uint64_t from_ns, uint64_t at_ns)
 {

@@ -5,7 +5,7 @@
 /* How the writes of a home Region's items moved to other Regions in an outage, and back after it.
  * The evidence is what each Region has counted. Where counts are missing, times are bounds. */
 
-#include "chaos/check/history.h"
+#include "chaos/history/history.h"
 #include "conflict/home.h"
 
 /* The writes of one class that one Region took for one home. */

@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "chaos/live/paths.h"
+#include "chaos/base/os/paths.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -11,8 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "chaos/base/text/text.h"
 #include "chaos/inject/inject_internal.h"
-#include "chaos/live/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -14,10 +14,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "chaos/live/cluster.h"
-#include "chaos/live/door.h"
+#include "chaos/judge/outcome.h"
+#include "chaos/live/cluster/cluster.h"
+#include "chaos/live/door/door.h"
 #include "chaos/postgresql/stores.h"
-#include "chaos/run/outcome.h"
 #include "chaos/scenario/scenario.h"
 #include "net/loop.h"
 

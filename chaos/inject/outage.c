@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which faults keep a running Region from serving, so that writes elsewhere for its items are a
- * failover (chaos/live/outages.h). The cluster itself sees processes that are dead or paused. */
+ * failover (chaos/live/cluster/outages.h). The cluster itself sees processes that are dead or
+ * paused. */
 
 #include "chaos/inject/inject_internal.h"
 

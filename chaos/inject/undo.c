@@ -16,7 +16,7 @@
 
 #include <jansson.h>
 
-#include "chaos/live/identity.h"
+#include "chaos/base/os/identity.h"
 #include "chaos/shim/disk.h"
 #include "conflict/base/alloc.h"
 

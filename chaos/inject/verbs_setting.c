@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Faults that an application meets with indexes, transactions and streams. The first two are
- * settings of a Region (chaos/live/setting.h), which its place sees to; of several on one Region
- * the latest holds. A split is done once, by each Region that the fault names. */
+ * settings of a Region (chaos/live/config/setting.h), which its place sees to; of several on one
+ * Region the latest holds. A split is done once, by each Region that the fault names. */
 
 #include <inttypes.h>
 

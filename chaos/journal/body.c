@@ -6,7 +6,7 @@
 #include "chaos/journal/key.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hash.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/api/shapes.h"
 #include "region/api/statement_json.h"
 #include "region/item/item_json.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/journal/history.h"
 
-#include "chaos/check/family.h"
 #include "chaos/check/rto.h"
+#include "chaos/history/family.h"
 #include "chaos/journal/body.h"
 #include "chaos/journal/quality.h"
 #include "conflict/base/alloc.h"

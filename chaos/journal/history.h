@@ -2,7 +2,7 @@
 #ifndef JOURNAL_HISTORY_H
 #define JOURNAL_HISTORY_H
 
-/* Makes the history of a program (chaos/check/versions.h) from the rows of its journal. Each item
+/* Makes the history of a program (chaos/history/versions.h) from the rows of its journal. Each item
  * of a request becomes an operation:
  *
  *   in the journal                      in the history
@@ -18,7 +18,7 @@
  *
  * A request whose items are not known is one operation without a key. */
 
-#include "chaos/check/versions.h"
+#include "chaos/history/versions.h"
 #include "chaos/journal/row.h"
 #include "chaos/journal/tally.h"
 

@@ -2,8 +2,8 @@
 #include "chaos/journal/key.h"
 
 #include "conflict/base/alloc.h"
+#include "region/api/json/value_json.h"
 #include "region/api/shapes.h"
-#include "region/api/value_json.h"
 #include "region/item/item_json.h"
 
 bool journal_key_encode(const json_t *key, struct arena *arena, struct bytes *ret)

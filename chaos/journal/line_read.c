@@ -9,7 +9,7 @@
 #include "conflict/base/hex.h"
 #include "conflict/region_id.h"
 #include "conflict/version_text.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 
 struct parse {
     struct arena arena;

@@ -3,7 +3,7 @@
 
 #include "chaos/check/rto.h"
 #include "conflict/region_id.h"
-#include "region/api/faults.h"
+#include "region/api/harness/faults.h"
 #include "region/control/denial.h"
 #include "region/op/transact.h"
 

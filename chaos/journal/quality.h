@@ -11,7 +11,7 @@
  *   neither   the program's own mistakes, calls that are not about items, the table loader's
  *             requests, and those that the program's end cut off within their first second */
 
-#include "chaos/check/history.h"
+#include "chaos/history/history.h"
 #include "chaos/journal/row.h"
 
 enum quality_grade { QUALITY_GOOD, QUALITY_BAD, QUALITY_NEITHER };

@@ -5,7 +5,7 @@
 /* What the journal holds: one row for each request that passed the front door, and gaps where rows
  * are missing. Both readers (reader.h, line.h) hand them to a visitor. */
 
-#include "region/api/tail.h"
+#include "region/api/harness/tail.h"
 #include "region/op/statement.h"
 
 enum journal_outcome {

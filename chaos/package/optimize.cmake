@@ -7,8 +7,8 @@
 # docs/figures.md has the measurements.
 set(hot_files
     "^(conflict|replicator|witness|net|region)/"
-    "^chaos/(check|journal)/"
-    "^chaos/live/(chain|door|pair|proxy)"
+    "^chaos/(history|check|journal)/"
+    "^chaos/live/(door|proxy)/"
     "\\.pb-c\\.c$")
 set(never_hot # settings of tables, membership, backups, files, CloudWatch's queries, and the Region's own routes
     "^region/(cloudwatch|format)/"
@@ -17,7 +17,8 @@ set(never_hot # settings of tables, membership, backups, files, CloudWatch's que
     "^region/api/(describe|parse_(backups|control|index|sse|tags|throughput)|policy_|resource_|s3_|scaling_)"
     "^region/process/(admin|config|s3_)"
     "main\\.c$")
-set(mostly_waiting live run inject postgresql scenario tables access shares simulate) # -Og; other libraries get -O1
+# These get -Og, and other libraries -O1.
+set(mostly_waiting os live control run inject postgresql scenario tables access shares simulate cli)
 list(JOIN hot_files "|" hot_files)
 list(JOIN never_hot "|" never_hot)
 
@@ -41,7 +42,7 @@ foreach(target ${targets})
 endforeach()
 
 # Parsing these headers takes a fifth of the time of a file in the harness.
-foreach(target live run inject)
+foreach(target live control run inject cli)
   target_precompile_headers(${target} PRIVATE <argp.h> <inttypes.h> <jansson.h> <stdio.h> <stdlib.h> <string.h> <uv.h>)
 endforeach()
 

@@ -12,7 +12,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "chaos/live/text.h"
+#include "chaos/base/text/text.h"
 #include "chaos/postgresql/server.h"
 
 enum member_state {

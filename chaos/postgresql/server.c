@@ -11,8 +11,8 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "chaos/live/paths.h"
-#include "chaos/live/text.h"
+#include "chaos/base/os/paths.h"
+#include "chaos/base/text/text.h"
 
 enum { POLL_US = 10000, CONNECTION_MAX = 96 };
 #define WAIT_NS_MAX (PG_WAIT_MS_MAX * UINT64_C(1000000))

@@ -6,7 +6,7 @@
  * `store_regions` has a *store*: servers of its own, a proxy before each, and their manager. Only
  * pg_stores_start and pg_stores_free block. */
 
-#include "chaos/live/proxy.h"
+#include "chaos/live/proxy/proxy.h"
 #include "chaos/postgresql/warden.h"
 
 enum { PG_PASSWORD_BYTES = 16 };

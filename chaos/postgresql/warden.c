@@ -17,8 +17,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "chaos/live/paths.h"
-#include "chaos/live/text.h"
+#include "chaos/base/os/paths.h"
+#include "chaos/base/text/text.h"
 #include "chaos/postgresql/server.h"
 #include "conflict/base/check.h"
 

@@ -6,10 +6,10 @@
 #include <inttypes.h>
 #include <math.h>
 
+#include "chaos/base/text/text_output.h"
+#include "chaos/judge/judge.h"
+#include "chaos/judge/measure.h"
 #include "chaos/report/lost.h"
-#include "chaos/report/text.h"
-#include "chaos/run/judge.h"
-#include "chaos/run/measure.h"
 #include "conflict/base/check.h"
 #include "conflict/version_text.h"
 

@@ -4,7 +4,7 @@
 
 /* What all reports say in the same words. */
 
-#include "chaos/run/outcome.h"
+#include "chaos/judge/outcome.h"
 
 /* "pass", "wrong", "harness", "unknown", "slow" */
 const char *facts_exit(enum outcome_exit exit);

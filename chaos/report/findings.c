@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/report/findings.h"
 
+#include "chaos/base/text/text_output.h"
+#include "chaos/judge/measure.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/lost.h"
 #include "chaos/report/summary.h"
-#include "chaos/report/text.h"
-#include "chaos/run/measure.h"
 #include "conflict/base/alloc.h"
 
 enum { NAMED_MAX = 3, TABLES_NAMED_MAX = 6 };

@@ -7,7 +7,7 @@
 
 #include <jansson.h>
 
-#include "chaos/run/outcome.h"
+#include "chaos/judge/outcome.h"
 
 enum { FINDINGS_LISTED_MAX = 10000 }; /* of each kind */
 

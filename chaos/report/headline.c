@@ -4,13 +4,13 @@
 
 #include <math.h>
 
-#include "chaos/check/items.h"
+#include "chaos/base/text/text_output.h"
+#include "chaos/history/items.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/findings.h"
 #include "chaos/report/lost.h"
 #include "chaos/report/report.h"
 #include "chaos/report/summary.h"
-#include "chaos/report/text.h"
 #include "conflict/base/alloc.h"
 
 static void put_time(double ns, struct buf *to)

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/report/homes.h"
 
+#include "chaos/base/text/text_output.h"
 #include "chaos/check/delayed.h"
+#include "chaos/judge/measure.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/report.h"
-#include "chaos/report/text.h"
-#include "chaos/run/measure.h"
 
 enum { STRAYS_SHOWN_MAX = 10 };
 

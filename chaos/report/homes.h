@@ -4,7 +4,7 @@
 
 /* What a run has found of home Regions, as plain text. */
 
-#include "chaos/run/outcome.h"
+#include "chaos/judge/outcome.h"
 
 /* "312 writes at home, 3 strays, 40 in a failover.", and whose counts are missing. */
 void report_home_counts(const struct outcome *outcome, struct buf *to);

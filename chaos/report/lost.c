@@ -6,11 +6,11 @@
 
 #include <inttypes.h>
 
-#include "chaos/check/items.h"
+#include "chaos/base/text/text_output.h"
+#include "chaos/history/items.h"
+#include "chaos/judge/measure.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/report.h"
-#include "chaos/report/text.h"
-#include "chaos/run/measure.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/version_text.h"

@@ -4,7 +4,7 @@
 
 /* Counts and names for people, from a program's missing writes (`outcome->missing`). */
 
-#include "chaos/run/outcome.h"
+#include "chaos/judge/outcome.h"
 
 /* Sets of reasons. A doubtful write belongs to LOST_DOUBTFUL only, whatever its reason is. */
 enum {

@@ -7,7 +7,7 @@
  * last look is not counted. Pure. */
 
 #include "chaos/check/rto.h"
-#include "chaos/run/outcome.h"
+#include "chaos/judge/outcome.h"
 
 enum { MEASURES_BUCKETS = 512 }; /* eight to each power of two of ns */
 

@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "chaos/run/outcome.h"
+#include "chaos/judge/outcome.h"
 #include "conflict/base/bytes.h"
 
 void report_result(const struct outcome *outcome, struct buf *to);

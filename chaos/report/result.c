@@ -8,10 +8,10 @@
 #include <jansson.h>
 #include <math.h>
 
+#include "chaos/base/text/text_output.h"
+#include "chaos/judge/measure.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/measures.h"
-#include "chaos/report/text.h"
-#include "chaos/run/measure.h"
 #include "conflict/base/check.h"
 
 enum { RESULT_VERSION = 1, LIST_MAX = 1000 };

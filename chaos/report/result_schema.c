@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "chaos/check/history.h"
+#include "chaos/history/history.h"
 #include "conflict/base/check.h"
 
 /* Types: "text", "text?" (or null), "truth", "count", "count?" (or null), "moment", "moment?",

@@ -4,7 +4,7 @@
 
 /* The parts of report_sentence. Each appends whole sentences, with a space after each. */
 
-#include "chaos/run/outcome.h"
+#include "chaos/judge/outcome.h"
 
 void summary_faults(const struct outcome *outcome, struct buf *to);
 void summary_missing(const struct outcome *outcome, struct buf *to);

@@ -5,8 +5,8 @@
 
 #include "chaos/report/summary.h"
 
+#include "chaos/base/text/text_output.h"
 #include "chaos/report/facts.h"
-#include "chaos/report/text.h"
 
 enum { NAMED_MAX = 3, DENIAL_EVENTS_MAX = 12 /* each table's denial has up to three */ };
 enum weight { WEIGHT_OTHER, WEIGHT_CUT_OFF, WEIGHT_DOWN, WEIGHT_WIPED, WEIGHT_COUNT };

@@ -13,7 +13,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "chaos/live/text.h"
+#include "chaos/base/text/text.h"
 
 #define MARK ".tidemark"
 

@@ -3,10 +3,10 @@
  * the batch of each write. So the counts of a wiped disk, which the recount opens, and those of the
  * Region's new store add up to the exact number. After any other loss the counts are partial. */
 
-#include "chaos/live/render_internal.h"
-#include "chaos/report/text.h"
+#include "chaos/base/text/text_output.h"
+#include "chaos/live/monitor/site_get.h"
+#include "chaos/live/render/render_internal.h"
 #include "chaos/run/run_internal.h"
-#include "chaos/run/site_get.h"
 #include "conflict/base/alloc.h"
 #include "region/data/home_tally.h"
 

@@ -3,9 +3,9 @@
  * again at the next tick. Tables may have any size, so only the time between two pages is limited.
  */
 
-#include "chaos/run/inventory.h"
+#include "chaos/live/monitor/site_get.h"
+#include "chaos/live/status/inventory.h"
 #include "chaos/run/run_internal.h"
-#include "chaos/run/site_get.h"
 #include "conflict/base/alloc.h"
 
 #define SILENCE_NS (60 * RUN_SECOND_NS)

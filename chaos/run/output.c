@@ -13,10 +13,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "chaos/base/os/paths.h"
+#include "chaos/base/os/tell.h"
+#include "chaos/base/text/text.h"
 #include "chaos/inject/inject.h"
-#include "chaos/live/paths.h"
-#include "chaos/live/tell.h"
-#include "chaos/live/text.h"
 #include "chaos/run/claim.h"
 #include "conflict/base/alloc.h"
 

@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#include "chaos/run/leftovers.h"
+#include "chaos/base/os/leftovers.h"
 #include "conflict/base/bytes.h"
 
 #define OUTPUT_LOCK ".lock"

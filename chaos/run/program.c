@@ -8,10 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/journal/writer.h"
-#include "chaos/live/text.h"
-#include "chaos/report/text.h"
-#include "chaos/run/judge.h"
+#include "chaos/judge/judge.h"
 #include "chaos/run/run_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"

@@ -8,8 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "chaos/live/tell.h"
-#include "chaos/live/traffic.h"
+#include "chaos/base/os/tell.h"
+#include "chaos/live/cluster/traffic.h"
 #include "chaos/run/run_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"

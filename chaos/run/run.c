@@ -14,9 +14,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "chaos/live/paths.h"
-#include "chaos/live/tell.h"
-#include "chaos/live/text.h"
+#include "chaos/base/os/paths.h"
+#include "chaos/base/os/tell.h"
+#include "chaos/base/text/text.h"
 #include "chaos/report/report.h"
 #include "chaos/run/claim.h"
 #include "chaos/run/run_internal.h"

@@ -13,7 +13,7 @@
 
 #include <stdbool.h>
 
-#include "chaos/run/outcome.h"
+#include "chaos/judge/outcome.h"
 
 struct run_options {
     struct scenario *scenario; /* as read; faults are drawn into it */

@@ -9,18 +9,18 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "chaos/drive/drive.h"
+#include "chaos/base/os/signals.h"
 #include "chaos/inject/inject.h"
-#include "chaos/live/cluster.h"
-#include "chaos/live/control.h"
-#include "chaos/live/door.h"
-#include "chaos/live/signals.h"
-#include "chaos/run/ledger.h"
+#include "chaos/live/cluster/cluster.h"
+#include "chaos/live/control/control.h"
+#include "chaos/live/door/door.h"
+#include "chaos/live/monitor/ledger.h"
+#include "chaos/live/monitor/recount.h"
+#include "chaos/live/monitor/review.h"
+#include "chaos/live/monitor/watch.h"
 #include "chaos/run/output.h"
-#include "chaos/run/recount.h"
-#include "chaos/run/review.h"
 #include "chaos/run/run.h"
-#include "chaos/run/watch.h"
+#include "chaos/workload/drive.h"
 
 #define RUN_SECOND_NS UINT64_C(1000000000)
 #define RUN_MS_NS UINT64_C(1000000)

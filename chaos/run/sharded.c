@@ -7,17 +7,17 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "chaos/base/os/paths.h"
+#include "chaos/base/os/signals.h"
+#include "chaos/base/os/tell.h"
+#include "chaos/base/text/text.h"
 #include "chaos/campaign/ndjson.h"
 #include "chaos/campaign/worker.h"
-#include "chaos/live/paths.h"
-#include "chaos/live/signals.h"
-#include "chaos/live/tell.h"
-#include "chaos/live/text.h"
 #include "chaos/report/report.h"
 #include "chaos/run/claim.h"
 #include "chaos/run/output.h"
 #include "chaos/run/run.h"
-#include "chaos/run/shipped.h"
+#include "chaos/scenario/shipped.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/plant.h"

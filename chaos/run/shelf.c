@@ -13,10 +13,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "chaos/live/identity.h"
-#include "chaos/live/paths.h"
-#include "chaos/live/runs.h"
-#include "chaos/live/text.h"
+#include "chaos/base/os/identity.h"
+#include "chaos/base/os/paths.h"
+#include "chaos/base/text/text.h"
+#include "chaos/live/control/runs.h"
 #include "chaos/run/claim.h"
 #include "chaos/run/output.h"
 #include "conflict/base/alloc.h"

@@ -8,7 +8,7 @@
 
 #include "chaos/scenario/fields.h"
 
-#include "chaos/scenario/value.h"
+#include "chaos/base/text/value.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

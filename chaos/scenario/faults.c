@@ -4,7 +4,7 @@
 
 #include "chaos/scenario/fields.h"
 
-#include "chaos/scenario/table_name.h"
+#include "chaos/base/text/table_name.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

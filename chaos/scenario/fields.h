@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "chaos/scenario/document.h"
+#include "chaos/base/text/document.h"
 #include "chaos/scenario/scenario.h"
 
 /* What a value may be; the type of its member. Bounds are in the member's unit. */

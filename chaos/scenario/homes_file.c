@@ -2,8 +2,8 @@
 
 #include "chaos/scenario/homes_file.h"
 
-#include "chaos/scenario/table_name.h"
-#include "chaos/scenario/value.h"
+#include "chaos/base/text/table_name.h"
+#include "chaos/base/text/value.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/home_move.h"

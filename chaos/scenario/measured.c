@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which metrics exist for each workload and mode. A program has them all, whatever `cluster.mode`
  * says, because it makes its own tables. Only those of home Regions need `homes` and eventual mode.
- * The test of chaos/simulate plays each built-in workload in each mode and compares what was
+ * The test of chaos/sim plays each built-in workload in each mode and compares what was
  * measured with this table. */
 
 #include "chaos/scenario/scenario.h"

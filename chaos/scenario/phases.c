@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The phases part, all but the faults: how long each lasts, what it waits for, what is drawn. */
 
+#include "chaos/base/text/value.h"
 #include "chaos/scenario/fields.h"
 #include "chaos/scenario/random.h"
-#include "chaos/scenario/value.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -5,7 +5,7 @@
 
 #include <math.h>
 
-#include "chaos/scenario/table_name.h"
+#include "chaos/base/text/table_name.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

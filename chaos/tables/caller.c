@@ -9,7 +9,7 @@
 #include "conflict/region_id.h"
 #include "net/client.h"
 #include "region/api/client_proof.h"
-#include "region/api/door_word.h"
+#include "region/api/harness/door_word.h"
 #include "region/api/large_json.h"
 #include "region/api/service.h"
 

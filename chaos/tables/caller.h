@@ -6,7 +6,7 @@
  * the caller repeats a request after an error that may pass. */
 
 #include "net/loop.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 
 enum { CALLER_PATIENCE_MS = 30000 }; /* for one answer, and for the repetitions of one request */
 

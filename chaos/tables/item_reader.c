@@ -9,7 +9,7 @@
 #include "chaos/tables/item_text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/json_scan.h"
+#include "region/api/json/json_scan.h"
 #include "region/item/item.h"
 
 #define EXPECTED_FORM                                                                              \

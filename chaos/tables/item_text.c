@@ -6,8 +6,8 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/json.h"
-#include "region/api/json_scan.h"
+#include "region/api/json/json.h"
+#include "region/api/json/json_scan.h"
 #include "region/format/object_reader.h"
 
 bool item_text_is_name(struct bytes string, const char *name)

@@ -7,7 +7,7 @@
  * before any table is made, and is told in DynamoDB's words. */
 
 #include "conflict/base/arena.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/table/table.h"
 
 enum { TABLE_PLANS_MAX = 2500 }; /* AWS's quota of tables in one Region */

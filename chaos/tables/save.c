@@ -6,12 +6,12 @@
 #include <errno.h>
 #include <sys/stat.h>
 
-#include "chaos/scenario/table_name.h"
+#include "chaos/base/text/table_name.h"
 #include "chaos/tables/item_text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
-#include "region/api/json_scan.h"
+#include "region/api/json/json_scan.h"
 
 /* A table's name may be too long for a file's. */
 enum { STEM_BYTES_MAX = 200, CONVERGE_MS = 10000 };

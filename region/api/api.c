@@ -12,7 +12,7 @@
 #include "region/api/api_internal.h"
 #include "region/api/authenticate.h"
 #include "region/api/constraints.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/api/large_json.h"
 #include "region/api/permissions.h"
 #include "region/api/service.h"

@@ -8,7 +8,7 @@
  */
 
 #include "region/api/api.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 
 struct request {
     struct op *op;

@@ -3,7 +3,7 @@
 #define API_CONSTRAINTS_H
 
 #include "conflict/base/arena.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/op/op.h"
 
 /* Checks the constraints of single members, in the order in which AWS does it for the operation.

@@ -13,8 +13,8 @@
 #include "conflict/base/check.h"
 #include "conflict/base/hex.h"
 #include "conflict/base/span.h"
-#include "region/api/json_scan.h"
-#include "region/api/value_json.h"
+#include "region/api/json/json_scan.h"
+#include "region/api/json/value_json.h"
 
 static const char NOT_JSON[] = "The text is not valid JSON in UTF-8, or has a name twice";
 

@@ -5,7 +5,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/region_id.h"
-#include "region/api/value_json.h"
+#include "region/api/json/value_json.h"
 
 enum { ARN_LEN_MAX = 1024, PLACEHOLDER_LEN_MAX = 255, PLACEHOLDERS_BYTES_MAX = 2 * 1024 * 1024 };
 

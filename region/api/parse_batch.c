@@ -4,7 +4,7 @@
 
 #include "conflict/base/alloc.h"
 #include "region/api/api_internal.h"
-#include "region/api/value_json.h"
+#include "region/api/json/value_json.h"
 
 /* Gathers the groups; the keys are counted first, so that they lie in one array. */
 static bool begin_groups(struct request *request, json_t *items, uint32_t keys_max,

@@ -5,7 +5,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/api_internal.h"
-#include "region/api/value_json.h"
+#include "region/api/json/value_json.h"
 
 #define INVALID "One or more parameter values were invalid: "
 

@@ -3,7 +3,7 @@
 
 #include "conflict/base/alloc.h"
 #include "region/api/api_internal.h"
-#include "region/api/value_json.h"
+#include "region/api/json/value_json.h"
 #include "region/api/violations.h"
 
 /* Query introduces what it says of Select as a fault of the request, Scan does not. */

@@ -5,7 +5,7 @@
 #include "conflict/base/alloc.h"
 #include "region/api/api_internal.h"
 #include "region/api/constraints.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/api/shapes.h"
 #include "region/api/statement_json.h"
 #include "region/op/transact.h"

@@ -4,7 +4,7 @@
 
 /* From a policy's JSON to the document that region/iam reads. */
 
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/iam/policy.h"
 
 /* NULL: *ret_problem says why. All results live in the arena. */

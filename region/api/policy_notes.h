@@ -5,7 +5,7 @@
 /* The parts of a valid policy that can never match a request here, such as a misspelt action or
  * the ARN of another account. AWS accepts them, so they are noted and not refused. */
 
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 
 enum { POLICY_NOTES_MAX = 20 };
 

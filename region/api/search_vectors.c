@@ -4,7 +4,7 @@
 #include <float.h>
 #include <inttypes.h>
 
-#include "region/api/value_json.h"
+#include "region/api/json/value_json.h"
 #include "region/api/vectors.h"
 #include "region/expr/expr_search.h"
 #include "region/item/item_json.h"

@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "conflict/base/arena.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/op/op.h"
 
 enum shape_kind {

@@ -5,8 +5,8 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/hash.h"
 #include "conflict/base/hex.h"
-#include "region/api/json.h"
-#include "region/api/value_json.h"
+#include "region/api/json/json.h"
+#include "region/api/json/value_json.h"
 
 enum { TOKEN_FORMAT = 1, CHECKSUM_LEN = 8 };
 

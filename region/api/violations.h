@@ -13,7 +13,7 @@
  *     Value at 'Limit' failed to ...        the newer: the name as the request has it */
 
 #include "conflict/base/arena.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/api/shapes.h"
 
 enum { VIOLATIONS_MAX = 10 };

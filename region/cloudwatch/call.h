@@ -7,7 +7,7 @@
  * `call_failed` once. */
 
 #include "conflict/base/arena.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/data/figures.h"
 #include "region/monitor/monitor.h"
 

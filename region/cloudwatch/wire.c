@@ -6,7 +6,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/calendar.h"
 #include "conflict/base/hex.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 
 /* ---- Forms ---- */
 

@@ -5,7 +5,7 @@
 /* The text of an export's files, as AWS writes it: the lines of the data files, and the two
  * manifests. All functions append. */
 
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/control/s3_task.h"
 
 struct export_options {

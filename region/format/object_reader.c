@@ -4,7 +4,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/json_scan.h"
+#include "region/api/json/json_scan.h"
 #include "region/format/csv_rows.h"
 #include "region/format/ion_binary.h"
 

@@ -162,7 +162,8 @@ struct op_route {
     uint32_t written_size; /* in place of op_key.written, which stays in the home */
 };
 
-/* How much the front door wants to know of an operation for its journal (region/api/tail.h). */
+/* How much the front door wants to know of an operation for its journal
+ * (region/api/harness/tail.h). */
 enum op_detail {
     OP_DETAIL_NONE,
     OP_DETAIL_ITEMS, /* tables and items; of Query, Scan and BatchGetItem only the item count */

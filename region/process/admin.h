@@ -3,15 +3,15 @@
 #define REGION_ADMIN_H
 
 /* A Region's routes beside DynamoDB's API, on the same port. They show health, metrics, status and
- * the lost-write ledger. They also move the clock, set faults (region/api/faults.h) and hand over
- * the leadership of strong groups. README.md lists the routes. */
+ * the lost-write ledger. They also move the clock, set faults (region/api/harness/faults.h) and
+ * hand over the leadership of strong groups. README.md lists the routes. */
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "net/server.h"
-#include "region/api/clock.h"
-#include "region/api/faults.h"
+#include "region/api/harness/clock.h"
+#include "region/api/harness/faults.h"
 #include "region/process/config.h"
 #include "region/process/driver.h"
 #include "region/process/log.h"

@@ -4,7 +4,7 @@
 
 #include "conflict/base/alloc.h"
 #include "net/query.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/cloudwatch/key_report.h"
 #include "region/process/admin.h"
 

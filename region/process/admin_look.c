@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* PUT /tidemark/look: the rows of some keys, as region/api/item_page.h describes them. */
+/* PUT /tidemark/look: the rows of some keys, as region/api/harness/item_page.h describes them. */
 
 #include "conflict/base/alloc.h"
 #include "net/query.h"
-#include "region/api/item_page.h"
+#include "region/api/harness/item_page.h"
 #include "region/core/holding.h"
 #include "region/item/key.h"
 #include "region/process/admin.h"

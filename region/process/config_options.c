@@ -11,7 +11,7 @@
 #include "conflict/base/check.h"
 #include "conflict/base/transitions.h"
 #include "conflict/region_id.h"
-#include "region/api/clock.h"
+#include "region/api/harness/clock.h"
 #include "region/process/config_internal.h"
 #include "region/process/log.h"
 

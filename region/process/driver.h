@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "net/loop.h"
-#include "region/api/clock.h"
+#include "region/api/harness/clock.h"
 #include "region/core/region.h"
 #include "region/process/metrics.h"
 #include "region/process/store_readers.h"

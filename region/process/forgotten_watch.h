@@ -6,8 +6,8 @@
  * harness's board says so. No link is used, so a Region that was cut off, paused or dead knows of
  * a forgotten Region before it handles its next message. */
 
-#include "region/api/forgotten_json.h"
-#include "region/api/home_board.h"
+#include "region/api/harness/forgotten_json.h"
+#include "region/api/harness/home_board.h"
 #include "region/process/driver.h"
 #include "region/process/log.h"
 

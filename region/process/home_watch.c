@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "conflict/base/alloc.h"
-#include "region/api/home_json.h"
+#include "region/api/harness/home_json.h"
 
 static bool read_rules(struct home_watch *watch, char *error, size_t error_len)
 {

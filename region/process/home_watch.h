@@ -3,12 +3,12 @@
 #define REGION_HOME_WATCH_H
 
 /* Keeps the core's view of home rules and outages equal to what the harness has posted, and tells
- * the harness of the tables' tags (region/api/home_board.h). Without a harness the file of --homes
- * is read once, and every home is taken to serve. */
+ * the harness of the tables' tags (region/api/harness/home_board.h). Without a harness the file of
+ * --homes is read once, and every home is taken to serve. */
 
 #include <jansson.h>
 
-#include "region/api/home_board.h"
+#include "region/api/harness/home_board.h"
 #include "region/process/driver.h"
 #include "region/process/log.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Chunks, bumped from the front. A chunk is empty again when as much was given back to it as was
- * taken: a tree of JSON is released whole and mostly soon, and one that is kept (region/api/json.c)
- * keeps its chunk. Chunks are aligned to their size, so that a piece tells where its own begins;
- * what is large has one to itself. */
+ * taken: a tree of JSON is released whole and mostly soon, and one that is kept
+ * (region/api/json/json.c) keeps its chunk. Chunks are aligned to their size, so that a piece tells
+ * where its own begins; what is large has one to itself. */
 
 #include "region/process/json_memory.h"
 

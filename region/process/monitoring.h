@@ -7,8 +7,8 @@
 
 #include "net/loop.h"
 #include "net/server.h"
-#include "region/api/clock.h"
-#include "region/api/home_board.h"
+#include "region/api/harness/clock.h"
+#include "region/api/harness/home_board.h"
 #include "region/cloudwatch/cloudwatch.h"
 #include "region/monitor/monitor.h"
 

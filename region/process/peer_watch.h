@@ -2,11 +2,11 @@
 #ifndef REGION_PEER_WATCH_H
 #define REGION_PEER_WATCH_H
 
-/* Follows the harness's list of Regions (region/api/peer_board.h). It tells the core and the peers
- * of newcomers, and passes the core's wishes for a Region on to the harness. The board cannot wake
- * a process, so the watch polls it while a Region is starting or wished for. */
+/* Follows the harness's list of Regions (region/api/harness/peer_board.h). It tells the core and
+ * the peers of newcomers, and passes the core's wishes for a Region on to the harness. The board
+ * cannot wake a process, so the watch polls it while a Region is starting or wished for. */
 
-#include "region/api/peer_board.h"
+#include "region/api/harness/peer_board.h"
 #include "region/process/driver.h"
 #include "region/process/peers.h"
 

@@ -8,7 +8,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
-#include "net/tls.h"
+#include "net/tls/tls.h"
 #include "region/process/peers_internal.h"
 
 enum { SCRATCH_KEPT_MAX = 1 << 20 };

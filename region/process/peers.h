@@ -9,7 +9,7 @@
 
 #include "net/grpc.h"
 #include "net/loop.h"
-#include "region/api/faults.h"
+#include "region/api/harness/faults.h"
 #include "region/process/config.h"
 #include "region/process/driver.h"
 #include "region/process/log.h"

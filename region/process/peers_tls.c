@@ -8,7 +8,7 @@
 #include <stdio.h>
 
 #include "conflict/region_id.h"
-#include "net/tls.h"
+#include "net/tls/tls.h"
 #include "region/process/peers_internal.h"
 
 bool peers_open_tls(struct peers *peers, char *error, size_t error_len)

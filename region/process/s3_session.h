@@ -6,7 +6,7 @@
  * sessions, s3_input.c reads, and s3_output.c writes. Functions that return false have filled in
  * the session's failure. */
 
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/control/s3_task.h"
 #include "region/format/object_reader.h"
 #include "region/format/text_stream.h"

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 
 #include "net/server.h"
-#include "region/api/faults.h"
+#include "region/api/harness/faults.h"
 #include "region/process/config.h"
 #include "region/process/driver.h"
 #include "region/process/metrics.h"
@@ -27,7 +27,8 @@ struct serve *serve_new(const struct config *config, struct loop *loop, struct m
                         uint64_t seed);
 void serve_free(struct serve *serve);
 
-/* See region/api/door_word.h. Borrowed; NULL, as at first: no request is from the front door. */
+/* See region/api/harness/door_word.h. Borrowed; NULL, as at first: no request is from the front
+ * door. */
 void serve_set_door_word(struct serve *serve, const char *word);
 /* From now on signatures are verified, and policies apply. Both are borrowed. */
 void serve_set_gate(struct serve *serve, const struct gate *gate, const struct clock *clock);

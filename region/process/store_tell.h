@@ -2,7 +2,7 @@
 #ifndef REGION_STORE_TELL_H
 #define REGION_STORE_TELL_H
 
-#include "region/api/store_line.h"
+#include "region/api/harness/store_line.h"
 
 /* Prints a line of store_line.h, if the harness has asked for them. From any thread. */
 void store_tell(const char *tag, const char *reason);

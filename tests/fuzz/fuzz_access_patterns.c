@@ -6,7 +6,7 @@
 #include "chaos/access/verdict.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

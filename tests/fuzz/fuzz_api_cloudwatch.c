@@ -4,7 +4,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/cloudwatch/cbor.h"
 #include "region/cloudwatch/cloudwatch.h"
 #include "region/core/region.h"

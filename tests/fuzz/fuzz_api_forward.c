@@ -6,7 +6,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/api.h"
-#include "region/api/tail.h"
+#include "region/api/harness/tail.h"
 #include "region/op/forward_wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

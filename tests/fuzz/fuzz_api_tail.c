@@ -3,7 +3,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/tail.h"
+#include "region/api/harness/tail.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

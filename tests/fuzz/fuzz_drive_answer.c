@@ -3,7 +3,7 @@
  * status, the rest is the body. Whatever it is, it can be recorded, and an answer that is not sure
  * never becomes certain. */
 
-#include "chaos/drive/answer.h"
+#include "chaos/workload/answer.h"
 #include "conflict/base/check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The input as homes.json, and as the CSV of --map, whose rules the control API must then take. */
 
-#include "chaos/live/homes_map.h"
+#include "chaos/cli/homes_map.h"
 #include "conflict/base/check.h"
-#include "region/api/home_json.h"
+#include "region/api/harness/home_json.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

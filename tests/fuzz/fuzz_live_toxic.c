@@ -7,8 +7,8 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "chaos/live/address.h"
-#include "chaos/live/chain.h"
+#include "chaos/base/os/address.h"
+#include "chaos/live/proxy/chain.h"
 #include "conflict/base/check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "conflict/base/check.h"
-#include "region/api/faults.h"
+#include "region/api/harness/faults.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,7 +4,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/forgotten_json.h"
+#include "region/api/harness/forgotten_json.h"
 #include "region/control/forgotten.h"
 #include "region/process/lost_list.h"
 

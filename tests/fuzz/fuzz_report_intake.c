@@ -4,7 +4,7 @@
  * request, and the text after a line break is the body of those without an answer. */
 
 #include "chaos/journal/key.h"
-#include "chaos/report/intake.h"
+#include "chaos/report/record/intake.h"
 #include "chaos/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"

@@ -3,7 +3,7 @@
  * in turn, and the loss comes after the first two of them. Whatever they say can be judged, and a
  * count is either known or has a reason. */
 
-#include "chaos/run/census.h"
+#include "chaos/live/status/census.h"
 #include "conflict/base/check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len);

@@ -3,8 +3,8 @@
  * of a second Region begins. Each key that is listed must be in the journal's spelling. */
 
 #include "chaos/journal/key.h"
-#include "chaos/run/inventory.h"
-#include "chaos/run/ledger_pairs.h"
+#include "chaos/live/status/inventory.h"
+#include "chaos/live/status/ledger_pairs.h"
 #include "conflict/base/check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len);

@@ -2,7 +2,7 @@
 /* Experiments of other tools: the first byte picks the tool and the mode. Any text is refused with
  * a message or becomes a scenario that can be read (which the importers themselves see to). */
 
-#include "chaos/scenario/import.h"
+#include "chaos/scenario/import/import.h"
 #include "conflict/base/check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

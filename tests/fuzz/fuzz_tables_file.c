@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A file of tables. Any text is refused with a message, or gives plans that passed their checks. */
 
-#include "chaos/tables/table_file.h"
+#include "chaos/tables/sources/table_file.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -12,7 +12,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/api.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/op/index_check.h"
 #include "region/op/op.h"
 #include "region/op/statement.h"

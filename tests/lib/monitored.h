@@ -9,7 +9,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/cloudwatch/cloudwatch.h"
 #include "region/monitor/monitor.h"
 #include "region/op/throttle.h"

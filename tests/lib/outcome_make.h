@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#include "chaos/run/outcome.h"
+#include "chaos/judge/outcome.h"
 
 #define SECOND_NS UINT64_C(1000000000)
 #define MS_NS UINT64_C(1000000)

@@ -82,7 +82,8 @@ class Installed:
 
 class Chart(unittest.TestCase):
     def test_config_knows_the_keys_of_up(self):
-        source = Path(ROOT, "chaos/live/config_file.c").read_text().partition("} settings[] = {")[2].partition("};")[0]
+        source = Path(ROOT, "chaos/live/config/config_file.c").read_text()
+        source = source.partition("} settings[] = {")[2].partition("};")[0]
         template = Path(ROOT, "chaos/chart/templates/_helpers.tpl").read_text()
         refused = re.findall(r'^ +"(\w+)" ', re.search(r"\$refusals := dict(.*?)-}}", template, re.S)[1], re.M)
         allowed = re.findall(r'"(\w+)"', re.search(r"\$allowed := list(.*?)-}}", template, re.S)[1])

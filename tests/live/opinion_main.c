@@ -15,7 +15,7 @@
 
 #include "chaos/check/register.h"
 #include "chaos/check/rpo.h"
-#include "chaos/drive/drive.h"
+#include "chaos/workload/drive.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -81,11 +81,8 @@ target_link_libraries(sim_consensus_planted planted)
 add_executable(sim_strong_planted sim_strong_main.c seeds.c)
 target_link_libraries(sim_strong_planted planted)
 # The tool itself, with the bugs: that it makes what it finds smaller.
-get_target_property(simulate_sources simulate SOURCES)
-list(TRANSFORM simulate_sources PREPEND ${CMAKE_SOURCE_DIR}/)
-add_executable(sim_tool_planted sim_tool_main.c ${simulate_sources})
-target_link_libraries(sim_tool_planted planted run live outcome drive scenario PkgConfig::JANSSON m)
-add_dependencies(sim_tool_planted simulate)
+add_executable(sim_tool_planted sim_tool_main.c ${CMAKE_SOURCE_DIR}/chaos/cli/sim_command.c $<TARGET_OBJECTS:simulate>)
+target_link_libraries(sim_tool_planted planted run)
 if(PYTHON3)
   add_sim_test(sim_tool_planted timed ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/sim_tool_test.py Planted)
   # 1,000 seeds with a planted bug, in one share and in ten that are killed and started again.
@@ -198,13 +195,13 @@ endif()
 # The programs with the bugs, in a directory of their own, where they find each other: `--plant BUG` goes from
 # tidemark to each Region. All of the planted rooms are linked, so that nothing is taken from the sound ones.
 set(planted_bin ${CMAKE_BINARY_DIR}/planted)
-set(planted_harness chaos/main.c chaos/live/site_spawn.c chaos/live/door.c chaos/live/door_record.c
-    chaos/run/sharded.c chaos/check/reach_logs.c chaos/check/versions.c conflict/base/plant.c)
+set(planted_harness chaos/main.c chaos/live/cluster/site_spawn.c chaos/live/door/door.c chaos/live/door/door_record.c
+    chaos/run/sharded.c chaos/check/reach_logs.c chaos/history/versions.c conflict/base/plant.c)
 list(TRANSFORM planted_harness PREPEND ${CMAKE_SOURCE_DIR}/)
 add_executable(planted_tidemark ${planted_harness})
 target_compile_definitions(planted_tidemark PRIVATE TIDEMARK_PLANTED)
-target_link_libraries(planted_tidemark simulate run live sim)
-add_executable(planted_region ${CMAKE_SOURCE_DIR}/region/main.c ${CMAKE_SOURCE_DIR}/region/api/tail.c)
+target_link_libraries(planted_tidemark cli)
+add_executable(planted_region ${CMAKE_SOURCE_DIR}/region/main.c ${CMAKE_SOURCE_DIR}/region/api/harness/tail.c)
 add_executable(planted_witness ${CMAKE_SOURCE_DIR}/region/witness_main.c)
 foreach(name tidemark region witness)
   string(REPLACE "tidemark-tidemark" "tidemark" program tidemark-${name})

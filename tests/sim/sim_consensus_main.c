@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "chaos/sim/consensus_run.h"
+#include "chaos/sim/consensus/consensus_run.h"
 #include "tests/sim/seeds.h"
 
 static struct sim_consensus_verdict totals;

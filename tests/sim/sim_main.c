@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "chaos/sim/eventual.h"
+#include "chaos/sim/eventual/eventual.h"
 #include "tests/sim/seeds.h"
 
 static struct sim_verdict totals;

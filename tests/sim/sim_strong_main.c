@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "chaos/sim/strong.h"
+#include "chaos/sim/strong/strong.h"
 #include "tests/sim/seeds.h"
 
 static struct sim_strong_verdict totals;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `tidemark sim` alone, for the build that has the planted bugs. */
 
-#include "chaos/simulate/command.h"
+#include "chaos/cli/sim_command.h"
 
 int main(int argc, char **argv)
 {

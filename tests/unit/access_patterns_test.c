@@ -14,7 +14,7 @@
 #include "chaos/access/verdict.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 
 static const char shop[] =
     "[{\"table\":\"shop\",\"partition\":[\"customer\"],\"sort\":[\"placed\"]},"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The movable wall clock. */
 
-#include "region/api/clock.h"
+#include "region/api/harness/clock.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -10,7 +10,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hex.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/cloudwatch/cbor.h"
 #include "region/cloudwatch/wire.h"
 

@@ -11,7 +11,7 @@
 
 #include "conflict/base/alloc.h"
 #include "region/api/api.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 
 enum { UNTIL_REMEMBERED = 4 };
 

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "conflict/base/rng.h"
-#include "region/api/faults.h"
+#include "region/api/harness/faults.h"
 #include "region/cloudwatch/key_report.h"
 #include "tests/lib/monitored.h"
 

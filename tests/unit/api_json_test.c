@@ -14,7 +14,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/rng.h"
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "tests/lib/nul_names.h"
 
 static void free_text(char **text)

@@ -12,8 +12,8 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/rng.h"
+#include "region/api/json/value_json.h"
 #include "region/api/large_json.h"
-#include "region/api/value_json.h"
 
 struct reading {
     struct bytes item;

@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "region/api/faults.h"
-#include "region/api/tail.h"
+#include "region/api/harness/faults.h"
+#include "region/api/harness/tail.h"
 #include "region/data/home_view.h"
 #include "region/op/statement.h"
 #include "tests/lib/core/consumer.h"

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "region/api/faults.h"
+#include "region/api/harness/faults.h"
 #include "tests/lib/capacity_call.h"
 
 #define TABLE_TEXT                                                                                 \

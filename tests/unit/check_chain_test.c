@@ -5,7 +5,7 @@
 #include "tests/lib/check/history_make.h"
 
 #include "chaos/check/chain.h"
-#include "chaos/check/lineage.h"
+#include "chaos/history/lineage.h"
 
 enum { OPS = 8, ROUNDS = 60000 };
 

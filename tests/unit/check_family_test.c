@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/check/family.h"
+#include "chaos/history/family.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/check/ghost.h"
+#include "chaos/sim/eventual/ghost.h"
 
 static struct record make(uint16_t origin, uint64_t seq, uint64_t hlc, const char *item)
 {

@@ -5,7 +5,7 @@
 #include "tests/lib/check/history_make.h"
 
 #include "chaos/check/chain.h"
-#include "chaos/check/lineage.h"
+#include "chaos/history/lineage.h"
 
 static const struct chain_options eventual = {.eventual = true};
 

@@ -3,8 +3,8 @@
 
 #include "tests/lib/check/history_make.h"
 
-#include "chaos/check/items.h"
 #include "chaos/check/rto.h"
+#include "chaos/history/items.h"
 
 #define MS UINT64_C(1000000)
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/drive/answer.h"
+#include "chaos/workload/answer.h"
 #include "conflict/base/check.h"
 
 #define ERROR(type) "{\"__type\":\"com.amazonaws.dynamodb.v20120810#" type "\",\"message\":\"x\"}"

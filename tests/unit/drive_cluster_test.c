@@ -16,7 +16,7 @@
 #include "chaos/check/register.h"
 #include "chaos/check/rpo.h"
 #include "chaos/check/set.h"
-#include "chaos/drive/request.h"
+#include "chaos/workload/request.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "net/client.h"

@@ -11,9 +11,9 @@
 
 #include <cmocka.h>
 
-#include "chaos/drive/draw.h"
-#include "chaos/drive/figures.h"
-#include "chaos/drive/request.h"
+#include "chaos/workload/draw.h"
+#include "chaos/workload/figures.h"
+#include "chaos/workload/request.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/drive/drive_internal.h"
+#include "chaos/workload/drive_internal.h"
 #include "conflict/base/check.h"
 #include "tests/lib/drive/regions.h"
 

@@ -11,7 +11,7 @@
 #include "chaos/journal/line.h"
 #include "chaos/journal/reader.h"
 #include "chaos/journal/writer.h"
-#include "chaos/live/control.h"
+#include "chaos/live/control/control.h"
 #include "tests/lib/inject/grounds.h"
 #include "tests/lib/net_raw.h"
 #include "tests/lib/scratch.h"

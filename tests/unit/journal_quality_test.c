@@ -10,7 +10,7 @@
 
 #include "chaos/journal/quality.h"
 #include "conflict/region_id.h"
-#include "region/api/faults.h"
+#include "region/api/harness/faults.h"
 
 #define assert_quality(quality, its_grade, its_reason)                                             \
     do {                                                                                           \

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/live/chain.h"
+#include "chaos/live/proxy/chain.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -13,8 +13,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "chaos/live/config.h"
-#include "chaos/live/text.h"
+#include "chaos/base/text/text.h"
+#include "chaos/live/config/config.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

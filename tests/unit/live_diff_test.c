@@ -7,11 +7,11 @@
 
 #include <cmocka.h>
 
-#include "chaos/live/diff.h"
+#include "chaos/live/status/diff.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/item_page.h"
-#include "region/api/range_page.h"
+#include "region/api/harness/item_page.h"
+#include "region/api/harness/range_page.h"
 #include "region/item/item.h"
 
 enum { DELETED = 0, UNSURE = 1, OTHER_TABLE = 2, OTHER_LOG = 4 };

@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "chaos/live/forget.h"
-#include "chaos/live/status.h"
+#include "chaos/live/control/forget.h"
+#include "chaos/live/status/status.h"
 
 #define ID "000102030405060708090a0b0c0d0e0f"
 #define LOST "ap-northeast-1"

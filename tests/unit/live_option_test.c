@@ -15,9 +15,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "chaos/live/option.h"
-#include "chaos/live/signals.h"
-#include "chaos/live/tell.h"
+#include "chaos/base/os/option.h"
+#include "chaos/base/os/signals.h"
+#include "chaos/base/os/tell.h"
 #include "conflict/base/check.h"
 
 /* ---- Options ---- */

@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "chaos/live/positions.h"
-#include "chaos/live/text.h"
+#include "chaos/base/text/text.h"
+#include "chaos/live/status/positions.h"
 
 enum { US = 1, EU = 9, AP = 17, THREE = 1 << US | 1 << EU | 1 << AP };
 #define ID "'id':'0123456789abcdef0123456789abcdef'"

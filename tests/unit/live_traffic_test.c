@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "chaos/check/items.h"
-#include "chaos/live/traffic.h"
+#include "chaos/history/items.h"
+#include "chaos/live/cluster/traffic.h"
 #include "conflict/base/rng.h"
 
 #define SECOND UINT64_C(1000000000)

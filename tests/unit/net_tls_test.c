@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "net/server.h"
-#include "net/tls.h"
+#include "net/tls/tls.h"
 #include "tests/lib/net_raw.h"
 
 static char key_file[] = "/tmp/tidemark_key_XXXXXX";

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "conflict/region_id.h"
-#include "region/api/faults.h"
+#include "region/api/harness/faults.h"
 
 static struct faults faults;
 

@@ -3,8 +3,8 @@
 
 #include "tests/lib/outcome_make.h"
 
-#include "chaos/run/judge.h"
-#include "chaos/run/measure.h"
+#include "chaos/judge/judge.h"
+#include "chaos/judge/measure.h"
 
 static void write_at(struct made *made, uint8_t region, uint32_t key, uint64_t ms, bool good)
 {

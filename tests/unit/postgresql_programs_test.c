@@ -12,8 +12,8 @@
 
 #include <cmocka.h>
 
-#include "chaos/live/paths.h"
-#include "chaos/live/text.h"
+#include "chaos/base/os/paths.h"
+#include "chaos/base/text/text.h"
 #include "chaos/postgresql/programs.h"
 
 static char root[] = "/tmp/tidemark-programs-XXXXXX";

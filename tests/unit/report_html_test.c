@@ -11,7 +11,7 @@
 
 #include <stdio.h>
 
-#include "chaos/report/page.h"
+#include "chaos/report/html/page.h"
 #include "chaos/report/report.h"
 #include "conflict/base/check.h"
 #include "tests/lib/report/markup.h"

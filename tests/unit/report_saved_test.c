@@ -16,8 +16,8 @@
 #include <unistd.h>
 #include <zlib.h>
 
+#include "chaos/report/record/saved.h"
 #include "chaos/report/report.h"
-#include "chaos/report/saved.h"
 #include "conflict/base/check.h"
 #include "tests/lib/report/outcomes.h"
 

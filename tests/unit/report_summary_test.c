@@ -12,9 +12,9 @@
 #include "chaos/journal/row.h"
 #include <stdlib.h>
 
+#include "chaos/judge/judge.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/report.h"
-#include "chaos/run/judge.h"
 #include "conflict/base/alloc.h"
 #include "tests/lib/report/program.h"
 #include "tests/lib/report/replicas.h"

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/report/text.h"
+#include "chaos/base/text/text_output.h"
 #include "conflict/base/check.h"
 #include "conflict/base/rng.h"
 

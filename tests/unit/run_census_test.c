@@ -4,7 +4,7 @@
 
 #include "tests/lib/outcome_make.h"
 
-#include "chaos/run/census.h"
+#include "chaos/live/status/census.h"
 
 enum { HOME, OTHER, BOTH = 3, EPOCH = 7 };
 

@@ -6,9 +6,9 @@
 
 #include <stdlib.h>
 
-#include "chaos/run/inventory.h"
+#include "chaos/live/status/inventory.h"
 #include "conflict/base/rng.h"
-#include "region/api/item_page.h"
+#include "region/api/harness/item_page.h"
 #include "region/item/item.h"
 
 enum { REGIONS = 2, TABLES = 2, KEYS_MAX = 2000 };

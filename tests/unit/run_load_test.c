@@ -3,8 +3,8 @@
 
 #include "tests/lib/outcome_make.h"
 
+#include "chaos/report/record/saved.h"
 #include "chaos/report/report.h"
-#include "chaos/report/saved.h"
 #include "chaos/run/run_internal.h"
 
 static void test_measured_while_calm(void **state)

@@ -4,8 +4,8 @@
 
 #include "tests/lib/outcome_make.h"
 
-#include "chaos/run/census.h"
-#include "chaos/run/ledger_pairs.h"
+#include "chaos/live/status/census.h"
+#include "chaos/live/status/ledger_pairs.h"
 
 enum { HOME, OTHER, ONLY_HOME = 1, ONLY_OTHER = 2, BOTH = 3, EPOCHS = 5 };
 

@@ -16,7 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "chaos/live/paths.h"
+#include "chaos/base/os/paths.h"
 #include "chaos/run/shelf.h"
 
 static char home[64];

@@ -13,8 +13,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "chaos/live/traffic.h"
-#include "chaos/run/watch.h"
+#include "chaos/live/cluster/traffic.h"
+#include "chaos/live/monitor/watch.h"
 #include "conflict/base/check.h"
 #include "net/exchange.h"
 #include "net/server.h"

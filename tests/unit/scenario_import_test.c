@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "chaos/scenario/import.h"
+#include "chaos/scenario/import/import.h"
 #include "conflict/base/check.h"
 
 static void read_file(const char *path, struct buf *to)

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/scenario/import.h"
+#include "chaos/scenario/import/import.h"
 
 /* scenario NULL: it is refused. told "": there is no message. */
 static void expect(const char *text, uint32_t faults, const char *scenario, const char *told)

@@ -11,7 +11,7 @@
 
 #include <stdio.h>
 
-#include "chaos/scenario/value.h"
+#include "chaos/base/text/value.h"
 #include "conflict/base/check.h"
 #include "conflict/base/rng.h"
 

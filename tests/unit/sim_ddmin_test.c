@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/sim/ddmin.h"
+#include "chaos/sim/search/ddmin.h"
 #include "conflict/base/rng.h"
 
 struct puzzle {

@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "chaos/sim/diagram.h"
+#include "chaos/sim/search/diagram.h"
 #include "conflict/base/rng.h"
 
 enum { DEPTH_MAX = 16 };

@@ -11,10 +11,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "chaos/run/measure.h"
+#include "chaos/judge/measure.h"
 #include "chaos/scenario/fields.h"
 #include "chaos/scenario/random.h"
-#include "chaos/simulate/play.h"
+#include "chaos/sim/scenario/play.h"
 #include "region/op/error.h"
 #include "region/op/op.h"
 

@@ -13,9 +13,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "chaos/live/command.h"
-#include "chaos/run/outcome.h"
-#include "chaos/simulate/batch.h"
+#include "chaos/cli/command.h"
+#include "chaos/judge/outcome.h"
+#include "chaos/sim/search/batch.h"
 
 /* `expect` decides how it ends. */
 static const char form[] =

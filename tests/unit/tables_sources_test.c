@@ -12,7 +12,7 @@
 #include <zlib.h>
 
 #include "chaos/tables/item_reader.h"
-#include "chaos/tables/sources.h"
+#include "chaos/tables/sources/sources.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/tables/table_file.h"
+#include "chaos/tables/sources/table_file.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"

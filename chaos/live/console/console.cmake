@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Included by the root: the console's files become part of the library `live` (chaos/live/console.h).
+# Included by the root: the console's files become part of the library `control` (chaos/live/control/console.h).
 set(console_folder ${CMAKE_SOURCE_DIR}/chaos/live/console)
 set(console_code ${CMAKE_BINARY_DIR}/console/console_files.c)
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/console)
@@ -8,4 +8,4 @@ file(GLOB console_parts CONFIGURE_DEPENDS ${console_folder}/*.html ${console_fol
 add_custom_command(OUTPUT ${console_code}
   COMMAND ${CMAKE_COMMAND} -D OUTPUT=${console_code} -D FOLDER=${console_folder} -P ${console_folder}/embed.cmake
   DEPENDS ${console_parts} ${console_folder}/embed.cmake)
-target_sources(live PRIVATE ${console_code})
+target_sources(control PRIVATE ${console_code})

@@ -8,7 +8,7 @@ set(type_css "text/css; charset=utf-8")
 set(type_mjs "text/javascript; charset=utf-8")
 set(type_svg "image/svg+xml")
 
-set(code "#include \"chaos/live/console.h\"\n\n")
+set(code "#include \"chaos/live/control/console.h\"\n\n")
 set(table "")
 set(count 0)
 foreach(name ${names})

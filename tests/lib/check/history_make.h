@@ -11,8 +11,8 @@
 
 #include <cmocka.h>
 
-#include "chaos/check/history.h"
-#include "chaos/check/verdict.h"
+#include "chaos/history/history.h"
+#include "chaos/history/verdict.h"
 #include "conflict/base/rng.h"
 
 enum { NO_ANSWER = 0 }; /* as a return time: the outcome is unknown */

@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "chaos/drive/drive.h"
+#include "chaos/workload/drive.h"
 #include "region/process/node.h"
 
 enum { REGIONS = 3 };

@@ -5,7 +5,7 @@
 /* Regions in memory (core/fixture.h) whose first has a real directory for S3, with the bucket
  * "bkt". In all JSON that a test gives, ' stands for ". Results last until the test ends. */
 
-#include "region/api/json.h"
+#include "region/api/json/json.h"
 #include "region/process/s3_files.h"
 #include "tests/lib/core/fixture.h"
 

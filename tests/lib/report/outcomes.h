@@ -5,7 +5,7 @@
 /* Outcomes of runs that never were: a small model of a cluster answers operations, a checker judges
  * what its clients saw. The same kind gives the same outcome each time. */
 
-#include "chaos/run/outcome.h"
+#include "chaos/judge/outcome.h"
 
 #define SAMPLES(X)                                                                                 \
     X(PASS, "pass")       /* strong; the leader's Region is killed, and nothing is lost */         \

@@ -3,7 +3,7 @@
 
 #include "program.h"
 
-#include "chaos/run/measure.h"
+#include "chaos/judge/measure.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* /proc shows the environment that a process began with, which nobody can take out again but by
+ * execing without it. A mark is of one run only, so whoever bears it belongs to that run, whatever
+ * its number, group or session. */
+
+#include "chaos/base/os/leftovers.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "conflict/base/alloc.h"
+#include "conflict/base/bytes.h"
+#include "conflict/base/check.h"
+
+#define NAME "TIDEMARK_RUN"
+enum { ENVIRONMENT_MAX = 4 << 20, ROUNDS_MAX = 100, ROUND_MS = 10 };
+
+void leftovers_begin(char ret_mark[LEFTOVERS_MARK_MAX])
+{
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    snprintf(ret_mark, LEFTOVERS_MARK_MAX, "%d.%" PRIu64, (int)getpid(),
+             (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec);
+    check(setenv(NAME, ret_mark, 1) == 0);
+}
+
+static bool is_mark(const char *text)
+{
+    size_t pid = strspn(text, "0123456789");
+    size_t time = pid > 0 && text[pid] == '.' ? strspn(text + pid + 1, "0123456789") : 0;
+    return time > 0 && text[pid + 1 + time] == 0 && pid + 1 + time < LEFTOVERS_MARK_MAX;
+}
+
+/* What /proc has of a process in one file; 0 also if it has ended or is not ours to read. */
+static size_t read_of(pid_t pid, const char *name, char *room)
+{
+    char path[64];
+    size_t len = 0;
+    snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return 0;
+    for (ssize_t got; len < ENVIRONMENT_MAX; len += (size_t)got) {
+        got = read(fd, room + len, ENVIRONMENT_MAX - len);
+        if (got <= 0)
+            break;
+    }
+    close(fd);
+    return len;
+}
+
+/* Threads of the kernel and the dead have none. */
+static bool has_program(pid_t pid)
+{
+    char path[64], target[1];
+    snprintf(path, sizeof(path), "/proc/%d/exe", (int)pid);
+    return readlink(path, target, sizeof(target)) > 0;
+}
+
+enum bearer { BEARER_NO, BEARER_YES, BEARER_STARTING };
+
+/* Within execve a process has a program, but neither arguments nor an environment yet. */
+static enum bearer bears(pid_t pid, const char *entry, char *room)
+{
+    size_t len = read_of(pid, "environ", room), entry_len = strlen(entry) + 1;
+    if (len == 0 && has_program(pid)) {
+        if (read_of(pid, "cmdline", room) == 0)
+            return BEARER_STARTING;
+        len = read_of(pid, "environ", room);
+    }
+    /* Entries end with a NUL each. */
+    for (size_t at = 0; at + entry_len <= len; at += strnlen(room + at, len - at) + 1)
+        if (memcmp(room + at, entry, entry_len) == 0)
+            return BEARER_YES;
+    return BEARER_NO;
+}
+
+/* Returns how many it has killed; sets *again if one could not be told yet. */
+static int kill_once(const char *entry, char *room, bool *again)
+{
+    DIR *all = opendir("/proc");
+    int count = 0;
+    if (all == NULL)
+        return 0;
+    for (struct dirent *found; (found = readdir(all)) != NULL;) {
+        char *end;
+        long pid = strtol(found->d_name, &end, 10);
+        if (*end != 0 || pid <= 1 || pid == getpid())
+            continue;
+        enum bearer bearer = bears((pid_t)pid, entry, room);
+        count += bearer == BEARER_YES && kill((pid_t)pid, SIGKILL) == 0;
+        *again |= bearer == BEARER_STARTING;
+    }
+    closedir(all);
+    return count;
+}
+
+/* Again until there are none, for they may be forking just now; one that is killed has no
+ * environment once it is gone. */
+int leftovers_kill(const char *mark)
+{
+    char entry[sizeof(NAME) + LEFTOVERS_MARK_MAX + 1];
+    int count = 0;
+    if (!is_mark(mark))
+        return 0;
+    snprintf(entry, sizeof(entry), NAME "=%s", mark);
+    char *room = xmalloc(ENVIRONMENT_MAX);
+    for (int i = 0; i < ROUNDS_MAX; i++) {
+        bool again = false;
+        int now = kill_once(entry, room, &again);
+        count = count > 0 ? count : now;
+        if (now == 0 && !again)
+            break;
+        poll(NULL, 0, ROUND_MS);
+    }
+    free(room);
+    return count;
+}

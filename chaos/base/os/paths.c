@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "chaos/base/os/paths.h"
+
+#include <errno.h>
+#include <ftw.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "chaos/base/text/text.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+char *paths_programs(void)
+{
+    char path[4096];
+    ssize_t len = readlink("/proc/self/exe", path, sizeof(path) - 1);
+    check(len > 0);
+    path[len] = 0;
+    *(strrchr(path, '/') + 1) = 0;
+    return xstrdup(path);
+}
+
+bool paths_make(const char *path, mode_t mode)
+{
+    char *copy = xstrdup(path);
+    bool good = true;
+    for (char *at = copy + 1; good; at++) {
+        if (*at != '/' && *at != 0)
+            continue;
+        char kept = *at;
+        *at = 0;
+        good = mkdir(copy, mode) == 0 || errno == EEXIST;
+        *at = kept;
+        if (kept == 0)
+            break;
+    }
+    int reason = errno;
+    free(copy);
+    errno = reason;
+    return good;
+}
+
+static _Thread_local int removed; /* nftw passes no context */
+
+static int remove_one(const char *path, const struct stat *status, int type, struct FTW *where)
+{
+    (void)status, (void)type;
+    if (where->level == 0) /* the directory itself stays */
+        return 0;
+    removed++;
+    return remove(path);
+}
+
+int paths_empty(const char *directory)
+{
+    removed = 0;
+    return nftw(directory, remove_one, 16, FTW_DEPTH | FTW_PHYS) == 0 ? removed : -1;
+}
+
+bool paths_replace_file(const char *path, const char *text)
+{
+    char *draft = text_new("%s.new", path);
+    FILE *file = fopen(draft, "we");
+    bool good = file != NULL && fputs(text, file) >= 0 && fflush(file) == 0 &&
+                fsync(fileno(file)) == 0 && rename(draft, path) == 0;
+    int reason = errno;
+    if (file != NULL)
+        fclose(file);
+    free(draft);
+    errno = reason;
+    return good;
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef BASE_OS_PATHS_H
+#define BASE_OS_PATHS_H
+
+/* Where our programs lie, and directories for what they write. */
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+/* Of the running program, with a slash at its end; the others lie beside it. The caller frees it.
+ */
+char *paths_programs(void);
+/* Makes the directory and those above it that are missing, with that mode. False: errno says why.
+ */
+bool paths_make(const char *path, mode_t mode);
+/* Removes all that is in the directory, following no link. Returns how many entries; -1: errno. */
+int paths_empty(const char *directory);
+/* A reader sees the old text or the new one, whole. False: errno. */
+bool paths_replace_file(const char *path, const char *text);
+
+#endif

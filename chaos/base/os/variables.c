@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "chaos/base/os/variables.h"
+
+#include <ctype.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+enum { NAME_BYTES_MAX = 64 };
+
+/* False: the command has no option with this key. */
+static bool name_variable(const struct option_command *command, const char *prefix, int key,
+                          char ret[NAME_BYTES_MAX])
+{
+    const char *option = option_find_name(command, key);
+    if (option == NULL)
+        return false;
+    check(snprintf(ret, NAME_BYTES_MAX, "%s%s", prefix, option) < NAME_BYTES_MAX);
+    for (char *at = ret; *at != 0; at++)
+        *at = (char)(*at == '-' ? '_' : toupper((unsigned char)*at));
+    return true;
+}
+
+static const struct option_slot *find_slot(const struct option_command *command, const char *prefix,
+                                           struct bytes variable)
+{
+    char name[NAME_BYTES_MAX];
+    for (size_t i = 0; i < command->slot_count; i++)
+        if (name_variable(command, prefix, command->slots[i].key, name) && bytes_is(variable, name))
+            return &command->slots[i];
+    return NULL;
+}
+
+/* Commas separate the values. In a list of NAME=VALUE, a part without = belongs to the value
+ * before it. So does a part without :// in a list of URLs. */
+static void split(json_t **array, const char *list, bool urls)
+{
+    bool pairs = list[strcspn(list, ",=")] == '=';
+    const char *mark = urls ? "://" : pairs ? "=" : "";
+    for (const char *begin = list, *at = list;; at++) {
+        at += strcspn(at, ",");
+        if (*at != 0 && memmem(at + 1, strcspn(at + 1, ","), mark, strlen(mark)) == NULL)
+            continue;
+        option_append(array, begin, (size_t)(at - begin));
+        if (*at == 0)
+            return;
+        begin = at + 1;
+    }
+}
+
+/* False: a truth was expected. */
+static bool fill(enum option_kind kind, void *place, char *value)
+{
+    if (kind == OPTION_TRUTH) {
+        bool *given = place;
+        *given = *given || strcmp(value, "1") == 0 || strcasecmp(value, "true") == 0;
+        return *given || strcmp(value, "0") == 0 || strcasecmp(value, "false") == 0;
+    }
+    if (kind == OPTION_ARRAY || kind == OPTION_URLS) {
+        if (*(json_t **)place == NULL)
+            split(place, value, kind == OPTION_URLS);
+        return true;
+    }
+    check(kind == OPTION_TEXT || kind == OPTION_LIST);
+    char **text = place;
+    if (*text == NULL)
+        *text = kind == OPTION_LIST ? xstrdup(value) : value;
+    return true;
+}
+
+bool variables_take(const struct option_command *command, const char *prefix, void *arguments,
+                    struct buf *error)
+{
+    bool good = true;
+    for (char **entry = environ; *entry != NULL; entry++) {
+        char *equals = strchr(*entry, '=');
+        if (strncmp(*entry, prefix, strlen(prefix)) != 0 || equals == NULL || equals[1] == 0)
+            continue;
+        int len = (int)(equals - *entry);
+        const struct option_slot *slot =
+            find_slot(command, prefix, bytes_make(*entry, (size_t)len));
+        if (slot == NULL) {
+            fprintf(stderr, "tidemark: %.*s is ignored: there is no such option\n", len, *entry);
+        } else if (!fill(slot->kind, (char *)arguments + slot->offset, equals + 1)) {
+            buf_printf(error, "%.*s: expected true, false, 1 or 0; came '%.64s'\n", len, *entry,
+                       equals + 1);
+            good = false;
+        }
+    }
+    return good;
+}
+
+void variables_blame(const struct option_command *command, const char *prefix, int key,
+                     const char *value, struct buf *error)
+{
+    char name[NAME_BYTES_MAX];
+    const char *held = name_variable(command, prefix, key, name) ? getenv(name) : NULL;
+    if (held != NULL && strcmp(held, value) == 0)
+        buf_printf(error, "%s: ", name);
+}

@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* libyaml words an error by its own states, and often notices it a line late. The slips that people
+ * make most are therefore looked for in the text, and told by name. */
+
+#include "chaos/base/text/document_text.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <jansson.h>
+
+#include "chaos/base/text/document.h"
+#include "conflict/base/alloc.h"
+
+enum { ESCAPE_LEN = 6, PAIR_LEN = 2 * ESCAPE_LEN, LINES_BACK = 2 };
+
+bool document_read_file(const char *path, size_t len_max, struct buf *to, struct buf *error)
+{
+    FILE *file = fopen(path, "re");
+    int failed = errno;
+    if (file != NULL) {
+        to->len += fread(buf_reserve(to, len_max), 1, len_max, file);
+        failed = ferror(file) != 0 ? errno : 0;
+        fclose(file);
+    }
+    if (failed != 0)
+        buf_printf(error, "%s: cannot be read: %s\n", path, strerror(failed));
+    return failed == 0;
+}
+
+static bool contains(struct bytes text, const char *part)
+{
+    return text.len > 0 && memmem(text.at, text.len, part, strlen(part)) != NULL;
+}
+
+/* ---- JSON ---- */
+
+static bool is_json(struct bytes text)
+{
+    size_t mark = bytes_starts_with(text, bytes_literal("\xef\xbb\xbf")) ? 3 : 0;
+    json_t *json = json_loadb((const char *)text.at + mark, text.len - mark, 0, NULL);
+    bool valid = json != NULL;
+    json_decref(json);
+    return valid;
+}
+
+static unsigned long escaped_unit(const uint8_t *escape)
+{
+    char digits[5] = {0};
+    memcpy(digits, escape + 2, 4);
+    return strtoul(digits, NULL, 16);
+}
+
+struct bytes document_join_surrogates(struct arena *arena, struct bytes text)
+{
+    if (!contains(text, "\\u") || !is_json(text))
+        return text;
+    /* In valid JSON each escape is whole, and a low surrogate follows each high one. */
+    cleanup(buf_deinit) struct buf joined = {0};
+    for (size_t i = 0; i < text.len;) {
+        const uint8_t *at = text.at + i;
+        size_t len = *at == '\\' ? 2 : 1;
+        if (len == 2 && at[1] == 'u' && (escaped_unit(at) & 0xfc00) == 0xd800) {
+            unsigned long high = escaped_unit(at) & 0x3ff;
+            unsigned long low = escaped_unit(at + ESCAPE_LEN) & 0x3ff;
+            buf_printf(&joined, "\\U%08lx", 0x10000 + (high << 10 | low));
+            len = PAIR_LEN;
+        } else {
+            buf_append(&joined, at, len);
+        }
+        i += len;
+    }
+    return bytes_copy(arena, buf_view(&joined));
+}
+
+/* ---- Errors of syntax; lines count from 0 ---- */
+
+static size_t line_of(struct bytes text, size_t offset)
+{
+    size_t line = 0;
+    for (size_t i = 0; i < offset && i < text.len; i++)
+        line += text.at[i] == '\n';
+    return line;
+}
+
+/* A line without the spaces that indent it. */
+static struct bytes line_at(struct bytes text, size_t line)
+{
+    size_t begin = 0;
+    for (; begin < text.len && (line > 0 || text.at[begin] == ' '); begin++)
+        line -= text.at[begin] == '\n';
+    size_t end = begin;
+    while (end < text.len && text.at[end] != '\n')
+        end++;
+    return bytes_make(text.at + begin, end - begin);
+}
+
+/* NULL: the line has none of the common slips. */
+static const char *find_slip(struct bytes line)
+{
+    if (bytes_starts_with(line, bytes_literal("```")))
+        return "this line is a Markdown fence: remove it";
+    if (bytes_starts_with(line, bytes_literal("//")))
+        return "a comment begins with #, not with //";
+    size_t word = 0;
+    while (word < line.len && (isalnum(line.at[word]) || line.at[word] == '_'))
+        word++;
+    if (bytes_starts_with(line, bytes_literal("\xc2\xa0")) || contains(line, ":\xc2\xa0"))
+        return "this line has a no-break space (U+00A0): write a plain space";
+    if (word > 0 && word + 1 < line.len && line.at[word] == ':' && !isspace(line.at[word + 1]))
+        return "a space must follow the colon";
+    return NULL;
+}
+
+void document_tell_syntax(const char *file, struct bytes text, const yaml_parser_t *parser,
+                          struct buf *error)
+{
+    const char *problem = parser->problem == NULL ? "the parser gave up" : parser->problem;
+    if (parser->error == YAML_READER_ERROR) {
+        buf_printf(error, "%s:%zu: not YAML: %s: the file must be text in UTF-8\n", file,
+                   line_of(text, parser->problem_offset) + 1, problem);
+        return;
+    }
+    size_t line = parser->problem_mark.line;
+    bool scanning = parser->error == YAML_SCANNER_ERROR;
+    if (scanning && strstr(problem, "character") != NULL &&
+        bytes_starts_with(line_at(text, line), bytes_literal("\t"))) {
+        buf_printf(error, "%s:%zu: not YAML: indent with spaces, not with tabs\n", file, line + 1);
+        return;
+    }
+    if (scanning && parser->context != NULL) /* where the key or the quote began */
+        line = parser->context_mark.line;
+    const char *slip = find_slip(line_at(text, line));
+    /* Without a context, earlier lines have been read as one text, up to a colon in this line. */
+    for (size_t back = 1; !slip && !parser->context && back <= line && back <= LINES_BACK; back++) {
+        slip = find_slip(line_at(text, line - back));
+        line -= slip != NULL ? back : 0;
+    }
+    buf_printf(error, "%s:%zu: not YAML: %s", file, line + 1, slip != NULL ? slip : problem);
+    if (slip == NULL && parser->context != NULL)
+        buf_printf(error, " %s that begins in line %zu", parser->context,
+                   parser->context_mark.line + 1);
+    buf_append_u8(error, '\n');
+}

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Measured, then written. */
+
+#include "chaos/base/text/text.h"
+
+#include <stdio.h>
+
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+char *text_new_list(const char *format, va_list args)
+{
+    va_list again;
+    va_copy(again, args);
+    int len = vsnprintf(NULL, 0, format, args);
+    check(len >= 0);
+    char *made = xmalloc((size_t)len + 1);
+    vsnprintf(made, (size_t)len + 1, format, again);
+    va_end(again);
+    return made;
+}
+
+char *text_new(const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    char *made = text_new_list(format, args);
+    va_end(args);
+    return made;
+}
+
+void text_percent_encode(const char *from, struct buf *to)
+{
+    for (; *from != 0; from++) {
+        uint8_t c = (uint8_t)*from;
+        bool plain = (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') ||
+                     c == '-' || c == '_' || c == '.';
+        buf_printf(to, plain ? "%c" : "%%%02X", c);
+    }
+}
+
+void text_add_parameter(struct buf *path, const char *name, const char *value)
+{
+    if (value == NULL)
+        return;
+    buf_printf(path, "%c%s=", memchr(path->at, '?', path->len) != NULL ? '&' : '?', name);
+    text_percent_encode(value, path);
+}
+
+void text_append_shell_word(struct buf *to, const char *word)
+{
+    static const char plain[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-";
+    if (*word != 0 && word[strspn(word, plain)] == 0) {
+        buf_append_text(to, word);
+        return;
+    }
+    buf_append_u8(to, '\'');
+    for (; *word != 0; word++) {
+        if (*word == '\'')
+            buf_append_text(to, "'\\'"); /* ends the quotes, and opens them again below */
+        buf_append_u8(to, (uint8_t)*word);
+    }
+    buf_append_u8(to, '\'');
+}
+
+bool text_parse_whole(const char *text, uint64_t max, uint64_t *ret)
+{
+    uint64_t value = 0;
+    if (*text == 0)
+        return false;
+    for (; *text != 0; text++) {
+        if (*text < '0' || *text > '9')
+            return false;
+        uint64_t digit = (uint64_t)(*text - '0');
+        if (value > (max - digit) / 10)
+            return false;
+        value = value * 10 + digit;
+    }
+    *ret = value;
+    return true;
+}

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `tidemark access check`: finds the key schemas, reads the files, and prints the verdicts. */
+
+#include <errno.h>
+
+#include "chaos/access/verdict.h"
+#include "chaos/base/os/tell.h"
+#include "chaos/cli/access_command.h"
+#include "chaos/cli/verb.h"
+#include "chaos/live/render/render_internal.h"
+#include "chaos/tables/sources/sources.h"
+#include "chaos/tables/text_file.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+#include "conflict/region_id.h"
+#include "region/cloudwatch/key_report.h"
+
+enum { KEY_TABLES = 256, KEY_PARAMETERS, KEY_NO_CLUSTER };
+enum { CLUSTER_ANSWER_MS_MAX = 15000 };
+
+struct arguments {
+    struct command_options common;
+    struct table_sources sources;
+    bool no_cluster;
+};
+
+static const struct argp_option options[] = {
+    {"tables", KEY_TABLES, "PATH", 0,
+     "Take the keys from this file or folder, as `tidemark up --tables` reads it; repeatable", 0},
+    {"parameters", KEY_PARAMETERS, "NAME=VALUE", 0, "A parameter of the templates; repeatable", 0},
+    {"no-cluster", KEY_NO_CLUSTER, NULL, 0, "Do not ask a running cluster for its keys", 0},
+    VERB_OPTIONS,
+    {0}};
+static const struct option_slot slots[] = {
+    VERB_SLOTS(struct arguments),
+    {KEY_TABLES, OPTION_ARRAY, .offset = offsetof(struct arguments, sources.tables)},
+    {KEY_PARAMETERS, OPTION_ARRAY, .offset = offsetof(struct arguments, sources.parameters)},
+    {KEY_NO_CLUSTER, OPTION_TRUTH, .offset = offsetof(struct arguments, no_cluster)}};
+static const struct option_command command = {
+    "tidemark access check",
+    options,
+    slots,
+    array_len(slots),
+    "FILE",
+    "Reads a table of access patterns in Markdown, CSV or JSON, and lists those that are served by "
+    "a "
+    "Scan, by a filter, or by nothing. With a running cluster or --tables, it also checks each key "
+    "condition against the keys of the tables and indexes.\v"
+    "Exit code: 0 no finding, 1 findings, 2 not understood or a mistake in a file, 3 a key "
+    "condition could not be checked."};
+
+int access_command(int argc, char **argv)
+{
+    static const struct argp_option common[] = {VERB_OPTIONS, {0}};
+    static const struct option_slot common_slots[] = {VERB_SLOTS(struct arguments)};
+    static const struct option_command both = {
+        "tidemark access",
+        common,
+        common_slots,
+        array_len(common_slots),
+        "check FILE\nwatch [-- COMMAND...]",
+        "Checks a table of access patterns, or makes one from an application's requests.\v"
+        "`tidemark help access check` and `tidemark help access watch` list their options."};
+    struct arguments arguments = {0};
+    struct option_words words;
+    option_parse(&both, argc, argv, &arguments, &words);
+    return tell_refuse("expected tidemark access check FILE, or tidemark access watch");
+}
+
+/* ---- The key schemas ---- */
+
+/* *ret_keys is NULL if they are not known. False: a message has said why the check cannot go on. */
+static bool keys_of_files(const struct arguments *arguments, json_t **ret_keys)
+{
+    struct table_plans plans;
+    struct buf error cleanup(buf_deinit) = {0};
+    plans_init(&plans, region_id_find(bytes_literal("us-east-1")));
+    bool good = sources_read(&arguments->sources, &plans, &error);
+    *ret_keys = json_array();
+    for (const struct table_plan *plan = plans.first; good && plan != NULL; plan = plan->next) {
+        json_t *own cleanup(json_release) =
+            key_report_schema(plan->name, plan->shape.schema, plan->strong);
+        json_array_extend(*ret_keys, own);
+    }
+    tell_lines(buf_view(&error));
+    plans_deinit(&plans);
+    return good;
+}
+
+/* A cluster that the user has named must answer. One at the default address need not be there. */
+static bool keys_of_cluster(const struct arguments *arguments, json_t **ret_keys)
+{
+    struct command_options asking = arguments->common;
+    const char *variable = getenv("TIDEMARK_CONTROL");
+    asking.quiet = asking.control == NULL && (variable == NULL || *variable == 0);
+    asking.timeout_ms = CLUSTER_ANSWER_MS_MAX;
+    json_t *answer cleanup(json_release) = command_fetch(&asking, "GET", "/v1/schemas", "");
+    *ret_keys = json_incref(json_object_get(answer, "keys"));
+    if (json_array_size(json_object_get(answer, "silent")) > 0)
+        tell_lines(bytes_literal("the tables of Regions that do not run are not known"));
+    return answer != NULL || asking.quiet;
+}
+
+/* ---- The file ---- */
+
+static bool read_file(const char *path, struct buf *to, struct buf *error)
+{
+    struct text_file file = {0};
+    bool opened = text_file_open(&file, strcmp(path, "-") == 0 ? "/dev/stdin" : path);
+    const char *failure = opened ? NULL : strerror(errno);
+    for (struct bytes part; failure == NULL && (part = text_stream_read(file.stream)).len > 0;) {
+        buf_append_bytes(to, part);
+        failure = to->len > PATTERN_FILE_BYTES_MAX ? "it is larger than 16 MiB" : NULL;
+    }
+    failure = failure != NULL ? failure : text_stream_failure(file.stream);
+    if (failure != NULL)
+        buf_printf(error, "%s: cannot be read: %s\n", path, failure);
+    if (opened)
+        text_file_close(&file);
+    return failure == NULL;
+}
+
+static void render_verdicts(json_t *answer, struct buf *to)
+{
+    json_t *rows = json_object_get(answer, "patterns");
+    json_int_t findings = 0, unknown = 0;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+        bool has_line = json_object_get(row, "line") != NULL;
+        if (json_object_get(row, "reason") == NULL)
+            continue;
+        findings += json_is_true(json_object_get(row, "finding"));
+        unknown += strcmp(text(row, "served_by"), "unknown") == 0;
+        buf_printf(to, "%-8s %s %lld: %s\n         %s\n", text(row, "served_by"),
+                   has_line ? "line" : "pattern", integer(row, has_line ? "line" : "place"),
+                   text(row, "pattern"), text(row, "reason"));
+    }
+    render_count((json_int_t)json_array_size(rows), "pattern", to);
+    buf_append_text(to, ", ");
+    render_count(findings, "finding", to);
+    if (unknown > 0)
+        buf_printf(to, ", %lld unknown", unknown);
+    if (json_is_null(json_object_get(answer, "keys_from")))
+        buf_append_text(to, ". No table is known, so no key condition was checked against one.\n");
+    else
+        buf_printf(to, ". Key conditions were checked against the tables of the %s.\n",
+                   text(answer, "keys_from"));
+}
+
+static int check_file(const struct arguments *arguments, const char *path)
+{
+    struct buf content cleanup(buf_deinit) = {0}, error cleanup(buf_deinit) = {0};
+    struct access_patterns patterns cleanup(patterns_deinit) = {0};
+    json_t *keys cleanup(json_release) = NULL;
+    bool of_files = arguments->sources.tables != NULL;
+    if (!read_file(path, &content, &error) ||
+        !patterns_read(path, buf_view(&content), &patterns, &error)) {
+        tell_lines(buf_view(&error));
+        return EXIT_USAGE;
+    }
+    if (of_files ? !keys_of_files(arguments, &keys)
+                 : !arguments->no_cluster && !keys_of_cluster(arguments, &keys))
+        return EXIT_USAGE;
+    bool known = json_array_size(keys) > 0;
+    json_t *answer = verdict_of_patterns(&patterns, known ? keys : NULL);
+    json_object_set_new(answer, "keys_from",
+                        known ? json_string(of_files ? "files" : "cluster") : json_null());
+    return verb_conclude(&arguments->common, answer, "passes", render_verdicts);
+}
+
+int access_command_check(int argc, char **argv)
+{
+    struct arguments arguments = {0};
+    struct option_words words = {0};
+    option_parse(&command, argc, argv, &arguments, &words);
+    int exit_code = words.count == 3 ? check_file(&arguments, words.at[2])
+                                     : tell_refuse("expected tidemark access check FILE");
+    sources_deinit(&arguments.sources);
+    return exit_code;
+}

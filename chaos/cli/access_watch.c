@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `tidemark access watch`: begins a watch, waits for its end, and prints the report. Signals are
+ * blocked and taken by sigtimedwait, so a Ctrl-C never ends this process before it has printed. */
+
+#include <errno.h>
+#include <signal.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "chaos/access/survey.h"
+#include "chaos/base/text/value.h"
+#include "chaos/cli/access_command.h"
+#include "chaos/cli/verb.h"
+#include "chaos/live/control/access_api.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+#include "region/api/json/json.h"
+
+enum { KEY_FOR = 256 };
+static const uint64_t SECOND_NS = 1000000000, RENEW_NS = (uint64_t)WATCH_LEASE_MS / 12 * 1000000;
+
+struct arguments {
+    struct command_options common;
+    const char *duration;
+};
+
+static const struct argp_option options[] = {
+    {"for", KEY_FOR, "TIME", 0, "Watch for so long, such as 90s (default: until Ctrl-C)", 0},
+    VERB_OPTIONS,
+    {0}};
+static const struct option_slot slots[] = {
+    VERB_SLOTS(struct arguments),
+    {KEY_FOR, OPTION_TEXT, .offset = offsetof(struct arguments, duration)}};
+static const struct option_command command = {
+    "tidemark access watch",
+    options,
+    slots,
+    array_len(slots),
+    "[-- COMMAND...]",
+    "Prints the access patterns of the requests that the cluster gets, as a table for `tidemark "
+    "access check`. It finds Scans, filters that drop more than nine in ten items, hot keys, and "
+    "indexes that nobody reads.\v"
+    "With a COMMAND, the watch lasts as long as the command. Its output goes to standard error.\n\n"
+    "Exit code: 0 no finding, 1 findings, 2 not understood or no cluster, 3 no finding, but no "
+    "request was seen or the command failed."};
+
+struct watch {
+    const struct command_options *options;
+    char route[64];
+    sigset_t signals, signals_before;
+    uint64_t end_ns;
+    pid_t child; /* 0: there is none, or it has been reaped */
+    bool child_failed, lost;
+};
+
+static bool start_child(struct watch *watch, char **argv)
+{
+    posix_spawn_file_actions_t files;
+    posix_spawnattr_t attributes;
+    sigset_t restored;
+    sigemptyset(&restored);
+    sigaddset(&restored, SIGPIPE);
+    posix_spawn_file_actions_init(&files);
+    posix_spawn_file_actions_adddup2(&files, STDERR_FILENO, STDOUT_FILENO);
+    posix_spawnattr_init(&attributes);
+    posix_spawnattr_setsigmask(&attributes, &watch->signals_before);
+    posix_spawnattr_setsigdefault(&attributes, &restored);
+    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+    int error = posix_spawnp(&watch->child, argv[0], &files, &attributes, argv, environ);
+    posix_spawnattr_destroy(&attributes);
+    posix_spawn_file_actions_destroy(&files);
+    if (error != 0)
+        fprintf(stderr, "tidemark: %s cannot be started: %s\n", argv[0], strerror(error));
+    return error == 0;
+}
+
+/* False: the watch is over. A terminal has sent its signal to the child too. */
+static bool take_signal(struct watch *watch, const siginfo_t *signal, bool *interrupted)
+{
+    int status;
+    if (watch->child == 0)
+        return signal->si_signo == SIGCHLD;
+    if (signal->si_signo != SIGCHLD && signal->si_code != SI_KERNEL)
+        kill(watch->child, signal->si_signo);
+    *interrupted |= signal->si_signo != SIGCHLD;
+    if (waitpid(watch->child, &status, WNOHANG) != watch->child)
+        return true;
+    watch->child = 0;
+    watch->child_failed = status != 0 && !*interrupted;
+    return false;
+}
+
+/* If the cluster goes away, a command still runs to its end. */
+static void await_end(struct watch *watch)
+{
+    bool interrupted = false;
+    uint64_t renew_ns = uv_hrtime() + RENEW_NS;
+    for (uint64_t now_ns; (now_ns = uv_hrtime()) < watch->end_ns;) {
+        uint64_t until_ns = renew_ns < watch->end_ns ? renew_ns : watch->end_ns;
+        uint64_t wait_ns = until_ns > now_ns ? until_ns - now_ns : 0;
+        const struct timespec wait = {(time_t)(wait_ns / SECOND_NS), (long)(wait_ns % SECOND_NS)};
+        siginfo_t signal;
+        if (sigtimedwait(&watch->signals, &signal, &wait) > 0 &&
+            !take_signal(watch, &signal, &interrupted))
+            return;
+        if (uv_hrtime() < renew_ns)
+            continue;
+        renew_ns = uv_hrtime() + RENEW_NS;
+        json_t *renewed cleanup(json_release) =
+            watch->lost ? NULL : command_fetch(watch->options, "PUT", watch->route, "");
+        watch->lost = renewed == NULL;
+        if (watch->lost && watch->child == 0)
+            return;
+    }
+}
+
+static int run(struct watch *watch, char **program)
+{
+    json_t *begun cleanup(json_release) = command_fetch(watch->options, "POST", "/v1/watch", "");
+    if (begun == NULL)
+        return EXIT_USAGE;
+    snprintf(watch->route, sizeof(watch->route), "/v1/watch?watch=%lld",
+             json_integer_value(json_object_get(begun, "watch")));
+    sigemptyset(&watch->signals);
+    sigaddset(&watch->signals, SIGINT);
+    sigaddset(&watch->signals, SIGTERM);
+    sigaddset(&watch->signals, SIGCHLD);
+    signal(SIGCHLD, SIG_DFL);
+    sigprocmask(SIG_BLOCK, &watch->signals, &watch->signals_before);
+    bool started = program == NULL || start_child(watch, program);
+    if (program == NULL)
+        fputs("tidemark: watching; Ctrl-C prints the table\n", stderr);
+    if (started)
+        await_end(watch);
+    json_t *report = watch->lost ? NULL : command_fetch(watch->options, "DELETE", watch->route, "");
+    if (!started)
+        json_release(&report);
+    if (report != NULL && watch->child_failed) {
+        json_object_set_new(report, "incomplete", json_string("The command has failed."));
+        if (json_is_true(json_object_get(report, "passes")))
+            json_object_set_new(report, "passes", json_null());
+    }
+    return verb_conclude(watch->options, report, "passes", survey_write_markdown);
+}
+
+int access_command_watch(int argc, char **argv)
+{
+    struct arguments arguments = {0};
+    struct option_words words = {0};
+    struct watch watch = {.options = &arguments.common, .end_ns = UINT64_MAX};
+    uint64_t duration_ns;
+    int own = 1;
+    while (own < argc && strcmp(argv[own], "--") != 0)
+        own++;
+    char **program = own + 1 < argc ? argv + own + 1 : NULL;
+    option_parse(&command, own, argv, &arguments, &words);
+    if (words.count != 2 || (own < argc && (program == NULL || arguments.duration != NULL)))
+        return tell_refuse("expected tidemark access watch, with either --for TIME or -- COMMAND");
+    if (arguments.duration != NULL) {
+        if (!value_time(bytes_text(arguments.duration), &duration_ns) ||
+            duration_ns > UINT64_MAX / 2)
+            return tell_refuse("--for: expected a time such as 90s or 10m");
+        watch.end_ns = uv_hrtime() + duration_ns;
+    }
+    return run(&watch, program);
+}

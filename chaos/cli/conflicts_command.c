@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The command lists the Regions' ledger. A Region notes a conflict only when it has both writes,
+ * and never notes a write that a late request overwrote. So the command also asks whether writes
+ * are on their way, and which overwritten writes the journal has. It asks for the ledger last,
+ * because a conflict that is noted between two questions must not escape both. */
+
+#include "chaos/cli/conflicts_command.h"
+
+#include <unistd.h>
+
+#include "chaos/base/os/tell.h"
+#include "chaos/base/text/text.h"
+#include "chaos/live/render/render.h"
+#include "chaos/live/status/status.h"
+#include "conflict/base/alloc.h"
+
+/* The ledger is worth showing without the other two answers, and a large journal takes long. */
+enum { OTHER_ANSWER_MS_MAX = 5000 };
+
+struct doubts {
+    const char *unheard; /* why more conflicts may come; NULL: none can */
+    bool unjudged;       /* there may be a journal, and its list has not come */
+    json_t *judged;      /* the answer of /v1/lost, or NULL */
+};
+
+/* ---- Asking ---- */
+
+static json_t *ask_aside(const struct command_options *options, const char *route,
+                         unsigned *ret_status)
+{
+    struct command_reply reply = {0};
+    const struct command_options asking = {.control = options->control,
+                                           .quiet = true,
+                                           .timeout_ms = OTHER_ANSWER_MS_MAX,
+                                           .reply = &reply};
+    struct buf path cleanup(buf_deinit) = {0};
+    buf_append_text(&path, route);
+    text_add_parameter(&path, "table", options->table);
+    buf_append_u8(&path, 0);
+    json_t *answer = command_fetch(&asking, "GET", (const char *)path.at, "");
+    buf_deinit(&reply.silent);
+    *ret_status = reply.status;
+    return answer;
+}
+
+/* A strong table lacks entries, and has no conflicts. /v1/conflicts names the silent Regions. */
+static const char *find_unheard(const struct command_options *options)
+{
+    unsigned status;
+    json_t *answer = ask_aside(options, "/v1/converged?timeout_ms=0", &status), *lack;
+    bool lacks = false;
+    size_t i;
+    json_array_foreach(json_object_get(answer, "lacking"), i, lack)
+    {
+        lacks |= !status_is(lack, "lacks", "entries");
+    }
+    json_decref(answer);
+    if (status != 200)
+        return "it is not known whether all writes have reached all Regions";
+    return lacks ? "some writes have not reached all Regions" : NULL;
+}
+
+static void ask_journal(const struct command_options *options, struct doubts *doubts)
+{
+    unsigned status;
+    doubts->judged = ask_aside(options, "/v1/lost", &status);
+    bool nothing_to_judge = status == 404 || status == 409; /* no such table, or no journal */
+    doubts->unjudged = status != 200 && !nothing_to_judge;
+}
+
+/* ---- Comparing ---- */
+
+/* --missing keeps a write of which that is not known. */
+static json_t *select_rows(json_t *ledger, const struct command_options *options)
+{
+    size_t i;
+    json_t *row, *kept = json_array();
+    json_array_foreach(ledger, i, row)
+    {
+        if (options->missing && json_is_false(json_object_get(row, "missing")))
+            continue;
+        if (options->table == NULL || status_is(row, "table", options->table))
+            json_array_append(kept, row);
+    }
+    return kept;
+}
+
+/* Each partition numbers its own writes, so a version alone does not name one. */
+static char *name_write(json_t *write, json_t *version)
+{
+    json_t *parts = json_pack("[O?O?O?]", json_object_get(write, "table"),
+                              json_object_get(write, "key"), version);
+    char *name = json_dumps(parts, JSON_COMPACT | JSON_SORT_KEYS);
+    json_decref(parts);
+    return name;
+}
+
+/* The overwritten writes of /v1/lost that none of the rows has as its loser. */
+static json_t *select_unlisted(json_t *judged, json_t *rows)
+{
+    json_t *listed = json_object(), *unlisted = json_array(), *each;
+    size_t i;
+    json_array_foreach(rows, i, each)
+    {
+        char *name = name_write(each, json_object_get(json_object_get(each, "loser"), "version"));
+        json_object_set_new(listed, name, json_true());
+        free(name);
+    }
+    json_array_foreach(json_object_get(judged, "lost"), i, each)
+    {
+        char *name = name_write(each, json_object_get(each, "version"));
+        if (status_is(each, "why", "overwritten") && json_object_get(listed, name) == NULL)
+            json_array_append(unlisted, each);
+        free(name);
+    }
+    json_decref(listed);
+    return unlisted;
+}
+
+/* ---- Printing ---- */
+
+static void say_doubts(const struct doubts *doubts, struct buf *to)
+{
+    if (doubts->unheard != NULL)
+        buf_printf(to, "%s, so the ledger may lack conflicts; see `tidemark wait converged`\n",
+                   doubts->unheard);
+    if (doubts->unjudged)
+        buf_append_text(to, "the journal could not be judged in time; `tidemark report` also "
+                            "tells the overwritten writes that the ledger lacks\n");
+}
+
+static void say_rows(const struct command_options *options, json_t *rows, struct bytes silent,
+                     const struct doubts *doubts, struct buf *to)
+{
+    json_t *unlisted = select_unlisted(doubts->judged, rows);
+    bool sure = doubts->unheard == NULL && !doubts->unjudged && json_array_size(unlisted) == 0;
+    if (json_array_size(rows) == 0)
+        render_no_conflicts(options->table, options->missing, sure, silent, to);
+    else if (isatty(STDOUT_FILENO))
+        render_conflicts_brief(rows, to);
+    else
+        render_conflicts(rows, to);
+    if (json_array_size(unlisted) > 0)
+        render_missing("overwritten according to the journal only", unlisted, to);
+    say_doubts(doubts, to);
+    json_decref(unlisted);
+}
+
+/* With --json the journal is not judged: programs poll that form, and its array has no place for
+ * the answer. */
+int conflicts_command(const struct command_options *options)
+{
+    struct doubts doubts = {.unheard = find_unheard(options)};
+    if (!options->json)
+        ask_journal(options, &doubts);
+    struct command_reply reply = {0};
+    struct command_options asking = *options;
+    asking.reply = &reply;
+    json_t *ledger = command_fetch(&asking, "GET", "/v1/conflicts", "");
+    json_t *rows = select_rows(ledger, options);
+    struct buf text cleanup(buf_deinit) = {0};
+    if (ledger != NULL && options->json) {
+        say_doubts(&doubts, &text);
+        tell_lines(buf_view(&text));
+        json_dumpf(rows, stdout, JSON_INDENT(2));
+        fputc('\n', stdout);
+    } else if (ledger != NULL) {
+        say_rows(options, rows, buf_view(&reply.silent), &doubts, &text);
+        fwrite(text.at, 1, text.len, stdout);
+    }
+    json_decref(rows);
+    json_decref(ledger);
+    json_decref(doubts.judged);
+    buf_deinit(&reply.silent);
+    return reply.exit_code;
+}

@@ -1,0 +1,382 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The options of `tidemark drill`, the source of its rules, and its run. */
+
+#include "chaos/cli/drill.h"
+
+#include "chaos/base/os/option.h"
+#include "chaos/base/os/tell.h"
+#include "chaos/base/text/text.h"
+#include "chaos/base/text/value.h"
+#include "chaos/cli/command.h"
+#include "chaos/judge/measure.h"
+#include "chaos/live/render/render_internal.h"
+#include "chaos/report/homes.h"
+#include "chaos/run/run.h"
+#include "chaos/run/shelf.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+#include "region/api/harness/home_json.h"
+
+struct arguments {
+    struct drill_plan plan;
+    struct command_options cluster;
+    const char *homes, *out;
+    bool print, quiet;
+};
+
+enum {
+    KEY_LOSE = 256,
+    KEY_DISK,
+    KEY_FOR,
+    KEY_BEFORE,
+    KEY_AFTER,
+    KEY_HOMES,
+    KEY_MODE,
+    KEY_STRAYS,
+    KEY_RPO,
+    KEY_MISSING,
+    KEY_FAILOVER,
+    KEY_TAKEOVER,
+    KEY_FAILBACK,
+    KEY_PRINT
+};
+
+static const struct argp_option options[] = {
+    {NULL, 0, NULL, 0, "The outage:", 1},
+    {"lose", KEY_LOSE, "REGION", 0, "The home Region to take away", 1},
+    {"disk", KEY_DISK, NULL, 0, "The Region loses its disk too, and comes back empty", 1},
+    {"for", KEY_FOR, "TIME", 0, "How long the Region is down", 1},
+    {"before", KEY_BEFORE, "TIME", 0,
+     "The time from the first write of the Region's items to the loss (default: 5s)", 1},
+    {"after", KEY_AFTER, "TIME", 0, "How long the program may go on afterwards (default: 15s)", 1},
+    {NULL, 0, NULL, 0, "Rules, Regions and link delays:", 2},
+    {"homes", KEY_HOMES, "FILE", 0, "Take them from a file of `tidemark up --config`", 2},
+    {"mode", KEY_MODE, "MODE", 0, "Use this mode for all tables: " HOME_MODES_EXPECTED, 2},
+    {"m", KEY_MODE, "MODE", OPTION_HIDDEN, NULL, 2}, /* it was short for --mode alone */
+    {"control", 'c', "URL", 0,
+     "Without --homes, take them from this cluster (default: $TIDEMARK_CONTROL, else "
+     "127.0.0.1:8474)",
+     2},
+    {NULL, 0, NULL, 0, "Upper limits:", 3},
+    {"strays", KEY_STRAYS, "N", 0, "Writes outside a home that serves (default: 0)", 3},
+    {"rpo", KEY_RPO, "N", 0, "Acknowledged writes that are lost with the Region", 3},
+    {"missing", KEY_MISSING, "N", 0, "Acknowledged writes that are lost or overwritten", 3},
+    {"failover", KEY_FAILOVER, "TIME", 0, "The longest wait for a successful write", 3},
+    {"takeover", KEY_TAKEOVER, "TIME", 0, "From the loss to the first write elsewhere", 3},
+    {"failback", KEY_FAILBACK, "TIME", 0, "From the return to the last write elsewhere", 3},
+    {NULL, 0, NULL, 0, "The run:", 4},
+    {"print", KEY_PRINT, NULL, 0, "Only print the scenario, for `tidemark chaos run`", 4},
+    {"seed", 's', "N", 0, "The seed of jitter, and the program's TIDEMARK_SEED (default: 1)", 4},
+    {"out", 'o', "DIR", 0, "Write the reports here (default: runs/drill/TIME)", 4},
+    {"quiet", 'q', NULL, 0, "Print no progress", 4},
+    {0},
+};
+
+#define AT(member) .offset = offsetof(struct arguments, member)
+static const struct option_slot slots[] = {
+    {KEY_LOSE, OPTION_TEXT, AT(plan.region)},
+    {KEY_DISK, OPTION_TRUTH, AT(plan.disk)},
+    {KEY_FOR, OPTION_TEXT, AT(plan.down)},
+    {KEY_BEFORE, OPTION_TEXT, AT(plan.before)},
+    {KEY_AFTER, OPTION_TEXT, AT(plan.after)},
+    {KEY_HOMES, OPTION_TEXT, AT(homes)},
+    {KEY_MODE, OPTION_TEXT, AT(plan.mode)},
+    {'c', OPTION_TEXT, AT(cluster.control)},
+    {KEY_STRAYS, OPTION_NUMBER, AT(plan.strays), .high = UINT32_MAX},
+    {KEY_RPO, OPTION_NUMBER, AT(plan.rpo), .high = UINT32_MAX},
+    {KEY_MISSING, OPTION_NUMBER, AT(plan.missing), .high = UINT32_MAX},
+    {KEY_FAILOVER, OPTION_TEXT, AT(plan.failover)},
+    {KEY_TAKEOVER, OPTION_TEXT, AT(plan.takeover)},
+    {KEY_FAILBACK, OPTION_TEXT, AT(plan.failback)},
+    {KEY_PRINT, OPTION_TRUTH, AT(print)},
+    {'s', OPTION_NUMBER, AT(plan.seed), .high = INT64_MAX},
+    {'o', OPTION_TEXT, AT(out)},
+    {'q', OPTION_TRUTH, AT(quiet)},
+};
+
+#define USAGE "--lose REGION --for TIME -- PROGRAM..."
+static const struct option_command command = {
+    "tidemark drill",
+    options,
+    slots,
+    array_len(slots),
+    USAGE,
+    "Runs your program on a cluster of its own, takes a home Region away, and tells the takeover "
+    "time, the lost writes and the strays.\v"
+    "The program makes its own tables. It finds the cluster at AWS_ENDPOINT_URL_DYNAMODB. An older "
+    "SDK ignores that variable: pass it the value as its endpoint.\n\n"
+    "Exit code: 0 pass, 1 strays or wrong data, 2 not understood or the harness failed, 3 unknown, "
+    "4 too slow."};
+
+/* ---- Options ---- */
+
+static bool check_time(const char *option, const char *time, bool may_be_zero, struct buf *error)
+{
+    uint64_t ns;
+    if (time == NULL || (value_time(bytes_text(time), &ns) && (ns > 0 || may_be_zero)))
+        return true;
+    buf_printf(error, "--%s: expected a time%s, such as 5s or 500ms", option,
+               may_be_zero ? "" : " above 0");
+    return false;
+}
+
+static bool read_arguments(int argc, char **argv, struct arguments *arguments, struct buf *error)
+{
+    struct drill_plan *plan = &arguments->plan;
+    struct option_words words;
+    int ours = 1;
+    while (ours < argc && strcmp(argv[ours], "--") != 0)
+        ours++;
+    option_parse(&command, ours, argv, arguments, &words);
+    if (words.count > 0 || ours + 1 >= argc || plan->region == NULL || plan->down == NULL) {
+        buf_append_text(error, "expected tidemark drill " USAGE);
+        return false;
+    }
+    for (int i = ours + 1; i < argc; i++) {
+        if (json_array_append_new(plan->program, json_string(argv[i])) != 0) {
+            buf_printf(error, "word %d of the program is not UTF-8", i - ours);
+            return false;
+        }
+    }
+    if (plan->mode != NULL && home_mode_find(bytes_text(plan->mode)) == HOME_MODE_COUNT) {
+        buf_append_text(error, "--mode: expected " HOME_MODES_EXPECTED);
+        return false;
+    }
+    return check_time("for", plan->down, false, error) &&
+           check_time("before", plan->before, false, error) &&
+           check_time("after", plan->after, false, error) &&
+           check_time("failover", plan->failover, true, error) &&
+           check_time("takeover", plan->takeover, true, error) &&
+           check_time("failback", plan->failback, true, error);
+}
+
+/* ---- The settings of a running cluster ---- */
+
+static bool take_regions(json_t *list, struct config *config, struct buf *error)
+{
+    json_t *site;
+    size_t i;
+    config->region_count = 0;
+    json_array_foreach(list, i, site)
+    {
+        if (strcmp(text(site, "kind"), "witness") != 0 &&
+            !config_add_region(config->regions, &config->region_count,
+                               bytes_text(text(site, "name")), error))
+            return false;
+    }
+    return true;
+}
+
+static bool take_links(json_t *list, struct config *config, struct buf *error)
+{
+    config->links = xcalloc(CONFIG_LINKS_MAX, sizeof(*config->links));
+    while (config->link_count < json_array_size(list) && config->link_count < CONFIG_LINKS_MAX) {
+        json_t *said = json_array_get(list, config->link_count);
+        struct link_config *link = &config->links[config->link_count++];
+        link->delay_ms = (uint64_t)integer(said, "delay_ms");
+        if (!config_find_region(bytes_text(text(said, "from")), &link->from, error) ||
+            !config_find_region(bytes_text(text(said, "to")), &link->to, error))
+            return false;
+    }
+    return true;
+}
+
+/* The rule set of a table of GET /v1/homes, with the moves that are done. */
+static json_t *set_of(json_t *table)
+{
+    json_t *set = json_pack("{s:n, s:n, s:n}", "rules", "mode", "settle_ms");
+    json_t *moves = json_array(), *move;
+    size_t i;
+    json_object_update_existing(set, table);
+    json_array_foreach(json_object_get(table, "moves"), i, move)
+    {
+        if (strcmp(text(move, "state"), "moved") == 0)
+            json_array_append_new(moves,
+                                  json_pack("{s:s*, s:s, s:s*}", "from",
+                                            json_string_value(json_object_get(move, "from")), "to",
+                                            text(move, "to"), "only",
+                                            json_string_value(json_object_get(move, "only"))));
+    }
+    if (json_array_size(moves) > 0)
+        json_object_set(set, "moves", moves);
+    json_decref(moves);
+    return set;
+}
+
+static bool take_homes(json_t *answer, struct config *config, struct buf *error)
+{
+    json_t *table;
+    size_t i;
+    (void)error;
+    config->homes = json_object();
+    json_array_foreach(json_object_get(answer, "tables"), i, table)
+    {
+        if (json_object_get(table, "rules") != NULL)
+            json_object_set_new(config->homes, text(table, "table"), set_of(table));
+    }
+    return true;
+}
+
+static bool read_settings(const struct arguments *arguments, struct config *config,
+                          struct buf *error)
+{
+    static const struct {
+        const char *path;
+        bool (*take)(json_t *answer, struct config *config, struct buf *error);
+    } routes[] = {
+        {"/v1/regions", take_regions}, {"/v1/links", take_links}, {"/v1/homes", take_homes}};
+    if (arguments->homes != NULL)
+        return config_load(config, arguments->homes, error) && config_check(config, error);
+    bool good = true;
+    for (size_t i = 0; i < array_len(routes) && good; i++) {
+        json_t *answer = command_fetch(&arguments->cluster, "GET", routes[i].path, "");
+        if (answer == NULL)
+            buf_append_text(error,
+                            "a drill takes its rules from a running cluster, or from --homes FILE");
+        good = answer != NULL && routes[i].take(answer, config, error);
+        json_decref(answer);
+    }
+    return good;
+}
+
+/* ---- The run ---- */
+
+static bool find_lost(const char *name, const struct config *config, uint16_t *ret,
+                      struct buf *error)
+{
+    *ret = region_id_find(bytes_text(name));
+    if ((config_region_set(config) & home_region_bit(*ret)) != 0)
+        return true;
+    buf_append_text(error, "--lose: expected one of");
+    for (uint32_t i = 0; i < config->region_count; i++)
+        buf_printf(error, "%s %s", i == 0 ? "" : ",", region_id_name(config->regions[i]));
+    return false;
+}
+
+static bool may_be_home(const struct config *config, uint16_t region)
+{
+    uint64_t homes = 0;
+    const char *table;
+    json_t *set;
+    json_object_foreach(config->homes, table, set)
+    {
+        homes |= home_json_homes(set, config_region_set(config));
+    }
+    return (homes & home_region_bit(region)) != 0;
+}
+
+/* Until `settle` is over, a write in the Region that took over is no stray. */
+static void note_short_after(const struct drill_plan *plan, const struct config *config,
+                             uint16_t lost)
+{
+    const char *table;
+    json_t *set;
+    uint64_t after_ns;
+    check(value_time(bytes_text(plan->after), &after_ns));
+    json_object_foreach(config->homes, table, set)
+    {
+        if ((home_json_homes(set, config_region_set(config)) & home_region_bit(lost)) == 0 ||
+            after_ns / 1000000 >= home_json_settle_ms(set))
+            continue;
+        fprintf(stderr,
+                "note: --after %s is shorter than the `settle` of table %s (%g s), so misrouted "
+                "writes after the outage count as failback, and not as strays\n",
+                plan->after, table, (double)home_json_settle_ms(set) / 1e3);
+        return;
+    }
+}
+
+static bool is_unlimited(const struct outcome *outcome, enum scenario_metric metric)
+{
+    const struct scenario_expects *expects = &outcome->scenario->expect;
+    for (uint32_t i = 0; i < expects->count; i++)
+        if (expects->at[i].metric == metric || expects->at[i].metric == METRIC_MISSING)
+            return false;
+    double count;
+    return measure_data(outcome, metric, &count) && count > 0;
+}
+
+static void print_timeline(const struct outcome *outcome)
+{
+    struct buf lines cleanup(buf_deinit) = {0};
+    uint8_t lost = (uint8_t)__builtin_ctz(outcome->scenario->phases[0].until.homes_written);
+    report_home_timeline(outcome, lost, &lines);
+    if (is_unlimited(outcome, METRIC_RPO_COUNT))
+        buf_append_text(&lines,
+                        "no --rpo limit was set, so the lost writes do not fail the drill\n");
+    if (is_unlimited(outcome, METRIC_LOST_UPDATES))
+        buf_append_text(
+            &lines,
+            "no --missing limit was set, so the overwritten writes do not fail the drill\n");
+    if (lines.len > 0)
+        fwrite(lines.at, 1, lines.len, stdout);
+}
+
+static enum outcome_exit play(const struct arguments *arguments, struct scenario *scenario,
+                              struct bytes written, struct buf *error)
+{
+    char *directory = arguments->out != NULL ? xstrdup(arguments->out) : shelf_add("drill", error);
+    if (directory == NULL)
+        return OUTCOME_HARNESS;
+    char *file = text_new("%s/scenario.yaml", directory);
+    const struct run_options run = {.scenario = scenario,
+                                    .file = file,
+                                    .text = written,
+                                    .seed = scenario->seed,
+                                    .home = directory,
+                                    .directory = directory,
+                                    .quiet = arguments->quiet,
+                                    .print_more = print_timeline};
+    setvbuf(stdout, NULL, _IOLBF, 0);
+    printf("rules, Regions and link delays are from %s\n",
+           arguments->homes != NULL ? arguments->homes : "the running cluster");
+    enum outcome_exit code = run_scenario(&run);
+    free(file);
+    free(directory);
+    return code;
+}
+
+static enum outcome_exit drill(const struct arguments *arguments, struct buf *error)
+{
+    struct config config cleanup(config_deinit);
+    struct scenario scenario cleanup(scenario_deinit);
+    struct buf written cleanup(buf_deinit) = {0};
+    uint16_t lost;
+    config_init(&config);
+    config.only_regions = true;
+    scenario_init(&scenario);
+    if (!read_settings(arguments, &config, error) ||
+        !find_lost(arguments->plan.region, &config, &lost, error))
+        return OUTCOME_HARNESS;
+    if (!may_be_home(&config, lost)) {
+        buf_printf(error,
+                   "unknown: no rule gives an item its home in %s; see `tidemark home --help`",
+                   region_id_name(lost));
+        return OUTCOME_UNKNOWN;
+    }
+    drill_write_scenario(&arguments->plan, &config, &written);
+    if (!scenario_read(&scenario, "the drill's scenario", buf_view(&written), error))
+        return OUTCOME_HARNESS;
+    if (!arguments->print) {
+        note_short_after(&arguments->plan, &config, lost);
+        return play(arguments, &scenario, buf_view(&written), error);
+    }
+    fwrite(written.at, 1, written.len, stdout);
+    return OUTCOME_PASS;
+}
+
+int drill_command(int argc, char **argv)
+{
+    struct arguments arguments = {.plan = {.before = "5s",
+                                           .after = "15s",
+                                           .rpo = UINT64_MAX,
+                                           .missing = UINT64_MAX,
+                                           .seed = 1,
+                                           .program = json_array()}};
+    struct buf error cleanup(buf_deinit) = {0};
+    int code = read_arguments(argc, argv, &arguments, &error) ? (int)drill(&arguments, &error)
+                                                              : EXIT_USAGE;
+    tell_lines(buf_view(&error));
+    json_decref(arguments.plan.program);
+    return code;
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef CLI_DRILL_H
+#define CLI_DRILL_H
+
+/* `tidemark drill` takes a home Region away from a program. It writes a scenario and runs it as
+ * `tidemark chaos run` does. */
+
+#include "chaos/live/config/config.h"
+
+/* argv[0] is "drill". Returns an exit code of enum outcome_exit. */
+int drill_command(int argc, char **argv);
+
+/* Times are checked texts, such as "5s". A limit that is NULL or UINT64_MAX is not set. */
+struct drill_plan {
+    const char *region;
+    const char *mode; /* of all tables; NULL: each keeps its own */
+    bool disk;
+    const char *before, *down, *after;
+    const char *failover, *takeover, *failback;
+    uint64_t rpo, missing, strays, seed;
+    json_t *program; /* its words */
+};
+
+/* drill_scenario.c. The text is JSON, so no word of the user's can be read as syntax. */
+void drill_write_scenario(const struct drill_plan *plan, const struct config *config,
+                          struct buf *to);
+
+#endif

@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The scenario of a drill, from its options and the settings of a cluster. */
+
+#include "chaos/cli/drill.h"
+
+#include <inttypes.h>
+
+#include "chaos/base/text/text.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+#include "region/api/harness/home_json.h"
+
+static json_t *time_of(uint64_t ms)
+{
+    return json_sprintf("%" PRIu64 "ms", ms);
+}
+
+static json_t *cluster_of(const struct config *config)
+{
+    json_t *regions = json_array(), *links = json_object();
+    for (uint32_t i = 0; i < config->region_count; i++)
+        json_array_append_new(regions, json_string(region_id_name(config->regions[i])));
+    for (uint32_t i = 0; i < config->link_count; i++) {
+        const struct link_config *link = &config->links[i];
+        uint64_t ends = home_region_bit(link->from) | home_region_bit(link->to);
+        if (link->delay_ms == 0 || (ends & ~config_region_set(config)) != 0)
+            continue;
+        char *name = text_new("%s->%s", region_id_name(link->from), region_id_name(link->to));
+        json_object_set_new(links, name,
+                            json_pack("{s:o, s:o*}", "delay", time_of(link->delay_ms), "jitter",
+                                      link->jitter_ms > 0 ? time_of(link->jitter_ms) : NULL));
+        free(name);
+    }
+    json_t *cluster =
+        json_pack("{s:o, s:s*, s:s*, s:s, s:s, s:o}", "regions", regions, "auth", config->auth,
+                  "capacity", config->capacity_declared ? "declared" : NULL, "durability",
+                  config->durability == DURABILITY_OS ? "os" : "fsync", "clock",
+                  config->clock == CLOCK_WALL ? "wall" : "hybrid", "links", links);
+    if (config->transitions_speed > 0)
+        json_object_set_new(cluster, "transitions", json_sprintf("x%u", config->transitions_speed));
+    return cluster;
+}
+
+static json_t *homes_of(const struct config *config, const char *mode)
+{
+    json_t *homes = json_object(), *set;
+    const char *table;
+    json_object_foreach(config->homes, table, set)
+    {
+        const char *own = json_string_value(json_object_get(set, "mode"));
+        json_object_set_new(homes, table,
+                            json_pack("{s:O?, s:s*, s:o}", "rules", json_object_get(set, "rules"),
+                                      "mode", mode != NULL ? mode : own, "settle",
+                                      time_of(home_json_settle_ms(set))));
+        if (json_object_get(set, "moves") != NULL)
+            json_object_set(json_object_get(homes, table), "moves", json_object_get(set, "moves"));
+    }
+    return homes;
+}
+
+static json_t *at_most(const char *time)
+{
+    return time == NULL ? NULL : json_sprintf("<=%s", time);
+}
+
+/* There is always a limit on `takeover`. It is unknown if the program did not try to write during
+ * the outage, and such a drill must not pass. */
+static json_t *limits_of(const struct drill_plan *plan)
+{
+    return json_pack(
+        "{s:o, s:o, s:o*, s:o*, s:o*, s:o*}", "strays", json_sprintf("<=%" PRIu64, plan->strays),
+        "takeover", plan->takeover != NULL ? at_most(plan->takeover) : json_string(">=0s"),
+        "failback", at_most(plan->failback), "failover", at_most(plan->failover), "rpo_count",
+        plan->rpo == UINT64_MAX ? NULL : json_sprintf("<=%" PRIu64, plan->rpo), "missing",
+        plan->missing == UINT64_MAX ? NULL : json_sprintf("<=%" PRIu64, plan->missing));
+}
+
+/* Takes the value. */
+static void put(const char *before, json_t *value, struct buf *to)
+{
+    char *text = json_dumps(value, JSON_ENSURE_ASCII);
+    check(text != NULL);
+    buf_append_text(to, before);
+    buf_append_text(to, text);
+    free(text);
+    json_decref(value);
+}
+
+void drill_write_scenario(const struct drill_plan *plan, const struct config *config,
+                          struct buf *to)
+{
+    static const char next_phase[] = ",\n    ";
+    buf_printf(to, "{\n  \"name\": \"drill\",\n  \"seed\": %" PRIu64, plan->seed);
+    put(",\n  \"cluster\": ", cluster_of(config), to);
+    put(",\n  \"homes\": ", homes_of(config, plan->mode), to);
+    put(",\n  \"workload\": ", json_pack("{s:O}", "exec", plan->program), to);
+    put(",\n  \"phases\": [\n    ",
+        json_pack("{s:s, s:{s:[s], s:s}}", "name", "start", "until", "homes_written", plan->region,
+                  "timeout", "60s"),
+        to);
+    put(next_phase, json_pack("{s:s, s:s}", "name", "before", "for", plan->before), to);
+    put(next_phase,
+        json_pack("{s:s, s:s, s:[{s:s, s:s, s:s}]}", "name", "loss", "for", plan->down, "faults",
+                  "at", "0s", "do", plan->disk ? "disk.wipe" : "process.kill", "region",
+                  plan->region),
+        to);
+    put(next_phase,
+        json_pack("{s:s, s:s, s:s}", "name", "after", "do", "heal-all", "for", plan->after), to);
+    put("\n  ],\n  \"expect\": ", limits_of(plan), to);
+    buf_append_text(to, "\n}\n");
+}

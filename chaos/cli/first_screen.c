@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "chaos/cli/first_screen.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+#include "chaos/base/text/text.h"
+#include "chaos/live/control/control.h"
+#include "chaos/live/render/render.h"
+#include "conflict/base/alloc.h"
+
+void first_screen_print_json(const struct first_screen *screen)
+{
+    const struct cluster *cluster = screen->cluster;
+    json_t *regions = json_array();
+    for (uint32_t i = 0; i < cluster->site_count; i++)
+        json_array_append_new(regions, cluster_api_site(&cluster->sites[i]));
+    json_t *all = json_pack("{s:s, s:s, s:s, s:o}", "endpoint", screen->door, "control",
+                            screen->control, "data", screen->data, "regions", regions);
+    if (screen->load != NULL)
+        json_object_set_new(all, "tables", load_report(screen->load));
+    json_object_set_new(all, "pid", json_integer(getpid()));
+    if (screen->log != NULL)
+        json_object_set_new(all, "log", json_string(screen->log));
+    cluster_tls_describe(&cluster->tls, all);
+    json_dumpf(all, stdout, JSON_COMPACT);
+    fputc('\n', stdout);
+    json_decref(all);
+}
+
+static void print_tables(const struct table_load *load)
+{
+    json_t *rows cleanup(json_release) = load_report(load);
+    struct buf text cleanup(buf_deinit) = {0};
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        buf_printf(&text, "  %-16s ", json_string_value(json_object_get(row, "name")));
+        load_print_row(row, &text);
+        buf_append_u8(&text, '\n');
+    }
+    printf("Tables:\n%.*s\n", (int)text.len, (const char *)text.at);
+}
+
+static void print_ca_option(const char *ca_file)
+{
+    struct buf word cleanup(buf_deinit) = {0};
+    text_append_shell_word(&word, ca_file);
+    printf(" --ca-bundle %.*s", (int)word.len, (const char *)word.at);
+}
+
+static void print_stores(const struct cluster *cluster)
+{
+    struct buf alone cleanup(buf_deinit) = {0};
+    for (uint32_t i = 0; i < cluster->site_count; i++) {
+        struct buf name cleanup(buf_deinit) = {0};
+        if (site_store_url(&cluster->sites[i]) == NULL)
+            continue;
+        site_store_append_name(&cluster->sites[i], &name);
+        printf("  %-16s %.*s   keeps the rows of %s, also after the end\n", "store", (int)name.len,
+               (const char *)name.at, cluster->sites[i].name);
+        if (cluster->sites[i].store.no_standby)
+            buf_printf(&alone, "%s%s", alone.len > 0 ? ", " : "", cluster->sites[i].name);
+    }
+    if (alone.len > 0)
+        printf("  %-16s %.*s: " RENDER_NO_STANDBY_NOTE "\n", "note", (int)alone.len,
+               (const char *)alone.at);
+}
+
+void first_screen_print(const struct first_screen *screen)
+{
+    const struct cluster *cluster = screen->cluster;
+    const struct config *config = cluster->config;
+    const char *door = screen->door, *control = screen->control;
+    const char *scheme = cluster_tls_scheme(&cluster->tls), *ca_file = cluster->tls.ca_file;
+    const char *first = cluster->sites[0].name;
+    char option[ADDRESS_MAX + 16] = "";
+    if (strcmp(control, "127.0.0.1:8474") != 0)
+        snprintf(option, sizeof(option), " --control %s", control);
+    char witnesses[32] = "";
+    uint32_t count = cluster->site_count - config->witness_count;
+    if (config->witness_count > 0)
+        snprintf(witnesses, sizeof(witnesses), ", %u witness%s", config->witness_count,
+                 config->witness_count == 1 ? "" : "es");
+    printf("Tidemark %s: %u region%s%s, durability %s, clock %s%s\n\n", TIDEMARK_VERSION, count,
+           count == 1 ? "" : "s", witnesses,
+           config->durability == DURABILITY_FSYNC ? "fsync" : "os",
+           config->clock == CLOCK_HYBRID ? "hybrid" : "wall",
+           config->capacity_declared ? ", capacity declared" : "");
+    printf("  %-16s %s://%s   picks the region that a request is signed for\n", "front door",
+           scheme, door);
+    for (uint32_t i = 0; i < cluster->site_count; i++)
+        printf("  %-16s %s://%s%s\n", cluster->sites[i].name, scheme, cluster->sites[i].dial,
+               site_is_forgotten(&cluster->sites[i]) ? "   forgotten: not started"
+               : cluster->sites[i].witness           ? "   witness: takes no requests"
+                                                     : "");
+    printf("  %-16s http://%s   a page for your browser, and the control API\n", "console",
+           control);
+    if (ca_file != NULL)
+        printf("  %-16s %s   for AWS_CA_BUNDLE and NODE_EXTRA_CA_CERTS\n", "CA", ca_file);
+    if (screen->log != NULL)
+        printf("  %-16s %s\n", "log", screen->log);
+    print_stores(cluster);
+    printf("  %-16s %s%s\n\n", "data", screen->data,
+           screen->data_is_temporary ? "   removed at the end; keep it with --data DIR" : "");
+    if (screen->load != NULL)
+        print_tables(screen->load);
+    printf("Try next%s:\n", screen->log != NULL ? "" : ", in another terminal");
+    printf("  aws dynamodb list-tables --region %s --endpoint-url %s://%s", first, scheme, door);
+    if (ca_file != NULL)
+        print_ca_option(ca_file);
+    printf("\n");
+    printf("  tidemark status%s\n", option);
+    if (config->region_count > 1)
+        printf("  tidemark link cut %s %s%s\n", first, cluster->sites[1].name, option);
+    else
+        printf("  tidemark region restart %s%s\n", first, option);
+    if (screen->log != NULL)
+        printf("  tidemark stop%s\n", option);
+    printf("\n");
+}

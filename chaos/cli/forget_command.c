@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `tidemark region forget`: its options, and its report in words. */
+
+#include "chaos/live/control/forget.h"
+
+#include "chaos/base/text/value.h"
+#include "chaos/cli/verb.h"
+#include "chaos/live/render/render_internal.h"
+#include "chaos/live/status/status.h"
+
+/* ---- The report ---- */
+
+/* A line with a list of names; none for an empty list. */
+static void put_names(const char *before, json_t *report, const char *field, const char *after,
+                      struct buf *to)
+{
+    json_t *names = json_object_get(report, field);
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        buf_printf(to, "%s%s", i == 0 ? before : ", ", name != NULL ? name : "-");
+    }
+    if (json_array_size(names) > 0)
+        buf_printf(to, "%s\n", after);
+}
+
+static void render_exchange(json_t *report, struct buf *to)
+{
+    json_t *lack;
+    size_t i;
+    if (json_is_true(json_object_get(report, "complete"))) {
+        bool strong = json_array_size(json_object_get(report, "strong")) > 0;
+        put_names("all of its writes that survive are in ", report, "survivors",
+                  strong ? "; this does not cover strong tables" : "", to);
+        return;
+    }
+    put_names("not confirmed by ", report, "unconfirmed",
+              ", which could not say what it has; it may have writes that are told as lost", to);
+    json_array_foreach(json_object_get(report, "lacks"), i, lack)
+    {
+        buf_printf(to, "%s still lacks ", text(lack, "region"));
+        if (status_is(lack, "lacks", "writes"))
+            render_count(integer(lack, "count"), "write", to);
+        else
+            buf_append_text(to, "a complete copy");
+        buf_printf(to, " of table %s\n", text(lack, "table"));
+    }
+    buf_append_text(to, "repeat this command when all survivors run and reach each other\n");
+}
+
+static void render_list(json_t *lost, bool exact, struct buf *to)
+{
+    json_t *table;
+    size_t i;
+    bool all = json_is_integer(json_object_get(lost, "writes"));
+    buf_printf(to, "%s%s",
+               all ? "lost: " : "lost of the other global tables: ", exact ? "" : "at most ");
+    render_count(integer(lost, all ? "writes" : "counted"), "write", to);
+    buf_printf(to, "%s; the list is %s\n", all ? " of global tables" : "", text(lost, "file"));
+    json_array_foreach(json_object_get(lost, "tables"), i, table)
+    {
+        buf_printf(to, "  %s: ", text(table, "table"));
+        render_count(integer(table, "writes"), "write", to);
+        if (integer(table, "listed") < integer(table, "writes"))
+            buf_printf(to, "; %" JSON_INTEGER_FORMAT " can still be read and are listed",
+                       integer(table, "listed"));
+        if (integer(table, "listed") > 0) {
+            buf_append_text(to, ", the oldest from ");
+            render_instant(table, "oldest_ms", to);
+            buf_append_text(to, " by the lost Region's clock");
+        }
+        buf_append_u8(to, '\n');
+    }
+}
+
+static void render_bounds(json_t *lost, bool gone, bool confirmed, struct buf *to)
+{
+    json_t *row;
+    size_t i;
+    buf_printf(to, "lost: unknown, because its disk %s\n",
+               gone ? "is gone" : "could not be read; the log of `tidemark up` says why");
+    buf_append_text(to,
+                    "  that is about all its writes; those that the front door acknowledged are "
+                    "judged in the last line, and `tidemark rpo` lists them\n");
+    json_array_foreach(json_object_get(lost, "tables"), i, row)
+    {
+        buf_printf(to, "  %s: at least ", text(row, "table"));
+        render_count(integer(row, "at_least"), "write", to);
+        buf_printf(to, " that its heartbeats announced and no survivor %sreceived\n",
+                   confirmed ? "" : "that has answered ");
+    }
+    buf_append_text(to, "  any write after its last heartbeat may be lost\n");
+    json_array_foreach(json_object_get(lost, "heartbeats"), i, row)
+    {
+        buf_printf(to, "  its last heartbeat to %s left %" JSON_INTEGER_FORMAT " ms before its end",
+                   text(row, "region"), integer(row, "before_end_ms"));
+        if (json_is_integer(json_object_get(row, "writes_per_second"))) {
+            buf_append_text(to, ", at ");
+            render_count(integer(row, "writes_per_second"), "write", to);
+            buf_append_text(to, " a second");
+        }
+        buf_append_u8(to, '\n');
+    }
+    if (json_is_array(json_object_get(lost, "only_there"))) {
+        buf_append_text(to, "  its tables were last seen at ");
+        render_instant(lost, "only_there_at_ms", to);
+        buf_append_u8(to, '\n');
+    } else {
+        buf_append_text(to, "  it is not known whether it had tables of its own\n");
+    }
+}
+
+static void render_report(json_t *report, struct buf *to)
+{
+    json_t *table, *lost = json_object_get(report, "lost");
+    bool confirmed = json_array_size(json_object_get(report, "unconfirmed")) == 0;
+    size_t i;
+    buf_printf(to, "%s was forgotten at ", text(report, "region"));
+    render_instant(report, "at_ms", to);
+    buf_append_u8(to, '\n');
+    render_exchange(report, to);
+    put_names("it was sending a snapshot to ", report, "partial",
+              ", which may have some of what is told as lost", to);
+    put_names("lost: an unknown number of writes of ", report, "uncounted",
+              ", because a second member is down or has lost its data", to);
+    if (status_is(report, "disk", "read"))
+        render_list(lost, confirmed && json_array_size(json_object_get(report, "partial")) == 0,
+                    to);
+    else
+        render_bounds(lost, status_is(report, "disk", "gone"), confirmed, to);
+    json_array_foreach(json_object_get(lost, "only_there"), i, table)
+    {
+        buf_printf(to, "table %s (", text(table, "table"));
+        render_count(integer(table, "items"), "item", to);
+        if (json_is_true(json_object_get(table, "global")))
+            buf_append_text(to, ") has no replica left\n");
+        else if (confirmed)
+            buf_printf(to, ") was only in %s\n", text(report, "region"));
+        else
+            buf_append_text(to, ") is in no survivor that has answered\n");
+    }
+    put_names("strong tables that still count it as a member: ", report, "strong", "", to);
+    put_names("tables whose home rules still name it: ", report, "homes", "", to);
+    if (integer(lost, "counted") > 0 &&
+        strstr(text(report, "summary"), "No acknowledged write") != NULL)
+        buf_append_text(to, "the writes of that list were not acknowledged at the front door, or "
+                            "other writes have carried their data to the survivors\n");
+    if (json_is_string(json_object_get(report, "summary")))
+        buf_printf(to, "%s\n", text(report, "summary"));
+    else
+        buf_printf(to, "which acknowledged writes are missing is unknown: %s\n",
+                   text(report, "why_no_summary"));
+}
+
+/* ---- The command ---- */
+
+struct arguments {
+    struct command_options common;
+    const char *wait;
+};
+
+enum { KEY_WAIT = 256 };
+
+static const struct argp_option options[] = {
+    {"wait", KEY_WAIT, "TIME", 0,
+     "How long to wait for the survivors' exchange (default: 30s; at most 1h)", 0},
+    VERB_OPTIONS,
+    {0},
+};
+
+static const struct option_slot slots[] = {
+    VERB_SLOTS(struct arguments),
+    {KEY_WAIT, OPTION_TEXT, .offset = offsetof(struct arguments, wait)},
+};
+
+static const struct option_command forget = {
+    "tidemark region forget",
+    options,
+    slots,
+    array_len(slots),
+    "REGION",
+    "Gives a dead Region up for good, and tells what was lost with it.\v"
+    "The survivors remove it from their eventual tables and exchange its writes.\n"
+    "Its store is refused from then on. `tidemark region restart REGION --empty`\n"
+    "starts it anew. The command can be repeated.\n\n"
+    "Exit code: 0 the survivors hold the same, 1 it is forgotten but a survivor\n"
+    "is down or lacks something, 2 not understood, refused or no cluster."};
+
+/* The disk tells what was stored. Only the journal tells what clients were told. */
+static void add_summary(const struct command_options *common, json_t *report)
+{
+    const struct command_options quiet = {.control = common->control, .quiet = true};
+    json_t *told = command_fetch(&quiet, "GET", "/v1/lost", "");
+    const char *summary = json_string_value(json_object_get(told, "summary"));
+    const char *why = json_string_value(json_object_get(told, "error"));
+    if (summary == NULL && why == NULL)
+        why = "the cluster gave no list";
+    json_object_update_new(report,
+                           json_pack("{s:s?, s:s?}", "summary", summary, "why_no_summary", why));
+    json_decref(told);
+}
+
+int forget_command(int argc, char **argv)
+{
+    struct arguments arguments = {0};
+    struct option_words words;
+    uint64_t wait_ns = FORGET_WAIT_MS_DEFAULT * UINT64_C(1000000);
+    char path[128];
+    option_parse(&forget, argc, argv, &arguments, &words);
+    if (words.count != 3 || region_id_find(bytes_text(words.at[2])) == REGION_ID_NONE)
+        return tell_refuse("expected tidemark region forget REGION, with a name such as eu-west-1");
+    if (arguments.wait != NULL && (!value_time(bytes_text(arguments.wait), &wait_ns) ||
+                                   wait_ns / 1000000 > FORGET_WAIT_MS_MAX))
+        return tell_refuse("--wait: expected a time such as 30s, at most 1h");
+    arguments.common.wait_ms = wait_ns / 1000000;
+    snprintf(path, sizeof(path), "/v1/regions/%s/forget?wait_ms=%u", words.at[2],
+             (unsigned)arguments.common.wait_ms);
+    json_t *report = command_fetch(&arguments.common, "POST", path, "");
+    if (report == NULL)
+        return EXIT_USAGE;
+    bool complete = json_is_true(json_object_get(report, "complete"));
+    add_summary(&arguments.common, report);
+    verb_print(&arguments.common, report, render_report);
+    json_decref(report);
+    return complete ? EXIT_DONE : EXIT_FAILED;
+}

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `tidemark keys`: the counts of Contributor Insights in all Regions, and a switch for it. */
+
+#include <inttypes.h>
+
+#include "chaos/access/condition.h"
+#include "chaos/base/os/tell.h"
+#include "chaos/cli/access_command.h"
+#include "chaos/cli/tables_command.h"
+#include "chaos/cli/verb.h"
+#include "chaos/live/control/access_api.h"
+#include "chaos/live/render/render_internal.h"
+#include "chaos/tables/caller.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+#include "conflict/region_id.h"
+#include "region/monitor/key_tally.h"
+
+enum { KEY_REGION = 256, KEY_INDEX, KEY_LIMIT, KEY_ENABLE, KEY_DISABLE, KEY_ENDPOINT };
+
+struct arguments {
+    struct command_options common;
+    const char *region, *index, *endpoint;
+    uint64_t limit;
+    bool enable, disable;
+};
+
+static const struct argp_option options[] = {
+    {"region", KEY_REGION, "R", 0, "Only this Region", 0},
+    {"index", KEY_INDEX, "NAME", 0, "Only this global index", 0},
+    {"limit", KEY_LIMIT, "N", 0, "List at most N keys of each kind (default: 10)", 0},
+    {"enable", KEY_ENABLE, NULL, 0,
+     "Switch Contributor Insights on, for the table and its global indexes", 0},
+    {"disable", KEY_DISABLE, NULL, 0, "Switch it off, and forget the counts", 0},
+    {"endpoint", KEY_ENDPOINT, "URL", 0,
+     "For these two: the front door, if a container maps it to another port", 0},
+    VERB_OPTIONS,
+    {0}};
+static const struct option_slot slots[] = {
+    VERB_SLOTS(struct arguments),
+    {KEY_REGION, OPTION_TEXT, .offset = offsetof(struct arguments, region)},
+    {KEY_INDEX, OPTION_TEXT, .offset = offsetof(struct arguments, index)},
+    {KEY_LIMIT, OPTION_NUMBER, .offset = offsetof(struct arguments, limit), .high = KEY_TALLY_MAX},
+    {KEY_ENABLE, OPTION_TRUTH, .offset = offsetof(struct arguments, enable)},
+    {KEY_DISABLE, OPTION_TRUTH, .offset = offsetof(struct arguments, disable)},
+    {KEY_ENDPOINT, OPTION_TEXT, .offset = offsetof(struct arguments, endpoint)}};
+static const struct option_command command = {
+    "tidemark keys",
+    options,
+    slots,
+    array_len(slots),
+    "TABLE",
+    "Lists the most used and the most throttled keys of a table and its global indexes, in each "
+    "Region. Keys are counted while Contributor Insights is on, since the Region was started.\v"
+    "Exit code: 0 done, 1 failed, 2 not understood, or no such cluster or table, 3 Contributor "
+    "Insights is off everywhere."};
+
+/* ---- The answer in words ---- */
+
+static double number(json_t *object, const char *field)
+{
+    return json_number_value(json_object_get(object, field));
+}
+
+static void render_row(json_t *row, bool throttles, struct buf *to)
+{
+    struct buf key cleanup(buf_deinit) = {0};
+    buf_printf(to, "    %10.15g %8lld %8lld", number(row, "value"), integer(row, "reads"),
+               integer(row, "writes"));
+    if (!throttles)
+        buf_printf(to, " %10lld %10.15g %11.15g", integer(row, "replicated_writes"),
+                   number(row, "read_units"), number(row, "write_units"));
+    buf_append_text(to, "  ");
+    json_append(json_object_get(row, "key"), &key);
+    condition_write_json(key.len > 0 ? buf_view(&key) : bytes_literal("all keys"), to);
+    if (json_object_get(row, "value_at_most") != NULL)
+        buf_printf(to, "  (at least; the value is at most %.15g)", number(row, "value_at_most"));
+    buf_append_u8(to, '\n');
+}
+
+static void render_rule(json_t *rule, const char *title, bool throttles, struct buf *to)
+{
+    json_t *keys = json_object_get(rule, "keys"), *total = json_object_get(rule, "total");
+    if (rule == NULL)
+        return;
+    buf_printf(to, "  %s:%s\n", title, number(total, "value") == 0 ? " none" : "");
+    if (number(total, "value") == 0)
+        return;
+    buf_printf(to, "    %10s %8s %8s%s  key\n", throttles ? "throttled" : "value", "reads",
+               "writes", throttles ? "" : " replicated read units write units");
+    for (size_t i = 0; i < json_array_size(keys); i++)
+        render_row(json_array_get(keys, i), throttles, to);
+    render_row(total, throttles, to);
+    if (!json_is_true(json_object_get(rule, "exact")))
+        buf_printf(to,
+                   "    There were too many keys to count each. The value of a key that is not "
+                   "counted is at most %.15g.\n",
+                   number(rule, "uncounted_value_at_most"));
+}
+
+static void render_keys(json_t *answer, struct buf *to)
+{
+    json_t *counts = json_object_get(answer, "counts"), *silent = json_object_get(answer, "silent");
+    for (size_t i = 0; i < json_array_size(counts); i++) {
+        json_t *entry = json_array_get(counts, i);
+        bool of_index = json_is_string(json_object_get(entry, "index"));
+        buf_printf(to, "%s%s%s in %s: %s\n", text(answer, "table"), of_index ? ", index " : "",
+                   of_index ? text(entry, "index") : "", text(entry, "region"),
+                   json_is_string(json_object_get(entry, "mode")) ? text(entry, "mode") : "off");
+        render_rule(json_object_get(entry, "used_partitions"), "Most used partition keys", false,
+                    to);
+        render_rule(json_object_get(entry, "used_items"), "Most used items", false, to);
+        render_rule(json_object_get(entry, "throttled_partitions"), "Most throttled partition keys",
+                    true, to);
+        render_rule(json_object_get(entry, "throttled_items"), "Most throttled items", true, to);
+    }
+    for (size_t i = 0; i < json_array_size(silent); i++)
+        buf_printf(to, "%s: unknown, because the Region gave no counts\n",
+                   json_string_value(json_array_get(silent, i)));
+}
+
+/* ---- The command ---- */
+
+static bool matches(const char *wanted, json_t *text_or_null)
+{
+    return wanted == NULL || bytes_is(json_text(text_or_null), wanted);
+}
+
+/* The answer, with only the counts that the options select. NULL: a message has said why not. */
+static json_t *fetch(const struct arguments *arguments, const char *table, uint64_t limit)
+{
+    char route[TABLE_NAME_BYTES_MAX + 64];
+    snprintf(route, sizeof(route), "/v1/keys?table=%s&limit=%" PRIu64, table, limit);
+    json_t *answer cleanup(json_release) = command_fetch(&arguments->common, "GET", route, "");
+    json_t *counts = json_object_get(answer, "counts"), *silent = json_object_get(answer, "silent");
+    for (size_t i = json_array_size(counts); i-- > 0;) {
+        if (!matches(arguments->region, json_object_get(json_array_get(counts, i), "region")) ||
+            !matches(arguments->index, json_object_get(json_array_get(counts, i), "index")))
+            json_array_remove(counts, i);
+    }
+    for (size_t i = json_array_size(silent); i-- > 0;) {
+        if (!matches(arguments->region, json_array_get(silent, i)))
+            json_array_remove(silent, i);
+    }
+    if (answer == NULL || json_array_size(counts) + json_array_size(silent) > 0)
+        return steal(&answer);
+    fprintf(stderr, "tidemark: there is no table %s%s%s%s%s\n", table,
+            arguments->index ? " with the global index " : "",
+            arguments->index ? arguments->index : "", arguments->region ? " in " : "",
+            arguments->region ? arguments->region : "");
+    return NULL;
+}
+
+struct switching {
+    struct loop loop;
+    bool failed;
+};
+
+static void on_switched(void *context, const struct caller_reply *reply)
+{
+    struct switching *switching = context;
+    if (reply->failure != NULL)
+        tell_lines(bytes_text(reply->failure));
+    switching->failed |= reply->failure != NULL;
+    loop_stop(&switching->loop);
+}
+
+/* Returns an exit code. */
+static int switch_all(const struct arguments *arguments, const char *table)
+{
+    struct tables_target target;
+    struct switching switching = {0};
+    json_t *answer cleanup(json_release) = fetch(arguments, table, 0);
+    const json_t *counts = json_object_get(answer, "counts");
+    if (answer == NULL || !tables_find_target(&arguments->common, arguments->endpoint, &target))
+        return EXIT_USAGE;
+    loop_init(&switching.loop);
+    struct caller *caller =
+        caller_new(&switching.loop,
+                   (struct caller_addresses){target.door, target.control, target.cluster_key});
+    for (size_t i = 0; i < json_array_size(counts); i++) {
+        json_t *entry = json_array_get(counts, i);
+        const struct caller_request request = {
+            .region = region_id_find(bytes_text(text(entry, "region"))),
+            .name = "UpdateContributorInsights"};
+        caller_send_json(caller, request,
+                         json_pack("{s:s, s:s*, s:s}", "TableName", table, "IndexName",
+                                   json_string_value(json_object_get(entry, "index")),
+                                   "ContributorInsightsAction",
+                                   arguments->enable ? "ENABLE" : "DISABLE"),
+                         on_switched, &switching);
+        loop_run(&switching.loop);
+    }
+    caller_free(caller);
+    loop_deinit(&switching.loop);
+    bool all = !switching.failed && json_array_size(json_object_get(answer, "silent")) == 0;
+    return all ? EXIT_DONE : EXIT_FAILED;
+}
+
+static bool counts_anywhere(const json_t *answer)
+{
+    const json_t *counts = json_object_get(answer, "counts");
+    for (size_t i = 0; i < json_array_size(counts); i++) {
+        if (json_is_string(json_object_get(json_array_get(counts, i), "mode")))
+            return true;
+    }
+    return false;
+}
+
+int keys_command(int argc, char **argv)
+{
+    struct arguments arguments = {.limit = KEYS_LIMIT_DEFAULT};
+    struct option_words words = {0};
+    option_parse(&command, argc, argv, &arguments, &words);
+    if (words.count != 2 || !table_name_allowed(words.at[1]))
+        return tell_refuse("expected tidemark keys TABLE, with " TABLE_NAME_EXPECTED);
+    if (arguments.enable && arguments.disable)
+        return tell_refuse("--enable and --disable exclude each other");
+    const char *table = words.at[1];
+    bool switches = arguments.enable || arguments.disable;
+    int exit_code = switches ? switch_all(&arguments, table) : EXIT_DONE;
+    json_t *answer cleanup(json_release) =
+        exit_code != EXIT_USAGE ? fetch(&arguments, table, arguments.limit) : NULL;
+    if (answer == NULL)
+        return EXIT_USAGE;
+    verb_print(&arguments.common, answer, render_keys);
+    if (switches || counts_anywhere(answer))
+        return exit_code;
+    fprintf(stderr, "tidemark: no keys are counted; begin with `tidemark keys %s --enable`\n",
+            table);
+    return EXIT_UNKNOWN;
+}

@@ -1,0 +1,479 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The order of a start: directory and lock, ports and links, front door and control API, processes.
+ * Nothing is started before everything that can be refused has been. The end is the same whichever
+ * way it comes: all processes first, then the rest. */
+
+#include "chaos/cli/up.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/file.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "chaos/base/os/identity.h"
+#include "chaos/base/os/janitor.h"
+#include "chaos/base/os/paths.h"
+#include "chaos/base/os/signals.h"
+#include "chaos/base/os/tell.h"
+#include "chaos/base/text/text.h"
+#include "chaos/cli/command.h"
+#include "chaos/cli/detach.h"
+#include "chaos/cli/first_screen.h"
+#include "chaos/journal/writer.h"
+#include "chaos/live/cluster/absent.h"
+#include "chaos/live/cluster/baseline.h"
+#include "chaos/live/cluster/baseline_files.h"
+#include "chaos/live/cluster/cluster.h"
+#include "chaos/live/cluster/positions_wait.h"
+#include "chaos/live/control/control.h"
+#include "chaos/live/door/door.h"
+#include "chaos/live/monitor/chronicle.h"
+#include "chaos/tables/load.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+#include "net/notify.h"
+
+enum { PARENT_POLL_MS = 100, WAIT_TOLD_FIRST_MS = 2000, WAIT_TOLD_AGAIN_MS = 10000 };
+
+struct up {
+    const struct config *config;
+    struct up_options options;
+    struct detach detach;
+    struct process_identity parent;
+    uv_timer_t timer;      /* looks for the parent, until a stop is asked for */
+    uv_timer_t wait_timer; /* tells of stores that delay the start */
+    struct janitor janitor;
+    struct loop loop;
+    struct signals signals;
+    struct cluster cluster;
+    struct door *door;
+    struct control *control;
+    struct chronicle *chronicle;
+    struct table_plans *plans;
+    struct table_load *load; /* NULL: none has begun */
+    struct baseline_wait first_baseline;
+    char *data;
+    bool data_is_ours; /* temporary: removed at the end */
+    int lock_fd;
+    int exit_code;
+};
+
+static int fail(struct up *up, const struct buf *error)
+{
+    fprintf(stderr, "tidemark: %.*s\n", (int)error->len, (const char *)error->at);
+    up->exit_code = EXIT_FAILED;
+    return EXIT_FAILED;
+}
+
+/* ---- The data directory ---- */
+
+static bool lock_data(struct up *up, struct buf *error)
+{
+    char path[4200], holder[32] = "";
+    snprintf(path, sizeof(path), "%s/tidemark.lock", up->data);
+    up->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (up->lock_fd < 0) {
+        buf_printf(error, "data directory %s can't be written: %s", up->data, strerror(errno));
+        return false;
+    }
+    if (flock(up->lock_fd, LOCK_EX | LOCK_NB) != 0) {
+        ssize_t len = read(up->lock_fd, holder, sizeof(holder) - 1);
+        buf_printf(error,
+                   "data directory %s is in use by another `tidemark up` (process %.*s): stop that "
+                   "one, or choose another --data",
+                   up->data, len > 0 ? (int)strcspn(holder, "\n") : 1, len > 0 ? holder : "?");
+        return false;
+    }
+    int len = snprintf(holder, sizeof(holder), "%d\n", (int)getpid());
+    if (ftruncate(up->lock_fd, 0) != 0 || write(up->lock_fd, holder, (size_t)len) != len) {
+        buf_printf(error, "data directory %s can't be written: %s", up->data, strerror(errno));
+        return false;
+    }
+    return true;
+}
+
+static bool make_data(struct up *up, const uint16_t *regions, uint32_t count, struct buf *error)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        char path[4200];
+        snprintf(path, sizeof(path), "%s/%s", up->data, region_id_name(regions[i]));
+        if (mkdir(path, 0700) != 0 && errno != EEXIST) {
+            buf_printf(error, "directory %s can't be made: %s", path, strerror(errno));
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool open_data(struct up *up, struct buf *error)
+{
+    const char *temporary = getenv("TMPDIR");
+    if (up->config->data != NULL) {
+        up->data = xstrdup(up->config->data);
+        if (!paths_make(up->data, 0700)) {
+            buf_printf(error, "data directory %s can't be made: %s", up->data, strerror(errno));
+            return false;
+        }
+    } else {
+        if (temporary == NULL || *temporary == 0)
+            temporary = "/tmp";
+        up->data = text_new("%s/tidemark-XXXXXX", temporary);
+        if (mkdtemp(up->data) == NULL) {
+            buf_printf(error,
+                       "no temporary directory %s: %s; set TMPDIR, or choose one with --data",
+                       up->data, strerror(errno));
+            return false;
+        }
+        up->data_is_ours = true;
+        if (up->options.with_parent && !janitor_start(&up->janitor, up->data)) {
+            buf_printf(error, "--with-parent: no process can be started: %s", strerror(errno));
+            return false;
+        }
+    }
+    if (!lock_data(up, error) || !baseline_files_recover(up->data, error))
+        return false;
+    return make_data(up, up->config->regions, up->config->region_count, error) &&
+           make_data(up, up->config->witnesses, up->config->witness_count, error);
+}
+
+static void close_data(struct up *up)
+{
+    if (up->data_is_ours && (paths_empty(up->data) < 0 || rmdir(up->data) != 0))
+        fprintf(stderr, "tidemark: the temporary directory %s could not be removed: %s\n", up->data,
+                strerror(errno));
+    janitor_dismiss(&up->janitor);
+    if (up->lock_fd >= 0)
+        close(up->lock_fd);
+    free(up->data);
+}
+
+/* ---- The first screen ---- */
+
+/* The addresses as a client reaches them: not 0.0.0.0. */
+static void find_addresses(const struct up *up, char ret_door[ADDRESS_MAX],
+                           char ret_control[ADDRESS_MAX])
+{
+    struct address door;
+    check(address_parse(bytes_text(up->cluster.sites[0].dial), &door));
+    door.port = door_port(up->door);
+    address_print(&door, ret_door);
+    struct address control = up->control->address;
+    address_make_dialled(&control);
+    address_print(&control, ret_control);
+}
+
+static void announce(struct up *up)
+{
+    struct first_screen screen = {.cluster = &up->cluster,
+                                  .data = up->data,
+                                  .data_is_temporary = up->data_is_ours,
+                                  .log = up->options.detach ? up->detach.log : NULL,
+                                  .load = up->load};
+    find_addresses(up, screen.door, screen.control);
+    up->control->starting = up->cluster.before_ready = false;
+    uv_timer_stop(&up->wait_timer);
+    up->cluster.restarts.after_crash = up->config->restart_crashed;
+    if (up->options.json)
+        first_screen_print_json(&screen);
+    else
+        first_screen_print(&screen);
+    printf("ready\n");
+    fflush(stdout);
+    notify_ready();
+}
+
+/* ---- The life of the cluster ---- */
+
+/* A second call kills the Regions. */
+static void stop(struct up *up)
+{
+    load_cancel(up->load);
+    cluster_stop(&up->cluster);
+    baseline_stop(&up->cluster);
+    if (cluster_stopped(&up->cluster))
+        loop_stop(&up->loop);
+}
+
+static void on_stop_timer(uv_timer_t *timer)
+{
+    struct up *up = timer->data;
+    if (!up->cluster.stopping)
+        stop(up);
+}
+
+/* In the next round, so that the request's answer is sent even if no Region is left to wait for. */
+static void stop_soon(void *context)
+{
+    struct up *up = context;
+    uv_timer_start(&up->timer, on_stop_timer, 0, 0);
+}
+
+/* PR_SET_PDEATHSIG would not do: it fires when the parent's thread ends, and --detach loses it. */
+static void on_parent_timer(uv_timer_t *timer)
+{
+    struct up *up = timer->data;
+    if (!identity_runs(up->parent))
+        on_stop_timer(timer);
+}
+
+/* False: the caller has not learnt of the cluster, so nobody would stop it. This also catches a
+ * parent that ended before we could ask who it is. */
+static bool hand_over(struct up *up)
+{
+    if (ferror(stdout) && (up->options.detach || up->options.with_parent))
+        return false;
+    return !up->options.detach || detach_release(&up->detach);
+}
+
+/* A cluster without a baseline still serves. */
+static void on_first_baseline(struct baseline_wait *wait, const char *error)
+{
+    struct up *up = container_of(wait, struct up, first_baseline);
+    if (up->cluster.stopping)
+        return;
+    if (error != NULL)
+        fprintf(stderr, "tidemark: `tidemark reset` will fail: %s\n", error);
+    announce(up);
+    if (!hand_over(up))
+        stop(up);
+}
+
+static void on_tables_heard(void *context, const struct positions_result *result)
+{
+    struct up *up = context;
+    if (result == NULL)
+        return;
+    absent_warn(&up->cluster);
+    if (up->config->baseline_off)
+        on_first_baseline(&up->first_baseline, NULL);
+    else
+        baseline_take(&up->cluster, &up->first_baseline);
+}
+
+static void finish_start(struct up *up)
+{
+    if (up->first_baseline.done != NULL) /* a Region was started on demand meanwhile */
+        return;
+    up->first_baseline.done = on_first_baseline;
+    up->first_baseline.early = true;
+    positions_ask(&up->cluster, on_tables_heard, up);
+}
+
+static void on_loaded(void *context, const char *error)
+{
+    struct up *up = context;
+    tell_lines(buf_view(&up->plans->notes));
+    if (error == NULL) {
+        finish_start(up);
+        return;
+    }
+    tell_lines(bytes_text(error));
+    up->exit_code = EXIT_FAILED;
+    stop(up);
+}
+
+static void load_tables(struct up *up)
+{
+    char door[ADDRESS_MAX], control[ADDRESS_MAX];
+    find_addresses(up, door, control);
+    up->load = load_start(&up->loop, (struct caller_addresses){door, control, up->cluster.auth.key},
+                          up->plans, on_loaded, up);
+}
+
+static void on_changed(void *context, struct site *site, const char *line)
+{
+    struct up *up = context;
+    if (line != NULL)
+        fprintf(stderr, "tidemark: %s\n", line);
+    if (up->cluster.stopping) {
+        if (cluster_stopped(&up->cluster))
+            loop_stop(&up->loop);
+        return;
+    }
+    baseline_notice_change(&up->cluster);
+    if (!up->control->starting || site->restarting)
+        return;
+    if (site->store.owned)
+        fprintf(stderr,
+                "tidemark: region %s can't start: %s. That process is alive: stop it, or give "
+                "this cluster another --store-name\n",
+                site->name, site->store.trouble);
+    if (site->store.owned || site->state == SITE_DEAD) { /* then its own log has said why */
+        up->exit_code = EXIT_FAILED;
+        stop(up);
+        return;
+    }
+    for (uint32_t i = 0; i < up->cluster.site_count; i++)
+        if (up->cluster.sites[i].state != SITE_RUNNING && !site_is_forgotten(&up->cluster.sites[i]))
+            return;
+    if (up->plans->count == 0)
+        finish_start(up);
+    else if (up->load == NULL) /* else the load has started this Region */
+        load_tables(up);
+}
+
+static void on_wait_timer(uv_timer_t *timer)
+{
+    struct up *up = container_of(timer, struct up, wait_timer);
+    for (uint32_t i = 0; i < up->cluster.site_count; i++)
+        site_store_tell_wait(&up->cluster.sites[i]);
+    if (up->options.detach)
+        detach_copy_log(&up->detach);
+}
+
+static void on_signal(void *context, int signal)
+{
+    struct up *up = context;
+    if (signal == SIGINT && !up->options.json && !up->cluster.stopping)
+        printf("\nstopping; Ctrl-C again ends the regions at once\n");
+    fflush(stdout);
+    stop(up);
+}
+
+/* ---- Resets ---- */
+
+/* A new chronicle follows each reset, so none takes it for a fault or a loss. */
+static void on_reset_began(void *context)
+{
+    struct up *up = context;
+    chronicle_close(steal(&up->chronicle));
+    diff_api_stop(up->control);
+    door_suspend(up->door);
+}
+
+static void on_restored(void *context)
+{
+    struct up *up = context;
+    up->control->resets++;
+    up->chronicle = chronicle_open(up->control, up->door);
+}
+
+static void on_reset_ended(void *context)
+{
+    struct up *up = context;
+    door_resume(up->door);
+    control_serve_backlog(up->control);
+}
+
+static void on_reset_broken(void *context)
+{
+    struct up *up = context;
+    up->exit_code = EXIT_FAILED;
+    stop(up);
+}
+
+/* ---- The start ---- */
+
+static bool keep_journal(struct up *up, struct buf *error)
+{
+    char *path = text_new("%s/" JOURNAL_DIRECTORY, up->data);
+    const struct journal_config ring = {path, up->config->journal_bytes, .ring = true};
+    bool good = ring.bytes_max == 0 || door_keep_journal(up->door, &ring, error);
+    free(path);
+    return good;
+}
+
+static bool start(struct up *up, struct buf *error)
+{
+    char *programs = paths_programs();
+    bool good = cluster_init(&up->cluster, &up->loop, up->config, programs, up->data, on_changed,
+                             up, error);
+    free(programs);
+    if (!good)
+        return false;
+    struct address address = up->cluster.sites[0].address;
+    char door[ADDRESS_MAX];
+    address.port = up->config->port;
+    address_print(&address, door);
+    up->door = door_open(&up->cluster, door, error);
+    if (up->door == NULL || !keep_journal(up, error))
+        return false;
+    up->control = control_open(&up->cluster, up->config->control, error);
+    if (up->control == NULL)
+        return false;
+    up->control->allowed_hosts = up->config->allowed_hosts;
+    up->control->starting = up->cluster.before_ready = true;
+    up->control->door_port = door_port(up->door);
+    up->control->stop = stop_soon;
+    up->control->stop_context = up;
+    up->chronicle = chronicle_open(up->control, up->door);
+    baseline_open(&up->cluster, &(struct baseline_events){on_reset_began, on_restored,
+                                                          on_reset_ended, on_reset_broken, up});
+    return cluster_start(&up->cluster, error);
+}
+
+/* Every pair of regions costs a few descriptors, and the usual soft limit is far below the hard
+ * one. */
+static void raise_descriptor_limit(void)
+{
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < limit.rlim_max) {
+        limit.rlim_cur = limit.rlim_max;
+        (void)setrlimit(RLIMIT_NOFILE, &limit);
+    }
+}
+
+static void serve(struct up *up, struct buf *error)
+{
+    loop_init(&up->loop);
+    signals_init(&up->signals, &up->loop, on_signal, up);
+    uv_timer_init(&up->loop.uv, &up->timer);
+    up->timer.data = up;
+    uv_timer_init(&up->loop.uv, &up->wait_timer);
+    uv_timer_start(&up->wait_timer, on_wait_timer, WAIT_TOLD_FIRST_MS, WAIT_TOLD_AGAIN_MS);
+    if (up->options.with_parent)
+        uv_timer_start(&up->timer, on_parent_timer, PARENT_POLL_MS, PARENT_POLL_MS);
+    if (!start(up, error)) {
+        fail(up, error);
+        cluster_stop(&up->cluster);
+    }
+    if (!up->cluster.stopping || !cluster_stopped(&up->cluster))
+        loop_run(&up->loop);
+    load_free(up->load);
+    if (up->chronicle != NULL)
+        chronicle_close(up->chronicle);
+    baseline_close(&up->cluster);
+    cluster_deinit(&up->cluster);
+    if (up->door != NULL)
+        door_close(up->door);
+    if (up->control != NULL)
+        control_close(up->control);
+    uv_close((uv_handle_t *)&up->timer, NULL);
+    uv_close((uv_handle_t *)&up->wait_timer, NULL);
+    signals_close(&up->signals);
+    loop_deinit(&up->loop);
+}
+
+int up_run(const struct config *config, struct up_options options)
+{
+    struct table_plans plans cleanup(plans_deinit);
+    plans_init(&plans, config->regions[0]);
+    struct up up = {.config = config, .options = options, .plans = &plans, .lock_fd = -1};
+    struct buf error cleanup(buf_deinit) = {0};
+    if (options.with_parent && !identity_find_parent(&up.parent)) {
+        buf_printf(&error, "--with-parent: the process that started this one has ended, or is "
+                           "outside this container");
+        return fail(&up, &error);
+    }
+    if (!sources_read(&config->sources, &plans, &error)) {
+        tell_lines(buf_view(&error));
+        return EXIT_USAGE;
+    }
+    if (options.detach && !detach_fork(&up.detach, &up.exit_code))
+        return up.exit_code;
+    /* The first screen leaves in one write, so a reader may leave after its first line. */
+    setvbuf(stdout, NULL, _IOFBF, 0);
+    raise_descriptor_limit();
+    if (open_data(&up, &error) && (!options.detach || detach_open_log(&up.detach, up.data, &error)))
+        serve(&up, &error);
+    else
+        fail(&up, &error);
+    if (options.detach)
+        detach_deinit(&up.detach);
+    close_data(&up);
+    return up.exit_code;
+}

@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The parts of the verdict's sentence that tell how clients were served. */
+
+#include <inttypes.h>
+
+#include "chaos/judge/judge.h"
+#include "chaos/judge/measure.h"
+#include "conflict/base/alloc.h"
+
+static void say_time(const char *before, uint64_t ns, struct buf *to)
+{
+    buf_append_text(to, before);
+    measure_print(METRIC_FAILOVER, measure_time(ns), to);
+}
+
+void judge_say_stuck(const struct outcome *outcome, struct buf *to)
+{
+    const struct failover_figures *failover = &outcome->failover;
+    if (outcome->versions == NULL)
+        return;
+    uint16_t table = outcome->history.ops[failover->slowest_op].table;
+    if (table == HISTORY_TABLE_NONE)
+        return;
+    buf_printf(to, " to table %s", outcome->versions->names[table].text);
+    if (failover->stuck_tables > 1)
+        buf_printf(to, " and %u more", failover->stuck_tables - 1);
+}
+
+void judge_say_throttled(const struct outcome *outcome, struct buf *to)
+{
+    uint32_t count = outcome->failover.throttled_items;
+    buf_printf(to, "%u item%s sent", count, plural(count));
+    judge_say_stuck(outcome, to);
+    buf_printf(to, " %s throttled and not written afterwards", count == 1 ? "was" : "were");
+}
+
+void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
+{
+    const struct failover_figures *failover = &outcome->failover;
+    if (failover->waiting > 0) {
+        buf_append_text(to, "a write is still waiting for its answer");
+    } else if (failover->last_failed) {
+        buf_append_text(to, "a write failed, and its table has taken none since");
+    } else if (failover->unended) {
+        uint16_t table = failover->unended_outage.table;
+        if (outcome->versions == NULL || table == HISTORY_TABLE_NONE)
+            buf_append_text(to, "reads or health checks failed or hung, and no write followed");
+        else
+            buf_printf(to, "reads of table %s failed or hung, and no write to it followed",
+                       outcome->versions->names[table].text);
+    } else if (failover->idle) {
+        buf_append_text(to, "the program sent no write for a while, and may have had none to send");
+    } else {
+        buf_append_text(to, "a write after a pause may be a retry or a new write of its item");
+    }
+}
+
+static void say_item_doubt(const struct outcome *outcome, struct buf *to)
+{
+    uint32_t never = outcome->failover.items.never;
+    if (never > 0)
+        buf_printf(to, "%u item%s never written again", never, never == 1 ? " was" : "s were");
+    else if (failover_is_open(&outcome->failover))
+        judge_say_failover_doubt(outcome, to);
+    else
+        buf_append_text(to, "an item may have waited in a read or health check before its write");
+}
+
+static void say_failover(const struct outcome *outcome, struct buf *to)
+{
+    const struct failover_figures *failover = &outcome->failover;
+    if (failover->tries == failover->bad_tries)
+        return;
+    if (failover->throttled_items > 0) {
+        buf_append_text(to, ", ");
+        judge_say_throttled(outcome, to);
+        return;
+    }
+    if (failover->slowest_ns == RTO_NEVER) {
+        uint64_t at_ns = outcome->history.ops[failover->slowest_op].intended_ns;
+        buf_append_text(to, ", writes");
+        judge_say_stuck(outcome, to);
+        say_time(" did not recover from a failure at ",
+                 at_ns > outcome->began_ns ? at_ns - outcome->began_ns : 0, to);
+        if (failover->stuck_tables > 0 && failover->others_ns > 0)
+            say_time(", other tables waited up to ", failover->others_ns, to);
+        return;
+    }
+    if (failover_is_open(failover)) {
+        say_time(", longest wait for a successful write at least ", failover->surely_ns, to);
+        return;
+    }
+    if (failover_all_ended(failover)) {
+        say_time(", no write took longer than ", failover->slowest_ns, to);
+    } else if (failover->surely_ns < failover->slowest_ns) {
+        say_time(", longest wait for a successful write between ", failover->surely_ns, to);
+        say_time(" and ", failover->slowest_ns, to);
+    } else {
+        say_time(", longest wait for a successful write ", failover->slowest_ns, to);
+    }
+    if (failover->cause != FAILOVER_WRITE)
+        buf_printf(to, " (from %s)",
+                   failover->cause == FAILOVER_READ ? "a failed read or health check"
+                                                    : "the fault");
+    if (failover->given_up > 0)
+        buf_printf(to, ", %u failed write%s given up", failover->given_up,
+                   plural(failover->given_up));
+}
+
+/* Built-in clients stay with their Region, so the slowest write alone would hide their outage. */
+void judge_say_service(const struct outcome *outcome, struct buf *to)
+{
+    const struct scenario_expect rto = {.metric = METRIC_RTO, .region = SCENARIO_REGION_ALL};
+    uint64_t rto_ns = measure_bounds(outcome, &rto).most_ns;
+    say_failover(outcome, to);
+    if (outcome->scenario->workload.kind == SCENARIO_EXEC)
+        return;
+    if (rto_ns == RTO_NEVER)
+        buf_append_text(to, ", RTO not seen");
+    else if (rto_ns > 0)
+        say_time(", RTO ", rto_ns, to);
+}
+
+bool judge_say_bounds(const struct outcome *outcome, const struct scenario_expect *expect,
+                      struct buf *to)
+{
+    const struct measure_bounds bounds = measure_bounds(outcome, expect);
+    if (!bounds.measured || bounds.least_ns == bounds.most_ns)
+        return false;
+    say_time("at least ", bounds.least_ns, to);
+    if (bounds.most_ns < RTO_UNKNOWN)
+        say_time(" and at most ", bounds.most_ns, to);
+    if (scenario_metric_is_of_homes(expect->metric)) {
+        judge_say_homes_doubt(outcome, expect, to);
+        return true;
+    }
+    buf_append_text(to, ": ");
+    if (expect->metric == METRIC_FAILOVER)
+        judge_say_failover_doubt(outcome, to);
+    else if (expect->metric == METRIC_ITEM_FAILOVER)
+        say_item_doubt(outcome, to);
+    else
+        buf_printf(to, "nobody asked the Region %s",
+                   bounds.most_ns == RTO_UNKNOWN ? "again" : "in between");
+    return true;
+}
+
+static bool is_struck(const struct outcome *outcome, uint64_t at_ns, uint32_t *last)
+{
+    for (uint32_t i = 0; i < outcome->fault_count; i++) {
+        uint32_t at = (*last + i) % outcome->fault_count; /* it is mostly the one of before */
+        const struct outcome_fault *fault = &outcome->faults[at];
+        if (!measure_may_hurt(fault) || at_ns < fault->from_ns ||
+            (fault->to_ns != 0 && at_ns > fault->to_ns))
+            continue;
+        *last = at;
+        return true;
+    }
+    return false;
+}
+
+struct served {
+    uint64_t begun, answered;
+};
+
+/* Where nothing was done, that nothing went wrong says little. */
+void judge_say_served(const struct outcome *outcome, struct buf *to)
+{
+    enum { ENOUGH = 20 };
+    struct served all = {0}, calm = {0};
+    uint32_t last = 0;
+    for (uint32_t i = 0; i < outcome->history.count; i++) {
+        const struct history_op *op = &outcome->history.ops[i];
+        bool answered = history_is_good(op);
+        if (!history_is_request(op))
+            continue;
+        all.begun++;
+        all.answered += answered;
+        if (is_struck(outcome, op->intended_ns, &last))
+            continue;
+        calm.begun++;
+        calm.answered += answered;
+    }
+    bool is_calm = calm.begun >= ENOUGH;
+    const struct served *told = is_calm ? &calm : &all;
+    if (all.answered == 0 && outcome->scenario->workload.kind == SCENARIO_EXEC)
+        return; /* judge_say_no_write tells more */
+    if (all.begun == 0)
+        buf_append_text(to, "; no operation was begun");
+    else if (all.answered == 0)
+        buf_append_text(to, "; no operation succeeded");
+    else if (2 * told->answered < told->begun)
+        buf_printf(to, "; of %" PRIu64 " operations%s %" PRIu64 " succeeded", told->begun,
+                   is_calm ? " outside of faults" : "", told->answered);
+}

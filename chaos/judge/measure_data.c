@@ -1,0 +1,438 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What became of the data, by what the checkers said of it. A number that was not measured is not
+ * told as 0: where nobody has looked, or some cannot be judged, it is unknown or in doubt. */
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "chaos/history/lineage.h"
+#include "chaos/judge/judge.h"
+#include "chaos/judge/measure.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+static bool figure(const struct outcome *outcome, const char *check, const char *name, double *ret)
+{
+    const struct outcome_check *found = measure_check(outcome, check);
+    uint64_t value = found == NULL ? UINT64_MAX : verdict_get(&found->verdict, name);
+    if (value == UINT64_MAX)
+        return false;
+    *ret = (double)value;
+    return true;
+}
+
+const char *measure_order_check(const struct scenario *scenario)
+{
+    switch ((enum scenario_workload_kind)scenario->workload.kind) {
+    case SCENARIO_SWAP_REGISTER:
+    case SCENARIO_LWW_CONFLICT:
+        return scenario->workload.mix.erase > 0 ? "register" : "chain";
+    case SCENARIO_EXEC:
+        return "chain";
+    case SCENARIO_CAS_REGISTER:
+        return "register";
+    case SCENARIO_COUNTER:
+        return "counter";
+    case SCENARIO_APPEND:
+        return "append";
+    case SCENARIO_SET:
+        return "set";
+    case SCENARIO_YCSB_A:
+    case SCENARIO_YCSB_B:
+    case SCENARIO_YCSB_F:
+    case SCENARIO_WORKLOAD_COUNT:
+        return NULL;
+    }
+    unreachable();
+}
+
+/* ---- Whether there is anything to measure by ---- */
+
+static bool any_op(const struct outcome *outcome, bool writes)
+{
+    if (outcome->scenario->workload.kind == SCENARIO_EXEC)
+        return !writes || judge_may_have_written(outcome);
+    for (uint32_t i = 0; i < outcome->history.count; i++) {
+        const struct history_op *op = &outcome->history.ops[i];
+        bool done =
+            writes ? op->outcome == HISTORY_OK && history_kind_writes((enum history_kind)op->kind)
+                   : history_answered(op) && !op->final;
+        if (done)
+            return true;
+    }
+    return false;
+}
+
+bool measure_any_write(const struct outcome *outcome)
+{
+    return any_op(outcome, true);
+}
+
+bool measure_names_losses(const struct outcome *outcome)
+{
+    return outcome->versions != NULL && outcome->tally.promised > 0;
+}
+
+/* ---- Lost Regions ---- */
+
+uint64_t measure_lost(const struct outcome *outcome)
+{
+    uint64_t all = scenario_data_places(&outcome->scenario->cluster);
+    return (outcome->lost_regions | outcome->down_regions | outcome->gone_regions) & all;
+}
+
+struct rpo_death *measure_deaths(const struct outcome *outcome, uint32_t *ret_count)
+{
+    uint32_t count = 0;
+    uint64_t left = measure_lost(outcome);
+    struct rpo_death *deaths =
+        xcalloc(outcome->disk_loss_count + SCENARIO_REGIONS_MAX, sizeof(*deaths));
+    for (uint32_t i = 0; i < outcome->disk_loss_count; i++) {
+        const struct outcome_loss *loss = &outcome->disk_losses[i];
+        deaths[count++] = (struct rpo_death){loss->at_ns, loss->region};
+        left &= ~(UINT64_C(1) << loss->region);
+    }
+    /* Of these nobody noted when, only that what they had is not there in the end. */
+    uint64_t at_ns = outcome->lost_ns != RPO_NEVER ? outcome->lost_ns : outcome->ended_ns;
+    for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
+        if (left >> i & 1)
+            deaths[count++] = (struct rpo_death){at_ns, i};
+    *ret_count = count;
+    return deaths;
+}
+
+/* ---- Order ---- */
+
+static bool linearizable(const struct outcome *outcome, double *ret)
+{
+    const char *name = measure_order_check(outcome->scenario);
+    const struct outcome_check *found = name == NULL ? NULL : measure_check(outcome, name);
+    if (found == NULL || found->verdict.kind == VERDICT_UNKNOWN || measure_all_gone(outcome))
+        return false; /* what is gone altogether would be read as absent, and nobody reads it */
+    *ret = found->verdict.kind == VERDICT_OK;
+    /* A write that is lost breaks the order, although no request of the program has shown it. */
+    bool doubt = false;
+    for (uint32_t i = 0; i < outcome->missing.count; i++) {
+        const struct reach_loss *loss = &outcome->missing.at[i];
+        if (!loss->strong || loss->late || (loss->reason == REACH_DOWN && outcome->ongoing))
+            continue;
+        doubt |= loss->doubtful;
+        *ret = loss->doubtful ? *ret : 0;
+    }
+    return (!doubt || *ret == 0) && any_op(outcome, false);
+}
+
+static bool phantoms(const struct outcome *outcome, double *ret)
+{
+    double of_items, all = 0;
+    bool known = false;
+    static const char *const names[] = {"converge", "set", "append"};
+    for (size_t i = 0; i < array_len(names); i++)
+        if (figure(outcome, names[i], "phantoms", &of_items)) {
+            all += of_items;
+            known = true;
+        }
+    if (measure_check(outcome, "chain") != NULL && !outcome->has_journal) {
+        struct lineage lineage;
+        lineage_init(&lineage, &outcome->history);
+        for (uint32_t i = 0; i < lineage.items.count; i++)
+            all += lineage.item_array[i].fault != NULL;
+        lineage_deinit(&lineage);
+        known = true;
+    }
+    *ret = all;
+    return known && any_op(outcome, false);
+}
+
+bool measure_all_gone(const struct outcome *outcome)
+{
+    uint64_t all = scenario_data_places(&outcome->scenario->cluster);
+    return outcome->table_count == 0 && (outcome->gone_regions & all) == all;
+}
+
+/* Everything that was acknowledged, where no checker knows the items. */
+static bool rpo_of_all(const struct outcome *outcome, enum scenario_metric metric, double *ret)
+{
+    uint64_t count = 0, bytes = 0, oldest_ns = 0;
+    struct rpo_options options = {0};
+    struct rpo_death *deaths = measure_deaths(outcome, &options.death_count);
+    options.deaths = deaths;
+    for (uint32_t i = 0; i < outcome->history.count; i++) {
+        const struct history_op *op = &outcome->history.ops[i];
+        if (!history_kind_writes((enum history_kind)op->kind) || op->outcome != HISTORY_OK)
+            continue;
+        uint64_t age_ns = rpo_age_ns(&options, op);
+        count++;
+        bytes += op->bytes;
+        oldest_ns = age_ns > oldest_ns ? age_ns : oldest_ns;
+    }
+    free(deaths);
+    *ret = (double)(metric == METRIC_RPO_COUNT   ? count
+                    : metric == METRIC_RPO_BYTES ? bytes
+                                                 : oldest_ns);
+    return outcome->scenario->workload.kind != SCENARIO_EXEC; /* its history was not judged */
+}
+
+/* Whether it is known which tables count, and what has become of each. */
+static bool tables_known(const struct outcome *outcome)
+{
+    for (uint32_t i = 0; i < outcome->table_count; i++)
+        if (outcome->tables[i].fate == OUTCOME_TABLE_UNEXPLAINED ||
+            (outcome->tables[i].stranded_count > 0 && !measure_names_losses(outcome)))
+            return false;
+    return outcome->tables_unmet == NULL;
+}
+
+static bool rpo(const struct outcome *outcome, enum scenario_metric metric, const char *name,
+                double *ret)
+{
+    if (!measure_any_write(outcome) || !tables_known(outcome))
+        return false;
+    if (figure(outcome, "rpo", name, ret))
+        return true;
+    if (measure_all_gone(outcome))
+        return rpo_of_all(outcome, metric, ret);
+    *ret = 0;
+    if (measure_lost(outcome) == 0)
+        return outcome->harness == NULL; /* no Region was lost, so nothing was lost with one */
+    /* The Regions also count writes that were never acknowledged. */
+    if (outcome->region_rpo_count == UINT64_MAX || outcome->tally.promised > 0 ||
+        metric != METRIC_RPO_COUNT)
+        return false;
+    *ret = (double)outcome->region_rpo_count;
+    return true;
+}
+
+/* ---- Lost updates ---- */
+
+/* Of sums the last look tells how many are missing, and the Regions how many went down with one. */
+static bool lost_additions(const struct outcome *outcome, double *ret)
+{
+    double gone;
+    if (!figure(outcome, "counter", "lost", ret))
+        return false;
+    if (measure_lost(outcome) == 0 || outcome->scenario->cluster.mode == SCENARIO_STRONG)
+        return true;
+    if (!rpo(outcome, METRIC_RPO_COUNT, "rpo_count", &gone))
+        return false;
+    *ret = fmax(0, *ret - gone);
+    return true;
+}
+
+static bool missing_outside_rpo(const struct outcome *outcome, double *ret)
+{
+    double other;
+    if (!figure(outcome, "rpo", "lost_lww", ret) || !figure(outcome, "rpo", "lost_other", &other))
+        return false;
+    *ret += other;
+    return true;
+}
+
+/* Chains show them (of which the judge has left out what went down with a Region, as that is the
+ * RPO's); of sums, lists and sets, the last look tells how many are missing. Where deletions keep
+ * chains from telling in strong mode, the search does: in an order in which all is right, nothing
+ * is lost. */
+static bool lost_updates(const struct outcome *outcome, double *ret)
+{
+    double right;
+    if (!measure_any_write(outcome))
+        return false;
+    if (outcome->scenario->workload.kind == SCENARIO_EXEC)
+        return missing_outside_rpo(outcome, ret);
+    if (measure_check(outcome, "chain") != NULL || outcome->forks.count > 0) {
+        *ret = outcome->forks.count;
+        return true;
+    }
+    if (outcome->scenario->cluster.mode == SCENARIO_STRONG && linearizable(outcome, &right) &&
+        right != 0) {
+        *ret = 0;
+        return true;
+    }
+    if (lost_additions(outcome, ret))
+        return true;
+    return (measure_check(outcome, "append") != NULL || measure_check(outcome, "set") != NULL) &&
+           missing_outside_rpo(outcome, ret);
+}
+
+static bool missing(const struct outcome *outcome, double *ret)
+{
+    double overwritten;
+    if (!rpo(outcome, METRIC_RPO_COUNT, "rpo_count", ret) || !lost_updates(outcome, &overwritten))
+        return false;
+    *ret += overwritten;
+    return true;
+}
+
+/* ---- Other findings ---- */
+
+enum scenario_metric measure_metric_of(enum reach_finding_kind kind)
+{
+#define METRIC(name, text) METRIC_##name,
+    static const enum scenario_metric metrics[] = {REACH_FINDINGS(METRIC)};
+#undef METRIC
+    return metrics[kind];
+}
+
+/* REACH_FINDING_COUNT: the metric counts no findings. */
+static enum reach_finding_kind kind_of(enum scenario_metric metric)
+{
+    enum reach_finding_kind kind = 0;
+    while (kind < REACH_FINDING_COUNT && measure_metric_of(kind) != metric)
+        kind++;
+    return kind;
+}
+
+uint32_t measure_findings(const struct outcome *outcome, enum reach_finding_kind kind,
+                          bool doubtful)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < outcome->missing.finding_count; i++)
+        count += outcome->missing.findings[i].kind == kind &&
+                 outcome->missing.findings[i].doubtful == doubtful;
+    return count;
+}
+
+static bool findings(const struct outcome *outcome, enum reach_finding_kind kind, double *ret)
+{
+    *ret = measure_findings(outcome, kind, false);
+    return outcome->scenario->workload.kind == SCENARIO_EXEC &&
+           measure_check(outcome, "rpo") != NULL && measure_any_write(outcome) &&
+           tables_known(outcome) &&
+           !(kind == REACH_GRANTED_TWICE && outcome->versions != NULL &&
+             (outcome->versions->conditions_unknown || outcome->missing.grants_unknown));
+}
+
+/* ---- All ---- */
+
+static double doubt_of_writes(const struct outcome *outcome, enum scenario_metric metric)
+{
+    double doubt;
+    bool updates = metric == METRIC_LOST_UPDATES;
+    bool writes =
+        metric == METRIC_RPO_COUNT || metric == METRIC_RPO_ITEMS || metric == METRIC_LOST_OTHER;
+    bool sizes = metric == METRIC_RPO_TIME || metric == METRIC_RPO_BYTES;
+    bool chained = measure_check(outcome, "chain") != NULL || outcome->forks.count > 0;
+    bool looked = measure_check(outcome, "append") != NULL || measure_check(outcome, "set") != NULL;
+    if (metric == METRIC_STRAYS)
+        return outcome->homes.counts.partial != 0 ? INFINITY : 0;
+    if (outcome->versions != NULL && outcome->tally.has_gap)
+        return updates || writes || sizes ? INFINITY : 0;
+    if (updates && figure(outcome, "rpo", "unjudged_lww", &doubt))
+        return doubt;
+    if ((!updates && !writes && !sizes) || (updates && !chained && !looked) ||
+        !figure(outcome, updates && chained ? "chain" : "rpo", "unjudged", &doubt))
+        return 0;
+    return sizes && doubt > 0 ? INFINITY : doubt; /* any of them may be the oldest, or large */
+}
+
+double measure_doubt(const struct outcome *outcome, enum scenario_metric metric)
+{
+    bool gap = outcome->versions != NULL && outcome->tally.has_gap;
+    double unread = 0;
+    if (metric == METRIC_MISSING)
+        return doubt_of_writes(outcome, METRIC_RPO_COUNT) +
+               doubt_of_writes(outcome, METRIC_LOST_UPDATES);
+    if (metric == METRIC_REPEATED_WRITES)
+        return gap || outcome->missing.repeats_unknown ? INFINITY
+                                                       : (double)outcome->missing.perhaps_repeated;
+    if (kind_of(metric) != REACH_FINDING_COUNT)
+        return gap ? INFINITY : (double)measure_findings(outcome, kind_of(metric), true);
+    if (metric == METRIC_RPO_ITEMS)
+        (void)figure(outcome, "rpo", "unjudged_items", &unread);
+    return doubt_of_writes(outcome, metric) + unread;
+}
+
+static bool lost_other(const struct outcome *outcome, double *ret)
+{
+    bool strong = outcome->scenario->cluster.mode == SCENARIO_STRONG;
+    return measure_any_write(outcome) && (figure(outcome, "rpo", "lost_other", ret) ||
+                                          (strong && figure(outcome, "counter", "lost", ret)));
+}
+
+static bool converged(const struct outcome *outcome, double *ret)
+{
+    const struct outcome_check *found = measure_check(outcome, "converge");
+    if (found == NULL)
+        return false;
+    *ret = verdict_get(&found->verdict, "different") == 0;
+    return true;
+}
+
+bool measure_converge_is_bound(const struct outcome *outcome)
+{
+    if (outcome->scenario->workload.kind != SCENARIO_EXEC || outcome->converged_ns == 0)
+        return false;
+    for (uint32_t i = 0; i < outcome->history.count; i++) {
+        const struct history_op *op = &outcome->history.ops[i];
+        if (history_kind_writes((enum history_kind)op->kind) && op->outcome != HISTORY_FAILED &&
+            op->return_ns > outcome->healed_ns && op->invoke_ns < outcome->converged_ns)
+            return true;
+    }
+    return !outcome->has_journal || !measure_has_all_requests(outcome);
+}
+
+static bool converge_time(const struct outcome *outcome, double *ret)
+{
+    uint64_t from = outcome->healed_ns != 0 ? outcome->healed_ns : outcome->began_ns;
+    if (outcome->converged_ns == 0)
+        *ret = INFINITY;
+    else
+        *ret = outcome->converged_ns > from ? (double)(outcome->converged_ns - from) : 0;
+    return true;
+}
+
+static bool zombies(const struct outcome *outcome, double *ret)
+{
+    return outcome->rescan_count > 0 && measure_any_write(outcome) &&
+           figure(outcome, "converge", "zombies", ret);
+}
+
+/* Whether the ledgers have every lost update and nothing else. Where most of it cannot be judged,
+ * that nothing wrong was found says nothing. */
+static bool ledger_complete(const struct outcome *outcome, double *ret)
+{
+    const struct outcome_check *found = measure_check(outcome, "ledgers");
+    bool wrong = found != NULL && found->verdict.kind == VERDICT_WRONG;
+    *ret = !wrong;
+    if (found == NULL || found->verdict.kind == VERDICT_UNKNOWN || !measure_any_write(outcome))
+        return false;
+    uint64_t judged = verdict_get(&found->verdict, "pairs") + verdict_get(&found->verdict, "forks");
+    uint64_t open = verdict_get(&found->verdict, "unjudged") + verdict_get(&found->verdict, "open");
+    double left_out = 0; /* lost updates of a program that cannot test the ledger */
+    (void)figure(outcome, "ledgers", "left_out", &left_out);
+    return wrong || 2 * open + (uint64_t)left_out <= judged;
+}
+
+bool measure_known(const struct outcome *outcome, enum scenario_metric metric, double *ret)
+{
+    return measure_data(outcome, metric, ret) && measure_doubt(outcome, metric) <= 0;
+}
+
+bool measure_data(const struct outcome *outcome, enum scenario_metric metric, double *ret)
+{
+    static const struct {
+        enum scenario_metric metric;
+        bool (*measure)(const struct outcome *outcome, double *ret);
+    } rows[] = {
+        {METRIC_LINEARIZABLE, linearizable}, {METRIC_LOST_UPDATES, lost_updates},
+        {METRIC_LOST_OTHER, lost_other},     {METRIC_PHANTOMS, phantoms},
+        {METRIC_ZOMBIES, zombies},           {METRIC_CONVERGED, converged},
+        {METRIC_CONVERGE, converge_time},    {METRIC_LEDGER_COMPLETE, ledger_complete},
+        {METRIC_MISSING, missing},
+    };
+    for (size_t i = 0; i < array_len(rows); i++)
+        if (rows[i].metric == metric)
+            return rows[i].measure(outcome, ret);
+    if (kind_of(metric) != REACH_FINDING_COUNT)
+        return findings(outcome, kind_of(metric), ret);
+    if (metric == METRIC_RPO_ITEMS || metric == METRIC_REPEATED_WRITES)
+        return measure_any_write(outcome) && tables_known(outcome) &&
+               figure(outcome, "rpo", scenario_metric_name(metric), ret);
+    if (metric == METRIC_RPO_COUNT)
+        return rpo(outcome, metric, "rpo_count", ret);
+    if (metric == METRIC_RPO_TIME)
+        return rpo(outcome, metric, "rpo_ns", ret);
+    check(metric == METRIC_RPO_BYTES);
+    return rpo(outcome, metric, "rpo_bytes", ret);
+}

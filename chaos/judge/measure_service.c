@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How long clients were without service. A program may stop asking a Region, so such a time may be
+ * known only within bounds. A limit is judged if both bounds give the same answer. */
+
+#include <math.h>
+#include <stdlib.h>
+
+#include "chaos/history/items.h"
+#include "chaos/judge/measure.h"
+#include "conflict/base/alloc.h"
+
+/* A request up to here is fast, however fast requests were before. */
+#define SLO_NS UINT64_C(250000000)
+
+static bool is_program(const struct outcome *outcome)
+{
+    return outcome->scenario->workload.kind == SCENARIO_EXEC;
+}
+
+/* ---- Measuring ---- */
+
+bool measure_may_hurt(const struct outcome_fault *fault)
+{
+    return fault->verb != VERB_UNDO && fault->verb != VERB_HEAL_ALL && !fault->refused;
+}
+
+bool measure_has_all_requests(const struct outcome *outcome)
+{
+    return !outcome->tally.has_gap;
+}
+
+/* Whether the fault keeps its Region from answering clients. */
+static bool stops_region(const struct outcome_fault *fault)
+{
+    static const bool stops[SCENARIO_VERB_COUNT] = {
+        [VERB_CLIENT_BLOCK] = true,    [VERB_PROCESS_KILL] = true,
+        [VERB_PROCESS_RESTART] = true, [VERB_PROCESS_RESTART_LOOP] = true,
+        [VERB_PROCESS_PAUSE] = true,   [VERB_PROCESS_HICCUP] = true,
+        [VERB_DISK_TORN_WRITE] = true, [VERB_DISK_WIPE] = true,
+        [VERB_LEADER_KILL] = true,     [VERB_API_ERROR] = true,
+        [VERB_API_THROTTLE] = true,    [VERB_STORE_CUT] = true};
+    return stops[fault->verb] && !fault->refused;
+}
+
+static int fault_order(const void *a, const void *b)
+{
+    const struct rto_fault *x = a, *y = b;
+    return numbers_order(x->from_ns, y->from_ns);
+}
+
+/* The chosen faults that had begun by until_ns, in that order. The caller frees them. */
+static struct rto_fault *list_faults(const struct outcome *outcome,
+                                     bool (*chosen)(const struct outcome_fault *),
+                                     uint64_t until_ns, uint32_t *ret_count)
+{
+    struct rto_fault *faults = xcalloc(outcome->fault_count, sizeof(*faults));
+    *ret_count = 0;
+    for (uint32_t i = 0; i < outcome->fault_count; i++) {
+        const struct outcome_fault *fault = &outcome->faults[i];
+        if (chosen(fault) && fault->from_ns <= until_ns)
+            faults[(*ret_count)++] = (struct rto_fault){
+                fault->from_ns, fault->to_ns == 0 ? UINT64_MAX : fault->to_ns, fault->regions};
+    }
+    qsort(faults, *ret_count, sizeof(*faults), fault_order);
+    return faults;
+}
+
+void measure_service(struct outcome *outcome)
+{
+    if (!measure_has_all_requests(outcome))
+        return;
+    uint32_t phases = outcome->phase_count;
+    struct rto_options rto = {
+        .from_ns = phases == 0 ? outcome->began_ns : outcome->phases[0].from_ns,
+        .to_ns = phases == 0 ? outcome->ended_ns : outcome->phases[phases - 1].to_ns,
+        .slo_ns = SLO_NS,
+        .down_regions = outcome->ongoing ? 0 : outcome->down_regions,
+        .clients_stay = !is_program(outcome)};
+    struct failover_options failover = {.retries = is_program(outcome),
+                                        .ongoing = outcome->ongoing};
+    struct rto_fault *faults = list_faults(outcome, measure_may_hurt, rto.to_ns, &rto.fault_count);
+    struct rto_fault *stops = list_faults(outcome, stops_region, rto.to_ns, &failover.stop_count);
+    rto.faults = failover.faults = faults;
+    failover.fault_count = rto.fault_count;
+    failover.stops = stops;
+    rto_measure(&outcome->history, &rto, &outcome->rto);
+    failover_measure(&outcome->history, &failover, &outcome->failover);
+    free(faults);
+    free(stops);
+}
+
+/* ---- Bounds ---- */
+
+static void widen(struct measure_bounds *bounds, uint64_t least_ns, uint64_t most_ns)
+{
+    bounds->measured = true;
+    numbers_raise(&bounds->least_ns, least_ns);
+    numbers_raise(&bounds->most_ns, most_ns);
+}
+
+static void of_rows(const struct outcome *outcome, const struct scenario_expect *expect,
+                    struct measure_bounds *bounds)
+{
+    for (uint32_t i = 0; i < outcome->rto.count; i++) {
+        const struct rto_row *row = &outcome->rto.rows[i];
+        if (!measure_selects(expect, row->region, row->class))
+            continue;
+        if (expect->metric == METRIC_RTO)
+            widen(bounds, row->rto_least_ns, row->rto_ns);
+        else if (expect->metric == METRIC_FIRST_SUCCESS)
+            widen(bounds, row->first_success_least_ns, row->first_success_ns);
+        else
+            widen(bounds, row->unavailable_ns, row->unavailable_ns);
+    }
+}
+
+/* If writes failed, but only those of new items, 0 would mislead. An item may also have waited in
+ * reads or health checks. */
+static void of_items(const struct failover_figures *failover, struct measure_bounds *bounds)
+{
+    const struct failover_items *items = &failover->items;
+    bool smooth = failover->tries > 0 && failover->bad_tries == 0 &&
+                  (failover->slowest_ns <= RTO_HUNG_NS || failover->cause != FAILOVER_WRITE);
+    bool waited_before = items->count == 0 || failover_is_pause(items->max_ns, failover->outage_ns);
+    if (items->count > 0 || smooth)
+        widen(bounds, items->max_ns, items->max_ns + (waited_before ? failover->outage_ns : 0));
+    if (items->never == items->count && items->never > 0 && failover->slowest_ns == RTO_NEVER)
+        widen(bounds, RTO_NEVER, RTO_NEVER);
+    else if (items->never > 0)
+        widen(bounds, items->in_vain_ns, RTO_UNKNOWN);
+    if (bounds->measured && failover_is_open(failover))
+        widen(bounds, 0, RTO_UNKNOWN);
+}
+
+/* When the last fault that was on the Region ended; 0: there was none. */
+static uint64_t returned_ns(const struct outcome *outcome, uint8_t region)
+{
+    uint64_t at = 0;
+    for (uint32_t i = 0; i < outcome->fault_count; i++) {
+        const struct outcome_fault *fault = &outcome->faults[i];
+        if (fault->refused || !(fault->regions >> region & 1))
+            continue;
+        uint64_t end = fault->to_ns != 0 ? fault->to_ns : outcome->healed_ns;
+        at = end > at ? end : at;
+    }
+    return at;
+}
+
+/* The last look of a built-in workload counts too: its clients may rest before. */
+static bool shows_return(const struct outcome *outcome, const struct scenario_expect *expect,
+                         const struct history_op *op)
+{
+    enum rto_class class = rto_class_of(op);
+    return (history_is_request(op) || !is_program(outcome)) &&
+           (class != RTO_READ_WEAK || outcome->scenario->cluster.mode != SCENARIO_STRONG) &&
+           measure_selects(expect, op->region, class);
+}
+
+static void of_return(const struct outcome *outcome, const struct scenario_expect *expect,
+                      uint8_t region, struct measure_bounds *bounds)
+{
+    const struct history *history = &outcome->history;
+    uint64_t from_ns = returned_ns(outcome, region), good_ns = RTO_NEVER, asked_ns = from_ns;
+    if (from_ns == 0 || outcome->down_regions >> region & 1)
+        return;
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct history_op *op = &history->ops[i];
+        if (op->region == region && op->return_ns >= from_ns && history_is_good(op) &&
+            shows_return(outcome, expect, op))
+            numbers_lower(&good_ns, op->return_ns);
+    }
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct history_op *op = &history->ops[i];
+        if (op->region == region && op->return_ns <= good_ns && !rto_was_available(op) &&
+            shows_return(outcome, expect, op))
+            numbers_raise(&asked_ns, op->return_ns);
+    }
+    uint64_t ns = good_ns == RTO_NEVER ? RTO_NEVER : good_ns - from_ns;
+    if (!is_program(outcome) || good_ns <= asked_ns + RTO_WINDOW_NS)
+        widen(bounds, ns, ns);
+    else
+        widen(bounds, asked_ns - from_ns, ns == RTO_NEVER ? RTO_UNKNOWN : ns);
+}
+
+static void of_homes(const struct outcome_homes *homes, const struct scenario_expect *expect,
+                     struct measure_bounds *bounds)
+{
+    for (uint32_t i = 0; i < homes->outage_count; i++) {
+        const struct takeover_time *time = expect->metric == METRIC_TAKEOVER
+                                               ? &homes->times[i].takeover
+                                               : &homes->times[i].failback;
+        if (time->measured && measure_selects(expect, homes->outages[i].home, RTO_WRITE))
+            widen(bounds, time->least_ns, time->most_ns);
+    }
+}
+
+struct measure_bounds measure_bounds(const struct outcome *outcome,
+                                     const struct scenario_expect *expect)
+{
+    const struct scenario_cluster *cluster = &outcome->scenario->cluster;
+    struct measure_bounds bounds = {0};
+    uint8_t metric = expect->metric;
+    if (metric == METRIC_RTO || metric == METRIC_FIRST_SUCCESS || metric == METRIC_UNAVAILABLE) {
+        of_rows(outcome, expect, &bounds);
+    } else if (metric == METRIC_FAILOVER && outcome->failover.tries > 0) {
+        widen(&bounds, outcome->failover.surely_ns, outcome->failover.slowest_ns);
+        widen(&bounds, 0, failover_is_open(&outcome->failover) ? RTO_UNKNOWN : 0);
+    } else if (metric == METRIC_TAKEOVER || metric == METRIC_FAILBACK) {
+        of_homes(&outcome->homes, expect, &bounds);
+    } else if (metric == METRIC_ITEM_FAILOVER) {
+        of_items(&outcome->failover, &bounds);
+    } else if (metric == METRIC_CATCH_UP && measure_has_all_requests(outcome)) {
+        for (uint8_t i = 0; i < cluster->region_count; i = scenario_next_data(cluster, i))
+            if (expect->region == SCENARIO_REGION_ALL || expect->region == i)
+                of_return(outcome, expect, i, &bounds);
+    }
+    return bounds;
+}
+
+double measure_time(uint64_t ns)
+{
+    return ns >= RTO_UNKNOWN ? INFINITY : (double)ns;
+}
+
+bool measure_decides(struct measure_bounds bounds, const struct scenario_expect *expect,
+                     double *ret)
+{
+    double least = measure_time(bounds.least_ns), most = measure_time(bounds.most_ns);
+    *ret = bounds.most_ns == RTO_UNKNOWN ? least : most;
+    return scenario_expect_holds(expect, least) == scenario_expect_holds(expect, most);
+}

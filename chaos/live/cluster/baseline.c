@@ -1,0 +1,380 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The stages of a take and of a reset. A take passes at once each stage that has nothing to wait
+ * for. Keepers (baseline_rows.h) exist only for rows in PostgreSQL.
+ *
+ *     IDLE --ask to flush, start keepers--> PREPARING --all are ready: freeze, copy--> FROZEN
+ *          --all keepers have a snapshot: thaw--> COPYING --all keepers have ended--> IDLE
+ *     IDLE --mark, kill--> ENDING --all dead: put back, start--> STARTING --all ready--> IDLE
+ *
+ * Each step runs from the timer, so never within the callback of a process. */
+
+#include "chaos/live/cluster/baseline.h"
+
+#include <signal.h>
+#include <stdio.h>
+
+#include "chaos/live/cluster/baseline_files.h"
+#include "chaos/live/cluster/baseline_rows.h"
+#include "chaos/live/cluster/cluster_renew.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+enum { START_MS_MAX = 60000, FLUSH_MS_MAX = 5000, FLUSH_BYTES_MIN = 64 * 1024, NS_IN_MS = 1000000 };
+
+/* A Region in PostgreSQL may end when it has been frozen for 3 s. */
+enum { PREPARE_MS_MAX = 20000, FROZEN_MS_MAX = 2000 };
+
+enum baseline_stage {
+    BASELINE_IDLE,
+    BASELINE_PREPARING,
+    BASELINE_FROZEN,
+    BASELINE_COPYING,
+    BASELINE_ENDING,
+    BASELINE_STARTING
+};
+
+struct baseline {
+    struct cluster *cluster;
+    struct baseline_events events;
+    struct baseline_files files;
+    enum baseline_stage stage;
+    struct baseline_wait *served; /* NULL while idle, and after an early answer */
+    uint32_t flush_count;         /* of requests without an answer */
+    struct list waits;
+    struct buf failure;  /* of the take that is under way; empty: none */
+    uint64_t started_ns; /* of a stage that has a time limit */
+    uv_timer_t timer;
+};
+
+static void step(uv_timer_t *timer);
+
+static void step_soon(struct baseline *baseline)
+{
+    uv_timer_start(&baseline->timer, step, 0, 0);
+}
+
+/* False: the stage has lasted that long. Otherwise a step follows when it has. */
+static bool has_time(struct baseline *baseline, uint64_t limit_ms)
+{
+    uint64_t waited_ms = (uv_hrtime() - baseline->started_ns) / NS_IN_MS;
+    if (waited_ms < limit_ms)
+        uv_timer_start(&baseline->timer, step, limit_ms - waited_ms, 0);
+    return waited_ms < limit_ms;
+}
+
+/* An empty `error` is success. */
+static void end_wait(struct baseline_wait *wait, struct buf *error)
+{
+    bool failed = error->len > 0;
+    buf_append_u8(error, 0);
+    wait->done(wait, failed ? (const char *)error->at : NULL);
+}
+
+/* ---- Taking ---- */
+
+static void notice_failed_keeper(struct baseline *baseline)
+{
+    const struct site *failed = baseline_rows_find_failed(baseline->cluster);
+    if (failed != NULL && baseline->failure.len == 0)
+        buf_printf(&baseline->failure, "the rows of region %s could not be copied on their server",
+                   failed->name);
+}
+
+/* False: the take must wait for a keeper. If one has failed or is too late, the take fails. */
+static bool await_keepers(struct baseline *baseline, enum keeper_stage stage, uint64_t limit_ms)
+{
+    const struct site *behind = baseline_rows_find_behind(baseline->cluster, stage);
+    notice_failed_keeper(baseline);
+    if (behind == NULL || baseline->failure.len > 0)
+        return true;
+    if (has_time(baseline, limit_ms))
+        return false;
+    buf_printf(&baseline->failure, "the server of region %s has not answered within %d s",
+               behind->name, (int)(limit_ms / 1000));
+    return true;
+}
+
+static void freeze(struct baseline *baseline)
+{
+    struct cluster *cluster = baseline->cluster;
+    baseline->stage = BASELINE_FROZEN;
+    /* The reader of a disk changes the store's files. */
+    for (uint32_t i = 0; i < cluster->site_count && baseline->failure.len == 0; i++)
+        if (cluster->sites[i].forgetting != NULL || cluster->sites[i].store.eraser != NULL)
+            buf_printf(&baseline->failure, "`tidemark region %s %s` has not ended yet",
+                       cluster->sites[i].forgetting != NULL ? "forget" : "wipe",
+                       cluster->sites[i].name);
+    if (baseline->failure.len > 0)
+        return;
+    for (uint32_t i = 0; i < cluster->site_count; i++)
+        if (cluster->sites[i].process != NULL)
+            process_pause(cluster->sites[i].process);
+    if (baseline_files_take(&baseline->files, &baseline->failure))
+        baseline_rows_fix(cluster);
+    baseline->started_ns = uv_hrtime();
+}
+
+static void continue_regions(const struct cluster *cluster)
+{
+    for (uint32_t i = 0; i < cluster->site_count; i++)
+        if (cluster->sites[i].process != NULL && cluster->sites[i].state != SITE_PAUSED)
+            process_signal(cluster->sites[i].process, SIGCONT);
+}
+
+static void thaw(struct baseline *baseline)
+{
+    baseline->stage = BASELINE_COPYING;
+    if (baseline->failure.len > 0)
+        baseline_rows_cancel(baseline->cluster);
+    continue_regions(baseline->cluster);
+    baseline_files_release(&baseline->files, baseline->cluster->loop);
+}
+
+static void end_take(struct baseline *baseline)
+{
+    notice_failed_keeper(baseline);
+    struct buf error cleanup(buf_deinit) = baseline->failure;
+    buf_init(&baseline->failure);
+    baseline->stage = BASELINE_IDLE;
+    if (baseline->served != NULL)
+        end_wait(steal(&baseline->served), &error);
+    else if (error.len > 0)
+        fprintf(stderr, "tidemark: `tidemark reset` will fail: %.*s\n", (int)error.len,
+                (const char *)error.at);
+}
+
+/* The copy has no time limit, as it takes time in proportion to the rows. */
+static void advance_take(struct baseline *baseline)
+{
+    if (baseline->stage == BASELINE_PREPARING && baseline->flush_count == 0 &&
+        await_keepers(baseline, KEEPER_CONNECTED, PREPARE_MS_MAX))
+        freeze(baseline);
+    if (baseline->stage == BASELINE_FROZEN && await_keepers(baseline, KEEPER_FIXED, FROZEN_MS_MAX))
+        thaw(baseline);
+    if (baseline->stage != BASELINE_COPYING)
+        return;
+    if (baseline_rows_find_behind(baseline->cluster, KEEPER_DONE) == NULL) {
+        end_take(baseline);
+    } else if (baseline->served != NULL && baseline->served->early && baseline->failure.len == 0) {
+        struct baseline_wait *wait = steal(&baseline->served);
+        wait->done(wait, NULL);
+    }
+}
+
+/* A failed flush only makes resets slower. */
+static void on_flushed(void *context, const struct http_answer *answer)
+{
+    struct baseline *baseline = context;
+    (void)answer;
+    if (--baseline->flush_count == 0 && baseline->stage == BASELINE_PREPARING)
+        step_soon(baseline);
+}
+
+/* Each reset would replay a store's log, so a long one is first turned into a table file. */
+static void begin_take(struct baseline *baseline, struct baseline_wait *wait)
+{
+    const struct client_call call = {.method = bytes_literal("PUT"),
+                                     .path = bytes_literal("/tidemark/flush"),
+                                     .timeout_ms = FLUSH_MS_MAX};
+    baseline->stage = BASELINE_PREPARING;
+    baseline->served = wait;
+    for (uint32_t i = 0; i < baseline->cluster->site_count; i++) {
+        const struct site *site = &baseline->cluster->sites[i];
+        if (site->state != SITE_RUNNING ||
+            baseline_files_log_bytes(&baseline->files, site->name) < FLUSH_BYTES_MIN)
+            continue;
+        baseline->flush_count++;
+        client_send(site->admin, &call, on_flushed, baseline);
+    }
+    baseline_rows_begin(baseline->cluster);
+    baseline->started_ns = uv_hrtime();
+    advance_take(baseline);
+}
+
+/* ---- Resetting ---- */
+
+static void begin_reset(struct baseline *baseline, struct baseline_wait *wait)
+{
+    baseline->stage = BASELINE_ENDING;
+    baseline->served = wait;
+    baseline->cluster->resetting = true;
+    baseline->events.began(baseline->events.context);
+    cluster_renew_begin(baseline->cluster);
+    step_soon(baseline);
+}
+
+static void end_reset(struct baseline *baseline, struct buf *error)
+{
+    struct cluster *cluster = baseline->cluster;
+    baseline->stage = BASELINE_IDLE;
+    cluster->resetting = false;
+    cluster_renew_end(cluster);
+    baseline_files_release(&baseline->files, cluster->loop);
+    step_soon(baseline);
+    end_wait(steal(&baseline->served), error);
+    baseline->events.ended(baseline->events.context);
+}
+
+static void put_back(struct baseline *baseline)
+{
+    struct cluster *cluster = baseline->cluster;
+    struct buf error cleanup(buf_deinit) = {0};
+    if (!baseline_files_restore(&baseline->files, &error) || !cluster_renew(cluster, &error)) {
+        buf_append_text(&error, "; the cluster stops");
+        fprintf(stderr, "tidemark: %.*s\n", (int)error.len, (const char *)error.at);
+        end_wait(steal(&baseline->served), &error);
+        baseline->events.broken(baseline->events.context);
+        return;
+    }
+    baseline->events.restored(baseline->events.context);
+    baseline->stage = BASELINE_STARTING;
+    baseline->started_ns = uv_hrtime();
+    if (cluster_start(cluster, &error))
+        step_soon(baseline);
+    else
+        end_reset(baseline, &error);
+}
+
+static const struct site *find_site(const struct cluster *cluster, enum region_state state)
+{
+    for (uint32_t i = 0; i < cluster->site_count; i++)
+        if (cluster->sites[i].state == state && !site_is_forgotten(&cluster->sites[i]))
+            return &cluster->sites[i];
+    return NULL;
+}
+
+static void await_regions(struct baseline *baseline)
+{
+    struct buf error cleanup(buf_deinit) = {0};
+    const struct site *starting = find_site(baseline->cluster, SITE_STARTING);
+    const struct site *dead = find_site(baseline->cluster, SITE_DEAD);
+    if (starting != NULL && has_time(baseline, START_MS_MAX))
+        return;
+    if (starting != NULL)
+        buf_printf(&error, "the data is reset, but region %s is still starting after %d s",
+                   starting->name, START_MS_MAX / 1000);
+    else if (dead != NULL)
+        buf_printf(&error,
+                   "the data is reset, but region %s ended before it was ready: its own log says "
+                   "why",
+                   dead->name);
+    end_reset(baseline, &error);
+}
+
+/* ---- The queue ---- */
+
+static void serve_waits(struct baseline *baseline)
+{
+    while (baseline->stage == BASELINE_IDLE && !list_empty(&baseline->waits)) {
+        struct baseline_wait *wait =
+            container_of(list_take(&baseline->waits), struct baseline_wait, link);
+        struct buf error cleanup(buf_deinit) = {0};
+        if (!wait->restores)
+            begin_take(baseline, wait);
+        else if ((!baseline->files.taken || baseline_rows_mark(baseline->cluster, &error)) &&
+                 baseline_files_mark(&baseline->files, &error))
+            begin_reset(baseline, wait);
+        else
+            end_wait(wait, &error);
+    }
+}
+
+static void step(uv_timer_t *timer)
+{
+    struct baseline *baseline = container_of(timer, struct baseline, timer);
+    switch (baseline->stage) {
+    case BASELINE_IDLE:
+        serve_waits(baseline);
+        return;
+    case BASELINE_PREPARING:
+    case BASELINE_FROZEN:
+    case BASELINE_COPYING:
+        advance_take(baseline);
+        serve_waits(baseline);
+        return;
+    case BASELINE_ENDING:
+        if (cluster_stopped(baseline->cluster))
+            put_back(baseline);
+        return;
+    case BASELINE_STARTING:
+        await_regions(baseline);
+        return;
+    }
+}
+
+static void enqueue(struct cluster *cluster, struct baseline_wait *wait, bool restores)
+{
+    if (cluster->baseline == NULL || cluster->stopping) {
+        wait->done(wait, cluster->stopping ? cluster_interruption(cluster)
+                                           : "the cluster of a chaos run has no baseline");
+        return;
+    }
+    wait->restores = restores;
+    list_append(&cluster->baseline->waits, &wait->link);
+    serve_waits(cluster->baseline);
+}
+
+void baseline_take(struct cluster *cluster, struct baseline_wait *wait)
+{
+    enqueue(cluster, wait, false);
+}
+
+void baseline_restore(struct cluster *cluster, struct baseline_wait *wait)
+{
+    enqueue(cluster, wait, true);
+}
+
+/* ---- Life ---- */
+
+void baseline_open(struct cluster *cluster, const struct baseline_events *events)
+{
+    struct baseline *baseline = cluster->baseline = xmalloc(sizeof(*baseline));
+    *baseline = (struct baseline){
+        .cluster = cluster,
+        .events = *events,
+        .files = {.data = cluster->data, .durable = cluster->config->data != NULL}};
+    list_init(&baseline->waits);
+    check(uv_timer_init(&cluster->loop->uv, &baseline->timer) == 0);
+}
+
+void baseline_notice_change(struct cluster *cluster)
+{
+    baseline_rows_notice_change(cluster);
+    if (cluster->baseline != NULL && cluster->baseline->stage != BASELINE_IDLE)
+        step_soon(cluster->baseline);
+}
+
+void baseline_stop(struct cluster *cluster)
+{
+    struct baseline *baseline = cluster->baseline;
+    check(cluster->stopping);
+    if (baseline == NULL)
+        return;
+    bool began = cluster->resetting;
+    baseline_rows_cancel(cluster);
+    cluster->resetting = false;
+    baseline->stage = BASELINE_IDLE;
+    if (baseline->served != NULL)
+        list_append(baseline->waits.next, &steal(&baseline->served)->link);
+    for (struct list *link; (link = list_take(&baseline->waits)) != NULL;) {
+        struct baseline_wait *wait = container_of(link, struct baseline_wait, link);
+        wait->done(wait, cluster_interruption(cluster));
+    }
+    if (began)
+        baseline->events.ended(baseline->events.context);
+}
+
+static void on_timer_closed(uv_handle_t *timer)
+{
+    free(container_of((uv_timer_t *)timer, struct baseline, timer));
+}
+
+void baseline_close(struct cluster *cluster)
+{
+    struct baseline *baseline = steal(&cluster->baseline);
+    if (baseline == NULL)
+        return;
+    buf_deinit(&baseline->failure);
+    baseline_files_close(&baseline->files);
+    uv_close((uv_handle_t *)&baseline->timer, on_timer_closed);
+}

@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef LIVE_CLUSTER_CLUSTER_H
+#define LIVE_CLUSTER_CLUSTER_H
+
+/* The regions of one `tidemark up` and the links between them: what is running, what is cut, and
+ * the changes a person or a test asks for. A link is up unless it was cut by name or one of its
+ * ends is isolated: the two causes are kept apart, so that `rejoin` undoes `isolate` and nothing
+ * else. */
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "chaos/base/os/process.h"
+#include "chaos/live/cluster/cluster_auth.h"
+#include "chaos/live/cluster/cluster_tls.h"
+#include "chaos/live/cluster/events.h"
+#include "chaos/live/cluster/forgotten_sites.h"
+#include "chaos/live/cluster/homes.h"
+#include "chaos/live/cluster/newcomers.h"
+#include "chaos/live/cluster/outages.h"
+#include "chaos/live/cluster/restarts.h"
+#include "chaos/live/cluster/site_store.h"
+#include "chaos/live/cluster/spare.h"
+#include "chaos/live/config/api_fault.h"
+#include "chaos/live/config/config.h"
+#include "chaos/live/config/setting.h"
+#include "chaos/live/proxy/proxy.h"
+#include "conflict/base/list.h"
+#include "net/client.h"
+#include "net/loop.h"
+#include "region/api/harness/clock.h"
+#include "region/api/harness/door_word.h"
+
+enum region_state { SITE_STARTING, SITE_RUNNING, SITE_PAUSED, SITE_DEAD };
+
+/* Where a process of a Region listens, and what its data directory adds to the Region's name. */
+struct site_seat {
+    struct address address, peer_address;
+    const char *suffix;
+};
+
+/* One region as the harness sees it: a process, a port, two clients. */
+struct site {
+    struct cluster *cluster;
+    uint32_t index;
+    const char *name;            /* static */
+    uint16_t region;             /* its id */
+    bool witness;                /* a tidemark-witness */
+    struct address address;      /* where it listens for clients */
+    struct address peer_address; /* and for the other regions, on loopback: behind the links */
+    char dial[ADDRESS_MAX];      /* where we reach it */
+    struct address_hold hold;    /* keeps `address` while it is dead */
+    int peer_hold_fd;            /* and `peer_address` */
+    enum region_state state;
+    bool isolated;
+    bool wiped;              /* by site_wipe, and not started since */
+    bool restarting;         /* start again once it has ended */
+    bool discard_damaged;    /* the next start may set a damaged store aside */
+    bool end_expected;       /* we killed it, or are stopping */
+    struct process *process; /* NULL while dead, and while a start is due (restarts.h) */
+    char *command;           /* that is changing its state, for the event; owned; NULL: none */
+    /* Of its last process that served: when we signalled it to end, and when it had ended. */
+    uint64_t signalled_ns, dead_ns;
+    uint64_t paused_ns; /* when it was last paused */
+    uint64_t silent_ms; /* wall time at which it last stopped running; 0: never */
+    /* What the next start is given: variables of its environment, borrowed (process.h), how far its
+     * clock is ahead, and its settings. */
+    const char *const *environment;
+    struct clock clock;
+    bool ttl_held;
+    uint64_t settings_ms[SETTING_COUNT];
+    uint64_t starts;      /* of processes, so far */
+    struct client *door;  /* for clients' requests */
+    struct client *admin; /* for our own, never behind theirs */
+    struct list waits;    /* struct cluster_wait */
+    struct {              /* `tidemark api` */
+        struct api_fault_list faults;
+        bool untold; /* set by whoever changes the list, who then calls site_api_tell */
+        bool telling;
+        struct list waits;
+    } api;
+    struct site_store store;
+    struct spare *spare;          /* NULL: it has none */
+    const struct site_seat *seat; /* of a site with a spare; NULL: the site's own addresses */
+    struct site_service service;
+    struct site_arrival arrival;
+    struct site_restarts restarts;
+    struct forgetting *forgetting; /* forget_api.c; NULL: none is under way */
+    json_t *last_tables;           /* of site_keep_status; NULL: none */
+    uint64_t last_tables_ms;
+};
+
+struct cluster_link {
+    struct site *from, *to;
+    struct proxy *proxy;
+    bool cut;                   /* by name */
+    struct proxy_instant since; /* of the present state; zero: since the start */
+};
+
+struct cluster {
+    struct loop *loop;
+    const struct config *config;
+    char *programs; /* directory of tidemark-region and tidemark-witness, with its slash */
+    char *data;     /* directory, absolute or as given */
+    /* --regions, then --witness, then the Regions that were started on demand. Sites and links
+     * grow while the cluster runs, and their elements never move. */
+    struct site *sites;
+    uint32_t site_count;
+    struct cluster_link *links; /* site_count * (site_count - 1) */
+    uint32_t link_count;
+    struct proxy_set proxies; /* of the links, and those that users make */
+    int log_fd;               /* what the processes log goes there; 0: to our standard error */
+    char door_word[DOOR_WORD_LEN + 1];
+    struct cluster_auth auth;
+    struct cluster_tls tls;
+    struct event_log events;
+    struct outages outages;
+    struct homes homes;
+    struct forgotten_sites forgotten;
+    struct newcomers newcomers;
+    struct restarts restarts;
+    struct traffic *traffic;    /* traffic.h */
+    struct list position_waits; /* positions_wait.h */
+    struct baseline *baseline;  /* baseline.h; NULL: the cluster can't be reset */
+    bool keeps_rows;            /* a baseline has been begun (store_action.h) */
+    struct survey *survey;      /* access_api.h; NULL: no watch runs */
+    uint64_t survey_began_ns;
+    bool stopping, killing, resetting;
+    bool before_ready; /* of `up`, which then ends if a Region can't start */
+    uv_timer_t stop_timer;
+    void (*changed)(void *context, struct site *site, const char *line);
+    void *changed_context;
+    /* Set by the control API. At a stop or a reset, it ends the work that its requests have begun.
+     */
+    void (*end_requests)(struct cluster *cluster);
+};
+
+/* Told once the region is dead or running, as asked, or can't become so. */
+struct cluster_wait {
+    struct list link;
+    enum region_state wanted; /* SITE_RUNNING or SITE_DEAD */
+    void (*done)(struct cluster_wait *wait, bool reached);
+};
+
+/* Takes ports and makes links; starts nothing. `changed` comes after each change of a region's
+ * state, with a line for the user, or NULL, when it ended by itself. False: error says why. */
+bool cluster_init(struct cluster *cluster, struct loop *loop, const struct config *config,
+                  const char *programs, const char *data,
+                  void (*changed)(void *context, struct site *site, const char *line),
+                  void *changed_context, struct buf *error);
+bool cluster_start(struct cluster *cluster, struct buf *error);
+/* Asks every process to end, after five seconds makes it; `changed` tells of each. A second call
+ * does not wait. */
+void cluster_stop(struct cluster *cluster);
+bool cluster_stopped(const struct cluster *cluster);
+/* Why waits end early, as a sentence for users; NULL: the cluster neither stops nor is reset. */
+const char *cluster_interruption(const struct cluster *cluster);
+void cluster_deinit(struct cluster *cluster);
+
+/* The site of the Region: one that is there already, in whatever state, or one that is now
+ * starting. NULL: `error` says why, as a clause. */
+struct site *cluster_add_region(struct cluster *cluster, uint16_t region, struct buf *error);
+/* The Regions with data, as a set of conflict/home.h. */
+uint64_t cluster_region_set(const struct cluster *cluster);
+struct site *cluster_find(struct cluster *cluster, struct bytes name);
+struct cluster_link *cluster_find_link(struct cluster *cluster, const struct site *from,
+                                       const struct site *to);
+/* Names of all regions, with commas; of the witnesses, too, or only of those that serve clients. */
+void cluster_names(const struct cluster *cluster, bool witnesses, struct buf *ret);
+
+const char *site_state_name(enum region_state state);
+/* Each returns false when the region's state does not allow it; the reason is in `error`. */
+bool site_kill(struct site *site, struct buf *error);
+bool site_signal(struct site *site, int signal, struct buf *error); /* one that shall end it */
+bool site_pause(struct site *site, struct buf *error);
+bool site_resume(struct site *site, struct buf *error);
+bool site_restart(struct site *site, struct buf *error);
+/* For spare.c: starts a process of the site that is not site->process. NULL: errno. */
+struct process *site_spawn(struct site *site, const struct site_seat *seat,
+                           const struct process_events *events);
+/* For spare.c: makes this process, which serves, the site's. */
+void site_adopt(struct site *site, struct process *process);
+/* Sets the state, notes the event, and tells all who wait. */
+void site_changed(struct site *site, enum region_state state, const char *line);
+/* The part of site_changed that tells those who wait. */
+void site_end_waits(struct site *site);
+/* `wait` is the caller's until done. */
+void site_wait(struct site *site, struct cluster_wait *wait);
+/* Deletes the files of a region that is dead. False: errno. */
+bool site_wipe(struct site *site);
+/* Sends site->api.faults to the region, if it lacks them. `wait` may be NULL; it is done when the
+ * region has them or gives no answer. Its member `wanted` is not read. */
+void site_api_tell(struct site *site, struct cluster_wait *wait);
+bool site_api_settled(const struct site *site);
+void site_isolate(struct site *site, bool isolated);
+
+/* The names of the toxics that are a link's own shape. */
+#define LINK_DELAY_TOXIC "delay"
+#define LINK_LIMIT_TOXIC "limit"
+void link_cut(struct cluster_link *link, bool cut);
+/* The same for a user, with an event. */
+void link_cut_by_command(struct cluster_link *link, bool cut);
+bool link_is_up(const struct cluster_link *link);
+/* Sets, changes or (0, 0) removes the latency of the way from `from` to `to`. */
+void link_delay(struct cluster_link *link, uint64_t delay_ms, uint64_t jitter_ms);
+/* Gives the link the delay that the cluster's configuration has for it, if any. */
+void link_configure(struct cluster_link *link);
+/* As link_delay, of any distribution. */
+void link_shape(struct cluster_link *link, uint64_t delay_ns, uint64_t jitter_ns,
+                enum delay_distribution distribution);
+/* Sets, changes or (0) removes a bound on its bytes a second, on the way there. */
+void link_limit(struct cluster_link *link, uint64_t rate_bytes);
+/* The latency that its toxics add on the way there. */
+uint64_t link_delay_ms(const struct cluster_link *link);
+/* Every proxy enabled, every toxic gone, nothing isolated. Returns 0 or the first negative errno.
+ */
+int cluster_reset(struct cluster *cluster);
+/* A link's proxy was enabled or disabled by its Toxiproxy name. */
+void cluster_proxy_switched(struct cluster *cluster, struct proxy *proxy, bool enabled);
+
+#endif

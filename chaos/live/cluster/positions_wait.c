@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A wait goes in rounds: ask all running Regions, compare, pause. The pauses grow with the time
+ * waited and with the size of the answers, which are parsed on the front door's thread. */
+
+#include "chaos/live/cluster/positions_wait.h"
+
+#include "chaos/base/text/said.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+enum { PAUSE_MS_MIN = 2, PAUSE_MS_MAX = 100, BYTES_PER_PAUSE_MS = 4096 };
+
+struct question {
+    struct rounds *rounds;
+    uint16_t region;
+    struct client_request *request; /* NULL: none is under way */
+};
+
+struct rounds {
+    struct list link;
+    struct cluster *cluster;
+    struct positions_goal goal;
+    char *table; /* of the goal */
+    const struct exchange *exchange;
+    positions_done *done;
+    void *context;
+    uint64_t began_ns, timeout_ms;
+    uv_timer_t timer;
+    struct positions noted, now;
+    uint32_t open_count; /* questions of this round without an answer */
+    size_t answer_bytes; /* of this round */
+    struct question questions[REGION_ID_MAX];
+};
+
+static void on_timer_closed(uv_handle_t *handle)
+{
+    free(container_of((uv_timer_t *)handle, struct rounds, timer));
+}
+
+static void finish(struct rounds *rounds, const struct positions_result *result)
+{
+    list_remove(&rounds->link);
+    for (size_t i = 0; i < array_len(rounds->questions); i++)
+        if (rounds->questions[i].request != NULL)
+            client_cancel(rounds->questions[i].request);
+    rounds->done(rounds->context, result);
+    positions_deinit(&rounds->noted);
+    positions_deinit(&rounds->now);
+    free(rounds->table);
+    uv_close((uv_handle_t *)&rounds->timer, on_timer_closed);
+}
+
+static void begin_round(uv_timer_t *timer);
+
+static void end_round(struct rounds *rounds)
+{
+    const struct positions_result result = {
+        .noted = &rounds->noted,
+        .now = &rounds->now,
+        .gap = positions_compare(&rounds->noted, &rounds->now, &rounds->goal),
+        .waited_ms = (uv_hrtime() - rounds->began_ns) / 1000000};
+    if (result.gap.closed || result.waited_ms >= rounds->timeout_ms ||
+        (rounds->exchange != NULL && exchange_abandoned(rounds->exchange))) {
+        finish(rounds, &result);
+        return;
+    }
+    uint64_t left_ms = rounds->timeout_ms - result.waited_ms;
+    uint64_t pause_ms = PAUSE_MS_MIN + result.waited_ms / 8;
+    if (pause_ms > PAUSE_MS_MAX)
+        pause_ms = PAUSE_MS_MAX;
+    pause_ms += rounds->answer_bytes / BYTES_PER_PAUSE_MS;
+    uv_timer_start(&rounds->timer, begin_round, pause_ms < left_ms ? pause_ms : left_ms, 0);
+}
+
+static void on_answer(void *context, const struct http_answer *answer)
+{
+    struct question *question = context;
+    struct rounds *rounds = question->rounds;
+    json_t *status = answer->status == 200 ? said_parse(answer->body) : NULL;
+    question->request = NULL;
+    rounds->answer_bytes += answer->body.len;
+    if ((rounds->goal.sources & ~rounds->noted.heard) >> question->region & 1)
+        positions_hear(&rounds->noted, question->region, status);
+    positions_hear(&rounds->now, question->region, status);
+    if (rounds->table == NULL)
+        site_keep_status(&rounds->cluster->sites[question - rounds->questions], status);
+    json_decref(status);
+    if (--rounds->open_count == 0)
+        end_round(rounds);
+}
+
+static void begin_round(uv_timer_t *timer)
+{
+    struct rounds *rounds = container_of(timer, struct rounds, timer);
+    const struct cluster *cluster = rounds->cluster;
+    struct buf path cleanup(buf_deinit) = {0};
+    buf_append_text(&path, "/tidemark/status");
+    if (rounds->table != NULL)
+        buf_printf(&path, "?table=%s", rounds->table);
+    const struct client_call call = {.method = bytes_literal("GET"),
+                                     .path = buf_view(&path),
+                                     .timeout_ms = POSITIONS_ANSWER_MS_MAX};
+    loop_update_time(cluster->loop);
+    positions_deinit(&rounds->now);
+    positions_init(&rounds->now, rounds->noted.regions);
+    rounds->answer_bytes = 0;
+    for (uint32_t i = 0; i < cluster->site_count; i++) {
+        struct question *question = &rounds->questions[i];
+        if (cluster->sites[i].witness || cluster->sites[i].state != SITE_RUNNING)
+            continue;
+        *question = (struct question){.rounds = rounds, .region = cluster->sites[i].region};
+        question->request = client_send(cluster->sites[i].admin, &call, on_answer, question);
+        rounds->open_count++;
+    }
+    if (rounds->open_count == 0)
+        end_round(rounds);
+}
+
+void positions_wait(struct cluster *cluster, const struct positions_goal *goal, uint64_t timeout_ms,
+                    const struct exchange *exchange, positions_done *done, void *context)
+{
+    if (cluster_interruption(cluster) != NULL) {
+        done(context, NULL);
+        return;
+    }
+    struct rounds *rounds = xmalloc(sizeof(*rounds));
+    *rounds = (struct rounds){.cluster = cluster,
+                              .goal = *goal,
+                              .table = goal->table != NULL ? xstrdup(goal->table) : NULL,
+                              .exchange = exchange,
+                              .done = done,
+                              .context = context,
+                              .began_ns = uv_hrtime(),
+                              .timeout_ms = timeout_ms};
+    rounds->goal.table = rounds->table;
+    positions_init(&rounds->noted, cluster_survivors(cluster));
+    positions_init(&rounds->now, rounds->noted.regions);
+    list_append(&cluster->position_waits, &rounds->link);
+    check(uv_timer_init(&cluster->loop->uv, &rounds->timer) == 0);
+    uv_timer_start(&rounds->timer, begin_round, 0, 0);
+}
+
+void positions_ask(struct cluster *cluster, positions_done *done, void *context)
+{
+    positions_wait(cluster, &(struct positions_goal){0}, 0, NULL, done, context);
+}
+
+void positions_ask_after(struct cluster *cluster, uint64_t pause_ms, positions_done *done,
+                         void *context)
+{
+    positions_ask(cluster, done, context);
+    if (cluster_interruption(cluster) != NULL)
+        return;
+    struct rounds *newest = container_of(cluster->position_waits.prev, struct rounds, link);
+    uv_timer_start(&newest->timer, begin_round, pause_ms, 0);
+}
+
+void positions_stop(struct cluster *cluster)
+{
+    while (!list_empty(&cluster->position_waits))
+        finish(container_of(cluster->position_waits.next, struct rounds, link), NULL);
+}

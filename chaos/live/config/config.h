@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef LIVE_CONFIG_CONFIG_H
+#define LIVE_CONFIG_CONFIG_H
+
+/* What `tidemark up` is told: by a YAML file, then by variables, then by options; the last wins. */
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "chaos/live/config/config_store.h"
+#include "chaos/tables/sources/sources.h"
+#include "conflict/base/bytes.h"
+#include "conflict/region_id.h"
+#include "conflict/version.h"
+#include "region/strong/strong_limits.h"
+
+enum { CONFIG_LINKS_MAX = REGION_ID_MAX * (REGION_ID_MAX - 1), CONFIG_LIMITS_MAX = 64 };
+enum { CONFIG_HOSTS_MAX = 64, CONFIG_HOST_BYTES_MAX = 253 };
+
+/* Regions of a cluster, witnesses included: as many as the version vector of a table can name. */
+enum { CLUSTER_MAX = VV_MAX };
+
+#define CONFIG_TLS_AUTO "auto"
+
+enum durability { DURABILITY_FSYNC, DURABILITY_OS };
+enum clock_mode { CLOCK_HYBRID, CLOCK_WALL };
+
+struct link_config {
+    uint16_t from, to; /* region ids */
+    uint64_t delay_ms, jitter_ms;
+};
+
+struct config {
+    uint16_t regions[REGION_ID_MAX]; /* region ids, distinct, in the order given */
+    uint32_t region_count;
+    uint16_t witnesses[REGION_ID_MAX]; /* none of regions: processes that hold witnesses only */
+    uint32_t witness_count;
+    bool only_regions;    /* no further Region is started on demand */
+    bool restart_crashed; /* restarts.h */
+    uint16_t port;        /* of the front door; 0: any, and regions get any too */
+    char *control;        /* HOST:PORT */
+    char *allowed_hosts;  /* further names of the control API: NAME,NAME,...; or NULL */
+    char *listen;         /* host of the front door and the regions */
+    char *data;           /* NULL: a temporary directory */
+    char *s3;             /* the directory that stands for S3; NULL: s3 in the data directory */
+    char *limits;  /* of each Region: NAME=N,NAME=N,... as `tidemark-region --set` takes them; or
+                      NULL */
+    char *tls;     /* for clients: CONFIG_TLS_AUTO or a directory (cluster_tls.h); NULL: none */
+    bool peer_tls; /* mutual TLS between the regions */
+    enum durability durability;
+    enum clock_mode clock;
+    bool capacity_declared;
+    uint32_t transitions_speed; /* conflict/base/transitions.h */
+    const char *log_level;      /* of the regions; static */
+    uint64_t seed;              /* of jitter and toxicity */
+    uint64_t journal_bytes;     /* of the front door's ring; 0: it is off */
+    /* Of strong tables, by strong_limits.h's list; unset: the regions' default. */
+    struct {
+        bool set;
+        uint64_t value;
+    } mrsc[STRONG_LIMIT_COUNT];
+    bool mrsc_serialize;        /* mrsc.conflict */
+    bool discard_damaged_store; /* at the first start of each region */
+    struct config_store store;
+    bool baseline_off; /* `up` takes no baseline */
+    struct link_config *links;
+    uint32_t link_count;
+    json_t *homes; /* rule sets by table (homes_file.h); owned; NULL: none */
+    struct table_sources sources;
+    char *auth;       /* the file of users; NULL: signatures are not verified */
+    struct buf users; /* its text, after config_load_users */
+};
+
+void config_init(struct config *config);
+void config_deinit(struct config *config);
+
+/* Each sets one value from its text. False: `error` says what was expected, what came, and what to
+ * do. */
+bool config_set_regions(struct config *config, const char *text, struct buf *error);
+bool config_set_port(struct config *config, const char *text, struct buf *error);
+bool config_set_control(struct config *config, const char *text, struct buf *error);
+bool config_set_allow_host(struct config *config, const char *text, struct buf *error);
+bool config_set_s3(struct config *config, const char *text, struct buf *error);
+bool config_set_listen(struct config *config, const char *text, struct buf *error);
+bool config_set_durability(struct config *config, const char *text, struct buf *error);
+bool config_set_clock(struct config *config, const char *text, struct buf *error);
+bool config_set_capacity(struct config *config, const char *text, struct buf *error);
+bool config_set_log_level(struct config *config, const char *text, struct buf *error);
+bool config_set_transitions(struct config *config, const char *text, struct buf *error);
+bool config_set_seed(struct config *config, const char *text, struct buf *error);
+bool config_set_journal(struct config *config, const char *text, struct buf *error);
+bool config_set_auth(struct config *config, const char *path, struct buf *error);
+bool config_set_witness(struct config *config, const char *text, struct buf *error);
+bool config_set_limits(struct config *config, const char *text, struct buf *error);
+bool config_set_mrsc_conflict(struct config *config, const char *text, struct buf *error);
+bool config_set_only_regions(struct config *config, const char *text, struct buf *error);
+bool config_set_restart_crashed(struct config *config, const char *text, struct buf *error);
+bool config_set_tls(struct config *config, const char *text, struct buf *error);
+bool config_set_peer_tls(struct config *config, const char *text, struct buf *error);
+void config_set_data(struct config *config, const char *text);
+
+/* Reads a file over what is there. False: `error` names file, line and field. */
+bool config_load(struct config *config, const char *path, struct buf *error);
+/* The same from the file's text. Each line of error is "path:line: key: reason". */
+bool config_read(struct config *config, const char *path, struct bytes text, struct buf *error);
+/* Reads and checks the file that `auth` names, if any. False: `error` has the place of the mistake.
+ */
+bool config_load_users(struct config *config, struct buf *error);
+/* What no single value can tell: links name regions of the cluster, ports fit. */
+bool config_check(const struct config *config, struct buf *error);
+
+/* The Regions with data that start at once, as a set of conflict/home.h. */
+uint64_t config_region_set(const struct config *config);
+
+/* Parts of the above: a region's id by its name, onto the end of a list, and a number of strong
+ * tables by its index in strong_limits.h's list. */
+bool config_find_region(struct bytes name, uint16_t *ret, struct buf *error);
+bool config_add_region(uint16_t *list, uint32_t *count, struct bytes name, struct buf *error);
+bool config_set_mrsc(struct config *config, uint32_t index, uint64_t value, struct buf *error);
+/* The name of a number of strong tables, as tidemark-region knows it. */
+const char *config_mrsc_name(uint32_t index);
+
+#endif

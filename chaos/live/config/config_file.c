@@ -1,0 +1,321 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A cluster's settings from a YAML file. The file is read as scenarios are, so each mistake is told
+ * with file, line and key. Values are set by the functions that the options use. */
+
+#include "chaos/live/config/config.h"
+
+#include <stdlib.h>
+
+#include "chaos/base/os/option.h"
+#include "chaos/scenario/fields.h"
+#include "chaos/scenario/homes_file.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+enum { FILE_BYTES_MAX = 1 << 20, TEXT_LEN_MAX = 4096, DELAY_MS_MAX = 3600000 };
+static const uint64_t NUMBER_MAX = UINT64_C(1) << 53; /* a double holds each number up to it */
+
+struct config_reader {
+    struct reader reader;
+    struct config *config;
+    struct buf reason; /* why a setter has refused its value */
+};
+
+static void tell_reason(struct config_reader *file, const struct node *node)
+{
+    reader_fail(&file->reader, node, "%.*s", (int)file->reason.len, (const char *)file->reason.at);
+    buf_reset(&file->reason);
+}
+
+/* The place of a node's key among the keys. `count`: it is unknown, and that is told. */
+static uint32_t find_key(struct config_reader *file, const struct node *node,
+                         const char *const *keys, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        if (strcmp(node->key, keys[i]) == 0)
+            return i;
+    field_unknown(&file->reader, node, keys, count);
+    return count;
+}
+
+static bool wants_text(struct config_reader *file, const struct node *node)
+{
+    if (!reader_wants(&file->reader, node, NODE_SCALAR, "a single value"))
+        return false;
+    if (*node->text != 0 && strlen(node->text) <= TEXT_LEN_MAX)
+        return true;
+    reader_fail(&file->reader, node, "expected a value of 1 to %d characters", TEXT_LEN_MAX);
+    return false;
+}
+
+/* The value of a key that ends in _ms may repeat that unit. */
+static bool read_number(struct config_reader *file, const struct node *node, uint64_t max,
+                        uint64_t *ret)
+{
+    if (!wants_text(file, node))
+        return false;
+    char *end;
+    double value = strtod(node->text, &end);
+    const char *unit = end + strspn(end, " ");
+    bool ends = *unit == 0 || (strcmp(unit, "ms") == 0 && strstr(node->key, "_ms") != NULL);
+    if (end != node->text && ends && value >= 0 && value <= (double)max &&
+        (double)(uint64_t)value == value) {
+        *ret = (uint64_t)value;
+        return true;
+    }
+    reader_fail(&file->reader, node, "expected a whole number of at most %llu, but this is '%.64s'",
+                (unsigned long long)max, node->text);
+    return false;
+}
+
+static void read_names(struct config_reader *file, const struct node *list, uint16_t *regions,
+                       uint32_t *count)
+{
+    if (!reader_wants(&file->reader, list, NODE_LIST, "a list of Regions"))
+        return;
+    for (const struct node *at = list->first; at != NULL; at = at->next)
+        if (wants_text(file, at) &&
+            !config_add_region(regions, count, bytes_text(at->text), &file->reason))
+            tell_reason(file, at);
+}
+
+static void read_regions(struct config_reader *file, const struct node *list)
+{
+    file->config->region_count = 0;
+    read_names(file, list, file->config->regions, &file->config->region_count);
+    if (list->kind == NODE_LIST && list->count == 0)
+        reader_fail(&file->reader, list, "expected at least one Region");
+}
+
+static void read_witnesses(struct config_reader *file, const struct node *list)
+{
+    read_names(file, list, file->config->witnesses, &file->config->witness_count);
+}
+
+static void read_data(struct config_reader *file, const struct node *node)
+{
+    if (wants_text(file, node))
+        config_set_data(file->config, node->text);
+}
+
+static void read_link(struct config_reader *file, const struct node *map, struct link_config *link)
+{
+    enum { FROM, TO, DELAY, JITTER };
+    static const char *const keys[] = {"from", "to", "delay_ms", "jitter_ms"};
+    if (!reader_wants(&file->reader, map, NODE_MAP, "a link, which is a mapping"))
+        return;
+    for (const struct node *at = map->first; at != NULL; at = at->next) {
+        uint32_t key = find_key(file, at, keys, array_len(keys));
+        if (key == DELAY || key == JITTER)
+            read_number(file, at, DELAY_MS_MAX, key == DELAY ? &link->delay_ms : &link->jitter_ms);
+        else if (key <= TO && wants_text(file, at) &&
+                 !config_find_region(bytes_text(at->text), key == TO ? &link->to : &link->from,
+                                     &file->reason))
+            tell_reason(file, at);
+    }
+    for (uint32_t key = FROM; key <= TO; key++)
+        if (node_find(map, keys[key]) == NULL)
+            reader_fail(&file->reader, map, "the key '%s' is missing", keys[key]);
+}
+
+static void read_links(struct config_reader *file, const struct node *list)
+{
+    struct config *config = file->config;
+    if (!reader_wants(&file->reader, list, NODE_LIST, "a list of links") || list->count == 0)
+        return;
+    if (list->count > CONFIG_LINKS_MAX) {
+        reader_fail(&file->reader, list, "expected at most %d links", CONFIG_LINKS_MAX);
+        return;
+    }
+    free(config->links);
+    config->links = xcalloc(list->count, sizeof(*config->links));
+    config->link_count = list->count;
+    for (const struct node *at = list->first; at != NULL; at = at->next)
+        read_link(file, at, &config->links[at->index]);
+}
+
+static void read_mrsc(struct config_reader *file, const struct node *map)
+{
+#define MRSC_KEY(name, member, low, high, standard) #member,
+    static const char *const keys[] = {STRONG_LIMIT_MAP(MRSC_KEY) "conflict"};
+#undef MRSC_KEY
+    if (!reader_wants(&file->reader, map, NODE_MAP, "a mapping"))
+        return;
+    for (const struct node *at = map->first; at != NULL; at = at->next) {
+        uint32_t key = find_key(file, at, keys, array_len(keys));
+        uint64_t value;
+        if (key < STRONG_LIMIT_COUNT && read_number(file, at, NUMBER_MAX, &value) &&
+            !config_set_mrsc(file->config, key, value, &file->reason))
+            tell_reason(file, at);
+        if (key == STRONG_LIMIT_COUNT && wants_text(file, at) &&
+            !config_set_mrsc_conflict(file->config, at->text, &file->reason))
+            tell_reason(file, at);
+    }
+}
+
+static void read_allowed_hosts(struct config_reader *file, const struct node *list)
+{
+    struct buf names cleanup(buf_deinit) = {0};
+    if (!reader_wants(&file->reader, list, NODE_LIST, "a list of host names"))
+        return;
+    for (const struct node *at = list->first; at != NULL; at = at->next)
+        if (wants_text(file, at))
+            buf_printf(&names, "%s,", at->text);
+    if (names.len == 0)
+        return;
+    names.at[names.len - 1] = 0;
+    if (!config_set_allow_host(file->config, (const char *)names.at, &file->reason))
+        tell_reason(file, list);
+}
+
+static void read_homes(struct config_reader *file, const struct node *map)
+{
+    json_decref(file->config->homes);
+    file->config->homes = homes_file_read(&file->reader, map);
+}
+
+/* One path, or a list of them. Each is appended after `name` and =, unless `name` is NULL. */
+static void read_paths(struct config_reader *file, const struct node *node, const char *name,
+                       json_t **array)
+{
+    bool list = node->kind == NODE_LIST;
+    for (const struct node *at = list ? node->first : node; at != NULL;
+         at = list ? at->next : NULL) {
+        struct buf text cleanup(buf_deinit) = {0};
+        if (!wants_text(file, at))
+            continue;
+        buf_printf(&text, "%s%s%s", name != NULL ? name : "", name != NULL ? "=" : "", at->text);
+        option_append(array, (const char *)text.at, text.len);
+    }
+}
+
+static void read_tables(struct config_reader *file, const struct node *node)
+{
+    read_paths(file, node, NULL, &file->config->sources.tables);
+}
+
+static void read_items(struct config_reader *file, const struct node *map)
+{
+    if (reader_wants(&file->reader, map, NODE_MAP, "lines such as 'orders: orders.json'"))
+        for (const struct node *at = map->first; at != NULL; at = at->next)
+            read_paths(file, at, at->key, &file->config->sources.items);
+}
+
+static void read_parameters(struct config_reader *file, const struct node *map)
+{
+    if (!reader_wants(&file->reader, map, NODE_MAP, "lines such as 'Stage: test'"))
+        return;
+    for (const struct node *at = map->first; at != NULL; at = at->next) {
+        struct buf text cleanup(buf_deinit) = {0};
+        if (!reader_wants(&file->reader, at, NODE_SCALAR, "a single value"))
+            continue;
+        buf_printf(&text, "%s=%s", at->key, at->text);
+        option_append(&file->config->sources.parameters, (const char *)text.at, text.len);
+    }
+}
+
+/* A mistake in a key is told at the mapping, because the path of the key itself would quote it. */
+static void read_store(struct config_reader *file, const struct node *node)
+{
+    config_clear_store_urls(file->config);
+    if (node->kind == NODE_SCALAR) {
+        if (!config_add_store(file->config, node->text, &file->reason))
+            tell_reason(file, node);
+        return;
+    }
+    if (!reader_wants(&file->reader, node, NODE_MAP, "a URL, or lines such as 'us-east-1: URL'"))
+        return;
+    for (const struct node *at = node->first; at != NULL; at = at->next) {
+        uint16_t region;
+        if (!config_find_store_region(bytes_text(at->key), &region, &file->reason))
+            tell_reason(file, node);
+        else if (wants_text(file, at) &&
+                 !config_add_store_url(file->config, region, at->text, &file->reason))
+            tell_reason(file, at);
+    }
+}
+
+static void read_settings(struct config_reader *file, const struct node *map)
+{
+    static const struct {
+        const char *key;
+        bool (*set)(struct config *, const char *, struct buf *);
+        void (*read)(struct config_reader *, const struct node *); /* if there is no `set` */
+    } settings[] = {
+        {"regions", NULL, read_regions},
+        {"witness", NULL, read_witnesses},
+        {"port", config_set_port, NULL},
+        {"control", config_set_control, NULL},
+        {"listen", config_set_listen, NULL},
+        {"data", NULL, read_data},
+        {"store", NULL, read_store},
+        {"store_name", config_set_store_name, NULL},
+        {"baseline", config_set_baseline, NULL},
+        {"s3", config_set_s3, NULL},
+        {"durability", config_set_durability, NULL},
+        {"clock", config_set_clock, NULL},
+        {"capacity", config_set_capacity, NULL},
+        {"transitions", config_set_transitions, NULL},
+        {"log_level", config_set_log_level, NULL},
+        {"seed", config_set_seed, NULL},
+        {"limits", config_set_limits, NULL},
+        {"journal", config_set_journal, NULL},
+        {"auth", config_set_auth, NULL},
+        {"links", NULL, read_links},
+        {"mrsc", NULL, read_mrsc},
+        {"homes", NULL, read_homes},
+        {"allow_host", NULL, read_allowed_hosts},
+        {"only_regions", config_set_only_regions, NULL},
+        {"restart_crashed", config_set_restart_crashed, NULL},
+        {"tls", config_set_tls, NULL},
+        {"peer_tls", config_set_peer_tls, NULL},
+        {"tables", NULL, read_tables},
+        {"items", NULL, read_items},
+        {"parameters", NULL, read_parameters},
+    };
+    const char *keys[array_len(settings)];
+    for (size_t i = 0; i < array_len(settings); i++)
+        keys[i] = settings[i].key;
+    if (!reader_wants(&file->reader, map, NODE_MAP, "lines such as 'port: 8000'"))
+        return;
+    for (const struct node *at = map->first; at != NULL; at = at->next) {
+        uint32_t i = find_key(file, at, keys, array_len(keys));
+        if (i == array_len(keys))
+            continue;
+        if (settings[i].set == NULL)
+            settings[i].read(file, at);
+        else if (wants_text(file, at) && !settings[i].set(file->config, at->text, &file->reason))
+            tell_reason(file, at);
+    }
+}
+
+bool config_read(struct config *config, const char *path, struct bytes text, struct buf *error)
+{
+    if (text.len > FILE_BYTES_MAX) {
+        buf_printf(error, "%s: too large: at most %d bytes are read\n", path, FILE_BYTES_MAX);
+        return false;
+    }
+    struct arena arena;
+    struct node *documents[DOCUMENTS_MAX];
+    uint32_t count;
+    arena_init(&arena);
+    struct config_reader file = {.reader = {.file = path, .arena = &arena, .error = error},
+                                 .config = config};
+    bool good = document_parse(&arena, path, text, DOCUMENT_FULL | DOCUMENT_MAY_BE_EMPTY, documents,
+                               &count, error);
+    if (good && count > 0 && !node_is_null(documents[0]))
+        read_settings(&file, documents[0]);
+    buf_deinit(&file.reason);
+    arena_deinit(&arena);
+    return good && file.reader.errors == 0;
+}
+
+bool config_load(struct config *config, const char *path, struct buf *error)
+{
+    cleanup(buf_deinit) struct buf text = {0};
+    if (document_read_file(path, FILE_BYTES_MAX + 1, &text, error) &&
+        config_read(config, path, buf_view(&text), error))
+        return true;
+    error->len--; /* the caller ends the last line */
+    return false;
+}

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The route /v1/diff. A comparison has one request under way at a time, so the Regions serve their
+ * clients between any two of its steps. */
+
+#include "chaos/live/control/control.h"
+#include "chaos/live/status/diff.h"
+#include "conflict/base/alloc.h"
+#include "net/query.h"
+
+enum { COMPARISONS_MAX = 4, ANSWER_MS_MAX = 10000 };
+
+struct comparison {
+    struct list link; /* control.comparisons */
+    struct control *control;
+    struct exchange *exchange;
+    char table[TABLE_NAME_BYTES_MAX + 1];
+    struct site *sites[2], *asked;
+    struct client_request *request;
+    uint64_t deadline_ns;
+    struct diff *diff;
+};
+
+/* Takes `result`. */
+static void finish(struct comparison *comparison, json_t *result)
+{
+    json_t *answer = json_pack("{s:s, s:[ss]}", "table", comparison->table, "regions",
+                               comparison->sites[0]->name, comparison->sites[1]->name);
+    json_object_update_new(answer, result);
+    control_answer(comparison->control, comparison->exchange, 200, answer);
+    list_remove(&comparison->link);
+    diff_free(comparison->diff);
+    free(comparison);
+}
+
+static void give_up(struct comparison *comparison, const char *subject, const char *fact)
+{
+    finish(comparison, json_pack("{s:n, s:s++}", "equal", "why_unknown", subject, " ", fact));
+}
+
+static void ask(struct comparison *comparison);
+
+static void on_answer(void *context, const struct http_answer *answer)
+{
+    struct comparison *comparison = context;
+    const char *region = comparison->asked->name;
+    if (answer->status != 200) {
+        give_up(comparison, region,
+                answer->status == 0     ? "did not answer"
+                : answer->status == 404 ? "has no such table"
+                                        : "could not read the table");
+        return;
+    }
+    switch (diff_take(comparison->diff, answer->body)) {
+    case DIFF_GOES_ON:
+        ask(comparison);
+        return;
+    case DIFF_DONE:
+        finish(comparison, diff_json(comparison->diff));
+        return;
+    case DIFF_MALFORMED:
+        give_up(comparison, region, "gave a malformed answer");
+        return;
+    case DIFF_REPLACED:
+        give_up(comparison, region, "has disassociated or replaced the table meanwhile");
+        return;
+    }
+}
+
+static void ask(struct comparison *comparison)
+{
+    struct buf path cleanup(buf_deinit) = {0};
+    struct site *site = comparison->sites[diff_next(comparison->diff, comparison->table, &path)];
+    const struct client_call call = {
+        .method = bytes_literal("GET"), .path = buf_view(&path), .timeout_ms = ANSWER_MS_MAX};
+    comparison->asked = site;
+    if (site->state != SITE_RUNNING)
+        give_up(comparison, site->name, "is not running");
+    else if (uv_hrtime() >= comparison->deadline_ns || exchange_abandoned(comparison->exchange))
+        give_up(comparison, "the comparison", "did not end within its timeout");
+    else
+        comparison->request = client_send(site->admin, &call, on_answer, comparison);
+}
+
+/* False: the request has been refused. */
+static bool read_names(const struct control_request *request, struct comparison *to)
+{
+    struct cluster *cluster = request->control->cluster;
+    struct bytes path = exchange_request(request->exchange)->path;
+    struct site *a = to->sites[0] = cluster_find(cluster, query_value(path, "a"));
+    struct site *b = to->sites[1] = cluster_find(cluster, query_value(path, "b"));
+    if (!control_query_table(request, to->table))
+        return false;
+    if (to->table[0] != 0 && a != NULL && b != NULL && a != b && !a->witness && !b->witness)
+        return true;
+    struct buf names cleanup(buf_deinit) = {0};
+    cluster_names(cluster, false, &names);
+    control_fail(request->control, request->exchange, 400,
+                 "expected a table and two different Regions, a and b, of %.*s", (int)names.len,
+                 (const char *)names.at);
+    return false;
+}
+
+void diff_api(struct control_request *request)
+{
+    struct control *control = request->control;
+    struct comparison read = {.control = control, .exchange = request->exchange};
+    uint64_t limit = DIFF_KEYS_DEFAULT, timeout_ms = DIFF_TIME_MS_DEFAULT, running = 0;
+    if (!read_names(request, &read) ||
+        !control_query_whole(request, "limit", 0, DIFF_KEYS_MAX, &limit) ||
+        !control_query_whole(request, "timeout_ms", 0, CONTROL_WAIT_MS_MAX, &timeout_ms))
+        return;
+    for (const struct list *at = control->comparisons.next; at != &control->comparisons;
+         at = at->next)
+        running++;
+    if (running == COMPARISONS_MAX) {
+        control_fail(control, request->exchange, 503,
+                     "%d comparisons are running already: ask again later", COMPARISONS_MAX);
+        return;
+    }
+    struct comparison *comparison = xmalloc(sizeof(*comparison));
+    *comparison = read;
+    comparison->deadline_ns = uv_hrtime() + timeout_ms * 1000000;
+    comparison->diff = diff_new((uint32_t)limit);
+    list_init(&comparison->link);
+    list_append(&control->comparisons, &comparison->link);
+    ask(comparison);
+}
+
+void diff_api_stop(struct control *control)
+{
+    list_each(link, spare, &control->comparisons)
+    {
+        struct comparison *comparison = container_of(link, struct comparison, link);
+        client_cancel(comparison->request);
+        give_up(comparison, "the cluster",
+                control->cluster->resetting ? "is being reset" : "is stopping");
+    }
+}

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The steps after a Region is forgotten: wait until the running survivors hold the same of its
+ * logs, have its disk read, answer. A complete report from the disk is kept and given again, since
+ * the survivors' positions go when their tables are deleted. */
+
+#include "chaos/live/control/forget.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "chaos/base/os/paths.h"
+#include "chaos/base/text/document.h"
+#include "chaos/base/text/text.h"
+#include "chaos/live/cluster/positions_wait.h"
+#include "chaos/live/cluster/store_action.h"
+#include "chaos/live/status/status.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+enum { PAUSE_MS_MIN = 5, PAUSE_MS_MAX = 500, REPORT_BYTES_MAX = 16 << 20 };
+
+/* In DATA/lost. The first three are the reader's (region/process/lost_list.h), and are removed. */
+enum { FILE_HELD, FILE_LIST, FILE_SUMS, FILE_WRITES, FILE_REPORT, FILE_STEM, FILE_COUNT };
+static const char *const suffixes[FILE_COUNT] = {".held", ".list", ".sums", ".ndjson", ".json", ""};
+
+struct forgetting {
+    struct site *site;
+    struct control *control;
+    struct exchange *exchange;
+    uint64_t began_ns, wait_ms;
+    uint64_t asked; /* the survivors that were up when the last round began */
+    uv_timer_t timer;
+    struct process *reader;
+    json_t *report;
+    char *paths[FILE_COUNT];
+};
+
+static void free_forgetting(uv_handle_t *timer)
+{
+    struct forgetting *forgetting = container_of((uv_timer_t *)timer, struct forgetting, timer);
+    for (size_t i = 0; i < FILE_COUNT; i++)
+        free(forgetting->paths[i]);
+    json_decref(forgetting->report);
+    free(forgetting);
+}
+
+static void finish(struct forgetting *forgetting)
+{
+    struct site *site = forgetting->site;
+    for (size_t i = 0; i <= FILE_SUMS; i++)
+        unlink(forgetting->paths[i]);
+    site->forgetting = NULL;
+    if (site->cluster->stopping) {
+        control_fail(forgetting->control, forgetting->exchange, 503,
+                     "region %s is forgotten, but the cluster is stopping: repeat the command "
+                     "after its next start",
+                     site->name);
+    } else if (site->cluster->resetting) {
+        control_fail(forgetting->control, forgetting->exchange, 503,
+                     "the cluster is being reset, which brings region %s back", site->name);
+    } else {
+        forget_report_set_homes(forgetting->report, site);
+        control_answer(forgetting->control, forgetting->exchange, 200, steal(&forgetting->report));
+    }
+    uv_close((uv_handle_t *)&forgetting->timer, free_forgetting);
+}
+
+/* ---- The disk ---- */
+
+static json_t *load(const char *path)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    struct buf error cleanup(buf_deinit) = {0};
+    return document_read_file(path, REPORT_BYTES_MAX, &text, &error)
+               ? json_loadb((const char *)text.at, text.len, 0, NULL)
+               : NULL;
+}
+
+static void on_read(void *context, int code, int signal)
+{
+    struct forgetting *forgetting = context;
+    struct site *site = forgetting->site;
+    char *const *paths = forgetting->paths;
+    json_t *sums = code == 0 && signal == 0 ? load(paths[FILE_SUMS]) : NULL;
+    if (json_is_array(sums) && rename(paths[FILE_LIST], paths[FILE_WRITES]) == 0) {
+        forget_report_take_sums(forgetting->report, sums, paths[FILE_WRITES]);
+        (void)json_dump_file(forgetting->report, paths[FILE_REPORT], JSON_COMPACT);
+    }
+    json_decref(sums);
+    finish(forgetting);
+    if (cluster_interruption(site->cluster) != NULL)
+        site->cluster->changed(site->cluster->changed_context, site, NULL);
+}
+
+static bool start_reader(struct forgetting *forgetting, const struct positions *sample)
+{
+    const struct site *site = forgetting->site;
+    const struct cluster *cluster = site->cluster;
+    char *program = text_new("%stidemark-region", cluster->programs);
+    char *data = text_new("%s/%s", cluster->data, site->name);
+    char *directory = text_new("%s/lost", cluster->data);
+    char *store[SITE_STORE_ARGUMENTS_MAX] = {NULL};
+    size_t store_count = site_store_arguments(site, store);
+    char *const argv[] = {program,  "--region",    (char *)site->name,           "--data",
+                          data,     "--list-lost", forgetting->paths[FILE_STEM], store[0],
+                          store[1], NULL};
+    const struct process_events events = {
+        .exited = on_read, .context = forgetting, .errors = cluster->log_fd};
+    json_t *held = forget_report_held(sample);
+    if (paths_make(directory, 0700) &&
+        json_dump_file(held, forgetting->paths[FILE_HELD], JSON_COMPACT) == 0)
+        forgetting->reader = process_start(cluster->loop, argv, &events);
+    if (forgetting->reader == NULL)
+        fprintf(stderr, "tidemark: the lost writes cannot be listed in %s: %s\n", directory,
+                strerror(errno));
+    json_decref(held);
+    while (store_count > 0)
+        free(store[--store_count]);
+    free(directory);
+    free(data);
+    free(program);
+    return forgetting->reader != NULL;
+}
+
+/* ---- The survivors' exchange ---- */
+
+static bool is_exchanged(const struct forgetting *forgetting, const struct positions_result *result)
+{
+    /* No replica is filled while a member is down, so then only writes are waited for. */
+    bool all_up = forgetting->asked == cluster_survivors(forgetting->site->cluster);
+    for (uint32_t i = 0; i < result->gap.lack_count; i++)
+        if (all_up || result->gap.lacks[i].kind == POSITIONS_WRITES)
+            return false;
+    return (forgetting->asked & ~forget_report_settled(forgetting->site, result->now)) == 0;
+}
+
+static void ask(uv_timer_t *timer);
+
+static void on_positions(void *context, const struct positions_result *result)
+{
+    struct forgetting *forgetting = context;
+    uint64_t waited_ms = (uv_hrtime() - forgetting->began_ns) / 1000000;
+    if (result == NULL) {
+        finish(forgetting);
+        return;
+    }
+    if (!is_exchanged(forgetting, result) && waited_ms < forgetting->wait_ms &&
+        !exchange_abandoned(forgetting->exchange)) {
+        uint64_t pause_ms = PAUSE_MS_MIN + waited_ms / 4;
+        uv_timer_start(&forgetting->timer, ask, pause_ms < PAUSE_MS_MAX ? pause_ms : PAUSE_MS_MAX,
+                       0);
+        return;
+    }
+    forgetting->report = forget_report_new(forgetting->site, result->now, &result->gap);
+    /* Rows that a reset has yet to put back would give a wrong list. */
+    if (!site_has_store(forgetting->site) ||
+        store_action_due(forgetting->site) == SITE_ACTION_RESTORE ||
+        !start_reader(forgetting, result->now))
+        finish(forgetting);
+}
+
+/* Each round takes a new sample: positions from before a survivor had settled may be too low. */
+static void ask(uv_timer_t *timer)
+{
+    struct forgetting *forgetting = container_of(timer, struct forgetting, timer);
+    struct cluster *cluster = forgetting->site->cluster;
+    forgetting->asked = 0;
+    for (uint32_t i = 0; i < cluster->site_count; i++)
+        if (cluster->sites[i].state == SITE_RUNNING || cluster->sites[i].state == SITE_STARTING)
+            forgetting->asked |= UINT64_C(1) << site_region(&cluster->sites[i]);
+    forgetting->asked &= cluster_region_set(cluster);
+    const struct positions_goal goal = {.sources = forgetting->asked,
+                                        .holders = forgetting->asked,
+                                        .origin = site_region(forgetting->site)};
+    positions_wait(cluster, &goal, 0, NULL, on_positions, forgetting);
+}
+
+/* ---- The route ---- */
+
+static void begin(struct control_request *request, struct site *site, uint64_t wait_ms)
+{
+    struct forgetting *forgetting = site->forgetting = xmalloc(sizeof(*forgetting));
+    *forgetting = (struct forgetting){.site = site,
+                                      .control = request->control,
+                                      .exchange = request->exchange,
+                                      .began_ns = uv_hrtime(),
+                                      .wait_ms = wait_ms};
+    for (size_t i = 0; i < FILE_COUNT; i++)
+        forgetting->paths[i] = site_lost_path(site, suffixes[i]);
+    check(uv_timer_init(&site->cluster->loop->uv, &forgetting->timer) == 0);
+    json_t *kept = load(forgetting->paths[FILE_REPORT]);
+    if (json_is_true(json_object_get(kept, "complete")) &&
+        status_whole(kept, "generation") == site_generation(site).number &&
+        access(forgetting->paths[FILE_WRITES], F_OK) == 0) {
+        forgetting->report = kept;
+        finish(forgetting);
+        return;
+    }
+    json_decref(kept);
+    ask(&forgetting->timer);
+}
+
+void forget_api(struct control_request *request, struct site *site)
+{
+    struct buf error cleanup(buf_deinit) = {0};
+    uint64_t wait_ms = FORGET_WAIT_MS_DEFAULT;
+    if (!control_query_whole(request, "wait_ms", 0, FORGET_WAIT_MS_MAX, &wait_ms))
+        return;
+    if (request->control->run != NULL)
+        buf_append_text(&error, "a chaos run can count only the losses that its scenario causes");
+    else if (site->forgetting != NULL)
+        buf_printf(&error, "another `tidemark region forget %s` has not ended yet", site->name);
+    else if (!site_is_forgotten(site) && site_forget(site, &error))
+        control_note(request, "forget", site, "%s is forgotten.", site->name);
+    if (error.len > 0)
+        control_fail(request->control, request->exchange, 409, "%.*s", (int)error.len,
+                     (const char *)error.at);
+    else
+        begin(request, site, wait_ms);
+}
+
+void forget_stop(struct cluster *cluster)
+{
+    for (uint32_t i = 0; i < cluster->site_count; i++) {
+        struct forgetting *forgetting = cluster->sites[i].forgetting;
+        if (forgetting != NULL && forgetting->reader != NULL)
+            process_signal(forgetting->reader, SIGKILL);
+        else if (forgetting != NULL)
+            finish(forgetting);
+    }
+}

@@ -1,0 +1,333 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "chaos/live/control/homes_sum.h"
+
+#include "chaos/base/text/text.h"
+#include "chaos/live/cluster/forgotten_sites.h"
+#include "chaos/live/render/render_internal.h"
+#include "conflict/base/alloc.h"
+#include "region/api/harness/home_json.h"
+#include "region/data/home_tally.h"
+
+struct sum {
+    const struct cluster *cluster;
+    json_t *const *said;
+    json_t *all;
+    /* Of the table that is being added up: */
+    const char *name;
+    json_t *kept, *line;
+    json_t *takeovers; /* its lines of "failover", by Region, home and outage */
+};
+
+static void add_to(json_t *object, const char *name, json_int_t more)
+{
+    json_object_set_new(object, name, json_integer(integer(object, name) + more));
+}
+
+static bool agree_in(json_t *a, json_t *b, const char *name)
+{
+    return json_equal(json_object_get(a, name), json_object_get(b, name));
+}
+
+static void add_writes(json_t *to, const char *class, json_int_t count)
+{
+    add_to(to, "writes", count);
+    add_to(to, strcmp(class, "failover") == 0 ? "failover_writes" : class, count);
+}
+
+static void begin_counts(json_t *to)
+{
+    for (enum home_class kind = 0; kind < HOME_CLASS_COUNT; kind++)
+        add_writes(to, home_class_name(kind), 0);
+    json_object_set_new(to, "exact", json_true());
+}
+
+static void note_unknown(struct sum *sum, const char *region, const char *reason)
+{
+    json_t *list = json_object_get(sum->all, "unknown");
+    json_t *line = json_pack("{s:s, s:s}", "region", region, "reason", reason);
+    size_t at = 0;
+    while (at < json_array_size(list) && !json_equal(json_array_get(list, at), line))
+        at++;
+    if (at == json_array_size(list))
+        json_array_append(list, line);
+    json_decref(line);
+    json_object_set_new(sum->line, "exact", json_false());
+    json_object_set_new(sum->all, "exact", json_false());
+}
+
+/* ---- Failovers ---- */
+
+static json_t *find_end(const struct outages *outages, json_t *tally)
+{
+    for (size_t i = json_array_size(outages->past); i-- > 0;)
+        if (agree_in(json_array_get(outages->past, i), tally, "down_ms"))
+            return json_object_get(json_array_get(outages->past, i), "back_ms");
+    return NULL;
+}
+
+static json_t *get_takeover(struct sum *sum, const struct site *site, json_t *tally)
+{
+    const struct outages *outages = &sum->cluster->outages;
+    json_int_t down_ms = integer(tally, "down_ms");
+    char *key = text_new("%s %s %lld", site->name, text(tally, "home"), (long long)down_ms);
+    json_t *line = json_object_get(sum->takeovers, key);
+    if (line == NULL) {
+        line = json_pack(
+            "{s:s, s:s, s:s, s:i, s:n, s:n, s:o?, s:O?, s:b, s:i, s:n}", "table", sum->name, "home",
+            text(tally, "home"), "region", site->name, "count", 0, "first_ms", "last_ms", "down_ms",
+            down_ms ? json_integer(down_ms) : NULL, "back_ms", find_end(outages, tally), "ongoing",
+            outages_goes_on(outages, (uint64_t)down_ms), "settling", 0, "settling_last_ms");
+        json_object_set_new(sum->takeovers, key, line);
+        json_array_append(json_object_get(sum->all, "failover"), line);
+    }
+    free(key);
+    return line;
+}
+
+static void add_tally(struct sum *sum, const struct site *site, json_t *tally)
+{
+    const char *class = text(tally, "class");
+    bool failover = strcmp(class, home_class_name(HOME_FAILOVER)) == 0;
+    add_writes(sum->line, class, integer(tally, "count"));
+    add_writes(sum->all, class, integer(tally, "count"));
+    if (!failover && strcmp(class, home_class_name(HOME_SETTLING)) != 0)
+        return;
+    if ((uint64_t)integer(tally, "down_ms") == HOME_TALLY_OF_MOVES)
+        return;
+    json_t *line = get_takeover(sum, site, tally);
+    add_to(line, failover ? "count" : "settling", integer(tally, "count"));
+    add_to(line, failover ? "last_ms" : "settling_last_ms", integer(tally, "last_ms"));
+    if (failover)
+        add_to(line, "first_ms", integer(tally, "first_ms"));
+}
+
+static int compare_times(const void *a, const void *b)
+{
+    json_int_t x = *(const json_int_t *)a, y = *(const json_int_t *)b;
+    return (x > y) - (x < y);
+}
+
+/* Of the time since counting began, the share in which some Region was settling. */
+static double settling_share(const struct sum *sum, json_int_t settle_ms)
+{
+    json_int_t *backs = xcalloc(json_object_size(sum->takeovers), sizeof(*backs));
+    json_int_t since_ms = integer(sum->kept, "since_ms"), covered_ms = since_ms, total_ms = 0;
+    json_int_t now_ms = (json_int_t)sum->cluster->loop->wall_ms;
+    size_t count = 0;
+    const char *key;
+    json_t *line;
+    json_object_foreach(sum->takeovers, key, line) backs[count++] = integer(line, "back_ms");
+    qsort(backs, count, sizeof(*backs), compare_times);
+    for (size_t i = 0; i < count; i++) {
+        json_int_t from_ms = backs[i] > covered_ms ? backs[i] : covered_ms;
+        json_int_t to_ms = backs[i] < now_ms - settle_ms ? backs[i] + settle_ms : now_ms;
+        if (to_ms > from_ms) {
+            total_ms += to_ms - from_ms;
+            covered_ms = to_ms;
+        }
+    }
+    free(backs);
+    return total_ms > 0 ? (double)total_ms / (double)(now_ms - since_ms) : 0;
+}
+
+/* ---- Tables ---- */
+
+/* NULL also if the Region has not read the last reset yet: it has counted nothing since. */
+static json_t *figures_of(const struct sum *sum, uint32_t site)
+{
+    json_t *figures = json_object_get(json_object_get(sum->said[site], "tables"), sum->name);
+    return agree_in(figures, sum->kept, "since_ms") ? figures : NULL;
+}
+
+static void add_site(struct sum *sum, const struct site *site)
+{
+    json_t *said = sum->said[site->index], *figures = figures_of(sum, site->index), *tally;
+    bool dead_throughout = site->state == SITE_DEAD &&
+                           (json_int_t)site->service.ended_ms < integer(sum->kept, "since_ms");
+    if (said == NULL && !dead_throughout && !site_is_arriving(site))
+        note_unknown(sum, site->name,
+                     site_is_forgotten(site)       ? "forgotten"
+                     : site->state == SITE_RUNNING ? "silent"
+                                                   : site_state_name(site->state));
+    if (json_is_true(json_object_get(said, "stale")))
+        note_unknown(sum, site->name, "rules unreadable");
+    if (json_is_true(json_object_get(figures, "uncounted")))
+        note_unknown(sum, site->name, "disk was full");
+    if (json_is_true(json_object_get(json_object_get(said, "strong"), sum->name)))
+        json_object_set_new(sum->line, "strong", json_true());
+    size_t i;
+    json_array_foreach(json_object_get(figures, "counts"), i, tally) add_tally(sum, site, tally);
+}
+
+/* A move that came with the rules has no version and no time. */
+static json_t *list_moves(const struct sum *sum)
+{
+    json_t *list = json_array(), *move;
+    size_t i;
+    json_array_foreach(json_object_get(sum->kept, "moves"), i, move)
+    {
+        json_t *line =
+            json_pack("{s:n, s:n, s:n, s:n, s:n}", "from", "to", "only", "version", "at_ms");
+        json_object_update_existing(line, move);
+        if (integer(move, "at_ms") == 0)
+            json_object_update_new(line, json_pack("{s:n, s:n}", "version", "at_ms"));
+        json_object_set_new(line, "state", json_string("moved"));
+        json_array_append_new(list, line);
+    }
+    move = json_object_get(sum->cluster->homes.under_way, sum->name);
+    if (move != NULL)
+        json_array_append_new(list, json_copy(move));
+    return list;
+}
+
+static void add_rules(struct sum *sum, json_t *set)
+{
+    json_t *rules = json_object_get(set, "rules"), *unfitted = json_array(), *element;
+    bool *fitted = xcalloc(json_array_size(rules), sizeof(*fitted));
+    size_t i;
+    for (uint32_t site = 0; site < sum->cluster->site_count; site++) {
+        json_t *figures = figures_of(sum, site);
+        if (!agree_in(figures, sum->kept, "version"))
+            continue;
+        json_array_foreach(json_object_get(figures, "fitted"), i, element)
+        {
+            if ((size_t)json_integer_value(element) < json_array_size(rules))
+                fitted[json_integer_value(element)] = true;
+        }
+    }
+    json_array_foreach(rules, i, element)
+    {
+        if (!fitted[i])
+            json_array_append(unfitted, element);
+    }
+    free(fitted);
+    json_object_set_new(sum->line, "moves", list_moves(sum));
+    json_int_t settle_ms = (json_int_t)home_json_settle_ms(set);
+    json_object_update_new(sum->line,
+                           json_pack("{s:s, s:I, s:f, s:O, s:o}", "mode",
+                                     home_mode_name(home_json_mode(set)), "settle_ms", settle_ms,
+                                     "settling_share", settling_share(sum, settle_ms), "rules",
+                                     rules, "never_fitted", unfitted));
+}
+
+static void add_table(struct sum *sum, bool with_rules)
+{
+    json_t *set = home_json_in_force(sum->kept), *unused;
+    const char *region;
+    sum->line =
+        json_pack("{s:s, s:O?, s:I, s:I, s:b}", "table", sum->name, "source",
+                  json_object_get(sum->kept, "source"), "version", integer(sum->kept, "version"),
+                  "since_ms", integer(sum->kept, "since_ms"), "strong", false);
+    sum->takeovers = json_object();
+    begin_counts(sum->line);
+    for (uint32_t i = 0; i < sum->cluster->site_count; i++)
+        if (!sum->cluster->sites[i].witness)
+            add_site(sum, &sum->cluster->sites[i]);
+    json_object_foreach(json_object_get(sum->kept, "lost"), region, unused)
+    {
+        note_unknown(sum, region, "data lost");
+    }
+    if (set != NULL && with_rules)
+        add_rules(sum, set);
+    if (set != NULL || integer(sum->line, "writes") > 0 ||
+        json_is_false(json_object_get(sum->line, "exact")))
+        json_array_append(json_object_get(sum->all, "tables"), sum->line);
+    json_decref(sum->line);
+    json_decref(sum->takeovers);
+}
+
+static json_t *add_tables(const struct cluster *cluster, json_t *const *said, const char *only,
+                          bool with_rules)
+{
+    struct sum sum = {.cluster = cluster, .said = said, .all = json_object()};
+    begin_counts(sum.all);
+    json_object_update_new(sum.all,
+                           json_pack("{s:[], s:[], s:[]}", "unknown", "tables", "failover"));
+    json_object_foreach(cluster->homes.tables, sum.name, sum.kept)
+    {
+        if ((only == NULL || strcmp(only, sum.name) == 0) && !json_object_get(sum.kept, "off"))
+            add_table(&sum, with_rules);
+    }
+    return sum.all;
+}
+
+json_t *homes_sum_rules(const struct cluster *cluster, json_t *const *said, const char *only)
+{
+    return add_tables(cluster, said, only, true);
+}
+
+/* ---- Strays ---- */
+
+/* Takes the row with the lowest id off the Regions' pages, from each page that has it. */
+static json_t *take_lowest(json_t *const *said, uint32_t count, size_t *taken)
+{
+    json_t *heads[REGION_ID_MAX], *lowest = NULL;
+    for (uint32_t i = 0; i < count; i++) {
+        heads[i] = json_array_get(json_object_get(said[i], "strays"), taken[i]);
+        if (heads[i] && (!lowest || strcmp(text(heads[i], "id"), text(lowest, "id")) < 0))
+            lowest = heads[i];
+    }
+    for (uint32_t i = 0; i < count; i++)
+        taken[i] += heads[i] && strcmp(text(heads[i], "id"), text(lowest, "id")) == 0;
+    return lowest;
+}
+
+void homes_sum_cover_rows(json_t *answer)
+{
+    json_t *listed = json_object(), *line;
+    size_t i;
+    json_array_foreach(json_object_get(answer, "strays"), i, line)
+    {
+        add_to(listed, text(line, "table"), 1);
+    }
+    json_array_foreach(json_object_get(answer, "tables"), i, line)
+    {
+        json_int_t uncounted = integer(listed, text(line, "table")) - integer(line, "stray");
+        if (uncounted <= 0)
+            continue;
+        add_writes(line, "stray", uncounted);
+        add_writes(answer, "stray", uncounted);
+    }
+    json_decref(listed);
+}
+
+/* {name: rows, "next": token} */
+static json_t *join_pages(const struct cluster *cluster, json_t *const *said, const char *name)
+{
+    json_t *rows = json_array();
+    uint32_t count = cluster->site_count;
+    size_t taken[REGION_ID_MAX] = {0};
+    /* The page ends where the first of the Regions' pages ends: beyond it rows may be missing. */
+    const char *next = NULL;
+    for (uint32_t i = 0; i < count; i++) {
+        const char *token = json_string_value(json_object_get(said[i], "next"));
+        if (token != NULL && (next == NULL || strcmp(token, next) < 0))
+            next = token;
+    }
+    for (json_t *row; (row = take_lowest(said, count, taken)) != NULL;) {
+        if (next != NULL && strcmp(text(row, "id"), next) > 0)
+            break;
+        if (!agree_in(row, json_object_get(cluster->homes.tables, text(row, "table")), "since_ms"))
+            continue;
+        json_object_del(row, "since_ms");
+        json_array_append(rows, row);
+        if (json_array_size(rows) == HOMES_PAGE_ROWS)
+            next = text(row, "id");
+    }
+    return json_pack("{s:o, s:s?}", name, rows, "next", next);
+}
+
+json_t *homes_sum_late(const struct cluster *cluster, json_t *const *said, const char *only)
+{
+    (void)only;
+    return join_pages(cluster, said, "late");
+}
+
+json_t *homes_sum_strays(const struct cluster *cluster, json_t *const *said, const char *only)
+{
+    json_t *all = add_tables(cluster, said, only, false);
+    json_object_update_new(all, join_pages(cluster, said, "strays"));
+    homes_sum_cover_rows(all);
+    return all;
+}

@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The routes /v1/converged and /v1/rpo. */
+
+#include "chaos/live/cluster/forgotten_sites.h"
+#include "chaos/live/cluster/positions_wait.h"
+#include "chaos/live/control/control.h"
+#include "chaos/live/status/risk.h"
+#include "conflict/base/alloc.h"
+#include "net/query.h"
+
+struct inquiry {
+    struct control *control;
+    struct exchange *exchange;
+    char table[TABLE_NAME_BYTES_MAX + 1]; /* empty: all */
+    uint64_t regions;
+    bool regions_named; /* by the request; else they are all */
+    json_t *(*tell)(const struct inquiry *inquiry, const struct positions_result *result);
+};
+
+static const char *table_of(const struct inquiry *inquiry)
+{
+    return inquiry->table[0] != 0 ? inquiry->table : NULL;
+}
+
+/* ---- Answers ---- */
+
+static json_t *region_json(const struct site *site)
+{
+    return json_pack("{s:s, s:s, s:o*}", "region", site->name, "state",
+                     site_state_name(site->state), "forgotten",
+                     site_is_forgotten(site) ? json_true() : NULL);
+}
+
+/* [{table, region}]; NULL: there is none. */
+static json_t *denied_json(const struct positions *sample)
+{
+    json_t *denied = NULL;
+    for (const struct positions_table *table = sample->tables; table; table = table->hh.next) {
+        for (uint16_t id = 1; id <= REGION_ID_MAX; id++) {
+            if (table->copies[id] == NULL || !table->copies[id]->denied)
+                continue;
+            denied = denied != NULL ? denied : json_array();
+            json_array_append_new(denied, json_pack("{s:s, s:s}", "table", table->name, "region",
+                                                    region_id_name(id)));
+        }
+    }
+    return denied;
+}
+
+/* Adds the Regions outside the cluster that have a replica. Returns whether there is one. */
+static bool add_absent(const struct cluster *cluster, const struct positions *sample,
+                       json_t *silent)
+{
+    uint64_t regions = 0;
+    for (const struct positions_table *table = sample->tables; table; table = table->hh.next)
+        regions |= table->named & ~(UINT64_C(1) << REGION_ID_NONE);
+    for (uint32_t i = 0; i < cluster->site_count; i++)
+        regions &= ~(UINT64_C(1) << cluster->sites[i].region);
+    for (uint16_t id = 1; id <= REGION_ID_MAX; id++)
+        if (regions >> id & 1)
+            json_array_append_new(
+                silent, json_pack("{s:s, s:s}", "region", region_id_name(id), "state", "absent"));
+    return regions != 0;
+}
+
+static json_t *tell_converged(const struct inquiry *inquiry, const struct positions_result *result)
+{
+    const struct cluster *cluster = inquiry->control->cluster;
+    const struct positions_gap *gap = &result->gap;
+    json_t *silent = json_array();
+    for (uint32_t i = 0; i < cluster->site_count; i++)
+        if (gap->silent >> cluster->sites[i].region & 1)
+            json_array_append_new(silent, region_json(&cluster->sites[i]));
+    bool absent = !inquiry->regions_named && add_absent(cluster, result->now, silent);
+    bool known = gap->lack_count > 0 || (gap->closed && gap->table_count > 0 && !absent);
+    return json_pack("{s:o, s:I, s:I, s:o, s:o, s:o*}", "converged",
+                     known ? json_boolean(gap->closed) : json_null(), "tables",
+                     (json_int_t)gap->table_count, "waited_ms", (json_int_t)result->waited_ms,
+                     "lacking", positions_lacks_json(gap), "silent", silent, "denied",
+                     denied_json(result->now));
+}
+
+static json_t *tell_rpo(const struct inquiry *inquiry, const struct positions_result *result)
+{
+    const struct cluster *cluster = inquiry->control->cluster;
+    struct risk_view view = {.sample = result->now, .table = table_of(inquiry), .intact = true};
+    json_t *regions = json_array();
+    for (uint32_t i = 0; i < cluster->site_count; i++) {
+        const struct site *site = &cluster->sites[i];
+        view.intact &= site->dead_ns == 0;
+        view.wiped |= (uint64_t)site->wiped << region_id_find(bytes_text(site->name));
+    }
+    for (uint32_t i = 0; i < cluster->site_count; i++) {
+        uint16_t id = cluster->sites[i].region;
+        if (!(inquiry->regions >> id & 1))
+            continue;
+        json_t *region = region_json(&cluster->sites[i]);
+        json_object_set_new(region, "tables",
+                            result->now->heard >> id & 1 ? risk_json(&view, id) : json_null());
+        json_array_append_new(regions, region);
+    }
+    return json_pack("{s:o}", "regions", regions);
+}
+
+static void on_done(void *context, const struct positions_result *result)
+{
+    struct inquiry *inquiry = context;
+    inquiry->control->inquiry_count--;
+    if (result == NULL)
+        control_fail(inquiry->control, inquiry->exchange, 503, "%s",
+                     cluster_interruption(inquiry->control->cluster));
+    else
+        control_answer(inquiry->control, inquiry->exchange, 200, inquiry->tell(inquiry, result));
+    free(inquiry);
+}
+
+/* ---- Requests ---- */
+
+/* NULL: the request has been refused. */
+static struct inquiry *inquiry_new(const struct control_request *request, const char *regions_name)
+{
+    struct inquiry read = {.control = request->control, .exchange = request->exchange};
+    if (!control_query_table(request, read.table) ||
+        !control_query_regions(request, regions_name, 400, &read.regions))
+        return NULL;
+    if (request->control->inquiry_count == CONTROL_INQUIRIES_MAX) {
+        control_fail(request->control, request->exchange, 503,
+                     "%d requests are waiting for the regions already: ask again later",
+                     CONTROL_INQUIRIES_MAX);
+        return NULL;
+    }
+    read.regions_named =
+        query_value(exchange_request(request->exchange)->path, regions_name).at != NULL;
+    request->control->inquiry_count++;
+    struct inquiry *inquiry = xmalloc(sizeof(*inquiry));
+    *inquiry = read;
+    return inquiry;
+}
+
+void positions_api_converged(struct control_request *request)
+{
+    uint64_t timeout_ms = CONTROL_WAIT_MS_DEFAULT;
+    if (!control_query_whole(request, "timeout_ms", 0, CONTROL_WAIT_MS_MAX, &timeout_ms))
+        return;
+    struct inquiry *inquiry = inquiry_new(request, "regions");
+    if (inquiry == NULL)
+        return;
+    const struct positions_goal goal = {
+        .sources = inquiry->regions, .holders = inquiry->regions, .table = table_of(inquiry)};
+    inquiry->tell = tell_converged;
+    positions_wait(request->control->cluster, &goal, timeout_ms, request->exchange, on_done,
+                   inquiry);
+}
+
+void positions_api_rpo(struct control_request *request)
+{
+    struct inquiry *inquiry = inquiry_new(request, "from");
+    if (inquiry == NULL)
+        return;
+    inquiry->tell = tell_rpo;
+    positions_ask(request->control->cluster, on_done, inquiry);
+}

@@ -1,0 +1,476 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Headers are passed as views and the body is copied once, into the connection to the region.
+ * Headers that describe this hop only, or a body encoding that the server has already undone, stay
+ * behind.
+ *
+ * A call meets the rules of client.block twice: admit() decides about its request, and give() about
+ * its answer. Every call ends in call_answer or in call_withhold, which write its row of the
+ * journal. */
+
+#include "chaos/live/door/door.h"
+
+#include <stdio.h>
+
+#include "chaos/base/os/backlog.h"
+#include "chaos/base/os/listener.h"
+#include "chaos/live/door/door_route.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/arena.h"
+#include "conflict/base/check.h"
+#include "conflict/base/plant.h"
+#include "region/api/harness/faults.h"
+
+/* A request or an answer that would be held beyond these limits is dropped. */
+enum { HELD_MAX = 10000, HELD_BYTES_MAX = 256 * 1024 * 1024 };
+enum { AWAITING_MAX = 10000 }; /* requests that wait for their Region to start; more get a 503 */
+enum { ASSUMED_LEN_MAX = 80 };
+#define RESET_MESSAGE "The cluster is being reset"
+
+struct door {
+    struct door_route route;
+    struct door_recorder recorder;
+    struct server *server;
+    struct list calls;
+    struct backlog backlog; /* requests that came during a reset */
+    struct faults *blocks;  /* by the index of the site */
+    uint32_t held_count, awaiting_count;
+    uint64_t held_bytes;          /* of answers */
+    char word[DOOR_WORD_LEN + 1]; /* with its digit; no NUL */
+    struct http_header *headers;  /* scratch of one call */
+    uint32_t header_cap;
+};
+
+struct door_call {
+    struct list link;
+    struct door *door;
+    struct exchange *exchange;
+    struct site *site;
+    bool assumed;        /* the request named no Region */
+    bool held;           /* by a rule: the answer if there is one, else the request */
+    bool awaits_arrival; /* its Region was started on demand, and does not serve yet */
+    struct cluster_wait arrival;
+    struct client_request *request; /* while the Region's answer is awaited */
+    struct held_answer *answer;
+    struct door_record record;
+};
+
+struct held_answer {
+    struct http_answer http;
+    struct arena arena;
+};
+
+/* ---- Headers ---- */
+
+static bool stays_behind(struct bytes name)
+{
+    static const char *const hop[] = {
+        "connection",
+        "content-length",
+        "transfer-encoding",
+        "keep-alive",
+        "expect",
+        "proxy-connection",
+        "upgrade",
+        "te",
+        "trailer",
+        "http2-settings",
+        "content-encoding",
+        DOOR_WORD_HEADER,
+        CLIENT_PROOF_HEADER,
+    };
+    for (size_t i = 0; i < array_len(hop); i++)
+        if (bytes_is(name, hop[i]))
+            return true;
+    return false;
+}
+
+static struct http_header *header_room(struct door *door, uint32_t count)
+{
+    if (count > door->header_cap) {
+        door->header_cap = count + 32;
+        door->headers = xrealloc(door->headers, door->header_cap * sizeof(*door->headers));
+    }
+    return door->headers;
+}
+
+/* ---- The end of a call ---- */
+
+static void call_set_held(struct door_call *call, bool held)
+{
+    call->door->held_count += held - call->held;
+    call->held = held;
+}
+
+static void call_end(struct door_call *call)
+{
+    call_set_held(call, false);
+    if (call->awaits_arrival) {
+        list_remove(&call->arrival.link);
+        call->door->awaiting_count--;
+    }
+    if (call->answer != NULL) {
+        call->door->held_bytes -= call->answer->http.body.len;
+        arena_deinit(&call->answer->arena);
+        free(call->answer);
+    }
+    list_remove(&call->link);
+    free(call);
+}
+
+/* The client gets no answer, whatever the Region has said. */
+static void call_withhold(struct door_call *call, const struct http_answer *answer)
+{
+    door_record_leave(&call->record);
+    door_record_end(&call->door->recorder, &call->record, call->exchange, answer);
+    if (call->request != NULL)
+        client_cancel(call->request);
+    exchange_abort(call->exchange);
+    call_end(call);
+}
+
+static void call_drop(struct door_call *call)
+{
+    const struct http_answer none = {.sent = call->request != NULL && !client_waits(call->request)};
+    call_withhold(call, call->answer != NULL ? &call->answer->http : &none);
+}
+
+static void call_answer(struct door_call *call, const struct http_answer *answer)
+{
+    struct door *door = call->door;
+    struct http_header *headers = header_room(door, answer->header_count + 1);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < answer->header_count; i++) {
+        struct bytes name = answer->headers[i].name;
+        if (bytes_is(name, TAIL_HEADER))
+            continue;
+        /* An answer's encoding is of the bytes as they are. */
+        if (!stays_behind(name) || bytes_is(name, "content-encoding"))
+            headers[count++] = answer->headers[i];
+    }
+    char assumed[ASSUMED_LEN_MAX];
+    if (call->assumed) {
+        snprintf(assumed, sizeof(assumed), "%s (assumed)", call->site->name);
+        headers[count++] =
+            (struct http_header){bytes_literal("x-tidemark-region"), bytes_text(assumed)};
+    }
+    if (exchange_abandoned(call->exchange))
+        door_record_leave(&call->record);
+    struct bytes body = door_record_end(&door->recorder, &call->record, call->exchange, answer);
+    exchange_respond(call->exchange, answer->status, headers, count, body);
+    call_end(call);
+}
+
+/* ---- Passing on ---- */
+
+/* What the rules do to the call now. Holding it would take `bytes` more memory. */
+static enum faults_verdict meet_rules(struct door_call *call, size_t bytes)
+{
+    struct door *door = call->door;
+    call_set_held(call, false);
+    enum faults_verdict verdict =
+        faults_client(&door->blocks[call->site->index], exchange_connection(call->exchange), false);
+    if (verdict != FAULTS_HOLD)
+        return verdict;
+    if (door->held_count == HELD_MAX || door->held_bytes + bytes > HELD_BYTES_MAX ||
+        exchange_abandoned(call->exchange))
+        return FAULTS_DROP;
+    call_set_held(call, true);
+    return FAULTS_HOLD;
+}
+
+static void keep_answer(struct door_call *call, const struct http_answer *answer)
+{
+    struct held_answer *copy = xmalloc(sizeof(*copy));
+    arena_init(&copy->arena);
+    copy->http = *answer;
+    copy->http.body = bytes_copy(&copy->arena, answer->body);
+    copy->http.headers = arena_array(&copy->arena, struct http_header, answer->header_count);
+    for (uint32_t i = 0; i < answer->header_count; i++) {
+        copy->http.headers[i].name = bytes_copy(&copy->arena, answer->headers[i].name);
+        copy->http.headers[i].value = bytes_copy(&copy->arena, answer->headers[i].value);
+    }
+    call->answer = copy;
+    call->door->held_bytes += answer->body.len;
+}
+
+static void give(struct door_call *call, const struct http_answer *answer)
+{
+    enum faults_verdict verdict = meet_rules(call, call->answer == NULL ? answer->body.len : 0);
+    if (verdict == FAULTS_PASS)
+        call_answer(call, answer);
+    else if (verdict == FAULTS_DROP)
+        call_withhold(call, answer);
+    else if (call->answer == NULL)
+        keep_answer(call, answer);
+}
+
+static void on_answer(void *context, const struct http_answer *answer)
+{
+    struct door_call *call = context;
+    call->request = NULL;
+    if (answer->status == 0)
+        call_withhold(call, answer);
+    else
+        give(call, answer);
+}
+
+static void pass_on(struct door_call *call)
+{
+    struct door *door = call->door;
+    const struct http_request *request = exchange_request(call->exchange);
+    struct http_header *headers = header_room(door, request->header_count + 3);
+    uint32_t count = 0;
+    bool has_host = false;
+    for (uint32_t i = 0; i < request->header_count; i++) {
+        struct bytes name = request->headers[i].name;
+        has_host |= bytes_is(name, "host");
+        if (!stays_behind(name) && (name.len == 0 || name.at[0] != ':'))
+            headers[count++] = request->headers[i];
+    }
+    if (!has_host && request->host.len > 0)
+        headers[count++] = (struct http_header){bytes_literal("host"), request->host};
+    door->word[DOOR_WORD_LEN] = (char)('0' + call->record.detail);
+    headers[count++] = (struct http_header){bytes_literal(DOOR_WORD_HEADER),
+                                            bytes_make(door->word, sizeof(door->word))};
+    struct buf proof cleanup(buf_deinit) = {0};
+    if (door->recorder.cluster_key != NULL) {
+        const struct client_proof made = client_proof_make(request, exchange_peer(call->exchange),
+                                                           exchange_is_secure(call->exchange));
+        client_proof_encode(&made, &proof);
+        headers[count++] =
+            (struct http_header){bytes_literal(CLIENT_PROOF_HEADER), buf_view(&proof)};
+    }
+    const struct client_call to = {.method = request->method,
+                                   .path = request->path,
+                                   .headers = headers,
+                                   .header_count = count,
+                                   .body = request->body,
+                                   .once = !planted(PLANT_DOOR_REPEATS)};
+    call->request = client_send(call->site->door, &to, on_answer, call);
+}
+
+static void admit(struct door_call *call)
+{
+    enum faults_verdict verdict = meet_rules(call, 0);
+    if (verdict == FAULTS_PASS && call->site->process != NULL)
+        pass_on(call);
+    else if (verdict != FAULTS_HOLD)
+        call_drop(call);
+}
+
+static void on_arrival(struct cluster_wait *wait, bool serves)
+{
+    struct door_call *call = container_of(wait, struct door_call, arrival);
+    call->awaits_arrival = false;
+    call->door->awaiting_count--;
+    if (serves) {
+        admit(call);
+        return;
+    }
+    door_route_refuse_starting(&call->door->route, call->exchange, call->site, &call->record);
+    call_end(call);
+}
+
+static void await_arrival(struct door_call *call)
+{
+    call->awaits_arrival = true;
+    call->arrival.done = on_arrival;
+    if (call->door->awaiting_count++ < AWAITING_MAX)
+        site_await_arrival(call->site, &call->arrival);
+    else
+        on_arrival(&call->arrival, false);
+}
+
+static void on_request(void *context, struct exchange *exchange)
+{
+    struct door *door = context;
+    if (door->route.cluster->resetting) {
+        if (!backlog_add(&door->backlog, exchange))
+            door_route_answer(&door->route, exchange, API_UNAVAILABLE, RESET_MESSAGE);
+        return;
+    }
+    bool assumed;
+    struct site *site = door_route(&door->route, exchange, &assumed);
+    if (site == NULL)
+        return;
+    struct door_call *call = xmalloc(sizeof(*call));
+    *call =
+        (struct door_call){.door = door, .exchange = exchange, .site = site, .assumed = assumed};
+    list_append(&door->calls, &call->link);
+    exchange_set_user(exchange, call);
+    door_record_begin(&door->recorder, exchange, site->region, site->index, &call->record);
+    if (site_is_arriving(site))
+        await_arrival(call);
+    else
+        admit(call);
+}
+
+/* A client that has only closed its sending side may still read. Its call goes on if it is at the
+ * Region; the pool of connections bounds the number of such calls. All others are dropped, or the
+ * clients of one paused Region would use up the door's connections. */
+static void on_abandoned(void *context, struct exchange *exchange)
+{
+    (void)context;
+    struct door_call *call = exchange_user(exchange);
+    if (call == NULL) /* it is in the backlog */
+        return;
+    door_record_leave(&call->record);
+    if (call->held || exchange_gone(exchange) ||
+        (!call->awaits_arrival && client_waits(call->request)))
+        call_drop(call);
+    else
+        door_record_count_early(&call->door->recorder, &call->record, exchange);
+}
+
+static void on_ended(void *context, uint64_t connection, bool reset)
+{
+    struct door *door = context;
+    if (reset && door->recorder.writer != NULL && !planted(PLANT_UNTOLD_PROMISED))
+        journal_write_reset(door->recorder.writer, (uint32_t)connection);
+}
+
+/* ---- client.block ---- */
+
+void door_block(struct door *door, const struct site *site, struct bytes rules)
+{
+    struct buf error cleanup(buf_deinit) = {0};
+    if (!faults_set(&door->blocks[site->index], rules, server_stats(door->server).accepted, &error))
+        return;
+    list_each(link, spare, &door->calls)
+    {
+        struct door_call *call = container_of(link, struct door_call, link);
+        if (!call->held || call->site != site)
+            continue;
+        if (call->answer != NULL)
+            give(call, &call->answer->http);
+        else
+            admit(call);
+    }
+}
+
+uint64_t door_block_hits(const struct door *door, const struct site *site, const char *id)
+{
+    const struct faults *blocks = &door->blocks[site->index];
+    for (uint32_t i = 0; i < blocks->count; i++)
+        if (strcmp(blocks->rules[i].id, id) == 0)
+            return blocks->rules[i].hits;
+    return 0;
+}
+
+/* ---- A reset ---- */
+
+void door_suspend(struct door *door)
+{
+    list_each(link, spare, &door->calls)
+    {
+        struct door_call *call = container_of(link, struct door_call, link);
+        if (call->request != NULL)
+            client_cancel(call->request);
+        door_route_answer(&door->route, call->exchange, API_UNAVAILABLE, RESET_MESSAGE);
+        call_end(call);
+    }
+    if (door->recorder.writer != NULL)
+        journal_writer_restart(door->recorder.writer);
+}
+
+void door_resume(struct door *door)
+{
+    backlog_serve(&door->backlog, on_request, door);
+}
+
+/* ---- Life ---- */
+
+static void on_handshake_failed(void *context, const char *client, const char *reason)
+{
+    (void)context;
+    fprintf(stderr, "tidemark: no TLS with a client of the front door at %s: %s\n", client, reason);
+}
+
+struct door *door_open(struct cluster *cluster, const char *address, struct buf *error)
+{
+    char reason[256];
+    struct door *door = xcalloc(1, sizeof(*door));
+    const struct server_handler handler = {.request = on_request,
+                                           .refuse = door_route_refuse,
+                                           .abandoned = on_abandoned,
+                                           .ended = on_ended,
+                                           .handshake_failed = on_handshake_failed,
+                                           .context = door};
+    const struct server_tls tls = {cluster->tls.certificate_file, cluster->tls.key_file,
+                                   .optional = true};
+    struct server_limits limits = server_limits_default();
+    door->route.cluster = cluster;
+    door->route.recorder = &door->recorder;
+    door->recorder.counter.traffic = cluster->traffic;
+    door->recorder.cluster_key = cluster_auth_key(&cluster->auth);
+    memcpy(door->word, cluster->door_word, DOOR_WORD_LEN);
+    list_init(&door->calls);
+    door->server =
+        listener_open(cluster->loop, address, &limits, &tls, &handler, reason, sizeof(reason));
+    if (door->server == NULL) {
+        buf_printf(error, "the front door can't listen on %s: %s; choose another --port", address,
+                   reason);
+        free(door);
+        return NULL;
+    }
+    door->blocks = xcalloc(CLUSTER_MAX, sizeof(*door->blocks));
+    for (uint32_t i = 0; i < CLUSTER_MAX; i++)
+        faults_init(&door->blocks[i], 0); /* rules for clients draw nothing */
+    return door;
+}
+
+bool door_keep_journal(struct door *door, const struct journal_config *config, struct buf *error)
+{
+    check(door->recorder.writer == NULL);
+    door->recorder.writer = journal_writer_open(door->route.cluster->loop, config, error);
+    return door->recorder.writer != NULL;
+}
+
+void door_count_in_detail(struct door *door, const char *const *tables, uint32_t table_count)
+{
+    door->recorder.counter =
+        (struct door_counter){door->route.cluster->traffic, true, tables, table_count};
+}
+
+uint64_t door_recorded(const struct door *door)
+{
+    return door->recorder.requests;
+}
+
+void door_visit_under_way(const struct door *door, uint64_t now_ns,
+                          void (*visit)(void *context, const struct journal_row *row),
+                          void *context)
+{
+    list_each(link, spare, &door->calls)
+    {
+        const struct door_call *call = container_of(link, struct door_call, link);
+        if (call->record.detail == OP_DETAIL_NONE)
+            continue;
+        const struct journal_row row = door_record_so_far(&call->record, call->exchange, now_ns);
+        visit(context, &row);
+    }
+}
+
+struct journal_writer *door_journal(const struct door *door)
+{
+    return door->recorder.writer;
+}
+
+uint16_t door_port(const struct door *door)
+{
+    return server_port(door->server);
+}
+
+void door_close(struct door *door)
+{
+    list_each(link, spare, &door->calls)
+    {
+        call_drop(container_of(link, struct door_call, link));
+    }
+    server_close(door->server);
+    if (door->recorder.writer != NULL)
+        journal_writer_close(door->recorder.writer);
+    free(door->blocks);
+    free(door->headers);
+    free(door);
+}

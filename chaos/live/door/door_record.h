@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef LIVE_DOOR_DOOR_RECORD_H
+#define LIVE_DOOR_DOOR_RECORD_H
+
+/* Makes the journal's rows out of what the front door sees of a request. Only the door knows both
+ * what a Region did and whether the client was told. DynamoDB's requests are POSTs; others, such as
+ * health checks, get no row. Rows are counted (door_count.h) also where no journal keeps them.
+ * The table loader's rows are marked, and are not counted. */
+
+#include "chaos/journal/writer.h"
+#include "chaos/live/door/door_count.h"
+#include "net/client.h"
+
+struct door_recorder {
+    struct journal_writer *writer; /* NULL: nothing is recorded */
+    uint64_t requests;             /* that have begun, but for the table loader's */
+    uint64_t sample_ns;            /* from then on the next sample may be asked for */
+    struct door_counter counter;
+    const char *cluster_key; /* NULL without --auth; else only its holder can be the table loader */
+};
+
+struct door_record {
+    enum op_detail detail; /* to ask the Region for; OP_DETAIL_NONE: no journal keeps the row */
+    bool to_count;         /* it has a row, which is not counted yet */
+    uint32_t site;
+    struct journal_row row;
+};
+
+/* Such a request gets no row either. */
+bool door_is_for_cloudwatch(const struct http_request *request);
+void door_record_begin(struct door_recorder *recorder, const struct exchange *exchange,
+                       uint16_t region, uint32_t site, struct door_record *ret);
+/* The client has given up, or the door is about to close its connection. */
+void door_record_leave(struct door_record *record);
+/* Counts a request now whose client has left, though its row must wait for the Region's answer. */
+void door_record_count_early(struct door_recorder *recorder, struct door_record *record,
+                             const struct exchange *exchange);
+/* Writes the row, while the exchange is still there. `answer` has status 0 if none came. Returns
+ * its body without the tail. */
+struct bytes door_record_end(struct door_recorder *recorder, struct door_record *record,
+                             const struct exchange *exchange, const struct http_answer *answer);
+/* The row of a request that is under way, as if it ended now without an answer. It borrows the
+ * request's body. */
+struct journal_row door_record_so_far(const struct door_record *record,
+                                      const struct exchange *exchange, uint64_t now_ns);
+/* The whole row of a request that the door refuses itself. */
+void door_record_refusal(struct door_recorder *recorder, const struct exchange *exchange,
+                         enum api_error error, const char *message);
+
+#endif

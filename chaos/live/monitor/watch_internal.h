@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef LIVE_MONITOR_WATCH_INTERNAL_H
+#define LIVE_MONITOR_WATCH_INTERNAL_H
+
+/* watch.c asks the Regions and takes samples. watch_holds.c answers questions about their last
+ * answers. */
+
+#include "chaos/live/monitor/watch.h"
+#include "chaos/live/status/status.h"
+
+struct watched {
+    struct watch *watch;
+    struct site *site;
+    struct client_request *asking; /* NULL: no question is out */
+    uint64_t asked_ns;             /* the question that is out */
+    uint64_t start;                /* of its processes, the one that what is here is of */
+    uint64_t asked_start;          /* the question that is out went to this one */
+    uint64_t asked_dead;           /* the Regions that were dead then */
+    uint64_t said_asked_ns;        /* when the answer was asked for; 0: there is none */
+    uint64_t ended_asked_ns;       /* likewise, of the last question that has ended, well or not */
+    json_t *said;
+    size_t said_bytes;
+    json_t *denied;     /* denial_changed_ms of each table that was last heard to be denied */
+    uint64_t denial_ms; /* the latest change of a denial that it has told */
+    uint32_t leads_told;
+    uint64_t conflicts_told, conflicts_told_ns;
+    bool conflicts_heard; /* the rows of the first answer are old ones */
+    bool had_tables;      /* some answer told of a table */
+    uint32_t settled;     /* answers in a row with nothing to send */
+    uint64_t resident_bytes;
+    uint32_t descriptors;
+};
+
+struct watch {
+    struct census census;
+    struct census heir;          /* watch_renew_census */
+    uint64_t census_ns, heir_ns; /* when each was begun; 0: at the start, and there is no heir */
+    struct list waits;
+    uint32_t losses_told;
+    struct cluster *cluster;
+    struct outcome *outcome;
+    uint64_t ticks;
+    uint64_t leaders; /* bits, as last told */
+    struct watched regions[SCENARIO_REGIONS_MAX];
+    uint32_t count;
+};
+
+/* watch_denials.c. Tells of each denial of replication that has begun or ended since the Region's
+ * last answer. */
+void watch_tell_denials(struct watched *region);
+
+static inline bool watch_counts(const struct watch *watch, const char *name)
+{
+    return scenario_counts_table(watch->outcome->scenario, name);
+}
+
+/* The Regions that must hold this table of a status before all have settled. */
+static inline uint64_t watch_members(const struct watch *watch, const json_t *shown)
+{
+    const struct census_table *table = census_find(&watch->census, status_text(shown, "id"));
+    return table != NULL && table->counted ? census_members(&watch->census, table, UINT64_MAX) : 0;
+}
+
+#endif

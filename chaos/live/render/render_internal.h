@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef LIVE_RENDER_RENDER_INTERNAL_H
+#define LIVE_RENDER_RENDER_INTERNAL_H
+
+/* What the files share that read answers in JSON and put them into words. */
+
+#include "chaos/live/render/render.h"
+
+/* The field's text, or a dash. */
+static inline const char *text(json_t *object, const char *field)
+{
+    const char *value = json_string_value(json_object_get(object, field));
+    return value == NULL ? "-" : value;
+}
+
+static inline json_int_t integer(json_t *object, const char *field)
+{
+    return json_integer_value(json_object_get(object, field));
+}
+
+/* One indented line. */
+void render_denial(const char *table, const char *region, struct buf *to);
+/* "1 write", "2 writes". */
+void render_count(json_int_t count, const char *noun, struct buf *to);
+/* A field in milliseconds since 1970, as a time in UTC. */
+void render_instant(json_t *object, const char *field, struct buf *to);
+/* {offset_ms, rate_ppm} as "5000 ms ahead". */
+void render_clock_setting(json_t *clock, struct buf *to);
+/* As JSON, or `none` for null. If `brief`, a long value is cut. */
+void render_value(json_t *value, const char *none, bool brief, struct buf *to);
+
+#endif

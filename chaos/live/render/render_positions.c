@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What `tidemark wait converged` and `tidemark rpo` print. */
+
+#include <inttypes.h>
+
+#include "chaos/live/render/render_internal.h"
+#include "chaos/live/status/status.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+static void render_silent(json_t *region, struct buf *to)
+{
+    if (status_is(region, "state", "running"))
+        buf_printf(to, "%s gives no answer", text(region, "region"));
+    else if (status_is(region, "state", "absent"))
+        buf_printf(to, "%s has a replica, but is not in this cluster", text(region, "region"));
+    else if (json_is_true(json_object_get(region, "forgotten")))
+        buf_printf(to, "%s was forgotten", text(region, "region"));
+    else
+        buf_printf(to, "%s is %s", text(region, "region"), text(region, "state"));
+}
+
+/* ---- wait converged ---- */
+
+static void render_lack(json_t *lack, struct buf *to)
+{
+    uint64_t count = status_whole(lack, "count");
+    buf_printf(to, "  %s: %s ", text(lack, "table"), text(lack, "region"));
+    if (status_is(lack, "lacks", "writes"))
+        buf_printf(to, "lacks %" PRIu64 " write%s of %s\n", count, plural(count),
+                   text(lack, "origin"));
+    else if (status_is(lack, "lacks", "entries"))
+        buf_printf(to, "has not applied %" PRIu64 " of the log's entries\n", count);
+    else if (status_is(lack, "lacks", "table"))
+        buf_append_text(to, "does not have the table\n");
+    else
+        buf_append_text(to, "is still being filled\n");
+}
+
+void render_converged(json_t *answer, struct buf *to)
+{
+    json_t *converged = json_object_get(answer, "converged"), *entry;
+    json_t *silent = json_object_get(answer, "silent");
+    uint64_t waited_ms = status_whole(answer, "waited_ms"), tables = status_whole(answer, "tables");
+    size_t i;
+    if (json_is_true(converged))
+        buf_printf(to, "%" PRIu64 " table%s converged after %" PRIu64 " ms\n", tables,
+                   plural(tables), waited_ms);
+    else if (json_is_false(converged) || json_array_size(silent) > 0)
+        buf_printf(to, "%s after %" PRIu64 " ms:\n",
+                   json_is_false(converged) ? "not converged" : "unknown", waited_ms);
+    else
+        buf_append_text(to, "unknown: there is no table to wait for\n");
+    json_array_foreach(json_object_get(answer, "lacking"), i, entry) render_lack(entry, to);
+    json_array_foreach(json_object_get(answer, "denied"), i, entry)
+    {
+        render_denial(text(entry, "table"), text(entry, "region"), to);
+    }
+    json_array_foreach(silent, i, entry)
+    {
+        buf_append_text(to, "  ");
+        render_silent(entry, to);
+        buf_append_text(to, "; --regions can leave it out\n");
+    }
+}
+
+/* ---- rpo ---- */
+
+static void render_gone(json_t *table, struct buf *to)
+{
+    uint64_t gone = status_whole(table, "gone");
+    const char *peer;
+    json_t *missing;
+    if (!json_is_true(json_object_get(table, "exact")))
+        buf_append_text(to, json_object_get(table, "estimate") != NULL ? "about " : "up to ");
+    render_count(integer(table, "gone"), "write", to);
+    buf_append_text(to, " would be lost");
+    if (json_is_integer(json_object_get(table, "oldest_ms")))
+        buf_printf(to, ", the oldest at most %" PRIu64 " ms old", status_whole(table, "oldest_ms"));
+    json_object_foreach(json_object_get(table, "missing"), peer, missing)
+    {
+        if (json_is_null(missing))
+            buf_printf(to, "; it is unknown what %s has", peer);
+        else if (json_integer_value(missing) > (json_int_t)gone)
+            buf_printf(to,
+                       "; %s would lack %" JSON_INTEGER_FORMAT " until another Region sends them",
+                       peer, json_integer_value(missing));
+    }
+}
+
+static void render_risk(json_t *region, struct buf *to)
+{
+    json_t *tables = json_object_get(region, "tables"), *table;
+    size_t i;
+    if (!json_is_array(tables)) {
+        render_silent(region, to);
+        buf_append_text(
+            to, status_is(region, "state", "dead") ? "\n" : ": the cost of its loss is unknown\n");
+        return;
+    }
+    buf_printf(to, "if %s were lost now:%s\n", text(region, "region"),
+               json_array_size(tables) == 0 ? " no table is affected" : "");
+    json_array_foreach(tables, i, table)
+    {
+        buf_printf(to, "  %s: ", text(table, "table"));
+        if (status_is(table, "kind", "alone")) {
+            buf_append_text(to, "it has no other replica, and would be lost with ");
+            render_count(integer(table, "items"), "item", to);
+        } else if (json_is_integer(json_object_get(table, "gone"))) {
+            render_gone(table, to);
+        } else {
+            buf_append_text(to, "unknown, as no other replica is known to have all its writes");
+        }
+        buf_append_u8(to, '\n');
+    }
+}
+
+void render_rpo(json_t *answer, struct buf *to)
+{
+    json_t *lost = json_object_get(answer, "lost"), *region;
+    json_t *overwritten = json_object_get(answer, "overwritten");
+    size_t i;
+    json_array_foreach(json_object_get(answer, "regions"), i, region) render_risk(region, to);
+    if (json_is_array(lost))
+        render_missing("lost so far", lost, to);
+    else
+        buf_printf(to, "lost so far: unknown (%s)\n", text(answer, "why_incomplete"));
+    if (json_array_size(overwritten) > 0)
+        render_missing("overwritten so far", overwritten, to);
+    if (!json_is_string(json_object_get(answer, "summary")))
+        return;
+    buf_append_text(to, "counted since ");
+    render_instant(answer, "since_ms", to);
+    buf_append_text(to, "; writes from before this start of `tidemark up` are never counted\n");
+    if (json_is_array(lost) && !json_is_true(json_object_get(answer, "complete")))
+        buf_printf(to, "the list is not exact: %s\n", text(answer, "why_incomplete"));
+    buf_printf(to, "%s\n", text(answer, "summary"));
+}

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The table of a program's missing writes. Each table gets its share of the rows, and lost updates
+ * and doubtful writes come last, so that thousands of other writes do not hide a few lost orders.
+ */
+
+#include "chaos/base/text/text_output.h"
+#include "chaos/report/facts.h"
+#include "chaos/report/html/page.h"
+#include "chaos/report/lost.h"
+#include "chaos/report/report.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+enum { SHOWN_MAX = 100, IMAGE_SHOWN_MAX = 400 /* bytes */ };
+
+static void put_why(struct page *page, const struct reach_loss *loss, const char *region)
+{
+    const char *lost_in = facts_region(page->outcome, loss->lost_in);
+    page_printf(page, "<td>%s", loss->doubtful ? "<b>not certain:</b> " : "");
+    switch ((enum reach_reason)loss->reason) {
+    case REACH_DISK:
+        page_printf(page, "lost with the data of <span class=\"nowrap\">%s</span>", lost_in);
+        break;
+    case REACH_REMOVED:
+        page_printf(page, "lost when the replica in <span class=\"nowrap\">%s</span> was removed",
+                    lost_in);
+        break;
+    case REACH_DOWN:
+        page_put(page, "only in ");
+        lost_holders(page->outcome, loss->held_by, &page->to);
+        break;
+    case REACH_OVERWRITTEN:
+    case REACH_UNEXPLAINED:
+    case REACH_REASON_COUNT:
+        page_printf(page, "written in <span class=\"nowrap\">%s</span>, %s", region,
+                    loss->reason != REACH_OVERWRITTEN ? "missing because of a bug in Tidemark"
+                    : loss->held_by != 0 ? "will be overwritten by a write that had not seen it"
+                    : loss->late ? "overwritten by an earlier request that was carried out late"
+                                 : "overwritten by a write that had not seen it");
+    }
+    page_put(page, "</td>");
+}
+
+static const char *now_of(const struct reach_loss *loss, bool ongoing)
+{
+    static const char *const states[REACH_STATE_COUNT] = {
+        [REACH_GONE] = "gone",
+        [REACH_OLDER] = "has an older value",
+        [REACH_WRITTEN_AGAIN] = "has a later write, made without this one",
+        [REACH_DELETED_LATER] = "was deleted later",
+        [REACH_UNREAD] = "could not be read",
+    };
+    if (ongoing && loss->reason == REACH_DOWN && loss->state == REACH_GONE)
+        return "in no serving Region";
+    return loss->deletion && loss->state == REACH_OLDER ? "the deleted item is back"
+                                                        : states[loss->state];
+}
+
+static void put_row(struct page *page, const struct reach_loss *loss)
+{
+    const struct history_op *op = &page->outcome->history.ops[loss->op];
+    struct buf key cleanup(buf_deinit) = {0};
+    lost_key(page->outcome, op->key, loss->key, &key);
+    page_put(page, "<tr><th scope=\"row\">");
+    page_bytes(page, buf_view(&key));
+    page_put(page,
+             loss->deletion ? " <span class=\"muted\">deletion in " : " <span class=\"muted\">in ");
+    page_text(page, loss->table);
+    page_put(page, "</span></th><td class=\"n\">");
+    page_moment(page, op->return_ns);
+    page_put(page, "</td>");
+    put_why(page, loss, facts_region(page->outcome, history_writer(op)));
+    page_printf(page, "<td>%s%s", now_of(loss, page->outcome->ongoing),
+                loss->table_deleted ? "; then its table was deleted" : "");
+    if (loss->image != NULL) {
+        buf_reset(&key);
+        text_line(bytes_text(loss->image), IMAGE_SHOWN_MAX, &key);
+        page_put(page, "<details><summary>What was written</summary><code>");
+        page_bytes(page, buf_view(&key));
+        page_put(page, "</code></details>");
+    }
+    page_put(page, "</td></tr>\n");
+}
+
+void page_missing(struct page *page)
+{
+    static const char *const columns[] = {"Item", "#Written", "Why", "Item now", NULL};
+    static const uint32_t order[] = {LOST_RPO | LOST_UNEXPLAINED, LOST_OVERWRITTEN, LOST_DOUBTFUL};
+    const struct reach_losses *missing = &page->outcome->missing;
+    uint32_t count = 0, most = page->rows_max < SHOWN_MAX ? page->rows_max : SHOWN_MAX;
+    if (missing->count == 0)
+        return;
+    page_put(page, "<h2 id=\"missing\">Missing writes (");
+    page_count(page, missing->count);
+    page_put(page, ")</h2>\n<div class=\"missing\">");
+    page_table(page, "The program was told that each of these writes had succeeded", columns);
+    uint32_t *list = xcalloc(missing->count, sizeof(*list));
+    for (size_t group = 0; group < array_len(order); group++)
+        for (uint32_t i = 0; i < missing->count; i++)
+            if (lost_is_in(&missing->at[i], order[group]))
+                list[count++] = i;
+    uint32_t shown = lost_share(page->outcome, list, count, most);
+    for (uint32_t i = 0; i < shown; i++)
+        put_row(page, &missing->at[list[i]]);
+    free(list);
+    page_table_end(page);
+    page_put(page, "</div>");
+    page_cut(page, "missing writes", shown, missing->count);
+    page_printf(page, "<p class=\"muted\">%s lists the writes with their exact keys.</p>\n",
+                page->outcome->ongoing ? "<code>GET /v1/lost</code>"
+                                       : "The file <code>" REPORT_LOST_NAME "</code> of this run");
+}

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef REPORT_RECORD_SAVED_H
+#define REPORT_RECORD_SAVED_H
+
+/* What a run is judged by, line by line: operations for history.ndjson.gz, and all else that an
+ * outcome holds up to its checks for events.ndjson, of which the first line is "run". The last line
+ * of either is its end record: how many lines are above it, and their CRC-32C, so that a file that
+ * was cut is not taken for a run that lost something. Reading what was written and writing it again
+ * gives the same bytes. */
+
+#include <jansson.h>
+#include <stdbool.h>
+
+#include "chaos/judge/outcome.h"
+#include "chaos/report/record/lines.h"
+
+enum { SAVED_FORMAT = 2, SAVED_LINE_MAX = 32 << 20 };
+
+struct saved_sum { /* of the lines so far */
+    uint64_t lines;
+    uint32_t crc;
+    bool ended; /* its end record was read */
+};
+
+struct saved_sink {
+    struct buf to;                          /* whole lines */
+    size_t summed;                          /* bytes of `to` that are in sum */
+    struct saved_sum sum;                   /* of the file that is being written */
+    void (*drain)(struct saved_sink *sink); /* called when much has gathered; empties `to` */
+};
+
+void saved_history_write(const struct outcome *outcome, struct saved_sink *sink);
+void saved_events_write(const struct outcome *outcome, struct saved_sink *sink);
+void saved_remains_write(const struct outcome *outcome, struct saved_sink *sink);
+
+/* Where the rows of a journal go: into an outcome, as lines into a sink, or both. */
+struct saved_journal {
+    uint64_t began_ns;
+    struct intake *intake;               /* may be NULL */
+    struct saved_sink *sink;             /* may be NULL; else nothing was written to it yet */
+    const struct journal_recent *recent; /* may be NULL; see chaos/journal/reader.h */
+};
+
+/* Notes that the outcome has a journal, and leads its rows into the outcome. */
+struct saved_journal saved_journal_of(struct outcome *outcome);
+/* Passes on all rows of a binary journal. */
+bool saved_journal_convert(struct saved_journal *journal, const char *path, struct buf *error);
+
+struct saved_reader {
+    struct lines lines;
+    struct outcome *outcome;
+    uint32_t ledger_cap, item_cap;
+    struct converge_item *items; /* of the scan that is being read */
+    struct converge_scan *scan;  /* NULL: none is */
+    struct remains_reading *reading;
+    struct saved_sum remains;
+    uint32_t items_left;
+    bool begun; /* the first line was read */
+    struct saved_sum events, history, requests;
+    struct saved_journal journal;
+};
+
+/* outcome was initialised for the scenario. */
+void saved_reader_init(struct saved_reader *reader, struct outcome *outcome);
+/* One line of remains.ndjson.gz, which is read after the events; and the end of that file. */
+bool saved_remains_read(struct saved_reader *reader, struct bytes line, struct buf *why);
+bool saved_remains_end(const struct saved_reader *reader, struct buf *why);
+/* One line of events.ndjson, of history.ndjson.gz; events come first. False: `why` says what no run
+ * could have written. */
+bool saved_event_read(struct saved_reader *reader, struct bytes line, struct buf *why);
+bool saved_history_read(struct saved_reader *reader, struct bytes line, struct buf *why);
+/* One line of journal.ndjson.gz. Of the reader it needs only `journal` and `requests`. */
+bool saved_journal_read(struct saved_reader *reader, struct bytes line, struct buf *why);
+/* After the last line of the file: whether it was all. */
+bool saved_events_end(const struct saved_reader *reader, struct buf *why);
+bool saved_history_end(const struct saved_reader *reader, struct buf *why);
+bool saved_journal_end(const struct saved_reader *reader, struct buf *why);
+
+#endif

@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* See derived.h. */
+
+#include "chaos/sim/core/derived.h"
+
+#include <stdlib.h>
+
+#include "conflict/base/check.h"
+#include "conflict/record.h"
+#include "region/store/keyspace.h"
+
+typedef const char *derived_rules(struct derived_batch *batch);
+
+static derived_rules *const rules[] = {derived_index, derived_expiry, derived_history,
+                                       derived_transaction};
+
+/* ---- What the rules ask ---- */
+
+struct bytes derived_before(struct derived_batch *batch, struct bytes key)
+{
+    struct store_read read = {.begin = key};
+    struct store_rows rows;
+    enum store_outcome outcome = batch->store->ops->read(batch->store, &read, &rows);
+    check(outcome == STORE_OK);
+    return rows.count > 0 ? bytes_copy(&batch->memory, rows.at[0].value) : BYTES_NONE;
+}
+
+struct store_rows derived_range(struct derived_batch *batch, struct bytes begin, struct bytes end)
+{
+    struct store_read read = {
+        .range = true, .begin = begin, .end = end, .rows_max = UINT32_MAX, .bytes_max = UINT64_MAX};
+    struct store_rows rows;
+    enum store_outcome outcome = batch->store->ops->read(batch->store, &read, &rows);
+    check(outcome == STORE_OK);
+    /* The store's own are valid until its next read. */
+    struct store_row *kept = arena_array(&batch->memory, struct store_row, rows.count);
+    for (uint32_t i = 0; i < rows.count; i++)
+        kept[i] = (struct store_row){bytes_copy(&batch->memory, rows.at[i].key),
+                                     bytes_copy(&batch->memory, rows.at[i].value)};
+    rows.at = kept;
+    return rows;
+}
+
+/* The first row by key that is not below `key`. */
+static uint32_t seek(const struct derived_batch *batch, struct bytes key)
+{
+    uint32_t low = 0, high = batch->row_count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (bytes_compare(batch->by_key[middle]->key, key) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+const struct derived_row *derived_find(const struct derived_batch *batch, struct bytes key)
+{
+    for (uint32_t i = seek(batch, key); i < batch->row_count; i++) {
+        if (!bytes_equal(batch->by_key[i]->key, key))
+            return NULL;
+        if (batch->by_key[i]->last)
+            return batch->by_key[i];
+    }
+    return NULL;
+}
+
+struct bytes derived_after(struct derived_batch *batch, struct bytes key)
+{
+    const struct derived_row *row = derived_find(batch, key);
+    return row ? row->new : derived_before(batch, key);
+}
+
+static struct bytes live_item(struct bytes body)
+{
+    struct record record;
+    return body.len > 0 && record_decode_body(body, &record) ? record.item : BYTES_NONE;
+}
+
+bool derived_item(const struct derived_row *row, struct derived_item *ret)
+{
+    struct bytes key = row->key;
+    uint8_t tag;
+    if (!bytes_take_u8(&key, &tag) || tag != KEYSPACE_ITEM || !bytes_take_be32(&key, &ret->table))
+        return false;
+    ret->key = key;
+    ret->old = live_item(row->old);
+    ret->new = live_item(row->new);
+    return true;
+}
+
+/* ---- One batch ---- */
+
+static int by_key(const void *a, const void *b)
+{
+    const struct derived_row *x = *(struct derived_row *const *)a;
+    const struct derived_row *y = *(struct derived_row *const *)b;
+    int order = bytes_compare(x->key, y->key);
+    return order ? order : (x->place > y->place) - (x->place < y->place);
+}
+
+static void take_rows(struct derived_batch *batch, struct bytes operations)
+{
+    uint32_t cap = 0;
+    enum store_operation operation;
+    struct derived_row row = {0};
+    while (store_batch_take(&operations, &operation, &row.key, &row.new)) {
+        batch->rows = arena_grow(&batch->memory, batch->rows, batch->row_count, &cap, sizeof(row));
+        row.place = batch->row_count;
+        batch->rows[batch->row_count++] = row;
+    }
+    batch->by_key = arena_array(&batch->memory, struct derived_row *, batch->row_count);
+    for (uint32_t i = 0; i < batch->row_count; i++)
+        batch->by_key[i] = &batch->rows[i];
+    qsort(batch->by_key, batch->row_count, sizeof(*batch->by_key), by_key);
+}
+
+static void find_old(struct derived_batch *batch)
+{
+    struct derived_row *before = NULL;
+    for (uint32_t i = 0; i < batch->row_count; i++) {
+        struct derived_row *row = batch->by_key[i];
+        bool again = before && bytes_equal(before->key, row->key);
+        row->old = again ? before->new : derived_before(batch, row->key);
+        row->last = true;
+        if (again)
+            before->last = false;
+        before = row;
+    }
+}
+
+const char *derived_check(struct sim_cluster *cluster, uint32_t node, struct bytes operations)
+{
+    struct derived_batch batch = {
+        .cluster = cluster, .node = node, .store = cluster->nodes[node].store};
+    arena_init(&batch.memory);
+    take_rows(&batch, operations);
+    find_old(&batch);
+    const char *wrong = NULL;
+    for (uint32_t i = 0; i < array_len(rules) && !wrong; i++)
+        wrong = rules[i](&batch);
+    arena_deinit(&batch.memory);
+    return wrong;
+}

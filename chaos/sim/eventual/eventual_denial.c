@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* In one run of sixteen, a client attaches and deletes a policy that denies replication, in any
+ * Region and amid the faults. No write that a Region takes while it is denied may reach another. In
+ * the end all policies are deleted, and the usual checks show that the pauses have lost nothing.
+ *
+ * The client stands between the cluster and the run's callbacks, and draws from a generator of its
+ * own, so that all other runs are what they were. */
+
+#include "chaos/sim/eventual/eventual_internal.h"
+
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+#include "region/op/op_policy.h"
+#include "region/store/keyspace.h"
+
+static const uint64_t ms = 1000000;
+
+enum { RUNS_ONE_IN = 16, RUN = 5, TOKEN = 0xfd, HIDDEN_MAX = 64 };
+
+struct denial_client {
+    struct rng rng;
+    struct arena arena;
+    bool busy, attaches;
+    uint32_t node;
+    uint64_t generation; /* of that node, when it was asked */
+    bool ending;
+    uint32_t cleared; /* while ending: the nodes before this one have no policy */
+    struct denied_node {
+        bool surely; /* its policy was acknowledged, and no deletion was sent since */
+        struct version hidden[HIDDEN_MAX]; /* of the first writes since */
+        uint32_t hidden_count;
+    } nodes[SIM_NODES_MAX];
+    void (*replied)(void *context, uint32_t node, uint64_t token, struct op *op);
+    void (*event)(void *context, const struct sim_event *event);
+};
+
+/* ---- The client ---- */
+
+static void write_text(struct buf *to, const char *name, const char *text)
+{
+    buf_append_prefixed(to, bytes_text(name));
+    value_write(to, VALUE_S, bytes_text(text));
+}
+
+static struct attached_policy deny_all(struct arena *arena)
+{
+    struct buf document cleanup(buf_deinit) = {0};
+    item_begin(&document);
+    buf_append_prefixed(&document, bytes_literal("Statement"));
+    size_t start = value_begin(&document, VALUE_M);
+    write_text(&document, "Action", "dynamodb:*");
+    write_text(&document, "Effect", "Deny");
+    write_text(&document, "Principal", "*");
+    write_text(&document, "Resource", "*");
+    value_end(&document, start);
+    struct policy_problem problem;
+    struct attached_policy policy = {.document = bytes_copy(arena, buf_view(&document))};
+    policy.policy = policy_read(policy.document, POLICY_OF_RESOURCE, NULL, arena, &problem);
+    check(policy.policy != NULL);
+    return policy;
+}
+
+static void call_later(struct run *run)
+{
+    struct sim *sim = &run->cluster.sim;
+    sim_schedule(sim, sim->now_ns + rng_between(&run->denial->rng, 1, 600 * ms),
+                 &(struct sim_event){.kind = EVENT_DENIAL});
+}
+
+static void call(struct run *run)
+{
+    struct denial_client *client = run->denial;
+    if (client->cleared == run->cluster.node_count)
+        return;
+    call_later(run);
+    const struct sim_node *node = &run->cluster.nodes[client->node];
+    if (client->busy && node->core && node->generation == client->generation)
+        return;
+    client->node = client->ending ? client->cleared
+                                  : (uint32_t)rng_below(&client->rng, run->cluster.node_count);
+    node = &run->cluster.nodes[client->node];
+    client->busy = node->core && node->ready;
+    if (!client->busy)
+        return;
+    client->generation = node->generation;
+    client->attaches = !client->ending && rng_one_in(&client->rng, 2);
+    arena_reset(&client->arena);
+    struct op *op =
+        workload_op_new(&client->arena, client->attaches ? OP_PUT_POLICY : OP_DELETE_POLICY);
+    op->control = arena_new(&client->arena, struct op_control);
+    op->control->policy = arena_new(&client->arena, struct op_policy);
+    if (client->attaches)
+        op->control->policy->attached = deny_all(&client->arena);
+    else
+        client->nodes[client->node] = (struct denied_node){0};
+    sim_cluster_request(&run->cluster, client->node, TOKEN, op);
+}
+
+static void on_reply(void *context, uint32_t node, uint64_t token, struct op *op)
+{
+    struct run *run = context;
+    struct denial_client *client = run->denial;
+    if (token != TOKEN) {
+        client->replied(context, node, token, op);
+        return;
+    }
+    client->busy = false;
+    /* A policy is lost with its disk. */
+    if (client->attaches && op->result.error == API_OK && !run->loses && !run->rewinds)
+        client->nodes[node].surely = true;
+    if (client->ending && !client->attaches && node == client->cleared &&
+        (op->result.error == API_OK || op->result.error == API_RESOURCE_NOT_FOUND))
+        client->cleared++;
+}
+
+static void on_event(void *context, const struct sim_event *event)
+{
+    struct run *run = context;
+    if (event->kind == EVENT_DENIAL)
+        call(run);
+    else
+        run->denial->event(context, event);
+}
+
+/* ---- The checks ---- */
+
+static void note_record(struct run *run, uint32_t node, struct version version)
+{
+    const struct table *table = eventual_table_at(run, node);
+    for (uint32_t origin = 0; origin < run->cluster.node_count; origin++) {
+        struct denied_node *denied = &run->denial->nodes[origin];
+        if (!denied->surely || run->cluster.nodes[origin].region != version.origin)
+            continue;
+        if (origin == node && table && table->mode == TABLE_EVENTUAL &&
+            denied->hidden_count < HIDDEN_MAX) {
+            denied->hidden[denied->hidden_count++] = version;
+            SOMETIMES(&run->cluster.sim, REPLICATION_DENIED);
+        }
+        for (uint32_t i = 0; origin != node && i < denied->hidden_count; i++) {
+            if (version_compare(denied->hidden[i], version) == 0)
+                eventual_violate(run, "a write has left a replica whose replication is denied");
+        }
+    }
+}
+
+static void on_persisted(void *context, uint32_t node, struct bytes batch, bool durable)
+{
+    enum store_operation operation;
+    struct bytes key, value;
+    struct record record;
+    eventual_persisted(context, node, batch, durable);
+    while (durable && store_batch_take(&batch, &operation, &key, &value)) {
+        if (operation != STORE_DELETE && eventual_row_record(key, value, &record))
+            note_record(context, node, record.version);
+    }
+}
+
+static bool is_over(void *context)
+{
+    struct run *run = context;
+    bool over = run->denial->cleared == run->cluster.node_count;
+    for (uint32_t i = 0; over && i < run->cluster.node_count; i++) {
+        const struct table *table = eventual_table_at(run, i);
+        over = !table || table->denied_regions == 0;
+    }
+    return over || run->verdict->violation;
+}
+
+/* ---- Beginning and end ---- */
+
+void eventual_denial_begin(struct run *run)
+{
+    if (run->replay->seed % RUNS_ONE_IN != RUN)
+        return;
+    struct denial_client *client = run->denial = xcalloc(1, sizeof(*client));
+    rng_init(&client->rng, run->replay->seed ^ UINT64_C(0x64656e69616c));
+    client->replied = run->cluster.replied;
+    client->event = run->cluster.event;
+    run->cluster.replied = on_reply;
+    run->cluster.event = on_event;
+    run->cluster.persisted = on_persisted;
+    call_later(run);
+}
+
+void eventual_denial_end(struct run *run)
+{
+    if (!run->denial)
+        return;
+    run->denial->ending = true;
+    sim_cluster_run(&run->cluster, run->cluster.sim.now_ns + 60000 * ms, is_over);
+    if (!is_over(run))
+        eventual_violate(run, "a replica is shown as denied although no policy is left");
+}
+
+void eventual_denial_free(struct run *run)
+{
+    if (run->denial)
+        arena_deinit(&run->denial->arena);
+    free(steal(&run->denial));
+}

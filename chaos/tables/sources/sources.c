@@ -1,0 +1,428 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "chaos/tables/sources/sources_internal.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <sys/stat.h>
+
+#include "chaos/scenario/fields.h"
+#include "chaos/tables/item_reader.h"
+#include "chaos/tables/sources/table_file.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+void sources_deinit(struct table_sources *sources)
+{
+    json_release(&sources->tables);
+    json_release(&sources->items);
+    json_release(&sources->parameters);
+}
+
+static void replace(json_t **array, json_t *later)
+{
+    if (later != NULL) {
+        json_decref(*array);
+        *array = json_incref(later);
+    }
+}
+
+void sources_override(struct table_sources *sources, const struct table_sources *later)
+{
+    replace(&sources->tables, later->tables);
+    replace(&sources->items, later->items);
+    if (sources->parameters == NULL)
+        sources->parameters = json_array();
+    json_array_extend(sources->parameters, later->parameters);
+}
+
+static const char *text_at(const json_t *array, size_t index)
+{
+    return json_string_value(json_array_get(array, index));
+}
+
+/* ---- Files and folders ---- */
+
+bool sources_cannot_read(const char *path, const char *reason, struct buf *error)
+{
+    buf_printf(error, "%s: cannot be read: %s\n", path, reason);
+    return false;
+}
+
+static bool is_of_kind(const char *path, mode_t kind)
+{
+    struct stat status;
+    return stat(path, &status) == 0 && (status.st_mode & S_IFMT) == kind;
+}
+
+bool sources_is_file(const char *path)
+{
+    return is_of_kind(path, S_IFREG);
+}
+
+const char *sources_join(struct table_plans *plans, const char *folder, const char *name)
+{
+    struct buf path cleanup(buf_deinit) = {0};
+    buf_printf(&path, "%s%s%s", folder, folder[strlen(folder) - 1] == '/' ? "" : "/", name);
+    return bytes_copy_text(&plans->arena, buf_view(&path));
+}
+
+static bool has_ending(const char *name, const char *const *endings)
+{
+    size_t len = strlen(name);
+    for (; *endings != NULL; endings++)
+        if (len >= strlen(*endings) && strcasecmp(name + len - strlen(*endings), *endings) == 0)
+            return true;
+    return false;
+}
+
+/* The paths of the folder's entries that have one of the endings, in order. Hidden entries are left
+ * out. NULL: `error` says why. */
+static json_t *list_folder(struct table_plans *plans, const char *folder,
+                           const char *const *endings, struct buf *error)
+{
+    struct dirent **entries;
+    int count = scandir(folder, &entries, NULL, alphasort);
+    if (count < 0) {
+        sources_cannot_read(folder, strerror(errno), error);
+        return NULL;
+    }
+    json_t *paths = count <= SOURCES_FILES_MAX ? plans_own(plans, json_array()) : NULL;
+    if (paths == NULL)
+        sources_cannot_read(folder, "it has more than 100000 files", error);
+    for (int i = 0; i < count; i++) {
+        const char *name = entries[i]->d_name;
+        if (paths != NULL && *name != '.' && has_ending(name, endings))
+            json_array_append_new(paths, json_string_nocheck(sources_join(plans, folder, name)));
+        free(entries[i]);
+    }
+    free(entries);
+    return paths;
+}
+
+bool sources_read_text(const char *path, struct buf *to, struct buf *error)
+{
+    struct text_file file cleanup(text_file_close);
+    if (!text_file_open(&file, path))
+        return sources_cannot_read(path, strerror(errno), error);
+    buf_reserve(to, 1);
+    for (struct bytes part;
+         to->len <= TABLE_FILE_BYTES_MAX && (part = text_stream_read(file.stream)).len > 0;)
+        buf_append_bytes(to, part);
+    const char *failure = text_stream_failure(file.stream);
+    return failure == NULL || sources_cannot_read(path, failure, error);
+}
+
+/* ---- Tables ---- */
+
+static const char *name_of(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash != NULL ? slash + 1 : path;
+}
+
+/* A file that another one names must not be a pipe, which could wait for ever. */
+static bool read_included(const char *path, struct buf *to, struct buf *error)
+{
+    return sources_is_file(path) && sources_read_text(path, to, error) &&
+           to->len <= TABLE_FILE_BYTES_MAX;
+}
+
+static bool read_table_file(struct table_plans *plans, const char *path, const json_t *stacks,
+                            struct buf *error)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    const json_t *known = json_object_get(stacks, name_of(path));
+    const struct table_stack stack = {json_string_value(json_object_get(known, "name")),
+                                      json_string_value(json_object_get(known, "region"))};
+    return sources_read_text(path, &text, error) &&
+           table_file_read(plans, path, buf_view(&text), &stack, error);
+}
+
+static bool read_named_file(struct table_plans *plans, const char *path, struct buf *error)
+{
+    struct cdk_manifest manifest = {0};
+    size_t len = (size_t)(name_of(path) - path);
+    const char *folder = len > 0 ? bytes_copy_text(&plans->arena, bytes_make(path, len)) : ".";
+    return (!cdk_is_folder(plans, folder) ||
+            cdk_read_manifest(plans, folder, &manifest, NULL, error)) &&
+           read_table_file(plans, path, manifest.stacks, error);
+}
+
+/* The CDK's output folder has other JSON files beside its templates. Its Stages join `folders`. */
+static bool read_table_folder(struct table_plans *plans, const char *named, struct buf *error)
+{
+    static const char *const of_cdk[] = {".template.json", NULL};
+    static const char *const of_all[] = {".json", ".yaml", ".yml", ".template", NULL};
+    json_t *folders cleanup(json_release) = json_pack("[o]", json_string_nocheck(named));
+    bool cdk = cdk_is_folder(plans, named), good = true;
+    for (size_t i = 0; good && i < json_array_size(folders); i++) {
+        const char *folder = text_at(folders, i);
+        struct cdk_manifest manifest = {.of_stage = i > 0};
+        if (cdk && !cdk_read_manifest(plans, folder, &manifest, folders, error))
+            return false;
+        const json_t *paths = list_folder(plans, folder, cdk ? of_cdk : of_all, error);
+        good = paths != NULL;
+        for (size_t j = 0; j < json_array_size(paths); j++)
+            if (cdk_is_stale(&manifest, name_of(text_at(paths, j))))
+                plans_note_at(plans, text_at(paths, j), 1, "Resources",
+                              "left out: manifest.json no longer has this stack; to load it, name "
+                              "the file");
+            else
+                good &= read_table_file(plans, text_at(paths, j), manifest.stacks, error);
+        if (!good && i > 0)
+            buf_printf(error, "%s: to load only one Stage, name its folder, such as %s\n", named,
+                       text_at(folders, 1));
+    }
+    static const char *const services[] = {"serverless.yml", "serverless.yaml", "serverless.json"};
+    for (size_t i = 0; !good && i < array_len(services); i++)
+        if (sources_is_file(sources_join(plans, named, services[i])))
+            buf_printf(error, "%s: for a project of the Serverless Framework, name only %s\n",
+                       named, sources_join(plans, named, services[i]));
+    return good;
+}
+
+static bool read_tables(struct table_plans *plans, const json_t *paths, struct buf *error)
+{
+    bool good = true;
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        const char *path = text_at(paths, i);
+        good &= is_of_kind(path, S_IFDIR) ? read_table_folder(plans, path, error)
+                                          : read_named_file(plans, path, error);
+    }
+    if (good && plans->count == 0) /* they tell what was left out */
+        buf_append_bytes(error, buf_view(&plans->notes));
+    for (size_t i = 0; good && plans->count == 0 && i < json_array_size(paths); i++)
+        buf_printf(error, "%s: defines no table, or only tables whose Condition is false\n",
+                   text_at(paths, i));
+    return good && plans->count > 0;
+}
+
+/* ---- Options of the form NAME=VALUE ---- */
+
+/* Returns the name. NULL: `error` says why. */
+static const char *split_pair(struct table_plans *plans, const char *pair, const char *form,
+                              const char **ret_value, struct buf *error)
+{
+    const char *equals = strchr(pair, '=');
+    if (equals == NULL || equals == pair) {
+        buf_printf(error, "expected %s, came '%.256s'\n", form, pair);
+        return NULL;
+    }
+    *ret_value = equals + 1;
+    return bytes_copy_text(&plans->arena, bytes_make(pair, (size_t)(equals - pair)));
+}
+
+static bool take_parameters(struct table_plans *plans, const json_t *pairs, struct buf *error)
+{
+    for (size_t i = 0; i < json_array_size(pairs); i++) {
+        const char *value;
+        const char *name =
+            split_pair(plans, text_at(pairs, i), "--parameters NAME=VALUE", &value, error);
+        if (name == NULL)
+            return false;
+        if (json_object_set_new(plans->parameters, name, json_string(value)) != 0) {
+            buf_printf(error, "--parameters: names and values must be UTF-8\n");
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A parameter that the templates know and that the user has not given. NULL: none is near. */
+static const char *nearest_parameter(const struct table_plans *plans, const char *word)
+{
+    const char *name;
+    json_t *value;
+    json_object_foreach(plans->used_parameters, name, value)
+    {
+        if (json_object_get(plans->parameters, name) == NULL &&
+            field_nearest(word, &name, 1) != NULL)
+            return name;
+    }
+    return NULL;
+}
+
+/* After a mistake in a file, not all names are known. Then only misspellings are told. */
+static bool check_parameters(struct table_plans *plans, bool all_read, struct buf *error)
+{
+    static const char *const pseudo[] = {
+        "AWS::AccountId", "AWS::NotificationARNs", "AWS::Partition", "AWS::Region",
+        "AWS::StackId",   "AWS::StackName",        "AWS::URLSuffix"};
+    for (size_t i = 0; i < array_len(pseudo); i++)
+        json_object_set_new(plans->used_parameters, pseudo[i], json_true());
+    const char *name;
+    json_t *value;
+    json_object_foreach(plans->parameters, name, value)
+    {
+        if (json_object_get(plans->used_parameters, name) != NULL)
+            continue;
+        const char *meant = nearest_parameter(plans, name);
+        if (meant == NULL && !all_read)
+            continue;
+        buf_printf(error, "--parameters: no template has a parameter %.256s", name);
+        if (meant != NULL)
+            buf_printf(error, ": did you mean %.256s?", meant);
+        buf_append_u8(error, '\n');
+        return false;
+    }
+    return true;
+}
+
+static bool assign_items(struct table_plans *plans, const char *pair, struct buf *error)
+{
+    const char *path, *name = split_pair(plans, pair, "--items TABLE=PATH", &path, error);
+    bool found = false;
+    if (name == NULL)
+        return false;
+    for (struct table_plan *plan = plans->first; plan != NULL; plan = plan->next) {
+        if (strcmp(name, plan->name) != 0 &&
+            (plan->logical_id == NULL || strcmp(name, plan->logical_id) != 0))
+            continue;
+        json_array_append_new(plan->item_paths, json_string_nocheck(path));
+        found = true;
+    }
+    if (found)
+        return true;
+    buf_printf(error, "--items: the files define no table %.256s, but", name);
+    for (const struct table_plan *plan = plans->first; plan != NULL; plan = plan->next)
+        buf_printf(error, " %s%s", plan->name, plan->next != NULL ? "," : "\n");
+    return false;
+}
+
+/* ---- Items ---- */
+
+/* An export lies in PREFIX/AWSDynamoDB/ID. Returns that folder, if `folder` is above just one. */
+static const char *find_export(struct table_plans *plans, const char *folder, struct buf *error)
+{
+    static const char *const any[] = {"", NULL};
+    const char *above = sources_join(plans, folder, "AWSDynamoDB"), *found = folder;
+    above = is_of_kind(above, S_IFDIR) ? above : folder;
+    const json_t *paths = list_folder(plans, above, any, error);
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        if (!sources_is_file(sources_join(plans, text_at(paths, i), "manifest-summary.json")))
+            continue;
+        if (found != folder) {
+            buf_printf(error, "%s: has several exports: name one, such as %s\n", folder, found);
+            return NULL;
+        }
+        found = text_at(paths, i);
+    }
+    return paths != NULL ? found : NULL;
+}
+
+/* Adds the itemCount of an export's summary to *count. */
+static bool read_summary(const char *path, uint64_t *count, struct buf *error)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    if (!sources_read_text(path, &text, error))
+        return false;
+    json_t *summary cleanup(json_release) = json_read(NULL, buf_view(&text));
+    const char *format = json_string_value(json_object_get(summary, "outputFormat"));
+    const char *type = json_string_value(json_object_get(summary, "exportType"));
+    json_int_t items = json_integer_value(json_object_get(summary, "itemCount"));
+    *count += items > 0 ? (uint64_t)items : 0;
+    if (format != NULL && (strcmp(format, "DYNAMODB_JSON") == 0 || strcmp(format, "ION") == 0) &&
+        (type == NULL || strcmp(type, "FULL_EXPORT") == 0))
+        return true;
+    buf_printf(error, "%s: expected the summary of a full export in DYNAMODB_JSON or ION\n", path);
+    return false;
+}
+
+static bool add_item_folder(struct table_plans *plans, const char *named, json_t *files,
+                            uint64_t *promised, struct buf *error)
+{
+    static const char *const endings[] = {".json", ".jsonl", ".ndjson", ".ion",
+                                          ".gz",   ".zst",   NULL};
+    const char *folder = find_export(plans, named, error);
+    if (folder == NULL)
+        return false;
+    const char *summary = sources_join(plans, folder, "manifest-summary.json");
+    const char *data = sources_join(plans, folder, "data");
+    bool export = sources_is_file(summary);
+    if (export && !read_summary(summary, promised, error))
+        return false;
+    json_t *paths =
+        list_folder(plans, export || is_of_kind(data, S_IFDIR) ? data : folder, endings, error);
+    if (paths != NULL && json_array_size(paths) == 0)
+        buf_printf(error, "%s: has no .json or .json.gz file\n", named);
+    return json_array_size(paths) > 0 && json_array_extend(files, paths) == 0;
+}
+
+/* Replaces folders by their files. `promised` grows by the items that manifests tell of. */
+static bool find_item_files(struct table_plans *plans, struct table_plan *plan, uint64_t *promised,
+                            struct buf *error)
+{
+    json_t *files = plans_own(plans, json_array());
+    for (size_t i = 0; i < json_array_size(plan->item_paths); i++) {
+        const char *path = text_at(plan->item_paths, i);
+        if (!is_of_kind(path, S_IFDIR))
+            json_array_append(files, json_array_get(plan->item_paths, i));
+        else if (!add_item_folder(plans, path, files, promised, error))
+            return false;
+    }
+    plan->item_paths = files;
+    for (size_t i = 0; i < json_array_size(files); i++) {
+        struct stat status;
+        if (stat(text_at(files, i), &status) != 0)
+            return sources_cannot_read(text_at(files, i), strerror(errno), error);
+        if (!S_ISREG(status.st_mode))
+            return sources_cannot_read(text_at(files, i),
+                                       "items are read twice, so they must be in a file", error);
+    }
+    return true;
+}
+
+static bool check_items(struct table_plans *plans, struct table_plan *plan, struct buf *error)
+{
+    uint64_t promised = 0, count = 0;
+    if (!find_item_files(plans, plan, &promised, error))
+        return false;
+    struct item_reader reader cleanup(item_reader_deinit);
+    struct plan_item item;
+    enum item_outcome outcome;
+    item_reader_init(&reader, plan);
+    while ((outcome = item_reader_next(&reader, &item, error)) == ITEM_READ)
+        count++;
+    if (outcome == ITEM_END && count < promised)
+        plans_note(plans, plan, "the files have only %" PRIu64 " of the export's %" PRIu64 " items",
+                   count, promised);
+    if (reader.partial_path != NULL)
+        plans_note(plans, plan, "%s has only a part of a scan", reader.partial_path);
+    if (reader.skipped_path != NULL)
+        plans_note(plans, plan, "only the list with the table's name is read from %s",
+                   reader.skipped_path);
+    if (reader.renamed_path != NULL)
+        plans_note(plans, plan, "%s has its items under the name %s, which is not the table's",
+                   reader.renamed_path, reader.other_name);
+    if (reader.doubtful_path != NULL)
+        plans_note(plans, plan,
+                   "%s has plain keys, so values such as {\"N\": \"1\"} are loaded as maps; for "
+                   "DynamoDB JSON, write the keys in it too",
+                   reader.doubtful_path);
+    return outcome == ITEM_END;
+}
+
+bool sources_read(const struct table_sources *sources, struct table_plans *plans, struct buf *error)
+{
+    if (json_array_size(sources->tables) == 0) {
+        bool idle = json_array_size(sources->items) + json_array_size(sources->parameters) == 0;
+        if (!idle)
+            buf_printf(error, "--items and --parameters need a file of tables\n");
+        return idle;
+    }
+    if (!take_parameters(plans, sources->parameters, error))
+        return false;
+    plans->read_text = read_included;
+    plans->get_variable = getenv;
+    bool all_read = read_tables(plans, sources->tables, error);
+    bool good = check_parameters(plans, all_read, error);
+    if (!all_read)
+        return false;
+    for (size_t i = 0; i < json_array_size(sources->items); i++)
+        good &= assign_items(plans, text_at(sources->items, i), error);
+    for (struct table_plan *plan = plans->first; plan != NULL; plan = plan->next)
+        good &= check_items(plans, plan, error);
+    return good;
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef TABLES_SOURCES_SOURCES_H
+#define TABLES_SOURCES_SOURCES_H
+
+/* From the user's paths to checked plans. Every file is read here, each item included, so that a
+ * mistake is told before any table is made. */
+
+#include "chaos/tables/plan.h"
+
+enum {
+    SOURCES_FILES_MAX = 100000, /* in one folder; an export has a file for each partition */
+    SOURCES_STAGES_MAX = 1000,  /* of one app of the CDK */
+};
+
+/* Arrays of strings, owned. Each may be NULL. */
+struct table_sources {
+    json_t *tables;     /* files and folders */
+    json_t *items;      /* TABLE=PATH */
+    json_t *parameters; /* NAME=VALUE */
+};
+
+void sources_deinit(struct table_sources *sources);
+/* The tables and the items of `later` replace the earlier ones. Its parameters win one by one. */
+void sources_override(struct table_sources *sources, const struct table_sources *later);
+/* False: `error` has a line for each mistake. */
+bool sources_read(const struct table_sources *sources, struct table_plans *plans,
+                  struct buf *error);
+
+#endif

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef TABLES_SOURCES_SOURCES_INTERNAL_H
+#define TABLES_SOURCES_SOURCES_INTERNAL_H
+
+/* What sources.c and sources_cdk.c share. After false, `error` says why. */
+
+#include "chaos/tables/sources/sources.h"
+
+/* Returns false. */
+bool sources_cannot_read(const char *path, const char *reason, struct buf *error);
+const char *sources_join(struct table_plans *plans, const char *folder, const char *name);
+bool sources_is_file(const char *path);
+/* Stops soon after TABLE_FILE_BYTES_MAX. */
+bool sources_read_text(const char *path, struct buf *to, struct buf *error);
+
+struct cdk_manifest {
+    json_t *stacks; /* {name, region} for each template, as far as known; NULL: there is no file */
+    bool of_stage;  /* given by the caller: then the stacks have names, which keep Stages apart */
+    bool lacks_assets; /* a stack does not list its nested templates, as in the CDK 1 */
+};
+
+bool cdk_is_folder(struct table_plans *plans, const char *folder);
+/* Appends the folder of each Stage to `stages`, which may be NULL. */
+bool cdk_read_manifest(struct table_plans *plans, const char *folder, struct cdk_manifest *ret,
+                       json_t *stages, struct buf *error);
+/* `cdk synth` does not delete the template of a stack that was renamed or removed. */
+bool cdk_is_stale(const struct cdk_manifest *manifest, const char *name);
+
+#endif

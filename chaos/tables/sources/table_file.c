@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "chaos/tables/sources/table_file.h"
+
+#include <ctype.h>
+
+#include "chaos/scenario/fields.h"
+#include "chaos/tables/sources/definition.h"
+#include "chaos/tables/sources/serverless.h"
+#include "chaos/tables/sources/translate.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+#include "conflict/region_id.h"
+
+enum { MISTAKES_MAX = 20 }; /* the reader tells no more */
+
+/* `describe-table >> FILE` writes JSON values one after another, which is not YAML. Returns them as
+ * one list with the same line numbers, and any other text unchanged. */
+static struct bytes join_values(struct arena *arena, struct bytes text)
+{
+    struct buf list cleanup(buf_deinit) = {0};
+    size_t at = 0, count = 0;
+    for (; at < text.len; count++) {
+        json_error_t end;
+        json_t *value cleanup(json_release) =
+            json_loadb((const char *)text.at + at, text.len - at, JSON_DISABLE_EOF_CHECK, &end);
+        if (value == NULL && count == 0)
+            return text;
+        /* After a broken value the YAML parser gets the rest, and tells the line. */
+        size_t stop = value != NULL ? at + (size_t)end.position : text.len;
+        while (stop < text.len && isspace(text.at[stop]))
+            stop++;
+        buf_append_u8(&list, count == 0 ? '[' : ',');
+        buf_append(&list, text.at + at, stop - at);
+        at = stop;
+        if (at < text.len && text.at[at] != '{' && text.at[at] != '[')
+            return text;
+    }
+    buf_append_u8(&list, ']');
+    return count > 1 ? bytes_copy(arena, buf_view(&list)) : text;
+}
+
+static bool holds_table(const struct node *node)
+{
+    bool holds = template_is_table(node);
+    for (const struct node *at = node->first; at != NULL && !holds; at = at->next)
+        holds = holds_table(at);
+    return holds;
+}
+
+static void check_repeats(struct reader *reader, const struct node *node)
+{
+    if (node->repeated) {
+        struct node key = *node; /* its value may begin in a later line */
+        key.line = node->key_line;
+        reader_fail(reader, &key, "the key is here twice");
+    }
+    for (const struct node *at = node->first; at != NULL; at = at->next)
+        check_repeats(reader, at);
+}
+
+/* Whether the resource is a table, a replica or their auto scaling, by any of its Types. */
+static bool concerns_tables(const struct node *resource)
+{
+    for (const struct node *at = resource->first; at != NULL; at = at->next)
+        if (at->key != NULL && strcmp(at->key, "Type") == 0 && at->text != NULL &&
+            (strstr(at->text, "DynamoDB") != NULL || strstr(at->text, "SimpleTable") != NULL ||
+             strstr(at->text, "ApplicationAutoScaling") != NULL))
+            return true;
+    return false;
+}
+
+/* A repeated key does no harm in the parts of a template that no table reads. */
+static void check_template_repeats(struct reader *reader, const struct node *root)
+{
+    for (const struct node *section = root->first; section != NULL; section = section->next) {
+        bool resources = strcmp(section->key, "Resources") == 0;
+        if ((resources && section->repeated) || strcmp(section->key, "Parameters") == 0 ||
+            strcmp(section->key, "Mappings") == 0 || strcmp(section->key, "Conditions") == 0)
+            check_repeats(reader, section);
+        else if (resources)
+            for (const struct node *at = section->first; at != NULL; at = at->next)
+                if (concerns_tables(at))
+                    check_repeats(reader, at);
+    }
+}
+
+static void read_resource(struct reader *reader, struct template_scope *scope,
+                          const struct node *resource)
+{
+    struct node empty = *resource; /* a SimpleTable needs no properties */
+    empty.first = empty.last = NULL;
+    empty.count = 0;
+    struct definition definition = {.reader = reader, .scope = scope, .resource = resource};
+    bool included;
+    if (!template_includes(scope, resource, &included)) {
+        definition_fail_evaluation(&definition);
+    } else if (included) {
+        uint32_t errors = reader->errors;
+        const struct node *table = definition_member(&definition, resource, "Properties", NODE_MAP);
+        definition.table = table != NULL ? table : &empty;
+        if (reader->errors == errors)
+            definition_read(&definition);
+    }
+}
+
+/* A resource that is no table is ignored, unless it was meant to be one. */
+static void check_other_resource(struct reader *reader, const struct node *resource)
+{
+    const struct node *type = node_find(resource, "Type");
+    const char *meant =
+        type != NULL && type->text != NULL ? template_nearest_type(type->text) : NULL;
+    if (meant != NULL)
+        reader_fail(reader, type, "there is no type '%.64s': did you mean '%s'?", type->text,
+                    meant);
+    else if (type == NULL && node_find(node_find(resource, "Properties"), "KeySchema") != NULL)
+        reader_fail(reader, resource, "the key 'Type' is missing");
+}
+
+static void read_template(struct reader *reader, struct template_scope *scope,
+                          const struct node *root)
+{
+    struct table_plans *plans = scope->plans;
+    const char *region = json_string_value(json_object_get(plans->parameters, "AWS::Region"));
+    const struct node *parameters = node_find(root, "Parameters");
+    scope->root = root;
+    check_template_repeats(reader, root);
+    if (region == NULL)
+        region = scope->stack_region;
+    if (region != NULL)
+        scope->region = region_id_find(bytes_text(region));
+    if (scope->region == REGION_ID_NONE) {
+        reader_fail(reader, root, "AWS::Region: no AWS Region is named '%.64s'", region);
+        return;
+    }
+    for (const struct node *at = parameters ? parameters->first : NULL; at; at = at->next)
+        json_object_set_new(plans->used_parameters, at->key, json_true());
+    for (const struct node *at = node_find(root, "Resources")->first;
+         at != NULL && reader->errors <= MISTAKES_MAX; at = at->next) {
+        if (template_is_table(at))
+            read_resource(reader, scope, at);
+        else if (strncmp(at->key, "Fn::ForEach", 11) == 0 && holds_table(at))
+            reader_fail(reader, at,
+                        "Tidemark does not evaluate Fn::ForEach: give the output of `aws "
+                        "cloudformation get-template --template-stage Processed`");
+        else
+            check_other_resource(reader, at);
+    }
+}
+
+static void read_service(struct reader *reader, struct template_scope *scope,
+                         const struct node *document)
+{
+    const char *name = scope->stack_name, *region = scope->stack_region;
+    const struct node *template = serverless_template(reader, scope, document);
+    if (template != NULL)
+        read_template(reader, scope, template);
+    scope->stack_name = name;
+    scope->stack_region = region;
+    scope->stack_parameters = NULL;
+}
+
+/* What to give in place of a file that only its own tool can evaluate. NULL: it is no such file. */
+static const char *find_way_on(const char *file)
+{
+    static const char *const kinds[][2] = {
+        {".tf/.tfvars/.tofu/.hcl/.tfplan/", "this is Terraform's own format: " TERRAFORM_WAY_ON},
+        {".js/.cjs/.mjs/.ts/.cts/.mts/",
+         "this is JavaScript or TypeScript, which Tidemark does not run: give the CDK's cdk.out, "
+         "the output of `serverless print`, or a list of CreateTable requests in JSON"}};
+    const char *ending = strrchr(file, '.');
+    char word[16];
+    if (ending == NULL || snprintf(word, sizeof(word), "%s/", ending) >= (int)sizeof(word))
+        return NULL;
+    for (size_t i = 0; i < array_len(kinds); i++)
+        if (strstr(kinds[i][0], word) != NULL)
+            return kinds[i][1];
+    return NULL;
+}
+
+static void read_document(struct reader *reader, struct template_scope *scope,
+                          const struct node *node)
+{
+    if (node->kind == NODE_LIST) {
+        for (const struct node *at = node->first; at != NULL && reader->errors <= MISTAKES_MAX;
+             at = at->next)
+            read_document(reader, scope, at);
+        return;
+    }
+    const struct node *body = node_find(node, "TemplateBody"); /* of get-template */
+    const struct node *resources = node_find(body != NULL ? body : node, "Resources");
+    const struct node *description = node_find(node, "Table");
+    if (description == NULL)
+        description = node_find(node, "TableDescription"); /* of create-table */
+    struct definition definition = {.reader = reader, .scope = scope, .table = node};
+    scope->root = NULL;
+    scope->region = scope->plans->region;
+    if (description != NULL) {
+        definition.table = description;
+        definition.beside = node;
+    }
+    if (resources != NULL && resources->kind == NODE_MAP) {
+        read_template(reader, scope, resources->parent);
+        return;
+    }
+    if (resources == NULL && node_find(node_find(node, "Parameters"), "BootstrapVersion") != NULL)
+        return; /* an empty stack of the CDK */
+    if (serverless_is(node)) {
+        read_service(reader, scope, node);
+        return;
+    }
+    check_repeats(reader, node);
+    if (terraform_is(node))
+        terraform_read(reader, scope, node);
+    else if (node_find(node, "DataModel") != NULL ||
+             (node_find(node, "KeyAttributes") != NULL && node_find(node, "KeySchema") == NULL))
+        workbench_read(reader, scope, node);
+    else if (node_find(definition.table, "TableName") || node_find(definition.table, "KeySchema"))
+        definition_read(&definition);
+    else if (node_find(node, "Item") != NULL || node_find(node, "Items") != NULL)
+        reader_fail(reader, node, "these are items: give the file with --items TABLE=PATH");
+    else if (find_way_on(reader->file) != NULL)
+        reader_fail(reader, node, "%s", find_way_on(reader->file));
+    else if (!node_is_null(node))
+        reader_fail(reader, node,
+                    "expected the output of `aws dynamodb describe-table`, a CreateTable request, "
+                    "a CloudFormation template, a serverless.yml, a model of NoSQL Workbench or "
+                    "`terraform show -json`");
+}
+
+bool table_file_read(struct table_plans *plans, const char *file, struct bytes text,
+                     const struct table_stack *stack, struct buf *error)
+{
+    if (text.len > TABLE_FILE_BYTES_MAX) {
+        buf_printf(error,
+                   "%s: too large: a file of tables may have 16 MiB; give items with --items\n",
+                   file);
+        return false;
+    }
+    struct arena arena cleanup(arena_deinit);
+    arena_init(&arena);
+    struct reader reader = {.file = file, .arena = &arena, .error = error};
+    json_t *told cleanup(json_release) = json_object();
+    struct template_scope scope = {.plans = plans,
+                                   .arena = &arena,
+                                   .stack_region = stack ? stack->region : NULL,
+                                   .stack_name = stack && stack->name ? stack->name : "tidemark",
+                                   .told = told};
+    struct node *documents[DOCUMENTS_MAX];
+    uint32_t count;
+    size_t told_before = error->len;
+    if (!document_parse(&arena, file, join_values(&arena, text),
+                        DOCUMENT_FULL | DOCUMENT_LARGE | DOCUMENT_REPEATS, documents, &count,
+                        error)) {
+        if (find_way_on(file) != NULL) {
+            error->len = told_before;
+            buf_printf(error, "%s: %s\n", file, find_way_on(file));
+        }
+        return false;
+    }
+    for (uint32_t i = 0; i < count; i++)
+        read_document(&reader, &scope, documents[i]);
+    if (reader.errors == 0 && template_exhausted(&scope))
+        reader_fail(&reader, documents[0], TEMPLATE_EXHAUSTED);
+    return reader.errors == 0;
+}

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A model of NoSQL Workbench has its tables under DataModel. Keys carry their types, and sample
+ * items stand in a table or in its facets. A table's capacity also applies to its indexes. */
+
+#include "chaos/tables/sources/translate.h"
+
+#include "chaos/scenario/fields.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+/* Adds to `types` the attributes that it lacks. The parts of a key may be lists. */
+static json_t *key_schema(const json_t *owner, json_t *types)
+{
+    static const char *const parts[][2] = {{"PartitionKey", "HASH"}, {"SortKey", "RANGE"}};
+    json_t *schema = json_array();
+    for (size_t i = 0; i < array_len(parts); i++) {
+        json_t *part = json_object_get(json_object_get(owner, "KeyAttributes"), parts[i][0]);
+        for (size_t j = 0; j < (json_is_array(part) ? json_array_size(part) : 1); j++) {
+            json_t *key = json_is_array(part) ? json_array_get(part, j) : part;
+            const char *name = json_string_value(json_object_get(key, "AttributeName"));
+            if (name == NULL || *name == 0)
+                continue;
+            json_array_append_new(
+                schema, json_pack("{s:s, s:s}", "AttributeName", name, "KeyType", parts[i][1]));
+            if (json_object_get(types, name) == NULL)
+                json_object_set(types, name, key);
+        }
+    }
+    return schema;
+}
+
+/* Workbench's names for auto scaling, as the lists that `tables save` writes. */
+static void add_scaling(json_t *description, const char *table, const json_t *capacity)
+{
+    static const char *const kinds[][2] = {
+        {"AutoScalingRead", "dynamodb:table:ReadCapacityUnits"},
+        {"AutoScalingWrite", "dynamodb:table:WriteCapacityUnits"}};
+    json_t *targets = json_array(), *policies = json_array();
+    for (size_t i = 0; i < array_len(kinds); i++) {
+        const json_t *scaling = json_object_get(capacity, kinds[i][0]);
+        json_t *target =
+            json_pack("{s:s+, s:s, s:O*}", "ResourceId", "table/", table, "ScalableDimension",
+                      kinds[i][1], "TargetTrackingScalingPolicyConfiguration",
+                      json_object_get(scaling, "ScalingPolicyConfiguration"));
+        if (json_object_update(target, json_object_get(scaling, "ScalableTargetRequest")) == 0) {
+            json_array_append(targets, target);
+            json_array_append(policies, target);
+        }
+        json_decref(target);
+    }
+    json_object_set_new(description, "ScalableTargets", targets);
+    json_object_set_new(description, "ScalingPolicies", policies);
+}
+
+static json_t *indexes_of(const json_t *model, const char *key, json_t *types, json_t *units)
+{
+    json_t *indexes = json_array();
+    const json_t *list = json_object_get(model, key);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *index = json_array_get(list, i);
+        json_array_append_new(indexes, json_pack("{s:O*, s:o, s:O*, s:O*}", "IndexName",
+                                                 json_object_get(index, "IndexName"), "KeySchema",
+                                                 key_schema(index, types), "Projection",
+                                                 json_object_get(index, "Projection"),
+                                                 "ProvisionedThroughput", units));
+    }
+    return indexes;
+}
+
+static json_t *describe(const json_t *model)
+{
+    const json_t *capacity = json_object_get(model, "ProvisionedCapacitySettings");
+    json_t *units = json_object_get(capacity, "ProvisionedThroughput"), *key;
+    json_t *types cleanup(json_release) = json_object();
+    json_t *schema = key_schema(model, types), *definitions = json_array();
+    bool on_demand = units == NULL ||
+                     bytes_is(json_text(json_object_get(model, "BillingMode")), "PAY_PER_REQUEST");
+    const char *name = json_string_value(json_object_get(model, "TableName")), *attribute;
+    json_t *description = json_pack(
+        "{s:{s:s*, s:o, s:o, s:o, s:o, s:s, s:O*}}", "Table", "TableName", name, "KeySchema",
+        schema, "AttributeDefinitions", definitions, "GlobalSecondaryIndexes",
+        indexes_of(model, "GlobalSecondaryIndexes", types, units), "LocalSecondaryIndexes",
+        indexes_of(model, "LocalSecondaryIndexes", types, NULL), "BillingMode",
+        on_demand ? "PAY_PER_REQUEST" : "PROVISIONED", "ProvisionedThroughput", units);
+    json_object_foreach(types, attribute, key)
+    {
+        json_array_append(definitions, key);
+    }
+    add_scaling(description, name != NULL ? name : "", capacity);
+    return description;
+}
+
+static void add_items(struct reader *reader, struct table_plan *plan, const struct node *owner)
+{
+    const struct node *items = node_find(owner, "TableData");
+    for (const struct node *at = items != NULL ? items->first : NULL; at != NULL; at = at->next) {
+        struct buf text cleanup(buf_deinit) = {0};
+        if (!reader_wants(reader, at, NODE_MAP, "an item"))
+            continue;
+        json_t *item cleanup(json_release) = translate_node(at);
+        json_append(item, &text);
+        translate_add_item(reader, plan, at->line, buf_view(&text));
+    }
+}
+
+static void read_table(struct reader *reader, struct template_scope *scope,
+                       const struct node *table)
+{
+    json_t *model cleanup(json_release) = translate_node(table);
+    json_t *description cleanup(json_release) = describe(model);
+    struct table_plan *plan = translate_read(reader, scope, description, "DataModel", table->line);
+    const struct node *facets = node_find(table, "TableFacets");
+    if (plan == NULL)
+        return;
+    add_items(reader, plan, table);
+    for (const struct node *at = facets != NULL ? facets->first : NULL; at; at = at->next)
+        add_items(reader, plan, at);
+}
+
+void workbench_read(struct reader *reader, struct template_scope *scope,
+                    const struct node *document)
+{
+    const struct node *tables = node_find(document, "DataModel");
+    if (tables == NULL)
+        read_table(reader, scope, document);
+    else if (reader_wants(reader, tables, NODE_LIST, "a list of tables"))
+        for (const struct node *table = tables->first; table != NULL; table = table->next)
+            read_table(reader, scope, table);
+}

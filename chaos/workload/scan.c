@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* All that the table of a built-in workload holds, in each Region: one lane a Region, page after
+ * page. An item is known by its key and carries its value. */
+
+#include <stdlib.h>
+
+#include "chaos/workload/drive_internal.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+#include "conflict/base/hash.h"
+
+static void lane_ask(struct lane *lane);
+
+static void add_item(struct scan_result *result, const struct converge_item *item)
+{
+    if (result->count == result->cap) {
+        result->cap = result->cap > 0 ? 2 * result->cap : 256;
+        result->at = xrealloc(result->at, result->cap * sizeof(*result->at));
+    }
+    result->at[result->count++] = *item;
+}
+
+static uint64_t digest_of(const json_t *item)
+{
+    char *text = json_dumps(item, JSON_COMPACT | JSON_SORT_KEYS);
+    check(text != NULL);
+    uint64_t digest = XXH3_64bits(text, strlen(text));
+    free(text);
+    return digest;
+}
+
+void scan_free(struct drive *drive)
+{
+    for (uint8_t place = 0; place < drive->data_count; place++)
+        free(drive->scan_items[place].at);
+}
+
+/* What is not of our making gets a key of its own, so that it differs from everything. */
+static struct converge_item read_item(struct drive *drive, const json_t *item)
+{
+    struct converge_item ret = {.digest = digest_of(item)};
+    const char *pk = json_string_value(json_object_get(json_object_get(item, "pk"), "S"));
+    if (pk == NULL || !request_read_key(bytes_text(pk), &ret.key)) {
+        ret.key = UINT32_MAX;
+        ret.element = ret.digest;
+        ret.value = ANSWER_STRANGE;
+    } else if (drive->style.shape == REQUEST_SET) {
+        ret.element = ret.value = answer_number(json_object_get(item, "sk"));
+    } else if (drive->workload->kind != SCENARIO_COUNTER &&
+               drive->style.shape == REQUEST_REGISTER) {
+        ret.value = answer_number(json_object_get(item, "v"));
+        ret.value = ret.value > 0 ? ret.value : ANSWER_STRANGE;
+    }
+    return ret;
+}
+
+static void end_if_done(struct drive *drive)
+{
+    for (uint32_t i = 0; i < drive->lane_count; i++)
+        if (!drive->lanes[i].done)
+            return;
+    for (uint32_t i = 0; i < drive->lane_count; i++) {
+        uint8_t place = drive->lanes[i].place;
+        drive->scans[i] = (struct converge_scan){drive->scan_items[place].at,
+                                                 drive->scan_items[place].count, place};
+    }
+    drive->scan_count = drive->lane_count;
+    chore_end(drive, true);
+}
+
+static void next_page(struct lane *lane, json_t *next)
+{
+    json_decref(lane->next);
+    lane->next = json_incref(next);
+    lane->done = next == NULL;
+    if (lane->done)
+        end_if_done(lane->drive);
+    else
+        lane_ask(lane);
+}
+
+static void on_page(void *context, const struct http_answer *answer)
+{
+    struct lane *lane = context;
+    struct drive *drive = lane->drive;
+    lane->request = NULL;
+    if (drive->freeing)
+        return;
+    json_t *root cleanup(answer_json_free) =
+        json_loadb((const char *)answer->body.at, answer->body.len, JSON_ALLOW_NUL, NULL);
+    const json_t *items = json_object_get(root, "Items");
+    if (answer->status != 200 || !json_is_array(items)) {
+        chore_trouble(drive, lane->place, "Scan", answer); /* again at the next tick */
+    } else {
+        for (size_t i = 0; i < json_array_size(items); i++) {
+            struct converge_item item = read_item(drive, json_array_get(items, i));
+            add_item(&drive->scan_items[lane->place], &item);
+        }
+        next_page(lane, json_object_get(root, "LastEvaluatedKey"));
+    }
+}
+
+static void lane_ask(struct lane *lane)
+{
+    struct drive *drive = lane->drive;
+    char *start = lane->next != NULL ? json_dumps(lane->next, JSON_COMPACT) : NULL;
+    buf_reset(&drive->body);
+    request_write_scan(bytes_literal(REQUEST_TABLE), start ? bytes_text(start) : BYTES_NONE,
+                       &drive->body);
+    free(start);
+    lane->request =
+        drive_ask(drive, drive->region[lane->place].admin, lane->place, "Scan",
+                  buf_view(&drive->body), drive_timeout_ms(drive) + 1000, on_page, lane);
+}
+
+static void scan_tick(struct drive *drive)
+{
+    for (uint32_t i = 0; i < drive->lane_count; i++)
+        if (!drive->lanes[i].done && drive->lanes[i].request == NULL)
+            lane_ask(&drive->lanes[i]);
+    end_if_done(drive); /* there may be no Region to scan */
+}
+
+void drive_scan(struct drive *drive, uint64_t regions, uint64_t timeout_ns, drive_done *done,
+                void *context)
+{
+    chore_free_lanes(drive);
+    drive->scan_count = 0;
+    drive->lanes = xcalloc(drive->data_count, sizeof(*drive->lanes));
+    for (uint8_t place = 0; place < drive->data_count; place++) {
+        drive->scan_items[place].count = 0;
+        if (regions >> place & 1)
+            drive->lanes[drive->lane_count++] = (struct lane){.drive = drive, .place = place};
+    }
+    chore_begin(drive, timeout_ns, scan_tick, done, context);
+}
+
+const struct converge_scan *drive_scans(const struct drive *drive, uint32_t *ret_count)
+{
+    *ret_count = drive->scan_count;
+    return drive->scans;
+}
+
+bool drive_find_key(const struct drive *drive, struct bytes table_name, struct bytes key_json,
+                    uint16_t *ret_table, uint32_t *ret_key)
+{
+    if (drive->workload->kind == SCENARIO_EXEC || !bytes_is(table_name, REQUEST_TABLE))
+        return false;
+    json_t *root cleanup(answer_json_free) = answer_json(key_json);
+    const char *pk = json_string_value(json_object_get(json_object_get(root, "pk"), "S"));
+    if (pk == NULL || !request_read_key(bytes_text(pk), ret_key))
+        return false;
+    *ret_table = 0;
+    return true;
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef API_HARNESS_DOOR_WORD_H
+#define API_HARNESS_DOOR_WORD_H
+
+/* How a Region knows the requests of the front door. `tidemark` draws a random word and gives it to
+ * each Region in its environment, because every user of the machine can read a command line. The
+ * door sends the word, followed by one digit, in a header of each request. The digit is an
+ * enum op_detail: it asks for a tail (tail.h). */
+
+#include <openssl/crypto.h>
+
+#include "conflict/base/bytes.h"
+
+#define DOOR_WORD_HEADER "x-tidemark-journal"
+#define DOOR_WORD_VARIABLE "TIDEMARK_DOOR_WORD"
+
+/* Marks the requests of `tidemark tables`. Home rules and reports neither judge nor count them. */
+#define LOAD_HEADER "x-tidemark-load"
+
+enum { DOOR_WORD_LEN = 16, DOOR_WORD_ABSENT = -1 };
+
+/* The digit behind the word in this value of the header, or DOOR_WORD_ABSENT. */
+static inline int door_word_digit(struct bytes word, struct bytes value)
+{
+    if (word.len != DOOR_WORD_LEN || value.len != DOOR_WORD_LEN + 1 ||
+        CRYPTO_memcmp(word.at, value.at, DOOR_WORD_LEN) != 0)
+        return DOOR_WORD_ABSENT;
+    int digit = value.at[DOOR_WORD_LEN] - '0';
+    return digit >= 0 && digit <= 9 ? digit : DOOR_WORD_ABSENT;
+}
+
+#endif

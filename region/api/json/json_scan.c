@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "region/api/json/json_scan.h"
+
+size_t json_scan_part(struct json_scan *scan, struct bytes part, uint64_t *line)
+{
+    size_t len = 0;
+    while (len < part.len && !scan->ended) {
+        uint8_t c = part.at[len];
+        bool closes = c == '}' || c == ']';
+        if (scan->in_string) {
+            scan->in_string = scan->escaped || c != '"';
+            scan->escaped = !scan->escaped && c == '\\';
+            /* A string has no line break. This ends the value, and the parser refuses it. */
+            scan->ended = c == '\n' || (!scan->in_string && scan->depth == 0);
+        } else if (scan->depth == 0 && (closes || c == ',' || json_is_blank(c))) {
+            scan->ended = true; /* after a number or a word */
+            break;
+        } else {
+            scan->in_string = c == '"';
+            scan->depth += c == '{' || c == '[';
+            scan->ended = closes && --scan->depth == 0;
+        }
+        *line += c == '\n';
+        len++;
+    }
+    return len;
+}
+
+bool json_is_next(struct bytes *text, char wanted)
+{
+    while (text->len > 0 && json_is_blank(*text->at))
+        *text = bytes_make(text->at + 1, text->len - 1);
+    return text->len > 0 && *text->at == (uint8_t)wanted;
+}
+
+bool json_take(struct bytes *text, char wanted)
+{
+    uint8_t taken;
+    return json_is_next(text, wanted) && bytes_take_u8(text, &taken);
+}
+
+struct bytes json_take_value(struct bytes *text)
+{
+    struct bytes value = BYTES_NONE;
+    uint64_t lines = 0;
+    json_is_next(text, 0);
+    bytes_take(text, json_scan_part(&(struct json_scan){0}, *text, &lines), &value);
+    return value;
+}

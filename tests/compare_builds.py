@@ -314,18 +314,22 @@ def routes(build: Build, old: Reference) -> None:
             text = f"no answer: {type(error).__name__}"
         build.note(f"{method} {path} {body} {headers or ''}".strip(), text)
 
+    def note_events() -> None:
+        events = json.dumps(json.loads(request(control, "GET", "/v1/events")[2]), indent=1)
+        build.note("the commands of /v1/events", build.mask("\n".join(re.findall(r'"command": .*', events)), LIVE[:1]))
+
     with build.cluster() as control:
         for headers, path, method in itertools.product(cases.BROWSERS, ("/", "/version", "/v1/links"), ("GET", "POST")):
             ask(method, path, "", headers)
         for route in cases.ROUTES:
             path, _, body = route.partition(" ")
+            if path == "/v1/reset":  # it clears the events
+                note_events()
             for wrong in cases.wrong_bodies(body):
                 ask("PUT" if path == "/v1/homes/orders" else "POST", path, wrong)
             for method in cases.METHODS:
                 ask(method, path, body)
-        events = json.loads(request(control, "GET", "/v1/events")[2])
-        build.note("the commands of /v1/events", build.mask("\n".join(re.findall(
-            r'"command": (".*")', json.dumps(events, indent=1))), LIVE[:1]))
+        note_events()
         for method in cases.METHODS:
             ask(method, "/v1/stop")
 

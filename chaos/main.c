@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "chaos/base/os/option.h"
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/base/os/variables.h"
 #include "chaos/cli/access_command.h"
 #include "chaos/cli/chaos_command.h"
@@ -378,7 +378,7 @@ static int run_up(struct arguments *arguments, const struct option_words *words)
     else if (arguments->empty)
         fputs("tidemark: --empty is for `tidemark region restart` only\n", stderr);
     else if (!configure(&config, arguments, &error))
-        tell_lines(buf_view(&error));
+        terminal_print_lines(buf_view(&error));
     else
         exit_code = up_run(&config, (struct up_options){arguments->json, arguments->detach,
                                                         arguments->with_parent});
@@ -427,7 +427,7 @@ int main(int argc, char **argv)
 {
     struct arguments arguments cleanup(arguments_deinit) = {0};
     struct option_words words;
-    tell_begin();
+    terminal_begin();
     argp_program_version = "tidemark " TIDEMARK_VERSION;
 #ifdef TIDEMARK_PLANTED /* sim has the option itself */
     if (argc > 1 && strcmp(argv[1], "sim") != 0 && !plant_take(&argc, argv)) {

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "chaos/base/os/option.h"
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/campaign/folder.h"
@@ -182,14 +182,14 @@ int merge_command(int argc, char **argv,
     struct buf error cleanup(buf_deinit) = {0};
     option_parse(&merge, argc, argv, &arguments, &words);
     if (words.count != 2 || *words.at[1] == 0)
-        return tell_refuse("merge takes one folder, which holds the shares at any depth");
+        return terminal_refuse("merge takes one folder, which holds the shares at any depth");
     if (arguments.out != NULL && *arguments.out == 0)
-        return tell_refuse("--out: expected a folder");
+        return terminal_refuse("--out: expected a folder");
     char *directory = without_last_slashes(words.at[1]);
     char *out = without_last_slashes(arguments.out != NULL ? arguments.out : directory);
     int exit_code = run_merge(&arguments, directory, out, &error);
     fflush(stdout);
-    tell_lines(buf_view(&error));
+    terminal_print_lines(buf_view(&error));
     free(directory);
     free(out);
     return exit_code;

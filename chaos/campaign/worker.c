@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "chaos/base/os/paths.h"
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/document.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
@@ -330,7 +330,7 @@ int worker_run(const struct worker_job *job)
     struct worker worker = {.job = job, .fd = -1};
     setvbuf(stdout, NULL, _IOLBF, 0);
     bool finished = work(&worker);
-    tell_lines(buf_view(&worker.error));
+    terminal_print_lines(buf_view(&worker.error));
     if (worker.fd >= 0)
         close(worker.fd);
     share_reader_deinit(&worker.reader);

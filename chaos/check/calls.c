@@ -167,7 +167,7 @@ static void gather_calls(struct joining *joining)
         if (op->invoke_ns >= joining->ops[call->last].invoke_ns)
             call->last = i;
         if (op->outcome == HISTORY_OK)
-            call->told = i;
+            call->acked = i;
     }
 }
 
@@ -249,18 +249,18 @@ static void give_versions(struct joining *joining)
 static void acknowledge(struct joining *joining, struct call *call)
 {
     struct versions_entry *entries = joining->versions->at;
-    if (call->told == VERSIONS_NO_OP)
+    if (call->acked == VERSIONS_NO_OP)
         return;
     for (uint32_t i = call->version; i != 0; i = entries[i].twin)
-        if (entries[i].told != VERSIONS_NO_OP)
+        if (entries[i].acked != VERSIONS_NO_OP)
             return;
     /* A repeated token answers without a look at the item. A deletion may have found none. */
-    const struct history_op *told = &joining->ops[call->told];
-    call->unseen = call->version == 0 && call->unanswered && told->kind == HISTORY_PUT &&
-                   told->saw == HISTORY_SAW_NOTHING;
+    const struct history_op *acked = &joining->ops[call->acked];
+    call->unseen = call->version == 0 && call->unanswered && acked->kind == HISTORY_PUT &&
+                   acked->saw == HISTORY_SAW_NOTHING;
     joining->calls->by_retry += call->version != 0 || call->unseen;
     if (call->version != 0)
-        entries[call->version].told = call->told;
+        entries[call->version].acked = call->acked;
 }
 
 /* The items of one request have calls of their own, which begin at the same time. `hiding` is by
@@ -301,9 +301,9 @@ void calls_init(struct calls *calls, const struct history *history, struct versi
         .moments = xcalloc((size_t)history->count + versions->count, sizeof(*joining.moments))};
     for (uint32_t i = 1; i < versions->count; i++) {
         struct versions_entry *entry = &versions->at[i];
-        bool told = entry->named && history->ops[entry->op].outcome == HISTORY_OK;
+        bool acked = entry->named && history->ops[entry->op].outcome == HISTORY_OK;
         entry->maker = entry->named ? entry->op : VERSIONS_NO_OP;
-        entry->told = told ? entry->op : VERSIONS_NO_OP;
+        entry->acked = acked ? entry->op : VERSIONS_NO_OP;
         entry->twin = 0;
         entry->guessed = false;
     }
@@ -346,7 +346,7 @@ struct call calls_of(const struct calls *calls, uint32_t op)
                          .end_ns = only->return_ns,
                          .first = op,
                          .last = op,
-                         .told = only->outcome == HISTORY_OK ? op : VERSIONS_NO_OP,
+                         .acked = only->outcome == HISTORY_OK ? op : VERSIONS_NO_OP,
                          .version = (uint32_t)only->written};
 }
 

@@ -15,7 +15,7 @@
 struct call {
     uint64_t began_ns, end_ns; /* of its first and its last try */
     uint32_t first, last;      /* these tries */
-    uint32_t told;             /* its last acknowledged try, or VERSIONS_NO_OP */
+    uint32_t acked;            /* its last acknowledged try, or VERSIONS_NO_OP */
     uint32_t version;          /* one that it made; versions_entry.twin leads to the others */
     uint32_t unanswered;       /* tries of which no Region has told what they did */
     bool unseen;               /* it is acknowledged, and nobody has seen its version */

@@ -20,9 +20,9 @@ static enum delay delay_of(const struct downtime *down, const struct versions_en
     if (op->outcome != HISTORY_OK || op->return_ns >= down->down_ns / 2 + down->back_ns / 2)
         return DELAY_NONE;
     const struct versions_item *item = &down->history->versions->items[write->item];
-    const struct remains *remains = versions_remains(down->history->versions, item);
-    for (uint32_t i = 0; i < remains->absence_count; i++) {
-        const struct remains_absence *absence = &remains->absences[i];
+    const struct final_state *final = versions_final_state(down->history->versions, item);
+    for (uint32_t i = 0; i < final->absence_count; i++) {
+        const struct final_absence *absence = &final->absences[i];
         if (absence->region == down->region && absence->since_ns <= down->down_ns &&
             item->partition < absence->log_count)
             return vv_knows(&absence->others_knew[item->partition], down->region,
@@ -34,7 +34,7 @@ static enum delay delay_of(const struct downtime *down, const struct versions_en
 }
 
 struct delayed_writes delayed_count(const struct history *history,
-                                    const struct reach_losses *losses, uint16_t region,
+                                    const struct missing_writes *losses, uint16_t region,
                                     uint64_t down_ns, uint64_t back_ns)
 {
     const struct versions *versions = history->versions;
@@ -46,10 +46,10 @@ struct delayed_writes delayed_count(const struct history *history,
         delayed.unknown += delay == DELAY_UNKNOWN;
     }
     for (uint32_t i = 0; i < losses->count; i++) {
-        const struct reach_loss *loss = &losses->at[i];
+        const struct missing_write *loss = &losses->at[i];
         uint32_t write = versions_find(versions, history->ops[loss->op].key, loss->version);
-        delayed.overwritten += loss->reason == REACH_OVERWRITTEN && !loss->doubtful && write != 0 &&
-                               delay_of(&down, &versions->at[write]) == DELAY_CERTAIN;
+        delayed.overwritten += loss->reason == MISSING_OVERWRITTEN && !loss->doubtful &&
+                               write != 0 && delay_of(&down, &versions->at[write]) == DELAY_CERTAIN;
     }
     return delayed;
 }

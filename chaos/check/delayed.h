@@ -5,7 +5,7 @@
 /* The acknowledged writes to global tables that no other Region had while their own Region was
  * dead. They are not lost if it returns with its disk, but a failover had to do without them. */
 
-#include "chaos/check/reach.h"
+#include "chaos/check/lost_by_version.h"
 
 struct delayed_writes {
     uint64_t count;
@@ -15,7 +15,7 @@ struct delayed_writes {
 
 /* For the Region with this id, which was dead from down_ns to back_ns. */
 struct delayed_writes delayed_count(const struct history *history,
-                                    const struct reach_losses *losses, uint16_t region,
+                                    const struct missing_writes *losses, uint16_t region,
                                     uint64_t down_ns, uint64_t back_ns);
 
 #endif

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "chaos/access/verdict.h"
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/cli/access_command.h"
 #include "chaos/cli/verb.h"
 #include "chaos/live/render/render_internal.h"
@@ -64,7 +64,7 @@ int access_command(int argc, char **argv)
     struct arguments arguments = {0};
     struct option_words words;
     option_parse(&both, argc, argv, &arguments, &words);
-    return tell_refuse("expected tidemark access check FILE, or tidemark access watch");
+    return terminal_refuse("expected tidemark access check FILE, or tidemark access watch");
 }
 
 /* ---- The key schemas ---- */
@@ -82,7 +82,7 @@ static bool keys_of_files(const struct arguments *arguments, json_t **ret_keys)
             key_report_schema(plan->name, plan->shape.schema, plan->strong);
         json_array_extend(*ret_keys, own);
     }
-    tell_lines(buf_view(&error));
+    terminal_print_lines(buf_view(&error));
     plans_deinit(&plans);
     return good;
 }
@@ -97,7 +97,7 @@ static bool keys_of_cluster(const struct arguments *arguments, json_t **ret_keys
     json_t *answer cleanup(json_release) = command_fetch(&asking, "GET", "/v1/schemas", "");
     *ret_keys = json_incref(json_object_get(answer, "keys"));
     if (json_array_size(json_object_get(answer, "silent")) > 0)
-        tell_lines(bytes_literal("the tables of Regions that do not run are not known"));
+        terminal_print_lines(bytes_literal("the tables of Regions that do not run are not known"));
     return answer != NULL || asking.quiet;
 }
 
@@ -155,7 +155,7 @@ static int check_file(const struct arguments *arguments, const char *path)
     bool of_files = arguments->sources.tables != NULL;
     if (!read_file(path, &content, &error) ||
         !patterns_read(path, buf_view(&content), &patterns, &error)) {
-        tell_lines(buf_view(&error));
+        terminal_print_lines(buf_view(&error));
         return EXIT_USAGE;
     }
     if (of_files ? !keys_of_files(arguments, &keys)
@@ -174,7 +174,7 @@ int access_command_check(int argc, char **argv)
     struct option_words words = {0};
     option_parse(&command, argc, argv, &arguments, &words);
     int exit_code = words.count == 3 ? check_file(&arguments, words.at[2])
-                                     : tell_refuse("expected tidemark access check FILE");
+                                     : terminal_refuse("expected tidemark access check FILE");
     sources_deinit(&arguments.sources);
     return exit_code;
 }

@@ -156,11 +156,12 @@ int access_command_watch(int argc, char **argv)
     char **program = own + 1 < argc ? argv + own + 1 : NULL;
     option_parse(&command, own, argv, &arguments, &words);
     if (words.count != 2 || (own < argc && (program == NULL || arguments.duration != NULL)))
-        return tell_refuse("expected tidemark access watch, with either --for TIME or -- COMMAND");
+        return terminal_refuse(
+            "expected tidemark access watch, with either --for TIME or -- COMMAND");
     if (arguments.duration != NULL) {
         if (!value_time(bytes_text(arguments.duration), &duration_ns) ||
             duration_ns > UINT64_MAX / 2)
-            return tell_refuse("--for: expected a time such as 90s or 10m");
+            return terminal_refuse("--for: expected a time such as 90s or 10m");
         watch.end_ns = uv_hrtime() + duration_ns;
     }
     return run(&watch, program);

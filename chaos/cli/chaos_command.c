@@ -14,16 +14,16 @@
 
 #include "chaos/base/os/option.h"
 #include "chaos/base/os/signals.h"
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/campaign/campaign.h"
 #include "chaos/campaign/worker.h"
 #include "chaos/cli/command.h"
 #include "chaos/report/report.h"
-#include "chaos/run/claim.h"
+#include "chaos/run/output_guard.h"
 #include "chaos/run/run.h"
+#include "chaos/run/run_retention.h"
 #include "chaos/run/sharded.h"
-#include "chaos/run/shelf.h"
 #include "chaos/scenario/import/import.h"
 #include "chaos/scenario/shipped.h"
 #include "conflict/base/alloc.h"
@@ -247,7 +247,7 @@ static int check_one(const char *name)
         printf("%s: %s, %u phase%s, %u expectation%s\n", name, scenario.name, scenario.phase_count,
                plural(scenario.phase_count), scenario.expect.count, plural(scenario.expect.count));
     else
-        tell_lines(buf_view(&error));
+        terminal_print_lines(buf_view(&error));
     scenario_deinit(&scenario);
     buf_deinit(&text);
     buf_deinit(&error);
@@ -293,7 +293,7 @@ static int show_shipped(const char *name)
     }
     buf_printf(&error, "there is no scenario '%s' built in; there are ", name);
     name_shipped(&error);
-    tell_lines(buf_view(&error));
+    terminal_print_lines(buf_view(&error));
     buf_deinit(&error);
     return EXIT_FAILED;
 }
@@ -305,7 +305,7 @@ static char *choose_directory(const struct arguments *arguments, const char *nam
                               struct buf *error)
 {
     if (arguments->out == NULL)
-        return shelf_add(name, error);
+        return run_retention_add(name, error);
     return arguments->repeat > 1 ? text_new("%s/%llu", arguments->out, (unsigned long long)number)
                                  : xstrdup(arguments->out);
 }
@@ -335,9 +335,9 @@ static enum outcome_exit run_one(const struct arguments *arguments, uint64_t num
                                         .quiet = arguments->quiet};
         exit_code = run_scenario(&run);
         if (out == NULL && !arguments->keep_data)
-            shelf_seal(directory);
+            run_retention_seal(directory);
         if (out == NULL && arguments->runs_max > 0)
-            shelf_prune(scenario.name, arguments->runs_max);
+            run_retention_prune(scenario.name, arguments->runs_max);
         free(directory);
     }
     scenario_deinit(&scenario);
@@ -354,7 +354,7 @@ static int run_all(const struct arguments *arguments)
     setvbuf(stdout, NULL, _IOLBF, 0);
     while (runs < arguments->repeat && count[OUTCOME_HARNESS] == 0 && !signals_came())
         count[run_one(arguments, ++runs, &error)]++;
-    tell_lines(buf_view(&error));
+    terminal_print_lines(buf_view(&error));
     buf_deinit(&error);
     if (arguments->repeat > 1)
         printf("%llu of %llu run%s passed\n", (unsigned long long)count[OUTCOME_PASS],
@@ -371,7 +371,7 @@ static int run_share(const struct arguments *arguments)
     scenario_init(&scenario);
     if (worker_refuses_seeds(arguments->shard, arguments->has_repeat, "--repeat") ||
         !load(arguments->words.at[1], &scenario, &text, &error)) {
-        tell_lines(buf_view(&error));
+        terminal_print_lines(buf_view(&error));
         return EXIT_USAGE;
     }
     return sharded_run(&(struct sharded_options){
@@ -389,13 +389,14 @@ static int run_share(const struct arguments *arguments)
 static bool write_again(const struct outcome *outcome, const char *from, const char *directory,
                         struct buf *error)
 {
-    if (!claim_check(directory, error))
+    if (!output_guard_check(directory, error))
         return false;
     if (mkdir(directory, 0755) != 0 && errno != EEXIST) {
         buf_printf(error, "directory %s can't be made: %s", directory, strerror(errno));
         return false;
     }
-    return claim_mark(directory, error) && report_journal_copy(outcome, from, directory, error) &&
+    return output_guard_mark(directory, error) &&
+           report_journal_copy(outcome, from, directory, error) &&
            report_write(outcome, directory, error);
 }
 
@@ -417,7 +418,7 @@ static int recheck(const struct arguments *arguments)
     }
     outcome_deinit(&outcome);
     scenario_deinit(&scenario);
-    tell_lines(buf_view(&error));
+    terminal_print_lines(buf_view(&error));
     buf_deinit(&error);
     return exit_code;
 }
@@ -437,7 +438,7 @@ static int import(const struct arguments *arguments)
                                                 &error);
     if (good)
         fwrite(to.at, 1, to.len, stdout);
-    tell_lines(buf_view(&error));
+    terminal_print_lines(buf_view(&error));
     return good ? EXIT_DONE : EXIT_FAILED;
 }
 

@@ -378,19 +378,20 @@ static int run_api(const struct command_options *options, const char *const *wor
 }
 
 /* What only a Region itself can do: `tidemark NOUN VERB REGION MS|TABLE`. */
-struct site_command {
+struct region_command {
     const char *noun, *verb;
     bool table; /* the last word is a table, and no time */
     void (*render)(json_t *, struct buf *);
 };
-static const struct site_command site_commands[] = {
+static const struct region_command region_commands[] = {
     {"index", "delay", false, render_index_delay},
     {"stream", "split", true, render_stream_split},
     {"transaction", "hold", false, render_transaction_hold},
 };
 
-static int run_site_command(const struct command_options *options,
-                            const struct site_command *command, const char *const *words, int count)
+static int run_region_command(const struct command_options *options,
+                              const struct region_command *command, const char *const *words,
+                              int count)
 {
     char path[PATH_MAX_LEN], body[TABLE_NAME_BYTES_MAX + 32], form[64];
     uint64_t ms;
@@ -456,9 +457,9 @@ int command_run(const struct command_options *options, const char *const *words,
         return run_link(options, words, word_count);
     if (strcmp(command, "region") == 0)
         return run_region(options, words, word_count);
-    for (size_t i = 0; i < array_len(site_commands); i++)
-        if (strcmp(command, site_commands[i].noun) == 0)
-            return run_site_command(options, &site_commands[i], words, word_count);
+    for (size_t i = 0; i < array_len(region_commands); i++)
+        if (strcmp(command, region_commands[i].noun) == 0)
+            return run_region_command(options, &region_commands[i], words, word_count);
     bool status = strcmp(command, "status") == 0;
     if (!status && strcmp(command, "conflicts") != 0)
         return usage("one of up, stop, health, status, conflicts, report, link, region, api, "

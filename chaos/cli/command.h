@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "chaos/base/os/address.h"
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 
 #define COMMAND_REPORT_FILE "tidemark-report.html"
 #define COMMAND_FOREIGN_ANSWER "the answer is not one of Tidemark's: is this its control address?"

@@ -8,7 +8,7 @@
 
 #include <unistd.h>
 
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/render/render.h"
 #include "chaos/live/status/status.h"
@@ -161,7 +161,7 @@ int conflicts_command(const struct command_options *options)
     struct buf text cleanup(buf_deinit) = {0};
     if (ledger != NULL && options->json) {
         say_doubts(&doubts, &text);
-        tell_lines(buf_view(&text));
+        terminal_print_lines(buf_view(&text));
         json_dumpf(rows, stdout, JSON_INDENT(2));
         fputc('\n', stdout);
     } else if (ledger != NULL) {

@@ -96,7 +96,7 @@ int diff_command(int argc, char **argv)
     struct option_words words = {0};
     option_parse(&command, argc, argv, &arguments, &words);
     if (words.count != 4)
-        return tell_refuse("expected tidemark diff TABLE A B, where A and B are Regions");
+        return terminal_refuse("expected tidemark diff TABLE A B, where A and B are Regions");
     if (!verb_read_timeout(arguments.timeout, &arguments.common))
         return EXIT_USAGE;
     struct buf path cleanup(buf_deinit) = {0};

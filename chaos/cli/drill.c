@@ -4,7 +4,7 @@
 #include "chaos/cli/drill.h"
 
 #include "chaos/base/os/option.h"
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
 #include "chaos/cli/command.h"
@@ -12,7 +12,7 @@
 #include "chaos/live/render/render_internal.h"
 #include "chaos/report/homes.h"
 #include "chaos/run/run.h"
-#include "chaos/run/shelf.h"
+#include "chaos/run/run_retention.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/harness/home_json.h"
@@ -154,14 +154,14 @@ static bool read_arguments(int argc, char **argv, struct arguments *arguments, s
 
 static bool take_regions(json_t *list, struct config *config, struct buf *error)
 {
-    json_t *site;
+    json_t *region;
     size_t i;
     config->region_count = 0;
-    json_array_foreach(list, i, site)
+    json_array_foreach(list, i, region)
     {
-        if (strcmp(text(site, "kind"), "witness") != 0 &&
+        if (strcmp(text(region, "kind"), "witness") != 0 &&
             !config_add_region(config->regions, &config->region_count,
-                               bytes_text(text(site, "name")), error))
+                               bytes_text(text(region, "name")), error))
             return false;
     }
     return true;
@@ -171,11 +171,11 @@ static bool take_links(json_t *list, struct config *config, struct buf *error)
 {
     config->links = xcalloc(CONFIG_LINKS_MAX, sizeof(*config->links));
     while (config->link_count < json_array_size(list) && config->link_count < CONFIG_LINKS_MAX) {
-        json_t *said = json_array_get(list, config->link_count);
+        json_t *response = json_array_get(list, config->link_count);
         struct link_config *link = &config->links[config->link_count++];
-        link->delay_ms = (uint64_t)integer(said, "delay_ms");
-        if (!config_find_region(bytes_text(text(said, "from")), &link->from, error) ||
-            !config_find_region(bytes_text(text(said, "to")), &link->to, error))
+        link->delay_ms = (uint64_t)integer(response, "delay_ms");
+        if (!config_find_region(bytes_text(text(response, "from")), &link->from, error) ||
+            !config_find_region(bytes_text(text(response, "to")), &link->to, error))
             return false;
     }
     return true;
@@ -315,7 +315,8 @@ static void print_timeline(const struct outcome *outcome)
 static enum outcome_exit play(const struct arguments *arguments, struct scenario *scenario,
                               struct bytes written, struct buf *error)
 {
-    char *directory = arguments->out != NULL ? xstrdup(arguments->out) : shelf_add("drill", error);
+    char *directory =
+        arguments->out != NULL ? xstrdup(arguments->out) : run_retention_add("drill", error);
     if (directory == NULL)
         return OUTCOME_HARNESS;
     char *file = text_new("%s/scenario.yaml", directory);
@@ -376,7 +377,7 @@ int drill_command(int argc, char **argv)
     struct buf error cleanup(buf_deinit) = {0};
     int code = read_arguments(argc, argv, &arguments, &error) ? (int)drill(&arguments, &error)
                                                               : EXIT_USAGE;
-    tell_lines(buf_view(&error));
+    terminal_print_lines(buf_view(&error));
     json_decref(arguments.plan.program);
     return code;
 }

@@ -14,8 +14,8 @@ void first_screen_print_json(const struct first_screen *screen)
 {
     const struct cluster *cluster = screen->cluster;
     json_t *regions = json_array();
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        json_array_append_new(regions, cluster_api_site(&cluster->sites[i]));
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        json_array_append_new(regions, cluster_api_region(&cluster->regions[i]));
     json_t *all = json_pack("{s:s, s:s, s:s, s:o}", "endpoint", screen->door, "control",
                             screen->control, "data", screen->data, "regions", regions);
     if (screen->load != NULL)
@@ -52,15 +52,15 @@ static void print_ca_option(const char *ca_file)
 static void print_stores(const struct cluster *cluster)
 {
     struct buf alone cleanup(buf_deinit) = {0};
-    for (uint32_t i = 0; i < cluster->site_count; i++) {
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
         struct buf name cleanup(buf_deinit) = {0};
-        if (site_store_url(&cluster->sites[i]) == NULL)
+        if (region_store_url(&cluster->regions[i]) == NULL)
             continue;
-        site_store_append_name(&cluster->sites[i], &name);
+        region_store_append_name(&cluster->regions[i], &name);
         printf("  %-16s %.*s   keeps the rows of %s, also after the end\n", "store", (int)name.len,
-               (const char *)name.at, cluster->sites[i].name);
-        if (cluster->sites[i].store.no_standby)
-            buf_printf(&alone, "%s%s", alone.len > 0 ? ", " : "", cluster->sites[i].name);
+               (const char *)name.at, cluster->regions[i].name);
+        if (cluster->regions[i].store.no_standby)
+            buf_printf(&alone, "%s%s", alone.len > 0 ? ", " : "", cluster->regions[i].name);
     }
     if (alone.len > 0)
         printf("  %-16s %.*s: " RENDER_NO_STANDBY_NOTE "\n", "note", (int)alone.len,
@@ -73,12 +73,12 @@ void first_screen_print(const struct first_screen *screen)
     const struct config *config = cluster->config;
     const char *door = screen->door, *control = screen->control;
     const char *scheme = cluster_tls_scheme(&cluster->tls), *ca_file = cluster->tls.ca_file;
-    const char *first = cluster->sites[0].name;
+    const char *first = cluster->regions[0].name;
     char option[ADDRESS_MAX + 16] = "";
     if (strcmp(control, "127.0.0.1:8474") != 0)
         snprintf(option, sizeof(option), " --control %s", control);
     char witnesses[32] = "";
-    uint32_t count = cluster->site_count - config->witness_count;
+    uint32_t count = cluster->region_count - config->witness_count;
     if (config->witness_count > 0)
         snprintf(witnesses, sizeof(witnesses), ", %u witness%s", config->witness_count,
                  config->witness_count == 1 ? "" : "es");
@@ -89,11 +89,11 @@ void first_screen_print(const struct first_screen *screen)
            config->capacity_declared ? ", capacity declared" : "");
     printf("  %-16s %s://%s   picks the region that a request is signed for\n", "front door",
            scheme, door);
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        printf("  %-16s %s://%s%s\n", cluster->sites[i].name, scheme, cluster->sites[i].dial,
-               site_is_forgotten(&cluster->sites[i]) ? "   forgotten: not started"
-               : cluster->sites[i].witness           ? "   witness: takes no requests"
-                                                     : "");
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        printf("  %-16s %s://%s%s\n", cluster->regions[i].name, scheme, cluster->regions[i].dial,
+               region_is_forgotten(&cluster->regions[i]) ? "   forgotten: not started"
+               : cluster->regions[i].witness             ? "   witness: takes no requests"
+                                                         : "");
     printf("  %-16s http://%s   a page for your browser, and the control API\n", "console",
            control);
     if (ca_file != NULL)
@@ -112,7 +112,7 @@ void first_screen_print(const struct first_screen *screen)
     printf("\n");
     printf("  tidemark status%s\n", option);
     if (config->region_count > 1)
-        printf("  tidemark link cut %s %s%s\n", first, cluster->sites[1].name, option);
+        printf("  tidemark link cut %s %s%s\n", first, cluster->regions[1].name, option);
     else
         printf("  tidemark region restart %s%s\n", first, option);
     if (screen->log != NULL)

@@ -207,10 +207,11 @@ int forget_command(int argc, char **argv)
     char path[128];
     option_parse(&forget, argc, argv, &arguments, &words);
     if (words.count != 3 || region_id_find(bytes_text(words.at[2])) == REGION_ID_NONE)
-        return tell_refuse("expected tidemark region forget REGION, with a name such as eu-west-1");
+        return terminal_refuse(
+            "expected tidemark region forget REGION, with a name such as eu-west-1");
     if (arguments.wait != NULL && (!value_time(bytes_text(arguments.wait), &wait_ns) ||
                                    wait_ns / 1000000 > FORGET_WAIT_MS_MAX))
-        return tell_refuse("--wait: expected a time such as 30s, at most 1h");
+        return terminal_refuse("--wait: expected a time such as 30s, at most 1h");
     arguments.common.wait_ms = wait_ns / 1000000;
     snprintf(path, sizeof(path), "/v1/regions/%s/forget?wait_ms=%u", words.at[2],
              (unsigned)arguments.common.wait_ms);

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "chaos/base/os/option.h"
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/table_name.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
@@ -110,17 +110,17 @@ static int set_rules(const struct arguments *arguments)
     struct buf error cleanup(buf_deinit) = {0};
     json_int_t settle_ms = HOME_SETTLE_MS_DEFAULT;
     if (arguments->mode != NULL && home_mode_find(bytes_text(arguments->mode)) == HOME_MODE_COUNT)
-        return tell_refuse("--mode: expected " HOME_MODES_EXPECTED);
+        return terminal_refuse("--mode: expected " HOME_MODES_EXPECTED);
     if (arguments->settle != NULL && !homes_read_settle(arguments->settle, &settle_ms))
-        return tell_refuse("--settle: expected " HOMES_SETTLE_EXPECTED);
+        return terminal_refuse("--settle: expected " HOMES_SETTLE_EXPECTED);
     json_t *set =
         json_pack("{s:[], s:I, s:s*}", "rules", "settle_ms", settle_ms, "mode", arguments->mode);
     char *body = fill_set(arguments, set, &error) ? json_dumps(set, JSON_COMPACT) : NULL;
     int code = EXIT_USAGE;
     if (body == NULL)
-        tell_lines(buf_view(&error));
+        terminal_print_lines(buf_view(&error));
     else if (strlen(body) > HOME_RULES_BYTES_MAX)
-        tell_refuse("the rules of a table may have at most 1 MiB as JSON");
+        terminal_refuse("the rules of a table may have at most 1 MiB as JSON");
     else
         code = show(arguments, fetch(arguments, "PUT", "/v1/homes/", body), render_homes_set);
     free(body);
@@ -132,15 +132,16 @@ static int run_home(const struct arguments *arguments)
 {
     bool sets = arguments->words.count > 2 || arguments->map_count > 0;
     if (arguments->table == NULL && (sets || arguments->off))
-        return tell_refuse("the table is missing: expected tidemark home TABLE ...");
+        return terminal_refuse("the table is missing: expected tidemark home TABLE ...");
     if (arguments->table != NULL && strcmp(arguments->table, "move") == 0)
-        return tell_refuse(
+        return terminal_refuse(
             "the word 'move' is reserved here: a table of that name takes its rules from "
             "the file of --config, or from PUT /v1/homes/move");
     if (!sets && (arguments->mode != NULL || arguments->settle != NULL))
-        return tell_refuse("--mode and --settle go with the rules: tidemark home TABLE RULE...");
+        return terminal_refuse(
+            "--mode and --settle go with the rules: tidemark home TABLE RULE...");
     if (sets)
-        return arguments->off ? tell_refuse("--off takes no rules") : set_rules(arguments);
+        return arguments->off ? terminal_refuse("--off takes no rules") : set_rules(arguments);
     return show(arguments, fetch(arguments, arguments->off ? "DELETE" : "GET", "/v1/homes/", ""),
                 render_homes);
 }
@@ -237,14 +238,14 @@ static int run_strays(const struct arguments *arguments)
 {
     uint64_t ago_ns = UINT64_MAX;
     if (arguments->words.count > 2)
-        return tell_refuse("expected at most one table: tidemark strays [TABLE]");
+        return terminal_refuse("expected at most one table: tidemark strays [TABLE]");
     if (arguments->reset && (arguments->follow || arguments->since != NULL))
-        return tell_refuse("--reset goes with neither --follow nor --since");
+        return terminal_refuse("--reset goes with neither --follow nor --since");
     if (arguments->reset)
         return show(arguments, fetch(arguments, "POST", "/v1/strays/reset?table=", ""),
                     render_strays_reset);
     if (arguments->since != NULL && !value_time(bytes_text(arguments->since), &ago_ns))
-        return tell_refuse("--since: expected a time such as 90s or 10m");
+        return terminal_refuse("--since: expected a time such as 90s or 10m");
     if (arguments->follow)
         return follow_strays(arguments, ms_ago(ago_ns / 1000000));
     json_t *answer = fetch_strays(arguments, ms_ago(ago_ns / 1000000));
@@ -334,6 +335,6 @@ int homes_command(int argc, char **argv)
     option_parse(is_home ? &home : &strays, argc, argv, &arguments, &arguments.words);
     arguments.table = arguments.words.count > 1 ? arguments.words.at[1] : NULL;
     if (arguments.table != NULL && !table_name_allowed(arguments.table))
-        return tell_refuse("expected " TABLE_NAME_EXPECTED);
+        return terminal_refuse("expected " TABLE_NAME_EXPECTED);
     return is_home ? run_home(&arguments) : run_strays(&arguments);
 }

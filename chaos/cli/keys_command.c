@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 #include "chaos/access/condition.h"
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/cli/access_command.h"
 #include "chaos/cli/tables_command.h"
 #include "chaos/cli/verb.h"
@@ -160,7 +160,7 @@ static void on_switched(void *context, const struct caller_reply *reply)
 {
     struct switching *switching = context;
     if (reply->failure != NULL)
-        tell_lines(bytes_text(reply->failure));
+        terminal_print_lines(bytes_text(reply->failure));
     switching->failed |= reply->failure != NULL;
     loop_stop(&switching->loop);
 }
@@ -213,9 +213,9 @@ int keys_command(int argc, char **argv)
     struct option_words words = {0};
     option_parse(&command, argc, argv, &arguments, &words);
     if (words.count != 2 || !table_name_allowed(words.at[1]))
-        return tell_refuse("expected tidemark keys TABLE, with " TABLE_NAME_EXPECTED);
+        return terminal_refuse("expected tidemark keys TABLE, with " TABLE_NAME_EXPECTED);
     if (arguments.enable && arguments.disable)
-        return tell_refuse("--enable and --disable exclude each other");
+        return terminal_refuse("--enable and --disable exclude each other");
     const char *table = words.at[1];
     bool switches = arguments.enable || arguments.disable;
     int exit_code = switches ? switch_all(&arguments, table) : EXIT_DONE;

@@ -85,7 +85,7 @@ int life_command_health(int argc, char **argv)
     struct process_identity harness;
     option_parse(&health_command, argc, argv, &arguments, &arguments.words);
     if (arguments.words.count != 1)
-        return tell_refuse("expected tidemark health [--control URL] [--json]");
+        return terminal_refuse("expected tidemark health [--control URL] [--json]");
     json_t *answer = fetch(&arguments.common, "GET", "/v1/health", &harness);
     if (answer == NULL)
         return EXIT_FAILED; /* Docker reserves the exit code 2 of a health check */
@@ -127,7 +127,7 @@ int life_command_stop(int argc, char **argv)
     struct process_identity harness;
     option_parse(&stop_command, argc, argv, &arguments, &arguments.words);
     if (arguments.words.count != 1)
-        return tell_refuse("expected tidemark stop [--control URL] [--json]");
+        return terminal_refuse("expected tidemark stop [--control URL] [--json]");
     json_t *answer = fetch(&arguments.common, "POST", "/v1/stop", &harness);
     if (answer == NULL)
         return EXIT_USAGE;
@@ -156,7 +156,7 @@ int life_command_reset(int argc, char **argv)
     struct arguments arguments = {.common.timeout_ms = RESET_MS_MAX};
     option_parse(&reset_command, argc, argv, &arguments, &arguments.words);
     if (arguments.words.count != 1)
-        return tell_refuse("expected tidemark reset [--control URL] [--json]");
+        return terminal_refuse("expected tidemark reset [--control URL] [--json]");
     json_t *answer = command_fetch(&arguments.common, "POST", "/v1/reset", "");
     if (answer == NULL)
         return EXIT_FAILED;

@@ -55,20 +55,20 @@ int move_command(int argc, char **argv)
     uint64_t wait_ns = MOVE_WAIT_MS_DEFAULT * UINT64_C(1000000);
     option_parse(&command, argc, argv, &arguments, &words);
     if (words.count != 3 || arguments.to == NULL)
-        return tell_refuse("expected tidemark home move TABLE --to REGION");
+        return terminal_refuse("expected tidemark home move TABLE --to REGION");
     if (!table_name_allowed(words.at[2]))
-        return tell_refuse("expected " TABLE_NAME_EXPECTED);
+        return terminal_refuse("expected " TABLE_NAME_EXPECTED);
     if (arguments.wait != NULL && arguments.now)
-        return tell_refuse("--now does not go with --wait");
+        return terminal_refuse("--now does not go with --wait");
     if (arguments.wait != NULL &&
         (!value_time(bytes_text(arguments.wait), &wait_ns) || wait_ns / 1000000 > MOVE_WAIT_MS_MAX))
-        return tell_refuse("--wait: expected a time of at most 1h, such as 30s");
+        return terminal_refuse("--wait: expected a time of at most 1h, such as 30s");
     arguments.common.wait_ms = wait_ns / 1000000;
     json_t *move = json_pack("{s:s, s:s*, s:s*, s:I, s:b}", "to", arguments.to, "from",
                              arguments.from, "only", arguments.only, "wait_ms",
                              (json_int_t)arguments.common.wait_ms, "now", arguments.now);
     if (move == NULL)
-        return tell_refuse("the value of an option is not UTF-8");
+        return terminal_refuse("the value of an option is not UTF-8");
     char *path = text_new("/v1/homes/%s/move", words.at[2]), *body = json_dumps(move, JSON_COMPACT);
     json_t *answer = command_fetch(&arguments.common, "POST", path, body);
     int code = EXIT_USAGE;

@@ -63,7 +63,7 @@ int positions_command_wait(int argc, char **argv)
     struct arguments arguments = {.common.wait_ms = CONTROL_WAIT_MS_DEFAULT};
     option_parse(&wait_command, argc, argv, &arguments, &arguments.words);
     if (arguments.words.count != 2 || strcmp(arguments.words.at[1], "converged") != 0)
-        return tell_refuse("expected tidemark wait converged [--table NAME] [--timeout TIME]");
+        return terminal_refuse("expected tidemark wait converged [--table NAME] [--timeout TIME]");
     if (!verb_read_timeout(arguments.timeout, &arguments.common))
         return EXIT_USAGE;
     char *route = text_new("/v1/converged?timeout_ms=%u", (unsigned)arguments.common.wait_ms);
@@ -159,9 +159,10 @@ int positions_command_rpo(int argc, char **argv)
     uint64_t ago_ns;
     option_parse(&rpo_command, argc, argv, &arguments, &arguments.words);
     if (arguments.words.count != 1)
-        return tell_refuse("expected tidemark rpo [--from REGION] [--table NAME] [--since TIME]");
+        return terminal_refuse(
+            "expected tidemark rpo [--from REGION] [--table NAME] [--since TIME]");
     if (arguments.common.since != NULL && !value_time(bytes_text(arguments.common.since), &ago_ns))
-        return tell_refuse("--since: expected a time such as 90s or 10m");
+        return terminal_refuse("--since: expected a time such as 90s or 10m");
     json_t *answer = fetch(&arguments, "/v1/rpo", "from", arguments.regions);
     if (answer == NULL)
         return EXIT_USAGE;

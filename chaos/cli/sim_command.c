@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "chaos/base/os/option.h"
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/campaign/worker.h"
 #include "chaos/cli/command.h"
 #include "chaos/scenario/random.h"
@@ -215,7 +215,7 @@ static int run_seed(const struct arguments *arguments, uint64_t nth, json_t *to)
         if (play_accepts(&scenario, &error))
             exit_code = batch_run(&subject, &batch, to);
     }
-    tell_lines(buf_view(&error));
+    terminal_print_lines(buf_view(&error));
     buf_deinit(&error);
     scenario_deinit(&scenario);
     return exit_code;

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "chaos/base/os/paths.h"
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/cli/verb.h"
 #include "chaos/tables/load.h"
 #include "chaos/tables/save.h"
@@ -98,7 +98,7 @@ bool tables_find_target(const struct command_options *common, const char *endpoi
     door.port = (uint16_t)port;
     address_print(&door, ret->door);
     if (endpoint != NULL && !command_find_address(endpoint, ret->door)) {
-        tell_refuse("--endpoint: expected HOST:PORT or http://HOST:PORT");
+        terminal_refuse("--endpoint: expected HOST:PORT or http://HOST:PORT");
         return false;
     }
     return is_its_door(ret->door, told);
@@ -132,9 +132,9 @@ struct load_wait {
 static void on_loaded(void *context, const char *error)
 {
     struct load_wait *wait = context;
-    tell_lines(buf_view(&wait->plans.notes));
+    terminal_print_lines(buf_view(&wait->plans.notes));
     if (error != NULL)
-        tell_lines(bytes_text(error));
+        terminal_print_lines(bytes_text(error));
     wait->failed = error != NULL;
     loop_stop(&wait->loop);
 }
@@ -175,7 +175,7 @@ static int run_load(struct arguments *arguments)
     if (sources_read(&arguments->sources, &wait.plans, &error))
         exit_code = carry_out(arguments, &target, &wait);
     else
-        tell_lines(buf_view(&error));
+        terminal_print_lines(buf_view(&error));
     plans_deinit(&wait.plans);
     return exit_code;
 }
@@ -202,7 +202,7 @@ static int run_save(const struct arguments *arguments)
     struct tables_target target;
     struct buf error cleanup(buf_deinit) = {0};
     if (arguments->sources.items != NULL || arguments->sources.parameters != NULL)
-        return tell_refuse("--items and --parameters are for `tidemark tables load` only");
+        return terminal_refuse("--items and --parameters are for `tidemark tables load` only");
     if (!tables_find_target(&arguments->common, arguments->endpoint, &target))
         return EXIT_USAGE;
     bool is_new = access(folder, F_OK) != 0;
@@ -215,7 +215,7 @@ static int run_save(const struct arguments *arguments)
                                      arguments->words.at + 3,
                                      (uint32_t)arguments->words.count - 3};
     json_t *rows = save_tables(&order, &error);
-    tell_lines(buf_view(&error));
+    terminal_print_lines(buf_view(&error));
     if (rows != NULL) {
         print_report(arguments, rows);
         return EXIT_DONE;
@@ -234,8 +234,8 @@ int tables_command(int argc, char **argv)
     int exit_code = strcmp(verb, "load") == 0 ? run_load(&arguments)
                     : strcmp(verb, "save") == 0
                         ? run_save(&arguments)
-                        : tell_refuse("expected tidemark tables load "
-                                      "PATH..., or tidemark tables save DIR");
+                        : terminal_refuse("expected tidemark tables load "
+                                          "PATH..., or tidemark tables save DIR");
     sources_deinit(&arguments.sources);
     return exit_code;
 }

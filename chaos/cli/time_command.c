@@ -5,7 +5,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
 #include "chaos/cli/verb.h"
-#include "chaos/live/control/site_ask.h"
+#include "chaos/live/control/region_ask.h"
 #include "chaos/live/render/render_internal.h"
 #include "chaos/live/status/status.h"
 #include "conflict/base/check.h"
@@ -29,7 +29,7 @@ static json_t *post(const struct arguments *arguments, const char *verb, json_t 
     char *path = text_new("/v1/regions/%s/%s", region, verb), *dumped = json_dumps(body, 0);
     json_t *answer = NULL;
     if (region_id_find(bytes_text(region)) == REGION_ID_NONE)
-        tell_refuse("expected the name of a region, such as us-east-1");
+        terminal_refuse("expected the name of a region, such as us-east-1");
     else
         answer = command_fetch(&arguments->common, "POST", path, dumped);
     if (answer != NULL)
@@ -132,10 +132,11 @@ int time_command_clock(int argc, char **argv)
         return show_clocks(&arguments.common);
     json_t *change = read_change(&arguments);
     if (change == NULL && has_form(&arguments, "offset", 4))
-        return tell_refuse("expected an offset in ms, s, m or h, such as -90s or 1h30m; eight days "
-                           "are 192h or P8D");
+        return terminal_refuse(
+            "expected an offset in ms, s, m or h, such as -90s or 1h30m; eight days "
+            "are 192h or P8D");
     if (change == NULL)
-        return tell_refuse(
+        return terminal_refuse(
             "expected tidemark clock [offset REGION MS | rate REGION PPM | reset REGION]");
     json_t *answer = post(&arguments, "clock", change, render_change);
     int code = answer != NULL ? EXIT_DONE : EXIT_USAGE;
@@ -169,16 +170,17 @@ static int judge_sweep(const json_t *answer)
 
 int time_command_ttl(int argc, char **argv)
 {
-    struct arguments arguments = {.common.wait_ms = SITE_SWEEP_MS_MAX};
+    struct arguments arguments = {.common.wait_ms = REGION_SWEEP_MS_MAX};
     option_parse(&ttl_command, argc, argv, &arguments, &arguments.words);
     const char *table = arguments.common.table;
     bool sweep = has_form(&arguments, "sweep", 3);
     if (!sweep && !has_form(&arguments, "hold", 3) && !has_form(&arguments, "release", 3))
-        return tell_refuse("expected tidemark ttl sweep|hold|release REGION");
+        return terminal_refuse("expected tidemark ttl sweep|hold|release REGION");
     if (table != NULL && !sweep)
-        return tell_refuse("--table goes with sweep only: a hold is for all tables of the region");
+        return terminal_refuse(
+            "--table goes with sweep only: a hold is for all tables of the region");
     if (table != NULL && !table_name_allowed(table))
-        return tell_refuse("--table: expected " TABLE_NAME_EXPECTED);
+        return terminal_refuse("--table: expected " TABLE_NAME_EXPECTED);
     char *verb = text_new("ttl-%s", arguments.words.at[1]);
     json_t *answer = post(&arguments, verb, json_pack("{s:s*}", "table", table),
                           sweep ? render_ttl_sweep : render_ttl_hold);

@@ -15,10 +15,10 @@
 #include <unistd.h>
 
 #include "chaos/base/os/identity.h"
-#include "chaos/base/os/janitor.h"
 #include "chaos/base/os/paths.h"
 #include "chaos/base/os/signals.h"
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
+#include "chaos/base/os/tmp_cleaner.h"
 #include "chaos/base/text/text.h"
 #include "chaos/cli/command.h"
 #include "chaos/cli/detach.h"
@@ -31,7 +31,7 @@
 #include "chaos/live/cluster/positions_wait.h"
 #include "chaos/live/control/control.h"
 #include "chaos/live/door/door.h"
-#include "chaos/live/monitor/chronicle.h"
+#include "chaos/live/monitor/recorder.h"
 #include "chaos/tables/load.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -46,13 +46,13 @@ struct up {
     struct process_identity parent;
     uv_timer_t timer;      /* looks for the parent, until a stop is asked for */
     uv_timer_t wait_timer; /* tells of stores that delay the start */
-    struct janitor janitor;
+    struct tmp_cleaner tmp_cleaner;
     struct loop loop;
     struct signals signals;
     struct cluster cluster;
     struct door *door;
     struct control *control;
-    struct chronicle *chronicle;
+    struct recorder *recorder;
     struct table_plans *plans;
     struct table_load *load; /* NULL: none has begun */
     struct baseline_wait first_baseline;
@@ -129,7 +129,7 @@ static bool open_data(struct up *up, struct buf *error)
             return false;
         }
         up->data_is_ours = true;
-        if (up->options.with_parent && !janitor_start(&up->janitor, up->data)) {
+        if (up->options.with_parent && !tmp_cleaner_start(&up->tmp_cleaner, up->data)) {
             buf_printf(error, "--with-parent: no process can be started: %s", strerror(errno));
             return false;
         }
@@ -145,7 +145,7 @@ static void close_data(struct up *up)
     if (up->data_is_ours && (paths_empty(up->data) < 0 || rmdir(up->data) != 0))
         fprintf(stderr, "tidemark: the temporary directory %s could not be removed: %s\n", up->data,
                 strerror(errno));
-    janitor_dismiss(&up->janitor);
+    tmp_cleaner_dismiss(&up->tmp_cleaner);
     if (up->lock_fd >= 0)
         close(up->lock_fd);
     free(up->data);
@@ -158,7 +158,7 @@ static void find_addresses(const struct up *up, char ret_door[ADDRESS_MAX],
                            char ret_control[ADDRESS_MAX])
 {
     struct address door;
-    check(address_parse(bytes_text(up->cluster.sites[0].dial), &door));
+    check(address_parse(bytes_text(up->cluster.regions[0].dial), &door));
     door.port = door_port(up->door);
     address_print(&door, ret_door);
     struct address control = up->control->address;
@@ -266,12 +266,12 @@ static void finish_start(struct up *up)
 static void on_loaded(void *context, const char *error)
 {
     struct up *up = context;
-    tell_lines(buf_view(&up->plans->notes));
+    terminal_print_lines(buf_view(&up->plans->notes));
     if (error == NULL) {
         finish_start(up);
         return;
     }
-    tell_lines(bytes_text(error));
+    terminal_print_lines(bytes_text(error));
     up->exit_code = EXIT_FAILED;
     stop(up);
 }
@@ -284,7 +284,7 @@ static void load_tables(struct up *up)
                           up->plans, on_loaded, up);
 }
 
-static void on_changed(void *context, struct site *site, const char *line)
+static void on_changed(void *context, struct region_process *region, const char *line)
 {
     struct up *up = context;
     if (line != NULL)
@@ -295,20 +295,21 @@ static void on_changed(void *context, struct site *site, const char *line)
         return;
     }
     baseline_notice_change(&up->cluster);
-    if (!up->control->starting || site->restarting)
+    if (!up->control->starting || region->restarting)
         return;
-    if (site->store.owned)
+    if (region->store.owned)
         fprintf(stderr,
                 "tidemark: region %s can't start: %s. That process is alive: stop it, or give "
                 "this cluster another --store-name\n",
-                site->name, site->store.trouble);
-    if (site->store.owned || site->state == SITE_DEAD) { /* then its own log has said why */
+                region->name, region->store.trouble);
+    if (region->store.owned || region->state == REGION_DEAD) { /* then its own log has said why */
         up->exit_code = EXIT_FAILED;
         stop(up);
         return;
     }
-    for (uint32_t i = 0; i < up->cluster.site_count; i++)
-        if (up->cluster.sites[i].state != SITE_RUNNING && !site_is_forgotten(&up->cluster.sites[i]))
+    for (uint32_t i = 0; i < up->cluster.region_count; i++)
+        if (up->cluster.regions[i].state != REGION_RUNNING &&
+            !region_is_forgotten(&up->cluster.regions[i]))
             return;
     if (up->plans->count == 0)
         finish_start(up);
@@ -319,8 +320,8 @@ static void on_changed(void *context, struct site *site, const char *line)
 static void on_wait_timer(uv_timer_t *timer)
 {
     struct up *up = container_of(timer, struct up, wait_timer);
-    for (uint32_t i = 0; i < up->cluster.site_count; i++)
-        site_store_tell_wait(&up->cluster.sites[i]);
+    for (uint32_t i = 0; i < up->cluster.region_count; i++)
+        region_store_tell_wait(&up->cluster.regions[i]);
     if (up->options.detach)
         detach_copy_log(&up->detach);
 }
@@ -336,11 +337,11 @@ static void on_signal(void *context, int signal)
 
 /* ---- Resets ---- */
 
-/* A new chronicle follows each reset, so none takes it for a fault or a loss. */
+/* A new recorder follows each reset, so none takes it for a fault or a loss. */
 static void on_reset_began(void *context)
 {
     struct up *up = context;
-    chronicle_close(steal(&up->chronicle));
+    recorder_close(steal(&up->recorder));
     diff_api_stop(up->control);
     door_suspend(up->door);
 }
@@ -349,7 +350,7 @@ static void on_restored(void *context)
 {
     struct up *up = context;
     up->control->resets++;
-    up->chronicle = chronicle_open(up->control, up->door);
+    up->recorder = recorder_open(up->control, up->door);
 }
 
 static void on_reset_ended(void *context)
@@ -385,7 +386,7 @@ static bool start(struct up *up, struct buf *error)
     free(programs);
     if (!good)
         return false;
-    struct address address = up->cluster.sites[0].address;
+    struct address address = up->cluster.regions[0].address;
     char door[ADDRESS_MAX];
     address.port = up->config->port;
     address_print(&address, door);
@@ -400,7 +401,7 @@ static bool start(struct up *up, struct buf *error)
     up->control->door_port = door_port(up->door);
     up->control->stop = stop_soon;
     up->control->stop_context = up;
-    up->chronicle = chronicle_open(up->control, up->door);
+    up->recorder = recorder_open(up->control, up->door);
     baseline_open(&up->cluster, &(struct baseline_events){on_reset_began, on_restored,
                                                           on_reset_ended, on_reset_broken, up});
     return cluster_start(&up->cluster, error);
@@ -434,8 +435,8 @@ static void serve(struct up *up, struct buf *error)
     if (!up->cluster.stopping || !cluster_stopped(&up->cluster))
         loop_run(&up->loop);
     load_free(up->load);
-    if (up->chronicle != NULL)
-        chronicle_close(up->chronicle);
+    if (up->recorder != NULL)
+        recorder_close(up->recorder);
     baseline_close(&up->cluster);
     cluster_deinit(&up->cluster);
     if (up->door != NULL)
@@ -460,7 +461,7 @@ int up_run(const struct config *config, struct up_options options)
         return fail(&up, &error);
     }
     if (!sources_read(&config->sources, &plans, &error)) {
-        tell_lines(buf_view(&error));
+        terminal_print_lines(buf_view(&error));
         return EXIT_USAGE;
     }
     if (options.detach && !detach_fork(&up.detach, &up.exit_code))

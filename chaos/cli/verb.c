@@ -2,7 +2,7 @@
 
 #include "chaos/cli/verb.h"
 
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/value.h"
 #include "chaos/live/control/control.h"
 
@@ -60,7 +60,7 @@ bool verb_read_timeout(const char *text, struct command_options *options)
     if (text == NULL)
         return true;
     if (!value_time(bytes_text(text), &ns) || ns / 1000000 > CONTROL_WAIT_MS_MAX) {
-        tell_refuse("--timeout: expected a time such as 500ms or 30s, at most 1h");
+        terminal_refuse("--timeout: expected a time such as 500ms or 30s, at most 1h");
         return false;
     }
     options->wait_ms = ns / 1000000;

@@ -4,7 +4,8 @@
 
 /* Some items of a program's history, in the form that the checkers of registers take (chain.h,
  * staleness.h, ledgers.h). Each version is one PUT of its number, which saw its parent. A deletion
- * is a version like any other. Make an excerpt after check_reach, which finds the parents. */
+ * is a version like any other. Make an excerpt after check_lost_by_version, which finds the
+ * parents. */
 
 #include "chaos/history/verdict.h"
 #include "chaos/history/versions.h"

@@ -6,16 +6,16 @@
 
 #include <string.h>
 
-static bool has_write(const struct remains *remains, uint32_t partition, struct version version)
+static bool has_write(const struct final_state *final, uint32_t partition, struct version version)
 {
-    return partition < remains->log_count &&
-           version.seq <= vv_in_epoch(&remains->logs[partition].known, version.origin,
+    return partition < final->log_count &&
+           version.seq <= vv_in_epoch(&final->logs[partition].known, version.origin,
                                       version_epoch(version.seq));
 }
 
-static uint64_t end_ns(const struct remains *remains)
+static uint64_t end_ns(const struct final_state *final)
 {
-    return remains->lost || remains->deleted ? remains->seen_ns : UINT64_MAX;
+    return final->lost || final->deleted ? final->seen_ns : UINT64_MAX;
 }
 
 /* The relative that had the write longest; 0: none had it. A lost table tells no numbers. */
@@ -23,15 +23,14 @@ static uint32_t find_relative(const struct versions *versions, uint32_t table, u
                               struct version version)
 {
     const struct versions_table *all = versions->tables, *named = &all[table];
-    bool lost_counts = named->remains.deleted && strcmp(named->id, named->remains.family) == 0;
+    bool lost_counts = named->final.deleted && strcmp(named->id, named->final.family) == 0;
     uint32_t best = 0;
     for (uint32_t i = versions->names[named->name].table; i != 0; i = all[i].namesake) {
-        const struct remains *other = &all[i].remains;
-        if (i == table || other->family == NULL ||
-            strcmp(other->family, named->remains.family) != 0)
+        const struct final_state *other = &all[i].final;
+        if (i == table || other->family == NULL || strcmp(other->family, named->final.family) != 0)
             continue;
         bool had = other->lost ? lost_counts : has_write(other, partition, version);
-        if (had && (best == 0 || end_ns(other) > end_ns(&all[best].remains)))
+        if (had && (best == 0 || end_ns(other) > end_ns(&all[best].final)))
             best = i;
     }
     return best;
@@ -40,11 +39,11 @@ static uint32_t find_relative(const struct versions *versions, uint32_t table, u
 uint32_t family_choose_table(struct versions *versions, uint32_t table, uint32_t partition,
                              struct version version)
 {
-    const struct remains *named = &versions->tables[table].remains;
+    const struct final_state *named = &versions->tables[table].final;
     uint32_t number = named->family ? find_relative(versions, table, partition, version) : 0;
     if (number == 0)
         return table;
-    const struct remains *relative = &versions->tables[number].remains;
+    const struct final_state *relative = &versions->tables[number].final;
     bool outlived = end_ns(relative) > end_ns(named);
     bool kept = has_write(named, partition, version);
     bool moves = kept ? relative->lost && outlived : !named->lost || outlived;

@@ -111,13 +111,13 @@ static void join(struct lineage *lineage, struct lineage_item *item, uint32_t op
 static void join_put_if(struct lineage *lineage, struct lineage_item *item, uint32_t index)
 {
     const struct history_op *op = op_at(lineage, index);
-    bool told = op->saw == HISTORY_SAW_VALUE || op->saw == HISTORY_SAW_ABSENT;
+    bool acked = op->saw == HISTORY_SAW_VALUE || op->saw == HISTORY_SAW_ABSENT;
     uint64_t found = op->saw == HISTORY_SAW_VALUE ? op->value : 0;
     if (op->outcome == HISTORY_OK) {
-        if (told && found != op->expected)
+        if (acked && found != op->expected)
             fault(item, "a condition held over a value that it excludes", index, LINEAGE_UNKNOWN);
         join(lineage, item, index, LINEAGE_WRITE, resolve_expected(lineage, item, index));
-    } else if (!told) {
+    } else if (!acked) {
         blind(item, "a condition failed without telling what it found");
     } else if (found == op->expected) {
         fault(item, "a condition failed over the value that it asks for", index, LINEAGE_UNKNOWN);

@@ -31,7 +31,7 @@ void versions_init(struct versions *versions)
     versions->tables = xcalloc(1, sizeof(*versions->tables));
     versions->items = xcalloc(1, sizeof(*versions->items));
     versions->at = xcalloc(1, sizeof(*versions->at));
-    versions->at->op = versions->at->maker = versions->at->told = VERSIONS_NO_OP;
+    versions->at->op = versions->at->maker = versions->at->acked = VERSIONS_NO_OP;
     versions->paths = xcalloc(1, sizeof(*versions->paths));
 }
 
@@ -191,7 +191,7 @@ void versions_unjudge(struct versions *versions, const struct history *history)
 }
 
 uint32_t versions_find_conflict(const struct versions *versions,
-                                const struct remains_conflict *conflict)
+                                const struct final_conflict *conflict)
 {
     uint16_t name = versions_find_name(versions, bytes_text(conflict->table));
     uint32_t found = 0;

@@ -9,11 +9,12 @@
  * A version is `named` if the answer to its write is in the journal. The others were only seen.
  * They come from requests without an answer, from Time to Live, or from a Region's own port.
  *
- * chaos/journal/history.h fills this structure. check_reach adds the members marked "judged". */
+ * chaos/journal/history.h fills this structure. check_lost_by_version adds the members marked
+ * "judged". */
 
+#include "chaos/history/final_state.h"
 #include "chaos/history/history.h"
 #include "chaos/history/numbering.h"
-#include "chaos/history/remains.h"
 #include "conflict/base/arena.h"
 
 #define VERSIONS_NO_OP UINT32_MAX
@@ -29,8 +30,8 @@ struct versions_name { /* of tables; history_op.table is its number */
 
 struct versions_table {
     const char *id;
-    struct remains remains; /* its arrays are borrowed */
-    uint32_t namesake;      /* the table of the same name before it */
+    struct final_state final; /* its arrays are borrowed */
+    uint32_t namesake;        /* the table of the same name before it */
     uint16_t name;
     uint8_t modes;
     bool retired; /* it was emptied and became strong; a later entry has the same id */
@@ -45,7 +46,7 @@ struct versions_item {
     bool unanswered_delete;
     bool read;        /* judged: the Regions were asked for its rows */
     bool absent;      /* judged: they have none */
-    bool behind;      /* judged: as in struct reach_reading */
+    bool behind;      /* judged: as in struct item_reading */
     bool has_unnamed; /* judged */
     bool vanished;    /* judged: a deletion that no answer named has left no tombstone */
     bool has_rpo;     /* judged: one of its versions may have reached no survivor */
@@ -59,7 +60,7 @@ struct versions_entry {
     uint32_t parent; /* what it replaced; judged, if its answer names nothing */
     /* These three are set by calls.h. */
     uint32_t maker; /* the try that made it, or NO_OP; inferred, if it is not named */
-    uint32_t told;  /* the try by which it was acknowledged, or NO_OP */
+    uint32_t acked; /* the try by which it was acknowledged, or NO_OP */
     uint32_t twin;  /* another version that its call made */
     uint8_t mode;
     bool named, deletion;
@@ -122,12 +123,12 @@ void versions_unjudge(struct versions *versions, const struct history *history);
 /* The item of a ledger row, if it has one of the row's versions. After a split two items may
  * have one; then an item that has both goes first. */
 uint32_t versions_find_conflict(const struct versions *versions,
-                                const struct remains_conflict *conflict);
+                                const struct final_conflict *conflict);
 
-static inline const struct remains *versions_remains(const struct versions *versions,
-                                                     const struct versions_item *item)
+static inline const struct final_state *versions_final_state(const struct versions *versions,
+                                                             const struct versions_item *item)
 {
-    return &versions->tables[item->table].remains;
+    return &versions->tables[item->table].final;
 }
 static inline bool versions_is_strong(const struct versions *versions,
                                       const struct versions_item *item)
@@ -139,7 +140,7 @@ static inline bool versions_may_vanish(const struct versions *versions,
                                        const struct versions_item *item)
 {
     return item->unanswered_delete || versions->keys_unknown ||
-           (versions->goes_on && !item->read) || versions_remains(versions, item)->expiring;
+           (versions->goes_on && !item->read) || versions_final_state(versions, item)->expiring;
 }
 
 /* Whether every deletion of the item has left a row. A table drops its tombstones when it loses
@@ -148,7 +149,7 @@ static inline bool versions_keeps_tombstones(const struct versions *versions,
                                              const struct versions_item *item)
 {
     return item->modes == VERSIONS_EVENTUAL && versions->tombstones_last &&
-           !remains_lost_replica(versions_remains(versions, item));
+           !final_lost_replica(versions_final_state(versions, item));
 }
 
 /* "table 0, key 17". Of a program's history it has the table's name and the key's beginning. */

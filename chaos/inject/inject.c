@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "chaos/base/text/text.h"
@@ -76,10 +75,10 @@ uint64_t inject_now(struct inject *inject)
     return inject->config.loop->mono_ns;
 }
 
-struct place *inject_place(struct inject *inject, uint8_t region)
+struct place *fault_target(struct inject *inject, uint8_t region)
 {
-    check(region < inject->place_count);
-    return &inject->places[region];
+    check(region < inject->target_count);
+    return &inject->targets[region];
 }
 
 const char *inject_name(const struct inject *inject, uint8_t region)
@@ -89,8 +88,8 @@ const char *inject_name(const struct inject *inject, uint8_t region)
 
 struct cluster_link *inject_link(struct inject *inject, uint32_t from, uint32_t to)
 {
-    struct cluster_link *link = cluster_find_link(inject->config.cluster, inject->places[from].site,
-                                                  inject->places[to].site);
+    struct cluster_link *link = cluster_find_link(
+        inject->config.cluster, inject->targets[from].region, inject->targets[to].region);
     check(link != NULL);
     return link;
 }
@@ -130,43 +129,43 @@ static struct outcome_fault *tell(struct fault *fault)
     struct outcome *outcome = inject->config.outcome;
     if (outcome->faults == NULL)
         outcome->faults = arena_array(&outcome->arena, struct outcome_fault, SCENARIO_FAULTS_MAX);
-    struct outcome_fault *told = &outcome->faults[outcome->fault_count++];
+    struct outcome_fault *record = &outcome->faults[outcome->fault_count++];
     struct buf target;
     buf_init(&target);
     target_print(fault, &target);
-    *told = (struct outcome_fault){.id = fault->spec->id,
-                                   .verb = fault->spec->verb,
-                                   .target = keep(inject, &target),
-                                   .regions = fault->regions,
-                                   .from_ns = fault->began_ns,
-                                   .evidence = ""};
+    *record = (struct outcome_fault){.id = fault->spec->id,
+                                     .verb = fault->spec->verb,
+                                     .target = keep(inject, &target),
+                                     .regions = fault->regions,
+                                     .from_ns = fault->began_ns,
+                                     .evidence = ""};
     buf_deinit(&target);
-    if (told->verb == VERB_API_THROTTLE || told->verb == VERB_API_ERROR) {
+    if (record->verb == VERB_API_THROTTLE || record->verb == VERB_API_ERROR) {
         const struct scenario_fault *spec = fault->spec;
         const struct throttle_aim aim = throttle_aim_make(spec->reason, spec->index, spec->key);
         struct buf scope cleanup(buf_deinit) = {0};
         api_fault_print_scope(spec->table == NULL ? "" : spec->table, &aim, &scope);
-        told->scope = keep(inject, &scope);
+        record->scope = keep(inject, &scope);
     }
-    return told;
+    return record;
 }
 
 static void free_fault(struct fault *fault)
 {
     fault_set_outage(fault, false);
     list_remove(&fault->link);
-    for (uint32_t i = 0; i < fault->inject->place_count; i++)
-        if (fault->inject->places[i].asking == fault)
-            fault->inject->places[i].asking = NULL;
+    for (uint32_t i = 0; i < fault->inject->target_count; i++)
+        if (fault->inject->targets[i].asking == fault)
+            fault->inject->targets[i].asking = NULL;
     buf_deinit(&fault->note);
     free(fault);
 }
 
 static void refuse(struct fault *fault)
 {
-    fault->told->refused = true;
-    fault->told->to_ns = fault->began_ns;
-    fault->told->evidence = keep(fault->inject, &fault->note);
+    fault->record->refused = true;
+    fault->record->to_ns = fault->began_ns;
+    fault->record->evidence = keep(fault->inject, &fault->note);
     free_fault(fault);
 }
 
@@ -189,7 +188,7 @@ void inject_begin(struct inject *inject, const struct scenario_fault *spec)
     list_append(&inject->faults, &fault->link);
     fault_set_outage(fault, good);
     good = good && fault->verb->begin(fault);
-    fault->told = tell(fault);
+    fault->record = tell(fault);
     if (!good) {
         refuse(fault);
         return;
@@ -235,9 +234,9 @@ static void finish(struct fault *fault)
     if (fault->verb == &verb_restart || fault->verb == &verb_start ||
         fault->verb == &verb_transfer || fault->verb == &verb_split)
         fault->ended_ns = inject_now(fault->inject);
-    fault->told->to_ns = fault->ended_ns;
-    fault->told->evidence = keep(fault->inject, &fault->note);
-    fault->told->effective = fault->seen;
+    fault->record->to_ns = fault->ended_ns;
+    fault->record->evidence = keep(fault->inject, &fault->note);
+    fault->record->effective = fault->seen;
     free_fault(fault);
 }
 
@@ -256,7 +255,7 @@ static void step_fault(struct fault *fault, uint64_t now_ns)
 
 uint32_t inject_active(struct inject *inject)
 {
-    uint32_t count = foreign_count(inject);
+    uint32_t count = manual_faults_count(inject);
     list_each(link, spare, &inject->faults)
     {
         count += container_of(link, struct fault, link)->state == FAULT_HOLDS;
@@ -276,7 +275,7 @@ void inject_undo(struct inject *inject, const char *id)
 
 void inject_serves(struct inject *inject, uint8_t region)
 {
-    place_serves(inject_place(inject, region));
+    fault_target_serves(fault_target(inject, region));
 }
 
 /* ---- Time ---- */
@@ -286,14 +285,15 @@ static void heal_step(struct inject *inject, uint64_t now_ns)
     bool whole = list_empty(&inject->faults);
     struct buf waits;
     buf_init(&waits);
-    for (uint32_t i = 0; i < inject->place_count; i++) {
-        struct place *place = &inject->places[i];
-        if (place_running(place) && place_settled(place))
+    for (uint32_t i = 0; i < inject->target_count; i++) {
+        struct place *target = &inject->targets[i];
+        if (fault_target_running(target) && fault_target_settled(target))
             continue;
         whole = false;
-        buf_printf(&waits, "%s%s is %s", waits.len == 0 ? "" : ", ", place->site->name,
-                   place_running(place) ? "not yet told" : site_state_name(place->site->state));
-        place_start(place);
+        buf_printf(&waits, "%s%s is %s", waits.len == 0 ? "" : ", ", target->region->name,
+                   fault_target_running(target) ? "not yet told"
+                                                : region_state_name(target->region->state));
+        fault_target_start(target);
     }
     if (whole || now_ns >= inject->heal_until_ns) {
         inject->healing = false;
@@ -308,14 +308,14 @@ static void heal_step(struct inject *inject, uint64_t now_ns)
 static void tick(struct inject *inject)
 {
     uint64_t now_ns = inject_now(inject);
-    for (uint32_t i = 0; i < inject->place_count; i++)
-        place_tick(&inject->places[i], now_ns);
+    for (uint32_t i = 0; i < inject->target_count; i++)
+        fault_target_tick(&inject->targets[i], now_ns);
     list_each(link, spare, &inject->faults)
     {
         step_fault(container_of(link, struct fault, link), now_ns);
     }
     if (inject->healing && list_empty(&inject->faults))
-        foreign_heal(inject);
+        manual_faults_heal(inject);
     if (inject->healing)
         heal_step(inject, now_ns);
 }
@@ -399,28 +399,28 @@ static void arm_disks(struct inject *inject)
     /* The loader splits LD_PRELOAD at spaces and colons, and nothing escapes them. Afterwards it
      * expands names that begin with $: $ORIGIN is the directory of the Region's program. */
     const char *preload = strpbrk(shim, " :$") == NULL ? shim : "$ORIGIN/" SHIM_NAME;
-    for (uint32_t i = 0; i < inject->place_count && inject->disk_trouble[0] == 0; i++) {
-        struct place *place = &inject->places[i];
-        if (place->store != NULL)
+    for (uint32_t i = 0; i < inject->target_count && inject->disk_trouble[0] == 0; i++) {
+        struct place *target = &inject->targets[i];
+        if (target->store != NULL)
             continue;
         const char *loaded = getenv("LD_PRELOAD"), *asan = getenv("ASAN_OPTIONS");
-        char *path = text_new("%s/%s.disk", cluster->data, place->site->name);
-        char *directory = text_new("%s/%s", cluster->data, place->site->name);
+        char *path = text_new("%s/%s.disk", cluster->data, target->region->name);
+        char *directory = text_new("%s/%s", cluster->data, target->region->name);
         undo_add_file(inject->undo, path);
-        place->disk = disk_new(path, directory, rng_next(&inject->rng));
-        if (place->disk == NULL)
+        target->disk = disk_new(path, directory, rng_next(&inject->rng));
+        if (target->disk == NULL)
             snprintf(inject->disk_trouble, sizeof(inject->disk_trouble),
                      "a control file cannot be made: %s", strerror(errno));
-        place->variables[0] = text_new("LD_PRELOAD=%s%s%s", preload, loaded == NULL ? "" : ":",
-                                       loaded == NULL ? "" : loaded);
-        place->variables[1] = text_new("%s=%s", DISK_VARIABLE, path);
+        target->variables[0] = text_new("LD_PRELOAD=%s%s%s", preload, loaded == NULL ? "" : ":",
+                                        loaded == NULL ? "" : loaded);
+        target->variables[1] = text_new("%s=%s", DISK_VARIABLE, path);
         /* AddressSanitizer insists on being first, and need not be. */
-        place->variables[2] = text_new("ASAN_OPTIONS=%s%sverify_asan_link_order=0",
-                                       asan == NULL ? "" : asan, asan == NULL ? "" : ":");
+        target->variables[2] = text_new("ASAN_OPTIONS=%s%sverify_asan_link_order=0",
+                                        asan == NULL ? "" : asan, asan == NULL ? "" : ":");
         for (int j = 0; j < 3; j++)
-            place->environment[j] = place->variables[j];
-        if (place->disk != NULL)
-            place->site->environment = place->environment;
+            target->environment[j] = target->variables[j];
+        if (target->disk != NULL)
+            target->region->environment = target->environment;
         free(path);
         free(directory);
     }
@@ -431,8 +431,8 @@ static void arm_disks(struct inject *inject)
 static void shape_links(struct inject *inject)
 {
     const struct scenario_cluster *cluster = &inject->config.scenario->cluster;
-    for (uint32_t i = 0; i < inject->place_count; i++) {
-        for (uint32_t j = 0; j < inject->place_count; j++) {
+    for (uint32_t i = 0; i < inject->target_count; i++) {
+        for (uint32_t j = 0; j < inject->target_count; j++) {
             const struct scenario_link *shape = &cluster->link[i][j];
             if (i == j)
                 continue;
@@ -448,13 +448,13 @@ struct inject *inject_new(const struct inject_config *config)
 {
     struct inject *inject = xcalloc(1, sizeof(*inject));
     inject->config = *config;
-    inject->place_count = config->scenario->cluster.region_count;
-    check(inject->place_count == config->cluster->site_count);
+    inject->target_count = config->scenario->cluster.region_count;
+    check(inject->target_count == config->cluster->region_count);
     list_init(&inject->faults);
     rng_init(&inject->rng, config->seed);
     inject->undo = config->undo == NULL ? NULL : undo_open(config->undo);
-    for (uint8_t i = 0; i < inject->place_count; i++)
-        place_init(&inject->places[i], inject, i);
+    for (uint8_t i = 0; i < inject->target_count; i++)
+        fault_target_init(&inject->targets[i], inject, i);
     if (inject_needs_disk(config->scenario))
         arm_disks(inject);
     else
@@ -488,8 +488,8 @@ void inject_free(struct inject *inject)
     inject->timer->data = NULL;
     uv_timer_stop(inject->timer);
     uv_close((uv_handle_t *)inject->timer, on_timer_closed);
-    for (uint32_t i = 0; i < inject->place_count; i++)
-        place_deinit(&inject->places[i]);
+    for (uint32_t i = 0; i < inject->target_count; i++)
+        fault_target_deinit(&inject->targets[i]);
     undo_close(inject->undo);
     free(inject);
 }

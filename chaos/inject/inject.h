@@ -26,7 +26,7 @@ struct inject;
 struct inject_config {
     struct loop *loop;
     struct door *door;              /* NULL: the cluster has none */
-    struct cluster *cluster;        /* its sites are the scenario's Regions, in order of place */
+    struct cluster *cluster;        /* it has the scenario's Regions, in their order */
     const struct pg_stores *stores; /* NULL: all Regions use LevelDB */
     const struct scenario *scenario;
     struct outcome *outcome; /* faults and events go there */

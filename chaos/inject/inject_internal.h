@@ -42,7 +42,7 @@ struct fault {
     struct inject *inject;
     const struct scenario_fault *spec;
     const struct verb *verb;
-    struct outcome_fault *told;
+    struct outcome_fault *record;
     enum fault_state state;
     uint64_t began_ns, ends_ns, next_ns;
     uint64_t ended_ns;         /* it was undone; told when the evidence is whole */
@@ -50,7 +50,7 @@ struct fault {
     uint8_t regions;           /* bits */
     uint8_t pairs[PLACES_MAX]; /* [from]: bits of to */
     bool seen;                 /* it has taken effect */
-    bool is_outage;            /* it counts in site_service.faults of its Regions */
+    bool is_outage;            /* it counts in region_service.faults of its Regions */
     bool phase;                /* of what comes and goes: it is there now */
     uint64_t times;            /* that it came */
     struct traffic before;
@@ -88,14 +88,14 @@ enum asked { ASKED_NOTHING, ASKED_CLOCK, ASKED_SETTING, ASKED_FAULTS, ASKED_TRAN
 struct place {
     struct inject *inject;
     uint8_t index;
-    struct site *site;
+    struct region_process *region;
     struct disk *disk;            /* NULL: without the shim */
     const struct pg_store *store; /* NULL: it uses LevelDB */
     uint32_t store_cuts;          /* faults that cut it off from its servers */
     char *variables[3];
     const char *environment[4];
     uint64_t starts;                    /* of the process that was told */
-    uint64_t version, told;             /* of its faults: wished, known to the Region */
+    uint64_t version, known;            /* of its faults: wished, known to the Region */
     uint64_t clock_version, clock_told; /* the same of its clock */
     uint64_t setting_version[SETTING_COUNT], setting_told[SETTING_COUNT]; /* and of its settings */
     uint64_t poll_ns, retry_ns;
@@ -119,8 +119,8 @@ struct place {
 struct inject {
     struct inject_config config;
     struct list faults;
-    uint32_t place_count;
-    struct place places[PLACES_MAX];
+    uint32_t target_count;
+    struct place targets[PLACES_MAX];
     uint32_t cuts[PLACES_MAX][PLACES_MAX], refusals[PLACES_MAX][PLACES_MAX]; /* [from][to] */
     struct undo_list *undo;
     struct rng rng;
@@ -137,7 +137,7 @@ struct inject {
 uint64_t inject_now(struct inject *inject);
 /* Something is to be done before the next tick. */
 void inject_wake(struct inject *inject);
-struct place *inject_place(struct inject *inject, uint8_t region);
+struct place *fault_target(struct inject *inject, uint8_t region);
 const char *inject_name(const struct inject *inject, uint8_t region);
 struct cluster_link *inject_link(struct inject *inject, uint32_t from, uint32_t to);
 /* Ends it now, if it holds. */
@@ -150,7 +150,7 @@ bool fault_refuse(struct fault *fault, const char *format, ...)
 void fault_note(struct fault *fault, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* Calls it for every Region of the fault. */
-void fault_each_place(struct fault *fault, void (*act)(struct fault *fault, struct place *place));
+void fault_each_place(struct fault *fault, void (*act)(struct fault *fault, struct place *target));
 /* Ends the other faults of that kind on its Regions. */
 void fault_end_those(struct fault *fault, bool (*of)(const struct fault *fault));
 
@@ -164,44 +164,45 @@ void target_pairs(uint32_t count, uint8_t from, uint8_t to, bool both, uint8_t r
 void target_print(const struct fault *fault, struct buf *to);
 
 /* place.c */
-void place_init(struct place *place, struct inject *inject, uint8_t index);
-void place_deinit(struct place *place);
+void fault_target_init(struct place *target, struct inject *inject, uint8_t index);
+void fault_target_deinit(struct place *target);
 /* What the faults that hold ask of it has changed: at its boundaries, of its clock. */
-void place_changed(struct place *place);
-void place_clock_changed(struct place *place);
-void place_setting_changed(struct place *place, enum setting setting);
+void fault_target_changed(struct place *target);
+void fault_target_clock_changed(struct place *target);
+void fault_target_setting_changed(struct place *target, enum setting setting);
 /* Sees to it that the Region is as it should be; asks what there is to ask. */
-void place_tick(struct place *place, uint64_t now_ns);
+void fault_target_tick(struct place *target, uint64_t now_ns);
 /* The Region is as it should be, or is not there. */
-bool place_settled(const struct place *place);
-bool place_running(const struct place *place);
-bool place_dead(const struct place *place);
+bool fault_target_settled(const struct place *target);
+bool fault_target_running(const struct place *target);
+bool fault_target_dead(const struct place *target);
 /* Clock, as all that hold together want it. */
-void place_clock(const struct place *place, uint64_t now_ns, int64_t *ret_offset_ms,
+void place_clock(const struct place *target, uint64_t now_ns, int64_t *ret_offset_ms,
                  int64_t *ret_rate_ppm);
 /* Whether some of what place_clock tells is by this fault. */
-bool place_clock_shares(const struct place *place, const struct fault *fault);
+bool place_clock_shares(const struct place *target, const struct fault *fault);
 /* The fault that decides on a setting, the latest of those that hold; NULL: none does, and it is 0.
  */
-const struct fault *place_setting_fault(const struct place *place, enum setting setting);
-uint64_t place_setting_ms(const struct place *place, enum setting setting);
+const struct fault *place_setting_fault(const struct place *target, enum setting setting);
+uint64_t place_setting_ms(const struct place *target, enum setting setting);
 /* Starts it if nobody wants it dead any more. Call it again and again: a start may fail. */
-void place_start(struct place *place);
+void fault_target_start(struct place *target);
 /* Its files, in this directory, are about to be damaged. */
-void place_damage(struct place *place, const char *directory);
+void fault_target_damage(struct place *target, const char *directory);
 /* Its process serves, maybe a new one: notes what it has lost. */
-void place_serves(struct place *place);
+void fault_target_serves(struct place *target);
 /* Asks it to hand its groups over to fault->to. fault->hits: how many it led; seen_down: none more.
  */
-void place_ask_transfer(struct place *place, struct fault *fault);
+void fault_target_ask_transfer(struct place *target, struct fault *fault);
 /* Asks it to split the stream of the fault's table. fault->answered: it has; hits: how many shards.
  */
-void place_ask_split(struct place *place, struct fault *fault);
+void fault_target_ask_split(struct place *target, struct fault *fault);
 
-/* foreign.c: what others than faults do to the cluster: how much of it there is, and an end of it.
+/* manual_faults.c: what others than faults do to the cluster: how much of it there is, and an end
+ * of it.
  */
-uint32_t foreign_count(struct inject *inject);
-void foreign_heal(struct inject *inject);
+uint32_t manual_faults_count(struct inject *inject);
+void manual_faults_heal(struct inject *inject);
 
 /* The verbs, by file. */
 extern const struct verb verb_cut, verb_blackhole, verb_reset, verb_delay, verb_bandwidth,
@@ -217,10 +218,10 @@ extern const struct verb verb_clock_reset, verb_undo, verb_heal;             /* 
 
 /* For verbs of Regions: tells the fault's places of a change; whether all of them know of theirs.
  */
-void fault_change_places(struct fault *fault, void (*changed)(struct place *place));
+void fault_change_places(struct fault *fault, void (*changed)(struct place *target));
 bool fault_places_settled(struct fault *fault);
 
 /* A Region's faults at its own boundaries, as PUT /tidemark/faults takes them (verbs_region.c). */
-json_t *region_faults(const struct place *place);
+json_t *region_faults(const struct place *target);
 
 #endif

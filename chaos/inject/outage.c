@@ -43,10 +43,10 @@ static bool stops_writes(const struct scenario_fault *spec)
     }
 }
 
-static void count_fault(struct fault *fault, struct place *place)
+static void count_fault(struct fault *fault, struct place *target)
 {
-    place->site->service.faults += fault->is_outage ? 1 : -1;
-    outages_update(place->site);
+    target->region->service.faults += fault->is_outage ? 1 : -1;
+    outages_update(target->region);
 }
 
 void fault_set_outage(struct fault *fault, bool holds)

@@ -34,7 +34,7 @@ static uint8_t leader_now(const struct fault *fault, const char *table)
     const struct inject_config *config = &fault->inject->config;
     uint8_t leader = config->leader_of == NULL ? SCENARIO_REGION_NONE
                                                : config->leader_of(config->context, table);
-    return leader < fault->inject->place_count ? leader : SCENARIO_REGION_NONE;
+    return leader < fault->inject->target_count ? leader : SCENARIO_REGION_NONE;
 }
 
 /* A name as it stands in the file, to a place, ALL or NONE. False: there is no leader. */
@@ -50,7 +50,7 @@ static bool resolve(struct fault *fault, uint8_t *region)
 
 static bool resolve_link(struct fault *fault)
 {
-    uint32_t count = fault->inject->place_count;
+    uint32_t count = fault->inject->target_count;
     uint8_t from = fault->spec->from, to = fault->spec->to;
     if (!resolve(fault, &from) || !resolve(fault, &to))
         return false;
@@ -73,7 +73,7 @@ static bool resolve_partition(struct fault *fault)
     if (spec.shape == SCENARIO_PRIMARIES && leaders == 0)
         return fault_refuse(fault, "no Region is known to lead");
     scenario_partition(&config->scenario->cluster, &spec, (uint8_t)leaders, fault->pairs);
-    for (uint32_t i = 0; i < fault->inject->place_count; i++)
+    for (uint32_t i = 0; i < fault->inject->target_count; i++)
         if (fault->pairs[i] != 0)
             fault->regions |= (uint8_t)(1u << i | fault->pairs[i]);
     return true;
@@ -82,7 +82,7 @@ static bool resolve_partition(struct fault *fault)
 static bool resolve_region(struct fault *fault)
 {
     const struct scenario_cluster *cluster = &fault->inject->config.scenario->cluster;
-    uint32_t count = fault->inject->place_count;
+    uint32_t count = fault->inject->target_count;
     uint8_t region = fault->spec->region;
     enum scenario_verb verb = fault->spec->verb;
     if (!resolve(fault, &region))
@@ -175,8 +175,8 @@ void target_print(const struct fault *fault, struct buf *to)
     const struct inject *inject = fault->inject;
     const char *comma = "";
     bool pairs = false;
-    for (uint8_t i = 0; i < inject->place_count; i++) {
-        for (uint8_t j = 0; j < inject->place_count; j++) {
+    for (uint8_t i = 0; i < inject->target_count; i++) {
+        for (uint8_t j = 0; j < inject->target_count; j++) {
             if ((fault->pairs[i] >> j & 1) == 0)
                 continue;
             pairs = true;
@@ -184,7 +184,7 @@ void target_print(const struct fault *fault, struct buf *to)
             comma = ", ";
         }
     }
-    for (uint8_t i = 0; i < inject->place_count && !pairs; i++) {
+    for (uint8_t i = 0; i < inject->target_count && !pairs; i++) {
         if ((fault->regions >> i & 1) == 0)
             continue;
         buf_printf(to, "%s%s", comma, inject_name(inject, i));

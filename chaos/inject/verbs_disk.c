@@ -65,20 +65,20 @@ static bool disk_fault_begin(struct fault *fault)
     struct disk_wish wish = wish_of(fault->spec);
     if (inject->disk_trouble[0] != 0)
         return fault_refuse(fault, "%s", inject->disk_trouble);
-    for (uint8_t i = 0; i < inject->place_count; i++) {
-        struct place *place = inject_place(inject, i);
+    for (uint8_t i = 0; i < inject->target_count; i++) {
+        struct place *target = fault_target(inject, i);
         if ((fault->regions >> i & 1) == 0)
             continue;
-        fault->rule[i] = (int8_t)disk_begin(place->disk, &wish);
+        fault->rule[i] = (int8_t)disk_begin(target->disk, &wish);
         if (fault->rule[i] < 0) {
             for (uint8_t j = 0; j < i; j++)
                 if (fault->rule[j] >= 0)
-                    disk_end(inject_place(inject, j)->disk, fault->rule[j]);
+                    disk_end(fault_target(inject, j)->disk, fault->rule[j]);
             return fault_refuse(fault, "too many faults hold on the disk of %s",
                                 inject_name(inject, i));
         }
-        if (fault->spec->verb == VERB_DISK_TORN_WRITE && place->site->process != NULL)
-            place->site->end_expected = true;
+        if (fault->spec->verb == VERB_DISK_TORN_WRITE && target->region->process != NULL)
+            target->region->end_expected = true;
     }
     fault->next_ns = fault->began_ns;
     return true;
@@ -87,9 +87,9 @@ static bool disk_fault_begin(struct fault *fault)
 static uint64_t hits_of(const struct fault *fault)
 {
     uint64_t hits = 0;
-    for (uint8_t i = 0; i < fault->inject->place_count; i++)
+    for (uint8_t i = 0; i < fault->inject->target_count; i++)
         if (fault->rule[i] >= 0)
-            hits += disk_hits(fault->inject->places[i].disk, fault->rule[i]);
+            hits += disk_hits(fault->inject->targets[i].disk, fault->rule[i]);
     return hits;
 }
 
@@ -98,17 +98,17 @@ static void disk_fault_step(struct fault *fault, uint64_t now_ns)
 {
     struct inject *inject = fault->inject;
     fault->next_ns = now_ns + TICK_MS * NS_PER_MS;
-    for (uint8_t i = 0; i < inject->place_count; i++) {
-        struct place *place = inject_place(inject, i);
+    for (uint8_t i = 0; i < inject->target_count; i++) {
+        struct place *target = fault_target(inject, i);
         uint8_t bit = (uint8_t)(1u << i);
         if (fault->spec->verb != VERB_DISK_TORN_WRITE || fault->rule[i] < 0 ||
-            (fault->seen_down & bit) != 0 || !place_dead(place))
+            (fault->seen_down & bit) != 0 || !fault_target_dead(target))
             continue;
-        fault->held_most += disk_hits(place->disk, fault->rule[i]);
-        disk_end(place->disk, fault->rule[i]);
+        fault->held_most += disk_hits(target->disk, fault->rule[i]);
+        disk_end(target->disk, fault->rule[i]);
         fault->rule[i] = -1;
         fault->seen_down |= bit;
-        place->downs++;
+        target->downs++;
     }
 }
 
@@ -117,13 +117,13 @@ static void disk_fault_end(struct fault *fault)
     struct inject *inject = fault->inject;
     fault->next_ns = NEVER;
     fault->times = fault->held_most + hits_of(fault);
-    for (uint8_t i = 0; i < inject->place_count; i++) {
-        struct place *place = inject_place(inject, i);
+    for (uint8_t i = 0; i < inject->target_count; i++) {
+        struct place *target = fault_target(inject, i);
         if (fault->rule[i] >= 0)
-            disk_end(place->disk, fault->rule[i]);
+            disk_end(target->disk, fault->rule[i]);
         if ((fault->seen_down >> i & 1) != 0) {
-            place->downs--;
-            place_start(place);
+            target->downs--;
+            fault_target_start(target);
         }
     }
 }
@@ -147,13 +147,13 @@ const struct verb verb_disk = {.begin = disk_fault_begin,
 static bool damage_begin(struct fault *fault)
 {
     struct inject *inject = fault->inject;
-    for (uint8_t i = 0; i < inject->place_count; i++) {
+    for (uint8_t i = 0; i < inject->target_count; i++) {
         char directory[DISK_PATH_MAX];
         if ((fault->regions >> i & 1) == 0)
             continue;
         snprintf(directory, sizeof(directory), "%s/%s", inject->config.cluster->data,
                  inject_name(inject, i));
-        place_damage(inject_place(inject, i), directory);
+        fault_target_damage(fault_target(inject, i), directory);
         uint32_t files = files_of(fault->spec->files);
         fault->times += fault->spec->verb == VERB_DISK_TRUNCATE
                             ? disk_truncate(directory, files, fault->spec->size)

@@ -29,8 +29,8 @@ static bool heal_begin(struct fault *fault)
         if (other != fault)
             fault_end(other);
     }
-    for (uint8_t i = 0; i < fault->inject->place_count; i++) /* also what has died by itself */
-        place_start(inject_place(fault->inject, i));
+    for (uint8_t i = 0; i < fault->inject->target_count; i++) /* also what has died by itself */
+        fault_target_start(fault_target(fault->inject, i));
     return true;
 }
 
@@ -67,8 +67,8 @@ static void healed_evidence(struct fault *fault)
 
 static bool regions_settled(struct fault *fault)
 {
-    for (uint8_t i = 0; i < fault->inject->place_count; i++)
-        if ((fault->regions >> i & 1) != 0 && !place_settled(&fault->inject->places[i]))
+    for (uint8_t i = 0; i < fault->inject->target_count; i++)
+        if ((fault->regions >> i & 1) != 0 && !fault_target_settled(&fault->inject->targets[i]))
             return false;
     return true;
 }

@@ -13,8 +13,8 @@ static void each_link(struct fault *fault,
                       void (*act)(struct fault *fault, struct cluster_link *link, uint8_t from,
                                   uint8_t to))
 {
-    for (uint8_t i = 0; i < fault->inject->place_count; i++)
-        for (uint8_t j = 0; j < fault->inject->place_count; j++)
+    for (uint8_t i = 0; i < fault->inject->target_count; i++)
+        for (uint8_t j = 0; j < fault->inject->target_count; j++)
             if ((fault->pairs[i] >> j & 1) != 0)
                 act(fault, inject_link(fault->inject, i, j), i, j);
 }
@@ -24,8 +24,8 @@ static void each_link(struct fault *fault,
 static struct traffic measure(struct fault *fault)
 {
     struct traffic sum = {0};
-    for (uint8_t i = 0; i < fault->inject->place_count; i++) {
-        for (uint8_t j = 0; j < fault->inject->place_count; j++) {
+    for (uint8_t i = 0; i < fault->inject->target_count; i++) {
+        for (uint8_t j = 0; j < fault->inject->target_count; j++) {
             if ((fault->pairs[i] >> j & 1) == 0)
                 continue;
             const struct proxy_counts *counts = &inject_link(fault->inject, i, j)->proxy->counts;
@@ -255,8 +255,8 @@ const struct verb verb_bandwidth = {
 /* A link is cut while either end is cut off from all. */
 static void swizzle_to(struct fault *fault, uint8_t apart)
 {
-    for (uint8_t i = 0; i < fault->inject->place_count; i++) {
-        for (uint8_t j = 0; j < fault->inject->place_count; j++) {
+    for (uint8_t i = 0; i < fault->inject->target_count; i++) {
+        for (uint8_t j = 0; j < fault->inject->target_count; j++) {
             uint8_t ends = (uint8_t)(1u << i | 1u << j);
             bool was = (fault->apart & ends) != 0, is = (apart & ends) != 0;
             if (i != j && was != is)
@@ -268,7 +268,7 @@ static void swizzle_to(struct fault *fault, uint8_t apart)
 
 static void partition_step(struct fault *fault, uint64_t now_ns)
 {
-    uint32_t count = fault->inject->place_count;
+    uint32_t count = fault->inject->target_count;
     (void)now_ns;
     swizzle_to(fault, scenario_swizzle(count, fault->luck, (uint32_t)++fault->times));
     fault->next_ns = fault->times == 2 * count
@@ -327,8 +327,8 @@ static void hold_link(struct fault *fault, struct cluster_link *link, uint8_t fr
 static void hold_step(struct fault *fault, uint64_t now_ns)
 {
     uint64_t held = 0;
-    for (uint8_t i = 0; i < fault->inject->place_count; i++)
-        for (uint8_t j = 0; j < fault->inject->place_count; j++)
+    for (uint8_t i = 0; i < fault->inject->target_count; i++)
+        for (uint8_t j = 0; j < fault->inject->target_count; j++)
             if ((fault->pairs[i] >> j & 1) != 0)
                 held += proxy_held(inject_link(fault->inject, i, j)->proxy);
     if (held > fault->held_most)

@@ -8,18 +8,18 @@
 
 #include "chaos/inject/inject_internal.h"
 
-static uint8_t bit_of(const struct place *place)
+static uint8_t bit_of(const struct place *target)
 {
-    return (uint8_t)(1u << place->index);
+    return (uint8_t)(1u << target->index);
 }
 
 /* What the kernel says: T is stopped. */
-static bool is_stopped(const struct place *place)
+static bool is_stopped(const struct place *target)
 {
     char path[64], text[512];
-    if (place->site->process == NULL)
+    if (target->region->process == NULL)
         return false;
-    snprintf(path, sizeof(path), "/proc/%d/stat", (int)process_pid(place->site->process));
+    snprintf(path, sizeof(path), "/proc/%d/stat", (int)process_pid(target->region->process));
     FILE *file = fopen(path, "re");
     if (file == NULL)
         return false;
@@ -30,16 +30,16 @@ static bool is_stopped(const struct place *place)
     return name_end != NULL && strncmp(name_end, ") T", 3) == 0;
 }
 
-static void pause_place(struct fault *fault, struct place *place)
+static void pause_place(struct fault *fault, struct place *target)
 {
     struct buf error;
     buf_init(&error);
-    if (place->site->process != NULL)
-        undo_add_process(fault->inject->undo, process_pid(place->site->process));
-    if (place->site->state == SITE_PAUSED || site_pause(place->site, &error)) {
-        place->pauses++;
-        fault->down |= bit_of(place);
-        fault->seen = fault->seen || is_stopped(place);
+    if (target->region->process != NULL)
+        undo_add_process(fault->inject->undo, process_pid(target->region->process));
+    if (target->region->state == REGION_PAUSED || region_pause(target->region, &error)) {
+        target->pauses++;
+        fault->down |= bit_of(target);
+        fault->seen = fault->seen || is_stopped(target);
     }
     buf_deinit(&error);
 }
@@ -50,16 +50,16 @@ static bool pause_begin(struct fault *fault)
     return fault->down != 0 || fault_refuse(fault, "it does not run");
 }
 
-static void resume_place(struct fault *fault, struct place *place)
+static void resume_place(struct fault *fault, struct place *target)
 {
     struct buf error;
-    if ((fault->down & bit_of(place)) == 0 || --place->pauses > 0)
+    if ((fault->down & bit_of(target)) == 0 || --target->pauses > 0)
         return;
     buf_init(&error);
-    if (place->site->state == SITE_PAUSED)
-        (void)site_resume(place->site, &error);
-    if (place->downs == 0)
-        spare_release(place->site);
+    if (target->region->state == REGION_PAUSED)
+        (void)region_resume(target->region, &error);
+    if (target->downs == 0)
+        spare_release(target->region);
     buf_deinit(&error);
 }
 
@@ -131,9 +131,9 @@ static bool any_pause(const struct fault *fault)
 static bool resume_begin(struct fault *fault)
 {
     bool any_paused = any_pause(fault);
-    for (uint8_t i = 0; i < fault->inject->place_count; i++)
+    for (uint8_t i = 0; i < fault->inject->target_count; i++)
         any_paused = any_paused || ((fault->regions >> i & 1) != 0 &&
-                                    inject_place(fault->inject, i)->site->state == SITE_PAUSED);
+                                    fault_target(fault->inject, i)->region->state == REGION_PAUSED);
     if (!any_paused)
         return fault_refuse(fault, "it is not paused");
     fault_end_those(fault, is_pause);
@@ -143,12 +143,13 @@ static bool resume_begin(struct fault *fault)
 static void resume_evidence(struct fault *fault)
 {
     fault->seen = true;
-    for (uint8_t i = 0; i < fault->inject->place_count; i++) {
-        const struct place *place = inject_place(fault->inject, i);
+    for (uint8_t i = 0; i < fault->inject->target_count; i++) {
+        const struct place *target = fault_target(fault->inject, i);
         if ((fault->regions >> i & 1) == 0)
             continue;
-        fault->seen = fault->seen && place->site->state != SITE_PAUSED;
-        fault_note(fault, "%s is %s", place->site->name, site_state_name(place->site->state));
+        fault->seen = fault->seen && target->region->state != REGION_PAUSED;
+        fault_note(fault, "%s is %s", target->region->name,
+                   region_state_name(target->region->state));
     }
 }
 

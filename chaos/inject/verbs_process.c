@@ -12,56 +12,57 @@
 
 enum { WATCH_MS = 5 };
 
-void fault_each_place(struct fault *fault, void (*act)(struct fault *fault, struct place *place))
+void fault_each_place(struct fault *fault, void (*act)(struct fault *fault, struct place *target))
 {
-    for (uint8_t i = 0; i < fault->inject->place_count; i++)
+    for (uint8_t i = 0; i < fault->inject->target_count; i++)
         if ((fault->regions >> i & 1) != 0)
-            act(fault, inject_place(fault->inject, i));
+            act(fault, fault_target(fault->inject, i));
 }
 
-static uint8_t bit_of(const struct place *place)
+static uint8_t bit_of(const struct place *target)
 {
-    return (uint8_t)(1u << place->index);
+    return (uint8_t)(1u << target->index);
 }
 
 /* ---- Ending processes: kill, leader.kill, restart, wipe ---- */
 
 /* It runs or is about to, and no other fault is about to end it. */
-static bool is_alive(const struct place *place)
+static bool is_alive(const struct place *target)
 {
-    return (place->site->process != NULL || restart_is_due(place->site)) && place->downs == 0;
+    return (target->region->process != NULL || restart_is_due(target->region)) &&
+           target->downs == 0;
 }
 
 /* Of what a verb ends, at least one must be there. */
 static bool any_alive(struct fault *fault)
 {
     bool ending = false;
-    for (uint8_t i = 0; i < fault->inject->place_count; i++) {
-        const struct place *place = inject_place(fault->inject, i);
+    for (uint8_t i = 0; i < fault->inject->target_count; i++) {
+        const struct place *target = fault_target(fault->inject, i);
         if ((fault->regions >> i & 1) == 0)
             continue;
-        if (is_alive(place))
+        if (is_alive(target))
             return true;
-        ending = ending || place->site->process != NULL;
+        ending = ending || target->region->process != NULL;
     }
     return fault_refuse(fault,
                         ending ? "another fault is ending it just now" : "it is dead already");
 }
 
-static void kill_place(struct fault *fault, struct place *place)
+static void kill_place(struct fault *fault, struct place *target)
 {
     struct buf error;
     bool wiped = fault->spec->verb == VERB_DISK_WIPE;
     int signal = wiped || fault->spec->signal == 0 ? SIGKILL : fault->spec->signal;
-    if (!is_alive(place))
+    if (!is_alive(target))
         return;
     buf_init(&error);
-    (void)site_signal(place->site, signal, &error);
-    if (signal != SIGKILL && place->site->state == SITE_PAUSED)
-        (void)site_resume(place->site, &error); /* else it cannot heed it */
+    (void)region_signal(target->region, signal, &error);
+    if (signal != SIGKILL && target->region->state == REGION_PAUSED)
+        (void)region_resume(target->region, &error); /* else it cannot heed it */
     buf_deinit(&error);
-    place->downs++;
-    fault->down |= bit_of(place);
+    target->downs++;
+    fault->down |= bit_of(target);
 }
 
 static bool kill_begin(struct fault *fault)
@@ -76,61 +77,62 @@ static bool kill_begin(struct fault *fault)
 }
 
 /* As of its last process's end. */
-static void note_loss(struct fault *fault, struct place *place, enum outcome_loss_why why,
+static void note_loss(struct fault *fault, struct place *target, enum outcome_loss_why why,
                       bool kept)
 {
     struct outcome *outcome = fault->inject->config.outcome;
     uint64_t now_ns = inject_now(fault->inject);
-    homes_note_loss(place->site);
-    outcome_lost(outcome, outcome_death_ns(outcome, place->index, now_ns), place->index, why, kept);
+    homes_note_loss(target->region);
+    outcome_lost(outcome, outcome_death_ns(outcome, target->index, now_ns), target->index, why,
+                 kept);
 }
 
 /* Where every acknowledgement waits for fsync, what was not synced was not acknowledged. */
-static void lose_unsynced(struct fault *fault, struct place *place)
+static void lose_unsynced(struct fault *fault, struct place *target)
 {
-    struct disk_loss loss = disk_lose_unsynced(place->disk);
+    struct disk_loss loss = disk_lose_unsynced(target->disk);
     if (fault->inject->config.scenario->cluster.durability == SCENARIO_OS && loss.bytes > 0)
-        note_loss(fault, place, OUTCOME_LOSS_UNSYNCED, false);
+        note_loss(fault, target, OUTCOME_LOSS_UNSYNCED, false);
     if (fault->times > 0 && loss.failed == 0)
         return;
     fault_note(fault, "%" PRIu64 " unsynced bytes of %u files dropped in %s", loss.bytes,
-               loss.files, place->site->name);
+               loss.files, target->region->name);
     if (loss.failed != 0)
         fault_note(fault, "a file could not be cut: %s", strerror(loss.failed));
 }
 
 /* What is gone for the Region is kept beside its directory, for whoever counts what was lost. */
-static void wipe(struct fault *fault, struct place *place)
+static void wipe(struct fault *fault, struct place *target)
 {
     char directory[DISK_PATH_MAX], aside[DISK_PATH_MAX + sizeof(DISK_ASIDE)];
     snprintf(directory, sizeof(directory), "%s/%s", fault->inject->config.cluster->data,
-             place->site->name);
+             target->region->name);
     snprintf(aside, sizeof(aside), "%s%s", directory, DISK_ASIDE);
-    int removed = disk_set_aside(place->disk, directory, aside);
+    int removed = disk_set_aside(target->disk, directory, aside);
     if (removed < 0)
         fault_note(fault, "%s could not be emptied: %s", directory, strerror(errno));
     else
-        fault_note(fault, "%d files of %s removed", removed, place->site->name);
+        fault_note(fault, "%d files of %s removed", removed, target->region->name);
     fault->seen = removed > 0;
     if (removed > 0)
-        note_loss(fault, place, OUTCOME_LOSS_WIPED, true);
-    place->damaged = place->kept = false; /* there is nothing any more to be damaged */
+        note_loss(fault, target, OUTCOME_LOSS_WIPED, true);
+    target->damaged = target->kept = false; /* there is nothing any more to be damaged */
 }
 
 /* Once, when it is seen dead. */
-static void meet_death(struct fault *fault, struct place *place)
+static void meet_death(struct fault *fault, struct place *target)
 {
-    if ((fault->down & bit_of(place)) == 0 || (fault->seen_down & bit_of(place)) != 0 ||
-        !place_dead(place))
+    if ((fault->down & bit_of(target)) == 0 || (fault->seen_down & bit_of(target)) != 0 ||
+        !fault_target_dead(target))
         return;
-    fault->seen_down |= bit_of(place);
+    fault->seen_down |= bit_of(target);
     fault->seen = true;
     if (fault->times == 0) /* of a loop, the first round is told */
-        fault_note(fault, "the process of %s has ended", place->site->name);
-    if (fault->spec->lose_unsynced && place->disk != NULL)
-        lose_unsynced(fault, place);
+        fault_note(fault, "the process of %s has ended", target->region->name);
+    if (fault->spec->lose_unsynced && target->disk != NULL)
+        lose_unsynced(fault, target);
     if (fault->spec->verb == VERB_DISK_WIPE)
-        wipe(fault, place);
+        wipe(fault, target);
 }
 
 static void kill_step(struct fault *fault, uint64_t now_ns)
@@ -141,13 +143,13 @@ static void kill_step(struct fault *fault, uint64_t now_ns)
 }
 
 /* What ends before its process has is not started before that either. */
-static void let_start(struct fault *fault, struct place *place)
+static void let_start(struct fault *fault, struct place *target)
 {
-    if ((fault->down & bit_of(place)) == 0)
+    if ((fault->down & bit_of(target)) == 0)
         return;
-    meet_death(fault, place);
-    place->downs--;
-    place_start(place);
+    meet_death(fault, target);
+    target->downs--;
+    fault_target_start(target);
 }
 
 static void kill_end(struct fault *fault)
@@ -159,17 +161,18 @@ static void kill_end(struct fault *fault)
 static bool all_up(struct fault *fault)
 {
     bool up = true;
-    for (uint8_t i = 0; i < fault->inject->place_count; i++) {
-        struct place *place = inject_place(fault->inject, i);
+    for (uint8_t i = 0; i < fault->inject->target_count; i++) {
+        struct place *target = fault_target(fault->inject, i);
         if ((fault->regions >> i & 1) == 0)
             continue;
         if (fault->down != 0) /* it had not died yet when the fault ended */
-            meet_death(fault, place);
-        place_start(place);
+            meet_death(fault, target);
+        fault_target_start(target);
         /* A killed process counts as running until it has been reaped. */
-        bool dying = (fault->down & ~fault->seen_down & bit_of(place)) && place->site->end_expected;
-        bool serves = place_running(place) && !dying;
-        up = up && (serves || place->downs > 0 || place->pauses > 0);
+        bool dying =
+            (fault->down & ~fault->seen_down & bit_of(target)) && target->region->end_expected;
+        bool serves = fault_target_running(target) && !dying;
+        up = up && (serves || target->downs > 0 || target->pauses > 0);
     }
     return up;
 }
@@ -225,12 +228,14 @@ static void restart_evidence(struct fault *fault)
         fault_each_place(fault, let_start);
         fault->seen = false;
     }
-    for (uint8_t i = 0; i < fault->inject->place_count; i++) {
-        const struct place *place = inject_place(fault->inject, i);
+    for (uint8_t i = 0; i < fault->inject->target_count; i++) {
+        const struct place *target = fault_target(fault->inject, i);
         if ((fault->down >> i & 1) == 0)
             continue;
-        fault->seen = fault->seen && (place_running(place) || place->downs + place->pauses > 0);
-        fault_note(fault, "%s is %s", place->site->name, site_state_name(place->site->state));
+        fault->seen =
+            fault->seen && (fault_target_running(target) || target->downs + target->pauses > 0);
+        fault_note(fault, "%s is %s", target->region->name,
+                   region_state_name(target->region->state));
     }
 }
 
@@ -242,10 +247,10 @@ const struct verb verb_restart = {.begin = kill_begin,
 
 /* ---- restart-loop: rounds of it, for as long as it holds ---- */
 
-static void start_place(struct fault *fault, struct place *place)
+static void start_place(struct fault *fault, struct place *target)
 {
     (void)fault;
-    place_start(place);
+    fault_target_start(target);
 }
 
 /* A round: all that run are ended, are seen dead, stay so, are started; then the next is waited
@@ -315,9 +320,9 @@ void fault_end_those(struct fault *fault, bool (*of)(const struct fault *fault))
 static bool start_begin(struct fault *fault)
 {
     bool all_run = true;
-    for (uint8_t i = 0; i < fault->inject->place_count; i++)
+    for (uint8_t i = 0; i < fault->inject->target_count; i++)
         all_run = all_run && ((fault->regions >> i & 1) == 0 ||
-                              inject_place(fault->inject, i)->site->process != NULL);
+                              fault_target(fault->inject, i)->region->process != NULL);
     if (all_run)
         return fault_refuse(fault, "it runs already");
     fault_end_those(fault, keeps_dead);
@@ -333,12 +338,13 @@ static void start_end(struct fault *fault)
 static void start_evidence(struct fault *fault)
 {
     fault->seen = true;
-    for (uint8_t i = 0; i < fault->inject->place_count; i++) {
-        const struct place *place = inject_place(fault->inject, i);
+    for (uint8_t i = 0; i < fault->inject->target_count; i++) {
+        const struct place *target = fault_target(fault->inject, i);
         if ((fault->regions >> i & 1) == 0)
             continue;
-        fault->seen = fault->seen && place_running(place);
-        fault_note(fault, "%s is %s", place->site->name, site_state_name(place->site->state));
+        fault->seen = fault->seen && fault_target_running(target);
+        fault_note(fault, "%s is %s", target->region->name,
+                   region_state_name(target->region->state));
     }
 }
 

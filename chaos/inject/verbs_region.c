@@ -9,9 +9,10 @@
 
 /* ---- At the boundaries of messages and requests ---- */
 
-static bool holds_on(const struct fault *fault, const struct verb *verb, uint8_t place)
+static bool holds_on(const struct fault *fault, const struct verb *verb, uint8_t target)
 {
-    return fault->verb == verb && fault->state == FAULT_HOLDS && (fault->regions >> place & 1) != 0;
+    return fault->verb == verb && fault->state == FAULT_HOLDS &&
+           (fault->regions >> target & 1) != 0;
 }
 
 static json_t *message_rule(const struct fault *fault, const char *kind, uint8_t from)
@@ -20,7 +21,7 @@ static json_t *message_rule(const struct fault *fault, const char *kind, uint8_t
     uint8_t to = fault->pairs[from], peer = 0;
     json_t *rule = json_pack("{s:s, s:f, s:f}", "kind", kind, "share", fault->spec->share,
                              "correlation", fault->spec->correlation);
-    while (peer + 1u < inject->place_count && (to >> peer & 1) == 0)
+    while (peer + 1u < inject->target_count && (to >> peer & 1) == 0)
         peer++;
     if (to == 1u << peer) /* else it is all of them: nobody can name two */
         json_object_set_new(rule, "peer", json_string(inject_name(inject, peer)));
@@ -64,7 +65,7 @@ static const char *how_name(uint8_t how)
     unreachable();
 }
 
-static json_t *rule_of(const struct fault *fault, uint8_t place)
+static json_t *rule_of(const struct fault *fault, uint8_t target)
 {
     enum scenario_verb verb = fault->spec->verb;
     if (verb == VERB_CLIENT_BLOCK)
@@ -74,24 +75,24 @@ static json_t *rule_of(const struct fault *fault, uint8_t place)
         return request_rule(fault, "ProvisionedThroughputExceededException");
     if (verb == VERB_API_ERROR)
         return request_rule(fault, fault->spec->error);
-    if (fault->pairs[place] == 0)
+    if (fault->pairs[target] == 0)
         return NULL; /* it only receives */
     return message_rule(fault,
                         verb == VERB_LINK_LOSS        ? "loss"
                         : verb == VERB_LINK_DUPLICATE ? "duplicate"
                         : verb == VERB_LINK_CORRUPT   ? "corrupt"
                                                       : "reorder",
-                        place);
+                        target);
 }
 
-json_t *region_faults(const struct place *place)
+json_t *region_faults(const struct place *target)
 {
     json_t *list = json_array();
-    list_each(link, spare, &place->inject->faults)
+    list_each(link, spare, &target->inject->faults)
     {
         const struct fault *fault = container_of(link, struct fault, link);
         json_t *rule =
-            holds_on(fault, &verb_rule, place->index) ? rule_of(fault, place->index) : NULL;
+            holds_on(fault, &verb_rule, target->index) ? rule_of(fault, target->index) : NULL;
         if (rule == NULL)
             continue;
         json_object_set_new(rule, "id", json_string(fault->spec->id));
@@ -100,38 +101,38 @@ json_t *region_faults(const struct place *place)
     return json_pack("{s:o}", "faults", list);
 }
 
-void fault_change_places(struct fault *fault, void (*changed)(struct place *place))
+void fault_change_places(struct fault *fault, void (*changed)(struct place *target))
 {
-    for (uint8_t i = 0; i < fault->inject->place_count; i++)
+    for (uint8_t i = 0; i < fault->inject->target_count; i++)
         if ((fault->regions >> i & 1) != 0)
-            changed(inject_place(fault->inject, i));
+            changed(fault_target(fault->inject, i));
 }
 
 bool fault_places_settled(struct fault *fault)
 {
-    for (uint8_t i = 0; i < fault->inject->place_count; i++)
-        if ((fault->regions >> i & 1) != 0 && !place_settled(inject_place(fault->inject, i)))
+    for (uint8_t i = 0; i < fault->inject->target_count; i++)
+        if ((fault->regions >> i & 1) != 0 && !fault_target_settled(fault_target(fault->inject, i)))
             return false;
     return true;
 }
 
-static void take_door_hits(struct fault *fault, struct place *place)
+static void take_door_hits(struct fault *fault, struct place *target)
 {
     const struct door *door = fault->inject->config.door;
-    uint64_t hits = door == NULL ? 0 : door_block_hits(door, place->site, fault->spec->id);
+    uint64_t hits = door == NULL ? 0 : door_block_hits(door, target->region, fault->spec->id);
     if (hits > 0)
-        fault->hits[place->index].door = hits;
+        fault->hits[target->index].door = hits;
 }
 
-static void tell_door(struct fault *fault, struct place *place)
+static void tell_door(struct fault *fault, struct place *target)
 {
     struct door *door = fault->inject->config.door;
     if (door == NULL)
         return;
-    take_door_hits(fault, place); /* the door forgets a rule that ends */
-    json_t *rules = region_faults(place);
+    take_door_hits(fault, target); /* the door forgets a rule that ends */
+    json_t *rules = region_faults(target);
     char *text = json_dumps(rules, JSON_COMPACT);
-    door_block(door, place->site, bytes_text(text));
+    door_block(door, target->region, bytes_text(text));
     free(text);
     json_decref(rules);
 }
@@ -140,7 +141,7 @@ static void rule_changed(struct fault *fault)
 {
     if (fault->spec->verb == VERB_CLIENT_BLOCK)
         fault_each_place(fault, tell_door);
-    fault_change_places(fault, place_changed);
+    fault_change_places(fault, fault_target_changed);
 }
 
 static bool rule_begin(struct fault *fault)
@@ -154,7 +155,7 @@ static void rule_evidence(struct fault *fault)
     enum scenario_verb verb = fault->spec->verb;
     uint64_t hits = 0, closed = 0;
     fault_each_place(fault, take_door_hits);
-    for (uint8_t i = 0; i < fault->inject->place_count; i++) {
+    for (uint8_t i = 0; i < fault->inject->target_count; i++) {
         hits += fault->hits[i].now + fault->hits[i].before + fault->hits[i].door;
         closed += fault->hits[i].closed_now + fault->hits[i].closed_before;
     }
@@ -192,15 +193,15 @@ static int64_t round_ms(int64_t ns)
 
 /* The last offset, plus all steps, plus what strobes add now, plus what the last rate has gained.
  */
-void place_clock(const struct place *place, uint64_t now_ns, int64_t *ret_offset_ms,
+void place_clock(const struct place *target, uint64_t now_ns, int64_t *ret_offset_ms,
                  int64_t *ret_rate_ppm)
 {
     int64_t offset_ns = 0, moved_ns = 0, drift_ns = 0, rate_ppm = 0;
-    list_each(link, spare, &place->inject->faults)
+    list_each(link, spare, &target->inject->faults)
     {
         const struct fault *fault = container_of(link, struct fault, link);
         const struct scenario_fault *spec = fault->spec;
-        if (!holds_on(fault, &verb_clock, place->index))
+        if (!holds_on(fault, &verb_clock, target->index))
             continue;
         if (spec->verb == VERB_CLOCK_OFFSET) {
             offset_ns = spec->offset_ns;
@@ -216,25 +217,25 @@ void place_clock(const struct place *place, uint64_t now_ns, int64_t *ret_offset
 }
 
 /* Of two offsets, or rates, the later one holds. */
-static bool is_latest(const struct place *place, const struct fault *fault)
+static bool is_latest(const struct place *target, const struct fault *fault)
 {
     bool latest = false;
-    list_each(link, spare, &place->inject->faults)
+    list_each(link, spare, &target->inject->faults)
     {
         const struct fault *other = container_of(link, struct fault, link);
-        if (holds_on(other, &verb_clock, place->index) && other->spec->verb == fault->spec->verb)
+        if (holds_on(other, &verb_clock, target->index) && other->spec->verb == fault->spec->verb)
             latest = other == fault;
     }
     return latest;
 }
 
-bool place_clock_shares(const struct place *place, const struct fault *fault)
+bool place_clock_shares(const struct place *target, const struct fault *fault)
 {
-    if (!holds_on(fault, &verb_clock, place->index))
+    if (!holds_on(fault, &verb_clock, target->index))
         return false;
     if (fault->spec->verb == VERB_CLOCK_STROBE)
         return fault->phase;
-    return fault->spec->verb == VERB_CLOCK_STEP || is_latest(place, fault);
+    return fault->spec->verb == VERB_CLOCK_STEP || is_latest(target, fault);
 }
 
 static void clock_step(struct fault *fault, uint64_t now_ns)
@@ -243,7 +244,7 @@ static void clock_step(struct fault *fault, uint64_t now_ns)
     fault->phase = !fault->phase;
     fault->next_ns =
         fault->next_ns + half_ns < now_ns ? now_ns + half_ns : fault->next_ns + half_ns;
-    fault_change_places(fault, place_clock_changed);
+    fault_change_places(fault, fault_target_clock_changed);
 }
 
 static bool clock_begin(struct fault *fault)
@@ -253,7 +254,7 @@ static bool clock_begin(struct fault *fault)
         clock_step(fault, fault->began_ns);
     else
         fault->next_ns = NEVER;
-    fault_change_places(fault, place_clock_changed);
+    fault_change_places(fault, fault_target_clock_changed);
     return true;
 }
 
@@ -261,7 +262,7 @@ static void clock_end(struct fault *fault)
 {
     fault->next_ns = NEVER;
     fault->phase = false;
-    fault_change_places(fault, place_clock_changed);
+    fault_change_places(fault, fault_target_clock_changed);
 }
 
 static void clock_evidence(struct fault *fault)
@@ -301,7 +302,7 @@ static bool transfer_begin(struct fault *fault)
     fault->to = fault->spec->to;
     if (fault->to == SCENARIO_REGION_NONE) { /* the next with data that runs */
         for (uint8_t i = 1; i < count && fault->to == SCENARIO_REGION_NONE; i++)
-            if (place_running(inject_place(inject, (uint8_t)((leader + i) % count))))
+            if (fault_target_running(fault_target(inject, (uint8_t)((leader + i) % count))))
                 fault->to = (uint8_t)((leader + i) % count);
     } else {
         fault->regions = (uint8_t)(((1u << count) - 1) & ~(1u << fault->to));
@@ -315,18 +316,18 @@ static bool transfer_begin(struct fault *fault)
 
 static void transfer_step(struct fault *fault, uint64_t now_ns)
 {
-    for (uint8_t i = 0; i < fault->inject->place_count; i++)
+    for (uint8_t i = 0; i < fault->inject->target_count; i++)
         if (((fault->regions & ~fault->seen_down) >> i & 1) != 0)
-            place_ask_transfer(inject_place(fault->inject, i), fault);
+            fault_target_ask_transfer(fault_target(fault->inject, i), fault);
     fault->next_ns = now_ns + TRANSFER_AGAIN_MS * NS_PER_MS;
 }
 
 /* Who does not run leads nothing. */
 static bool transfer_settled(struct fault *fault)
 {
-    for (uint8_t i = 0; i < fault->inject->place_count; i++)
+    for (uint8_t i = 0; i < fault->inject->target_count; i++)
         if (((fault->regions & ~fault->seen_down) >> i & 1) != 0 &&
-            place_running(inject_place(fault->inject, i)))
+            fault_target_running(fault_target(fault->inject, i)))
             return false;
     return true;
 }
@@ -334,7 +335,7 @@ static bool transfer_settled(struct fault *fault)
 static void transfer_evidence(struct fault *fault)
 {
     uint64_t groups = 0;
-    for (uint8_t i = 0; i < fault->inject->place_count; i++)
+    for (uint8_t i = 0; i < fault->inject->target_count; i++)
         groups += fault->hits[i].now;
     bool all = transfer_settled(fault);
     fault_note(fault, "%" PRIu64 " group%s to be led by %s, %s", groups,

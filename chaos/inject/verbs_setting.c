@@ -15,30 +15,30 @@ static enum setting setting_of(const struct fault *fault)
     return fault->spec->verb == VERB_INDEX_DELAY ? SETTING_INDEX_DELAY : SETTING_TRANSACTION_HOLD;
 }
 
-const struct fault *place_setting_fault(const struct place *place, enum setting setting)
+const struct fault *place_setting_fault(const struct place *target, enum setting setting)
 {
     const struct fault *latest = NULL;
-    list_each(link, spare, &place->inject->faults)
+    list_each(link, spare, &target->inject->faults)
     {
         const struct fault *fault = container_of(link, struct fault, link);
         if (fault->verb == &verb_setting && fault->state == FAULT_HOLDS &&
-            (fault->regions >> place->index & 1) != 0 && setting_of(fault) == setting)
+            (fault->regions >> target->index & 1) != 0 && setting_of(fault) == setting)
             latest = fault;
     }
     return latest;
 }
 
-uint64_t place_setting_ms(const struct place *place, enum setting setting)
+uint64_t place_setting_ms(const struct place *target, enum setting setting)
 {
-    const struct fault *fault = place_setting_fault(place, setting);
+    const struct fault *fault = place_setting_fault(target, setting);
     return fault == NULL ? 0 : fault->spec->delay_ns / NS_PER_MS;
 }
 
 static void change(struct fault *fault)
 {
-    for (uint8_t i = 0; i < fault->inject->place_count; i++)
+    for (uint8_t i = 0; i < fault->inject->target_count; i++)
         if ((fault->regions >> i & 1) != 0)
-            place_setting_changed(inject_place(fault->inject, i), setting_of(fault));
+            fault_target_setting_changed(fault_target(fault->inject, i), setting_of(fault));
 }
 
 static bool setting_begin(struct fault *fault)
@@ -71,9 +71,9 @@ enum { SPLIT_MS_MAX = 10000, SPLIT_AGAIN_MS = 200 };
 static uint8_t split_waits(const struct fault *fault)
 {
     uint8_t waits = 0;
-    for (uint8_t i = 0; i < fault->inject->place_count; i++)
+    for (uint8_t i = 0; i < fault->inject->target_count; i++)
         if (((fault->regions & ~fault->answered) >> i & 1) != 0 &&
-            place_running(inject_place(fault->inject, i)))
+            fault_target_running(fault_target(fault->inject, i)))
             waits |= (uint8_t)(1u << i);
     return waits;
 }
@@ -90,9 +90,9 @@ static bool split_begin(struct fault *fault)
 static void split_step(struct fault *fault, uint64_t now_ns)
 {
     uint8_t waits = split_waits(fault);
-    for (uint8_t i = 0; i < fault->inject->place_count; i++)
+    for (uint8_t i = 0; i < fault->inject->target_count; i++)
         if ((waits >> i & 1) != 0)
-            place_ask_split(inject_place(fault->inject, i), fault);
+            fault_target_ask_split(fault_target(fault->inject, i), fault);
     fault->next_ns = now_ns + SPLIT_AGAIN_MS * NS_PER_MS;
 }
 
@@ -104,7 +104,7 @@ static bool split_settled(struct fault *fault)
 static void split_evidence(struct fault *fault)
 {
     uint64_t shards = 0;
-    for (uint8_t i = 0; i < fault->inject->place_count; i++)
+    for (uint8_t i = 0; i < fault->inject->target_count; i++)
         shards += fault->hits[i].now;
     if (shards > 0 || fault->note.len == 0) /* else it was refused, and the note says why */
         fault_note(fault, "%" PRIu64 " shard%s closed, each with a child", shards, plural(shards));

@@ -9,15 +9,15 @@
 #include "chaos/inject/inject_internal.h"
 #include "conflict/base/alloc.h"
 
-static uint8_t bit_of(const struct place *place)
+static uint8_t bit_of(const struct place *target)
 {
-    return (uint8_t)(1u << place->index);
+    return (uint8_t)(1u << target->index);
 }
 
 static void each_proxy(struct fault *fault, void (*act)(struct fault *fault, struct proxy *proxy))
 {
-    for (uint8_t i = 0; i < fault->inject->place_count; i++) {
-        const struct pg_store *store = inject_place(fault->inject, i)->store;
+    for (uint8_t i = 0; i < fault->inject->target_count; i++) {
+        const struct pg_store *store = fault_target(fault->inject, i)->store;
         for (uint8_t j = 0; (fault->regions >> i & 1) != 0 && j < store->count; j++)
             act(fault, store->proxies[j]);
     }
@@ -26,8 +26,8 @@ static void each_proxy(struct fault *fault, void (*act)(struct fault *fault, str
 static struct traffic measure(struct fault *fault)
 {
     struct traffic sum = {0};
-    for (uint8_t i = 0; i < fault->inject->place_count; i++) {
-        const struct pg_store *store = inject_place(fault->inject, i)->store;
+    for (uint8_t i = 0; i < fault->inject->target_count; i++) {
+        const struct pg_store *store = fault_target(fault->inject, i)->store;
         for (uint8_t j = 0; (fault->regions >> i & 1) != 0 && j < store->count; j++) {
             sum.resets += store->proxies[j]->counts.blocked_connections;
             sum.passed += store->proxies[j]->counts.passed_bytes[TOXIC_UPSTREAM];
@@ -38,20 +38,20 @@ static struct traffic measure(struct fault *fault)
 
 /* ---- store.cut ---- */
 
-static void cut_place(struct fault *fault, struct place *place)
+static void cut_place(struct fault *fault, struct place *target)
 {
     (void)fault;
-    place->store_cuts++;
-    for (uint8_t i = 0; i < place->store->count; i++)
-        proxy_disable(place->store->proxies[i]);
+    target->store_cuts++;
+    for (uint8_t i = 0; i < target->store->count; i++)
+        proxy_disable(target->store->proxies[i]);
 }
 
-static void join_place(struct fault *fault, struct place *place)
+static void join_place(struct fault *fault, struct place *target)
 {
     (void)fault;
-    place->store_cuts--;
-    for (uint8_t i = 0; i < place->store->count && place->store_cuts == 0; i++)
-        (void)proxy_enable(place->store->proxies[i]); /* it still listens, so this cannot fail */
+    target->store_cuts--;
+    for (uint8_t i = 0; i < target->store->count && target->store_cuts == 0; i++)
+        (void)proxy_enable(target->store->proxies[i]); /* it still listens, so this cannot fail */
 }
 
 static bool cut_begin(struct fault *fault)
@@ -119,10 +119,10 @@ static bool kills(const struct fault *fault)
     return fault->spec->verb == VERB_STORE_KILL_PRIMARY;
 }
 
-static void order_strike(struct fault *fault, struct place *place)
+static void order_strike(struct fault *fault, struct place *target)
 {
-    fault->starts[place->index] = place->site->starts;
-    pg_store_order(place->store, kills(fault) ? PG_KILL : PG_HANG, fault->ticket);
+    fault->starts[target->index] = target->region->starts;
+    pg_store_order(target->store, kills(fault) ? PG_KILL : PG_HANG, fault->ticket);
 }
 
 static bool strike_begin(struct fault *fault)
@@ -137,17 +137,17 @@ static bool strike_begin(struct fault *fault)
 static void strike_step(struct fault *fault, uint64_t now_ns)
 {
     bool any_old = false;
-    for (uint8_t i = 0; i < fault->inject->place_count; i++)
+    for (uint8_t i = 0; i < fault->inject->target_count; i++)
         any_old = any_old || ((fault->regions >> i & 1) != 0 &&
-                              inject_place(fault->inject, i)->site->starts == fault->starts[i]);
+                              fault_target(fault->inject, i)->region->starts == fault->starts[i]);
     fault->next_ns = any_old ? now_ns + TICK_MS * NS_PER_MS : NEVER;
     if (!any_old)
         fault_set_outage(fault, false);
 }
 
-static void order_return(struct fault *fault, struct place *place)
+static void order_return(struct fault *fault, struct place *target)
 {
-    pg_store_order(place->store, PG_RETURN, fault->ticket);
+    pg_store_order(target->store, PG_RETURN, fault->ticket);
 }
 
 static void strike_end(struct fault *fault)
@@ -198,31 +198,31 @@ static void print_return(const struct pg_report *report, struct buf *to)
                                                    : "is back as a standby");
 }
 
-static void take_report(struct fault *fault, struct place *place, const struct pg_report *report)
+static void take_report(struct fault *fault, struct place *target, const struct pg_report *report)
 {
     struct buf text cleanup(buf_deinit) = {0};
     if (report->kind == PG_STRUCK) {
         print_strike(fault, report, &text);
         if (report->processes > 0)
-            fault->seen_down |= bit_of(place);
+            fault->seen_down |= bit_of(target);
     } else {
-        fault->answered |= bit_of(place);
+        fault->answered |= bit_of(target);
         if (report->server == PG_NOBODY)
             return;
         print_return(report, &text);
     }
     buf_append_u8(&text, 0);
-    outcome_event(fault->inject->config.outcome, inject_now(fault->inject), place->index, "store",
+    outcome_event(fault->inject->config.outcome, inject_now(fault->inject), target->index, "store",
                   "%s", (const char *)text.at);
     text.len--;
     if (report->kind != PG_STRUCK) /* the evidence is told with the time of the fault's end */
         buf_printf(&text, " %" PRIu64 " ms after the fault's end",
                    (inject_now(fault->inject) - fault->ended_ns) / NS_PER_MS);
     buf_append_u8(&text, 0);
-    if (fault->regions == bit_of(place))
+    if (fault->regions == bit_of(target))
         fault_note(fault, "%s", (const char *)text.at);
     else
-        fault_note(fault, "%s: %s", place->site->name, (const char *)text.at);
+        fault_note(fault, "%s: %s", target->region->name, (const char *)text.at);
 }
 
 void inject_hear_store(struct inject *inject, uint8_t region, const struct pg_report *report)
@@ -231,7 +231,7 @@ void inject_hear_store(struct inject *inject, uint8_t region, const struct pg_re
     {
         struct fault *fault = container_of(link, struct fault, link);
         if (fault->verb == &verb_store_strike && fault->ticket == report->ticket)
-            take_report(fault, inject_place(inject, region), report);
+            take_report(fault, fault_target(inject, region), report);
     }
     inject_wake(inject);
 }

@@ -213,7 +213,7 @@ static void judge_losses(struct judge *judge)
                                       .all_gone = measure_all_gone(outcome)};
         struct rpo_death *deaths = measure_deaths(outcome, &options.death_count);
         options.deaths = deaths;
-        check_rpo(&outcome->history, &options, &outcome->losses, begin(judge, "rpo"));
+        check_lost_by_value(&outcome->history, &options, &outcome->losses, begin(judge, "rpo"));
         end(judge);
         judge_recount(judge, &options);
         part_forks(outcome);

@@ -56,7 +56,7 @@ void judge_say_direct(const struct outcome *outcome, struct buf *to);
 void judge_say_gap(const struct outcome *outcome, struct buf *to);
 
 /* judge_program.c: a first judgement, for its questions. It leaves the outcome's results alone. */
-void judge_program_survey(struct outcome *outcome, struct reach_losses *ret);
+void judge_program_survey(struct outcome *outcome, struct missing_writes *ret);
 /* The others need what judge_program_losses has found. */
 bool judge_program_losses(struct outcome *outcome, struct verdict *ret);
 bool judge_program_order(struct outcome *outcome, struct verdict *ret);

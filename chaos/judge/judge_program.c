@@ -12,34 +12,34 @@
 
 /* ---- Missing writes ---- */
 
-static struct reach_options reach_options_of(struct outcome *outcome)
+static struct missing_options missing_options_of(struct outcome *outcome)
 {
     const struct scenario_cluster *cluster = &outcome->scenario->cluster;
     uint16_t *ids = arena_array(&outcome->arena, uint16_t, SCENARIO_REGIONS_MAX);
-    struct reach_death *deaths =
-        arena_array(&outcome->arena, struct reach_death, outcome->disk_loss_count + 1);
+    struct region_death *deaths =
+        arena_array(&outcome->arena, struct region_death, outcome->disk_loss_count + 1);
     for (uint8_t i = 0; i < cluster->region_count; i++)
         ids[i] = cluster->region[i].id;
     for (uint32_t i = 0; i < outcome->disk_loss_count; i++) {
         const struct outcome_loss *loss = &outcome->disk_losses[i];
-        deaths[i] =
-            (struct reach_death){.at_ns = loss->at_ns,
-                                 .region = loss->region,
-                                 .reason = loss->why == OUTCOME_LOSS_DOWN ? REACH_DOWN : REACH_DISK,
-                                 .damaged = loss->why == OUTCOME_LOSS_DAMAGED};
+        deaths[i] = (struct region_death){.at_ns = loss->at_ns,
+                                          .region = loss->region,
+                                          .reason = loss->why == OUTCOME_LOSS_DOWN ? MISSING_DOWN
+                                                                                   : MISSING_DISK,
+                                          .damaged = loss->why == OUTCOME_LOSS_DAMAGED};
     }
-    return (struct reach_options){.region_ids = ids,
-                                  .region_count = cluster->region_count,
-                                  .deaths = deaths,
-                                  .death_count = outcome->disk_loss_count,
-                                  .conflicts = outcome->conflicts,
-                                  .conflict_count = outcome->conflict_count,
-                                  .conflicts_whole = outcome->conflicts_whole,
-                                  .readings = outcome->readings,
-                                  .reading_count = outcome->reading_count,
-                                  .left_out = outcome->left_out_regions,
-                                  .arriving = outcome->arriving,
-                                  .ongoing = outcome->ongoing};
+    return (struct missing_options){.region_ids = ids,
+                                    .region_count = cluster->region_count,
+                                    .deaths = deaths,
+                                    .death_count = outcome->disk_loss_count,
+                                    .conflicts = outcome->conflicts,
+                                    .conflict_count = outcome->conflict_count,
+                                    .conflicts_whole = outcome->conflicts_whole,
+                                    .readings = outcome->readings,
+                                    .reading_count = outcome->reading_count,
+                                    .left_out = outcome->left_out_regions,
+                                    .arriving = outcome->arriving,
+                                    .ongoing = outcome->ongoing};
 }
 
 /* result.json and the timeline take losses in the form of the built-in workloads. */
@@ -49,25 +49,25 @@ static void copy_losses(struct outcome *outcome)
     to->cap = outcome->missing.count;
     to->at = xcalloc(to->cap, sizeof(*to->at));
     for (uint32_t i = 0; i < outcome->missing.count; i++) {
-        const struct reach_loss *loss = &outcome->missing.at[i];
-        enum rpo_class class = reach_is_rpo(loss)                  ? RPO_UNREPLICATED
-                               : loss->reason == REACH_OVERWRITTEN ? RPO_LWW
-                                                                   : RPO_OTHER;
+        const struct missing_write *loss = &outcome->missing.at[i];
+        enum rpo_class class = missing_is_rpo(loss)                  ? RPO_UNREPLICATED
+                               : loss->reason == MISSING_OVERWRITTEN ? RPO_LWW
+                                                                     : RPO_OTHER;
         if (!loss->doubtful)
             to->at[to->count++] = (struct rpo_loss){loss->op, class, loss->age_ns};
     }
 }
 
-void judge_program_survey(struct outcome *outcome, struct reach_losses *ret)
+void judge_program_survey(struct outcome *outcome, struct missing_writes *ret)
 {
-    const struct reach_options options = reach_options_of(outcome);
+    const struct missing_options options = missing_options_of(outcome);
     struct verdict verdict cleanup(verdict_deinit);
-    check_reach(&outcome->history, outcome->versions, &options, ret, &verdict);
+    check_lost_by_version(&outcome->history, outcome->versions, &options, ret, &verdict);
 }
 
 static void release_losses(void *losses)
 {
-    reach_losses_deinit(losses);
+    missing_writes_deinit(losses);
 }
 
 bool judge_program_losses(struct outcome *outcome, struct verdict *ret)
@@ -77,8 +77,8 @@ bool judge_program_losses(struct outcome *outcome, struct verdict *ret)
                     (outcome->direct_writes > 0 || judge_saw_no_write(outcome));
     if (outcome->versions == NULL || interrupted || bypassed)
         return false;
-    const struct reach_options options = reach_options_of(outcome);
-    check_reach(&outcome->history, outcome->versions, &options, &outcome->missing, ret);
+    const struct missing_options options = missing_options_of(outcome);
+    check_lost_by_version(&outcome->history, outcome->versions, &options, &outcome->missing, ret);
     arena_hold(&outcome->arena, release_losses, &outcome->missing);
     copy_losses(outcome);
     return true;
@@ -87,7 +87,7 @@ bool judge_program_losses(struct outcome *outcome, struct verdict *ret)
 bool judge_program_saw_all(const struct outcome *outcome)
 {
     for (uint32_t i = 0; i < outcome->table_count; i++)
-        if (outcome->tables[i].remains.expiring || outcome->tables[i].stranded_count > 0)
+        if (outcome->tables[i].final.expiring || outcome->tables[i].stranded_count > 0)
             return false;
     return !outcome->versions->keys_unknown && !outcome->ongoing &&
            measure_doubt(outcome, METRIC_RPO_COUNT) <= 0;
@@ -150,9 +150,9 @@ bool judge_program_reads(struct outcome *outcome, struct verdict *ret)
 static bool tests_ledger(const struct versions *versions, uint32_t number)
 {
     const struct versions_item *item = &versions->items[number];
-    const struct remains *remains = versions_remains(versions, item);
-    return remains->listed && !remains_lost_replica(remains) && !item->has_unnamed &&
-           !item->has_rpo && !item->vanished;
+    const struct final_state *final = versions_final_state(versions, item);
+    return final->listed && !final_lost_replica(final) && !item->has_unnamed && !item->has_rpo &&
+           !item->vanished;
 }
 
 bool judge_program_ledger(struct outcome *outcome, struct verdict *ret)
@@ -164,7 +164,7 @@ bool judge_program_ledger(struct outcome *outcome, struct verdict *ret)
     bool *chosen = xcalloc(versions->item_count, sizeof(*chosen));
     struct ledgers_options options = {.rows = rows, .dead_regions = measure_lost(outcome)};
     for (uint32_t i = 0; i < outcome->conflict_count; i++) {
-        const struct remains_conflict *row = &outcome->conflicts[i];
+        const struct final_conflict *row = &outcome->conflicts[i];
         uint32_t item = versions_find_conflict(versions, row);
         chosen[item] = tests_ledger(versions, item);
         if (chosen[item])
@@ -179,7 +179,7 @@ bool judge_program_ledger(struct outcome *outcome, struct verdict *ret)
     uint64_t left_out = 0;
     for (uint32_t i = 0; i < outcome->missing.count; i++) {
         uint32_t item = outcome->history.ops[outcome->missing.at[i].op].key;
-        if (outcome->missing.at[i].reason != REACH_OVERWRITTEN)
+        if (outcome->missing.at[i].reason != MISSING_OVERWRITTEN)
             continue;
         chosen[item] = tests_ledger(versions, item);
         left_out += !chosen[item];

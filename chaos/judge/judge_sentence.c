@@ -181,7 +181,7 @@ static uint64_t count_rpo_keys(const struct outcome *outcome)
 {
     uint64_t *keys = xcalloc(outcome->missing.count, sizeof(*keys)), count = 0, distinct = 0;
     for (uint32_t i = 0; i < outcome->missing.count; i++)
-        if (reach_is_rpo(&outcome->missing.at[i]))
+        if (missing_is_rpo(&outcome->missing.at[i]))
             keys[count++] = outcome->history.ops[outcome->missing.at[i].op].key;
     numbers_sort(keys, count);
     for (uint64_t i = 0; i < count; i++)
@@ -326,11 +326,11 @@ static void say_lost_updates(const struct outcome *outcome, struct buf *to)
 
 static void say_findings(const struct outcome *outcome, struct buf *to)
 {
-    static const char *const words[REACH_FINDING_COUNT][2] = {
-        [REACH_RESURRECTED] = {"deleted item came back", "deleted items came back"},
-        [REACH_TORN] = {"torn transaction", "torn transactions"},
-        [REACH_GRANTED_TWICE] = {"item granted twice", "items granted twice"}};
-    for (enum reach_finding_kind kind = 0; kind < REACH_FINDING_COUNT; kind++) {
+    static const char *const words[MISSING_FINDING_COUNT][2] = {
+        [MISSING_RESURRECTED] = {"deleted item came back", "deleted items came back"},
+        [MISSING_TORN] = {"torn transaction", "torn transactions"},
+        [MISSING_GRANTED_TWICE] = {"item granted twice", "items granted twice"}};
+    for (enum missing_finding_kind kind = 0; kind < MISSING_FINDING_COUNT; kind++) {
         uint32_t count = measure_findings(outcome, kind, false);
         uint32_t most = count + measure_findings(outcome, kind, true);
         if (most > 0)

@@ -33,8 +33,8 @@ bool measure_known(const struct outcome *outcome, enum scenario_metric metric, d
  * counts nobody can tell; 0: it is exact. */
 double measure_doubt(const struct outcome *outcome, enum scenario_metric metric);
 /* The key of `expect` that counts a program's findings of this kind. */
-enum scenario_metric measure_metric_of(enum reach_finding_kind kind);
-uint32_t measure_findings(const struct outcome *outcome, enum reach_finding_kind kind,
+enum scenario_metric measure_metric_of(enum missing_finding_kind kind);
+uint32_t measure_findings(const struct outcome *outcome, enum missing_finding_kind kind,
                           bool doubtful);
 /* Whether the workload, if its operations are seen, has had any write acknowledged. Where none was,
  * that nothing was lost says nothing. */

@@ -114,8 +114,8 @@ static bool linearizable(const struct outcome *outcome, double *ret)
     /* A write that is lost breaks the order, although no request of the program has shown it. */
     bool doubt = false;
     for (uint32_t i = 0; i < outcome->missing.count; i++) {
-        const struct reach_loss *loss = &outcome->missing.at[i];
-        if (!loss->strong || loss->late || (loss->reason == REACH_DOWN && outcome->ongoing))
+        const struct missing_write *loss = &outcome->missing.at[i];
+        if (!loss->strong || loss->late || (loss->reason == MISSING_DOWN && outcome->ongoing))
             continue;
         doubt |= loss->doubtful;
         *ret = loss->doubtful ? *ret : 0;
@@ -266,24 +266,24 @@ static bool missing(const struct outcome *outcome, double *ret)
 
 /* ---- Other findings ---- */
 
-enum scenario_metric measure_metric_of(enum reach_finding_kind kind)
+enum scenario_metric measure_metric_of(enum missing_finding_kind kind)
 {
 #define METRIC(name, text) METRIC_##name,
-    static const enum scenario_metric metrics[] = {REACH_FINDINGS(METRIC)};
+    static const enum scenario_metric metrics[] = {MISSING_FINDINGS(METRIC)};
 #undef METRIC
     return metrics[kind];
 }
 
-/* REACH_FINDING_COUNT: the metric counts no findings. */
-static enum reach_finding_kind kind_of(enum scenario_metric metric)
+/* MISSING_FINDING_COUNT: the metric counts no findings. */
+static enum missing_finding_kind kind_of(enum scenario_metric metric)
 {
-    enum reach_finding_kind kind = 0;
-    while (kind < REACH_FINDING_COUNT && measure_metric_of(kind) != metric)
+    enum missing_finding_kind kind = 0;
+    while (kind < MISSING_FINDING_COUNT && measure_metric_of(kind) != metric)
         kind++;
     return kind;
 }
 
-uint32_t measure_findings(const struct outcome *outcome, enum reach_finding_kind kind,
+uint32_t measure_findings(const struct outcome *outcome, enum missing_finding_kind kind,
                           bool doubtful)
 {
     uint32_t count = 0;
@@ -293,13 +293,13 @@ uint32_t measure_findings(const struct outcome *outcome, enum reach_finding_kind
     return count;
 }
 
-static bool findings(const struct outcome *outcome, enum reach_finding_kind kind, double *ret)
+static bool findings(const struct outcome *outcome, enum missing_finding_kind kind, double *ret)
 {
     *ret = measure_findings(outcome, kind, false);
     return outcome->scenario->workload.kind == SCENARIO_EXEC &&
            measure_check(outcome, "rpo") != NULL && measure_any_write(outcome) &&
            tables_known(outcome) &&
-           !(kind == REACH_GRANTED_TWICE && outcome->versions != NULL &&
+           !(kind == MISSING_GRANTED_TWICE && outcome->versions != NULL &&
              (outcome->versions->conditions_unknown || outcome->missing.grants_unknown));
 }
 
@@ -336,7 +336,7 @@ double measure_doubt(const struct outcome *outcome, enum scenario_metric metric)
     if (metric == METRIC_REPEATED_WRITES)
         return gap || outcome->missing.repeats_unknown ? INFINITY
                                                        : (double)outcome->missing.perhaps_repeated;
-    if (kind_of(metric) != REACH_FINDING_COUNT)
+    if (kind_of(metric) != MISSING_FINDING_COUNT)
         return gap ? INFINITY : (double)measure_findings(outcome, kind_of(metric), true);
     if (metric == METRIC_RPO_ITEMS)
         (void)figure(outcome, "rpo", "unjudged_items", &unread);
@@ -424,7 +424,7 @@ bool measure_data(const struct outcome *outcome, enum scenario_metric metric, do
     for (size_t i = 0; i < array_len(rows); i++)
         if (rows[i].metric == metric)
             return rows[i].measure(outcome, ret);
-    if (kind_of(metric) != REACH_FINDING_COUNT)
+    if (kind_of(metric) != MISSING_FINDING_COUNT)
         return findings(outcome, kind_of(metric), ret);
     if (metric == METRIC_RPO_ITEMS || metric == METRIC_REPEATED_WRITES)
         return measure_any_write(outcome) && tables_known(outcome) &&

@@ -16,13 +16,13 @@
 #include "chaos/check/converge.h"
 #include "chaos/check/failover.h"
 #include "chaos/check/ledgers.h"
-#include "chaos/check/reach.h"
-#include "chaos/check/rpo.h"
+#include "chaos/check/lost_by_value.h"
+#include "chaos/check/lost_by_version.h"
 #include "chaos/check/rto.h"
 #include "chaos/check/staleness.h"
 #include "chaos/check/takeover.h"
+#include "chaos/history/final_state.h"
 #include "chaos/history/history.h"
-#include "chaos/history/remains.h"
 #include "chaos/history/verdict.h"
 #include "chaos/journal/tally.h"
 #include "chaos/scenario/scenario.h"
@@ -104,7 +104,7 @@ struct outcome_table {
     uint64_t lost_count;     /* its share of region_rpo_count; UINT64_MAX: not counted */
     uint64_t stranded_count; /* writes of removed replicas that no remaining replica's log has */
     bool had_items;          /* at some time; it is not saved */
-    struct remains remains;
+    struct final_state final;
 };
 
 /* What the Regions said of themselves, every 100 ms. */
@@ -203,7 +203,7 @@ struct outcome {
     uint64_t logged_writes;
     uint64_t direct_writes; /* items written at the Regions' own ports; a lower bound */
     /* Of exec: the ledger's rows, each pair once. Whole: all were read, and none was trimmed. */
-    struct remains_conflict *conflicts;
+    struct final_conflict *conflicts;
     uint32_t conflict_count;
     bool conflicts_whole;
     /* It tells of a cluster that still runs. Requests before began_ns are left out. */
@@ -213,7 +213,7 @@ struct outcome {
     bool resumed;              /* it was started on the data of an earlier start */
     uint64_t paused_regions;   /* bits: of down_regions */
     uint64_t left_out_regions; /* bits: the writes that were made in them are not judged */
-    struct reach_reading *readings;
+    struct item_reading *readings;
     uint32_t reading_count;
 
     struct outcome_homes homes;
@@ -246,7 +246,7 @@ struct outcome {
     struct outcome_expect *expects;
     uint32_t expect_count;
     struct rpo_losses losses;
-    struct reach_losses missing; /* of exec; `losses` has those that are not doubtful, too */
+    struct missing_writes missing; /* of exec; `losses` has those that are not doubtful, too */
     struct rto_table rto;
     struct failover_figures failover;
     struct staleness_table staleness;

@@ -47,7 +47,7 @@ static void must(const struct manager *manager, const struct pg_server *server, 
 {
     if (good)
         return;
-    pg_report_failure(manager->plan->socket, server->name, (const char *)server->said.at);
+    pg_report_failure(manager->plan->socket, server->name, (const char *)server->response.at);
     _exit(1);
 }
 
@@ -84,7 +84,7 @@ static uint64_t await_log_end(const struct manager *manager, struct pg_server *s
         "SELECT greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) - '0/0' "
         "WHERE NOT EXISTS (SELECT FROM pg_stat_wal_receiver)";
     must(manager, standby, pg_server_await(standby, query));
-    return strtoull((const char *)standby->said.at, NULL, 10);
+    return strtoull((const char *)standby->response.at, NULL, 10);
 }
 
 static void point_standbys(struct manager *manager, const struct pg_server *primary)

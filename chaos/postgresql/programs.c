@@ -171,13 +171,13 @@ static char *find_by_path(void)
 static char *find_by_pg_config(void)
 {
     const struct pg_programs plain = {.password = ""};
-    struct buf said cleanup(buf_deinit) = {0};
+    struct buf response cleanup(buf_deinit) = {0};
     char *path = find_on_path("pg_config");
     bool found = path != NULL &&
-                 pg_programs_run(&plain, (const char *[]){path, "--bindir", NULL}, &said) &&
-                 has_programs((const char *)said.at);
+                 pg_programs_run(&plain, (const char *[]){path, "--bindir", NULL}, &response) &&
+                 has_programs((const char *)response.at);
     free(path);
-    return found ? xstrdup((const char *)said.at) : NULL;
+    return found ? xstrdup((const char *)response.at) : NULL;
 }
 
 static char *find_newest(const char *root)

@@ -36,9 +36,9 @@ static const char SETTINGS[] =
 
 static bool fail(struct pg_server *server, const char *what, const char *why)
 {
-    buf_reset(&server->said);
-    buf_printf(&server->said, "%s: %s", what, why);
-    buf_append_u8(&server->said, 0);
+    buf_reset(&server->response);
+    buf_printf(&server->response, "%s: %s", what, why);
+    buf_append_u8(&server->response, 0);
     return false;
 }
 
@@ -83,7 +83,7 @@ static bool configure(struct pg_server *server, const struct pg_server *primary)
 bool pg_server_copy(struct pg_server *server, const char *directory)
 {
     const char *const argv[] = {"/bin/cp", "-R", directory, server->directory, NULL};
-    return pg_programs_run(server->programs, argv, &server->said);
+    return pg_programs_run(server->programs, argv, &server->response);
 }
 
 bool pg_server_clone(struct pg_server *server, const struct pg_server *primary)
@@ -103,7 +103,7 @@ bool pg_server_clone(struct pg_server *server, const struct pg_server *primary)
                                 "--pgdata",
                                 server->directory,
                                 NULL};
-    return pg_programs_run(server->programs, argv, &server->said);
+    return pg_programs_run(server->programs, argv, &server->response);
 }
 
 /* What a server says of itself in postmaster.pid. */
@@ -116,32 +116,32 @@ struct pid_file {
 static struct pid_file read_pid_file(const char *directory)
 {
     enum { LINE_PID = 1, LINE_SEGMENT = 7, LINE_STATUS = 8 };
-    struct pid_file said = {.segment = -1};
+    struct pid_file response = {.segment = -1};
     char *path = text_new("%s/postmaster.pid", directory), line[4096], *rest;
     FILE *file = fopen(path, "re");
     free(path);
     if (file == NULL)
-        return said;
+        return response;
     for (int number = 1; fgets(line, sizeof(line), file) != NULL; number++) {
         long first = strtol(line, &rest, 10);
         if (number == LINE_PID)
-            said.pid = (pid_t)first;
+            response.pid = (pid_t)first;
         else if (number == LINE_SEGMENT && rest != line) /* its key, then its id */
-            said.segment = (int)strtol(rest, NULL, 10);
+            response.segment = (int)strtol(rest, NULL, 10);
         else if (number == LINE_STATUS)
-            said.ready = strncmp(line, "ready", strlen("ready")) == 0;
+            response.ready = strncmp(line, "ready", strlen("ready")) == 0;
     }
     fclose(file);
-    return said;
+    return response;
 }
 
 void pg_server_release_memory(const char *directory)
 {
-    const struct pid_file said = read_pid_file(directory);
+    const struct pid_file response = read_pid_file(directory);
     struct shmid_ds segment;
     /* The id may be another program's by now. */
-    if (shmctl(said.segment, IPC_STAT, &segment) == 0 && segment.shm_cpid == said.pid)
-        (void)shmctl(said.segment, IPC_RMID, NULL);
+    if (shmctl(response.segment, IPC_STAT, &segment) == 0 && segment.shm_cpid == response.pid)
+        (void)shmctl(response.segment, IPC_RMID, NULL);
 }
 
 /* ---- Starting and asking ---- */
@@ -153,8 +153,8 @@ static bool await_ready(struct pg_server *server)
             server->pid = 0;
             return fail(server, "postgres", "it ended while it started");
         }
-        const struct pid_file said = read_pid_file(server->directory);
-        if (said.pid == server->pid && said.ready)
+        const struct pid_file response = read_pid_file(server->directory);
+        if (response.pid == server->pid && response.ready)
             return true;
     }
     return fail(server, "postgres", "it did not start in time");
@@ -186,9 +186,9 @@ bool pg_server_await(struct pg_server *server, const char *query)
     print_connection(server, connection);
     const char *const argv[] = {"psql", "-XAtqw", "--command", query, connection, NULL};
     for (uint64_t until_ns = uv_hrtime() + WAIT_NS_MAX; uv_hrtime() < until_ns; usleep(POLL_US)) {
-        if (!pg_programs_run(server->programs, argv, &server->said))
+        if (!pg_programs_run(server->programs, argv, &server->response))
             return false;
-        if (server->said.len > 0)
+        if (server->response.len > 0)
             return true;
     }
     return fail(server, "no row came in time", query);

@@ -3,8 +3,8 @@
 #define POSTGRESQL_SERVER_H
 
 /* One PostgreSQL server, as its manager handles it. Every call blocks. A call that returns false
- * has put the reason into `said`, which ends with a NUL. The calling process must be a subreaper:
- * the processes of a killed server become its children. */
+ * has put the reason into `response`, which ends with a NUL. The calling process must be a
+ * subreaper: the processes of a killed server become its children. */
 
 #include <stdint.h>
 
@@ -15,9 +15,9 @@ struct pg_server {
     char *name; /* for the log: "us-east-1 server 2" */
     char *directory;
     uint16_t port;
-    bool synchronous; /* as a primary, it commits only with a standby */
-    pid_t pid;        /* 0: it does not run */
-    struct buf said;  /* by the last program that was run for it */
+    bool synchronous;    /* as a primary, it commits only with a standby */
+    pid_t pid;           /* 0: it does not run */
+    struct buf response; /* by the last program that was run for it */
 };
 
 /* Gives it the files of a server that was shut down, or of a primary that runs. */
@@ -27,7 +27,7 @@ bool pg_server_clone(struct pg_server *server, const struct pg_server *primary);
 bool pg_server_start(struct pg_server *server, const struct pg_server *primary);
 /* Tells a standby whom to follow; NULL: nobody. It obeys a moment later. */
 bool pg_server_follow(struct pg_server *server, const struct pg_server *primary);
-/* Asks until the query gives a row, which is then in `said`. */
+/* Asks until the query gives a row, which is then in `response`. */
 bool pg_server_await(struct pg_server *server, const char *query);
 
 /* Each acts on all its processes, and returns how many those are. */

@@ -140,7 +140,8 @@ bool pg_stores_start(struct pg_stores *stores, const struct scenario_cluster *cl
     if (failed != 0)
         buf_printf(error, "no port for a PostgreSQL server: %s", strerror(-failed));
     const struct pg_programs programs = {directory, strchr(stores->password, '=') + 1, log_fd};
-    bool good = failed == 0 && pg_warden_start(&stores->warden, &programs, plans, count, error);
+    bool good =
+        failed == 0 && pg_supervisor_start(&stores->supervisor, &programs, plans, count, error);
     for (uint32_t i = 0; i < count; i++)
         close(plans[i].socket);
     free(directory);
@@ -159,7 +160,7 @@ struct pg_stores *pg_stores_free(struct pg_stores *stores)
 {
     if (stores == NULL)
         return NULL;
-    pg_warden_end(&stores->warden);
+    pg_supervisor_end(&stores->supervisor);
     proxy_set_deinit(&stores->proxies);
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
         struct pg_store *store = &stores->of[i];

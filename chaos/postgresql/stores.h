@@ -7,7 +7,7 @@
  * pg_stores_start and pg_stores_free block. */
 
 #include "chaos/live/proxy/proxy.h"
-#include "chaos/postgresql/warden.h"
+#include "chaos/postgresql/pg_supervisor.h"
 
 enum { PG_PASSWORD_BYTES = 16 };
 
@@ -28,7 +28,7 @@ typedef void pg_heard(void *context, uint8_t place, const struct pg_report *repo
 struct pg_stores {
     struct pg_store of[SCENARIO_REGIONS_MAX];
     struct proxy_set proxies; /* apart from the cluster's, which users may change */
-    struct pg_warden warden;
+    struct pg_supervisor supervisor;
     /* For a Region's process (process.h): the password, and no other variable of libpq. */
     const char *environment[3];
     char password[sizeof("PGPASSWORD=") + 2 * PG_PASSWORD_BYTES];

@@ -13,7 +13,7 @@ enum { NAMED_MAX = 3, TABLES_NAMED_MAX = 6 };
 bool findings_is_lost(const struct outcome_table *table)
 {
     return table->fate == OUTCOME_TABLE_GONE || table->fate == OUTCOME_TABLE_GONE_ALONE ||
-           (table->fate == OUTCOME_TABLE_KEPT && table->remains.lost);
+           (table->fate == OUTCOME_TABLE_KEPT && table->final.lost);
 }
 
 bool findings_any(const struct outcome *outcome)
@@ -39,10 +39,10 @@ static const char *key_of(const struct outcome *outcome, uint32_t op)
     return outcome->versions->items[op_at(outcome, op)->key].key;
 }
 
-static bool is_part(const struct reach_finding *finding, uint32_t index, bool standing)
+static bool is_part(const struct missing_finding *finding, uint32_t index, bool standing)
 {
-    return finding->parts[index] != REACH_PART_NONE &&
-           (finding->parts[index] == REACH_PART_STANDS) == standing;
+    return finding->parts[index] != MISSING_PART_NONE &&
+           (finding->parts[index] == MISSING_PART_STANDS) == standing;
 }
 
 /* ---- For programs ---- */
@@ -60,7 +60,7 @@ static json_t *request_json(const struct outcome *outcome, uint32_t index)
                      (json_int_t)facts_wall_ms(outcome, op->return_ns));
 }
 
-static json_t *parts_json(const struct outcome *outcome, const struct reach_finding *finding,
+static json_t *parts_json(const struct outcome *outcome, const struct missing_finding *finding,
                           bool standing)
 {
     json_t *items = json_array();
@@ -70,16 +70,16 @@ static json_t *parts_json(const struct outcome *outcome, const struct reach_find
     return items;
 }
 
-static json_t *finding_json(const struct outcome *outcome, const struct reach_finding *finding)
+static json_t *finding_json(const struct outcome *outcome, const struct missing_finding *finding)
 {
-    json_t *json = finding->kind == REACH_TORN ? json_object() : item_json(outcome, finding->op);
-    if (finding->kind == REACH_GRANTED_TWICE)
+    json_t *json = finding->kind == MISSING_TORN ? json_object() : item_json(outcome, finding->op);
+    if (finding->kind == MISSING_GRANTED_TWICE)
         json_object_set_new(json, "writes",
                             json_pack("[oo]", request_json(outcome, finding->op),
                                       request_json(outcome, finding->other)));
     else
         json_object_update_new(json, request_json(outcome, finding->op));
-    if (finding->kind == REACH_TORN)
+    if (finding->kind == MISSING_TORN)
         json_object_update_new(json, json_pack("{s:b, s:o, s:o}", "acknowledged",
                                                op_at(outcome, finding->op)->outcome == HISTORY_OK,
                                                "stand", parts_json(outcome, finding, true),
@@ -90,7 +90,7 @@ static json_t *finding_json(const struct outcome *outcome, const struct reach_fi
 
 static uint64_t regions_of(const struct outcome_table *table)
 {
-    return table->remains.away != 0 ? table->remains.away : table->regions;
+    return table->final.away != 0 ? table->final.away : table->regions;
 }
 
 static json_t *tables_json(const struct outcome *outcome)
@@ -108,16 +108,16 @@ static json_t *tables_json(const struct outcome *outcome)
             tables,
             json_pack("{s:o, s:o, s:o, s:s}", "table", text_json_new(table->name), "table_id",
                       text_json_new(table->id), "regions", regions, "why",
-                      lost_reason_name(table->remains.away != 0 ? REACH_DOWN : REACH_DISK)));
+                      lost_reason_name(table->final.away != 0 ? MISSING_DOWN : MISSING_DISK)));
     }
     return tables;
 }
 
 json_t *findings_json(const struct outcome *outcome, bool complete)
 {
-    const struct reach_losses *all = &outcome->missing;
+    const struct missing_writes *all = &outcome->missing;
     json_t *lists = json_object();
-    for (enum reach_finding_kind kind = 0; kind < REACH_FINDING_COUNT; kind++) {
+    for (enum missing_finding_kind kind = 0; kind < MISSING_FINDING_COUNT; kind++) {
         enum scenario_metric metric = measure_metric_of(kind);
         bool none = complete && (!measure_any_write(outcome) ||
                                  facts_figure(outcome, metric, SCENARIO_REGION_ALL).most == 0);
@@ -141,10 +141,10 @@ static void say_table(const struct outcome *outcome, const struct outcome_table 
 {
     buf_printf(to, "Table %s ", table->name);
     if (brief) {
-        buf_append_text(to, table->remains.away != 0 ? "is served by no Region" : "is lost");
-    } else if (table->remains.away != 0) {
+        buf_append_text(to, table->final.away != 0 ? "is served by no Region" : "is lost");
+    } else if (table->final.away != 0) {
         buf_append_text(to, "is only in ");
-        lost_holders(outcome, table->remains.away, to);
+        lost_holders(outcome, table->final.away, to);
     } else {
         bool alone = table->fate == OUTCOME_TABLE_GONE_ALONE;
         buf_append_text(to, alone ? "had no replica outside " : "was only in ");
@@ -173,7 +173,7 @@ void findings_name_item(const struct outcome *outcome, uint32_t op, struct buf *
     buf_printf(to, " in table %s", table_of(outcome, op));
 }
 
-static void name_parts(const struct outcome *outcome, const struct reach_finding *finding,
+static void name_parts(const struct outcome *outcome, const struct missing_finding *finding,
                        bool standing, struct buf *to)
 {
     uint32_t count = 0;
@@ -184,10 +184,10 @@ static void name_parts(const struct outcome *outcome, const struct reach_finding
         buf_printf(to, " and of %u more", count - 1);
 }
 
-static void name_finding(const struct outcome *outcome, const struct reach_finding *finding,
+static void name_finding(const struct outcome *outcome, const struct missing_finding *finding,
                          struct buf *to)
 {
-    if (finding->kind == REACH_TORN) {
+    if (finding->kind == MISSING_TORN) {
         buf_append_text(to, "the write of ");
         name_parts(outcome, finding, true, to);
         buf_append_text(to, " stands without that of ");
@@ -196,7 +196,7 @@ static void name_finding(const struct outcome *outcome, const struct reach_findi
     }
     findings_name_item(outcome, finding->op, to);
     uint8_t region = history_writer(op_at(outcome, finding->op));
-    bool twice = finding->kind == REACH_GRANTED_TWICE;
+    bool twice = finding->kind == MISSING_GRANTED_TWICE;
     uint8_t other = twice ? history_writer(op_at(outcome, finding->other)) : region;
     buf_printf(to, " (%s %s",
                !twice            ? "deleted in"
@@ -208,12 +208,12 @@ static void name_finding(const struct outcome *outcome, const struct reach_findi
     buf_append_u8(to, ')');
 }
 
-static void name_findings(const struct outcome *outcome, enum reach_finding_kind kind,
+static void name_findings(const struct outcome *outcome, enum missing_finding_kind kind,
                           uint32_t count, struct buf *to)
 {
     uint32_t named = 0;
     for (uint32_t i = 0; i < outcome->missing.finding_count && named < NAMED_MAX; i++) {
-        const struct reach_finding *finding = &outcome->missing.findings[i];
+        const struct missing_finding *finding = &outcome->missing.findings[i];
         if (finding->kind != kind || finding->doubtful)
             continue;
         buf_append_text(to, named++ == 0 ? ": " : "; ");
@@ -230,19 +230,19 @@ void findings_say(const struct outcome *outcome, bool brief, struct buf *to)
 {
     static const struct {
         const char *noun, *one, *many, *perhaps, *why;
-    } words[REACH_FINDING_COUNT] = {
-        [REACH_RESURRECTED] =
+    } words[MISSING_FINDING_COUNT] = {
+        [MISSING_RESURRECTED] =
             {"deleted item", "came back", "came back", "may have come back",
              "The delete found nothing, so it did not end the item that an earlier request wrote."},
-        [REACH_TORN] = {"transaction", "is torn", "are torn", "may be torn",
-                        "A transaction is atomic only in its own Region."},
-        [REACH_GRANTED_TWICE] =
+        [MISSING_TORN] = {"transaction", "is torn", "are torn", "may be torn",
+                          "A transaction is atomic only in its own Region."},
+        [MISSING_GRANTED_TWICE] =
             {"item", "took two conditional writes that had not seen each other",
              "each took two conditional writes that had not seen each other",
              "may have taken two conditional writes that had not seen each other",
              "Both conditions held. If they guard a lock or a version, it was granted twice."},
     };
-    for (enum reach_finding_kind kind = 0; kind < REACH_FINDING_COUNT; kind++) {
+    for (enum missing_finding_kind kind = 0; kind < MISSING_FINDING_COUNT; kind++) {
         uint32_t count = measure_findings(outcome, kind, false);
         uint32_t doubtful = measure_findings(outcome, kind, true);
         if (count > 0) {

@@ -2,8 +2,8 @@
 #ifndef REPORT_FINDINGS_H
 #define REPORT_FINDINGS_H
 
-/* The harm that is no missing write: the findings of chaos/check/reach.h, and tables that no Region
- * serves. Every output takes its words and its JSON from here. */
+/* The harm that is no missing write: the findings of chaos/check/lost_by_version.h, and tables that
+ * no Region serves. Every output takes its words and its JSON from here. */
 
 #include <jansson.h>
 

@@ -30,11 +30,11 @@ bool report_has_lost(const struct outcome *outcome)
 }
 
 #define WORD(name, text) text,
-static const char *const reason_names[] = {REACH_REASONS(WORD)};
-static const char *const state_names[] = {REACH_STATES(WORD)};
+static const char *const reason_names[] = {MISSING_REASONS(WORD)};
+static const char *const state_names[] = {MISSING_STATES(WORD)};
 #undef WORD
 
-const char *lost_reason_name(enum reach_reason reason)
+const char *lost_reason_name(enum missing_reason reason)
 {
     return reason_names[reason];
 }
@@ -54,15 +54,15 @@ static const struct standing *standing_of(const struct outcome *outcome, uint8_t
     if (outcome->down_regions >> region & 1 || !outcome->ongoing)
         return &dead;
     for (uint32_t i = 0; i < outcome->table_count; i++) {
-        const struct remains *remains = &outcome->tables[i].remains;
-        for (uint32_t j = 0; j < remains->removal_count; j++)
-            if (remains->removals[j].under_way && remains->removals[j].region == region)
+        const struct final_state *final = &outcome->tables[i].final;
+        for (uint32_t j = 0; j < final->removal_count; j++)
+            if (final->removals[j].under_way && final->removals[j].region == region)
                 return &leaving;
     }
     return &filling;
 }
 
-static void put_holders(const struct outcome *outcome, const struct reach_loss *loss,
+static void put_holders(const struct outcome *outcome, const struct missing_write *loss,
                         struct buf *to)
 {
     buf_append_text(to, ",\"held_by\":[");
@@ -70,16 +70,17 @@ static void put_holders(const struct outcome *outcome, const struct reach_loss *
         uint8_t region = (uint8_t)__builtin_ctzll(rest);
         buf_printf(to, "%s{\"region\":\"%s\",\"state\":\"%s\"}", rest == loss->held_by ? "" : ",",
                    facts_region(outcome, region),
-                   loss->reason == REACH_DOWN ? standing_of(outcome, region)->name : "serving");
+                   loss->reason == MISSING_DOWN ? standing_of(outcome, region)->name : "serving");
     }
     buf_append_text(to, "],\"lost_in\":");
-    if (loss->reason == REACH_DISK || loss->reason == REACH_REMOVED)
+    if (loss->reason == MISSING_DISK || loss->reason == MISSING_REMOVED)
         text_json(facts_region(outcome, loss->lost_in), to);
     else
         buf_append_text(to, "null");
 }
 
-void report_lost_entry(const struct outcome *outcome, const struct reach_loss *loss, struct buf *to)
+void report_lost_entry(const struct outcome *outcome, const struct missing_write *loss,
+                       struct buf *to)
 {
     const struct history_op *op = &outcome->history.ops[loss->op];
     char version[VERSION_TEXT_MAX];
@@ -131,7 +132,7 @@ static bool is_partition_key(const struct versions *versions, uint32_t item, con
 {
     if (versions == NULL)
         return false;
-    const char *wanted = versions_remains(versions, &versions->items[item])->key_names[0];
+    const char *wanted = versions_final_state(versions, &versions->items[item])->key_names[0];
     return wanted != NULL && strcmp(wanted, name) == 0;
 }
 
@@ -161,15 +162,15 @@ static const struct history_op *op_of(const struct outcome *outcome, uint32_t in
     return &outcome->history.ops[outcome->missing.at[index].op];
 }
 
-bool lost_is_in(const struct reach_loss *loss, uint32_t reasons)
+bool lost_is_in(const struct missing_write *loss, uint32_t reasons)
 {
-    if (reasons & LOST_ONLY_UNTOUCHED && !reach_is_untouched(loss))
+    if (reasons & LOST_ONLY_UNTOUCHED && !missing_is_untouched(loss))
         return false;
-    uint32_t set = loss->doubtful                      ? LOST_DOUBTFUL
-                   : loss->reason != REACH_OVERWRITTEN ? 1u << loss->reason
-                   : loss->held_by != 0                ? LOST_PENDING
-                   : loss->late                        ? LOST_LATE
-                                                       : LOST_CONFLICT;
+    uint32_t set = loss->doubtful                        ? LOST_DOUBTFUL
+                   : loss->reason != MISSING_OVERWRITTEN ? 1u << loss->reason
+                   : loss->held_by != 0                  ? LOST_PENDING
+                   : loss->late                          ? LOST_LATE
+                                                         : LOST_CONFLICT;
     return (reasons & set) != 0;
 }
 
@@ -207,15 +208,15 @@ static void list_items(struct lost_group *group, uint32_t reasons, uint32_t *lis
     for (uint32_t i = 0; i < outcome->missing.count; i++)
         numbers_raise(&key_max, op_of(outcome, i)->key);
     bool *listed = xcalloc(key_max + 1, sizeof(*listed));
-    for (uint32_t state = 0; state < REACH_STATE_COUNT; state++)
+    for (uint32_t state = 0; state < MISSING_STATE_COUNT; state++)
         for (uint32_t i = 0; i < outcome->missing.count; i++) {
-            const struct reach_loss *loss = &outcome->missing.at[i];
+            const struct missing_write *loss = &outcome->missing.at[i];
             if (loss->state != state || !lost_is_in(loss, reasons) ||
                 listed[op_of(outcome, i)->key])
                 continue;
             listed[op_of(outcome, i)->key] = true;
             group->states[state]++;
-            group->back += state == REACH_OLDER && loss->deletion;
+            group->back += state == MISSING_OLDER && loss->deletion;
             list[group->items++] = i;
         }
     free(listed);
@@ -225,7 +226,7 @@ static void count_writes(struct lost_group *group, uint32_t reasons, struct lost
 {
     const struct outcome *outcome = group->outcome;
     for (uint32_t i = 0; i < outcome->missing.count; i++) {
-        const struct reach_loss *loss = &outcome->missing.at[i];
+        const struct missing_write *loss = &outcome->missing.at[i];
         if (!lost_is_in(loss, reasons))
             continue;
         group->writes++;
@@ -270,7 +271,7 @@ static void name_items(const struct lost_group *group, const struct lost_table *
     const struct history_op *ops = group->outcome->history.ops;
     uint32_t count = 0;
     for (uint32_t i = 0; i < group->named_count && count < names_max; i++) {
-        const struct reach_loss *loss = group->named[i];
+        const struct missing_write *loss = group->named[i];
         if (ops[loss->op].table != ops[table->first->op].table)
             continue;
         buf_append_text(to, text_separator(count++, table->items));
@@ -316,13 +317,13 @@ void lost_states(const struct lost_group *group, struct buf *to)
         uint32_t count;
         const char *one, *many;
     } rows[] = {
-        {states[REACH_GONE], "is gone", "are gone"},
-        {states[REACH_OLDER] - group->back, "has an older value", "have an older value"},
+        {states[MISSING_GONE], "is gone", "are gone"},
+        {states[MISSING_OLDER] - group->back, "has an older value", "have an older value"},
         {group->back, "was deleted and is back", "were deleted and are back"},
-        {states[REACH_WRITTEN_AGAIN], "has a later write, made without the lost one",
+        {states[MISSING_WRITTEN_AGAIN], "has a later write, made without the lost one",
          "have later writes, made without the lost ones"},
-        {states[REACH_DELETED_LATER], "was deleted later", "were deleted later"},
-        {states[REACH_UNREAD], "could not be read", "could not be read"},
+        {states[MISSING_DELETED_LATER], "was deleted later", "were deleted later"},
+        {states[MISSING_UNREAD], "could not be read", "could not be read"},
     };
     uint32_t kinds = 0, told = 0;
     if (group->items == 0)

@@ -8,14 +8,14 @@
 
 /* Sets of reasons. A doubtful write belongs to LOST_DOUBTFUL only, whatever its reason is. */
 enum {
-    LOST_FOR_GOOD = 1 << REACH_DISK | 1 << REACH_REMOVED,
-    LOST_DOWN = 1 << REACH_DOWN,
+    LOST_FOR_GOOD = 1 << MISSING_DISK | 1 << MISSING_REMOVED,
+    LOST_DOWN = 1 << MISSING_DOWN,
     LOST_RPO = LOST_FOR_GOOD | LOST_DOWN,
-    LOST_UNEXPLAINED = 1 << REACH_UNEXPLAINED,
-    LOST_DOUBTFUL = 1 << REACH_REASON_COUNT,
+    LOST_UNEXPLAINED = 1 << MISSING_UNEXPLAINED,
+    LOST_DOUBTFUL = 1 << MISSING_REASON_COUNT,
     LOST_PENDING = LOST_DOUBTFUL << 1, /* it will be overwritten: a Region still shows it */
     LOST_LATE = LOST_DOUBTFUL << 2,    /* a late request has overwritten it */
-    LOST_CONFLICT = 1 << REACH_OVERWRITTEN,
+    LOST_CONFLICT = 1 << MISSING_OVERWRITTEN,
     LOST_OVERWRITTEN = LOST_CONFLICT | LOST_PENDING | LOST_LATE,
     LOST_ONLY_UNTOUCHED = LOST_DOUBTFUL << 3, /* narrows a set as rpo_items does */
 };
@@ -23,30 +23,30 @@ enum {
 enum { LOST_NAMED_MAX = 50 };
 
 struct lost_table {
-    const struct reach_loss *first;
+    const struct missing_write *first;
     uint32_t writes, items;
 };
 
 struct lost_group {
     const struct outcome *outcome;
     uint32_t writes, items;
-    uint32_t states[REACH_STATE_COUNT]; /* items, before any deletion of their table */
-    uint32_t back;             /* of the REACH_OLDER ones, those whose deletion is missing */
+    uint32_t states[MISSING_STATE_COUNT]; /* items, before any deletion of their table */
+    uint32_t back;             /* of the MISSING_OLDER ones, those whose deletion is missing */
     uint64_t held_by;          /* bits: of all its writes */
     const char *table;         /* NULL: there are several, or none */
     const char *deleted_table; /* the first that was deleted later; NULL: none was */
     bool more_deleted;
     /* One write for each of some items of every table. Untouched items come first. */
-    const struct reach_loss *named[LOST_NAMED_MAX];
+    const struct missing_write *named[LOST_NAMED_MAX];
     uint32_t named_count;
     struct lost_table tables[LOST_NAMED_MAX]; /* the first ones */
     uint32_t table_count;                     /* of all */
 };
 
-const char *lost_reason_name(enum reach_reason reason);
+const char *lost_reason_name(enum missing_reason reason);
 /* "us-east-1, which is down", of Regions that do not serve. */
 void lost_holders(const struct outcome *outcome, uint64_t regions, struct buf *to);
-bool lost_is_in(const struct reach_loss *loss, uint32_t reasons);
+bool lost_is_in(const struct missing_write *loss, uint32_t reasons);
 void lost_group(const struct outcome *outcome, uint32_t reasons, struct lost_group *ret);
 /* Shortens a list of indexes into `outcome->missing` to `most`, and returns its new length. Each
  * table keeps its first entries, and gets an equal share if it can fill it. */

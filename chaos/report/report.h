@@ -39,7 +39,7 @@ void report_summary(const struct outcome *outcome, struct buf *to);
  */
 bool report_has_lost(const struct outcome *outcome);
 /* One entry as a JSON object, as in lost.ndjson, without the newline. */
-void report_lost_entry(const struct outcome *outcome, const struct reach_loss *loss,
+void report_lost_entry(const struct outcome *outcome, const struct missing_write *loss,
                        struct buf *to);
 
 #define REPORT_PAGE_NAME "report.html"

@@ -4,7 +4,7 @@
  * Region's new store add up to the exact number. After any other loss the counts are partial. */
 
 #include "chaos/base/text/text_output.h"
-#include "chaos/live/monitor/site_get.h"
+#include "chaos/live/monitor/region_get.h"
 #include "chaos/live/render/render_internal.h"
 #include "chaos/run/run_internal.h"
 #include "conflict/base/alloc.h"
@@ -19,7 +19,7 @@ static void on_answer(void *context, const struct http_answer *answer)
     struct home_question *question = context;
     question->request = NULL;
     if (answer->status == 200)
-        question->said =
+        question->response =
             json_loadb((const char *)answer->body.at, answer->body.len, JSON_ALLOW_NUL, NULL);
 }
 
@@ -28,7 +28,7 @@ void home_counts_end(struct run *run)
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
         if (run->homes.of[i].request != NULL)
             client_cancel(run->homes.of[i].request);
-        json_decref(run->homes.of[i].said);
+        json_decref(run->homes.of[i].response);
     }
     run->homes = (struct home_poll){0};
 }
@@ -38,9 +38,9 @@ static void ask(struct run *run, const char *path)
     home_counts_end(run);
     run->homes.after_exit = run->program_told;
     for (uint8_t i = 0; i < run->scenario->cluster.data_count; i++)
-        if (run->cluster.sites[i].state == SITE_RUNNING)
-            run->homes.of[i].request = site_get(&run->cluster.sites[i], bytes_text(path),
-                                                ANSWER_MS_MAX, on_answer, &run->homes.of[i]);
+        if (run->cluster.regions[i].state == REGION_RUNNING)
+            run->homes.of[i].request = region_get(&run->cluster.regions[i], bytes_text(path),
+                                                  ANSWER_MS_MAX, on_answer, &run->homes.of[i]);
 }
 
 void home_counts_ask(struct run *run)
@@ -74,13 +74,13 @@ static uint64_t moment_of(const struct run *run, json_int_t wall_ms)
                         : run->outcome.began_ns + (into_ms > 0 ? (uint64_t)into_ms * RUN_MS_NS : 0);
 }
 
-static uint64_t homes_written(const struct run *run, json_t *said, uint64_t since_ns)
+static uint64_t homes_written(const struct run *run, json_t *response, uint64_t since_ns)
 {
     uint64_t homes = 0;
     const char *name;
     json_t *table, *tally;
     size_t i;
-    json_object_foreach(json_object_get(said, "tables"), name, table)
+    json_object_foreach(json_object_get(response, "tables"), name, table)
     {
         json_array_foreach(json_object_get(table, "counts"), i, tally)
         {
@@ -97,7 +97,7 @@ enum home_wait home_counts_wait(struct run *run, uint8_t homes, uint64_t since_n
 {
     uint64_t written = 0;
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
-        written |= homes_written(run, run->homes.of[i].said, since_ns);
+        written |= homes_written(run, run->homes.of[i].response, since_ns);
     if ((homes & ~written) == 0)
         return HOME_WAIT_OVER;
     if (!home_counts_answered(run))
@@ -108,31 +108,31 @@ enum home_wait home_counts_wait(struct run *run, uint8_t homes, uint64_t since_n
     return HOME_WAIT_ON;
 }
 
-static bool take_tally(struct run *run, uint8_t region, const char *table, json_t *said)
+static bool take_tally(struct run *run, uint8_t region, const char *table, json_t *response)
 {
     struct takeover_tally tally = {.table = outcome_text(&run->outcome, "%s", table),
                                    .region = region,
-                                   .home = place_of(run, text(said, "home")),
-                                   .count = (uint64_t)integer(said, "count"),
-                                   .first_ns = moment_of(run, integer(said, "first_ms")),
-                                   .last_ns = moment_of(run, integer(said, "last_ms")),
-                                   .down_ns = moment_of(run, integer(said, "down_ms"))};
-    if ((uint64_t)integer(said, "down_ms") == HOME_TALLY_OF_MOVES)
+                                   .home = place_of(run, text(response, "home")),
+                                   .count = (uint64_t)integer(response, "count"),
+                                   .first_ns = moment_of(run, integer(response, "first_ms")),
+                                   .last_ns = moment_of(run, integer(response, "last_ms")),
+                                   .down_ns = moment_of(run, integer(response, "down_ms"))};
+    if ((uint64_t)integer(response, "down_ms") == HOME_TALLY_OF_MOVES)
         tally.down_ns = 0;
     while (tally.class < HOME_CLASS_COUNT &&
-           strcmp(home_class_name(tally.class), text(said, "class")) != 0)
+           strcmp(home_class_name(tally.class), text(response, "class")) != 0)
         tally.class += 1;
     return tally.class < HOME_CLASS_COUNT && outcome_add_tally(&run->outcome, tally);
 }
 
 /* False: the store has taken writes that the answer does not count. */
-static bool take_counts(struct run *run, uint8_t region, json_t *said)
+static bool take_counts(struct run *run, uint8_t region, json_t *response)
 {
-    bool whole = json_is_false(json_object_get(said, "stale"));
+    bool whole = json_is_false(json_object_get(response, "stale"));
     const char *name;
     json_t *table, *tally;
     size_t i;
-    json_object_foreach(json_object_get(said, "tables"), name, table)
+    json_object_foreach(json_object_get(response, "tables"), name, table)
     {
         if (!scenario_counts_table(run->scenario, name))
             continue;
@@ -146,11 +146,11 @@ static bool take_counts(struct run *run, uint8_t region, json_t *said)
 }
 
 /* Several Regions have each row, so `seen` has the ids of those that were taken. */
-static void take_strays(struct run *run, json_t *said, json_t *seen)
+static void take_strays(struct run *run, json_t *response, json_t *seen)
 {
     json_t *row;
     size_t i;
-    json_array_foreach(json_object_get(said, "strays"), i, row)
+    json_array_foreach(json_object_get(response, "strays"), i, row)
     {
         if (json_object_get(seen, text(row, "id")) != NULL ||
             !scenario_counts_table(run->scenario, text(row, "table")))
@@ -166,11 +166,11 @@ static void take_strays(struct run *run, json_t *said, json_t *seen)
     }
 }
 
-static void take_answer(struct run *run, uint8_t region, json_t *said, json_t *seen)
+static void take_answer(struct run *run, uint8_t region, json_t *response, json_t *seen)
 {
-    if (!take_counts(run, region, said))
+    if (!take_counts(run, region, response))
         run->outcome.homes.counts.partial |= UINT64_C(1) << region;
-    take_strays(run, said, seen);
+    take_strays(run, response, seen);
 }
 
 /* The start of the cluster is no outage of the run. */
@@ -222,7 +222,7 @@ void home_counts_conclude(struct run *run)
     if (counts_were_dropped(run))
         outcome->homes.counts.partial = (UINT64_C(1) << regions) - 1;
     for (uint8_t i = 0; i < regions; i++)
-        take_answer(run, i, run->homes.of[i].said, seen);
+        take_answer(run, i, run->homes.of[i].response, seen);
     /* There is a recount only after a single loss. A copy of a damaged store may lack later writes.
      */
     for (uint32_t i = 0; i < outcome->disk_loss_count; i++) {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Fetches the pages that the inventory of a program's tables wants. A page that fails is asked for
+/* Fetches the pages that the comparison of a program's tables wants. A page that fails is asked for
  * again at the next tick. Tables may have any size, so only the time between two pages is limited.
  */
 
-#include "chaos/live/monitor/site_get.h"
-#include "chaos/live/status/inventory.h"
+#include "chaos/live/monitor/region_get.h"
+#include "chaos/live/status/replica_compare.h"
 #include "chaos/run/run_internal.h"
 #include "conflict/base/alloc.h"
 
@@ -12,7 +12,7 @@
 enum { PAGE_MS = 30000, EXPIRING_S = 120 /* longer than a page waits for another */ };
 
 struct listing {
-    struct inventory *inventory;
+    struct replica_compare *comparison;
     uint64_t aged_s; /* no clock is moved as far as this; 0: clocks are not moved */
     uint64_t page_ns;
     drive_done *done;
@@ -26,10 +26,10 @@ struct listing {
 
 static void proceed(struct run *run);
 
-static struct inventory_moment moment_of(const struct run *run)
+static struct replica_compare_moment moment_of(const struct run *run)
 {
     uint64_t aged_s = run->listing->aged_s, soon_s = run->loop.wall_ms / 1000 + EXPIRING_S;
-    return (struct inventory_moment){run->loop.mono_ns, aged_s != 0 ? aged_s : soon_s};
+    return (struct replica_compare_moment){run->loop.mono_ns, aged_s != 0 ? aged_s : soon_s};
 }
 
 static void on_page(void *context, const struct http_answer *answer)
@@ -39,11 +39,11 @@ static void on_page(void *context, const struct http_answer *answer)
     struct listing *listing = run->listing;
     fetcher->asking = NULL;
     if (answer->status == 404) {
-        inventory_take_absence(listing->inventory, fetcher->region, moment_of(run));
-    } else if (answer->status != 200 ||
-               !inventory_take(listing->inventory, fetcher->region, answer->body, moment_of(run))) {
+        replica_compare_take_absence(listing->comparison, fetcher->region, moment_of(run));
+    } else if (answer->status != 200 || !replica_compare_take(listing->comparison, fetcher->region,
+                                                              answer->body, moment_of(run))) {
         listing->trouble = outcome_text(
-            &run->outcome, "%s: %s", run->cluster.sites[fetcher->region].name,
+            &run->outcome, "%s: %s", run->cluster.regions[fetcher->region].name,
             answer->failure != NULL ? answer->failure : "a page of its items cannot be read");
         return;
     }
@@ -54,16 +54,16 @@ static void on_page(void *context, const struct http_answer *answer)
 static void proceed(struct run *run)
 {
     struct listing *listing = run->listing;
-    uint64_t wanted = inventory_wanted(listing->inventory);
+    uint64_t wanted = replica_compare_wanted(listing->comparison);
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
         struct fetcher *fetcher = &listing->fetchers[i];
         if (!(wanted >> i & 1) || fetcher->asking != NULL)
             continue;
         struct buf path cleanup(buf_deinit) = {0};
-        inventory_path(listing->inventory, i, &path);
+        replica_compare_path(listing->comparison, i, &path);
         *fetcher = (struct fetcher){.run = run, .region = i};
         fetcher->asking =
-            site_get(&run->cluster.sites[i], buf_view(&path), PAGE_MS, on_page, fetcher);
+            region_get(&run->cluster.regions[i], buf_view(&path), PAGE_MS, on_page, fetcher);
     }
     if (wanted == 0)
         listing->done(run, true, NULL);
@@ -72,15 +72,15 @@ static void proceed(struct run *run)
 void listing_begin(struct run *run, uint64_t regions, drive_done *done)
 {
     if (run->listing == NULL) {
-        const struct inventory_config config = {age_is_wanted(run), REMAINS_ITEMS_MAX,
-                                                REMAINS_KEY_BYTES_MAX};
+        const struct replica_compare_config config = {tombstone_expiry_is_wanted(run),
+                                                      FINAL_ITEMS_MAX, FINAL_KEY_BYTES_MAX};
         run->listing = xcalloc(1, sizeof(*run->listing));
-        run->listing->inventory = inventory_new(&run->outcome, config);
+        run->listing->comparison = replica_compare_new(&run->outcome, config);
         run->listing->aged_s = config.twice ? run->loop.wall_ms / 1000 + AGE_S : 0;
     }
     run->listing->done = done;
     run->listing->page_ns = run->loop.mono_ns;
-    inventory_begin(run->listing->inventory, regions, moment_of(run));
+    replica_compare_begin(run->listing->comparison, regions, moment_of(run));
     proceed(run);
 }
 
@@ -100,7 +100,7 @@ void listing_end(struct run *run)
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
         if (run->listing->fetchers[i].asking != NULL)
             client_cancel(run->listing->fetchers[i].asking);
-    inventory_free(run->listing->inventory);
+    replica_compare_free(run->listing->comparison);
     free(run->listing);
     run->listing = NULL;
 }

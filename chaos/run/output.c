@@ -14,10 +14,10 @@
 #include <unistd.h>
 
 #include "chaos/base/os/paths.h"
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/inject/inject.h"
-#include "chaos/run/claim.h"
+#include "chaos/run/output_guard.h"
 #include "conflict/base/alloc.h"
 
 enum { HOLDER_MAX = 4400, DEPTH_MAX = 16 };
@@ -158,7 +158,7 @@ void output_recover(const char *home)
         take_lock(&output, &error)) {
         if (clear_leftovers(&output, home, &error))
             forget_holder(&output);
-        tell_lines(buf_view(&error));
+        terminal_print_lines(buf_view(&error));
     }
     release(&output);
 }
@@ -166,10 +166,10 @@ void output_recover(const char *home)
 bool output_open(struct output *output, const char *home, const char *directory, struct buf *error)
 {
     name_files(output, home, directory);
-    if (!claim_check(directory, error) || !make_directories(home, error) ||
+    if (!output_guard_check(directory, error) || !make_directories(home, error) ||
         !take_lock(output, error) || !clear_leftovers(output, home, error) ||
-        !make_directories(directory, error) || !claim_mark(directory, error) ||
-        !claim_check_space(directory, claim_space(directory), error))
+        !make_directories(directory, error) || !output_guard_mark(directory, error) ||
+        !output_guard_check_space(directory, output_guard_space(directory), error))
         return false;
     if (access(output->data, F_OK) == 0) {
         buf_printf(error,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A program makes its own tables, so the run knows them only from the census. This file hands them
- * to the scans and to the judge. */
+/* A program makes its own tables, so the run knows them only from the replica history. This file
+ * hands them to the scans and to the judge. */
 
 #include <string.h>
 
@@ -12,7 +12,7 @@ enum { NAMES_BYTES_MAX = 300 }; /* a list of names in a message ends once it is 
 void program_tables_list(struct run *run, uint64_t living)
 {
     struct outcome *outcome = &run->outcome;
-    census_conclude(watch_census(run->watch), living, outcome);
+    replica_history_conclude(watch_history(run->watch), living, outcome);
     for (uint32_t i = 0; i < outcome->table_count; i++) {
         const struct outcome_table *noted = &outcome->tables[i];
         if (outcome_has_namesake(outcome, noted))
@@ -22,22 +22,24 @@ void program_tables_list(struct run *run, uint64_t living)
     }
 }
 
-static const struct census_table *find_first(const struct census *census, const char *name)
+static const struct replica_table *find_first(const struct replica_history *replicas,
+                                              const char *name)
 {
-    const struct census_table *table = census->tables;
+    const struct replica_table *table = replicas->tables;
     while (table != NULL && strcmp(table->name, name) != 0)
         table = table->hh.next;
     return table;
 }
 
-static void note_unmet(const struct census *census, const char *name, struct outcome *outcome)
+static void note_unmet(const struct replica_history *replicas, const char *name,
+                       struct outcome *outcome)
 {
     struct buf made cleanup(buf_deinit) = {0};
-    const struct census_table *table = census->tables;
+    const struct replica_table *table = replicas->tables;
     if (table == NULL)
         buf_append_text(&made, "none");
     for (; table != NULL && made.len < NAMES_BYTES_MAX; table = table->hh.next)
-        if (find_first(census, table->name) == table)
+        if (find_first(replicas, table->name) == table)
             buf_printf(&made, "%s%s", made.len == 0 ? "" : ", ", table->name);
     outcome->tables_unmet =
         outcome_text(outcome, "workload.tables: the program made no table '%s'; it made %.*s%s",
@@ -46,18 +48,18 @@ static void note_unmet(const struct census *census, const char *name, struct out
 
 void program_tables_conclude(struct run *run, uint64_t living)
 {
-    const struct census *census = watch_census(run->watch);
+    const struct replica_history *replicas = watch_history(run->watch);
     const struct scenario_texts *wanted = &run->scenario->workload.tables;
     struct outcome *outcome = &run->outcome;
-    census_conclude(census, living, outcome);
+    replica_history_conclude(replicas, living, outcome);
     for (uint32_t i = 0; i < outcome->table_count; i++) {
         const struct outcome_table *table = &outcome->tables[i];
         if (table->fate == OUTCOME_TABLE_GONE || table->fate == OUTCOME_TABLE_GONE_ALONE)
             outcome->gone_regions |= table->regions;
         outcome->gone_regions |= table->missing;
     }
-    outcome->logged_writes = census_count_writes(census);
+    outcome->logged_writes = replica_history_count_writes(replicas);
     for (uint32_t i = 0; i < wanted->count && outcome->tables_unmet == NULL; i++)
-        if (find_first(census, wanted->at[i]) == NULL)
-            note_unmet(census, wanted->at[i], outcome);
+        if (find_first(replicas, wanted->at[i]) == NULL)
+            note_unmet(replicas, wanted->at[i], outcome);
 }

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/live/cluster/traffic.h"
 #include "chaos/run/run_internal.h"
 #include "conflict/base/alloc.h"
@@ -37,7 +37,7 @@ static void clear_lines(struct progress *progress)
     char sequence[32];
     snprintf(sequence, sizeof(sequence), "\x1b[%uA\x1b[J", progress->lines);
     if (progress->lines > 0)
-        tell_terminal(sequence);
+        terminal_write_sequence(sequence);
     progress->lines = 0;
 }
 
@@ -57,13 +57,13 @@ static void print_seconds(uint64_t ns)
 static void draw_region(struct run *run, uint32_t place)
 {
     struct progress *progress = &run->progress;
-    const struct site *site = &run->cluster.sites[place];
+    const struct region_process *region = &run->cluster.regions[place];
     const struct outcome *outcome = &run->outcome;
     const struct outcome_sample *sample =
         outcome->sample_count == 0 ? NULL : &outcome->samples[outcome->sample_count - 1];
     bool strong = run->scenario->cluster.mode == SCENARIO_STRONG;
-    printf("  %-16s %-8s", site->name, site_state_name(site->state));
-    if (!site->witness)
+    printf("  %-16s %-8s", region->name, region_state_name(region->state));
+    if (!region->witness)
         printf(" %6.0f/s %5.0f failed/s  p99 %6.1f ms", progress->rate[place],
                progress->errors[place], (double)progress->figures.region[place].p99_ns / 1e6);
     if (sample != NULL && strong) {
@@ -76,12 +76,12 @@ static void draw_region(struct run *run, uint32_t place)
     for (uint32_t i = 0; i < outcome->fault_count; i++) {
         const struct outcome_fault *fault = &outcome->faults[i];
         if (fault->to_ns == 0 && !fault->refused && fault->regions >> place & 1) {
-            tell_terminal("\x1b[33m");
+            terminal_write_sequence("\x1b[33m");
             printf("  %s", scenario_verb_info((enum scenario_verb)fault->verb)->name);
-            tell_terminal("\x1b[0m");
+            terminal_write_sequence("\x1b[0m");
         }
     }
-    tell_terminal("\x1b[K\n");
+    terminal_write_sequence("\x1b[K\n");
 }
 
 static void draw(struct run *run)
@@ -91,16 +91,17 @@ static void draw(struct run *run)
     uint64_t into = run->loop.mono_ns - run->outcome.began_ns;
     uint32_t filled = length == 0 || into > length ? BAR_LEN : (uint32_t)(into * BAR_LEN / length);
     clear_lines(progress);
-    tell_terminal("\x1b[?7l"); /* what is too long is cut, or the lines could not be counted */
+    terminal_write_sequence(
+        "\x1b[?7l"); /* what is too long is cut, or the lines could not be counted */
     printf("  %-16s [", run->outcome.phases[run->outcome.phase_count - 1].name);
     for (uint32_t i = 0; i < BAR_LEN; i++)
         putchar(i < filled ? '=' : ' ');
     printf("] %.0f of %.0f s", (double)into / 1e9, (double)length / 1e9);
-    tell_terminal("\x1b[K\n");
-    for (uint32_t i = 0; i < run->cluster.site_count; i++)
+    terminal_write_sequence("\x1b[K\n");
+    for (uint32_t i = 0; i < run->cluster.region_count; i++)
         draw_region(run, i);
-    tell_terminal("\x1b[?7h");
-    progress->lines = run->cluster.site_count + 1;
+    terminal_write_sequence("\x1b[?7h");
+    progress->lines = run->cluster.region_count + 1;
 }
 
 /* ---- Lines that stay ---- */
@@ -130,8 +131,8 @@ void progress_begin(struct run *run)
 static void tell_event(struct run *run, const struct outcome_event *event)
 {
     begin_line(run, event->at_ns);
-    if (event->region < run->cluster.site_count)
-        printf("%s %s: %s\n", event->kind, run->cluster.sites[event->region].name, event->text);
+    if (event->region < run->cluster.region_count)
+        printf("%s %s: %s\n", event->kind, run->cluster.regions[event->region].name, event->text);
     else
         printf("%s: %s\n", event->kind, event->text);
 }

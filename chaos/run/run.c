@@ -15,10 +15,10 @@
 #include <unistd.h>
 
 #include "chaos/base/os/paths.h"
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/report/report.h"
-#include "chaos/run/claim.h"
+#include "chaos/run/output_guard.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/scenario/random.h"
 #include "conflict/base/alloc.h"
@@ -78,10 +78,10 @@ static bool may_end(const struct run *run, uint32_t index)
     return false;
 }
 
-static void on_changed(void *context, struct site *site, const char *line)
+static void on_changed(void *context, struct region_process *region, const char *line)
 {
     struct run *run = context;
-    uint8_t place = (uint8_t)site->index;
+    uint8_t place = (uint8_t)region->index;
     uint64_t now_ns = run->loop.mono_ns;
     if (run->cluster.stopping) {
         run_end_loop(run);
@@ -89,37 +89,37 @@ static void on_changed(void *context, struct site *site, const char *line)
     }
     if (run->stage == STAGE_START) {
         bool all = true;
-        for (uint32_t i = 0; i < run->cluster.site_count; i++)
-            all = all && run->cluster.sites[i].state == SITE_RUNNING;
-        if (site->state == SITE_DEAD && !site->restarting)
-            run_fail(run, "%s could not be started; its log says why: %s/log", site->name,
+        for (uint32_t i = 0; i < run->cluster.region_count; i++)
+            all = all && run->cluster.regions[i].state == REGION_RUNNING;
+        if (region->state == REGION_DEAD && !region->restarting)
+            run_fail(run, "%s could not be started; its log says why: %s/log", region->name,
                      run->output.directory);
         else if (all)
             stage_enter(run, STAGE_PREPARE);
         return;
     }
-    if (site->state == SITE_DEAD && line != NULL && site->restarting) {
+    if (region->state == REGION_DEAD && line != NULL && region->restarting) {
         outcome_event(&run->outcome, now_ns, place, "down",
                       "it has no server for its store, and starts again");
         if (!stores_loss_is_explained(run, place))
             run_fail(run,
                      "%s lost its PostgreSQL server, which no fault explains; its log is %s/log",
-                     site->name, run->output.directory);
-    } else if (site->state == SITE_DEAD) {
+                     region->name, run->output.directory);
+    } else if (region->state == REGION_DEAD) {
         outcome_event(&run->outcome, now_ns, place, "down", "%s",
                       line == NULL ? "its process has ended" : "its process ended by itself");
-        if (site->restarts.exit_code == 1 && site->store.url != NULL)
+        if (region->restarts.exit_code == 1 && region->store.url != NULL)
             run_fail(run,
                      "%s refuses its store, which may lack acknowledged writes; its log is %s/log",
-                     site->name, run->output.directory);
-        else if (line != NULL && !may_end(run, site->index))
+                     region->name, run->output.directory);
+        else if (line != NULL && !may_end(run, region->index))
             run_fail(run, "%s ended by itself, which no fault explains; its log is %s/log",
-                     site->name, run->output.directory);
-    } else if (site->state == SITE_RUNNING) {
+                     region->name, run->output.directory);
+    } else if (region->state == REGION_RUNNING) {
         if (run->inject != NULL)
             inject_serves(run->inject, place);
         outcome_event(&run->outcome, now_ns, place, "up", "it serves");
-    } else if (site->state == SITE_PAUSED) {
+    } else if (region->state == REGION_PAUSED) {
         outcome_event(&run->outcome, now_ns, place, "paused", "its process is stopped");
     }
 }
@@ -170,10 +170,10 @@ static bool open_cluster(struct run *run, struct buf *error)
     free(path);
     if (run->cluster.log_fd < 0)
         return false;
-    for (uint32_t i = 0; i < run->cluster.site_count; i++)
-        if (!output_make_data(&run->output, run->cluster.sites[i].name, error))
+    for (uint32_t i = 0; i < run->cluster.region_count; i++)
+        if (!output_make_data(&run->output, run->cluster.regions[i].name, error))
             return false;
-    struct address address = run->cluster.sites[0].address;
+    struct address address = run->cluster.regions[0].address;
     address.port = 0;
     address_print(&address, run->door_address);
     run->door = door_open(&run->cluster, run->door_address, error);
@@ -201,8 +201,8 @@ static uint8_t leader_of(void *context, const char *table)
 
 static void open_parts(struct run *run)
 {
-    for (uint32_t i = 0; i < run->cluster.site_count; i++)
-        run->addresses[i] = run->cluster.sites[i].dial;
+    for (uint32_t i = 0; i < run->cluster.region_count; i++)
+        run->addresses[i] = run->cluster.regions[i].dial;
     run->program_log = program_log(run);
     const struct drive_config drive = {.loop = &run->loop,
                                        .scenario = run->scenario,
@@ -232,8 +232,8 @@ static void open_parts(struct run *run)
 /* Regions then fail at what they would not fail at, so what was seen proves nothing. */
 static void check_space(struct run *run)
 {
-    uint64_t space = claim_space(run->output.directory);
-    if (space >= CLAIM_BYTES_FULL)
+    uint64_t space = output_guard_space(run->output.directory);
+    if (space >= OUTPUT_BYTES_FULL)
         return;
     run->spoilt = true;
     run_fail(run, "the disk under %s is full: what the Regions could not write proves nothing",
@@ -249,7 +249,7 @@ static void on_tick(uv_timer_t *timer)
     if (run->space_ticks++ % SPACE_TICKS == 0 && run->outcome.harness == NULL)
         check_space(run);
     stage_tick(run);
-    told_tick(run);
+    console_feed_tick(run);
     progress_tick(run);
 }
 
@@ -279,8 +279,8 @@ static void close_all(struct run *run)
     listing_end(run);
     recount_free(run->recount);
     home_counts_end(run);
-    age_end(run);
-    review_close(run->told.review);
+    tombstone_expiry_end(run);
+    live_report_close(run->feed.report);
     watch_free(run->watch);
     inject_free(run->inject);
     if (run->drive != NULL)
@@ -326,7 +326,7 @@ static void print_verdict(struct run *run, const struct buf *error)
         printf("%s: harness error: the report could not be written, so this is all there is of it "
                "(%s)\n",
                run->scenario->name, outcome->verdict);
-        tell_lines(buf_view(error));
+        terminal_print_lines(buf_view(error));
         outcome->exit = OUTCOME_HARNESS;
     }
     program_conclude(run);
@@ -338,7 +338,7 @@ static void conclude(struct run *run)
 {
     struct buf error = {0};
     progress_stage(run, "judging");
-    run->spoilt |= claim_space(run->output.directory) < CLAIM_BYTES_FULL;
+    run->spoilt |= output_guard_space(run->output.directory) < OUTPUT_BYTES_FULL;
     if (run->journal != NULL)
         report_journal_save(&run->outcome, run->journal, run->output.directory, &error);
     if (!run->options->keep_data)
@@ -362,7 +362,7 @@ static bool begin(struct run *run, struct buf *error)
     if (!open_cluster(run, error) || !stores_begin(run, error))
         return false;
     open_parts(run);
-    told_init(run);
+    console_feed_init(run);
     run->stage_ns = run->loop.mono_ns;
     uv_timer_start(&run->tick, on_tick, RUN_TICK_MS, RUN_TICK_MS);
     return run->stores != NULL || run_start_cluster(run, error);
@@ -405,7 +405,7 @@ enum outcome_exit run_scenario(const struct run_options *options)
     progress_init(&run->progress, options->quiet);
     if (!configure(run, &error) ||
         !output_open(&run->output, options->home, options->directory, &error)) {
-        tell_lines(buf_view(&error));
+        terminal_print_lines(buf_view(&error));
     } else {
         live(run);
         conclude(run);

@@ -15,8 +15,8 @@
 #include "chaos/live/control/control.h"
 #include "chaos/live/door/door.h"
 #include "chaos/live/monitor/ledger.h"
+#include "chaos/live/monitor/live_report.h"
 #include "chaos/live/monitor/recount.h"
-#include "chaos/live/monitor/review.h"
 #include "chaos/live/monitor/watch.h"
 #include "chaos/run/output.h"
 #include "chaos/run/run.h"
@@ -36,7 +36,7 @@ enum run_stage {
     STAGE_LOOK,
     STAGE_LEDGERS,
     STAGE_SCAN,
-    STAGE_AGE,
+    STAGE_TOMBSTONES,
     STAGE_RESCAN,
     STAGE_HOMES,
     STAGE_RECOUNT,
@@ -83,9 +83,9 @@ struct progress {
     double rate[SCENARIO_REGIONS_MAX], errors[SCENARIO_REGIONS_MAX];
 };
 
-struct told {
+struct console_feed {
     struct control_run control;
-    struct review *review;
+    struct live_report *report;
     uint32_t events, faults, losses; /* of the outcome that are among the cluster's events */
     bool ended[SCENARIO_FAULTS_MAX];
 };
@@ -94,7 +94,7 @@ struct told {
 struct home_poll {
     struct home_question {
         struct client_request *request; /* NULL: it is over */
-        json_t *said;                   /* NULL: no good answer */
+        json_t *response;               /* NULL: no good answer */
     } of[SCENARIO_REGIONS_MAX];
     bool after_exit; /* the program had ended when they were sent */
 };
@@ -120,7 +120,7 @@ struct run {
     struct old_owner old_owners[SCENARIO_REGIONS_MAX];
     struct door *door;
     struct control *control;
-    struct told told;
+    struct console_feed feed;
     char door_address[ADDRESS_MAX], control_address[ADDRESS_MAX];
     const char *addresses[SCENARIO_REGIONS_MAX];
     struct drive *drive;
@@ -188,17 +188,18 @@ void timeline_heal(struct run *run, void (*done)(void *context, bool good, const
 bool timeline_is_quiet(const struct run *run);
 uint64_t timeline_length_ns(const struct scenario *scenario);
 
-/* age.c: moves all clocks on past the age at which tombstones go, and waits until they have. */
-bool age_is_wanted(const struct run *run);
+/* tombstone_expiry.c: moves all clocks on past the age at which tombstones go, and waits until they
+ * have. */
+bool tombstone_expiry_is_wanted(const struct run *run);
 enum { AGE_S = 3 * 3600 }; /* clocks are moved by less */
-void age_begin(struct run *run);
-void age_tick(struct run *run);
-void age_end(struct run *run);
+void tombstone_expiry_begin(struct run *run);
+void tombstone_expiry_tick(struct run *run);
+void tombstone_expiry_end(struct run *run);
 
 /* guard.c */
 /* What stop_if says is broken for as long as it asks; NULL: nothing. */
-const struct scenario_expect *guard_tick(struct guard *guard, const struct outcome *outcome,
-                                         uint64_t now_ns);
+const struct scenario_expect *stop_if_tick(struct guard *guard, const struct outcome *outcome,
+                                           uint64_t now_ns);
 
 /* load.c */
 /* What has come by `now`; calm: no fault holds. */
@@ -237,11 +238,11 @@ bool home_counts_answered(const struct run *run);
 void home_counts_conclude(struct run *run);
 void home_counts_end(struct run *run);
 
-/* told.c: lets the control API tell of the run. */
-void told_init(struct run *run);
-void told_tick(struct run *run);
+/* console_feed.c: lets the control API tell of the run. */
+void console_feed_init(struct run *run);
+void console_feed_tick(struct run *run);
 /* Whether each loss so far has been told with its cost. */
-bool told_all_losses(const struct run *run);
+bool console_feed_losses(const struct run *run);
 
 /* progress.c */
 void progress_init(struct progress *progress, bool quiet);

@@ -9,13 +9,13 @@
 
 #include "chaos/base/os/paths.h"
 #include "chaos/base/os/signals.h"
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/campaign/ndjson.h"
 #include "chaos/campaign/worker.h"
 #include "chaos/report/report.h"
-#include "chaos/run/claim.h"
 #include "chaos/run/output.h"
+#include "chaos/run/output_guard.h"
 #include "chaos/run/run.h"
 #include "chaos/scenario/shipped.h"
 #include "conflict/base/alloc.h"
@@ -49,7 +49,7 @@ static bool remove_folder(const char *folder, struct buf *error)
 /* The seed has no line yet, so a folder of it is of a run that was cut off. */
 static bool prepare_folder(const char *folder, struct buf *error)
 {
-    if (!claim_check(folder, error))
+    if (!output_guard_check(folder, error))
         return false;
     output_recover(folder);
     if (!remove_folder(folder, error))
@@ -58,7 +58,7 @@ static bool prepare_folder(const char *folder, struct buf *error)
         buf_printf(error, "directory %s can't be made: %s", folder, strerror(errno));
         return false;
     }
-    return claim_mark(folder, error);
+    return output_guard_mark(folder, error);
 }
 
 static void take_outcome(void *context, const struct outcome *outcome)
@@ -127,7 +127,7 @@ static bool run_seed(void *context, struct worker_turn *turn)
         share_command_add(&run->again, share->plant);
     }
     turn->stop = signals_came();
-    tell_lines(buf_view(&error));
+    terminal_print_lines(buf_view(&error));
     free(folder);
     return share->concluded;
 }

@@ -29,9 +29,9 @@ static bool is_exec(const struct run *run)
 static uint64_t running(const struct run *run, bool data_only)
 {
     uint64_t bits = 0;
-    for (uint32_t i = 0; i < run->cluster.site_count; i++)
-        if (run->cluster.sites[i].state == SITE_RUNNING &&
-            !(data_only && run->cluster.sites[i].witness))
+    for (uint32_t i = 0; i < run->cluster.region_count; i++)
+        if (run->cluster.regions[i].state == REGION_RUNNING &&
+            !(data_only && run->cluster.regions[i].witness))
             bits |= UINT64_C(1) << i;
     return bits;
 }
@@ -119,8 +119,8 @@ static void on_scanned(void *context, bool good, const char *error)
         outcome->rescans = keep_scans(run, &outcome->rescan_count);
     else if (!is_exec(run))
         outcome->scans = keep_scans(run, &outcome->scan_count);
-    if (run->stage == STAGE_SCAN && age_is_wanted(run))
-        stage_enter(run, STAGE_AGE);
+    if (run->stage == STAGE_SCAN && tombstone_expiry_is_wanted(run))
+        stage_enter(run, STAGE_TOMBSTONES);
     else
         stage_enter(run, STAGE_HOMES);
 }
@@ -164,9 +164,9 @@ static bool is_noted_down(const struct outcome *outcome, uint8_t region)
 static void note_down(struct run *run)
 {
     struct outcome *outcome = &run->outcome;
-    uint64_t all = (UINT64_C(1) << run->cluster.site_count) - 1, now_ns = run->loop.mono_ns;
+    uint64_t all = (UINT64_C(1) << run->cluster.region_count) - 1, now_ns = run->loop.mono_ns;
     outcome->down_regions = all & ~running(run, false);
-    for (uint8_t i = 0; i < run->cluster.site_count; i++)
+    for (uint8_t i = 0; i < run->cluster.region_count; i++)
         if (outcome->down_regions >> i & 1 && !is_noted_down(outcome, i))
             outcome_lost(outcome, outcome_death_ns(outcome, i, now_ns), i, OUTCOME_LOSS_DOWN,
                          false);
@@ -186,7 +186,7 @@ static void begin_phases(struct run *run)
 
 static void begin_healing(struct run *run)
 {
-    uint64_t all = (UINT64_C(1) << run->cluster.site_count) - 1;
+    uint64_t all = (UINT64_C(1) << run->cluster.region_count) - 1;
     if (inject_active(run->inject) > 0 || running(run, false) != all)
         timeline_heal(run, on_healed);
     else
@@ -207,10 +207,10 @@ static void begin_look(struct run *run)
                  kind != SCENARIO_YCSB_F;
     if (running(run, true) == 0)
         run_fail(run, "no Region is running any more");
-    else if (watch_census(run->watch)->incomplete)
+    else if (watch_history(run->watch)->incomplete)
         run_fail(run, "the Regions have told of too many tables, or of one that cannot be read");
     else if (knows)
-        drive_look(run->drive, readable(run), LOOK_NS, on_looked, run);
+        drive_final_read(run->drive, readable(run), LOOK_NS, on_looked, run);
     else
         stage_enter(run, is_strong(run) && !is_exec(run) ? STAGE_SCAN : STAGE_LEDGERS);
 }
@@ -269,7 +269,7 @@ static void begin_recount(struct run *run)
     if (why != NULL)
         on_recounted(run, UINT64_MAX, why);
     else if (lost != NULL)
-        run->recount = recount_begin(&run->cluster, watch_census(run->watch), lost,
+        run->recount = recount_begin(&run->cluster, watch_history(run->watch), lost,
                                      running(run, true), on_recounted, run);
     if (run->recount == NULL && run->stage == STAGE_RECOUNT)
         end_recount(run);
@@ -330,9 +330,9 @@ void stage_enter(struct run *run, enum run_stage stage)
         else
             drive_scan(run->drive, readable(run), SCAN_NS, on_scanned, run);
         return;
-    case STAGE_AGE:
+    case STAGE_TOMBSTONES:
         progress_stage(run, "letting tombstones go, to see whether anything comes back");
-        age_begin(run);
+        tombstone_expiry_begin(run);
         return;
     }
     unreachable();
@@ -355,7 +355,7 @@ static void tick_phases(struct run *run)
     load_tick(&run->load, load, inject_active(run->inject) == 0 && !run->timeline.healing);
     if (run->stage != STAGE_PHASES)
         return;
-    const struct scenario_expect *broken = guard_tick(&run->guard, &run->outcome, now_ns);
+    const struct scenario_expect *broken = stop_if_tick(&run->guard, &run->outcome, now_ns);
     if (broken != NULL) {
         run->outcome.stopped = outcome_text(&run->outcome, "stop_if %s", broken->text);
         outcome_event(&run->outcome, now_ns, SCENARIO_REGION_NONE, "stop", "%s",
@@ -371,7 +371,7 @@ static void tick_phases(struct run *run)
 static void note_gone(struct run *run, uint64_t gone)
 {
     run->outcome.gone_regions = gone;
-    for (uint8_t i = 0; i < run->cluster.site_count; i++)
+    for (uint8_t i = 0; i < run->cluster.region_count; i++)
         if (gone >> i & 1)
             outcome_event(&run->outcome, run->loop.mono_ns, i, "note", "the table itself is gone");
 }
@@ -380,7 +380,7 @@ static void note_gone(struct run *run, uint64_t gone)
 static bool is_catching_up(const struct run *run)
 {
     uint64_t now_ns = run->loop.mono_ns;
-    return is_exec(run) && now_ns - watch_census(run->watch)->grown_ns < GROWING_NS &&
+    return is_exec(run) && now_ns - watch_history(run->watch)->grown_ns < GROWING_NS &&
            now_ns - run->stage_ns < SETTLE_MAX_NS;
 }
 
@@ -390,7 +390,7 @@ static void tick_settle(struct run *run)
     bool there = is_strong(run) && !is_exec(run)
                      ? watch_caught_up(run->watch, since_ns) && watch_led(run->watch, since_ns)
                      : watch_converged(run->watch, since_ns);
-    /* A program may delete its tables, so the census says which of them are gone. */
+    /* A program may delete its tables, so the replica history says which of them are gone. */
     uint64_t gone = is_exec(run) ? 0 : watch_gone(run->watch, since_ns);
     uint64_t waited_ns = now_ns - run->stage_ns;
     if (gone != 0) { /* from the others it comes again; if all have lost it, nothing will */
@@ -400,7 +400,7 @@ static void tick_settle(struct run *run)
     } else if (there && run->outcome.converged_ns == 0) {
         run->outcome.converged_ns = now_ns;
     }
-    if (!(there && told_all_losses(run)) && (waited_ns < SETTLE_NS || is_catching_up(run)))
+    if (!(there && console_feed_losses(run)) && (waited_ns < SETTLE_NS || is_catching_up(run)))
         return;
     if (!there && is_exec(run))
         run->outcome.converged_ns = 0; /* they may have been equal for a while before */
@@ -424,8 +424,8 @@ void stage_tick(struct run *run)
         if (is_exec(run))
             listing_tick(run);
         return;
-    case STAGE_AGE:
-        age_tick(run);
+    case STAGE_TOMBSTONES:
+        tombstone_expiry_tick(run);
         return;
     case STAGE_HOMES:
         if (home_counts_answered(run))

@@ -54,12 +54,12 @@ static void stop_asking(struct old_owner *old)
         client_free(steal(&old->client));
 }
 
-static void on_takeover(void *context, struct site *site, const struct address *address)
+static void on_takeover(void *context, struct region_process *region, const struct address *address)
 {
     struct run *run = context;
-    struct old_owner *old = &run->old_owners[site->index];
+    struct old_owner *old = &run->old_owners[region->index];
     char dial[ADDRESS_MAX];
-    outcome_event(&run->outcome, run->loop.mono_ns, (uint8_t)site->index, OUTCOME_TAKEOVER,
+    outcome_event(&run->outcome, run->loop.mono_ns, (uint8_t)region->index, OUTCOME_TAKEOVER,
                   "its spare has taken over");
     stop_asking(old);
     if (address == NULL)
@@ -72,17 +72,17 @@ static void on_takeover(void *context, struct site *site, const struct address *
                                          .answer_bytes_max = 1024 * 1024};
     *old = (struct old_owner){.run = run,
                               .client = client_new(&run->loop, &config),
-                              .place = (uint8_t)site->index,
+                              .place = (uint8_t)region->index,
                               .open = DRIVE_PROBE_COUNT};
     drive_probe(run->drive, old->client, old->place, DRIVE_PROBE_DESCRIBE, on_description, old);
     drive_probe(run->drive, old->client, old->place, DRIVE_PROBE_READ, on_read, old);
     drive_probe(run->drive, old->client, old->place, DRIVE_PROBE_WRITE, on_write, old);
 }
 
-static void on_spare_failed(void *context, struct site *site, const char *reason)
+static void on_spare_failed(void *context, struct region_process *region, const char *reason)
 {
     struct run *run = context;
-    run_fail(run, "the spare of %s %s; its log is %s/log", site->name, reason,
+    run_fail(run, "the spare of %s %s; its log is %s/log", region->name, reason,
              run->output.directory);
 }
 
@@ -120,13 +120,13 @@ bool stores_begin(struct run *run, struct buf *error)
     if (!pg_stores_start(run->stores, cluster, run->cluster.log_fd, error))
         return false;
     for (uint8_t i = 0; i < cluster->region_count; i++) {
-        struct site *site = &run->cluster.sites[i];
+        struct region_process *region = &run->cluster.regions[i];
         if (!scenario_has_store(cluster, i))
             continue;
-        site->store.url = run->stores->of[i].url;
-        site->environment = run->stores->environment;
-        if ((cluster->spares >> i & 1) != 0 && !spare_add(site, &events)) {
-            buf_printf(error, "no port for the spare of %s: %s", site->name, strerror(errno));
+        region->store.url = run->stores->of[i].url;
+        region->environment = run->stores->environment;
+        if ((cluster->spares >> i & 1) != 0 && !spare_add(region, &events)) {
+            buf_printf(error, "no port for the spare of %s: %s", region->name, strerror(errno));
             return false;
         }
     }

@@ -47,7 +47,7 @@ static enum scenario_verb read_verb(struct reader *reader, const struct node *no
     if (word == NULL) {
         static const char *const only[] = {"do"};
         const struct node *at = node->first;
-        while (at != NULL && words_meant(at->key, only, 1) == NULL)
+        while (at != NULL && synonyms_find(at->key, only, 1) == NULL)
             at = at->next;
         if (at != NULL)
             field_unknown(reader, at, only, 1);

@@ -52,7 +52,7 @@ bool reader_wants(struct reader *reader, const struct node *node, enum node_kind
 
 const char *field_nearest(const char *word, const char *const *known, uint32_t count)
 {
-    const char *nearest = words_meant(word, known, count);
+    const char *nearest = synonyms_find(word, known, count);
     uint32_t least = nearest != NULL ? 0 : 4;
     size_t len = strlen(word);
     for (uint32_t i = 0; i < count; i++) {

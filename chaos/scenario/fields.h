@@ -98,8 +98,9 @@ void field_unknown(struct reader *reader, const struct node *node, const char *c
                    uint32_t known_count);
 /* The known word that is meant by this one, by what others call it or by its letters; else NULL. */
 const char *field_nearest(const char *word, const char *const *known, uint32_t count);
-/* words.c: what a word of other tools is called here, if one of the known words is; else NULL. */
-const char *words_meant(const char *word, const char *const *known, uint32_t count);
+/* synonyms.c: what a word of other tools is called here, if one of the known words is; else NULL.
+ */
+const char *synonyms_find(const char *word, const char *const *known, uint32_t count);
 
 json_t *shape_schema(const struct shape *shape);
 json_t *field_schema(const struct field *field);
@@ -166,8 +167,8 @@ void scenario_read_homes(struct reader *reader, const struct node *node, void *i
 void scenario_read_phases(struct reader *reader, const struct node *node, void *into);
 void scenario_read_expect(struct reader *reader, const struct node *node, void *into);
 void scenario_read_stop_if(struct reader *reader, const struct node *node, void *into);
-/* sense.c: what no file that is meant can say, though each part of it is well formed. */
-void scenario_check_sense(struct reader *reader, const struct node *root);
+/* validate.c: what no file that is meant can say, though each part of it is well formed. */
+void scenario_validate(struct reader *reader, const struct node *root);
 /* store.c: checks the cluster's keys about PostgreSQL together, and fills in their defaults. */
 void scenario_finish_store(struct reader *reader, const struct node *node,
                            struct scenario_cluster *cluster);

@@ -73,7 +73,7 @@ bool scenario_read(struct scenario *scenario, const char *file, struct bytes tex
         node_find(node_find(documents[0], "budgets"), "operations") == NULL)
         scenario->budgets.operations = PROGRAM_OPERATIONS;
     check_name(&reader, documents[0]);
-    scenario_check_sense(&reader, documents[0]);
+    scenario_validate(&reader, documents[0]);
     return reader.errors == 0;
 }
 

@@ -122,31 +122,31 @@ json_t *job_resource(const struct load_job *job, const char *key, json_t *value)
 /* ---- The first phase: what is there ---- */
 
 /* NULL: the cluster did not have the Region when the load began. */
-static const json_t *find_site(const struct table_load *load, uint16_t region)
+static const json_t *find_region(const struct table_load *load, uint16_t region)
 {
     for (size_t i = 0; i < json_array_size(load->regions); i++) {
-        const json_t *site = json_array_get(load->regions, i);
-        if (bytes_is(json_text(json_object_get(site, "name")), region_id_name(region)))
-            return site;
+        const json_t *process = json_array_get(load->regions, i);
+        if (bytes_is(json_text(json_object_get(process, "name")), region_id_name(region)))
+            return process;
     }
     return NULL;
 }
 
 static bool is_forgotten(const struct table_load *load, uint16_t region)
 {
-    return json_is_true(json_object_get(find_site(load, region), "forgotten"));
+    return json_is_true(json_object_get(find_region(load, region), "forgotten"));
 }
 
 /* Why the Region cannot take part now, or NULL. */
 static const char *find_obstacle(const struct table_load *load, uint16_t region, bool as_witness)
 {
-    const json_t *site = find_site(load, region);
-    struct bytes state = json_text(json_object_get(site, "state"));
+    const json_t *process = find_region(load, region);
+    struct bytes state = json_text(json_object_get(process, "state"));
     if (is_forgotten(load, region))
         return "is forgotten";
     if (bytes_is(state, "dead") || bytes_is(state, "paused"))
         return bytes_is(state, "dead") ? "is dead" : "is paused";
-    if (!as_witness && bytes_is(json_text(json_object_get(site, "kind")), "witness"))
+    if (!as_witness && bytes_is(json_text(json_object_get(process, "kind")), "witness"))
         return "holds only witnesses (--witness), and cannot have a replica";
     return NULL;
 }
@@ -247,7 +247,7 @@ static void conclude_survey(struct load_job *job)
         job_fail(job, "an unfinished load has left a table with other keys or indexes: delete it");
     } else if (!check_regions(job)) {
         return;
-    } else if (plan->witness != REGION_ID_NONE && find_site(load, plan->witness) == NULL) {
+    } else if (plan->witness != REGION_ID_NONE && find_region(load, plan->witness) == NULL) {
         caller_send_json(load->caller,
                          (struct caller_request){.region = plan->witness, .name = "ListTables"},
                          json_object(), on_witness_asked, job);

@@ -335,25 +335,25 @@ static bool save_region(struct saver *saver, uint16_t region)
     return true;
 }
 
-static uint16_t region_of(const json_t *site)
+static uint16_t region_of(const json_t *region)
 {
-    return region_id_find(bytes_text(text_of(site, "name")));
+    return region_id_find(bytes_text(text_of(region, "name")));
 }
 
-static bool find_running(struct saver *saver, const json_t *sites)
+static bool find_running(struct saver *saver, const json_t *regions)
 {
-    for (size_t i = 0; i < json_array_size(sites); i++) {
-        const json_t *site = json_array_get(sites, i);
-        const char *state = text_of(site, "state");
-        if (strcmp(text_of(site, "kind"), "region") != 0 || region_of(site) == REGION_ID_NONE ||
-            json_is_true(json_object_get(site, "forgotten")))
+    for (size_t i = 0; i < json_array_size(regions); i++) {
+        const json_t *region = json_array_get(regions, i);
+        const char *state = text_of(region, "state");
+        if (strcmp(text_of(region, "kind"), "region") != 0 || region_of(region) == REGION_ID_NONE ||
+            json_is_true(json_object_get(region, "forgotten")))
             continue;
         if (strcmp(state, "dead") == 0 || strcmp(state, "paused") == 0) {
             buf_printf(saver->error, "Region %s is %s, so its tables cannot be saved\n",
-                       text_of(site, "name"), state);
+                       text_of(region, "name"), state);
             return false;
         }
-        saver->running |= UINT64_C(1) << region_of(site);
+        saver->running |= UINT64_C(1) << region_of(region);
     }
     return true;
 }
@@ -361,15 +361,15 @@ static bool find_running(struct saver *saver, const json_t *sites)
 static bool save_all(struct saver *saver)
 {
     struct buf items cleanup(buf_deinit) = {0};
-    json_t *sites cleanup(json_release) = ask(saver, REGION_ID_NONE, "/v1/regions", NULL);
-    if (sites == NULL || !find_running(saver, sites))
+    json_t *regions cleanup(json_release) = ask(saver, REGION_ID_NONE, "/v1/regions", NULL);
+    if (regions == NULL || !find_running(saver, regions))
         return false;
     buf_printf(&items, "%s/items", saver->order->folder);
     buf_append_u8(&items, 0);
     if (mkdir((const char *)items.at, 0777) != 0)
         return cannot_write(saver);
-    for (size_t i = 0; i < json_array_size(sites); i++) {
-        uint16_t region = region_of(json_array_get(sites, i));
+    for (size_t i = 0; i < json_array_size(regions); i++) {
+        uint16_t region = region_of(json_array_get(regions, i));
         if ((saver->running >> region & 1) && !save_region(saver, region))
             return false;
     }

@@ -15,8 +15,8 @@
 static void tell_task(struct loop_task *task)
 {
     struct drive *drive = container_of(task, struct drive, tell);
-    struct chore *chore = &drive->chore;
-    bool chore_over = chore->active && chore->ended;
+    struct retry *retry = &drive->retry;
+    bool retry_over = retry->active && retry->ended;
     drive_done *stop_done = drive->stopped ? drive->stop_done : NULL;
     void *stop_context = drive->stop_context;
     drive->config.loop->again = true; /* the owner may have begun something */
@@ -25,13 +25,13 @@ static void tell_task(struct loop_task *task)
         drive->stopping = drive->stopped = false;
     }
     /* The last thing told may free the drive, so nothing is looked at after it. */
-    if (chore_over) {
-        struct buf error = chore->error;
-        drive_done *done = chore->done;
-        void *context = chore->context;
-        bool good = chore->good;
-        buf_init(&chore->error);
-        chore->active = false;
+    if (retry_over) {
+        struct buf error = retry->error;
+        drive_done *done = retry->done;
+        void *context = retry->context;
+        bool good = retry->good;
+        buf_init(&retry->error);
+        retry->active = false;
         buf_append_u8(&error, 0);
         done(context, good, good ? NULL : (const char *)error.at);
         buf_deinit(&error);
@@ -108,11 +108,11 @@ struct drive *drive_new(const struct drive_config *config)
     check(drive->data_count <= SCENARIO_REGIONS_MAX);
     list_init(&drive->resting);
     buf_init(&drive->body);
-    buf_init(&drive->chore.error);
+    buf_init(&drive->retry.error);
     loop_task_init(&drive->tell, tell_task);
     make_filler(drive);
     make_timer(drive, &drive->pace_timer);
-    make_timer(drive, &drive->chore.timer);
+    make_timer(drive, &drive->retry.timer);
     make_timer(drive, &drive->kill_timer);
     check(uv_signal_init(&config->loop->uv, &drive->child) == 0);
     drive->child.data = drive;
@@ -142,16 +142,16 @@ void drive_free(struct drive *drive)
         client_free(drive->region[place].admin);
         free(drive->region[place].due);
     }
-    chore_free_lanes(drive);
+    retry_free_lanes(drive);
     work_deinit(drive);
     draw_deinit(&drive->draw);
     buf_deinit(&drive->body);
-    buf_deinit(&drive->chore.error);
+    buf_deinit(&drive->retry.error);
     free(drive->filler);
     scan_free(drive);
     exec_free(drive);
     uv_close((uv_handle_t *)&drive->pace_timer, drive_let_go);
-    uv_close((uv_handle_t *)&drive->chore.timer, drive_let_go);
+    uv_close((uv_handle_t *)&drive->retry.timer, drive_let_go);
     uv_close((uv_handle_t *)&drive->kill_timer, drive_let_go);
     uv_close((uv_handle_t *)&drive->child, drive_let_go);
 }

@@ -30,7 +30,7 @@ struct drive_config {
     const char *cluster_key; /* under --auth: for the requests of the drive itself; else NULL */
     const char *output;      /* EXEC: the file that takes what the program prints; NULL: ours
                                 (standard error) */
-    uint64_t output_max;     /* of that file; 0: KEEPER_OUTPUT_MAX */
+    uint64_t output_max;     /* of that file; 0: SUPERVISOR_OUTPUT_MAX */
     struct history *history; /* what is over is appended */
     uint64_t seed;
 };
@@ -52,8 +52,8 @@ void drive_stop(struct drive *drive, drive_done *done, void *context);
 /* The last look, after healing and settling: every key read (and set scanned) in each of these
  * Regions, recorded as `final`; in strong mode with consistency. Retried while it fails, up to the
  * timeout. */
-void drive_look(struct drive *drive, uint64_t regions, uint64_t timeout_ns, drive_done *done,
-                void *context);
+void drive_final_read(struct drive *drive, uint64_t regions, uint64_t timeout_ns, drive_done *done,
+                      void *context);
 /* Reads the whole table of a built-in workload in each of these Regions, by eventual Scans. */
 void drive_scan(struct drive *drive, uint64_t regions, uint64_t timeout_ns, drive_done *done,
                 void *context);

@@ -3,9 +3,9 @@
 #define WORKLOAD_DRIVE_INTERNAL_H
 
 /* drive.c is the public half and the order of things; work.c sends one operation and records it;
- * pace.c says when the next is due; chore.c asks for what is not part of the load (prepare.c the
+ * pace.c says when the next is due; retry.c asks for what is not part of the load (prepare.c the
  * tables, look.c and scan.c the last look); exec.c runs a user's program instead of clients,
- * keeper.c ends it.
+ * program_supervisor.c ends it.
  *
  *     idle --due--> under way --answer, timeout--> recorded --> idle
  *                       \---- next page, write after read ----/    resting (closed loop) --> idle
@@ -13,7 +13,7 @@
 
 #include <uv.h>
 
-#include "chaos/base/os/keeper.h"
+#include "chaos/base/os/program_supervisor.h"
 #include "chaos/workload/answer.h"
 #include "chaos/workload/draw.h"
 #include "chaos/workload/drive.h"
@@ -25,8 +25,8 @@
 enum {
     DRIVE_QUEUE_MAX = 1 << 16,         /* due operations that wait for a client, in one Region */
     DRIVE_ANSWER_BYTES_MAX = 16 << 20, /* beyond it an answer is a broken connection */
-    DRIVE_LANES = 16,                  /* calls at a time of a chore, in one Region */
-    DRIVE_RETRY_MS = 50,               /* between a chore's tries */
+    DRIVE_LANES = 16,                  /* calls at a time beside the load, in one Region */
+    DRIVE_RETRY_MS = 50,               /* between the tries of such a call */
     DRIVE_REST_MS = 50 /* of a client of a closed loop after no answer, as a retrying SDK does */
 };
 
@@ -59,7 +59,7 @@ struct drive_region {
 };
 
 /* A list of calls beside the load, of which one kind is under way at a time. */
-struct chore {
+struct retry {
     bool active, ended, good;
     struct client_request *request; /* prepare: its one call, while under way */
     uint64_t deadline_ns;
@@ -125,7 +125,7 @@ struct drive {
     /* What is told at the end of the round. */
     struct loop_task tell;
 
-    struct chore chore;
+    struct retry retry;
     struct prepare prepare;
     struct lane *lanes;
     uint32_t lane_count;
@@ -135,7 +135,7 @@ struct drive {
     uint32_t scan_count;
 
     /* EXEC. */
-    struct keeper keeper;
+    struct program_supervisor supervisor;
     uv_signal_t child;
     uv_timer_t kill_timer;
     bool process_used, process_runs, process_ended;
@@ -168,14 +168,14 @@ void pace_stop(struct drive *drive);
 void pace_next(struct drive_client *client, bool failed);
 void pace_on_timer(uv_timer_t *timer);
 
-/* chore.c */
-void chore_begin(struct drive *drive, uint64_t timeout_ns, void (*tick)(struct drive *drive),
+/* retry.c */
+void retry_begin(struct drive *drive, uint64_t timeout_ns, void (*tick)(struct drive *drive),
                  drive_done *done, void *context);
-void chore_on_timer(uv_timer_t *timer);
+void retry_on_timer(uv_timer_t *timer);
 /* Told at the end of the round. What is under way is not waited for. */
-void chore_end(struct drive *drive, bool good);
+void retry_end(struct drive *drive, bool good);
 /* Why it is not done yet, for people: replaces the former reason. answer may be NULL. */
-void chore_trouble(struct drive *drive, uint8_t place, const char *doing,
+void retry_trouble(struct drive *drive, uint8_t place, const char *doing,
                    const struct http_answer *answer);
 /* One call of the API, signed for its Region. When the drive goes, done hears of a failure. */
 struct client_request *drive_ask(struct drive *drive, struct client *client, uint8_t place,
@@ -184,7 +184,7 @@ struct client_request *drive_ask(struct drive *drive, struct client *client, uin
                                  void *context);
 uint64_t drive_timeout_ms(const struct drive *drive);
 
-void chore_free_lanes(struct drive *drive);
+void retry_free_lanes(struct drive *drive);
 
 /* scan.c */
 void scan_free(struct drive *drive);

@@ -131,9 +131,10 @@ static void on_child(uv_signal_t *handle, int number)
     (void)number;
     struct drive *drive = handle->data;
     int status;
-    if (!drive->process_runs || waitpid(drive->keeper.pid, &status, WNOHANG) != drive->keeper.pid)
+    if (!drive->process_runs ||
+        waitpid(drive->supervisor.pid, &status, WNOHANG) != drive->supervisor.pid)
         return;
-    keeper_close(&drive->keeper);
+    program_supervisor_close(&drive->supervisor);
     ended(drive, WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status));
 }
 
@@ -158,13 +159,14 @@ void exec_start(struct drive *drive)
     }
     struct environment environment = {NULL, 0};
     build(drive, &environment);
-    const struct keeper_config config = {
+    const struct program_supervisor_config config = {
         .argv = (char *const *)(uintptr_t)drive->workload->exec,
         .environment = environment.at,
         .output = fd,
-        .output_max = drive->config.output_max > 0 ? drive->config.output_max : KEEPER_OUTPUT_MAX};
+        .output_max =
+            drive->config.output_max > 0 ? drive->config.output_max : SUPERVISOR_OUTPUT_MAX};
     check(uv_signal_start(&drive->child, on_child, SIGCHLD) == 0);
-    int reason = keeper_start(&config, &drive->keeper);
+    int reason = program_supervisor_start(&config, &drive->supervisor);
     drive->process_runs = reason == 0;
     if (reason != 0)
         start_failed(drive, fd, reason);
@@ -179,14 +181,14 @@ static void on_kill_timer(uv_timer_t *timer)
 {
     struct drive *drive = timer->data;
     if (drive->process_runs)
-        keeper_kill(&drive->keeper);
+        program_supervisor_kill(&drive->supervisor);
 }
 
 void exec_stop(struct drive *drive)
 {
     if (!drive->process_runs)
         return;
-    keeper_ask(&drive->keeper);
+    program_supervisor_ask(&drive->supervisor);
     check(uv_timer_start(&drive->kill_timer, on_kill_timer, KILL_AFTER_MS, 0) == 0);
 }
 
@@ -194,9 +196,9 @@ void exec_free(struct drive *drive)
 {
     if (!drive->process_runs)
         return;
-    keeper_kill(&drive->keeper);
-    waitpid(drive->keeper.pid, NULL, 0);
-    keeper_close(&drive->keeper);
+    program_supervisor_kill(&drive->supervisor);
+    waitpid(drive->supervisor.pid, NULL, 0);
+    program_supervisor_close(&drive->supervisor);
 }
 
 bool drive_exited(const struct drive *drive, int *ret_code)

@@ -25,14 +25,14 @@ static const struct scenario_cluster *cluster_of(const struct drive *drive)
 static void ask(struct drive *drive, uint8_t place, const char *operation, const char *body,
                 void (*done)(void *context, const struct http_answer *answer))
 {
-    drive->chore.request = drive_ask(drive, drive->region[place].admin, place, operation,
+    drive->retry.request = drive_ask(drive, drive->region[place].admin, place, operation,
                                      bytes_text(body), 10000, done, drive);
 }
 
 /* Whether the answer counts: not when the drive goes. */
 static bool heard(struct drive *drive)
 {
-    drive->chore.request = NULL;
+    drive->retry.request = NULL;
     return !drive->freeing;
 }
 
@@ -44,7 +44,7 @@ static void on_created(void *context, const struct http_answer *answer)
         return;
     if (answer->status != 200 &&
         !bytes_is(answer_error_type(answer->body, scratch), "ResourceInUseException")) {
-        chore_trouble(drive, 0, "CreateTable", answer);
+        retry_trouble(drive, 0, "CreateTable", answer);
         return;
     }
     drive->prepare.step = PREPARE_SPREAD;
@@ -78,7 +78,7 @@ static void on_added(void *context, const struct http_answer *answer)
     if (!heard(drive))
         return;
     if (answer->status != 200)
-        chore_trouble(drive, 0, "UpdateTable", answer);
+        retry_trouble(drive, 0, "UpdateTable", answer);
     drive->prepare.step = PREPARE_SPREAD; /* at the next tick */
 }
 
@@ -114,9 +114,9 @@ static void on_described(void *context, const struct http_answer *answer)
     const json_t *table = json_object_get(root, "Table");
     const char *status = json_string_value(json_object_get(table, "TableStatus"));
     if (answer->status == 200)
-        chore_trouble(drive, prepare->place, "the table or a replica is not ACTIVE", NULL);
+        retry_trouble(drive, prepare->place, "the table or a replica is not ACTIVE", NULL);
     else
-        chore_trouble(drive, prepare->place, "DescribeTable", answer);
+        retry_trouble(drive, prepare->place, "DescribeTable", answer);
     if (answer->status != 200 || status == NULL || strcmp(status, "ACTIVE") != 0)
         return;
     uint8_t all, active;
@@ -143,7 +143,7 @@ static void on_probed(void *context, const struct http_answer *answer)
     if (!heard(drive))
         return;
     if (answer->status != 200) {
-        chore_trouble(drive, drive->prepare.place, "GetItem", answer);
+        retry_trouble(drive, drive->prepare.place, "GetItem", answer);
         return;
     }
     drive->prepare.place++;
@@ -153,7 +153,7 @@ static void on_probed(void *context, const struct http_answer *answer)
 static void prepare_tick(struct drive *drive)
 {
     struct prepare *prepare = &drive->prepare;
-    if (drive->chore.request != NULL)
+    if (drive->retry.request != NULL)
         return;
     struct buf body cleanup(buf_deinit);
     buf_init(&body);
@@ -176,7 +176,7 @@ static void prepare_tick(struct drive *drive)
         return;
     case PREPARE_PROBE: {
         if (!drive->strong || prepare->place >= drive->data_count) {
-            chore_end(drive, true);
+            retry_end(drive, true);
             return;
         }
         struct history_op probe = {.kind = HISTORY_READ, .strong = true};
@@ -196,5 +196,5 @@ void drive_prepare(struct drive *drive, uint64_t timeout_ns, drive_done *done, v
     drive->prepare = (struct prepare){.step = PREPARE_CREATE};
     if (drive->workload->kind == SCENARIO_EXEC) /* the program makes its own */
         drive->prepare = (struct prepare){.step = PREPARE_PROBE, .place = SCENARIO_REGIONS_MAX};
-    chore_begin(drive, timeout_ns, prepare_tick, done, context);
+    retry_begin(drive, timeout_ns, prepare_tick, done, context);
 }

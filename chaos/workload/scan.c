@@ -65,7 +65,7 @@ static void end_if_done(struct drive *drive)
                                                  drive->scan_items[place].count, place};
     }
     drive->scan_count = drive->lane_count;
-    chore_end(drive, true);
+    retry_end(drive, true);
 }
 
 static void next_page(struct lane *lane, json_t *next)
@@ -90,7 +90,7 @@ static void on_page(void *context, const struct http_answer *answer)
         json_loadb((const char *)answer->body.at, answer->body.len, JSON_ALLOW_NUL, NULL);
     const json_t *items = json_object_get(root, "Items");
     if (answer->status != 200 || !json_is_array(items)) {
-        chore_trouble(drive, lane->place, "Scan", answer); /* again at the next tick */
+        retry_trouble(drive, lane->place, "Scan", answer); /* again at the next tick */
     } else {
         for (size_t i = 0; i < json_array_size(items); i++) {
             struct converge_item item = read_item(drive, json_array_get(items, i));
@@ -124,7 +124,7 @@ static void scan_tick(struct drive *drive)
 void drive_scan(struct drive *drive, uint64_t regions, uint64_t timeout_ns, drive_done *done,
                 void *context)
 {
-    chore_free_lanes(drive);
+    retry_free_lanes(drive);
     drive->scan_count = 0;
     drive->lanes = xcalloc(drive->data_count, sizeof(*drive->lanes));
     for (uint8_t place = 0; place < drive->data_count; place++) {
@@ -132,7 +132,7 @@ void drive_scan(struct drive *drive, uint64_t regions, uint64_t timeout_ns, driv
         if (regions >> place & 1)
             drive->lanes[drive->lane_count++] = (struct lane){.drive = drive, .place = place};
     }
-    chore_begin(drive, timeout_ns, scan_tick, done, context);
+    retry_begin(drive, timeout_ns, scan_tick, done, context);
 }
 
 const struct converge_scan *drive_scans(const struct drive *drive, uint32_t *ret_count)

@@ -2,7 +2,7 @@
 /* A JSON list of four statuses: two Regions when their logs are noted, and the same two later.
  * Whatever they say can be compared, and a Region that was not heard keeps the gap open. */
 
-#include "chaos/live/status/risk.h"
+#include "chaos/live/status/writes_at_risk.h"
 #include "conflict/base/check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len);
@@ -25,7 +25,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len)
     check(json_array_size(lacks) == gap.lack_count);
     json_decref(lacks);
     for (size_t i = 0; i < array_len(samples); i++) {
-        json_decref(risk_json(&(struct risk_view){.sample = &samples[i]}, US));
+        json_decref(writes_at_risk_json(&(struct risk_view){.sample = &samples[i]}, US));
         positions_deinit(&samples[i]);
     }
     return 0;

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "chaos/base/os/address.h"
-#include "chaos/live/proxy/chain.h"
+#include "chaos/live/proxy/toxic_pipeline.h"
 #include "conflict/base/check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -60,11 +60,11 @@ static struct toxic *try_toxic(struct bytes line)
     return toxic;
 }
 
-static void drain(struct chain *chain, uint64_t now_ns)
+static void drain(struct toxic_pipeline *pipeline, uint64_t now_ns)
 {
-    chain_pump(chain, now_ns);
-    for (struct segment *segment; (segment = chain_take(chain)) != NULL;)
-        chain_give_back(chain, segment);
+    toxic_pipeline_pump(pipeline, now_ns);
+    for (struct segment *segment; (segment = toxic_pipeline_take(pipeline)) != NULL;)
+        toxic_pipeline_give_back(pipeline, segment);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -73,31 +73,31 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct toxic *toxics[TOXICS_MAX];
     int count = 0;
     struct rng rng;
-    struct chain chain;
+    struct toxic_pipeline pipeline;
     rng_init(&rng, size);
-    chain_init(&chain, &rng);
+    toxic_pipeline_init(&pipeline, &rng);
     try_address(take_line(&rest));
     while (rest.len > 0 && count < TOXICS_MAX) {
         struct toxic *toxic = try_toxic(take_line(&rest));
         if (toxic != NULL)
-            chain_add(&chain, toxics[count++] = toxic, 0);
+            toxic_pipeline_add(&pipeline, toxics[count++] = toxic, 0);
     }
     uint64_t now_ns = 0;
-    for (int i = 0; i < ROUNDS && !chain_full(&chain); i++) {
-        chain_push(&chain, bytes_make(data, size), now_ns);
-        drain(&chain, now_ns);
-        uint64_t next_ns = chain_deadline(&chain);
+    for (int i = 0; i < ROUNDS && !toxic_pipeline_full(&pipeline); i++) {
+        toxic_pipeline_push(&pipeline, bytes_make(data, size), now_ns);
+        drain(&pipeline, now_ns);
+        uint64_t next_ns = toxic_pipeline_deadline(&pipeline);
         now_ns = next_ns == UINT64_MAX || next_ns < now_ns ? now_ns + 1 : next_ns;
     }
-    chain_push_end(&chain, now_ns);
+    toxic_pipeline_push_end(&pipeline, now_ns);
     for (int i = 0; i < count; i++) {
-        chain_update(&chain, toxics[i], now_ns);
-        chain_remove(&chain, toxics[i], now_ns);
+        toxic_pipeline_update(&pipeline, toxics[i], now_ns);
+        toxic_pipeline_remove(&pipeline, toxics[i], now_ns);
         toxic_free(toxics[i]);
     }
-    drain(&chain, now_ns);
-    check(chain.held == 0);
-    check(chain_deadline(&chain) == UINT64_MAX);
-    chain_deinit(&chain);
+    drain(&pipeline, now_ns);
+    check(pipeline.held == 0);
+    check(toxic_pipeline_deadline(&pipeline) == UINT64_MAX);
+    toxic_pipeline_deinit(&pipeline);
     return 0;
 }

@@ -26,28 +26,28 @@ static struct version version_of(const struct outcome *outcome, uint8_t byte)
     return byte == 0 ? VERSION_NONE : version;
 }
 
-static void add_remains(struct outcome *outcome, const uint8_t *at)
+static void add_final_state(struct outcome *outcome, const uint8_t *at)
 {
     struct outcome_table *table = outcome_table(outcome);
-    struct remains *remains = &table->remains;
+    struct final_state *final = &table->final;
     const struct version last = version_of(outcome, at[1] | 16),
                          other = version_of(outcome, at[2] | 16);
     table->name = "orders";
     table->id = "00000000000000000000000000000000";
-    *remains = (struct remains){.key_names = {"id"},
-                                .expiring = at[0] & 1,
-                                .lost = at[0] & 2,
-                                .listed = at[0] & 4,
-                                .logs = arena_new(&outcome->arena, struct remains_log),
-                                .log_count = 1,
-                                .heard_ns = UINT64_MAX,
-                                .items = arena_new(&outcome->arena, struct remains_item),
-                                .item_count = at[0] >> 3 & 1};
-    *remains->items = (struct remains_item){key_text, last, at[0] & 16};
-    vv_raise(&remains->logs->known, other.origin, other.seq);
-    outcome->conflicts = arena_new(&outcome->arena, struct remains_conflict);
+    *final = (struct final_state){.key_names = {"id"},
+                                  .expiring = at[0] & 1,
+                                  .lost = at[0] & 2,
+                                  .listed = at[0] & 4,
+                                  .logs = arena_new(&outcome->arena, struct final_log),
+                                  .log_count = 1,
+                                  .heard_ns = UINT64_MAX,
+                                  .items = arena_new(&outcome->arena, struct final_item),
+                                  .item_count = at[0] >> 3 & 1};
+    *final->items = (struct final_item){key_text, last, at[0] & 16};
+    vv_raise(&final->logs->known, other.origin, other.seq);
+    outcome->conflicts = arena_new(&outcome->arena, struct final_conflict);
     *outcome->conflicts =
-        (struct remains_conflict){"orders", key_text, .winner = last, .loser = other, .regions = 1};
+        (struct final_conflict){"orders", key_text, .winner = last, .loser = other, .regions = 1};
     outcome->conflict_count = at[0] >> 5 & 1;
     outcome->conflicts_whole = true;
     outcome->converged_ns = outcome->ended_ns = 1000;
@@ -97,7 +97,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     scenario_init(&scenario);
     check(scenario_read(&scenario, "fuzz.yaml", bytes_text(yaml), &text));
     outcome_init(&outcome, &scenario);
-    add_remains(&outcome, data);
+    add_final_state(&outcome, data);
     struct intake *intake = intake_begin(&outcome);
     for (const uint8_t *at = data + 6; end - at >= 6; at += 6)
         add_row(&outcome, intake, at, bytes_make(end, size - (size_t)(end - data)));

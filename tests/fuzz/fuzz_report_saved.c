@@ -20,17 +20,17 @@ static const char yaml[] = "name: fuzz\n"
 static bool read_all(struct saved_reader *reader, struct bytes left)
 {
     struct buf why = {0};
-    bool good = true, remains = false;
+    bool good = true, final = false;
     while (left.len > 0) {
         const uint8_t *end = memchr(left.at, '\n', left.len);
         size_t len = end == NULL ? left.len : (size_t)(end - left.at);
         struct bytes line = bytes_make(left.at, len);
         bool operation = bytes_starts_with(line, bytes_literal("{\"kind\""));
-        remains |= len == 0 && reader->begun;
+        final |= len == 0 && reader->begun;
         bool fits = operation && !reader->begun ? false
-                    : remains                   ? len == 0 || saved_remains_read(reader, line, &why)
-                    : operation                 ? saved_history_read(reader, line, &why)
-                                                : saved_event_read(reader, line, &why);
+                    : final     ? len == 0 || saved_final_state_read(reader, line, &why)
+                    : operation ? saved_history_read(reader, line, &why)
+                                : saved_event_read(reader, line, &why);
         check(fits == (why.len == 0) || (operation && !reader->begun));
         buf_reset(&why);
         good = good && fits;
@@ -49,7 +49,7 @@ static void write_all(const struct outcome *outcome, struct saved_sink *to)
     saved_events_write(outcome, to);
     saved_history_write(outcome, to);
     buf_append_u8(&to->to, '\n');
-    saved_remains_write(outcome, to);
+    saved_final_state_write(outcome, to);
 }
 
 static void use(const struct outcome *outcome)

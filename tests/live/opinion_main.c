@@ -13,8 +13,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "chaos/check/lost_by_value.h"
 #include "chaos/check/register.h"
-#include "chaos/check/rpo.h"
 #include "chaos/workload/drive.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -78,7 +78,7 @@ static void work(const struct scenario *scenario, const char *door, struct histo
     complete(&worker, "stopped");
     await_line(&worker);
     uint64_t all = (UINT64_C(1) << scenario->cluster.data_count) - 1;
-    drive_look(worker.drive, all, PATIENCE_NS, on_done, &worker);
+    drive_final_read(worker.drive, all, PATIENCE_NS, on_done, &worker);
     complete(&worker, "looked");
     drive_free(worker.drive);
     loop_deinit(&worker.loop);
@@ -144,7 +144,7 @@ static void judge(struct scenario *scenario, const struct history *history)
     struct rpo_losses losses;
     struct verdict verdict;
     options.strong = scenario->cluster.mode == SCENARIO_STRONG;
-    check_rpo(history, &options, &losses, &verdict);
+    check_lost_by_value(history, &options, &losses, &verdict);
     json_t *opinion = json_pack("{ss,so}", "rpo", verdict_text(verdict.kind), "writes",
                                 list_writes(history, &losses));
     verdict_deinit(&verdict);

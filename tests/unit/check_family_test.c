@@ -21,18 +21,18 @@ struct side {
 static uint32_t choose(const struct side sides[2], uint32_t named, const char *family)
 {
     struct versions versions cleanup(versions_deinit);
-    struct remains_log logs[2] = {0};
+    struct final_log logs[2] = {0};
     versions_init(&versions);
     uint16_t name = versions_get_name(&versions, bytes_text("orders"));
     for (uint32_t i = 0; i < 2; i++) {
         uint32_t table = versions_get_table(&versions, name, bytes_text(i ? "b" : "a"));
         vv_raise(&logs[i].known, 1, sides[i].known);
-        versions.tables[table].remains = (struct remains){.family = i ? family : "a",
-                                                          .seen_ns = sides[i].seen_ns,
-                                                          .lost = sides[i].fate == LOST,
-                                                          .deleted = sides[i].fate == DELETED,
-                                                          .logs = &logs[i],
-                                                          .log_count = sides[i].fate != LOST};
+        versions.tables[table].final = (struct final_state){.family = i ? family : "a",
+                                                            .seen_ns = sides[i].seen_ns,
+                                                            .lost = sides[i].fate == LOST,
+                                                            .deleted = sides[i].fate == DELETED,
+                                                            .logs = &logs[i],
+                                                            .log_count = sides[i].fate != LOST};
     }
     return family_choose_table(&versions, named, 0, (struct version){.origin = 1, .seq = 5});
 }

@@ -11,8 +11,8 @@
 #include "chaos/check/counter.h"
 #include "chaos/check/failover.h"
 #include "chaos/check/ledgers.h"
+#include "chaos/check/lost_by_value.h"
 #include "chaos/check/register.h"
-#include "chaos/check/rpo.h"
 #include "chaos/check/set.h"
 #include "chaos/check/staleness.h"
 
@@ -117,7 +117,7 @@ static void run_rows(struct rng *rng, const struct history *history)
                               .rows = rows,
                               .row_count = 4,
                               .strong = rng_one_in(rng, 2)};
-    check_rpo(history, &rpo, NULL, &verdict);
+    check_lost_by_value(history, &rpo, NULL, &verdict);
     judge(history, &verdict);
     struct converge_scan scans[] = {{items, 4, 0}, {items, 3, 255}};
     struct converge_options converge = {scans, 2, scans, 1, NULL, 0, {0}};

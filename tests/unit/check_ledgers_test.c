@@ -8,7 +8,7 @@
 
 #include "chaos/check/chain.h"
 #include "chaos/check/ledgers.h"
-#include "chaos/check/rpo.h"
+#include "chaos/check/lost_by_value.h"
 
 enum { REGIONS = 3, VALUES = 40, ROUNDS = 3000 };
 
@@ -310,7 +310,7 @@ static void test_losses_with_deletions(void **state)
         if (world->next > 1) {
             const struct rpo_options options = {.rows = world->rows, .row_count = world->row_count};
             struct verdict verdict;
-            check_rpo(&world->history, &options, NULL, &verdict);
+            check_lost_by_value(&world->history, &options, NULL, &verdict);
             expect_verdict(&verdict, VERDICT_OK, "; lost: ");
             assert_int_equal(verdict_get(&verdict, "unjudged"), 0);
             assert_true(verdict_get(&verdict, "lost_lww") >= world_dropped(world));
@@ -359,7 +359,7 @@ static void test_losses(void **state)
                                       .row_count = world->row_count};
         struct rpo_losses losses;
         struct verdict verdict;
-        check_rpo(&world->history, &options, &losses, &verdict);
+        check_lost_by_value(&world->history, &options, &losses, &verdict);
         expect_verdict(&verdict, VERDICT_OK, "; lost: ");
         assert_int_equal(losses.count, unreplicated + lww);
         assert_int_equal(verdict_get(&verdict, "rpo_count"), unreplicated);
@@ -370,7 +370,7 @@ static void test_losses(void **state)
         rpo_losses_deinit(&losses);
         verdict_deinit(&verdict);
         options.strong = true;
-        check_rpo(&world->history, &options, NULL, &verdict);
+        check_lost_by_value(&world->history, &options, NULL, &verdict);
         assert_int_equal(verdict.kind, unreplicated + lww ? VERDICT_WRONG : VERDICT_OK);
         verdict_deinit(&verdict);
         history_deinit(&world->history);

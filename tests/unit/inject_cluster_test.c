@@ -128,7 +128,7 @@ static void cuts_are_counted(void **state)
     (void)state;
     struct cluster *cluster = &grounds.cluster;
     const struct cluster_link *link =
-        cluster_find_link(cluster, &cluster->sites[0], &cluster->sites[2]);
+        cluster_find_link(cluster, &cluster->regions[0], &cluster->regions[2]);
     grounds_begin(&grounds, "cut-forever");
     grounds_begin(&grounds, "cut-again");
     assert_int_equal(inject_active(grounds.inject), 2);
@@ -147,20 +147,21 @@ static void what_others_did_is_healed(void **state)
 {
     (void)state;
     struct cluster *cluster = &grounds.cluster;
-    struct cluster_link *link = cluster_find_link(cluster, &cluster->sites[0], &cluster->sites[1]);
+    struct cluster_link *link =
+        cluster_find_link(cluster, &cluster->regions[0], &cluster->regions[1]);
     struct buf error = {0};
     uint32_t told = 0, before = grounds.outcome.event_count;
     assert_int_equal(inject_active(grounds.inject), 0);
     link_cut(link, true);
     proxy_add_toxic(link->proxy, toxic_new(TOXIC_TIMEOUT, TOXIC_UPSTREAM, "theirs"));
-    site_isolate(&cluster->sites[2], true);
-    assert_true(site_pause(&cluster->sites[1], &error));
+    region_isolate(&cluster->regions[2], true);
+    assert_true(region_pause(&cluster->regions[1], &error));
     assert_true(inject_active(grounds.inject) >= 3); /* so that the run's end heals it */
     grounds_heal(&grounds);
     assert_true(link_is_up(link));
     assert_null(proxy_find_toxic(link->proxy, "theirs"));
-    assert_false(cluster->sites[2].isolated);
-    assert_int_equal(cluster->sites[1].state, SITE_RUNNING);
+    assert_false(cluster->regions[2].isolated);
+    assert_int_equal(cluster->regions[1].state, REGION_RUNNING);
     for (uint32_t i = before; i < grounds.outcome.event_count; i++)
         told += strstr(grounds.outcome.events[i].text, "no fault of this run") != NULL;
     assert_int_equal(told, 4);
@@ -169,8 +170,8 @@ static void what_others_did_is_healed(void **state)
 
 /* ---- Regions ---- */
 
-static const char regions[] = HEAD("eventual", "os") FAULT("block",
-                                                           "do: client.block, region: us-east-1")
+static const char of_regions[] = HEAD("eventual", "os") FAULT("block",
+                                                              "do: client.block, region: us-east-1")
     FAULT("hold", "do: client.block, region: us-east-1, how: blackhole")
         FAULT("refuse", "do: client.block, region: us-east-1, how: refuse") FAULT(
             "reset", "do: client.block, region: us-east-1, how: reset")
@@ -204,7 +205,7 @@ static const char regions[] = HEAD("eventual", "os") FAULT("block",
 static int open_regions(void **state)
 {
     (void)state;
-    grounds_open(&grounds, regions, false);
+    grounds_open(&grounds, of_regions, false);
     return 0;
 }
 
@@ -227,19 +228,19 @@ static void clients_are_blocked(void **state)
         grounds.client[0].bad = 0;
         if (strcmp(ids[i], "refuse") == 0) { /* what is open goes on */
             grounds_await(&grounds, 0, "PutItem", put, "");
-            struct client_config fresh = {.address = grounds.cluster.sites[0].dial,
+            struct client_config fresh = {.address = grounds.cluster.regions[0].dial,
                                           .connections_max = 1,
                                           .waiting_max = 10,
                                           .connect_ms_max = 2000,
                                           .answer_bytes_max = 1 << 20};
-            struct client *open = grounds.cluster.sites[0].door;
+            struct client *open = grounds.cluster.regions[0].door;
             bool seen = false;
             while (!seen) { /* until the rule is there */
-                grounds.cluster.sites[0].door = client_new(&grounds.loop, &fresh);
+                grounds.cluster.regions[0].door = client_new(&grounds.loop, &fresh);
                 seen = grounds_api(&grounds, 0, "PutItem", put) != 200;
-                client_free(grounds.cluster.sites[0].door);
+                client_free(grounds.cluster.regions[0].door);
             }
-            grounds.cluster.sites[0].door = open;
+            grounds.cluster.regions[0].door = open;
             assert_int_equal(grounds_api(&grounds, 0, "PutItem", put), 200);
         } else if (!silent) {
             grounds_run_until(&grounds, has_failed, NULL);
@@ -323,29 +324,29 @@ static void await_offset(uint32_t place, const char *offset)
 
 static bool runs(void *context)
 {
-    return ((struct site *)context)->state == SITE_RUNNING;
+    return ((struct region_process *)context)->state == REGION_RUNNING;
 }
 
 static bool is_dead(void *context)
 {
-    return ((struct site *)context)->state == SITE_DEAD;
+    return ((struct region_process *)context)->state == REGION_DEAD;
 }
 
 static uint64_t starts_before;
 
 static bool runs_anew(void *context)
 {
-    return ((struct site *)context)->starts > starts_before && runs(context);
+    return ((struct region_process *)context)->starts > starts_before && runs(context);
 }
 
 /* By nobody's fault. */
-static void restart_now(struct site *site)
+static void restart_now(struct region_process *region)
 {
     struct buf error;
     buf_init(&error);
-    starts_before = site->starts;
-    assert_true(site_restart(site, &error));
-    grounds_run_until(&grounds, runs_anew, site);
+    starts_before = region->starts;
+    assert_true(region_restart(region, &error));
+    grounds_run_until(&grounds, runs_anew, region);
     buf_deinit(&error);
 }
 
@@ -366,7 +367,7 @@ static void clocks_are_moved(void **state)
     grounds_begin(&grounds, "fast");
     await_offset(1, "\"rate_ppm\":100000");
     /* A process that comes up has its clock from the start. */
-    restart_now(&grounds.cluster.sites[0]);
+    restart_now(&grounds.cluster.regions[0]);
     assert_int_equal(grounds_ask(&grounds, 0, "GET", "/tidemark/status", NULL, ""), 200);
     assert_non_null(strstr(grounds.body, "\"offset_ms\":1000"));
     grounds_begin(&grounds, "right");
@@ -381,29 +382,29 @@ static void clocks_are_moved(void **state)
 static void processes_are_struck(void **state)
 {
     (void)state;
-    struct site *sites = grounds.cluster.sites;
+    struct region_process *regions = grounds.cluster.regions;
     grounds_begin(&grounds, "kill");
-    grounds_run_until(&grounds, is_dead, &sites[0]);
+    grounds_run_until(&grounds, is_dead, &regions[0]);
     inject_begin(grounds.inject, grounds_fault(&grounds, "kill"));
     assert_true(grounds_told(&grounds, "kill")->refused);
     grounds_begin(&grounds, "start");
     grounds_run_until(&grounds, is_told, (void *)"start");
-    assert_int_equal(sites[0].state, SITE_RUNNING);
+    assert_int_equal(regions[0].state, REGION_RUNNING);
     assert_true(grounds_told(&grounds, "start")->effective);
     grounds_prove(&grounds, "restart");
-    assert_int_equal(sites[1].state, SITE_RUNNING);
+    assert_int_equal(regions[1].state, REGION_RUNNING);
     grounds_begin(&grounds, "freeze");
-    assert_int_equal(sites[2].state, SITE_PAUSED);
+    assert_int_equal(regions[2].state, REGION_PAUSED);
     assert_int_equal(access(grounds.undo, R_OK), 0);
     grounds_begin(&grounds, "thaw");
     grounds_run_until(&grounds, is_told, (void *)"freeze");
     assert_true(grounds_told(&grounds, "freeze")->effective);
-    assert_int_equal(sites[2].state, SITE_RUNNING);
+    assert_int_equal(regions[2].state, REGION_RUNNING);
     grounds_prove(&grounds, "hiccup");
-    assert_int_equal(sites[2].state, SITE_RUNNING);
+    assert_int_equal(regions[2].state, REGION_RUNNING);
     grounds_begin(&grounds, "kill");
     grounds_heal(&grounds);
-    assert_int_equal(sites[0].state, SITE_RUNNING);
+    assert_int_equal(regions[0].state, REGION_RUNNING);
 }
 
 static bool holds_bytes(void *proxy)
@@ -416,7 +417,8 @@ static void a_killed_region_loses_what_is_on_its_links(void **state)
 {
     (void)state;
     struct cluster *cluster = &grounds.cluster;
-    struct cluster_link *link = cluster_find_link(cluster, &cluster->sites[0], &cluster->sites[1]);
+    struct cluster_link *link =
+        cluster_find_link(cluster, &cluster->regions[0], &cluster->regions[1]);
     link_delay(link, 60000, 0);
     grounds_run_until(&grounds, holds_bytes, link->proxy);
     inject_begin(grounds.inject, grounds_fault(&grounds, "kill"));
@@ -428,21 +430,21 @@ static void a_killed_region_loses_what_is_on_its_links(void **state)
 
 static bool started_thrice(void *context)
 {
-    return ((struct site *)context)->starts >= starts_before + 3;
+    return ((struct region_process *)context)->starts >= starts_before + 3;
 }
 
 /* Round after round, and whole when it is over, whichever part of a round that cuts off. */
 static void a_restart_loop_goes_round(void **state)
 {
     (void)state;
-    struct site *site = &grounds.cluster.sites[1];
-    starts_before = site->starts;
+    struct region_process *region = &grounds.cluster.regions[1];
+    starts_before = region->starts;
     grounds_begin(&grounds, "loop");
-    grounds_run_until(&grounds, started_thrice, site);
+    grounds_run_until(&grounds, started_thrice, region);
     const struct outcome_fault *told = grounds_undo(&grounds, "loop");
     print_message("    loop: %s\n", told->evidence);
     assert_true(told->effective);
-    assert_int_equal(site->state, SITE_RUNNING);
+    assert_int_equal(region->state, REGION_RUNNING);
 }
 
 int main(void)

@@ -49,29 +49,29 @@ static bool is_told(void *context)
 
 static bool runs(void *context)
 {
-    return ((struct site *)context)->state == SITE_RUNNING;
+    return ((struct region_process *)context)->state == REGION_RUNNING;
 }
 
 static bool is_dead(void *context)
 {
-    return ((struct site *)context)->state == SITE_DEAD;
+    return ((struct region_process *)context)->state == REGION_DEAD;
 }
 
 static uint64_t starts_before;
 
 static bool runs_anew(void *context)
 {
-    return ((struct site *)context)->starts > starts_before && runs(context);
+    return ((struct region_process *)context)->starts > starts_before && runs(context);
 }
 
 /* By nobody's fault. */
-static void restart_now(struct site *site)
+static void restart_now(struct region_process *region)
 {
     struct buf error;
     buf_init(&error);
-    starts_before = site->starts;
-    assert_true(site_restart(site, &error));
-    grounds_run_until(&grounds, runs_anew, site);
+    starts_before = region->starts;
+    assert_true(region_restart(region, &error));
+    grounds_run_until(&grounds, runs_anew, region);
     buf_deinit(&error);
 }
 
@@ -129,7 +129,7 @@ static bool has_succeeded(void *context)
 static void a_disk_is_full(void **state)
 {
     (void)state;
-    pid_t pid = process_pid(grounds.cluster.sites[0].process);
+    pid_t pid = process_pid(grounds.cluster.regions[0].process);
     grounds.client[0].bad = 0;
     grounds_begin(&grounds, "full");
     grounds_run_until(&grounds, has_failed, NULL);
@@ -138,7 +138,7 @@ static void a_disk_is_full(void **state)
     assert_true(told->effective);
     grounds.client[0].good = 0;
     grounds_run_until(&grounds, has_succeeded, NULL);
-    assert_int_equal(process_pid(grounds.cluster.sites[0].process), pid);
+    assert_int_equal(process_pid(grounds.cluster.regions[0].process), pid);
 }
 
 static void restart_first(void)
@@ -153,17 +153,17 @@ static void failing_calls_end_the_process(void **state)
 {
     (void)state;
     static const char *const ids[] = {"fsync", "io", "torn"};
-    struct site *site = &grounds.cluster.sites[0];
+    struct region_process *region = &grounds.cluster.regions[0];
     for (int i = 0; i < 3; i++) {
         grounds_begin(&grounds, ids[i]);
-        grounds_run_until(&grounds, is_dead, site);
+        grounds_run_until(&grounds, is_dead, region);
         /* Over by itself when the Region is started (torn), or by its undoing. */
         const struct outcome_fault *told = grounds_undo(&grounds, ids[i]);
         print_message("    %s: %s\n", ids[i], told->evidence);
         assert_true(told->effective);
-        if (site->state == SITE_DEAD && site->process == NULL)
+        if (region->state == REGION_DEAD && region->process == NULL)
             restart_first();
-        grounds_run_until(&grounds, runs, site);
+        grounds_run_until(&grounds, runs, region);
         grounds.client[0].good = 0;
         grounds_run_until(&grounds, has_succeeded, NULL);
     }
@@ -177,7 +177,7 @@ static void reads_of_tables_are_seen(void **state)
     grounds_begin(&grounds, "slow-read");
     const struct outcome_fault *told = NULL;
     for (bool seen = false; !seen;) {
-        restart_now(&grounds.cluster.sites[0]);
+        restart_now(&grounds.cluster.regions[0]);
         for (int i = 0; i < 50; i++) {
             char body[120];
             snprintf(body, sizeof(body),
@@ -209,7 +209,7 @@ static void a_slow_disk_is_slow(void **state)
     (void)state;
     grounds_prove(&grounds, "slow");
     /* A share of the calls is slowed, and the others are not. */
-    const struct disk_control *control = disk_control(grounds.inject->places[0].disk);
+    const struct disk_control *control = disk_control(grounds.inject->targets[0].disk);
     uint64_t before = atomic_load(&control->syncs);
     const struct outcome_fault *told = grounds_prove(&grounds, "rarely");
     uint64_t slowed = strtoull(told->evidence, NULL, 10);
@@ -224,7 +224,7 @@ static void power_loses_nothing_that_is_synced(void **state)
                   "{\"TableName\":\"tab\",\"Item\":{\"pk\":{\"S\":\"kept\"},\"v\":{\"S\":\"x\"}}}",
                   "");
     grounds_begin(&grounds, "power");
-    grounds_run_until(&grounds, is_dead, &grounds.cluster.sites[0]);
+    grounds_run_until(&grounds, is_dead, &grounds.cluster.regions[0]);
     const struct outcome_fault *told = grounds_undo(&grounds, "power");
     print_message("    power: %s\n", told->evidence);
     assert_true(told->effective);
@@ -244,11 +244,11 @@ static void files_are_struck(void **state)
     grounds_prove(&grounds, "flip");
     assert_string_equal(grounds_prove(&grounds, "cut")->evidence, "10 bytes cut off");
     grounds_begin(&grounds, "wipe");
-    grounds_run_until(&grounds, is_dead, &grounds.cluster.sites[1]);
+    grounds_run_until(&grounds, is_dead, &grounds.cluster.regions[1]);
     const struct outcome_fault *told = grounds_undo(&grounds, "wipe");
     print_message("    wipe: %s\n", told->evidence);
     assert_true(told->effective);
-    grounds_run_until(&grounds, runs, &grounds.cluster.sites[1]);
+    grounds_run_until(&grounds, runs, &grounds.cluster.regions[1]);
     const struct outcome_loss *loss = last_loss();
     assert_int_equal(loss->region, 1);
     assert_int_equal(loss->why, OUTCOME_LOSS_WIPED);
@@ -265,9 +265,9 @@ static bool is_discarded(void *context)
 static void a_store_that_is_set_aside_is_lost(void **state)
 {
     (void)state;
-    struct site *site = &grounds.cluster.sites[2];
+    struct region_process *region = &grounds.cluster.regions[2];
     grounds_begin(&grounds, "end");
-    grounds_run_until(&grounds, is_dead, site);
+    grounds_run_until(&grounds, is_dead, region);
     uint64_t dead_ns = grounds.outcome.events[grounds.outcome.event_count - 1].at_ns;
     grounds_begin(&grounds, "ruin");
     grounds_begin(&grounds, "again");
@@ -288,10 +288,10 @@ static void a_store_that_is_set_aside_is_lost(void **state)
     assert_int_equal(access(path, F_OK), 0);
     snprintf(path, sizeof(path), "%s/us-west-2.damaged-1", grounds.data);
     assert_int_equal(access(path, F_OK), 0);
-    grounds_run_until(&grounds, runs, site);
+    grounds_run_until(&grounds, runs, region);
     /* Whole from now on. */
     uint32_t count = grounds.outcome.disk_loss_count;
-    restart_now(site);
+    restart_now(region);
     assert_int_equal(grounds.outcome.disk_loss_count, count);
     grounds_await(&grounds, 2, "PutItem",
                   "{\"TableName\":\"tab\",\"Item\":{\"pk\":{\"S\":\"anew\"}}}", "");
@@ -317,21 +317,21 @@ static void power_loses_what_is_not_synced(void **state)
     (void)state;
     make_lonely();
     grounds_begin(&grounds, "killed");
-    grounds_run_until(&grounds, is_dead, &grounds.cluster.sites[0]);
+    grounds_run_until(&grounds, is_dead, &grounds.cluster.regions[0]);
     assert_true(grounds_undo(&grounds, "killed")->effective);
-    grounds_run_until(&grounds, runs, &grounds.cluster.sites[0]);
+    grounds_run_until(&grounds, runs, &grounds.cluster.regions[0]);
     grounds_await(&grounds, 0, "GetItem", LONELY "\"Key\":{\"pk\":{\"S\":\"a\"}}}", "\"v\"");
     grounds_await(&grounds, 0, "PutItem",
                   LONELY "\"Item\":{\"pk\":{\"S\":\"b\"},\"v\":{\"S\":\"x\"}}}", "");
     grounds_begin(&grounds, "power");
-    grounds_run_until(&grounds, is_dead, &grounds.cluster.sites[0]);
+    grounds_run_until(&grounds, is_dead, &grounds.cluster.regions[0]);
     const struct outcome_fault *told = grounds_undo(&grounds, "power");
     print_message("    power: %s\n", told->evidence);
     assert_true(told->effective);
     assert_null(strstr(told->evidence, " 0 unsynced bytes"));
     assert_int_equal(last_loss()->why, OUTCOME_LOSS_UNSYNCED);
     assert_int_equal(grounds.outcome.disk_loss_count, 1);
-    grounds_run_until(&grounds, runs, &grounds.cluster.sites[0]);
+    grounds_run_until(&grounds, runs, &grounds.cluster.regions[0]);
     grounds_api(&grounds, 0, "GetItem", LONELY "\"Key\":{\"pk\":{\"S\":\"b\"}}}");
     assert_null(strstr(grounds.body, "\"v\""));
 }

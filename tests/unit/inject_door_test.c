@@ -97,7 +97,7 @@ static void block(const char *id)
 
 static uint64_t held(void)
 {
-    return door_block_hits(grounds.door, &grounds.cluster.sites[0], "hold");
+    return door_block_hits(grounds.door, &grounds.cluster.regions[0], "hold");
 }
 
 static void old_and_new_clients_are_told_apart(void **state)
@@ -116,7 +116,7 @@ static void old_and_new_clients_are_told_apart(void **state)
         assert_true(served(put(old, "before")));
         block(cases[i].id);
         struct raw *fresh = visit();
-        struct raw *direct = raw_open(&grounds.loop, grounds.cluster.sites[0].address.port);
+        struct raw *direct = raw_open(&grounds.loop, grounds.cluster.regions[0].address.port);
         assert_true(served(put_in(fresh, "us-east-2", "elsewhere")));
         assert_int_equal(served(put(old, "old")), cases[i].old_served);
         assert_int_equal(served(put(fresh, "fresh")), cases[i].new_served);
@@ -149,14 +149,14 @@ static void an_answer_on_its_way_is_held(void **state)
 {
     (void)state;
     struct buf error cleanup(buf_deinit) = {0};
-    struct site *site = &grounds.cluster.sites[0];
-    assert_true(site_pause(site, &error));
+    struct region_process *region = &grounds.cluster.regions[0];
+    assert_true(region_pause(region, &error));
     /* Two requests in one write: when the first is answered, the door has passed on the second. */
     struct raw *raw = put(put_in(visit(), "us-east-2", "first"), "second");
     assert_true(served(raw));
     buf_reset(&raw->in);
     grounds_begin(&grounds, "hold");
-    assert_true(site_resume(site, &error));
+    assert_true(region_resume(region, &error));
     raw_until(&grounds.loop, held() == 1);
     grounds_await(&grounds, 1, "Scan", "{\"TableName\":\"tab\"}", "second");
     assert_int_equal(raw->in.len, 0);
@@ -188,22 +188,22 @@ static void the_journal_tells_a_blocked_answer_from_a_blocked_request(void **sta
 {
     (void)state;
     struct buf error cleanup(buf_deinit) = {0};
-    struct site *site = &grounds.cluster.sites[0];
+    struct region_process *region = &grounds.cluster.regions[0];
     char path[] = "/tmp/tidemark-journal-XXXXXX";
     assert_non_null(mkdtemp(path));
     assert_true(
         door_keep_journal(grounds.door, &(struct journal_config){path, 1 << 20, false}, &error));
     for (uint64_t i = 0; i < 2; i++) {
         const char *id = i == 0 ? "cut" : "hold";
-        assert_true(site_pause(site, &error));
+        assert_true(region_pause(region, &error));
         struct raw *sent = put(visit(), "sent");
         raw_until(&grounds.loop, door_recorded(grounds.door) == 2 * i + 1);
         grounds_begin(&grounds, id);
         struct raw *kept = put(visit(), "kept");
         tcp_finish(&kept->tcp);
         assert_false(served(kept));
-        assert_true(site_resume(site, &error));
-        raw_until(&grounds.loop, door_block_hits(grounds.door, site, id) == 2);
+        assert_true(region_resume(region, &error));
+        raw_until(&grounds.loop, door_block_hits(grounds.door, region, id) == 2);
         if (i == 1)
             tcp_finish(&sent->tcp);
         assert_false(served(sent));

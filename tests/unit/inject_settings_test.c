@@ -55,35 +55,35 @@ static uint64_t starts_before;
 
 static bool runs_anew(void *context)
 {
-    const struct site *site = context;
-    return site->starts > starts_before && site->state == SITE_RUNNING;
+    const struct region_process *region = context;
+    return region->starts > starts_before && region->state == REGION_RUNNING;
 }
 
-static void restart_now(struct site *site)
+static void restart_now(struct region_process *region)
 {
     struct buf error = {0};
-    starts_before = site->starts;
-    assert_true(site_restart(site, &error));
-    grounds_run_until(&grounds, runs_anew, site);
+    starts_before = region->starts;
+    assert_true(region_restart(region, &error));
+    grounds_run_until(&grounds, runs_anew, region);
     buf_deinit(&error);
 }
 
 /* The latest of several holds, the one before it comes back, and the next process has it too. */
 static void check_setting(enum setting setting, const char *id, const char *more, const char *said)
 {
-    struct site *sites = grounds.cluster.sites;
+    struct region_process *regions = grounds.cluster.regions;
     grounds_begin(&grounds, id);
-    assert_int_equal(sites[0].settings_ms[setting], 250);
-    assert_int_equal(sites[1].settings_ms[setting], 0);
+    assert_int_equal(regions[0].settings_ms[setting], 250);
+    assert_int_equal(regions[1].settings_ms[setting], 0);
     grounds_prove(&grounds, more);
-    assert_int_equal(sites[0].settings_ms[setting], 250);
-    assert_int_equal(sites[1].settings_ms[setting], 0);
-    restart_now(&sites[0]);
-    assert_int_equal(sites[0].settings_ms[setting], 250);
+    assert_int_equal(regions[0].settings_ms[setting], 250);
+    assert_int_equal(regions[1].settings_ms[setting], 0);
+    restart_now(&regions[0]);
+    assert_int_equal(regions[0].settings_ms[setting], 250);
     const struct outcome_fault *told = grounds_undo(&grounds, id);
     assert_true(told->effective);
     assert_string_equal(told->evidence, said);
-    assert_int_equal(sites[0].settings_ms[setting], 0);
+    assert_int_equal(regions[0].settings_ms[setting], 0);
     assert_int_equal(inject_active(grounds.inject), 0);
 }
 
@@ -104,12 +104,12 @@ static void transactions_are_held(void **state)
 static void what_others_set_is_healed(void **state)
 {
     (void)state;
-    struct site *site = &grounds.cluster.sites[1];
+    struct region_process *region = &grounds.cluster.regions[1];
     uint32_t told = 0;
-    site->settings_ms[SETTING_TRANSACTION_HOLD] = 700;
+    region->settings_ms[SETTING_TRANSACTION_HOLD] = 700;
     assert_int_equal(inject_active(grounds.inject), 1);
     grounds_heal(&grounds);
-    assert_int_equal(site->settings_ms[SETTING_TRANSACTION_HOLD], 0);
+    assert_int_equal(region->settings_ms[SETTING_TRANSACTION_HOLD], 0);
     for (uint32_t i = 0; i < grounds.outcome.event_count; i++)
         told += strstr(grounds.outcome.events[i].text, "us-east-2 was told to hold its "
                                                        "transactions, which was no fault") != NULL;
@@ -119,8 +119,8 @@ static void what_others_set_is_healed(void **state)
 static bool all_dead(void *context)
 {
     const struct cluster *cluster = context;
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        if (cluster->sites[i].state != SITE_DEAD)
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        if (cluster->regions[i].state != REGION_DEAD)
             return false;
     return true;
 }

@@ -22,7 +22,7 @@ enum { TABLES = 100 };
 struct stage {
     struct loop loop;
     struct cluster cluster;
-    struct site site;
+    struct region_process region;
     uint32_t told, compared; /* tables: by the Region, and by the last wait */
     bool done;
 };
@@ -71,7 +71,7 @@ static void wait_for(struct stage *stage, const char *table)
 static void test_a_wait_for_one_table_reads_only_that_table(void **state)
 {
     (void)state;
-    struct stage stage = {.site = {.name = "us-east-1", .state = SITE_RUNNING}};
+    struct stage stage = {.region = {.name = "us-east-1", .state = REGION_RUNNING}};
     const struct server_limits limits = server_limits_default();
     const struct server_handler handler = {.request = on_request, .context = &stage};
     char error[256];
@@ -80,13 +80,14 @@ static void test_a_wait_for_one_table_reads_only_that_table(void **state)
         server_listen(&stage.loop, "127.0.0.1:0", &limits, NULL, &handler, error, sizeof(error));
     if (server == NULL)
         fail_msg("%s", error);
-    snprintf(stage.site.dial, sizeof(stage.site.dial), "127.0.0.1:%u", server_port(server));
-    stage.site.admin = client_new(&stage.loop, &(struct client_config){.address = stage.site.dial});
-    stage.site.region = region_id_find(bytes_text(stage.site.name));
-    stage.site.cluster = &stage.cluster;
+    snprintf(stage.region.dial, sizeof(stage.region.dial), "127.0.0.1:%u", server_port(server));
+    stage.region.admin =
+        client_new(&stage.loop, &(struct client_config){.address = stage.region.dial});
+    stage.region.id = region_id_find(bytes_text(stage.region.name));
+    stage.region.cluster = &stage.cluster;
     stage.cluster.loop = &stage.loop;
-    stage.cluster.sites = &stage.site;
-    stage.cluster.site_count = 1;
+    stage.cluster.regions = &stage.region;
+    stage.cluster.region_count = 1;
     list_init(&stage.cluster.position_waits);
 
     wait_for(&stage, NULL);
@@ -95,10 +96,10 @@ static void test_a_wait_for_one_table_reads_only_that_table(void **state)
     assert_int_equal(stage.compared, 1);
     assert_int_equal(stage.told, 1);
     /* Reports rely on this list of all tables, which the short answer must not replace. */
-    assert_int_equal(json_array_size(stage.site.last_tables), TABLES);
+    assert_int_equal(json_array_size(stage.region.last_tables), TABLES);
 
-    json_decref(stage.site.last_tables);
-    client_free(stage.site.admin);
+    json_decref(stage.region.last_tables);
+    client_free(stage.region.admin);
     server_close(server);
     loop_deinit(&stage.loop);
 }

@@ -237,7 +237,7 @@ static void a_cut_resets_both_ends_at_once_and_counts(void **state)
     expect(f, server, "before", 6);
     put_toxic(proxy, TOXIC_LATENCY, TOXIC_UPSTREAM, 3600000);
     put_all(f, client, "on the way", 10);
-    turn_until(f, !list_empty(&proxy->pairs) && proxy->counts.passed_bytes[0] == 6);
+    turn_until(f, !list_empty(&proxy->connections) && proxy->counts.passed_bytes[0] == 6);
 
     struct proxy_instant instant = proxy_disable(proxy);
     assert_true(instant.wall_ms > 0);

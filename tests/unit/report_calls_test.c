@@ -36,7 +36,7 @@ static void send_first(struct replicas_row *late)
     late->row.left_ns = 2;
 }
 
-static const struct reach_losses *judge(struct replicas *model)
+static const struct missing_writes *judge(struct replicas *model)
 {
     replicas_settle(model);
     replicas_judge(model);
@@ -75,7 +75,7 @@ static void a_token_acknowledges_a_version_that_no_answer_named(void **state)
         if (shipped)
             ship(model, US, EU);
         replicas_wipe(model, US);
-        const struct reach_losses *missing = judge(model);
+        const struct missing_writes *missing = judge(model);
         assert_int_equal(model->outcome.tally.promised, 1);
         assert_int_equal(missing->count, !shipped);
         assert_true(shipped || (version_is_none(missing->at->version) && !missing->at->doubtful));
@@ -112,9 +112,9 @@ static void an_equal_put_after_another_may_be_no_retry(void **state)
     ship(model, US, EU);
     put(model, US, JOURNAL_DONE)->row.digest = first->row.digest;
     replicas_wipe(model, US);
-    const struct reach_losses *missing = judge(model);
+    const struct missing_writes *missing = judge(model);
     assert_true(missing->count == 1 && missing->at->doubtful);
-    assert_int_equal(missing->at->reason, REACH_DISK);
+    assert_int_equal(missing->at->reason, MISSING_DISK);
     replicas_free(model);
 }
 
@@ -162,7 +162,7 @@ static void a_late_request_without_an_answer_overwrites(void **state)
             other->row.call = other->row.digest = 99;
         }
         send_first(late);
-        const struct reach_losses *missing = judge(model);
+        const struct missing_writes *missing = judge(model);
         assert_int_equal(missing->count, !rival);
         assert_true(rival || (missing->at->late && !missing->at->doubtful));
         assert_int_equal(model->outcome.exit, OUTCOME_PASS);
@@ -180,7 +180,7 @@ static void a_request_that_ended_first_is_not_late(void **state)
         struct replicas_row *winner = put(model, US, JOURNAL_UNTOLD);
         send_first(winner);
         winner->row.end_ns = ended_first ? 3 : winner->row.end_ns;
-        const struct reach_losses *missing = judge(model);
+        const struct missing_writes *missing = judge(model);
         assert_int_equal(missing->count, 1);
         assert_int_equal(missing->at->late, !ended_first);
         replicas_free(model);
@@ -272,7 +272,7 @@ static void a_put_is_perhaps_whole_if_it_lacked_the_attribute(void **state)
         put(model, US, JOURNAL_DONE);
         update(model, JOURNAL_DONE, created ? 1 : 2, EXPR_REPLACES, EXPR_CREATED);
         send_first(update(model, JOURNAL_UNTOLD, 1, EXPR_REPLACES, EXPR_CHANGED));
-        const struct reach_losses *missing = judge(model);
+        const struct missing_writes *missing = judge(model);
         assert_int_equal(missing->count, 1 + created);
         assert_true(missing->at->late && missing->at->doubtful == created);
         replicas_free(model);

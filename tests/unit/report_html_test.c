@@ -208,7 +208,7 @@ static void a_program_has_its_items_named(void **state)
     struct sample_run run;
     struct buf page = {0};
     program_make(&run);
-    run.outcome.missing.at[0].reason = REACH_OVERWRITTEN; /* so it comes after the lost writes */
+    run.outcome.missing.at[0].reason = MISSING_OVERWRITTEN; /* so it comes after the lost writes */
     run.outcome.history.ops[200].role = HISTORY_FURTHER;
     run.outcome.history.ops[201] = (struct history_op){.role = HISTORY_EVIDENCE, .region = 63};
     page_of(&run.outcome, &page);

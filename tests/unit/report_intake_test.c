@@ -68,8 +68,8 @@ static struct replicas *lose_four(const char *more)
 
 static void each_lost_write_tells_what_its_item_is_now(void **state)
 {
-    static const uint8_t states[] = {REACH_OLDER, REACH_GONE, REACH_WRITTEN_AGAIN,
-                                     REACH_DELETED_LATER};
+    static const uint8_t states[] = {MISSING_OLDER, MISSING_GONE, MISSING_WRITTEN_AGAIN,
+                                     MISSING_DELETED_LATER};
     struct replicas *replicas cleanup(release) = lose_four("expect: {rpo_items: 1}");
     (void)state;
     put(replicas, EU, 2);
@@ -90,10 +90,10 @@ static void deleting_the_table_hides_no_loss(void **state)
     struct replicas *replicas cleanup(release) = lose_four("");
     (void)state;
     replicas_settle(replicas);
-    replicas->remains->listed = false;
-    replicas->remains->deleted = true;
+    replicas->final->listed = false;
+    replicas->final->deleted = true;
     replicas_judge(replicas);
-    assert_int_equal(replicas->outcome.missing.at[0].now, REACH_DELETED_LATER);
+    assert_int_equal(replicas->outcome.missing.at[0].now, MISSING_DELETED_LATER);
     assert_verdict(replicas, OUTCOME_PASS, "RPO 4 writes of 4 items");
 }
 
@@ -104,8 +104,8 @@ static void half_a_snapshot_is_settled_only_by_the_items(void **state)
         struct replicas *replicas cleanup(release) = lose_four("expect: {rpo_count: \"<=3\"}");
         replicas->copies[US].stored[3] = replicas->write_count - 1;
         replicas_settle(replicas);
-        replicas->remains->logs->partial = true;
-        replicas->remains->listed = listed;
+        replicas->final->logs->partial = true;
+        replicas->final->listed = listed;
         replicas_judge(replicas);
         assert_verdict(replicas, listed ? OUTCOME_PASS : OUTCOME_UNKNOWN,
                        listed ? "RPO 3 writes" : "RPO between 0 and 4 writes");
@@ -123,9 +123,9 @@ static void a_forgotten_epoch_is_settled_by_the_items_or_by_its_former_count(voi
             replicas_wipe(replicas, US);
         }
         replicas_settle(replicas);
-        replicas->remains->listed = evidence == 1;
-        replicas->remains->logs->former = &replicas->writes[1].version;
-        replicas->remains->logs->former_count = evidence == 2;
+        replicas->final->listed = evidence == 1;
+        replicas->final->logs->former = &replicas->writes[1].version;
+        replicas->final->logs->former_count = evidence == 2;
         replicas_judge(replicas);
         assert_verdict(replicas, OUTCOME_PASS, evidence ? "RPO 4 writes" : "RPO between 1 and 4");
     }
@@ -136,12 +136,11 @@ static void a_removed_replica_takes_what_it_has_not_shipped(void **state)
     struct replicas *replicas cleanup(release) = lose_four("");
     (void)state;
     replicas->outcome.disk_loss_count = 0;
-    replicas->remains->removals =
-        &(struct remains_removal){.at_ns = replicas->now_ns, .region = US};
-    replicas->remains->removal_count = 1;
+    replicas->final->removals = &(struct final_removal){.at_ns = replicas->now_ns, .region = US};
+    replicas->final->removal_count = 1;
     finish(replicas);
     assert_int_equal(figure(replicas, METRIC_RPO_COUNT), 4);
-    assert_int_equal(replicas->outcome.missing.at[0].reason, REACH_REMOVED);
+    assert_int_equal(replicas->outcome.missing.at[0].reason, MISSING_REMOVED);
 }
 
 static void a_write_that_vanishes_is_wrong_unless_it_can_have_been_deleted(void **state)
@@ -279,7 +278,7 @@ static void a_running_cluster_is_judged_within_its_time(void **state)
     struct replicas *replicas cleanup(release) = lose_four("");
     (void)state;
     replicas_settle(replicas);
-    replicas->remains->listed = false;
+    replicas->final->listed = false;
     replicas->outcome.ongoing = true;
     replicas->outcome.began_ns = replicas->rows[3].row.start_ns;
     replicas->outcome.disk_losses[0].why = OUTCOME_LOSS_DOWN;
@@ -287,7 +286,7 @@ static void a_running_cluster_is_judged_within_its_time(void **state)
     replicas_judge(replicas);
     assert_int_equal(replicas->outcome.tally.promised, 2);
     assert_int_equal(figure(replicas, METRIC_RPO_ITEMS), 2);
-    assert_int_equal(replicas->outcome.missing.at[0].reason, REACH_DOWN);
+    assert_int_equal(replicas->outcome.missing.at[0].reason, MISSING_DOWN);
 }
 
 static void an_unanswered_batch_has_the_keys_of_its_body(void **state)
@@ -334,10 +333,10 @@ static void a_write_of_the_restarted_region_was_not_delayed(void **state)
     put(replicas, EU, 1);
     uint64_t back_ns = replicas->now_ns + 1;
     uint16_t region = replicas->scenario.cluster.region[EU].id;
-    struct remains_absence absence = {
+    struct final_absence absence = {
         .region = region, .others_knew = &(struct vv){0}, .log_count = 1};
-    replicas->remains->absences = &absence;
-    replicas->remains->absence_count = 1;
+    replicas->final->absences = &absence;
+    replicas->final->absence_count = 1;
     finish(replicas);
     struct delayed_writes delayed = delayed_count(
         &replicas->outcome.history, &replicas->outcome.missing, region, down_ns, back_ns);

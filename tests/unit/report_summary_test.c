@@ -147,10 +147,10 @@ static void losses_are_named(void **state)
     (void)state;
     struct sample_run run cleanup(outcomes_free);
     program_begin(&run, "{rpo_count: ['<=300', '<5']}");
-    program_lose(&run, 2, REACH_DISK, REACH_WRITTEN_AGAIN);
-    program_lose(&run, 26, REACH_DISK, REACH_GONE);
+    program_lose(&run, 2, MISSING_DISK, MISSING_WRITTEN_AGAIN);
+    program_lose(&run, 26, MISSING_DISK, MISSING_GONE);
     run.outcome.history.ops[3].key = 2;
-    struct reach_loss *update = program_lose(&run, 2, REACH_OVERWRITTEN, REACH_OLDER);
+    struct missing_write *update = program_lose(&run, 2, MISSING_OVERWRITTEN, MISSING_OLDER);
     update->table = "carts";
     run.outcome.history.ops[update->op].table = 1;
     update->key = "{\"a\":{\"S\":\"ada\\u001b\\n\"},\"b\":{\"N\":\"17\"}}";
@@ -189,7 +189,7 @@ static void missing_writes_come_before_what_is_not_lost(void **state)
     (void)state;
     struct sample_run run cleanup(outcomes_free);
     program_begin(&run, "{}");
-    program_lose(&run, 1, REACH_OVERWRITTEN, REACH_OLDER);
+    program_lose(&run, 1, MISSING_OVERWRITTEN, MISSING_OLDER);
     program_end(&run);
     says(&run, REPORT_MISSING,
          "1 acknowledged write in table orders was overwritten by a write that had not seen it: "
@@ -202,7 +202,7 @@ static void doubt_gives_bounds(void **state)
     struct sample_run run cleanup(outcomes_free);
     struct buf text cleanup(buf_deinit) = {0};
     program_begin(&run, "{}");
-    program_lose(&run, 2, REACH_DISK, REACH_GONE)->doubtful = true;
+    program_lose(&run, 2, MISSING_DISK, MISSING_GONE)->doubtful = true;
     program_end(&run);
     says(&run, REPORT_MISSING,
          "At least 1 acknowledged write in table orders is lost: order-1. This item is gone. Up to "
@@ -219,7 +219,7 @@ static void a_running_cluster_may_get_writes_back(void **state)
     (void)state;
     struct sample_run run cleanup(outcomes_free);
     program_begin(&run, "{}");
-    program_lose(&run, 1, REACH_DOWN, REACH_GONE);
+    program_lose(&run, 1, MISSING_DOWN, MISSING_GONE);
     program_end(&run);
     says(&run, REPORT_MISSING,
          "1 acknowledged write in table orders is lost: order-0. This item is gone.");
@@ -321,7 +321,7 @@ static void a_large_table_hides_no_other(void **state)
     struct sample_run run cleanup(outcomes_free);
     struct buf text cleanup(buf_deinit) = {0};
     program_begin(&run, "{rpo_count: 0}");
-    struct reach_loss *losses = program_lose(&run, 202, REACH_DISK, REACH_GONE);
+    struct missing_write *losses = program_lose(&run, 202, MISSING_DISK, MISSING_GONE);
     for (uint32_t i = 0; i < 200; i++) {
         losses[i].table = "sessions";
         run.outcome.history.ops[i].table = 1;
@@ -352,8 +352,8 @@ static void items_are_told_as_before_their_table_was_deleted(void **state)
     replicas_wipe(replicas, 0);
     replicas_request(replicas, 1, OP_PUT_ITEM, 1, JOURNAL_DONE);
     replicas_settle(replicas);
-    replicas->remains->listed = false;
-    replicas->remains->deleted = true;
+    replicas->final->listed = false;
+    replicas->final->deleted = true;
     replicas_judge(replicas);
     report_junit(&replicas->outcome, ".", &text);
     has(text_of(&text),

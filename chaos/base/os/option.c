@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"

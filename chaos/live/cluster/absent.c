@@ -13,8 +13,8 @@
 static bool is_absent(const struct cluster *cluster, const json_t *replica)
 {
     uint16_t region = status_region(replica, "region");
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        if (cluster->sites[i].region == region)
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        if (cluster->regions[i].id == region)
             return false;
     return region != REGION_ID_NONE && !status_is(replica, "status", "DELETING") &&
            !status_is(replica, "status", "CREATION_FAILED");
@@ -39,12 +39,12 @@ static void add_table(const struct cluster *cluster, const json_t *table, json_t
 json_t *absent_replicas(const struct cluster *cluster)
 {
     json_t *found = json_object(), *each;
-    for (uint32_t i = 0; i < cluster->site_count; i++) {
-        const struct site *site = &cluster->sites[i];
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
+        const struct region_process *region = &cluster->regions[i];
         size_t j;
-        if (site->witness || site->state != SITE_RUNNING)
+        if (region->witness || region->state != REGION_RUNNING)
             continue;
-        json_array_foreach(site->last_tables, j, each) add_table(cluster, each, found);
+        json_array_foreach(region->last_tables, j, each) add_table(cluster, each, found);
     }
     json_t *list = json_object_size(found) > 0 ? json_array() : NULL;
     const char *key;

@@ -11,7 +11,7 @@
 
 struct cluster;
 
-/* [{table, region}], by the last status that each running Region has given (site_keep_status).
+/* [{table, region}], by the last status that each running Region has given (region_keep_status).
  * Returns NULL if there is none. */
 json_t *absent_replicas(const struct cluster *cluster);
 /* Prints render_absent's sentence for each of them on standard error. */

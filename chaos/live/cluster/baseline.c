@@ -74,7 +74,7 @@ static void end_wait(struct baseline_wait *wait, struct buf *error)
 
 static void notice_failed_keeper(struct baseline *baseline)
 {
-    const struct site *failed = baseline_rows_find_failed(baseline->cluster);
+    const struct region_process *failed = baseline_rows_find_failed(baseline->cluster);
     if (failed != NULL && baseline->failure.len == 0)
         buf_printf(&baseline->failure, "the rows of region %s could not be copied on their server",
                    failed->name);
@@ -83,7 +83,7 @@ static void notice_failed_keeper(struct baseline *baseline)
 /* False: the take must wait for a keeper. If one has failed or is too late, the take fails. */
 static bool await_keepers(struct baseline *baseline, enum keeper_stage stage, uint64_t limit_ms)
 {
-    const struct site *behind = baseline_rows_find_behind(baseline->cluster, stage);
+    const struct region_process *behind = baseline_rows_find_behind(baseline->cluster, stage);
     notice_failed_keeper(baseline);
     if (behind == NULL || baseline->failure.len > 0)
         return true;
@@ -99,16 +99,16 @@ static void freeze(struct baseline *baseline)
     struct cluster *cluster = baseline->cluster;
     baseline->stage = BASELINE_FROZEN;
     /* The reader of a disk changes the store's files. */
-    for (uint32_t i = 0; i < cluster->site_count && baseline->failure.len == 0; i++)
-        if (cluster->sites[i].forgetting != NULL || cluster->sites[i].store.eraser != NULL)
+    for (uint32_t i = 0; i < cluster->region_count && baseline->failure.len == 0; i++)
+        if (cluster->regions[i].forgetting != NULL || cluster->regions[i].store.eraser != NULL)
             buf_printf(&baseline->failure, "`tidemark region %s %s` has not ended yet",
-                       cluster->sites[i].forgetting != NULL ? "forget" : "wipe",
-                       cluster->sites[i].name);
+                       cluster->regions[i].forgetting != NULL ? "forget" : "wipe",
+                       cluster->regions[i].name);
     if (baseline->failure.len > 0)
         return;
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        if (cluster->sites[i].process != NULL)
-            process_pause(cluster->sites[i].process);
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        if (cluster->regions[i].process != NULL)
+            process_pause(cluster->regions[i].process);
     if (baseline_files_take(&baseline->files, &baseline->failure))
         baseline_rows_fix(cluster);
     baseline->started_ns = uv_hrtime();
@@ -116,9 +116,9 @@ static void freeze(struct baseline *baseline)
 
 static void continue_regions(const struct cluster *cluster)
 {
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        if (cluster->sites[i].process != NULL && cluster->sites[i].state != SITE_PAUSED)
-            process_signal(cluster->sites[i].process, SIGCONT);
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        if (cluster->regions[i].process != NULL && cluster->regions[i].state != REGION_PAUSED)
+            process_signal(cluster->regions[i].process, SIGCONT);
 }
 
 static void thaw(struct baseline *baseline)
@@ -178,13 +178,13 @@ static void begin_take(struct baseline *baseline, struct baseline_wait *wait)
                                      .timeout_ms = FLUSH_MS_MAX};
     baseline->stage = BASELINE_PREPARING;
     baseline->served = wait;
-    for (uint32_t i = 0; i < baseline->cluster->site_count; i++) {
-        const struct site *site = &baseline->cluster->sites[i];
-        if (site->state != SITE_RUNNING ||
-            baseline_files_log_bytes(&baseline->files, site->name) < FLUSH_BYTES_MIN)
+    for (uint32_t i = 0; i < baseline->cluster->region_count; i++) {
+        const struct region_process *region = &baseline->cluster->regions[i];
+        if (region->state != REGION_RUNNING ||
+            baseline_files_log_bytes(&baseline->files, region->name) < FLUSH_BYTES_MIN)
             continue;
         baseline->flush_count++;
-        client_send(site->admin, &call, on_flushed, baseline);
+        client_send(region->admin, &call, on_flushed, baseline);
     }
     baseline_rows_begin(baseline->cluster);
     baseline->started_ns = uv_hrtime();
@@ -235,19 +235,20 @@ static void put_back(struct baseline *baseline)
         end_reset(baseline, &error);
 }
 
-static const struct site *find_site(const struct cluster *cluster, enum region_state state)
+static const struct region_process *find_region(const struct cluster *cluster,
+                                                enum region_state state)
 {
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        if (cluster->sites[i].state == state && !site_is_forgotten(&cluster->sites[i]))
-            return &cluster->sites[i];
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        if (cluster->regions[i].state == state && !region_is_forgotten(&cluster->regions[i]))
+            return &cluster->regions[i];
     return NULL;
 }
 
 static void await_regions(struct baseline *baseline)
 {
     struct buf error cleanup(buf_deinit) = {0};
-    const struct site *starting = find_site(baseline->cluster, SITE_STARTING);
-    const struct site *dead = find_site(baseline->cluster, SITE_DEAD);
+    const struct region_process *starting = find_region(baseline->cluster, REGION_STARTING);
+    const struct region_process *dead = find_region(baseline->cluster, REGION_DEAD);
     if (starting != NULL && has_time(baseline, START_MS_MAX))
         return;
     if (starting != NULL)

@@ -19,11 +19,11 @@ void baseline_rows_fix(struct cluster *cluster);
 void baseline_rows_cancel(struct cluster *cluster);
 /* Kills the keepers of Regions that have just lost their server: they might wait for it forever. */
 void baseline_rows_notice_change(struct cluster *cluster);
-/* A site whose keeper runs and has not reached the stage; NULL: there is none. */
-const struct site *baseline_rows_find_behind(const struct cluster *cluster,
-                                             enum keeper_stage stage);
-/* A site whose keeper has failed since baseline_rows_begin; NULL: there is none. */
-const struct site *baseline_rows_find_failed(const struct cluster *cluster);
+/* A Region whose keeper runs and has not reached the stage; NULL: there is none. */
+const struct region_process *baseline_rows_find_behind(const struct cluster *cluster,
+                                                       enum keeper_stage stage);
+/* A Region whose keeper has failed since baseline_rows_begin; NULL: there is none. */
+const struct region_process *baseline_rows_find_failed(const struct cluster *cluster);
 
 /* Before a reset: puts a due restore for each copy into the baseline's files. False: nothing has
  * changed in the cluster, and `error` says why. */

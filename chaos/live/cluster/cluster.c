@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Ports first, then links, then processes: each region is told its peers' addresses when it starts,
  * so every port must be ours before the first process runs. Regions that come later are added by
- * newcomers.c. */
+ * on_demand.c. */
 
 #include "chaos/live/cluster/cluster.h"
 
@@ -28,192 +28,193 @@ enum { STOP_GRACE_MS = 5000 };
 
 static void on_ready(void *context)
 {
-    struct site *site = context;
+    struct region_process *region = context;
     /* Paused before it was ready: it can't have printed since, but its line may come late. */
-    if (site->state == SITE_STARTING)
-        site_changed(site, SITE_RUNNING, NULL);
-    site_store_note_serving(site);
+    if (region->state == REGION_STARTING)
+        region_changed(region, REGION_RUNNING, NULL);
+    region_store_note_serving(region);
 }
 
 static void on_action_line(void *context, struct bytes line)
 {
-    site_store_take_line(context, line);
+    region_store_take_line(context, line);
 }
 
-static void take_sighting(struct site *site, struct bytes line)
+static void take_sighting(struct region_process *region, struct bytes line)
 {
     struct bytes tag;
-    if (site->cluster->survey != NULL && bytes_take(&line, strlen(SIGHTING_TAG), &tag) &&
+    if (region->cluster->survey != NULL && bytes_take(&line, strlen(SIGHTING_TAG), &tag) &&
         bytes_is(tag, SIGHTING_TAG))
-        survey_take(site->cluster->survey, site->name, line);
+        survey_take(region->cluster->survey, region->name, line);
 }
 
 static void on_line(void *context, struct bytes line)
 {
-    site_store_take_line(context, line);
+    region_store_take_line(context, line);
     take_sighting(context, line);
     homes_take_line(context, line);
-    newcomers_take_line(context, line);
+    on_demand_take_line(context, line);
 }
 
 /* A link would go on delivering what a dead process had sent, until an answer met its closed
  * socket. The RPO would then depend on the timing of that answer. */
-static void drop_sent_bytes(struct site *site)
+static void drop_sent_bytes(struct region_process *region)
 {
-    struct cluster *cluster = site->cluster;
+    struct cluster *cluster = region->cluster;
     for (uint32_t i = 0; i < cluster->link_count; i++)
-        if (cluster->links[i].from == site)
+        if (cluster->links[i].from == region)
             proxy_drop(cluster->links[i].proxy);
 }
 
 static void on_exited(void *context, int code, int signal)
 {
-    struct site *site = context;
-    site->process = NULL;
+    struct region_process *region = context;
+    region->process = NULL;
     if (signal != 0)
-        drop_sent_bytes(site);
-    restarts_follow_exit(site, code, signal);
+        drop_sent_bytes(region);
+    restarts_follow_exit(region, code, signal);
 }
 
-static struct process_events events_of(struct site *site)
+static struct process_events events_of(struct region_process *region)
 {
     return (struct process_events){
-        on_ready, on_exited, site, site->cluster->log_fd, site->cluster->outages.board_fd, on_line};
+        on_ready, on_exited, region, region->cluster->log_fd, region->cluster->outages.board_fd,
+        on_line};
 }
 
-static void note_start(struct site *site)
+static void note_start(struct region_process *region)
 {
-    site->end_expected = site->wiped = false;
-    site->store.used = true;
-    site->starts++;
-    restarts_note_start(site);
+    region->end_expected = region->wiped = false;
+    region->store.used = true;
+    region->starts++;
+    restarts_note_start(region);
 }
 
-void site_adopt(struct site *site, struct process *process)
+void region_adopt(struct region_process *region, struct process *process)
 {
-    const struct process_events events = events_of(site);
+    const struct process_events events = events_of(region);
     process_hand_over(process, &events);
-    note_start(site);
-    site->process = process;
-    site->restarting = site->service.leaving = false;
-    site->api.untold = true; /* they may have changed while it waited */
-    site_changed(site, SITE_RUNNING, NULL);
+    note_start(region);
+    region->process = process;
+    region->restarting = region->service.leaving = false;
+    region->api.untold = true; /* they may have changed while it waited */
+    region_changed(region, REGION_RUNNING, NULL);
 }
 
-static bool site_start(struct site *site);
+static bool start_region(struct region_process *region);
 
 /* An action that fails ends the start as a Region's own process would, also with 75. */
 static void on_action_exited(void *context, int code, int signal)
 {
-    struct site *site = context;
-    bool done = store_action_end(site, site->store.action, code, signal);
-    site->store.action = SITE_ACTION_NONE;
-    if (!done || site->end_expected || !site_start(site))
-        on_exited(site, code == 0 && signal == 0 ? EXIT_FAILURE : code, signal);
+    struct region_process *region = context;
+    bool done = store_action_end(region, region->store.action, code, signal);
+    region->store.action = STORE_ACTION_NONE;
+    if (!done || region->end_expected || !start_region(region))
+        on_exited(region, code == 0 && signal == 0 ? EXIT_FAILURE : code, signal);
 }
 
-static bool site_start(struct site *site)
+static bool start_region(struct region_process *region)
 {
-    const struct site_seat own = {site->address, site->peer_address, ""};
-    const struct process_events events = events_of(site);
+    const struct region_seat own = {region->address, region->peer_address, ""};
+    const struct process_events events = events_of(region);
     const struct process_events acting = {
-        .exited = on_action_exited, .context = site, .line = on_action_line};
-    site->store.action = store_action_due(site);
-    if (site->store.action != SITE_ACTION_NONE) {
-        site->end_expected = site->wiped = false;
-        restarts_note_start(site);
-        site->process = store_action_start(site, site->store.action, acting);
+        .exited = on_action_exited, .context = region, .line = on_action_line};
+    region->store.action = store_action_due(region);
+    if (region->store.action != STORE_ACTION_NONE) {
+        region->end_expected = region->wiped = false;
+        restarts_note_start(region);
+        region->process = store_action_start(region, region->store.action, acting);
     } else {
-        note_start(site);
-        newcomers_before_start(site);
-        site->process = site_spawn(site, site->seat != NULL ? site->seat : &own, &events);
+        note_start(region);
+        on_demand_before_start(region);
+        region->process = region_spawn(region, region->seat != NULL ? region->seat : &own, &events);
     }
-    site->state = site->process == NULL ? SITE_DEAD : SITE_STARTING;
-    return site->process != NULL;
+    region->state = region->process == NULL ? REGION_DEAD : REGION_STARTING;
+    return region->process != NULL;
 }
 
-static bool refuse_dead(struct site *site, const char *verb, struct buf *error)
+static bool refuse_dead(struct region_process *region, const char *verb, struct buf *error)
 {
     buf_printf(error, "region %s is dead: it can't be %s; `tidemark region restart %s` starts it",
-               site->name, verb, site->name);
+               region->name, verb, region->name);
     return false;
 }
 
-bool site_kill(struct site *site, struct buf *error)
+bool region_kill(struct region_process *region, struct buf *error)
 {
-    return site_signal(site, SIGKILL, error);
+    return region_signal(region, SIGKILL, error);
 }
 
-bool site_signal(struct site *site, int signal, struct buf *error)
+bool region_signal(struct region_process *region, int signal, struct buf *error)
 {
-    if (site->process == NULL && !restart_is_due(site))
-        return refuse_dead(site, "killed", error);
-    site->end_expected = true;
-    site->signalled_ns = uv_hrtime();
-    if (site->process == NULL) {
-        restart_cancel(site);
+    if (region->process == NULL && !restart_is_due(region))
+        return refuse_dead(region, "killed", error);
+    region->end_expected = true;
+    region->signalled_ns = uv_hrtime();
+    if (region->process == NULL) {
+        restart_cancel(region);
         return true;
     }
-    outages_expect(site);
-    process_signal(site->process, signal);
+    outages_expect(region);
+    process_signal(region->process, signal);
     if (signal != SIGTERM && signal != SIGINT) /* these ask for an orderly end */
-        drop_sent_bytes(site);
+        drop_sent_bytes(region);
     return true;
 }
 
-bool site_pause(struct site *site, struct buf *error)
+bool region_pause(struct region_process *region, struct buf *error)
 {
-    if (site->state == SITE_DEAD)
-        return refuse_dead(site, "paused", error);
-    if (site->state == SITE_STARTING) {
-        buf_printf(error, "region %s is still starting: pause it once it is running", site->name);
+    if (region->state == REGION_DEAD)
+        return refuse_dead(region, "paused", error);
+    if (region->state == REGION_STARTING) {
+        buf_printf(error, "region %s is still starting: pause it once it is running", region->name);
         return false;
     }
-    outages_expect(site);
-    process_pause(site->process);
-    if (site->state != SITE_PAUSED)
-        site->paused_ns = uv_hrtime();
-    site_changed(site, SITE_PAUSED, NULL);
+    outages_expect(region);
+    process_pause(region->process);
+    if (region->state != REGION_PAUSED)
+        region->paused_ns = uv_hrtime();
+    region_changed(region, REGION_PAUSED, NULL);
     return true;
 }
 
-bool site_resume(struct site *site, struct buf *error)
+bool region_resume(struct region_process *region, struct buf *error)
 {
-    if (site->state == SITE_DEAD)
-        return refuse_dead(site, "resumed", error);
-    if (site->process != NULL)
-        process_signal(site->process, SIGCONT);
-    if (site->state == SITE_PAUSED)
-        site_changed(site, SITE_RUNNING, NULL);
+    if (region->state == REGION_DEAD)
+        return refuse_dead(region, "resumed", error);
+    if (region->process != NULL)
+        process_signal(region->process, SIGCONT);
+    if (region->state == REGION_PAUSED)
+        region_changed(region, REGION_RUNNING, NULL);
     return true;
 }
 
-bool site_restart(struct site *site, struct buf *error)
+bool region_restart(struct region_process *region, struct buf *error)
 {
-    if (site_is_forgotten(site)) {
-        buf_printf(error, "region %s can't be started: ", site->name);
-        forgotten_explain(site_region(site), site_generation(site).since_ms, error);
+    if (region_is_forgotten(region)) {
+        buf_printf(error, "region %s can't be started: ", region->name);
+        forgotten_explain(region_id_of(region), region_generation(region).since_ms, error);
         return false;
     }
-    if (site->store.eraser != NULL) {
-        buf_printf(error, "`tidemark region wipe %s` has not ended yet", site->name);
+    if (region->store.eraser != NULL) {
+        buf_printf(error, "`tidemark region wipe %s` has not ended yet", region->name);
         return false;
     }
-    if (site->process != NULL) {
-        site->restarting = true;
-        return site_kill(site, error);
+    if (region->process != NULL) {
+        region->restarting = true;
+        return region_kill(region, error);
     }
-    if (site_start(site))
+    if (start_region(region))
         return true;
-    buf_printf(error, "region %s could not be started: %s", site->name, strerror(errno));
+    buf_printf(error, "region %s could not be started: %s", region->name, strerror(errno));
     return false;
 }
 
-bool site_wipe(struct site *site)
+bool region_wipe(struct region_process *region)
 {
-    check(site->process == NULL);
+    check(region->process == NULL);
     /* With the dot, a directory that is a link to another disk is emptied too. */
-    char *directory = text_new("%s/%s/.", site->cluster->data, site->name);
+    char *directory = text_new("%s/%s/.", region->cluster->data, region->name);
     bool wiped = paths_empty(directory) >= 0;
     free(directory);
     return wiped;
@@ -221,16 +222,16 @@ bool site_wipe(struct site *site)
 
 /* ---- The whole ---- */
 
-struct site *cluster_find(struct cluster *cluster, struct bytes name)
+struct region_process *cluster_find(struct cluster *cluster, struct bytes name)
 {
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        if (bytes_is(name, cluster->sites[i].name))
-            return &cluster->sites[i];
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        if (bytes_is(name, cluster->regions[i].name))
+            return &cluster->regions[i];
     return NULL;
 }
 
-struct cluster_link *cluster_find_link(struct cluster *cluster, const struct site *from,
-                                       const struct site *to)
+struct cluster_link *cluster_find_link(struct cluster *cluster, const struct region_process *from,
+                                       const struct region_process *to)
 {
     for (uint32_t i = 0; i < cluster->link_count; i++)
         if (cluster->links[i].from == from && cluster->links[i].to == to)
@@ -240,32 +241,32 @@ struct cluster_link *cluster_find_link(struct cluster *cluster, const struct sit
 
 void cluster_names(const struct cluster *cluster, bool witnesses, struct buf *ret)
 {
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        if (witnesses || !cluster->sites[i].witness)
-            buf_printf(ret, "%s%s", i == 0 ? "" : ", ", cluster->sites[i].name);
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        if (witnesses || !cluster->regions[i].witness)
+            buf_printf(ret, "%s%s", i == 0 ? "" : ", ", cluster->regions[i].name);
 }
 
 uint64_t cluster_region_set(const struct cluster *cluster)
 {
     uint64_t regions = 0;
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        if (!cluster->sites[i].witness)
-            regions |= home_region_bit(cluster->sites[i].region);
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        if (!cluster->regions[i].witness)
+            regions |= home_region_bit(cluster->regions[i].id);
     return regions;
 }
 
-static bool append_sites(struct cluster *cluster, const uint16_t *regions, uint32_t count,
-                         bool witnesses, struct buf *error)
+static bool append_regions(struct cluster *cluster, const uint16_t *regions, uint32_t count,
+                           bool witnesses, struct buf *error)
 {
     for (uint32_t i = 0; i < count; i++) {
-        struct site *site = cluster_append_site(cluster, regions[i], witnesses);
-        int failed = site_hold_port(site, site_usual_port(site));
+        struct region_process *region = cluster_append_region(cluster, regions[i], witnesses);
+        int failed = region_hold_port(region, region_usual_port(region));
         if (failed == 0)
             continue;
         buf_printf(error,
                    "port %u, which region %s is to have, can't be taken: %s; choose another --port "
                    "(the regions take the ports that follow it)",
-                   site_usual_port(site), site->name, strerror(-failed));
+                   region_usual_port(region), region->name, strerror(-failed));
         return false;
     }
     return true;
@@ -273,7 +274,7 @@ static bool append_sites(struct cluster *cluster, const uint16_t *regions, uint3
 
 bool cluster_init(struct cluster *cluster, struct loop *loop, const struct config *config,
                   const char *programs, const char *data,
-                  void (*changed)(void *context, struct site *site, const char *line),
+                  void (*changed)(void *context, struct region_process *region, const char *line),
                   void *changed_context, struct buf *error)
 {
     *cluster = (struct cluster){.loop = loop,
@@ -293,31 +294,31 @@ bool cluster_init(struct cluster *cluster, struct loop *loop, const struct confi
     restarts_init(cluster);
     list_init(&cluster->position_waits);
     proxy_set_init(&cluster->proxies, loop, config->seed);
-    cluster->sites = xcalloc(CLUSTER_MAX, sizeof(*cluster->sites));
+    cluster->regions = xcalloc(CLUSTER_MAX, sizeof(*cluster->regions));
     cluster->links = xcalloc((size_t)CLUSTER_MAX * CLUSTER_MAX, sizeof(*cluster->links));
     if (!cluster_tls_init(&cluster->tls, config, data, error) ||
-        !append_sites(cluster, config->regions, config->region_count, false, error) ||
-        !append_sites(cluster, config->witnesses, config->witness_count, true, error) ||
-        !newcomers_init(cluster, error) || !cluster_link_sites(cluster, 0, error) ||
+        !append_regions(cluster, config->regions, config->region_count, false, error) ||
+        !append_regions(cluster, config->witnesses, config->witness_count, true, error) ||
+        !on_demand_init(cluster, error) || !cluster_link_regions(cluster, 0, error) ||
         !outages_init(cluster, error) ||
         !cluster_auth_init(&cluster->auth, buf_view(&config->users), error))
         return false;
-    newcomers_post(cluster);
-    return homes_init(cluster, error) && forgotten_sites_init(cluster, error);
+    on_demand_post(cluster);
+    return homes_init(cluster, error) && forgotten_regions_init(cluster, error);
 }
 
 bool cluster_start(struct cluster *cluster, struct buf *error)
 {
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        if (!site_store_check_directory(&cluster->sites[i], error))
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        if (!region_store_check_directory(&cluster->regions[i], error))
             return false;
-    for (uint32_t i = 0; i < cluster->site_count; i++) {
-        if (!cluster_tls_add_region(&cluster->tls, cluster->sites[i].region, error))
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
+        if (!cluster_tls_add_region(&cluster->tls, cluster->regions[i].id, error))
             return false;
-        if (site_is_forgotten(&cluster->sites[i]) || site_start(&cluster->sites[i]))
+        if (region_is_forgotten(&cluster->regions[i]) || start_region(&cluster->regions[i]))
             continue;
         buf_printf(error, "%stidemark-%s can't be run: %s; it belongs beside the program tidemark",
-                   cluster->programs, cluster->sites[i].witness ? "witness" : "region",
+                   cluster->programs, cluster->regions[i].witness ? "witness" : "region",
                    strerror(errno));
         return false;
     }
@@ -326,10 +327,10 @@ bool cluster_start(struct cluster *cluster, struct buf *error)
 
 bool cluster_stopped(const struct cluster *cluster)
 {
-    for (uint32_t i = 0; i < cluster->site_count; i++) {
-        const struct site *site = &cluster->sites[i];
-        if (site->process || site->forgetting || site->store.eraser || site->store.keeper ||
-            spare_runs(site))
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
+        const struct region_process *region = &cluster->regions[i];
+        if (region->process || region->forgetting || region->store.eraser || region->store.keeper ||
+            spare_runs(region))
             return false;
     }
     return true;
@@ -337,14 +338,14 @@ bool cluster_stopped(const struct cluster *cluster)
 
 static void signal_all(struct cluster *cluster, int signal)
 {
-    for (uint32_t i = 0; i < cluster->site_count; i++) {
-        struct site *site = &cluster->sites[i];
-        site->end_expected = true;
-        spare_kill(site);
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
+        struct region_process *region = &cluster->regions[i];
+        region->end_expected = true;
+        spare_kill(region);
         /* A restore may finish: a temporary directory can't tell the next `up` to repeat it. */
-        if (site->process != NULL &&
-            (signal != SIGTERM || site->store.action != SITE_ACTION_RESTORE))
-            process_signal(site->process, signal);
+        if (region->process != NULL &&
+            (signal != SIGTERM || region->store.action != STORE_ACTION_RESTORE))
+            process_signal(region->process, signal);
     }
 }
 
@@ -372,12 +373,12 @@ void cluster_stop(struct cluster *cluster)
 void cluster_deinit(struct cluster *cluster)
 {
     check(cluster_stopped(cluster));
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        site_release(&cluster->sites[i]);
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        region_release(&cluster->regions[i]);
     restarts_deinit(cluster);
-    newcomers_deinit(cluster);
+    on_demand_deinit(cluster);
     cluster_tls_deinit(&cluster->tls);
-    forgotten_sites_deinit(cluster);
+    forgotten_regions_deinit(cluster);
     homes_deinit(cluster);
     outages_deinit(cluster);
     cluster_auth_deinit(&cluster->auth);
@@ -386,7 +387,7 @@ void cluster_deinit(struct cluster *cluster)
     events_deinit(&cluster->events);
     proxy_set_deinit(&cluster->proxies);
     uv_close((uv_handle_t *)&cluster->stop_timer, NULL);
-    free(cluster->sites);
+    free(cluster->regions);
     free(cluster->links);
     free(cluster->data);
     free(cluster->programs);

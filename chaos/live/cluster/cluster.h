@@ -14,12 +14,12 @@
 #include "chaos/live/cluster/cluster_auth.h"
 #include "chaos/live/cluster/cluster_tls.h"
 #include "chaos/live/cluster/events.h"
-#include "chaos/live/cluster/forgotten_sites.h"
+#include "chaos/live/cluster/forgotten_regions.h"
 #include "chaos/live/cluster/homes.h"
-#include "chaos/live/cluster/newcomers.h"
+#include "chaos/live/cluster/on_demand.h"
 #include "chaos/live/cluster/outages.h"
+#include "chaos/live/cluster/region_store.h"
 #include "chaos/live/cluster/restarts.h"
-#include "chaos/live/cluster/site_store.h"
 #include "chaos/live/cluster/spare.h"
 #include "chaos/live/config/api_fault.h"
 #include "chaos/live/config/config.h"
@@ -31,20 +31,20 @@
 #include "region/api/harness/clock.h"
 #include "region/api/harness/door_word.h"
 
-enum region_state { SITE_STARTING, SITE_RUNNING, SITE_PAUSED, SITE_DEAD };
+enum region_state { REGION_STARTING, REGION_RUNNING, REGION_PAUSED, REGION_DEAD };
 
 /* Where a process of a Region listens, and what its data directory adds to the Region's name. */
-struct site_seat {
+struct region_seat {
     struct address address, peer_address;
     const char *suffix;
 };
 
 /* One region as the harness sees it: a process, a port, two clients. */
-struct site {
+struct region_process {
     struct cluster *cluster;
     uint32_t index;
-    const char *name;            /* static */
-    uint16_t region;             /* its id */
+    const char *name; /* static */
+    uint16_t id;
     bool witness;                /* a tidemark-witness */
     struct address address;      /* where it listens for clients */
     struct address peer_address; /* and for the other regions, on loopback: behind the links */
@@ -53,7 +53,7 @@ struct site {
     int peer_hold_fd;            /* and `peer_address` */
     enum region_state state;
     bool isolated;
-    bool wiped;              /* by site_wipe, and not started since */
+    bool wiped;              /* by region_wipe, and not started since */
     bool restarting;         /* start again once it has ended */
     bool discard_damaged;    /* the next start may set a damaged store aside */
     bool end_expected;       /* we killed it, or are stopping */
@@ -75,23 +75,23 @@ struct site {
     struct list waits;    /* struct cluster_wait */
     struct {              /* `tidemark api` */
         struct api_fault_list faults;
-        bool untold; /* set by whoever changes the list, who then calls site_api_tell */
+        bool untold; /* set by whoever changes the list, who then calls region_api_tell */
         bool telling;
         struct list waits;
     } api;
-    struct site_store store;
-    struct spare *spare;          /* NULL: it has none */
-    const struct site_seat *seat; /* of a site with a spare; NULL: the site's own addresses */
-    struct site_service service;
-    struct site_arrival arrival;
-    struct site_restarts restarts;
+    struct region_store store;
+    struct spare *spare;            /* NULL: it has none */
+    const struct region_seat *seat; /* of a Region with a spare; NULL: the Region's own addresses */
+    struct region_service service;
+    struct region_arrival arrival;
+    struct region_restarts restarts;
     struct forgetting *forgetting; /* forget_api.c; NULL: none is under way */
-    json_t *last_tables;           /* of site_keep_status; NULL: none */
+    json_t *last_tables;           /* of region_keep_status; NULL: none */
     uint64_t last_tables_ms;
 };
 
 struct cluster_link {
-    struct site *from, *to;
+    struct region_process *from, *to;
     struct proxy *proxy;
     bool cut;                   /* by name */
     struct proxy_instant since; /* of the present state; zero: since the start */
@@ -102,11 +102,11 @@ struct cluster {
     const struct config *config;
     char *programs; /* directory of tidemark-region and tidemark-witness, with its slash */
     char *data;     /* directory, absolute or as given */
-    /* --regions, then --witness, then the Regions that were started on demand. Sites and links
+    /* --regions, then --witness, then the Regions that were started on demand. Regions and links
      * grow while the cluster runs, and their elements never move. */
-    struct site *sites;
-    uint32_t site_count;
-    struct cluster_link *links; /* site_count * (site_count - 1) */
+    struct region_process *regions;
+    uint32_t region_count;
+    struct cluster_link *links; /* region_count * (region_count - 1) */
     uint32_t link_count;
     struct proxy_set proxies; /* of the links, and those that users make */
     int log_fd;               /* what the processes log goes there; 0: to our standard error */
@@ -116,8 +116,8 @@ struct cluster {
     struct event_log events;
     struct outages outages;
     struct homes homes;
-    struct forgotten_sites forgotten;
-    struct newcomers newcomers;
+    struct forgotten_regions forgotten;
+    struct on_demand on_demand;
     struct restarts restarts;
     struct traffic *traffic;    /* traffic.h */
     struct list position_waits; /* positions_wait.h */
@@ -128,7 +128,7 @@ struct cluster {
     bool stopping, killing, resetting;
     bool before_ready; /* of `up`, which then ends if a Region can't start */
     uv_timer_t stop_timer;
-    void (*changed)(void *context, struct site *site, const char *line);
+    void (*changed)(void *context, struct region_process *region, const char *line);
     void *changed_context;
     /* Set by the control API. At a stop or a reset, it ends the work that its requests have begun.
      */
@@ -138,7 +138,7 @@ struct cluster {
 /* Told once the region is dead or running, as asked, or can't become so. */
 struct cluster_wait {
     struct list link;
-    enum region_state wanted; /* SITE_RUNNING or SITE_DEAD */
+    enum region_state wanted; /* REGION_RUNNING or REGION_DEAD */
     void (*done)(struct cluster_wait *wait, bool reached);
 };
 
@@ -146,7 +146,7 @@ struct cluster_wait {
  * state, with a line for the user, or NULL, when it ended by itself. False: error says why. */
 bool cluster_init(struct cluster *cluster, struct loop *loop, const struct config *config,
                   const char *programs, const char *data,
-                  void (*changed)(void *context, struct site *site, const char *line),
+                  void (*changed)(void *context, struct region_process *region, const char *line),
                   void *changed_context, struct buf *error);
 bool cluster_start(struct cluster *cluster, struct buf *error);
 /* Asks every process to end, after five seconds makes it; `changed` tells of each. A second call
@@ -157,42 +157,44 @@ bool cluster_stopped(const struct cluster *cluster);
 const char *cluster_interruption(const struct cluster *cluster);
 void cluster_deinit(struct cluster *cluster);
 
-/* The site of the Region: one that is there already, in whatever state, or one that is now
+/* The process of the Region: one that is there already, in whatever state, or one that is now
  * starting. NULL: `error` says why, as a clause. */
-struct site *cluster_add_region(struct cluster *cluster, uint16_t region, struct buf *error);
+struct region_process *cluster_add_region(struct cluster *cluster, uint16_t region,
+                                          struct buf *error);
 /* The Regions with data, as a set of conflict/home.h. */
 uint64_t cluster_region_set(const struct cluster *cluster);
-struct site *cluster_find(struct cluster *cluster, struct bytes name);
-struct cluster_link *cluster_find_link(struct cluster *cluster, const struct site *from,
-                                       const struct site *to);
+struct region_process *cluster_find(struct cluster *cluster, struct bytes name);
+struct cluster_link *cluster_find_link(struct cluster *cluster, const struct region_process *from,
+                                       const struct region_process *to);
 /* Names of all regions, with commas; of the witnesses, too, or only of those that serve clients. */
 void cluster_names(const struct cluster *cluster, bool witnesses, struct buf *ret);
 
-const char *site_state_name(enum region_state state);
+const char *region_state_name(enum region_state state);
 /* Each returns false when the region's state does not allow it; the reason is in `error`. */
-bool site_kill(struct site *site, struct buf *error);
-bool site_signal(struct site *site, int signal, struct buf *error); /* one that shall end it */
-bool site_pause(struct site *site, struct buf *error);
-bool site_resume(struct site *site, struct buf *error);
-bool site_restart(struct site *site, struct buf *error);
-/* For spare.c: starts a process of the site that is not site->process. NULL: errno. */
-struct process *site_spawn(struct site *site, const struct site_seat *seat,
-                           const struct process_events *events);
-/* For spare.c: makes this process, which serves, the site's. */
-void site_adopt(struct site *site, struct process *process);
+bool region_kill(struct region_process *region, struct buf *error);
+bool region_signal(struct region_process *region, int signal,
+                   struct buf *error); /* one that shall end it */
+bool region_pause(struct region_process *region, struct buf *error);
+bool region_resume(struct region_process *region, struct buf *error);
+bool region_restart(struct region_process *region, struct buf *error);
+/* For spare.c: starts a process of the Region that is not region->process. NULL: errno. */
+struct process *region_spawn(struct region_process *region, const struct region_seat *seat,
+                             const struct process_events *events);
+/* For spare.c: makes this process, which serves, the Region's. */
+void region_adopt(struct region_process *region, struct process *process);
 /* Sets the state, notes the event, and tells all who wait. */
-void site_changed(struct site *site, enum region_state state, const char *line);
-/* The part of site_changed that tells those who wait. */
-void site_end_waits(struct site *site);
+void region_changed(struct region_process *region, enum region_state state, const char *line);
+/* The part of region_changed that tells those who wait. */
+void region_end_waits(struct region_process *region);
 /* `wait` is the caller's until done. */
-void site_wait(struct site *site, struct cluster_wait *wait);
+void region_wait(struct region_process *region, struct cluster_wait *wait);
 /* Deletes the files of a region that is dead. False: errno. */
-bool site_wipe(struct site *site);
-/* Sends site->api.faults to the region, if it lacks them. `wait` may be NULL; it is done when the
+bool region_wipe(struct region_process *region);
+/* Sends region->api.faults to the region, if it lacks them. `wait` may be NULL; it is done when the
  * region has them or gives no answer. Its member `wanted` is not read. */
-void site_api_tell(struct site *site, struct cluster_wait *wait);
-bool site_api_settled(const struct site *site);
-void site_isolate(struct site *site, bool isolated);
+void region_api_tell(struct region_process *region, struct cluster_wait *wait);
+bool region_api_settled(const struct region_process *region);
+void region_isolate(struct region_process *region, bool isolated);
 
 /* The names of the toxics that are a link's own shape. */
 #define LINK_DELAY_TOXIC "delay"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keeps a Region's standing faults equal to site->api.faults. A new process gets them in its
+/* Keeps a Region's standing faults equal to region->api.faults. A new process gets them in its
  * environment. A running one gets the whole list, one request at a time, so that an older list
  * never overtakes a newer one. */
 
@@ -9,50 +9,50 @@
 
 enum { ANSWER_MS_MAX = 5000 };
 
-static void end_waits(struct site *site, bool told)
+static void end_waits(struct region_process *region, bool told)
 {
-    outages_update(site);
-    for (struct list *link; (link = list_take(&site->api.waits)) != NULL;) {
+    outages_update(region);
+    for (struct list *link; (link = list_take(&region->api.waits)) != NULL;) {
         struct cluster_wait *wait = container_of(link, struct cluster_wait, link);
         wait->done(wait, told);
     }
 }
 
-bool site_api_settled(const struct site *site)
+bool region_api_settled(const struct region_process *region)
 {
-    return site->process == NULL || (!site->api.untold && !site->api.telling);
+    return region->process == NULL || (!region->api.untold && !region->api.telling);
 }
 
 static void on_answer(void *context, const struct http_answer *answer)
 {
-    struct site *site = context;
-    site->api.telling = false;
+    struct region_process *region = context;
+    region->api.telling = false;
     if (answer->status == 200) {
-        site_api_tell(site, NULL);
+        region_api_tell(region, NULL);
         return;
     }
-    site->api.untold = true;
-    end_waits(site, site_api_settled(site));
+    region->api.untold = true;
+    end_waits(region, region_api_settled(region));
 }
 
-void site_api_tell(struct site *site, struct cluster_wait *wait)
+void region_api_tell(struct region_process *region, struct cluster_wait *wait)
 {
     if (wait != NULL)
-        list_append(&site->api.waits, &wait->link);
-    if (site_api_settled(site)) {
-        end_waits(site, true);
+        list_append(&region->api.waits, &wait->link);
+    if (region_api_settled(region)) {
+        end_waits(region, true);
         return;
     }
-    if (site->api.telling)
+    if (region->api.telling)
         return;
-    char *rules = api_fault_rules(&site->api.faults);
+    char *rules = api_fault_rules(&region->api.faults);
     const struct client_call call = {.method = bytes_literal("PUT"),
                                      .path = bytes_literal("/tidemark/standing-faults"),
                                      .body = bytes_text(rules),
                                      .timeout_ms = ANSWER_MS_MAX};
-    site->api.untold = false;
-    site->api.telling = true;
-    outages_update(site);
-    client_send(site->admin, &call, on_answer, site);
+    region->api.untold = false;
+    region->api.telling = true;
+    outages_update(region);
+    client_send(region->admin, &call, on_answer, region);
     free(rules);
 }

@@ -49,12 +49,12 @@ void link_cut_by_command(struct cluster_link *link, bool cut)
     free(command);
 }
 
-void site_isolate(struct site *site, bool isolated)
+void region_isolate(struct region_process *region, bool isolated)
 {
-    struct cluster *cluster = site->cluster;
-    site->isolated = isolated;
+    struct cluster *cluster = region->cluster;
+    region->isolated = isolated;
     for (uint32_t i = 0; i < cluster->link_count; i++)
-        if (cluster->links[i].from == site || cluster->links[i].to == site)
+        if (cluster->links[i].from == region || cluster->links[i].to == region)
             link_settle(&cluster->links[i]);
 }
 
@@ -110,7 +110,7 @@ void link_configure(struct cluster_link *link)
     const struct config *config = link->from->cluster->config;
     for (uint32_t i = 0; i < config->link_count; i++) {
         const struct link_config *set = &config->links[i];
-        if (set->from == site_region(link->from) && set->to == site_region(link->to))
+        if (set->from == region_id_of(link->from) && set->to == region_id_of(link->to))
             link_delay(link, set->delay_ms, set->jitter_ms);
     }
 }
@@ -144,8 +144,8 @@ void cluster_proxy_switched(struct cluster *cluster, struct proxy *proxy, bool e
 int cluster_reset(struct cluster *cluster)
 {
     int failed = 0;
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        cluster->sites[i].isolated = false;
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        cluster->regions[i].isolated = false;
     for (uint32_t i = 0; i < cluster->link_count; i++)
         link_cut(&cluster->links[i], false);
     list_each(link, spare, &cluster->proxies.proxies)

@@ -12,99 +12,99 @@
 
 enum { LINK_NAME_BYTES = 96 };
 
-/* ---- Sites ---- */
+/* ---- Regions ---- */
 
-struct site *cluster_append_site(struct cluster *cluster, uint16_t region, bool witness)
+struct region_process *cluster_append_region(struct cluster *cluster, uint16_t region, bool witness)
 {
-    check(cluster->site_count < CLUSTER_MAX);
-    struct site *site = &cluster->sites[cluster->site_count];
-    *site = (struct site){.cluster = cluster,
-                          .index = cluster->site_count++,
-                          .name = region_id_name(region),
-                          .region = region,
-                          .witness = witness,
-                          .hold = ADDRESS_HOLD_NONE,
-                          .peer_hold_fd = -1,
-                          .state = SITE_DEAD,
-                          .discard_damaged = cluster->config->discard_damaged_store};
-    list_init(&site->waits);
-    list_init(&site->api.waits);
-    list_init(&site->arrival.waits);
-    return site;
+    check(cluster->region_count < CLUSTER_MAX);
+    struct region_process *process = &cluster->regions[cluster->region_count];
+    *process = (struct region_process){.cluster = cluster,
+                                       .index = cluster->region_count++,
+                                       .name = region_id_name(region),
+                                       .id = region,
+                                       .witness = witness,
+                                       .hold = ADDRESS_HOLD_NONE,
+                                       .peer_hold_fd = -1,
+                                       .state = REGION_DEAD,
+                                       .discard_damaged = cluster->config->discard_damaged_store};
+    list_init(&process->waits);
+    list_init(&process->api.waits);
+    list_init(&process->arrival.waits);
+    return process;
 }
 
-uint16_t site_usual_port(const struct site *site)
+uint16_t region_usual_port(const struct region_process *region)
 {
-    uint32_t door = site->cluster->config->port, port = door + 1 + site->index;
+    uint32_t door = region->cluster->config->port, port = door + 1 + region->index;
     return door == 0 || port > UINT16_MAX ? 0 : (uint16_t)port;
 }
 
-int site_hold_port(struct site *site, uint16_t port)
+int region_hold_port(struct region_process *region, uint16_t port)
 {
-    struct cluster *cluster = site->cluster;
-    snprintf(site->address.host, sizeof(site->address.host), "%s", cluster->config->listen);
-    site->address.port = port;
-    int failed = address_hold_both(&site->address, &site->hold);
+    struct cluster *cluster = region->cluster;
+    snprintf(region->address.host, sizeof(region->address.host), "%s", cluster->config->listen);
+    region->address.port = port;
+    int failed = address_hold_both(&region->address, &region->hold);
     if (failed != 0)
         return failed;
-    struct address dial = site->address;
+    struct address dial = region->address;
     address_make_dialled(&dial);
-    address_print(&dial, site->dial);
-    struct client_config client = {.address = site->dial,
+    address_print(&dial, region->dial);
+    struct client_config client = {.address = region->dial,
                                    .connections_max = 256,
                                    .waiting_max = 10000,
                                    .connect_ms_max = 2000,
                                    .answer_bytes_max = 32 * 1024 * 1024};
-    site->door = client_new(cluster->loop, &client);
+    region->door = client_new(cluster->loop, &client);
     client.connections_max = 16;
     client.answer_bytes_max = 64 * 1024 * 1024;
-    site->admin = client_new(cluster->loop, &client);
+    region->admin = client_new(cluster->loop, &client);
     return 0;
 }
 
-void site_release(struct site *site)
+void region_release(struct region_process *region)
 {
-    if (site->door != NULL) {
-        client_free(site->door);
-        client_free(site->admin);
+    if (region->door != NULL) {
+        client_free(region->door);
+        client_free(region->admin);
     }
-    spare_remove(site);
-    free(site->command);
-    address_release(&site->hold);
-    if (site->peer_hold_fd >= 0)
-        close(site->peer_hold_fd);
+    spare_remove(region);
+    free(region->command);
+    address_release(&region->hold);
+    if (region->peer_hold_fd >= 0)
+        close(region->peer_hold_fd);
 }
 
-void cluster_drop_site(struct cluster *cluster)
+void cluster_drop_region(struct cluster *cluster)
 {
-    struct site *site = &cluster->sites[--cluster->site_count];
-    check(site->process == NULL);
+    struct region_process *region = &cluster->regions[--cluster->region_count];
+    check(region->process == NULL);
     while (cluster->link_count > 0) {
         const struct cluster_link *link = &cluster->links[cluster->link_count - 1];
-        if (link->from != site && link->to != site)
+        if (link->from != region && link->to != region)
             break;
         proxy_free(link->proxy);
         cluster->link_count--;
     }
-    site_release(site);
+    region_release(region);
 }
 
 /* ---- Links ---- */
 
-static bool hold_peer_port(struct site *site, struct buf *error)
+static bool hold_peer_port(struct region_process *region, struct buf *error)
 {
-    site->peer_address = (struct address){.host = "127.0.0.1"};
-    int held = address_hold(&site->peer_address);
+    region->peer_address = (struct address){.host = "127.0.0.1"};
+    int held = address_hold(&region->peer_address);
     if (held < 0) {
-        buf_printf(error, "no port where the other regions reach %s: %s", site->name,
+        buf_printf(error, "no port where the other regions reach %s: %s", region->name,
                    strerror(-held));
         return false;
     }
-    site->peer_hold_fd = held;
+    region->peer_hold_fd = held;
     return true;
 }
 
-static bool append_link(struct site *from, struct site *to, struct buf *error)
+static bool append_link(struct region_process *from, struct region_process *to, struct buf *error)
 {
     struct cluster *cluster = from->cluster;
     char name[LINK_NAME_BYTES];
@@ -131,15 +131,15 @@ static bool append_link(struct site *from, struct site *to, struct buf *error)
     return true;
 }
 
-bool cluster_link_sites(struct cluster *cluster, uint32_t first, struct buf *error)
+bool cluster_link_regions(struct cluster *cluster, uint32_t first, struct buf *error)
 {
-    struct site *sites = cluster->sites;
-    for (uint32_t i = first; i < cluster->site_count; i++)
-        if (!hold_peer_port(&sites[i], error))
+    struct region_process *regions = cluster->regions;
+    for (uint32_t i = first; i < cluster->region_count; i++)
+        if (!hold_peer_port(&regions[i], error))
             return false;
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        for (uint32_t j = i < first ? first : 0; j < cluster->site_count; j++)
-            if (i != j && !append_link(&sites[i], &sites[j], error))
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        for (uint32_t j = i < first ? first : 0; j < cluster->region_count; j++)
+            if (i != j && !append_link(&regions[i], &regions[j], error))
                 return false;
     return true;
 }

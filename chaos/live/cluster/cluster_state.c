@@ -6,7 +6,7 @@
 
 static const char *const state_names[] = {"starting", "running", "paused", "dead"};
 
-const char *site_state_name(enum region_state state)
+const char *region_state_name(enum region_state state)
 {
     return state_names[state];
 }
@@ -18,58 +18,58 @@ const char *cluster_interruption(const struct cluster *cluster)
     return cluster->resetting ? "the cluster is being reset" : NULL;
 }
 
-static void note_change(struct site *site, enum region_state before, const char *line)
+static void note_change(struct region_process *region, enum region_state before, const char *line)
 {
-    struct cluster *cluster = site->cluster;
+    struct cluster *cluster = region->cluster;
     if (line != NULL)
-        events_add(cluster, "down", site, NULL, "%s.", line);
-    else if (site->state == SITE_DEAD)
-        events_add(cluster, "down", site, site->command, "%s is dead.", site->name);
-    else if (site->state == SITE_PAUSED)
-        events_add(cluster, "paused", site, site->command, "%s is paused.", site->name);
+        events_add(cluster, "down", region, NULL, "%s.", line);
+    else if (region->state == REGION_DEAD)
+        events_add(cluster, "down", region, region->command, "%s is dead.", region->name);
+    else if (region->state == REGION_PAUSED)
+        events_add(cluster, "paused", region, region->command, "%s is paused.", region->name);
     else
-        events_add(cluster, "up", site, site->command, "%s serves%s.", site->name,
-                   site->starts > 1 || before == SITE_PAUSED ? " again" : "");
-    if (!site->restarting)
-        free(steal(&site->command));
+        events_add(cluster, "up", region, region->command, "%s serves%s.", region->name,
+                   region->starts > 1 || before == REGION_PAUSED ? " again" : "");
+    if (!region->restarting)
+        free(steal(&region->command));
 }
 
-void site_changed(struct site *site, enum region_state state, const char *line)
+void region_changed(struct region_process *region, enum region_state state, const char *line)
 {
-    enum region_state before = site->state;
-    site->state = state;
-    if (before != SITE_DEAD || state != SITE_DEAD) /* else no process has ended now */
-        outages_follow_state(site);
-    if (before == SITE_RUNNING)
-        site->silent_ms = site->cluster->loop->wall_ms;
-    if (state == SITE_DEAD && (before == SITE_RUNNING || before == SITE_PAUSED))
-        site->dead_ns = uv_hrtime();
-    note_change(site, before, line);
-    spare_follow_state(site);
-    site_end_waits(site);
-    site->cluster->changed(site->cluster->changed_context, site, line);
+    enum region_state before = region->state;
+    region->state = state;
+    if (before != REGION_DEAD || state != REGION_DEAD) /* else no process has ended now */
+        outages_follow_state(region);
+    if (before == REGION_RUNNING)
+        region->silent_ms = region->cluster->loop->wall_ms;
+    if (state == REGION_DEAD && (before == REGION_RUNNING || before == REGION_PAUSED))
+        region->dead_ns = uv_hrtime();
+    note_change(region, before, line);
+    spare_follow_state(region);
+    region_end_waits(region);
+    region->cluster->changed(region->cluster->changed_context, region, line);
 }
 
-void site_end_waits(struct site *site)
+void region_end_waits(struct region_process *region)
 {
-    newcomers_follow_state(site);
-    list_each(link, spare, &site->waits)
+    on_demand_follow_state(region);
+    list_each(link, spare, &region->waits)
     {
         struct cluster_wait *wait = container_of(link, struct cluster_wait, link);
-        bool reached = site->state == wait->wanted;
-        if (!reached && (site->state != SITE_DEAD || site->restarting))
+        bool reached = region->state == wait->wanted;
+        if (!reached && (region->state != REGION_DEAD || region->restarting))
             continue;
         list_remove(&wait->link);
         wait->done(wait, reached);
     }
 }
 
-void site_wait(struct site *site, struct cluster_wait *wait)
+void region_wait(struct region_process *region, struct cluster_wait *wait)
 {
-    if (site->state == wait->wanted && !site->restarting) {
+    if (region->state == wait->wanted && !region->restarting) {
         list_init(&wait->link);
         wait->done(wait, true);
         return;
     }
-    list_append(&site->waits, &wait->link);
+    list_append(&region->waits, &wait->link);
 }

@@ -27,7 +27,7 @@ void events_deinit(struct event_log *log)
     *log = (struct event_log){0};
 }
 
-void events_add(struct cluster *cluster, const char *kind, const struct site *site,
+void events_add(struct cluster *cluster, const char *kind, const struct region_process *region,
                 const char *command, const char *format, ...)
 {
     struct event_log *log = &cluster->events;
@@ -40,7 +40,7 @@ void events_add(struct cluster *cluster, const char *kind, const struct site *si
     *event = (struct cluster_event){.at_ms = cluster->loop->wall_ms,
                                     .at_ns = cluster->loop->mono_ns,
                                     .kind = kind,
-                                    .site = site,
+                                    .region = region,
                                     .text = text_new_list(format, arguments),
                                     .command = command == NULL ? NULL : xstrdup(command)};
     va_end(arguments);
@@ -70,11 +70,11 @@ json_t *events_json(const struct event_log *log, uint64_t after, uint64_t newest
         json_t *text = json_string(event->text);
         if (text == NULL)
             text = json_string("The text of this event is not UTF-8.");
-        json_array_append_new(events,
-                              json_pack("{s:I, s:I, s:s, s:s?, s:o, s:s?}", "id", (json_int_t)id,
-                                        "at_ms", (json_int_t)event->at_ms, "kind", event->kind,
-                                        "region", event->site == NULL ? NULL : event->site->name,
-                                        "text", text, "command", event->command));
+        json_array_append_new(events, json_pack("{s:I, s:I, s:s, s:s?, s:o, s:s?}", "id",
+                                                (json_int_t)id, "at_ms", (json_int_t)event->at_ms,
+                                                "kind", event->kind, "region",
+                                                event->region == NULL ? NULL : event->region->name,
+                                                "text", text, "command", event->command));
     }
     return json_pack("{s:o, s:I}", "events", events, "last", (json_int_t)log->last);
 }

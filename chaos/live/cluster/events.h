@@ -9,14 +9,14 @@
 #include <stdint.h>
 
 struct cluster;
-struct site;
+struct region_process;
 
 enum { EVENTS_KEPT_MAX = 10000 };
 
 struct cluster_event {
-    uint64_t at_ms, at_ns;   /* by the wall clock, and by the monotonic one */
-    const char *kind;        /* constant */
-    const struct site *site; /* NULL: it is not about one Region */
+    uint64_t at_ms, at_ns;               /* by the wall clock, and by the monotonic one */
+    const char *kind;                    /* constant */
+    const struct region_process *region; /* NULL: it is not about one Region */
     char *text;
     char *command; /* as a user would type it; NULL: nobody commanded it */
 };
@@ -34,7 +34,7 @@ void events_deinit(struct event_log *log);
 /* Drops all events. Ids go on, so that a reader that follows the log finds the later ones. */
 void events_clear(struct event_log *log);
 /* The event happens now. `command` is copied. */
-void events_add(struct cluster *cluster, const char *kind, const struct site *site,
+void events_add(struct cluster *cluster, const char *kind, const struct region_process *region,
                 const char *command, const char *format, ...) __attribute__((format(printf, 5, 6)));
 /* The id of the oldest event that is kept; log->last + 1 if there is none. */
 uint64_t events_first(const struct event_log *log);

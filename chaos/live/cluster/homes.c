@@ -27,9 +27,9 @@ static json_int_t since_of(const json_t *table)
 static json_t *file_of(const struct cluster *cluster, json_t *tables)
 {
     json_t *regions = json_array();
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        if (!cluster->sites[i].witness)
-            json_array_append_new(regions, json_string(cluster->sites[i].name));
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        if (!cluster->regions[i].witness)
+            json_array_append_new(regions, json_string(cluster->regions[i].name));
     return json_pack("{s:o, s:O}", "regions", regions, "tables", tables);
 }
 
@@ -239,18 +239,18 @@ static json_t *rules_of_tag(const char *value)
 }
 
 /* Each Region has tags of its own. If they differ, the cluster's first Region with one decides. */
-static void take_tag(struct site *site, const char *name, json_t *value)
+static void take_tag(struct region_process *region, const char *name, json_t *value)
 {
-    struct cluster *cluster = site->cluster;
+    struct cluster *cluster = region->cluster;
     struct buf error cleanup(buf_deinit) = {0};
     json_t *tables = json_copy(cluster->homes.tables), *table = edit_table(cluster, tables, name);
     json_t *tags = edit_member(table, "tags"), *set = NULL;
     if (json_is_string(value))
-        json_object_set(tags, site->name, value);
+        json_object_set(tags, region->name, value);
     else
-        json_object_del(tags, site->name);
-    for (uint32_t i = 0; i < cluster->site_count && set == NULL; i++) {
-        const json_t *tag = json_object_get(tags, cluster->sites[i].name);
+        json_object_del(tags, region->name);
+    for (uint32_t i = 0; i < cluster->region_count && set == NULL; i++) {
+        const json_t *tag = json_object_get(tags, cluster->regions[i].name);
         set = json_string_length(tag) > 0 ? rules_of_tag(json_string_value(tag)) : NULL;
     }
     set_source(table, "tag", set);
@@ -276,12 +276,12 @@ static bool mark_lost(json_t *tables, const char *region, json_int_t at_ms)
     return any;
 }
 
-void homes_note_loss(struct site *site)
+void homes_note_loss(struct region_process *region)
 {
     struct buf error cleanup(buf_deinit) = {0};
-    json_t *tables = site->cluster->homes.tables;
-    if (!site->witness && mark_lost(tables, site->name, (json_int_t)site->service.ended_ms) &&
-        !save(site->cluster, tables, &error))
+    json_t *tables = region->cluster->homes.tables;
+    if (!region->witness && mark_lost(tables, region->name, (json_int_t)region->service.ended_ms) &&
+        !save(region->cluster, tables, &error))
         warn(&error);
 }
 
@@ -293,18 +293,18 @@ void homes_note_newcomer(struct cluster *cluster)
         warn(&error);
 }
 
-void homes_take_line(struct site *site, struct bytes line)
+void homes_take_line(struct region_process *region, struct bytes line)
 {
     struct bytes word;
     if (bytes_is(line, HOME_LINE_NEW_STORE))
-        homes_note_loss(site);
+        homes_note_loss(region);
     if (!bytes_take(&line, strlen(HOME_LINE_TAG), &word) || !bytes_is(word, HOME_LINE_TAG))
         return;
-    json_t *said = json_loadb((const char *)line.at, line.len, 0, NULL);
-    const char *name = json_string_value(json_array_get(said, 0));
+    json_t *response = json_loadb((const char *)line.at, line.len, 0, NULL);
+    const char *name = json_string_value(json_array_get(response, 0));
     if (name != NULL && table_name_allowed(name))
-        take_tag(site, name, json_array_get(said, 1));
-    json_decref(said);
+        take_tag(region, name, json_array_get(response, 1));
+    json_decref(response);
 }
 
 /* ---- Life ---- */
@@ -327,8 +327,8 @@ static bool load(struct cluster *cluster, struct buf *error)
     const json_t *regions = json_object_get(file, "regions");
     for (size_t i = 0; good && i < json_array_size(regions); i++) {
         const char *name = json_string_value(json_array_get(regions, i));
-        const struct site *site = cluster_find(cluster, bytes_text(name));
-        if (site == NULL || site->witness)
+        const struct region_process *region = cluster_find(cluster, bytes_text(name));
+        if (region == NULL || region->witness)
             mark_lost(cluster->homes.tables, name, INT64_MAX);
     }
     json_decref(file);

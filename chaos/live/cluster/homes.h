@@ -19,7 +19,7 @@
 #include "conflict/base/bytes.h"
 
 struct cluster;
-struct site;
+struct region_process;
 
 struct homes {
     char *path;
@@ -47,11 +47,11 @@ bool homes_fence(struct cluster *cluster, const char *table, json_t *move, struc
 /* The rules get their next version with these moves, and the fence goes. */
 bool homes_switch(struct cluster *cluster, const char *table, json_t *moves, struct buf *error);
 
-/* A line that the site's process has printed. */
-void homes_take_line(struct site *site, struct bytes line);
+/* A line that the Region's process has printed. */
+void homes_take_line(struct region_process *region, struct bytes line);
 /* The cluster has a further Region, which rules with {region} may now give as a home. */
 void homes_note_newcomer(struct cluster *cluster);
-/* The site has lost some of what it had stored when its last process ended. */
-void homes_note_loss(struct site *site);
+/* The Region has lost some of what it had stored when its last process ended. */
+void homes_note_loss(struct region_process *region);
 
 #endif

@@ -95,57 +95,58 @@ bool outages_stops_writes(double share, const struct op_set *operations)
 }
 
 /* An empty `table` asks for causes that concern all tables. */
-static bool has_cause(const struct site *site, const char *table)
+static bool has_cause(const struct region_process *region, const char *table)
 {
-    for (uint32_t i = 0; i < site->api.faults.count; i++) {
-        const struct api_fault *fault = &site->api.faults.at[i];
+    for (uint32_t i = 0; i < region->api.faults.count; i++) {
+        const struct api_fault *fault = &region->api.faults.at[i];
         if (strcmp(fault->table, table) == 0 && throttle_aim_stops_writes(&fault->aim) &&
             outages_stops_writes(fault->percent / 100, &fault->operations))
             return true;
     }
-    return *table == 0 &&
-           (site->state != SITE_RUNNING || site->service.leaving || site->service.faults > 0);
+    return *table == 0 && (region->state != REGION_RUNNING || region->service.leaving ||
+                           region->service.faults > 0);
 }
 
-static void begin_if_caused(struct site *site, uint16_t region, const char *table)
+static void begin_if_caused(struct region_process *process, uint16_t region, const char *table)
 {
-    struct outages *outages = &site->cluster->outages;
-    struct home_outage *outage = has_cause(site, table) ? find_place(outages, region, table) : NULL;
+    struct outages *outages = &process->cluster->outages;
+    struct home_outage *outage =
+        has_cause(process, table) ? find_place(outages, region, table) : NULL;
     if (outage == NULL)
         return;
-    *outage = (struct home_outage){.region = region, .down_ms = outages_stamp(site->cluster)};
+    *outage = (struct home_outage){.region = region, .down_ms = outages_stamp(process->cluster)};
     snprintf(outage->table, sizeof(outage->table), "%s", table);
     home_board_post(outages->board, outages->newest, outages->count);
 }
 
-void outages_update(struct site *site)
+void outages_update(struct region_process *process)
 {
-    struct outages *outages = &site->cluster->outages;
-    uint16_t region = site->region;
-    if (site->cluster->resetting)
+    struct outages *outages = &process->cluster->outages;
+    uint16_t region = process->id;
+    if (process->cluster->resetting)
         return;
-    begin_if_caused(site, region, "");
-    for (uint32_t i = 0; i < site->api.faults.count; i++)
-        begin_if_caused(site, region, site->api.faults.at[i].table);
-    if (site->api.telling) /* the Region may still have the faults from before */
+    begin_if_caused(process, region, "");
+    for (uint32_t i = 0; i < process->api.faults.count; i++)
+        begin_if_caused(process, region, process->api.faults.at[i].table);
+    if (process->api.telling) /* the Region may still have the faults from before */
         return;
     for (struct home_outage *at = outages->newest; at < outages->newest + outages->count; at++)
-        if (at->region == region && at->back_ns == 0 && !has_cause(site, at->table))
-            end_outage(site->cluster, at);
+        if (at->region == region && at->back_ns == 0 && !has_cause(process, at->table))
+            end_outage(process->cluster, at);
 }
 
-void outages_expect(struct site *site)
+void outages_expect(struct region_process *region)
 {
-    site->service.leaving = true;
-    outages_update(site);
+    region->service.leaving = true;
+    outages_update(region);
 }
 
-void outages_follow_state(struct site *site)
+void outages_follow_state(struct region_process *region)
 {
-    site->service.leaving &= site->state == SITE_RUNNING;
-    outages_update(site);
-    if (site->state == SITE_DEAD)
-        site->service.ended_ms = outages_stamp(site->cluster);
+    region->service.leaving &= region->state == REGION_RUNNING;
+    outages_update(region);
+    if (region->state == REGION_DEAD)
+        region->service.ended_ms = outages_stamp(region->cluster);
 }
 
 bool outages_goes_on(const struct outages *outages, uint64_t down_ms)
@@ -178,9 +179,9 @@ bool outages_init(struct cluster *cluster, struct buf *error)
                          .path = text_new("%s/service.ndjson", cluster->data)};
     load_past(&cluster->outages);
     uint64_t began_ms = outages_stamp(cluster);
-    for (uint32_t i = 0; i < cluster->site_count; i++) {
-        cluster->sites[i].service.ended_ms = began_ms;
-        outages_update(&cluster->sites[i]);
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
+        cluster->regions[i].service.ended_ms = began_ms;
+        outages_update(&cluster->regions[i]);
     }
     return true;
 }
@@ -195,8 +196,8 @@ void outages_clear(struct cluster *cluster)
     json_array_clear(outages->past);
     (void)unlink(outages->path);
     uint64_t began_ms = outages_stamp(cluster);
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        cluster->sites[i].service.ended_ms = began_ms;
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        cluster->regions[i].service.ended_ms = began_ms;
 }
 
 void outages_deinit(struct cluster *cluster)

@@ -14,11 +14,11 @@
 #include "region/op/op_set.h"
 
 struct cluster;
-struct site;
+struct region_process;
 
 enum { OUTAGES_PAST_MAX = 4096 };
 
-struct site_service {
+struct region_service {
     bool leaving;      /* we are about to end or pause its process */
     uint32_t faults;   /* of a scenario, that stop its writes */
     uint64_t ended_ms; /* a stamp: when its last process ended, or else when the cluster began */
@@ -42,12 +42,12 @@ void outages_clear(struct cluster *cluster);
 /* The wall clock's time, but later than every stamp before. */
 uint64_t outages_stamp(struct cluster *cluster);
 
-/* To be called before the site's process is told to end or to pause. */
-void outages_expect(struct site *site);
-/* To be called after a change of the site's state. */
-void outages_follow_state(struct site *site);
-/* To be called after a change of the site's service.faults or API faults. */
-void outages_update(struct site *site);
+/* To be called before the Region's process is told to end or to pause. */
+void outages_expect(struct region_process *region);
+/* To be called after a change of the Region's state. */
+void outages_follow_state(struct region_process *region);
+/* To be called after a change of the Region's service.faults or API faults. */
+void outages_update(struct region_process *region);
 /* Whether errors for this share of these operations (NULL or empty: all) are an outage. */
 bool outages_stops_writes(double share, const struct op_set *operations);
 bool outages_goes_on(const struct outages *outages, uint64_t down_ms);

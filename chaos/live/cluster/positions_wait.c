@@ -4,7 +4,7 @@
 
 #include "chaos/live/cluster/positions_wait.h"
 
-#include "chaos/base/text/said.h"
+#include "chaos/base/text/region_json.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -76,14 +76,14 @@ static void on_answer(void *context, const struct http_answer *answer)
 {
     struct question *question = context;
     struct rounds *rounds = question->rounds;
-    json_t *status = answer->status == 200 ? said_parse(answer->body) : NULL;
+    json_t *status = answer->status == 200 ? region_json_parse(answer->body) : NULL;
     question->request = NULL;
     rounds->answer_bytes += answer->body.len;
     if ((rounds->goal.sources & ~rounds->noted.heard) >> question->region & 1)
         positions_hear(&rounds->noted, question->region, status);
     positions_hear(&rounds->now, question->region, status);
     if (rounds->table == NULL)
-        site_keep_status(&rounds->cluster->sites[question - rounds->questions], status);
+        region_keep_status(&rounds->cluster->regions[question - rounds->questions], status);
     json_decref(status);
     if (--rounds->open_count == 0)
         end_round(rounds);
@@ -104,12 +104,12 @@ static void begin_round(uv_timer_t *timer)
     positions_deinit(&rounds->now);
     positions_init(&rounds->now, rounds->noted.regions);
     rounds->answer_bytes = 0;
-    for (uint32_t i = 0; i < cluster->site_count; i++) {
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
         struct question *question = &rounds->questions[i];
-        if (cluster->sites[i].witness || cluster->sites[i].state != SITE_RUNNING)
+        if (cluster->regions[i].witness || cluster->regions[i].state != REGION_RUNNING)
             continue;
-        *question = (struct question){.rounds = rounds, .region = cluster->sites[i].region};
-        question->request = client_send(cluster->sites[i].admin, &call, on_answer, question);
+        *question = (struct question){.rounds = rounds, .region = cluster->regions[i].id};
+        question->request = client_send(cluster->regions[i].admin, &call, on_answer, question);
         rounds->open_count++;
     }
     if (rounds->open_count == 0)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One timer serves all sites, because a reset builds each site anew. */
+/* One timer serves all Regions, because a reset builds each Region anew. */
 
 #include "chaos/live/cluster/restarts.h"
 
@@ -49,9 +49,9 @@ static uint64_t now_ms(const struct cluster *cluster)
     return uv_now(&cluster->loop->uv);
 }
 
-bool restart_is_due(const struct site *site)
+bool restart_is_due(const struct region_process *region)
 {
-    return site->restarts.due_ms != 0;
+    return region->restarts.due_ms != 0;
 }
 
 static void on_timer(uv_timer_t *timer);
@@ -59,134 +59,135 @@ static void on_timer(uv_timer_t *timer);
 static void set_timer(struct cluster *cluster)
 {
     uint64_t first_ms = UINT64_MAX, now = now_ms(cluster);
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        if (restart_is_due(&cluster->sites[i]) && cluster->sites[i].restarts.due_ms < first_ms)
-            first_ms = cluster->sites[i].restarts.due_ms;
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        if (restart_is_due(&cluster->regions[i]) && cluster->regions[i].restarts.due_ms < first_ms)
+            first_ms = cluster->regions[i].restarts.due_ms;
     if (first_ms != UINT64_MAX)
         uv_timer_start(&cluster->restarts.timer, on_timer, first_ms > now ? first_ms - now : 0, 0);
 }
 
-static void start_after(struct site *site, uint64_t pause_ms)
+static void start_after(struct region_process *region, uint64_t pause_ms)
 {
-    site->restarts.due_ms = now_ms(site->cluster) + pause_ms;
-    set_timer(site->cluster);
+    region->restarts.due_ms = now_ms(region->cluster) + pause_ms;
+    set_timer(region->cluster);
 }
 
 /* A start fails when the machine lacks memory or processes, which may pass. So with `after_crash`
  * it counts as a crash. */
-static void start(struct site *site)
+static void start(struct region_process *region)
 {
     struct buf error cleanup(buf_deinit) = {0};
-    site->restarts.due_ms = 0;
-    if (site_restart(site, &error))
+    region->restarts.due_ms = 0;
+    if (region_restart(region, &error))
         return;
-    struct restart_plan plan = restart_decide(&site->restarts.backoff, (struct restart_end){0},
-                                              site->cluster->restarts.after_crash);
+    struct restart_plan plan = restart_decide(&region->restarts.backoff, (struct restart_end){0},
+                                              region->cluster->restarts.after_crash);
     if (plan.kind == RESTART_LATER)
-        start_after(site, plan.pause_ms);
+        start_after(region, plan.pause_ms);
     buf_append_u8(&error, 0);
-    site_changed(site, SITE_DEAD, (const char *)error.at);
+    region_changed(region, REGION_DEAD, (const char *)error.at);
 }
 
 static void on_timer(uv_timer_t *timer)
 {
     struct cluster *cluster = container_of(timer, struct cluster, restarts.timer);
-    for (uint32_t i = 0; i < cluster->site_count; i++) {
-        struct site *site = &cluster->sites[i];
-        if (restart_is_due(site) && site->restarts.due_ms <= now_ms(cluster)) {
-            site->restarts.count++;
-            start(site);
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
+        struct region_process *region = &cluster->regions[i];
+        if (restart_is_due(region) && region->restarts.due_ms <= now_ms(cluster)) {
+            region->restarts.count++;
+            start(region);
         }
     }
     set_timer(cluster);
 }
 
-void restarts_note_start(struct site *site)
+void restarts_note_start(struct region_process *region)
 {
-    site->restarts.started_ms = now_ms(site->cluster);
-    site->restarts.due_ms = 0;
-    site->restarts.exit_code = 0;
+    region->restarts.started_ms = now_ms(region->cluster);
+    region->restarts.due_ms = 0;
+    region->restarts.exit_code = 0;
 }
 
-void restart_cancel(struct site *site)
+void restart_cancel(struct region_process *region)
 {
-    check(restart_is_due(site));
-    site->restarts.due_ms = 0;
-    site_changed(site, SITE_DEAD, NULL);
+    check(restart_is_due(region));
+    region->restarts.due_ms = 0;
+    region_changed(region, REGION_DEAD, NULL);
 }
 
 void restarts_cancel_all(struct cluster *cluster)
 {
-    for (uint32_t i = 0; i < cluster->site_count; i++) {
-        struct site *site = &cluster->sites[i];
-        if (!restart_is_due(site))
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
+        struct region_process *region = &cluster->regions[i];
+        if (!restart_is_due(region))
             continue;
-        site->restarts.due_ms = 0;
-        site->state = SITE_DEAD;
-        site_end_waits(site);
+        region->restarts.due_ms = 0;
+        region->state = REGION_DEAD;
+        region_end_waits(region);
     }
 }
 
 /* ---- The end of a process ---- */
 
-static void explain(const struct site *site, struct restart_end end, struct restart_plan plan,
-                    struct buf *line)
+static void explain(const struct region_process *region, struct restart_end end,
+                    struct restart_plan plan, struct buf *line)
 {
     if (end.signal != 0)
-        buf_printf(line, "region %s was ended by signal %d (%s)", site->name, end.signal,
+        buf_printf(line, "region %s was ended by signal %d (%s)", region->name, end.signal,
                    strsignal(end.signal));
     else
-        buf_printf(line, "region %s ended by itself with exit code %d", site->name, end.code);
+        buf_printf(line, "region %s ended by itself with exit code %d", region->name, end.code);
     if (plan.kind == RESTART_AT_ONCE)
         buf_append_text(line, ": it has no server for its store, or is a spare; it starts again");
     else if (plan.kind == RESTART_LATER)
         buf_printf(line, "; it starts again in %u s", (unsigned)(plan.pause_ms / MS_IN_S));
-    else if (site->cluster->before_ready)
+    else if (region->cluster->before_ready)
         buf_append_text(line, ", so the cluster can't start");
-    else if (site->cluster->restarts.after_crash)
+    else if (region->cluster->restarts.after_crash)
         buf_printf(line,
                    " and stays dead: its store is forgotten, damaged, lacks acknowledged writes or "
                    "can't be opened, and its own log says which; after the repair, `tidemark "
                    "region restart %s` starts it again",
-                   site->name);
+                   region->name);
     else
-        buf_printf(line, "; `tidemark region restart %s` starts it again", site->name);
+        buf_printf(line, "; `tidemark region restart %s` starts it again", region->name);
     buf_append_u8(line, 0);
 }
 
-void restarts_follow_exit(struct site *site, int code, int signal)
+void restarts_follow_exit(struct region_process *region, int code, int signal)
 {
-    struct cluster *cluster = site->cluster;
+    struct cluster *cluster = region->cluster;
     struct buf line cleanup(buf_deinit) = {0};
     struct restart_plan plan = {RESTART_NEVER, 0};
-    check(site->process == NULL);
-    if (!site->end_expected) {
-        const struct restart_end end = {code, signal, now_ms(cluster) - site->restarts.started_ms};
-        plan = restart_decide(&site->restarts.backoff, end, cluster->restarts.after_crash);
-        explain(site, end, plan, &line);
-        site->restarts.exit_code = code;
-        site->restarting = plan.kind == RESTART_AT_ONCE;
+    check(region->process == NULL);
+    if (!region->end_expected) {
+        const struct restart_end end = {code, signal,
+                                        now_ms(cluster) - region->restarts.started_ms};
+        plan = restart_decide(&region->restarts.backoff, end, cluster->restarts.after_crash);
+        explain(region, end, plan, &line);
+        region->restarts.exit_code = code;
+        region->restarting = plan.kind == RESTART_AT_ONCE;
     }
     if (plan.kind == RESTART_LATER)
-        start_after(site, plan.pause_ms);
-    site_changed(site, SITE_DEAD, (const char *)line.at);
-    if (!site->restarting || cluster->stopping)
+        start_after(region, plan.pause_ms);
+    region_changed(region, REGION_DEAD, (const char *)line.at);
+    if (!region->restarting || cluster->stopping)
         return;
-    site->restarting = false;
+    region->restarting = false;
     if (plan.pause_ms > 0) {
-        site->state = SITE_STARTING;
-        start_after(site, plan.pause_ms);
+        region->state = REGION_STARTING;
+        start_after(region, plan.pause_ms);
         return;
     }
-    site->restarts.count += plan.kind == RESTART_AT_ONCE;
-    start(site);
+    region->restarts.count += plan.kind == RESTART_AT_ONCE;
+    start(region);
 }
 
-void restarts_describe(const struct site *site, json_t *region)
+void restarts_describe(const struct region_process *process, json_t *region)
 {
-    const struct site_restarts *restarts = &site->restarts;
-    if (restart_is_due(site)) {
-        uint64_t now = now_ms(site->cluster);
+    const struct region_restarts *restarts = &process->restarts;
+    if (restart_is_due(process)) {
+        uint64_t now = now_ms(process->cluster);
         uint64_t left_ms = restarts->due_ms > now ? restarts->due_ms - now : 0;
         json_object_set_new(region, "restart_in_ms", json_integer((json_int_t)left_ms));
     }

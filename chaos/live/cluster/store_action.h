@@ -17,15 +17,16 @@
 
 #include "chaos/live/cluster/cluster.h"
 
-/* SITE_ACTION_NONE also for a site with LevelDB. */
-enum site_action store_action_due(const struct site *site);
+/* STORE_ACTION_NONE also for a Region with LevelDB. */
+enum store_action_kind store_action_due(const struct region_process *region);
 /* Makes the action due, by a file in this directory. False: `error` says why. */
-bool store_action_mark(const struct site *site, enum site_action action, const char *directory,
-                       struct buf *error);
+bool store_action_mark(const struct region_process *region, enum store_action_kind action,
+                       const char *directory, struct buf *error);
 /* events.errors is set here. NULL: errno says why. */
-struct process *store_action_start(const struct site *site, enum site_action action,
-                                   struct process_events events);
+struct process *store_action_start(const struct region_process *region,
+                                   enum store_action_kind action, struct process_events events);
 /* To be called when a due action or an erase has ended. False: it has failed, and is still due. */
-bool store_action_end(struct site *site, enum site_action action, int code, int signal);
+bool store_action_end(struct region_process *region, enum store_action_kind action, int code,
+                      int signal);
 
 #endif

@@ -6,7 +6,7 @@
  * 100 ms, with classes and latencies, for `stop_if` and the progress lines. The last five minutes
  * are kept by the second, for `GET /v1/traffic`. The counters need no journal.
  *
- * A Region is the index of its site. Times are of the monotonic clock. */
+ * A Region is named by its index in the cluster. Times are of the monotonic clock. */
 
 #include <jansson.h>
 

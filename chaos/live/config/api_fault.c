@@ -132,7 +132,8 @@ static bool read_aim(enum api_fault_verb verb, const json_t *body, struct buf *e
                   name);
 }
 
-static bool check_reach(const struct api_fault *fault, const json_t *operations, struct buf *error)
+static bool check_lost_by_version(const struct api_fault *fault, const json_t *operations,
+                                  struct buf *error)
 {
     struct buf expected cleanup(buf_deinit) = {0};
     const char *before = "an operation that this reason, index or key can throttle (";
@@ -172,7 +173,7 @@ bool api_fault_read(enum api_fault_verb verb, json_t *body, struct buf *error,
         (percent != NULL && !read_percent(verb, percent, error, &fault)))
         return false;
     if (verb == API_FAULT_THROTTLE && operations != NULL && throttle_aim_is_set(&fault.aim) &&
-        !check_reach(&fault, operations, error))
+        !check_lost_by_version(&fault, operations, error))
         return false;
     *ret = fault;
     return true;

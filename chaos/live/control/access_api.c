@@ -6,7 +6,7 @@
 
 #include "chaos/access/survey.h"
 #include "chaos/base/text/text.h"
-#include "chaos/live/control/site_poll.h"
+#include "chaos/live/control/region_poll.h"
 #include "conflict/base/alloc.h"
 #include "region/api/harness/home_board.h"
 #include "region/api/json/json.h"
@@ -18,23 +18,23 @@ enum { ANSWER_MS_MAX = 10000 };
 /* ---- What the Regions say ---- */
 
 /* {"silent": [the Regions that gave no answer]} */
-static json_t *begin_answer(const struct cluster *cluster, json_t *const *said)
+static json_t *begin_answer(const struct cluster *cluster, json_t *const *response)
 {
     json_t *silent = json_array();
-    for (uint32_t i = 0; i < cluster->site_count; i++) {
-        if (!cluster->sites[i].witness && !json_is_array(said[i]))
-            json_array_append_new(silent, json_string(cluster->sites[i].name));
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
+        if (!cluster->regions[i].witness && !json_is_array(response[i]))
+            json_array_append_new(silent, json_string(cluster->regions[i].name));
     }
     return json_pack("{s:o}", "silent", silent);
 }
 
-static json_t *sum_keys(const struct cluster *cluster, json_t *const *said, const char *table)
+static json_t *sum_keys(const struct cluster *cluster, json_t *const *response, const char *table)
 {
-    json_t *answer = begin_answer(cluster, said), *counts = json_array();
-    for (uint32_t i = 0; i < cluster->site_count; i++) {
-        for (size_t j = 0; j < json_array_size(said[i]); j++) {
-            json_t *entry = json_pack("{s:s}", "region", cluster->sites[i].name);
-            json_object_update(entry, json_array_get(said[i], j));
+    json_t *answer = begin_answer(cluster, response), *counts = json_array();
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
+        for (size_t j = 0; j < json_array_size(response[i]); j++) {
+            json_t *entry = json_pack("{s:s}", "region", cluster->regions[i].name);
+            json_object_update(entry, json_array_get(response[i], j));
             json_array_append_new(counts, entry);
         }
     }
@@ -43,23 +43,24 @@ static json_t *sum_keys(const struct cluster *cluster, json_t *const *said, cons
 }
 
 /* Replicas say the same, so each key is listed once, with the Regions that have it. */
-static json_t *sum_schemas(const struct cluster *cluster, json_t *const *said, const char *table)
+static json_t *sum_schemas(const struct cluster *cluster, json_t *const *response,
+                           const char *table)
 {
     (void)table;
-    json_t *answer = begin_answer(cluster, said), *keys = json_array();
+    json_t *answer = begin_answer(cluster, response), *keys = json_array();
     json_t *seen cleanup(json_release) = json_object();
-    for (uint32_t i = 0; i < cluster->site_count; i++) {
-        for (size_t j = 0; j < json_array_size(said[i]); j++) {
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
+        for (size_t j = 0; j < json_array_size(response[i]); j++) {
             struct buf text cleanup(buf_deinit) = {0};
-            json_append(json_array_get(said[i], j), &text);
+            json_append(json_array_get(response[i], j), &text);
             json_t *regions = json_object_getn(seen, (const char *)text.at, text.len);
             if (regions == NULL) {
                 regions = json_array();
                 json_object_setn_new(seen, (const char *)text.at, text.len, regions);
-                json_object_set(json_array_get(said[i], j), "regions", regions);
-                json_array_append(keys, json_array_get(said[i], j));
+                json_object_set(json_array_get(response[i], j), "regions", regions);
+                json_array_append(keys, json_array_get(response[i], j));
             }
-            json_array_append_new(regions, json_string(cluster->sites[i].name));
+            json_array_append_new(regions, json_string(cluster->regions[i].name));
         }
     }
     json_object_set_new(answer, "keys", keys);
@@ -74,7 +75,7 @@ static void serve_keys(struct control_request *request)
         !control_query_whole(request, "limit", 0, KEY_TALLY_MAX, &limit))
         return;
     char *path = text_new("/tidemark/keys?table=%s&limit=%" PRIu64, table, limit);
-    site_poll(request, path, table, sum_keys, ANSWER_MS_MAX);
+    region_poll(request, path, table, sum_keys, ANSWER_MS_MAX);
     free(path);
 }
 
@@ -127,6 +128,6 @@ bool access_api(struct control_request *request)
     else if (keys)
         serve_keys(request);
     else
-        site_poll(request, "/tidemark/schemas", NULL, sum_schemas, ANSWER_MS_MAX);
+        region_poll(request, "/tidemark/schemas", NULL, sum_schemas, ANSWER_MS_MAX);
     return true;
 }

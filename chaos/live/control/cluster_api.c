@@ -10,8 +10,8 @@
 #include "chaos/live/control/console.h"
 #include "chaos/live/control/control.h"
 #include "chaos/live/control/forget.h"
+#include "chaos/live/control/request_command.h"
 #include "chaos/live/control/runs.h"
-#include "chaos/live/control/spell.h"
 #include "chaos/live/control/wipe_api.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -19,30 +19,31 @@
 #define DELAY_MS_MAX INT64_C(3600000)
 enum { NEWEST_MAX = 1000 };
 
-json_t *cluster_api_site(const struct site *site)
+json_t *cluster_api_region(const struct region_process *region)
 {
-    json_t *pid = site->process == NULL ? json_null() : json_integer(process_pid(site->process));
-    json_t *told =
-        json_pack("{s:s, s:s, s:s, s:s, s:o, s:b}", "name", site->name, "kind",
-                  site->witness ? "witness" : "region", "state", site_state_name(site->state),
-                  "address", site->dial, "pid", pid, "isolated", site->isolated);
+    json_t *pid =
+        region->process == NULL ? json_null() : json_integer(process_pid(region->process));
+    json_t *json =
+        json_pack("{s:s, s:s, s:s, s:s, s:o, s:b}", "name", region->name, "kind",
+                  region->witness ? "witness" : "region", "state", region_state_name(region->state),
+                  "address", region->dial, "pid", pid, "isolated", region->isolated);
     for (uint32_t i = 0; i < SETTING_COUNT; i++)
-        if (site->settings_ms[i] > 0)
-            json_object_set_new(told, setting_info(i)->field,
-                                json_integer((json_int_t)site->settings_ms[i]));
-    if (site->api.faults.count > 0)
-        json_object_set_new(told, "api_faults", api_fault_json(&site->api.faults));
-    if (site->clock.offset_ms != 0 || site->clock.rate_ppm != 0)
-        json_object_set_new(told, "clock", site_time_clock(site));
-    if (site->ttl_held)
-        json_object_set_new(told, "ttl_held", json_true());
-    if (site_is_forgotten(site))
-        json_object_set_new(told, "forgotten", json_true());
-    if (site->wiped)
-        json_object_set_new(told, "wiped", json_true());
-    restarts_describe(site, told);
-    site_store_describe(site, told);
-    return told;
+        if (region->settings_ms[i] > 0)
+            json_object_set_new(json, setting_info(i)->field,
+                                json_integer((json_int_t)region->settings_ms[i]));
+    if (region->api.faults.count > 0)
+        json_object_set_new(json, "api_faults", api_fault_json(&region->api.faults));
+    if (region->clock.offset_ms != 0 || region->clock.rate_ppm != 0)
+        json_object_set_new(json, "clock", time_api_clock(region));
+    if (region->ttl_held)
+        json_object_set_new(json, "ttl_held", json_true());
+    if (region_is_forgotten(region))
+        json_object_set_new(json, "forgotten", json_true());
+    if (region->wiped)
+        json_object_set_new(json, "wiped", json_true());
+    restarts_describe(region, json);
+    region_store_describe(region, json);
+    return json;
 }
 
 json_t *cluster_api_link(const struct cluster_link *link)
@@ -60,7 +61,7 @@ json_t *cluster_api_link(const struct cluster_link *link)
 /* The Region that keeps the link cut by being isolated; null: none does. */
 static json_t *held_by(const struct cluster_link *link)
 {
-    const struct site *isolated =
+    const struct region_process *isolated =
         link->from->isolated ? link->from : (link->to->isolated ? link->to : NULL);
     return isolated == NULL ? json_null() : json_string(isolated->name);
 }
@@ -77,12 +78,12 @@ static void fail_unknown(struct control_request *request, const char *region)
                  (const char *)names.at);
 }
 
-static struct site *find(struct control_request *request, const char *name)
+static struct region_process *find(struct control_request *request, const char *name)
 {
-    struct site *site = cluster_find(request->control->cluster, bytes_text(name));
-    if (site == NULL)
+    struct region_process *region = cluster_find(request->control->cluster, bytes_text(name));
+    if (region == NULL)
         fail_unknown(request, name);
-    return site;
+    return region;
 }
 
 /* ---- Links ---- */
@@ -117,8 +118,8 @@ static void serve_link(struct control_request *request)
 {
     struct cluster *cluster = request->control->cluster;
     const char *verb = request->path[4];
-    struct site *from = find(request, request->path[2]);
-    struct site *to = from == NULL ? NULL : find(request, request->path[3]);
+    struct region_process *from = find(request, request->path[2]);
+    struct region_process *to = from == NULL ? NULL : find(request, request->path[3]);
     if (to == NULL)
         return;
     struct cluster_link *link = cluster_find_link(cluster, from, to);
@@ -137,11 +138,11 @@ static void serve_link(struct control_request *request)
                      "'%.32s' can't be done to a link: expected cut, heal or delay", verb);
         return;
     }
-    json_t *told = cluster_api_link(link);
-    json_object_set_new(told, "effective_ms", json_integer((json_int_t)link->since.wall_ms));
-    json_object_set_new(told, "effective_mono_ns", json_integer((json_int_t)link->since.mono_ns));
-    json_object_set_new(told, "held_by", held_by(link));
-    control_answer(request->control, request->exchange, 200, told);
+    json_t *json = cluster_api_link(link);
+    json_object_set_new(json, "effective_ms", json_integer((json_int_t)link->since.wall_ms));
+    json_object_set_new(json, "effective_mono_ns", json_integer((json_int_t)link->since.mono_ns));
+    json_object_set_new(json, "held_by", held_by(link));
+    control_answer(request->control, request->exchange, 200, json);
 }
 
 /* ---- Regions ---- */
@@ -150,45 +151,46 @@ static void on_reached(struct cluster_wait *wait, bool reached)
 {
     struct region_answer *answer = container_of(wait, struct region_answer, wait);
     if (reached)
-        control_answer(answer->control, answer->exchange, 200, cluster_api_site(answer->site));
-    else if (answer->site->cluster->resetting)
+        control_answer(answer->control, answer->exchange, 200, cluster_api_region(answer->region));
+    else if (answer->region->cluster->resetting)
         control_fail(answer->control, answer->exchange, 503, "%s",
-                     cluster_interruption(answer->site->cluster));
+                     cluster_interruption(answer->region->cluster));
     else
         control_fail(answer->control, answer->exchange, 500,
                      "region %s ended before it was ready: its own log says why",
-                     answer->site->name);
+                     answer->region->name);
     free(answer);
 }
 
-struct cluster_wait *cluster_api_wait(struct control_request *request, struct site *site,
-                                      enum region_state wanted,
+struct cluster_wait *cluster_api_wait(struct control_request *request,
+                                      struct region_process *region, enum region_state wanted,
                                       void (*done)(struct cluster_wait *wait, bool reached))
 {
     struct region_answer *answer = xcalloc(1, sizeof(*answer));
     *answer = (struct region_answer){.wait = {.wanted = wanted, .done = done},
                                      .control = request->control,
                                      .exchange = request->exchange,
-                                     .site = site};
+                                     .region = region};
     return &answer->wait;
 }
 
 /* The change of state that follows, at once or later, is noted with this request's command. */
-static bool command_site(const struct control_request *request, struct site *site,
-                         bool (*act)(struct site *site, struct buf *error), struct buf *error)
+static bool command_region(const struct control_request *request, struct region_process *region,
+                           bool (*act)(struct region_process *region, struct buf *error),
+                           struct buf *error)
 {
-    char *unused = site->command;
-    site->command = spell_request(request);
-    bool done = act(site, error);
-    if (!done || act == site_resume) { /* no later change comes of it */
-        free(site->command);
-        site->command = steal(&unused);
+    char *unused = region->command;
+    region->command = request_command_write(request);
+    bool done = act(region, error);
+    if (!done || act == region_resume) { /* no later change comes of it */
+        free(region->command);
+        region->command = steal(&unused);
     }
     free(unused);
     return done;
 }
 
-static void serve_wipe(struct control_request *request, struct site *site)
+static void serve_wipe(struct control_request *request, struct region_process *region)
 {
     struct buf error cleanup(buf_deinit) = {0};
     if (request->control->run != NULL) {
@@ -197,18 +199,18 @@ static void serve_wipe(struct control_request *request, struct site *site)
                      "disk.wipe` there");
         return;
     }
-    (void)command_site(request, site, site_kill, &error); /* it may be dead already */
-    wipe_api(request, site);
+    (void)command_region(request, region, region_kill, &error); /* it may be dead already */
+    wipe_api(request, region);
 }
 
 /* Rejoining undoes isolating and nothing else, so it says what else keeps links cut. */
-static json_t *cut_links(const struct site *site)
+static json_t *cut_links(const struct region_process *region)
 {
-    const struct cluster *cluster = site->cluster;
+    const struct cluster *cluster = region->cluster;
     json_t *cut = json_array();
     for (uint32_t i = 0; i < cluster->link_count; i++) {
         const struct cluster_link *link = &cluster->links[i];
-        if ((link->from != site && link->to != site) || link_is_up(link))
+        if ((link->from != region && link->to != region) || link_is_up(link))
             continue;
         json_array_append_new(cut, json_pack("{s:s, s:s, s:o}", "from", link->from->name, "to",
                                              link->to->name, "held_by", held_by(link)));
@@ -216,19 +218,20 @@ static json_t *cut_links(const struct site *site)
     return cut;
 }
 
-static void answer_isolated(struct control_request *request, struct site *site, bool isolated)
+static void answer_isolated(struct control_request *request, struct region_process *region,
+                            bool isolated)
 {
-    site_isolate(site, isolated);
-    control_note(request, "link", site, "%s %s.", site->name,
+    region_isolate(region, isolated);
+    control_note(request, "link", region, "%s %s.", region->name,
                  isolated ? "is isolated: its links are cut" : "has joined again");
-    struct loop *loop = site->cluster->loop;
+    struct loop *loop = region->cluster->loop;
     loop_update_time(loop);
-    json_t *told = cluster_api_site(site);
-    json_object_set_new(told, "effective_ms", json_integer((json_int_t)loop->wall_ms));
-    json_object_set_new(told, "effective_mono_ns", json_integer((json_int_t)loop->mono_ns));
+    json_t *json = cluster_api_region(region);
+    json_object_set_new(json, "effective_ms", json_integer((json_int_t)loop->wall_ms));
+    json_object_set_new(json, "effective_mono_ns", json_integer((json_int_t)loop->mono_ns));
     if (!isolated)
-        json_object_set_new(told, "cut", cut_links(site));
-    control_answer(request->control, request->exchange, 200, told);
+        json_object_set_new(json, "cut", cut_links(region));
+    control_answer(request->control, request->exchange, 200, json);
 }
 
 /* An option of restart. No other verb takes one. */
@@ -248,30 +251,30 @@ static void serve_region(struct control_request *request)
 {
     static const struct {
         const char *verb;
-        bool (*act)(struct site *site, struct buf *error);
-        enum region_state reaches; /* SITE_PAUSED: at once */
+        bool (*act)(struct region_process *region, struct buf *error);
+        enum region_state reaches; /* REGION_PAUSED: at once */
     } acts[] = {
-        {"kill", site_kill, SITE_DEAD},
-        {"restart", site_restart, SITE_RUNNING},
-        {"pause", site_pause, SITE_PAUSED},
-        {"resume", site_resume, SITE_PAUSED},
+        {"kill", region_kill, REGION_DEAD},
+        {"restart", region_restart, REGION_RUNNING},
+        {"pause", region_pause, REGION_PAUSED},
+        {"resume", region_resume, REGION_PAUSED},
     };
-    struct site *site = find(request, request->path[2]);
-    if (site == NULL)
+    struct region_process *region = find(request, request->path[2]);
+    if (region == NULL)
         return;
     const char *verb = request->path[3];
-    if (site_api(request, site))
+    if (region_api(request, region))
         return;
     if (strcmp(verb, "forget") == 0) {
-        forget_api(request, site);
+        forget_api(request, region);
         return;
     }
     if (strcmp(verb, "wipe") == 0) {
-        serve_wipe(request, site);
+        serve_wipe(request, region);
         return;
     }
     if (strcmp(verb, "isolate") == 0 || strcmp(verb, "rejoin") == 0) {
-        answer_isolated(request, site, verb[0] == 'i');
+        answer_isolated(request, region, verb[0] == 'i');
         return;
     }
     for (size_t i = 0; i < array_len(acts); i++) {
@@ -282,22 +285,22 @@ static void serve_region(struct control_request *request)
         if (!read_option(request, "discard_damaged_store", &discard) ||
             !read_option(request, "empty", &empty))
             return;
-        if (discard && site_store_url(site) != NULL) {
+        if (discard && region_store_url(region) != NULL) {
             control_fail(request->control, request->exchange, 409,
                          "--discard-damaged-store is for LevelDB, and the rows of region %s are in "
                          "PostgreSQL: `tidemark region wipe %s` deletes them",
-                         site->name, site->name);
+                         region->name, region->name);
             return;
         }
-        site->discard_damaged = discard;
+        region->discard_damaged = discard;
         buf_init(&error);
-        if (!command_site(request, site, empty ? site_restart_empty : acts[i].act, &error))
+        if (!command_region(request, region, empty ? region_restart_empty : acts[i].act, &error))
             control_fail(request->control, request->exchange, 409, "%.*s", (int)error.len,
                          (const char *)error.at);
-        else if (acts[i].reaches == SITE_PAUSED)
-            control_answer(request->control, request->exchange, 200, cluster_api_site(site));
+        else if (acts[i].reaches == REGION_PAUSED)
+            control_answer(request->control, request->exchange, 200, cluster_api_region(region));
         else
-            site_wait(site, cluster_api_wait(request, site, acts[i].reaches, on_reached));
+            region_wait(region, cluster_api_wait(request, region, acts[i].reaches, on_reached));
         buf_deinit(&error);
         return;
     }
@@ -314,20 +317,20 @@ static void serve_region(struct control_request *request)
 
 static void serve_status(struct control_request *request)
 {
-    report_status(request->control, request->exchange);
+    status_api_status(request->control, request->exchange);
 }
 
 static void serve_console(struct control_request *request)
 {
-    report_console(request->control, request->exchange);
+    status_api_console(request->control, request->exchange);
 }
 
 static void serve_regions(struct control_request *request)
 {
     struct cluster *cluster = request->control->cluster;
     json_t *all = json_array();
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        json_array_append_new(all, cluster_api_site(&cluster->sites[i]));
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        json_array_append_new(all, cluster_api_region(&cluster->regions[i]));
     control_answer(request->control, request->exchange, 200, all);
 }
 
@@ -365,7 +368,7 @@ static void serve_conflicts(struct control_request *request)
 {
     uint32_t newest;
     if (read_newest(exchange_request(request->exchange)->path, &newest))
-        report_conflicts(request->control, request->exchange, newest);
+        status_api_conflicts(request->control, request->exchange, newest);
     else
         control_fail(request->control, request->exchange, 400,
                      "newest: expected a number from 1 to %d", NEWEST_MAX);
@@ -387,8 +390,8 @@ static void serve_traffic(struct control_request *request)
     uint64_t seconds = TRAFFIC_SECONDS_MAX;
     if (!control_query_whole(request, "seconds", 1, TRAFFIC_SECONDS_MAX, &seconds))
         return;
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        names[i] = cluster->sites[i].witness ? NULL : cluster->sites[i].name;
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        names[i] = cluster->regions[i].witness ? NULL : cluster->regions[i].name;
     control_answer(request->control, request->exchange, 200,
                    traffic_json(cluster->traffic, names, (uint32_t)seconds, cluster->loop->mono_ns,
                                 cluster->loop->wall_ms));

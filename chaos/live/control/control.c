@@ -15,8 +15,8 @@
 #include "chaos/live/control/access_api.h"
 #include "chaos/live/control/console.h"
 #include "chaos/live/control/forget.h"
+#include "chaos/live/control/request_command.h"
 #include "chaos/live/control/runs.h"
-#include "chaos/live/control/spell.h"
 #include "chaos/live/control/wipe_api.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -171,14 +171,14 @@ void control_fail(struct control *control, struct exchange *exchange, int status
 
 /* ---- Requests ---- */
 
-void control_note(const struct control_request *request, const char *kind, const struct site *site,
-                  const char *format, ...)
+void control_note(const struct control_request *request, const char *kind,
+                  const struct region_process *region, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    char *text = text_new_list(format, arguments), *command = spell_request(request);
+    char *text = text_new_list(format, arguments), *command = request_command_write(request);
     va_end(arguments);
-    events_add(request->control->cluster, kind, site, command, "%s", text);
+    events_add(request->control->cluster, kind, region, command, "%s", text);
     free(command);
     free(text);
 }

@@ -5,7 +5,7 @@
 /* The control API: Toxiproxy's routes as they are (toxiproxy_api.c), ours under /v1/
  * (cluster_api.c, report.c), the console's page at `/` (console.h). Whoever can reach it can cut
  * links and open proxies, so it listens on loopback and refuses what a foreign web page could send:
- * another Origin, a cross-site fetch, a Host that is neither its address nor allowed by name. */
+ * another Origin, a cross-Region fetch, a Host that is neither its address nor allowed by name. */
 
 #include <jansson.h>
 
@@ -70,7 +70,7 @@ struct region_answer {
     struct cluster_wait wait;
     struct control *control;
     struct exchange *exchange;
-    struct site *site;
+    struct region_process *region;
 };
 
 /* NULL: error says why. */
@@ -101,9 +101,10 @@ void control_answer_empty(struct control *control, struct exchange *exchange, in
 void control_fail(struct control *control, struct exchange *exchange, int status,
                   const char *format, ...) __attribute__((format(printf, 4, 5)));
 
-/* Notes the event that a request has caused, with the request's command (spell.h). */
-void control_note(const struct control_request *request, const char *kind, const struct site *site,
-                  const char *format, ...) __attribute__((format(printf, 4, 5)));
+/* Notes the event that a request has caused, with the request's command (request_command.h). */
+void control_note(const struct control_request *request, const char *kind,
+                  const struct region_process *region, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
 /* Reads a whole number from the query; `value` stays if the name is absent. False: the request has
  * been refused. */
 bool control_query_whole(struct control_request *request, const char *name, uint64_t min,
@@ -126,18 +127,18 @@ bool homes_api(struct control_request *request);
 void moves_begin(struct control_request *request, const char *table);
 enum { MOVE_WAIT_MS_DEFAULT = 30000, MOVE_WAIT_MS_MAX = 3600000 };
 /* The verbs of `/v1/regions/{r}/` that the Region itself carries out. */
-bool site_api(struct control_request *request, struct site *site);
-bool site_time_api(struct control_request *request, struct site *site);
+bool region_api(struct control_request *request, struct region_process *region);
+bool time_api(struct control_request *request, struct region_process *region);
 /* {offset_ms, rate_ppm}, as of now. */
-json_t *site_time_clock(const struct site *site);
+json_t *time_api_clock(const struct region_process *region);
 
 /* Answer later, from what the regions say. */
 void positions_api_converged(struct control_request *request);
 void positions_api_rpo(struct control_request *request);
-void report_status(struct control *control, struct exchange *exchange);
-void report_console(struct control *control, struct exchange *exchange);
+void status_api_status(struct control *control, struct exchange *exchange);
+void status_api_console(struct control *control, struct exchange *exchange);
 /* The last so many, at most 1000; 0: all. */
-void report_conflicts(struct control *control, struct exchange *exchange, uint32_t newest);
+void status_api_conflicts(struct control *control, struct exchange *exchange, uint32_t newest);
 
 void diff_api(struct control_request *request);
 /* Answers the comparisons that still run. */
@@ -145,13 +146,13 @@ void diff_api_stop(struct control *control);
 
 /* Each region's rows of its ledger (or NULL), to one list: each loser once, by time of detection.
  */
-json_t *report_merge(json_t *const *rows_of, uint32_t region_count);
+json_t *status_api_merge(json_t *const *rows_of, uint32_t region_count);
 
 /* A setting (setting.h) is in it only while it is above 0. */
-json_t *cluster_api_site(const struct site *site);
+json_t *cluster_api_region(const struct region_process *region);
 /* The `wait` of a new region_answer. */
-struct cluster_wait *cluster_api_wait(struct control_request *request, struct site *site,
-                                      enum region_state wanted,
+struct cluster_wait *cluster_api_wait(struct control_request *request,
+                                      struct region_process *region, enum region_state wanted,
                                       void (*done)(struct cluster_wait *wait, bool reached));
 json_t *cluster_api_link(const struct cluster_link *link);
 

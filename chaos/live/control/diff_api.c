@@ -14,7 +14,7 @@ struct comparison {
     struct control *control;
     struct exchange *exchange;
     char table[TABLE_NAME_BYTES_MAX + 1];
-    struct site *sites[2], *asked;
+    struct region_process *regions[2], *asked;
     struct client_request *request;
     uint64_t deadline_ns;
     struct diff *diff;
@@ -24,7 +24,7 @@ struct comparison {
 static void finish(struct comparison *comparison, json_t *result)
 {
     json_t *answer = json_pack("{s:s, s:[ss]}", "table", comparison->table, "regions",
-                               comparison->sites[0]->name, comparison->sites[1]->name);
+                               comparison->regions[0]->name, comparison->regions[1]->name);
     json_object_update_new(answer, result);
     control_answer(comparison->control, comparison->exchange, 200, answer);
     list_remove(&comparison->link);
@@ -69,16 +69,17 @@ static void on_answer(void *context, const struct http_answer *answer)
 static void ask(struct comparison *comparison)
 {
     struct buf path cleanup(buf_deinit) = {0};
-    struct site *site = comparison->sites[diff_next(comparison->diff, comparison->table, &path)];
+    struct region_process *region =
+        comparison->regions[diff_next(comparison->diff, comparison->table, &path)];
     const struct client_call call = {
         .method = bytes_literal("GET"), .path = buf_view(&path), .timeout_ms = ANSWER_MS_MAX};
-    comparison->asked = site;
-    if (site->state != SITE_RUNNING)
-        give_up(comparison, site->name, "is not running");
+    comparison->asked = region;
+    if (region->state != REGION_RUNNING)
+        give_up(comparison, region->name, "is not running");
     else if (uv_hrtime() >= comparison->deadline_ns || exchange_abandoned(comparison->exchange))
         give_up(comparison, "the comparison", "did not end within its timeout");
     else
-        comparison->request = client_send(site->admin, &call, on_answer, comparison);
+        comparison->request = client_send(region->admin, &call, on_answer, comparison);
 }
 
 /* False: the request has been refused. */
@@ -86,8 +87,8 @@ static bool read_names(const struct control_request *request, struct comparison 
 {
     struct cluster *cluster = request->control->cluster;
     struct bytes path = exchange_request(request->exchange)->path;
-    struct site *a = to->sites[0] = cluster_find(cluster, query_value(path, "a"));
-    struct site *b = to->sites[1] = cluster_find(cluster, query_value(path, "b"));
+    struct region_process *a = to->regions[0] = cluster_find(cluster, query_value(path, "a"));
+    struct region_process *b = to->regions[1] = cluster_find(cluster, query_value(path, "b"));
     if (!control_query_table(request, to->table))
         return false;
     if (to->table[0] != 0 && a != NULL && b != NULL && a != b && !a->witness && !b->witness)

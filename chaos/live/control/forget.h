@@ -3,7 +3,7 @@
 #define LIVE_CONTROL_FORGET_H
 
 /* `tidemark region forget R` and POST /v1/regions/{r}/forget. docs/lost-region.md has the report's
- * members. Forgetting takes effect at once (forgotten_sites.h). The rest is waiting and counting,
+ * members. Forgetting takes effect at once (forgotten_regions.h). The rest is waiting and counting,
  * so the command can be repeated until its report is complete. */
 
 #include "chaos/live/control/control.h"
@@ -13,7 +13,7 @@ enum { FORGET_WAIT_MS_DEFAULT = 30000, FORGET_WAIT_MS_MAX = 3600000 };
 
 /* ---- forget_api.c ---- */
 
-void forget_api(struct control_request *request, struct site *site);
+void forget_api(struct control_request *request, struct region_process *region);
 /* For a stop or a reset, after positions_stop. cluster->changed tells when a reader of a disk has
  * ended.
  */
@@ -21,16 +21,16 @@ void forget_stop(struct cluster *cluster);
 
 /* ---- forget_report.c: from a sample of the survivors ---- */
 
-/* The set of survivors that have removed the site and will take nothing more from it. */
-uint64_t forget_report_settled(const struct site *site, const struct positions *sample);
-/* The report as far as it is known without the site's disk. */
-json_t *forget_report_new(const struct site *site, const struct positions *sample,
+/* The set of survivors that have removed the Region and will take nothing more from it. */
+uint64_t forget_report_settled(const struct region_process *region, const struct positions *sample);
+/* The report as far as it is known without the Region's disk. */
+json_t *forget_report_new(const struct region_process *region, const struct positions *sample,
                           const struct positions_gap *gap);
 /* The input of the disk's reader, and its output (region/process/lost_list.h). */
 json_t *forget_report_held(const struct positions *sample);
 void forget_report_take_sums(json_t *report, const json_t *sums, const char *file);
-/* Sets `homes`: the tables whose rules still give items a home in the site. */
-void forget_report_set_homes(json_t *report, const struct site *site);
+/* Sets `homes`: the tables whose rules still give items a home in the Region. */
+void forget_report_set_homes(json_t *report, const struct region_process *region);
 
 /* ---- forget_command.c ---- */
 

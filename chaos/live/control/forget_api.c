@@ -25,7 +25,7 @@ enum { FILE_HELD, FILE_LIST, FILE_SUMS, FILE_WRITES, FILE_REPORT, FILE_STEM, FIL
 static const char *const suffixes[FILE_COUNT] = {".held", ".list", ".sums", ".ndjson", ".json", ""};
 
 struct forgetting {
-    struct site *site;
+    struct region_process *region;
     struct control *control;
     struct exchange *exchange;
     uint64_t began_ns, wait_ms;
@@ -47,20 +47,20 @@ static void free_forgetting(uv_handle_t *timer)
 
 static void finish(struct forgetting *forgetting)
 {
-    struct site *site = forgetting->site;
+    struct region_process *region = forgetting->region;
     for (size_t i = 0; i <= FILE_SUMS; i++)
         unlink(forgetting->paths[i]);
-    site->forgetting = NULL;
-    if (site->cluster->stopping) {
+    region->forgetting = NULL;
+    if (region->cluster->stopping) {
         control_fail(forgetting->control, forgetting->exchange, 503,
                      "region %s is forgotten, but the cluster is stopping: repeat the command "
                      "after its next start",
-                     site->name);
-    } else if (site->cluster->resetting) {
+                     region->name);
+    } else if (region->cluster->resetting) {
         control_fail(forgetting->control, forgetting->exchange, 503,
-                     "the cluster is being reset, which brings region %s back", site->name);
+                     "the cluster is being reset, which brings region %s back", region->name);
     } else {
-        forget_report_set_homes(forgetting->report, site);
+        forget_report_set_homes(forgetting->report, region);
         control_answer(forgetting->control, forgetting->exchange, 200, steal(&forgetting->report));
     }
     uv_close((uv_handle_t *)&forgetting->timer, free_forgetting);
@@ -80,7 +80,7 @@ static json_t *load(const char *path)
 static void on_read(void *context, int code, int signal)
 {
     struct forgetting *forgetting = context;
-    struct site *site = forgetting->site;
+    struct region_process *region = forgetting->region;
     char *const *paths = forgetting->paths;
     json_t *sums = code == 0 && signal == 0 ? load(paths[FILE_SUMS]) : NULL;
     if (json_is_array(sums) && rename(paths[FILE_LIST], paths[FILE_WRITES]) == 0) {
@@ -89,20 +89,20 @@ static void on_read(void *context, int code, int signal)
     }
     json_decref(sums);
     finish(forgetting);
-    if (cluster_interruption(site->cluster) != NULL)
-        site->cluster->changed(site->cluster->changed_context, site, NULL);
+    if (cluster_interruption(region->cluster) != NULL)
+        region->cluster->changed(region->cluster->changed_context, region, NULL);
 }
 
 static bool start_reader(struct forgetting *forgetting, const struct positions *sample)
 {
-    const struct site *site = forgetting->site;
-    const struct cluster *cluster = site->cluster;
+    const struct region_process *region = forgetting->region;
+    const struct cluster *cluster = region->cluster;
     char *program = text_new("%stidemark-region", cluster->programs);
-    char *data = text_new("%s/%s", cluster->data, site->name);
+    char *data = text_new("%s/%s", cluster->data, region->name);
     char *directory = text_new("%s/lost", cluster->data);
-    char *store[SITE_STORE_ARGUMENTS_MAX] = {NULL};
-    size_t store_count = site_store_arguments(site, store);
-    char *const argv[] = {program,  "--region",    (char *)site->name,           "--data",
+    char *store[REGION_STORE_ARGUMENTS_MAX] = {NULL};
+    size_t store_count = region_store_arguments(region, store);
+    char *const argv[] = {program,  "--region",    (char *)region->name,         "--data",
                           data,     "--list-lost", forgetting->paths[FILE_STEM], store[0],
                           store[1], NULL};
     const struct process_events events = {
@@ -128,11 +128,11 @@ static bool start_reader(struct forgetting *forgetting, const struct positions *
 static bool is_exchanged(const struct forgetting *forgetting, const struct positions_result *result)
 {
     /* No replica is filled while a member is down, so then only writes are waited for. */
-    bool all_up = forgetting->asked == cluster_survivors(forgetting->site->cluster);
+    bool all_up = forgetting->asked == cluster_survivors(forgetting->region->cluster);
     for (uint32_t i = 0; i < result->gap.lack_count; i++)
         if (all_up || result->gap.lacks[i].kind == POSITIONS_WRITES)
             return false;
-    return (forgetting->asked & ~forget_report_settled(forgetting->site, result->now)) == 0;
+    return (forgetting->asked & ~forget_report_settled(forgetting->region, result->now)) == 0;
 }
 
 static void ask(uv_timer_t *timer);
@@ -152,10 +152,10 @@ static void on_positions(void *context, const struct positions_result *result)
                        0);
         return;
     }
-    forgetting->report = forget_report_new(forgetting->site, result->now, &result->gap);
+    forgetting->report = forget_report_new(forgetting->region, result->now, &result->gap);
     /* Rows that a reset has yet to put back would give a wrong list. */
-    if (!site_has_store(forgetting->site) ||
-        store_action_due(forgetting->site) == SITE_ACTION_RESTORE ||
+    if (!region_has_store(forgetting->region) ||
+        store_action_due(forgetting->region) == STORE_ACTION_RESTORE ||
         !start_reader(forgetting, result->now))
         finish(forgetting);
 }
@@ -164,34 +164,35 @@ static void on_positions(void *context, const struct positions_result *result)
 static void ask(uv_timer_t *timer)
 {
     struct forgetting *forgetting = container_of(timer, struct forgetting, timer);
-    struct cluster *cluster = forgetting->site->cluster;
+    struct cluster *cluster = forgetting->region->cluster;
     forgetting->asked = 0;
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        if (cluster->sites[i].state == SITE_RUNNING || cluster->sites[i].state == SITE_STARTING)
-            forgetting->asked |= UINT64_C(1) << site_region(&cluster->sites[i]);
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        if (cluster->regions[i].state == REGION_RUNNING ||
+            cluster->regions[i].state == REGION_STARTING)
+            forgetting->asked |= UINT64_C(1) << region_id_of(&cluster->regions[i]);
     forgetting->asked &= cluster_region_set(cluster);
     const struct positions_goal goal = {.sources = forgetting->asked,
                                         .holders = forgetting->asked,
-                                        .origin = site_region(forgetting->site)};
+                                        .origin = region_id_of(forgetting->region)};
     positions_wait(cluster, &goal, 0, NULL, on_positions, forgetting);
 }
 
 /* ---- The route ---- */
 
-static void begin(struct control_request *request, struct site *site, uint64_t wait_ms)
+static void begin(struct control_request *request, struct region_process *region, uint64_t wait_ms)
 {
-    struct forgetting *forgetting = site->forgetting = xmalloc(sizeof(*forgetting));
-    *forgetting = (struct forgetting){.site = site,
+    struct forgetting *forgetting = region->forgetting = xmalloc(sizeof(*forgetting));
+    *forgetting = (struct forgetting){.region = region,
                                       .control = request->control,
                                       .exchange = request->exchange,
                                       .began_ns = uv_hrtime(),
                                       .wait_ms = wait_ms};
     for (size_t i = 0; i < FILE_COUNT; i++)
-        forgetting->paths[i] = site_lost_path(site, suffixes[i]);
-    check(uv_timer_init(&site->cluster->loop->uv, &forgetting->timer) == 0);
+        forgetting->paths[i] = region_lost_path(region, suffixes[i]);
+    check(uv_timer_init(&region->cluster->loop->uv, &forgetting->timer) == 0);
     json_t *kept = load(forgetting->paths[FILE_REPORT]);
     if (json_is_true(json_object_get(kept, "complete")) &&
-        status_whole(kept, "generation") == site_generation(site).number &&
+        status_whole(kept, "generation") == region_generation(region).number &&
         access(forgetting->paths[FILE_WRITES], F_OK) == 0) {
         forgetting->report = kept;
         finish(forgetting);
@@ -201,7 +202,7 @@ static void begin(struct control_request *request, struct site *site, uint64_t w
     ask(&forgetting->timer);
 }
 
-void forget_api(struct control_request *request, struct site *site)
+void forget_api(struct control_request *request, struct region_process *region)
 {
     struct buf error cleanup(buf_deinit) = {0};
     uint64_t wait_ms = FORGET_WAIT_MS_DEFAULT;
@@ -209,21 +210,21 @@ void forget_api(struct control_request *request, struct site *site)
         return;
     if (request->control->run != NULL)
         buf_append_text(&error, "a chaos run can count only the losses that its scenario causes");
-    else if (site->forgetting != NULL)
-        buf_printf(&error, "another `tidemark region forget %s` has not ended yet", site->name);
-    else if (!site_is_forgotten(site) && site_forget(site, &error))
-        control_note(request, "forget", site, "%s is forgotten.", site->name);
+    else if (region->forgetting != NULL)
+        buf_printf(&error, "another `tidemark region forget %s` has not ended yet", region->name);
+    else if (!region_is_forgotten(region) && region_forget(region, &error))
+        control_note(request, "forget", region, "%s is forgotten.", region->name);
     if (error.len > 0)
         control_fail(request->control, request->exchange, 409, "%.*s", (int)error.len,
                      (const char *)error.at);
     else
-        begin(request, site, wait_ms);
+        begin(request, region, wait_ms);
 }
 
 void forget_stop(struct cluster *cluster)
 {
-    for (uint32_t i = 0; i < cluster->site_count; i++) {
-        struct forgetting *forgetting = cluster->sites[i].forgetting;
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
+        struct forgetting *forgetting = cluster->regions[i].forgetting;
         if (forgetting != NULL && forgetting->reader != NULL)
             process_signal(forgetting->reader, SIGKILL);
         else if (forgetting != NULL)

@@ -10,26 +10,26 @@
 #include "region/api/harness/home_json.h"
 #include "witness/consensus.h"
 
-/* What one survivor says of the site. NULL: nothing, or only of an earlier generation. */
-static const json_t *word_of(const struct site *site, const struct positions *sample,
+/* What one survivor says of the Region. NULL: nothing, or only of an earlier generation. */
+static const json_t *word_of(const struct region_process *region, const struct positions *sample,
                              uint16_t survivor)
 {
-    const json_t *word = json_object_get(sample->forgotten[survivor], site->name);
-    return status_whole(word, "generation") >= site_generation(site).number ? word : NULL;
+    const json_t *word = json_object_get(sample->forgotten[survivor], region->name);
+    return status_whole(word, "generation") >= region_generation(region).number ? word : NULL;
 }
 
-static uint64_t those_who_say(const struct site *site, const struct positions *sample,
+static uint64_t those_who_say(const struct region_process *region, const struct positions *sample,
                               const char *field)
 {
     uint64_t set = 0;
     for (uint16_t id = 1; id <= REGION_ID_MAX; id++)
-        set |= (uint64_t)json_is_true(json_object_get(word_of(site, sample, id), field)) << id;
+        set |= (uint64_t)json_is_true(json_object_get(word_of(region, sample, id), field)) << id;
     return set;
 }
 
-uint64_t forget_report_settled(const struct site *site, const struct positions *sample)
+uint64_t forget_report_settled(const struct region_process *region, const struct positions *sample)
 {
-    return those_who_say(site, sample, "settled");
+    return those_who_say(region, sample, "settled");
 }
 
 static json_t *whole(uint64_t number)
@@ -48,27 +48,27 @@ static bool is_strong(const struct positions_table *table)
 /* ---- Strong tables ---- */
 
 /* A sample has no word of a witness. So its disk is trusted only if no other process has ended. */
-static bool are_others_intact(const struct site *site)
+static bool are_others_intact(const struct region_process *region)
 {
-    for (uint32_t i = 0; i < site->cluster->site_count; i++) {
-        const struct site *other = &site->cluster->sites[i];
-        if (other != site && (other->state != SITE_RUNNING || other->dead_ns != 0))
+    for (uint32_t i = 0; i < region->cluster->region_count; i++) {
+        const struct region_process *other = &region->cluster->regions[i];
+        if (other != region && (other->state != REGION_RUNNING || other->dead_ns != 0))
             return false;
     }
     return true;
 }
 
 /* An acknowledged write is on two of three members, so none is lost if the other two are whole.
- * A witness is not named as a replica, and may be the site. */
-static bool may_have_lost(const struct site *site, const struct positions_table *table)
+ * A witness is not named as a replica, and may be the Region. */
+static bool may_have_lost(const struct region_process *region, const struct positions_table *table)
 {
     int replicas = __builtin_popcountll(table->named), whole = 0;
-    bool named = table->named >> site_region(site) & 1;
+    bool named = table->named >> region_id_of(region) & 1;
     for (uint16_t id = 1; id <= REGION_ID_MAX; id++)
         whole +=
             table->copies[id] != NULL && table->copies[id]->strong && !table->copies[id]->filling;
     if (replicas == CONSENSUS_MEMBERS - 1)
-        whole += named && are_others_intact(site);
+        whole += named && are_others_intact(region);
     else if (!named)
         return false;
     return whole < CONSENSUS_MEMBERS - 1;
@@ -76,13 +76,13 @@ static bool may_have_lost(const struct site *site, const struct positions_table 
 
 /* ---- Without the disk ---- */
 
-/* The writes that the site's heartbeats told of, and that no survivor has. */
-static uint64_t count_announced(const struct site *site, const struct positions *sample,
+/* The writes that the Region's heartbeats told of, and that no survivor has. */
+static uint64_t count_announced(const struct region_process *region, const struct positions *sample,
                                 const struct positions_table *table)
 {
     uint64_t ends[STATUS_PARTITIONS_MAX] = {0}, count = 0;
     for (uint16_t id = 1; id <= REGION_ID_MAX; id++) {
-        const json_t *logs = json_object_get(word_of(site, sample, id), "announced");
+        const json_t *logs = json_object_get(word_of(region, sample, id), "announced");
         for (size_t i = 0; i < json_array_size(logs); i++) {
             const json_t *log = json_array_get(logs, i);
             uint64_t partition = status_whole(log, "partition");
@@ -94,25 +94,25 @@ static uint64_t count_announced(const struct site *site, const struct positions 
         }
     }
     for (uint32_t i = 0; i < table->partition_count; i++) {
-        struct vv held = positions_join(table, i, POSITIONS_ALL, site_region(site));
-        count += vv_count_lacking(&held, site_region(site), ends[i]);
+        struct vv held = positions_join(table, i, POSITIONS_ALL, region_id_of(region));
+        count += vv_count_lacking(&held, region_id_of(region), ends[i]);
     }
     return count;
 }
 
-/* For each survivor: how long the site lived after the last heartbeat that arrived there. */
-static json_t *list_heartbeats(const struct site *site, const struct positions *sample)
+/* For each survivor: how long the Region lived after the last heartbeat that arrived there. */
+static json_t *list_heartbeats(const struct region_process *region, const struct positions *sample)
 {
-    struct cluster *cluster = site->cluster;
+    struct cluster *cluster = region->cluster;
     json_t *all = json_array();
-    for (uint32_t i = 0; i < cluster->site_count && site->dead_ns != 0; i++) {
-        const struct site *survivor = &cluster->sites[i];
-        const json_t *word = word_of(site, sample, site_region(survivor));
+    for (uint32_t i = 0; i < cluster->region_count && region->dead_ns != 0; i++) {
+        const struct region_process *survivor = &cluster->regions[i];
+        const json_t *word = word_of(region, sample, region_id_of(survivor));
         uint64_t beat_ns = status_whole(word, "heartbeat_mono_ns");
-        if (beat_ns == 0 || survivor == site)
+        if (beat_ns == 0 || survivor == region)
             continue;
         uint64_t end_ns =
-            site->dead_ns + link_delay_ms(cluster_find_link(cluster, site, survivor)) * 1000000;
+            region->dead_ns + link_delay_ms(cluster_find_link(cluster, region, survivor)) * 1000000;
         json_array_append_new(
             all, json_pack("{s:s, s:o, s:O?}", "region", survivor->name, "before_end_ms",
                            whole(end_ns > beat_ns ? (end_ns - beat_ns) / 1000000 : 0),
@@ -122,12 +122,12 @@ static json_t *list_heartbeats(const struct site *site, const struct positions *
 }
 
 /* A survivor that has not answered may have a global table. */
-static json_t *list_alone(const struct site *site, const struct positions *sample)
+static json_t *list_alone(const struct region_process *region, const struct positions *sample)
 {
     bool all_heard = (sample->regions & ~sample->heard) == 0;
-    json_t *table, *all = site->last_tables != NULL ? json_array() : json_null();
+    json_t *table, *all = region->last_tables != NULL ? json_array() : json_null();
     size_t i;
-    json_array_foreach(site->last_tables, i, table)
+    json_array_foreach(region->last_tables, i, table)
     {
         if (status_check_table(table) && positions_find(sample, status_text(table, "id")) == NULL &&
             (all_heard || status_is(table, "mode", "regional")))
@@ -137,21 +137,21 @@ static json_t *list_alone(const struct site *site, const struct positions *sampl
     return all;
 }
 
-static json_t *find_bounds(const struct site *site, const struct positions *sample)
+static json_t *find_bounds(const struct region_process *region, const struct positions *sample)
 {
     json_t *tables = json_array();
     uint64_t sum = 0;
     for (const struct positions_table *table = sample->tables; table; table = table->hh.next) {
-        uint64_t count = count_announced(site, sample, table);
+        uint64_t count = count_announced(region, sample, table);
         if (count > 0)
             json_array_append_new(
                 tables, json_pack("{s:s, s:o}", "table", table->name, "at_least", whole(count)));
         sum += count;
     }
     return json_pack("{s:n, s:o, s:o, s:o, s:o, s:o?}", "writes", "at_least", whole(sum), "tables",
-                     tables, "heartbeats", list_heartbeats(site, sample), "only_there",
-                     list_alone(site, sample), "only_there_at_ms",
-                     site->last_tables != NULL ? whole(site->last_tables_ms) : NULL);
+                     tables, "heartbeats", list_heartbeats(region, sample), "only_there",
+                     list_alone(region, sample), "only_there_at_ms",
+                     region->last_tables != NULL ? whole(region->last_tables_ms) : NULL);
 }
 
 static json_t *list_names(uint64_t regions)
@@ -163,26 +163,26 @@ static json_t *list_names(uint64_t regions)
     return names;
 }
 
-json_t *forget_report_new(const struct site *site, const struct positions *sample,
+json_t *forget_report_new(const struct region_process *region, const struct positions *sample,
                           const struct positions_gap *gap)
 {
-    uint64_t settled = forget_report_settled(site, sample);
-    uint64_t unconfirmed = cluster_survivors(site->cluster) & ~settled;
+    uint64_t settled = forget_report_settled(region, sample);
+    uint64_t unconfirmed = cluster_survivors(region->cluster) & ~settled;
     json_t *strong = json_array(), *uncounted = json_array();
     for (const struct positions_table *table = sample->tables; table; table = table->hh.next) {
-        if (is_strong(table) && table->named >> site_region(site) & 1)
+        if (is_strong(table) && table->named >> region_id_of(region) & 1)
             json_array_append_new(strong, json_string(table->name));
-        if (is_strong(table) && may_have_lost(site, table))
+        if (is_strong(table) && may_have_lost(region, table))
             json_array_append_new(uncounted, json_string(table->name));
     }
     return json_pack("{s:s, s:o, s:o, s:b, s:o, s:o, s:o, s:o, s:s, s:o, s:o, s:o}", "region",
-                     site->name, "generation", whole(site_generation(site).number), "at_ms",
-                     whole(site_generation(site).since_ms), "complete",
+                     region->name, "generation", whole(region_generation(region).number), "at_ms",
+                     whole(region_generation(region).since_ms), "complete",
                      unconfirmed == 0 && gap->lack_count == 0, "survivors", list_names(settled),
                      "unconfirmed", list_names(unconfirmed), "lacks", positions_lacks_json(gap),
-                     "partial", list_names(those_who_say(site, sample, "partial")), "disk",
-                     site_has_store(site) ? "unreadable" : "gone", "lost",
-                     find_bounds(site, sample), "strong", strong, "uncounted", uncounted);
+                     "partial", list_names(those_who_say(region, sample, "partial")), "disk",
+                     region_has_store(region) ? "unreadable" : "gone", "lost",
+                     find_bounds(region, sample), "strong", strong, "uncounted", uncounted);
 }
 
 /* ---- With the disk ---- */
@@ -240,7 +240,8 @@ void forget_report_take_sums(json_t *report, const json_t *sums, const char *fil
 
 /* ---- Home rules ---- */
 
-void forget_report_set_homes(json_t *report, const struct site *site)
+void forget_report_set_homes(json_t *report, const struct region_process *region)
 {
-    json_object_set_new(report, "homes", homes_tables_of(site->cluster, site_region(site), NULL));
+    json_object_set_new(report, "homes",
+                        homes_tables_of(region->cluster, region_id_of(region), NULL));
 }

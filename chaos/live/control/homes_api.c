@@ -8,7 +8,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/live/control/control.h"
 #include "chaos/live/control/homes_sum.h"
-#include "chaos/live/control/site_poll.h"
+#include "chaos/live/control/region_poll.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hex.h"
 #include "net/query.h"
@@ -18,11 +18,11 @@ enum { ANSWER_MS_MAX = 10000, CONSOLE_ANSWER_MS_MAX = 1000, TOKEN_BYTES_MAX = 64
 
 /* `page` is the query for a page of rows; NULL asks for the counts alone. */
 static void poll_with(struct control_request *request, const char *table, const char *page,
-                      site_poll_sum *sum, uint32_t timeout_ms)
+                      region_poll_sum *sum, uint32_t timeout_ms)
 {
     char *path = text_new("/tidemark/%s?table=%s%s", page ? "strays" : "homes", table ? table : "",
                           page ? page : "");
-    site_poll(request, path, table, sum, timeout_ms);
+    region_poll(request, path, table, sum, timeout_ms);
     free(path);
 }
 

@@ -8,10 +8,10 @@
 enum { TABLES_SHOWN_MAX = 20, RULES_SHOWN_MAX = 8 };
 
 /* Whether a Region's counts or a stray are of the time since the table's last reset. */
-static bool is_current(const struct cluster *cluster, const char *table, json_t *told)
+static bool is_current(const struct cluster *cluster, const char *table, json_t *json)
 {
     json_t *kept = json_object_get(cluster->homes.tables, table);
-    return kept != NULL && integer(kept, "since_ms") == integer(told, "since_ms");
+    return kept != NULL && integer(kept, "since_ms") == integer(json, "since_ms");
 }
 
 static json_t *first_of(json_t *list, size_t count_max)
@@ -60,20 +60,20 @@ static json_t *homes_of(json_t *answer, const char *name)
     return NULL;
 }
 
-static void add_counts(json_t *answer, const struct site *site, json_t *said)
+static void add_counts(json_t *answer, const struct region_process *region, json_t *response)
 {
     json_t *regions = json_object_get(answer, "regions"), *figures, *tally;
     const char *name;
     size_t i;
-    json_object_set_new(regions, site->name, json_object());
-    json_object_foreach(json_object_get(said, "tables"), name, figures)
+    json_object_set_new(regions, region->name, json_object());
+    json_object_foreach(json_object_get(response, "tables"), name, figures)
     {
-        if (!is_current(site->cluster, name, figures))
+        if (!is_current(region->cluster, name, figures))
             continue;
         json_t *homes = homes_of(answer, name);
         json_array_foreach(json_object_get(figures, "counts"), i, tally)
         {
-            add_count(regions, site->name, tally);
+            add_count(regions, region->name, tally);
             if (homes != NULL)
                 add_count(homes, text(tally, "home"), tally);
         }
@@ -96,19 +96,20 @@ static void insert_stray(json_t *newest, json_t *row)
         json_array_remove(newest, HOMES_CONSOLE_STRAYS);
 }
 
-json_t *homes_sum_console(const struct cluster *cluster, json_t *const *said, const char *only)
+json_t *homes_sum_console(const struct cluster *cluster, json_t *const *response, const char *only)
 {
-    json_t *sum = homes_sum_rules(cluster, said, only), *all = json_object_get(sum, "tables"), *row;
+    json_t *sum = homes_sum_rules(cluster, response, only), *all = json_object_get(sum, "tables"),
+           *row;
     json_t *answer = json_pack("{s:I, s:o, s:O, s:{}, s:[]}", "table_count",
                                (json_int_t)json_array_size(all), "tables", show_tables(all),
                                "unknown", json_object_get(sum, "unknown"), "regions", "strays");
     json_decref(sum);
-    for (uint32_t site = 0; site < cluster->site_count; site++) {
-        if (said[site] == NULL)
+    for (uint32_t region = 0; region < cluster->region_count; region++) {
+        if (response[region] == NULL)
             continue;
-        add_counts(answer, &cluster->sites[site], said[site]);
+        add_counts(answer, &cluster->regions[region], response[region]);
         size_t i;
-        json_array_foreach(json_object_get(said[site], "strays"), i, row)
+        json_array_foreach(json_object_get(response[region], "strays"), i, row)
         {
             if (is_current(cluster, text(row, "table"), row))
                 insert_stray(json_object_get(answer, "strays"), row);

@@ -3,7 +3,7 @@
 #include "chaos/live/control/homes_sum.h"
 
 #include "chaos/base/text/text.h"
-#include "chaos/live/cluster/forgotten_sites.h"
+#include "chaos/live/cluster/forgotten_regions.h"
 #include "chaos/live/render/render_internal.h"
 #include "conflict/base/alloc.h"
 #include "region/api/harness/home_json.h"
@@ -11,7 +11,7 @@
 
 struct sum {
     const struct cluster *cluster;
-    json_t *const *said;
+    json_t *const *response;
     json_t *all;
     /* Of the table that is being added up: */
     const char *name;
@@ -66,18 +66,19 @@ static json_t *find_end(const struct outages *outages, json_t *tally)
     return NULL;
 }
 
-static json_t *get_takeover(struct sum *sum, const struct site *site, json_t *tally)
+static json_t *get_takeover(struct sum *sum, const struct region_process *region, json_t *tally)
 {
     const struct outages *outages = &sum->cluster->outages;
     json_int_t down_ms = integer(tally, "down_ms");
-    char *key = text_new("%s %s %lld", site->name, text(tally, "home"), (long long)down_ms);
+    char *key = text_new("%s %s %lld", region->name, text(tally, "home"), (long long)down_ms);
     json_t *line = json_object_get(sum->takeovers, key);
     if (line == NULL) {
-        line = json_pack(
-            "{s:s, s:s, s:s, s:i, s:n, s:n, s:o?, s:O?, s:b, s:i, s:n}", "table", sum->name, "home",
-            text(tally, "home"), "region", site->name, "count", 0, "first_ms", "last_ms", "down_ms",
-            down_ms ? json_integer(down_ms) : NULL, "back_ms", find_end(outages, tally), "ongoing",
-            outages_goes_on(outages, (uint64_t)down_ms), "settling", 0, "settling_last_ms");
+        line = json_pack("{s:s, s:s, s:s, s:i, s:n, s:n, s:o?, s:O?, s:b, s:i, s:n}", "table",
+                         sum->name, "home", text(tally, "home"), "region", region->name, "count", 0,
+                         "first_ms", "last_ms", "down_ms", down_ms ? json_integer(down_ms) : NULL,
+                         "back_ms", find_end(outages, tally), "ongoing",
+                         outages_goes_on(outages, (uint64_t)down_ms), "settling", 0,
+                         "settling_last_ms");
         json_object_set_new(sum->takeovers, key, line);
         json_array_append(json_object_get(sum->all, "failover"), line);
     }
@@ -85,7 +86,7 @@ static json_t *get_takeover(struct sum *sum, const struct site *site, json_t *ta
     return line;
 }
 
-static void add_tally(struct sum *sum, const struct site *site, json_t *tally)
+static void add_tally(struct sum *sum, const struct region_process *region, json_t *tally)
 {
     const char *class = text(tally, "class");
     bool failover = strcmp(class, home_class_name(HOME_FAILOVER)) == 0;
@@ -95,7 +96,7 @@ static void add_tally(struct sum *sum, const struct site *site, json_t *tally)
         return;
     if ((uint64_t)integer(tally, "down_ms") == HOME_TALLY_OF_MOVES)
         return;
-    json_t *line = get_takeover(sum, site, tally);
+    json_t *line = get_takeover(sum, region, tally);
     add_to(line, failover ? "count" : "settling", integer(tally, "count"));
     add_to(line, failover ? "last_ms" : "settling_last_ms", integer(tally, "last_ms"));
     if (failover)
@@ -134,30 +135,31 @@ static double settling_share(const struct sum *sum, json_int_t settle_ms)
 /* ---- Tables ---- */
 
 /* NULL also if the Region has not read the last reset yet: it has counted nothing since. */
-static json_t *figures_of(const struct sum *sum, uint32_t site)
+static json_t *figures_of(const struct sum *sum, uint32_t region)
 {
-    json_t *figures = json_object_get(json_object_get(sum->said[site], "tables"), sum->name);
+    json_t *figures = json_object_get(json_object_get(sum->response[region], "tables"), sum->name);
     return agree_in(figures, sum->kept, "since_ms") ? figures : NULL;
 }
 
-static void add_site(struct sum *sum, const struct site *site)
+static void add_region(struct sum *sum, const struct region_process *region)
 {
-    json_t *said = sum->said[site->index], *figures = figures_of(sum, site->index), *tally;
-    bool dead_throughout = site->state == SITE_DEAD &&
-                           (json_int_t)site->service.ended_ms < integer(sum->kept, "since_ms");
-    if (said == NULL && !dead_throughout && !site_is_arriving(site))
-        note_unknown(sum, site->name,
-                     site_is_forgotten(site)       ? "forgotten"
-                     : site->state == SITE_RUNNING ? "silent"
-                                                   : site_state_name(site->state));
-    if (json_is_true(json_object_get(said, "stale")))
-        note_unknown(sum, site->name, "rules unreadable");
+    json_t *response = sum->response[region->index], *figures = figures_of(sum, region->index),
+           *tally;
+    bool dead_throughout = region->state == REGION_DEAD &&
+                           (json_int_t)region->service.ended_ms < integer(sum->kept, "since_ms");
+    if (response == NULL && !dead_throughout && !region_is_arriving(region))
+        note_unknown(sum, region->name,
+                     region_is_forgotten(region)       ? "forgotten"
+                     : region->state == REGION_RUNNING ? "silent"
+                                                       : region_state_name(region->state));
+    if (json_is_true(json_object_get(response, "stale")))
+        note_unknown(sum, region->name, "rules unreadable");
     if (json_is_true(json_object_get(figures, "uncounted")))
-        note_unknown(sum, site->name, "disk was full");
-    if (json_is_true(json_object_get(json_object_get(said, "strong"), sum->name)))
+        note_unknown(sum, region->name, "disk was full");
+    if (json_is_true(json_object_get(json_object_get(response, "strong"), sum->name)))
         json_object_set_new(sum->line, "strong", json_true());
     size_t i;
-    json_array_foreach(json_object_get(figures, "counts"), i, tally) add_tally(sum, site, tally);
+    json_array_foreach(json_object_get(figures, "counts"), i, tally) add_tally(sum, region, tally);
 }
 
 /* A move that came with the rules has no version and no time. */
@@ -186,8 +188,8 @@ static void add_rules(struct sum *sum, json_t *set)
     json_t *rules = json_object_get(set, "rules"), *unfitted = json_array(), *element;
     bool *fitted = xcalloc(json_array_size(rules), sizeof(*fitted));
     size_t i;
-    for (uint32_t site = 0; site < sum->cluster->site_count; site++) {
-        json_t *figures = figures_of(sum, site);
+    for (uint32_t region = 0; region < sum->cluster->region_count; region++) {
+        json_t *figures = figures_of(sum, region);
         if (!agree_in(figures, sum->kept, "version"))
             continue;
         json_array_foreach(json_object_get(figures, "fitted"), i, element)
@@ -221,9 +223,9 @@ static void add_table(struct sum *sum, bool with_rules)
                   "since_ms", integer(sum->kept, "since_ms"), "strong", false);
     sum->takeovers = json_object();
     begin_counts(sum->line);
-    for (uint32_t i = 0; i < sum->cluster->site_count; i++)
-        if (!sum->cluster->sites[i].witness)
-            add_site(sum, &sum->cluster->sites[i]);
+    for (uint32_t i = 0; i < sum->cluster->region_count; i++)
+        if (!sum->cluster->regions[i].witness)
+            add_region(sum, &sum->cluster->regions[i]);
     json_object_foreach(json_object_get(sum->kept, "lost"), region, unused)
     {
         note_unknown(sum, region, "data lost");
@@ -237,10 +239,10 @@ static void add_table(struct sum *sum, bool with_rules)
     json_decref(sum->takeovers);
 }
 
-static json_t *add_tables(const struct cluster *cluster, json_t *const *said, const char *only,
+static json_t *add_tables(const struct cluster *cluster, json_t *const *response, const char *only,
                           bool with_rules)
 {
-    struct sum sum = {.cluster = cluster, .said = said, .all = json_object()};
+    struct sum sum = {.cluster = cluster, .response = response, .all = json_object()};
     begin_counts(sum.all);
     json_object_update_new(sum.all,
                            json_pack("{s:[], s:[], s:[]}", "unknown", "tables", "failover"));
@@ -252,19 +254,19 @@ static json_t *add_tables(const struct cluster *cluster, json_t *const *said, co
     return sum.all;
 }
 
-json_t *homes_sum_rules(const struct cluster *cluster, json_t *const *said, const char *only)
+json_t *homes_sum_rules(const struct cluster *cluster, json_t *const *response, const char *only)
 {
-    return add_tables(cluster, said, only, true);
+    return add_tables(cluster, response, only, true);
 }
 
 /* ---- Strays ---- */
 
 /* Takes the row with the lowest id off the Regions' pages, from each page that has it. */
-static json_t *take_lowest(json_t *const *said, uint32_t count, size_t *taken)
+static json_t *take_lowest(json_t *const *response, uint32_t count, size_t *taken)
 {
     json_t *heads[REGION_ID_MAX], *lowest = NULL;
     for (uint32_t i = 0; i < count; i++) {
-        heads[i] = json_array_get(json_object_get(said[i], "strays"), taken[i]);
+        heads[i] = json_array_get(json_object_get(response[i], "strays"), taken[i]);
         if (heads[i] && (!lowest || strcmp(text(heads[i], "id"), text(lowest, "id")) < 0))
             lowest = heads[i];
     }
@@ -293,19 +295,19 @@ void homes_sum_cover_rows(json_t *answer)
 }
 
 /* {name: rows, "next": token} */
-static json_t *join_pages(const struct cluster *cluster, json_t *const *said, const char *name)
+static json_t *join_pages(const struct cluster *cluster, json_t *const *response, const char *name)
 {
     json_t *rows = json_array();
-    uint32_t count = cluster->site_count;
+    uint32_t count = cluster->region_count;
     size_t taken[REGION_ID_MAX] = {0};
     /* The page ends where the first of the Regions' pages ends: beyond it rows may be missing. */
     const char *next = NULL;
     for (uint32_t i = 0; i < count; i++) {
-        const char *token = json_string_value(json_object_get(said[i], "next"));
+        const char *token = json_string_value(json_object_get(response[i], "next"));
         if (token != NULL && (next == NULL || strcmp(token, next) < 0))
             next = token;
     }
-    for (json_t *row; (row = take_lowest(said, count, taken)) != NULL;) {
+    for (json_t *row; (row = take_lowest(response, count, taken)) != NULL;) {
         if (next != NULL && strcmp(text(row, "id"), next) > 0)
             break;
         if (!agree_in(row, json_object_get(cluster->homes.tables, text(row, "table")), "since_ms"))
@@ -318,16 +320,16 @@ static json_t *join_pages(const struct cluster *cluster, json_t *const *said, co
     return json_pack("{s:o, s:s?}", name, rows, "next", next);
 }
 
-json_t *homes_sum_late(const struct cluster *cluster, json_t *const *said, const char *only)
+json_t *homes_sum_late(const struct cluster *cluster, json_t *const *response, const char *only)
 {
     (void)only;
-    return join_pages(cluster, said, "late");
+    return join_pages(cluster, response, "late");
 }
 
-json_t *homes_sum_strays(const struct cluster *cluster, json_t *const *said, const char *only)
+json_t *homes_sum_strays(const struct cluster *cluster, json_t *const *response, const char *only)
 {
-    json_t *all = add_tables(cluster, said, only, false);
-    json_object_update_new(all, join_pages(cluster, said, "strays"));
+    json_t *all = add_tables(cluster, response, only, false);
+    json_object_update_new(all, join_pages(cluster, response, "strays"));
     homes_sum_cover_rows(all);
     return all;
 }

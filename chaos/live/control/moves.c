@@ -6,7 +6,7 @@
 
 #include "chaos/live/cluster/positions_wait.h"
 #include "chaos/live/control/control.h"
-#include "chaos/live/control/spell.h"
+#include "chaos/live/control/request_command.h"
 #include "chaos/live/render/render_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -65,11 +65,11 @@ static struct refusals count_refusals(const struct mover *mover, const struct po
 {
     const struct positions_table *table = find_table(mover, all);
     struct refusals sum = {.heard = all->heard};
-    for (uint32_t i = 0; i < mover->cluster->site_count; i++) {
-        uint16_t region = mover->cluster->sites[i].region;
-        if (mover->cluster->sites[i].witness)
+    for (uint32_t i = 0; i < mover->cluster->region_count; i++) {
+        uint16_t region = mover->cluster->regions[i].id;
+        if (mover->cluster->regions[i].witness)
             continue;
-        sum.starts += mover->cluster->sites[i].starts;
+        sum.starts += mover->cluster->regions[i].starts;
         if (table != NULL && table->copies[region] != NULL)
             sum.count += table->copies[region]->fenced;
     }
@@ -168,7 +168,7 @@ static void explain(const struct mover *mover, struct buf *to)
 {
     const struct handover_obstacle *obstacle = &mover->handover.obstacle;
     const char *name = obstacle->region ? region_id_name(obstacle->region) : "";
-    const struct site *site = cluster_find(mover->cluster, bytes_text(name));
+    const struct region_process *region = cluster_find(mover->cluster, bytes_text(name));
     switch (obstacle->reason) {
     case HANDOVER_STRONG:
         buf_append_text(to, "the table is strongly consistent, so its items have no home");
@@ -186,7 +186,7 @@ static void explain(const struct mover *mover, struct buf *to)
     case HANDOVER_SILENT:
         buf_printf(
             to, "%s is %s%s", name,
-            site->state == SITE_RUNNING ? "not answering" : site_state_name(site->state),
+            region->state == REGION_RUNNING ? "not answering" : region_state_name(region->state),
             obstacle->region == mover->handover.to
                 ? ", and the new home must be running"
                 : " and may have writes that no other Region has: bring it back, or use --now");
@@ -219,10 +219,10 @@ static enum handover_action decide(struct mover *mover, const struct positions *
     for (const struct positions_table *other = all->tables; other != NULL; other = other->hh.next)
         if (other != table && strcmp(other->name, mover->table) == 0)
             sample.apart |= other->members;
-    for (uint32_t i = 0; i < mover->cluster->site_count; i++) {
-        uint16_t region = mover->cluster->sites[i].region;
+    for (uint32_t i = 0; i < mover->cluster->region_count; i++) {
+        uint16_t region = mover->cluster->regions[i].id;
         const struct positions_copy *copy = table != NULL ? table->copies[region] : NULL;
-        if (mover->cluster->sites[i].state == SITE_DEAD && !mover->cluster->sites[i].witness)
+        if (mover->cluster->regions[i].state == REGION_DEAD && !mover->cluster->regions[i].witness)
             sample.dead |= home_region_bit(region);
         if (copy == NULL || !(sample.members & home_region_bit(region)))
             continue;
@@ -358,7 +358,7 @@ void moves_begin(struct control_request *request, const char *table)
                             .control = request->control,
                             .exchange = request->exchange,
                             .table = xstrdup(table),
-                            .command = spell_request(request),
+                            .command = request_command_write(request),
                             .move = home_json_of_move(&move),
                             .after = json_array(),
                             .began_ns = uv_hrtime(),

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The routes /v1/converged and /v1/rpo. */
 
-#include "chaos/live/cluster/forgotten_sites.h"
+#include "chaos/live/cluster/forgotten_regions.h"
 #include "chaos/live/cluster/positions_wait.h"
 #include "chaos/live/control/control.h"
-#include "chaos/live/status/risk.h"
+#include "chaos/live/status/writes_at_risk.h"
 #include "conflict/base/alloc.h"
 #include "net/query.h"
 
@@ -24,11 +24,11 @@ static const char *table_of(const struct inquiry *inquiry)
 
 /* ---- Answers ---- */
 
-static json_t *region_json(const struct site *site)
+static json_t *region_json(const struct region_process *region)
 {
-    return json_pack("{s:s, s:s, s:o*}", "region", site->name, "state",
-                     site_state_name(site->state), "forgotten",
-                     site_is_forgotten(site) ? json_true() : NULL);
+    return json_pack("{s:s, s:s, s:o*}", "region", region->name, "state",
+                     region_state_name(region->state), "forgotten",
+                     region_is_forgotten(region) ? json_true() : NULL);
 }
 
 /* [{table, region}]; NULL: there is none. */
@@ -54,8 +54,8 @@ static bool add_absent(const struct cluster *cluster, const struct positions *sa
     uint64_t regions = 0;
     for (const struct positions_table *table = sample->tables; table; table = table->hh.next)
         regions |= table->named & ~(UINT64_C(1) << REGION_ID_NONE);
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        regions &= ~(UINT64_C(1) << cluster->sites[i].region);
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        regions &= ~(UINT64_C(1) << cluster->regions[i].id);
     for (uint16_t id = 1; id <= REGION_ID_MAX; id++)
         if (regions >> id & 1)
             json_array_append_new(
@@ -68,9 +68,9 @@ static json_t *tell_converged(const struct inquiry *inquiry, const struct positi
     const struct cluster *cluster = inquiry->control->cluster;
     const struct positions_gap *gap = &result->gap;
     json_t *silent = json_array();
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        if (gap->silent >> cluster->sites[i].region & 1)
-            json_array_append_new(silent, region_json(&cluster->sites[i]));
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        if (gap->silent >> cluster->regions[i].id & 1)
+            json_array_append_new(silent, region_json(&cluster->regions[i]));
     bool absent = !inquiry->regions_named && add_absent(cluster, result->now, silent);
     bool known = gap->lack_count > 0 || (gap->closed && gap->table_count > 0 && !absent);
     return json_pack("{s:o, s:I, s:I, s:o, s:o, s:o*}", "converged",
@@ -85,18 +85,19 @@ static json_t *tell_rpo(const struct inquiry *inquiry, const struct positions_re
     const struct cluster *cluster = inquiry->control->cluster;
     struct risk_view view = {.sample = result->now, .table = table_of(inquiry), .intact = true};
     json_t *regions = json_array();
-    for (uint32_t i = 0; i < cluster->site_count; i++) {
-        const struct site *site = &cluster->sites[i];
-        view.intact &= site->dead_ns == 0;
-        view.wiped |= (uint64_t)site->wiped << region_id_find(bytes_text(site->name));
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
+        const struct region_process *process = &cluster->regions[i];
+        view.intact &= process->dead_ns == 0;
+        view.wiped |= (uint64_t)process->wiped << region_id_find(bytes_text(process->name));
     }
-    for (uint32_t i = 0; i < cluster->site_count; i++) {
-        uint16_t id = cluster->sites[i].region;
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
+        uint16_t id = cluster->regions[i].id;
         if (!(inquiry->regions >> id & 1))
             continue;
-        json_t *region = region_json(&cluster->sites[i]);
+        json_t *region = region_json(&cluster->regions[i]);
         json_object_set_new(region, "tables",
-                            result->now->heard >> id & 1 ? risk_json(&view, id) : json_null());
+                            result->now->heard >> id & 1 ? writes_at_risk_json(&view, id)
+                                                         : json_null());
         json_array_append_new(regions, region);
     }
     return json_pack("{s:o}", "regions", regions);

@@ -17,8 +17,8 @@ static json_t *describe(const struct reset_answer *answer)
 {
     const struct cluster *cluster = answer->control->cluster;
     json_t *regions = json_array();
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        json_array_append_new(regions, cluster_api_site(&cluster->sites[i]));
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        json_array_append_new(regions, cluster_api_region(&cluster->regions[i]));
     return json_pack("{s:s, s:I, s:o}", "state", "ready", "took_ms",
                      (json_int_t)((uv_hrtime() - answer->began_ns) / 1000000), "regions", regions);
 }

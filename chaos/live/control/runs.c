@@ -185,13 +185,13 @@ static json_t *tell(const char *directory, const struct candidate *candidate)
     char path[2 * NAME_MAX_LEN + 16];
     snprintf(path, sizeof(path), "/v1/runs/%s/%s", candidate->name, candidate->time);
     json_int_t at_ms = (json_int_t)status.st_mtim.tv_sec * 1000 + status.st_mtim.tv_nsec / 1000000;
-    json_t *told = NULL;
+    json_t *json = NULL;
     if (result != NULL && verdict != NULL)
-        told = json_pack("{s:s, s:s, s:s, s:s, s:I, s:s}", "name", candidate->name, "time",
+        json = json_pack("{s:s, s:s, s:s, s:s, s:I, s:s}", "name", candidate->name, "time",
                          candidate->time, "result", result, "verdict", verdict, "at_ms", at_ms,
                          "report", path);
     json_decref(found);
-    return told;
+    return json;
 }
 
 json_t *runs_list(const char *directory)
@@ -200,9 +200,9 @@ json_t *runs_list(const char *directory)
     json_t *all = json_array();
     find(directory, finding);
     for (uint32_t i = 0; i < finding->count && json_array_size(all) < RUNS_MAX; i++) {
-        json_t *told = tell(directory, &finding->at[i]);
-        if (told != NULL)
-            json_array_append_new(all, told);
+        json_t *json = tell(directory, &finding->at[i]);
+        if (json != NULL)
+            json_array_append_new(all, json);
     }
     free(finding);
     return all;

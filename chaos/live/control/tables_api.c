@@ -16,7 +16,7 @@ struct baseline_answer {
 /* `host` is null if the door listens on all interfaces, and `cluster_key` without --auth. */
 static void serve_endpoint(struct control *control, struct exchange *exchange)
 {
-    const struct site *first = &control->cluster->sites[0];
+    const struct region_process *first = &control->cluster->regions[0];
     struct address dialled = first->address;
     address_make_dialled(&dialled);
     bool everywhere = strcmp(dialled.host, first->address.host) != 0;

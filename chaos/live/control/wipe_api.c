@@ -14,19 +14,20 @@
 /* `failure` is NULL if the data is deleted. */
 static void finish(struct region_answer *answer, const char *failure)
 {
-    struct site *site = answer->site;
-    const char *interruption = cluster_interruption(site->cluster);
+    struct region_process *region = answer->region;
+    const char *interruption = cluster_interruption(region->cluster);
     if (failure == NULL) {
-        char *command = text_new("tidemark region wipe %s", site->name);
-        site->wiped = true;
-        events_add(site->cluster, "wipe", site, command, "The data of %s is deleted.", site->name);
+        char *command = text_new("tidemark region wipe %s", region->name);
+        region->wiped = true;
+        events_add(region->cluster, "wipe", region, command, "The data of %s is deleted.",
+                   region->name);
         free(command);
-        control_answer(answer->control, answer->exchange, 200, cluster_api_site(site));
+        control_answer(answer->control, answer->exchange, 200, cluster_api_region(region));
     } else {
         control_fail(answer->control, answer->exchange, interruption != NULL ? 503 : 500,
-                     "region %s is dead, but %s: %s", site->name,
-                     site_store_url(site) != NULL ? "its rows could not be erased"
-                                                  : "its data could not all be deleted",
+                     "region %s is dead, but %s: %s", region->name,
+                     region_store_url(region) != NULL ? "its rows could not be erased"
+                                                      : "its data could not all be deleted",
                      interruption != NULL ? interruption : failure);
     }
     free(answer);
@@ -37,43 +38,43 @@ static void erase_rows(struct region_answer *answer);
 static void on_line(void *context, struct bytes line)
 {
     const struct region_answer *answer = context;
-    site_store_take_line(answer->site, line);
+    region_store_take_line(answer->region, line);
 }
 
 static void on_exited(void *context, int code, int signal)
 {
     struct region_answer *answer = context;
-    struct site *site = answer->site;
-    enum site_action action = site->store.action;
-    site->store.eraser = NULL;
-    site->store.action = SITE_ACTION_NONE;
-    if (!store_action_end(site, action, code, signal))
-        finish(answer, site->store.trouble[0] != 0 ? site->store.trouble
-                                                   : "the log of `tidemark up` says why");
-    else if (action == SITE_ACTION_ERASE)
+    struct region_process *region = answer->region;
+    enum store_action_kind action = region->store.action;
+    region->store.eraser = NULL;
+    region->store.action = STORE_ACTION_NONE;
+    if (!store_action_end(region, action, code, signal))
+        finish(answer, region->store.trouble[0] != 0 ? region->store.trouble
+                                                     : "the log of `tidemark up` says why");
+    else if (action == STORE_ACTION_ERASE)
         finish(answer, NULL);
     else
         erase_rows(answer);
-    if (cluster_interruption(site->cluster) != NULL)
-        site->cluster->changed(site->cluster->changed_context, site, NULL);
+    if (cluster_interruption(region->cluster) != NULL)
+        region->cluster->changed(region->cluster->changed_context, region, NULL);
 }
 
 static void erase_rows(struct region_answer *answer)
 {
-    struct site *site = answer->site;
-    if (site->store.eraser != NULL || site->forgetting != NULL ||
-        cluster_interruption(site->cluster) != NULL) {
+    struct region_process *region = answer->region;
+    if (region->store.eraser != NULL || region->forgetting != NULL ||
+        cluster_interruption(region->cluster) != NULL) {
         finish(answer, "another `tidemark region wipe` or `forget` has not ended yet");
         return;
     }
-    enum site_action due = store_action_due(site);
-    enum site_action action = due != SITE_ACTION_NONE ? due : SITE_ACTION_ERASE;
-    site->store.trouble[0] = 0;
-    site->store.eraser = store_action_start(
-        site, action,
+    enum store_action_kind due = store_action_due(region);
+    enum store_action_kind action = due != STORE_ACTION_NONE ? due : STORE_ACTION_ERASE;
+    region->store.trouble[0] = 0;
+    region->store.eraser = store_action_start(
+        region, action,
         (struct process_events){.exited = on_exited, .context = answer, .line = on_line});
-    if (site->store.eraser != NULL)
-        site->store.action = action;
+    if (region->store.eraser != NULL)
+        region->store.action = action;
     else
         finish(answer, strerror(errno));
 }
@@ -81,23 +82,23 @@ static void erase_rows(struct region_answer *answer)
 static void on_dead(struct cluster_wait *wait, bool reached)
 {
     struct region_answer *answer = container_of(wait, struct region_answer, wait);
-    (void)reached; /* a wait for SITE_DEAD ends in no other state */
-    if (site_store_url(answer->site) != NULL)
+    (void)reached; /* a wait for REGION_DEAD ends in no other state */
+    if (region_store_url(answer->region) != NULL)
         erase_rows(answer);
     else
-        finish(answer, site_wipe(answer->site) ? NULL : strerror(errno));
+        finish(answer, region_wipe(answer->region) ? NULL : strerror(errno));
 }
 
-void wipe_api(struct control_request *request, struct site *site)
+void wipe_api(struct control_request *request, struct region_process *region)
 {
-    if (site_store_url(site) != NULL)
-        site->restarting = false; /* a new process would take the store before the erase */
-    site_wait(site, cluster_api_wait(request, site, SITE_DEAD, on_dead));
+    if (region_store_url(region) != NULL)
+        region->restarting = false; /* a new process would take the store before the erase */
+    region_wait(region, cluster_api_wait(request, region, REGION_DEAD, on_dead));
 }
 
 void wipe_stop(struct cluster *cluster)
 {
-    for (uint32_t i = 0; i < cluster->site_count; i++)
-        if (cluster->sites[i].store.eraser != NULL)
-            process_signal(cluster->sites[i].store.eraser, SIGKILL);
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        if (cluster->regions[i].store.eraser != NULL)
+            process_signal(cluster->regions[i].store.eraser, SIGKILL);
 }

@@ -6,8 +6,8 @@
 
 #include "chaos/live/control/control.h"
 
-/* The site is dead, or has been killed. Answers when its data is deleted. */
-void wipe_api(struct control_request *request, struct site *site);
+/* The Region is dead, or has been killed. Answers when its data is deleted. */
+void wipe_api(struct control_request *request, struct region_process *region);
 /* For a stop or a reset. cluster->changed tells when each erase has ended. */
 void wipe_stop(struct cluster *cluster);
 

@@ -32,7 +32,7 @@ struct door {
     struct server *server;
     struct list calls;
     struct backlog backlog; /* requests that came during a reset */
-    struct faults *blocks;  /* by the index of the site */
+    struct faults *blocks;  /* by the index of the Region */
     uint32_t held_count, awaiting_count;
     uint64_t held_bytes;          /* of answers */
     char word[DOOR_WORD_LEN + 1]; /* with its digit; no NUL */
@@ -44,7 +44,7 @@ struct door_call {
     struct list link;
     struct door *door;
     struct exchange *exchange;
-    struct site *site;
+    struct region_process *region;
     bool assumed;        /* the request named no Region */
     bool held;           /* by a rule: the answer if there is one, else the request */
     bool awaits_arrival; /* its Region was started on demand, and does not serve yet */
@@ -149,7 +149,7 @@ static void call_answer(struct door_call *call, const struct http_answer *answer
     }
     char assumed[ASSUMED_LEN_MAX];
     if (call->assumed) {
-        snprintf(assumed, sizeof(assumed), "%s (assumed)", call->site->name);
+        snprintf(assumed, sizeof(assumed), "%s (assumed)", call->region->name);
         headers[count++] =
             (struct http_header){bytes_literal("x-tidemark-region"), bytes_text(assumed)};
     }
@@ -167,8 +167,8 @@ static enum faults_verdict meet_rules(struct door_call *call, size_t bytes)
 {
     struct door *door = call->door;
     call_set_held(call, false);
-    enum faults_verdict verdict =
-        faults_client(&door->blocks[call->site->index], exchange_connection(call->exchange), false);
+    enum faults_verdict verdict = faults_client(&door->blocks[call->region->index],
+                                                exchange_connection(call->exchange), false);
     if (verdict != FAULTS_HOLD)
         return verdict;
     if (door->held_count == HELD_MAX || door->held_bytes + bytes > HELD_BYTES_MAX ||
@@ -246,13 +246,13 @@ static void pass_on(struct door_call *call)
                                    .header_count = count,
                                    .body = request->body,
                                    .once = !planted(PLANT_DOOR_REPEATS)};
-    call->request = client_send(call->site->door, &to, on_answer, call);
+    call->request = client_send(call->region->door, &to, on_answer, call);
 }
 
 static void admit(struct door_call *call)
 {
     enum faults_verdict verdict = meet_rules(call, 0);
-    if (verdict == FAULTS_PASS && call->site->process != NULL)
+    if (verdict == FAULTS_PASS && call->region->process != NULL)
         pass_on(call);
     else if (verdict != FAULTS_HOLD)
         call_drop(call);
@@ -267,7 +267,7 @@ static void on_arrival(struct cluster_wait *wait, bool serves)
         admit(call);
         return;
     }
-    door_route_refuse_starting(&call->door->route, call->exchange, call->site, &call->record);
+    door_route_refuse_starting(&call->door->route, call->exchange, call->region, &call->record);
     call_end(call);
 }
 
@@ -276,7 +276,7 @@ static void await_arrival(struct door_call *call)
     call->awaits_arrival = true;
     call->arrival.done = on_arrival;
     if (call->door->awaiting_count++ < AWAITING_MAX)
-        site_await_arrival(call->site, &call->arrival);
+        region_await_arrival(call->region, &call->arrival);
     else
         on_arrival(&call->arrival, false);
 }
@@ -290,16 +290,16 @@ static void on_request(void *context, struct exchange *exchange)
         return;
     }
     bool assumed;
-    struct site *site = door_route(&door->route, exchange, &assumed);
-    if (site == NULL)
+    struct region_process *region = door_route(&door->route, exchange, &assumed);
+    if (region == NULL)
         return;
     struct door_call *call = xmalloc(sizeof(*call));
-    *call =
-        (struct door_call){.door = door, .exchange = exchange, .site = site, .assumed = assumed};
+    *call = (struct door_call){
+        .door = door, .exchange = exchange, .region = region, .assumed = assumed};
     list_append(&door->calls, &call->link);
     exchange_set_user(exchange, call);
-    door_record_begin(&door->recorder, exchange, site->region, site->index, &call->record);
-    if (site_is_arriving(site))
+    door_record_begin(&door->recorder, exchange, region->id, region->index, &call->record);
+    if (region_is_arriving(region))
         await_arrival(call);
     else
         admit(call);
@@ -331,15 +331,16 @@ static void on_ended(void *context, uint64_t connection, bool reset)
 
 /* ---- client.block ---- */
 
-void door_block(struct door *door, const struct site *site, struct bytes rules)
+void door_block(struct door *door, const struct region_process *region, struct bytes rules)
 {
     struct buf error cleanup(buf_deinit) = {0};
-    if (!faults_set(&door->blocks[site->index], rules, server_stats(door->server).accepted, &error))
+    if (!faults_set(&door->blocks[region->index], rules, server_stats(door->server).accepted,
+                    &error))
         return;
     list_each(link, spare, &door->calls)
     {
         struct door_call *call = container_of(link, struct door_call, link);
-        if (!call->held || call->site != site)
+        if (!call->held || call->region != region)
             continue;
         if (call->answer != NULL)
             give(call, &call->answer->http);
@@ -348,9 +349,10 @@ void door_block(struct door *door, const struct site *site, struct bytes rules)
     }
 }
 
-uint64_t door_block_hits(const struct door *door, const struct site *site, const char *id)
+uint64_t door_block_hits(const struct door *door, const struct region_process *region,
+                         const char *id)
 {
-    const struct faults *blocks = &door->blocks[site->index];
+    const struct faults *blocks = &door->blocks[region->index];
     for (uint32_t i = 0; i < blocks->count; i++)
         if (strcmp(blocks->rules[i].id, id) == 0)
             return blocks->rules[i].hits;

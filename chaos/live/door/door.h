@@ -49,8 +49,9 @@ void door_resume(struct door *door);
 /* Replaces the rules for this Region's clients. `rules` is a body of `PUT /tidemark/faults`; the
  * door applies those of kind `clients`. A list that a Region refuses changes nothing here either.
  */
-void door_block(struct door *door, const struct site *site, struct bytes rules);
+void door_block(struct door *door, const struct region_process *region, struct bytes rules);
 /* Requests and answers that the rule has kept back; 0 if it does not hold now. */
-uint64_t door_block_hits(const struct door *door, const struct site *site, const char *id);
+uint64_t door_block_hits(const struct door *door, const struct region_process *region,
+                         const char *id);
 
 #endif

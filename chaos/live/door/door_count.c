@@ -18,7 +18,7 @@ static void add_table(const struct door_counter *counter, const struct door_seen
 {
     subject->named = true;
     subject->consistent |= consistent;
-    subject->strange |= !traffic_had_table(counter->traffic, seen->site, name);
+    subject->strange |= !traffic_had_table(counter->traffic, seen->region, name);
     for (uint32_t i = 0; i < counter->table_count; i++)
         subject->counts |= bytes_is(name, counter->tables[i]);
 }
@@ -87,7 +87,7 @@ static void note_deletion(const struct door_counter *counter, const struct door_
     struct body_targets targets cleanup(body_targets_deinit);
     body_targets_init(&targets, OP_DELETE_TABLE, seen->request);
     if (targets.count > 0)
-        traffic_forget_table(counter->traffic, seen->site, targets.at[0].table);
+        traffic_forget_table(counter->traffic, seen->region, targets.at[0].table);
 }
 
 void door_count(const struct door_counter *counter, const struct door_seen *seen)
@@ -100,7 +100,7 @@ void door_count(const struct door_counter *counter, const struct door_seen *seen
     }
     struct traffic_request request = {.start_ns = row->start_ns,
                                       .end_ns = row->end_ns,
-                                      .region = seen->site,
+                                      .region = seen->region,
                                       .class = op_writes(row->kind) ? RTO_WRITE : RTO_READ_WEAK,
                                       .good = true};
     if ((row->outcome == JOURNAL_DONE && !counter->detailed) || grade(counter, seen, &request))

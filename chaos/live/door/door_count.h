@@ -19,7 +19,7 @@ struct door_counter {
 /* What the door has of a request that is over. With the journal off there is no tail. */
 struct door_seen {
     const struct journal_row *row;
-    uint32_t site;
+    uint32_t region;
     struct bytes request, answer, tail;
 };
 

@@ -68,10 +68,10 @@ bool door_is_for_cloudwatch(const struct http_request *request)
 }
 
 void door_record_begin(struct door_recorder *recorder, const struct exchange *exchange,
-                       uint16_t region, uint32_t site, struct door_record *ret)
+                       uint16_t region, uint32_t region_index, struct door_record *ret)
 {
     const struct http_request *request = exchange_request(exchange);
-    *ret = (struct door_record){.detail = OP_DETAIL_NONE, .site = site};
+    *ret = (struct door_record){.detail = OP_DETAIL_NONE, .region_index = region_index};
     if (!bytes_is(request->method, "POST") || door_is_for_cloudwatch(request))
         return;
     ret->row.loader = is_of_loader(recorder, request);
@@ -140,8 +140,8 @@ static void count_row(struct door_recorder *recorder, struct door_record *record
                       const struct http_request *request, struct bytes answer, struct bytes tail)
 {
     if (record->to_count)
-        door_count(&recorder->counter,
-                   &(struct door_seen){&record->row, record->site, request->body, answer, tail});
+        door_count(&recorder->counter, &(struct door_seen){&record->row, record->region_index,
+                                                           request->body, answer, tail});
     record->to_count = false;
 }
 

@@ -22,14 +22,14 @@ struct door_recorder {
 struct door_record {
     enum op_detail detail; /* to ask the Region for; OP_DETAIL_NONE: no journal keeps the row */
     bool to_count;         /* it has a row, which is not counted yet */
-    uint32_t site;
+    uint32_t region_index;
     struct journal_row row;
 };
 
 /* Such a request gets no row either. */
 bool door_is_for_cloudwatch(const struct http_request *request);
 void door_record_begin(struct door_recorder *recorder, const struct exchange *exchange,
-                       uint16_t region, uint32_t site, struct door_record *ret);
+                       uint16_t region, uint32_t region_index, struct door_record *ret);
 /* The client has given up, or the door is about to close its connection. */
 void door_record_leave(struct door_record *record);
 /* Counts a request now whose client has left, though its row must wait for the Region's answer. */

@@ -63,13 +63,13 @@ static void answer_self(struct door_route *route, struct exchange *exchange, enu
 }
 
 void door_route_refuse_starting(struct door_route *route, struct exchange *exchange,
-                                const struct site *site, struct door_record *record)
+                                const struct region_process *region, struct door_record *record)
 {
     char message[200];
     const struct http_answer unsent = {.status = api_error_status(API_UNAVAILABLE)};
-    snprintf(message, sizeof(message), "Region '%s' was started on demand, but %s.", site->name,
-             site->state == SITE_DEAD ? "its process has ended; see the log of `tidemark up`"
-                                      : "is still starting; try again shortly");
+    snprintf(message, sizeof(message), "Region '%s' was started on demand, but %s.", region->name,
+             region->state == REGION_DEAD ? "its process has ended; see the log of `tidemark up`"
+                                          : "is still starting; try again shortly");
     door_record_end(route->recorder, record, exchange, &unsent);
     door_route_answer(route, exchange, API_UNAVAILABLE, message);
 }
@@ -98,16 +98,16 @@ static void refuse_mismatch(struct door_route *route, struct exchange *exchange,
 }
 
 /* Starts the Region of that name. NULL: the exchange is answered. */
-static struct site *start_region(struct door_route *route, struct exchange *exchange,
-                                 struct bytes name)
+static struct region_process *start_region(struct door_route *route, struct exchange *exchange,
+                                           struct bytes name)
 {
     struct buf reason cleanup(buf_deinit) = {0};
     struct buf message cleanup(buf_deinit) = {0};
     uint16_t region = region_id_find(name);
-    struct site *site =
+    struct region_process *process =
         region == REGION_ID_NONE ? NULL : cluster_add_region(route->cluster, region, &reason);
-    if (site != NULL)
-        return site;
+    if (process != NULL)
+        return process;
     name = utf8_prefix(name, TOLD_MAX);
     buf_printf(&message, "Region '%.*s' is not in this cluster, which has ", (int)name.len,
                (const char *)name.at);
@@ -123,14 +123,14 @@ static struct site *start_region(struct door_route *route, struct exchange *exch
 }
 
 static void refuse_witness(struct door_route *route, struct exchange *exchange,
-                           const struct site *site)
+                           const struct region_process *region)
 {
     struct buf message;
     buf_init(&message);
     buf_printf(&message,
                "Region '%s' holds a witness in this cluster: it has no items and answers no "
                "DynamoDB requests. Set the client's region to one that has a replica: ",
-               site->name);
+               region->name);
     cluster_names(route->cluster, false, &message);
     buf_append_text(&message, ".");
     buf_append_u8(&message, 0);
@@ -157,7 +157,7 @@ static void answer_admin(struct door_route *route, struct exchange *exchange)
         buf_printf(&body,
                    "{\"error\":\"the front door has no routes under /tidemark/: ask a region's own "
                    "port, such as http://%s\"}\n",
-                   route->cluster->sites[0].dial);
+                   route->cluster->regions[0].dial);
     exchange_respond(exchange, own ? 200 : 404, &type, 1, buf_view(&body));
     buf_deinit(&body);
 }
@@ -189,7 +189,7 @@ static void refuse_service(struct door_route *route, struct exchange *exchange)
 
 enum door_choice door_choose(struct cluster *cluster, const struct http_request *request,
                              struct bytes *ret_signed_for, struct bytes *ret_named,
-                             struct site **ret)
+                             struct region_process **ret)
 {
     struct bytes signed_for =
         sigv4_region(http_request_header(request, "authorization"), request->path);
@@ -197,13 +197,13 @@ enum door_choice door_choose(struct cluster *cluster, const struct http_request 
     *ret_signed_for = signed_for;
     *ret_named = named;
     if (sigv4_means_first(signed_for))
-        signed_for = bytes_text(cluster->sites[0].name);
+        signed_for = bytes_text(cluster->regions[0].name);
     if (bytes_starts_with(request->path, bytes_literal("/tidemark/")))
         return DOOR_ADMIN;
     if (other_service(request).len > 0 && !door_is_for_cloudwatch(request))
         return DOOR_SERVICE;
     if (signed_for.len == 0 && named.len == 0) {
-        *ret = &cluster->sites[0];
+        *ret = &cluster->regions[0];
         return DOOR_ASSUMED;
     }
     if (signed_for.len > 0 && named.len > 0 && !bytes_equal(signed_for, named))
@@ -214,12 +214,13 @@ enum door_choice door_choose(struct cluster *cluster, const struct http_request 
     return (*ret)->witness ? DOOR_WITNESS : DOOR_FOUND;
 }
 
-struct site *door_route(struct door_route *route, struct exchange *exchange, bool *ret_assumed)
+struct region_process *door_route(struct door_route *route, struct exchange *exchange,
+                                  bool *ret_assumed)
 {
     struct bytes signed_for, named;
-    struct site *site;
+    struct region_process *region;
     const struct http_request *request = exchange_request(exchange);
-    enum door_choice choice = door_choose(route->cluster, request, &signed_for, &named, &site);
+    enum door_choice choice = door_choose(route->cluster, request, &signed_for, &named, &region);
     /* A browser asks without a signature, so this may be for any Region, even for one that is up
      * while the assumed one is down. What else is wrong the page learns from its request. */
     if (choice != DOOR_FOUND && cors_is_preflight(request)) {
@@ -238,7 +239,7 @@ struct site *door_route(struct door_route *route, struct exchange *exchange, boo
         *ret_assumed = false;
         return start_region(route, exchange, signed_for.len > 0 ? signed_for : named);
     case DOOR_WITNESS:
-        refuse_witness(route, exchange, site);
+        refuse_witness(route, exchange, region);
         return NULL;
     case DOOR_ADMIN:
         answer_admin(route, exchange);
@@ -249,7 +250,7 @@ struct site *door_route(struct door_route *route, struct exchange *exchange, boo
     case DOOR_ASSUMED:
     case DOOR_FOUND:
         *ret_assumed = choice == DOOR_ASSUMED;
-        return site;
+        return region;
     }
     unreachable();
 }

@@ -16,14 +16,15 @@ struct door_route {
 };
 
 /* NULL: the exchange is answered. *ret_assumed: the request names no Region. */
-struct site *door_route(struct door_route *route, struct exchange *exchange, bool *ret_assumed);
+struct region_process *door_route(struct door_route *route, struct exchange *exchange,
+                                  bool *ret_assumed);
 /* The door's own answer, in DynamoDB's format. The request gets no row of the journal by it. */
 void door_route_answer(struct door_route *route, struct exchange *exchange, enum api_error error,
                        const char *message);
 /* Answers with a 503 a request whose Region was started on demand and does not serve. Ends its
  * record. */
 void door_route_refuse_starting(struct door_route *route, struct exchange *exchange,
-                                const struct site *site, struct door_record *record);
+                                const struct region_process *region, struct door_record *record);
 /* server_handler.refuse */
 void door_route_refuse(void *context, int status, struct buf *body, const char **ret_content_type);
 
@@ -35,7 +36,7 @@ enum door_choice {
     DOOR_FOUND,
     DOOR_ASSUMED,
     DOOR_MISMATCH,
-    DOOR_UNKNOWN, /* no site has that name */
+    DOOR_UNKNOWN, /* no Region has that name */
     DOOR_WITNESS,
     DOOR_SERVICE, /* for another service of AWS */
     DOOR_ADMIN    /* /tidemark/...: only a region's own port has these routes */
@@ -45,6 +46,6 @@ enum door_choice {
  * name. */
 enum door_choice door_choose(struct cluster *cluster, const struct http_request *request,
                              struct bytes *ret_signed_for, struct bytes *ret_named,
-                             struct site **ret);
+                             struct region_process **ret);
 
 #endif

@@ -8,8 +8,8 @@
 #include <jansson.h>
 #include <string.h>
 
-#include "chaos/base/text/said.h"
-#include "chaos/live/monitor/site_get.h"
+#include "chaos/base/text/region_json.h"
+#include "chaos/live/monitor/region_get.h"
 #include "chaos/live/status/ledger_pairs.h"
 #include "chaos/live/status/status.h"
 #include "chaos/workload/answer.h"
@@ -20,7 +20,7 @@ enum { PAGE_ROWS = 1000, PAGE_MS = 10000, ROWS_MAX = 2000000, TRIES_MAX = 5 };
 
 struct reader { /* of one Region */
     struct ledger_reading *reading;
-    struct site *site;
+    struct region_process *region;
     struct client_request *asking;
     char *after; /* token of the page before, in hexadecimal; NULL: from the start */
     uint32_t rows, tries;
@@ -92,13 +92,14 @@ static void keep_rows_of_lists(struct ledger_reading *reading, struct ledgers_ro
 static uint64_t detector_bit(const struct cluster *cluster, const json_t *row)
 {
     const char *name = json_string_value(json_object_get(row, "detected_in"));
-    for (uint32_t i = 0; name != NULL && i < cluster->site_count; i++)
-        if (strcmp(cluster->sites[i].name, name) == 0)
+    for (uint32_t i = 0; name != NULL && i < cluster->region_count; i++)
+        if (strcmp(cluster->regions[i].name, name) == 0)
             return UINT64_C(1) << i;
     return 0;
 }
 
-static void add_row(struct ledger_reading *reading, const struct site *site, const json_t *from)
+static void add_row(struct ledger_reading *reading, const struct region_process *region,
+                    const json_t *from)
 {
     const char *table = json_string_value(json_object_get(from, "table"));
     const char *kind = json_string_value(json_object_get(from, "kind"));
@@ -106,7 +107,7 @@ static void add_row(struct ledger_reading *reading, const struct site *site, con
     char *key = json_dumps(json_object_get(from, "key"), JSON_COMPACT | JSON_ENCODE_ANY);
     struct ledgers_row row = {.winner = value_of(winner),
                               .loser = value_of(loser),
-                              .regions = detector_bit(site->cluster, from),
+                              .regions = detector_bit(region->cluster, from),
                               .late = kind != NULL && strcmp(kind, "late") == 0};
     bool ours =
         table != NULL && key != NULL &&
@@ -157,7 +158,7 @@ static bool take_page(struct reader *reader, const json_t *page)
         if (is_exec(reader->reading))
             ledger_pairs_add(&reader->reading->pairs, row, reader->reading->outcome);
         else
-            add_row(reader->reading, reader->site, row);
+            add_row(reader->reading, reader->region, row);
     }
     free(reader->after);
     reader->after = next == NULL ? NULL : xstrdup(next);
@@ -181,23 +182,23 @@ static void on_answer(void *context, const struct http_answer *answer)
     json_t *page = NULL;
     reader->asking = NULL;
     if (answer->status == 200)
-        page = said_parse(answer->body);
+        page = region_json_parse(answer->body);
     bool good = page != NULL && take_page(reader, page);
     json_decref(page);
-    if (!good && ++reader->tries < TRIES_MAX && reader->site->state == SITE_RUNNING) {
+    if (!good && ++reader->tries < TRIES_MAX && reader->region->state == REGION_RUNNING) {
         reader->rows = reader->rows / 16 + 1;
         ask(reader);
     } else if (!good) {
         reader->reading->failure =
             outcome_text(reader->reading->outcome, "%s did not tell its ledger of lost writes: %s",
-                         reader->site->name,
+                         reader->region->name,
                          answer->failure == NULL ? "its answer is no page of it" : answer->failure);
         reader_done(reader);
     } else if (reader->after != NULL && reader->reading->told < ROWS_MAX) {
         ask(reader);
     } else if (is_exec(reader->reading)) {
-        reader->asking =
-            site_get(reader->site, bytes_literal("/tidemark/status"), PAGE_MS, on_status, reader);
+        reader->asking = region_get(reader->region, bytes_literal("/tidemark/status"), PAGE_MS,
+                                    on_status, reader);
     } else {
         reader_done(reader);
     }
@@ -208,7 +209,7 @@ static void ask(struct reader *reader)
     struct buf path = {0};
     buf_printf(&path, "/tidemark/conflicts?limit=%u%s%s", reader->rows,
                reader->after == NULL ? "" : "&after=", reader->after == NULL ? "" : reader->after);
-    reader->asking = site_get(reader->site, buf_view(&path), PAGE_MS, on_answer, reader);
+    reader->asking = region_get(reader->region, buf_view(&path), PAGE_MS, on_answer, reader);
     buf_deinit(&path);
 }
 
@@ -222,12 +223,13 @@ struct ledger_reading *ledger_read(struct cluster *cluster, struct drive *drive,
     reading->outcome = outcome;
     reading->done = done;
     reading->context = context;
-    for (uint32_t i = 0; i < cluster->site_count; i++) {
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
         struct reader *reader = &reading->readers[i];
         *reader =
-            (struct reader){.reading = reading, .site = &cluster->sites[i], .rows = PAGE_ROWS};
-        reading->pairs.lacking |= !reader->site->witness && reader->site->state != SITE_RUNNING;
-        if (reader->site->witness || reader->site->state != SITE_RUNNING)
+            (struct reader){.reading = reading, .region = &cluster->regions[i], .rows = PAGE_ROWS};
+        reading->pairs.lacking |=
+            !reader->region->witness && reader->region->state != REGION_RUNNING;
+        if (reader->region->witness || reader->region->state != REGION_RUNNING)
             continue;
         reading->waiting++;
         ask(reader);

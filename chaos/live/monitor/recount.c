@@ -20,7 +20,7 @@ enum { ASK_MS = 10000, READY_MS = 20000 };
 
 struct recount {
     struct cluster *cluster;
-    struct census *census;
+    struct replica_history *replicas;
     struct outcome_loss loss;
     uint64_t living;
     recount_done *done;
@@ -62,21 +62,21 @@ static void on_exited(void *context, int code, int signal)
 static void on_answer(void *context, const struct http_answer *answer)
 {
     struct recount *recount = context;
-    json_t *said = NULL;
+    json_t *response = NULL;
     recount->asking = NULL;
     if (answer->status == 200)
-        said = json_loadb((const char *)answer->body.at, answer->body.len, 0, NULL);
+        response = json_loadb((const char *)answer->body.at, answer->body.len, 0, NULL);
     struct buf why cleanup(buf_deinit) = {0};
-    if (json_is_object(said)) {
-        census_read_disk(recount->census, &recount->loss, said);
-        recount->count = census_count_lost(recount->census, recount->living, &why);
+    if (json_is_object(response)) {
+        replica_history_read_disk(recount->replicas, &recount->loss, response);
+        recount->count = replica_history_count_lost(recount->replicas, recount->living, &why);
     } else {
         buf_append_text(&why, "the logs of the lost data could not be read");
     }
     if (recount->count == UINT64_MAX)
         snprintf(recount->error, sizeof(recount->error), "%.*s", (int)why.len,
                  (const char *)why.at);
-    json_decref(said);
+    json_decref(response);
     recount_stop(recount);
 }
 
@@ -127,16 +127,16 @@ static void on_timer(uv_timer_t *timer)
 static bool start(struct recount *recount)
 {
     struct cluster *cluster = recount->cluster;
-    const struct site *site = &cluster->sites[recount->loss.region];
+    const struct region_process *region = &cluster->regions[recount->loss.region];
     char *argv[16 + 2 * REGION_ID_MAX], *own[3 + REGION_ID_MAX];
     size_t count = 0, owned = 0;
     argv[count++] = own[owned++] = text_new("%stidemark-region", cluster->programs);
     argv[count++] = "--region";
-    argv[count++] = (char *)site->name;
+    argv[count++] = (char *)region->name;
     argv[count++] = "--listen";
     argv[count++] = recount->dial;
     argv[count++] = "--data";
-    argv[count++] = own[owned++] = text_new("%s/%s" DISK_ASIDE, cluster->data, site->name);
+    argv[count++] = own[owned++] = text_new("%s/%s" DISK_ASIDE, cluster->data, region->name);
     argv[count++] = "--log-level";
     argv[count++] = "error";
     argv[count++] = "--set=ttl-hold=1"; /* new deletions would count as lost writes */
@@ -144,11 +144,11 @@ static bool start(struct recount *recount)
         argv[count++] = "--homes";
         argv[count++] = cluster->homes.path;
     }
-    for (uint32_t i = 0; i < cluster->site_count; i++) {
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
         if (i == recount->loss.region)
             continue;
         argv[count++] = "--peer";
-        argv[count++] = own[owned++] = text_new("%s=" NOWHERE, cluster->sites[i].name);
+        argv[count++] = own[owned++] = text_new("%s=" NOWHERE, cluster->regions[i].name);
     }
     argv[count] = NULL;
     const struct process_events events = {on_ready, on_exited, recount, .errors = cluster->log_fd};
@@ -158,13 +158,13 @@ static bool start(struct recount *recount)
     return recount->process != NULL;
 }
 
-struct recount *recount_begin(struct cluster *cluster, struct census *census,
+struct recount *recount_begin(struct cluster *cluster, struct replica_history *replicas,
                               const struct outcome_loss *loss, uint64_t living, recount_done *done,
                               void *context)
 {
     struct recount *recount = xcalloc(1, sizeof(*recount));
     *recount = (struct recount){.cluster = cluster,
-                                .census = census,
+                                .replicas = replicas,
                                 .loss = *loss,
                                 .living = living,
                                 .done = done,

@@ -4,14 +4,14 @@
 
 /* The RPO as the Regions themselves count it, without the help of any client: the data that a
  * Region lost with its disk was kept aside by inject; it is opened once more, by a Region process
- * that reaches nobody, which tells how long its own logs were; and the census knows how far
- * the others have them. Whatever is beyond that was lost. It counts what was durable, so also what
- * was never acknowledged, because the Region died first. */
+ * that reaches nobody, which tells how long its own logs were; and the replica history knows how
+ * far the others have them. Whatever is beyond that was lost. It counts what was durable, so also
+ * what was never acknowledged, because the Region died first. */
 
 #include <stdbool.h>
 
 #include "chaos/live/cluster/cluster.h"
-#include "chaos/live/status/census.h"
+#include "chaos/live/status/replica_history.h"
 
 struct recount;
 
@@ -19,7 +19,7 @@ struct recount;
 typedef void recount_done(void *context, uint64_t count, const char *error);
 
 /* `living`: bits of the data Regions that run. NULL: no process could be started. */
-struct recount *recount_begin(struct cluster *cluster, struct census *census,
+struct recount *recount_begin(struct cluster *cluster, struct replica_history *replicas,
                               const struct outcome_loss *loss, uint64_t living, recount_done *done,
                               void *context);
 /* Ends its process, which is told as ever. */

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "chaos/live/cluster/cluster.h"
-#include "chaos/live/status/census.h"
+#include "chaos/live/status/replica_history.h"
 
 struct watch;
 
@@ -22,8 +22,8 @@ struct watch_wait {
 };
 
 struct watch *watch_new(struct cluster *cluster, struct outcome *outcome);
-/* Also watches the sites that the cluster has got since. */
-void watch_add_sites(struct watch *watch);
+/* Also watches the Regions that the cluster has got since. */
+void watch_add_regions(struct watch *watch);
 void watch_free(struct watch *watch);
 /* Every 100 ms: notes a sample and asks again. */
 void watch_tick(struct watch *watch, uint64_t now_ns);
@@ -34,13 +34,14 @@ void watch_refresh(struct watch *watch, struct watch_wait *wait);
 void watch_sample(struct watch *watch, uint64_t now_ns);
 /* Of the last answers together. */
 size_t watch_answer_bytes(const struct watch *watch);
-/* Bounds the census of a cluster that runs for days. Once it holds so many bytes about deleted
- * tables and ended processes, a second census is begun beside it. That one replaces the first when
- * it holds as much. Returns the time from which the census is whole; 0: from the start. */
-uint64_t watch_renew_census(struct watch *watch, size_t past_bytes_max);
-/* Whether every counted table is in all its members (census_members), has nothing to send and as
- * many items as elsewhere, in two answers of each data Region; and strong ones are caught up and
- * led. A table that no Region has is not waited for. */
+/* Bounds the replica history of a cluster that runs for days. Once it holds so many bytes about
+ * deleted tables and ended processes, a second replica history is begun beside it. That one
+ * replaces the first when it holds as much. Returns the time from which the replica history is
+ * whole; 0: from the start. */
+uint64_t watch_renew_history(struct watch *watch, size_t past_bytes_max);
+/* Whether every counted table is in all its members (replica_history_members), has nothing to send
+ * and as many items as elsewhere, in two answers of each data Region; and strong ones are caught up
+ * and led. A table that no Region has is not waited for. */
 bool watch_converged(const struct watch *watch, uint64_t since_ns);
 /* Bits of the data Regions that run and have no table any more, though they had some. */
 uint64_t watch_gone(const struct watch *watch, uint64_t since_ns);
@@ -51,7 +52,7 @@ bool watch_led(const struct watch *watch, uint64_t since_ns);
 /* How many tombstones the data Regions hold together; UINT64_MAX: one has not said. */
 uint64_t watch_tombstones(const struct watch *watch, uint64_t since_ns);
 /* All tables that the Regions have told of, with their replicas and log numbers. */
-struct census *watch_census(struct watch *watch);
+struct replica_history *watch_history(struct watch *watch);
 /* Regions that lead, as bits. */
 uint64_t watch_leaders(const struct watch *watch);
 /* Who leads the table, or most groups (NULL); SCENARIO_REGION_NONE. */

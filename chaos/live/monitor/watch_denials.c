@@ -10,23 +10,23 @@ static void tell(const struct watched *region, const char *kind, const char *tab
 {
     const struct watch *watch = region->watch;
     char *text = text_new("A resource policy in %s %s the replication of table %s.",
-                          region->site->name, what, table);
-    events_add(watch->cluster, kind, region->site, NULL, "%s", text);
-    if (!watch->outcome->ongoing) /* a review copies the cluster's events */
-        outcome_event(watch->outcome, watch->cluster->loop->mono_ns, (uint8_t)region->site->index,
+                          region->region->name, what, table);
+    events_add(watch->cluster, kind, region->region, NULL, "%s", text);
+    if (!watch->outcome->ongoing) /* a live report copies the cluster's events */
+        outcome_event(watch->outcome, watch->cluster->loop->mono_ns, (uint8_t)region->region->index,
                       kind, "%s", text);
     free(text);
 }
 
 void watch_tell_denials(struct watched *region)
 {
-    if (!json_is_true(json_object_get(region->said, "ready")))
+    if (!json_is_true(json_object_get(region->response, "ready")))
         return;
     json_t *before = region->denied, *table;
     uint64_t told_ms = region->denial_ms;
     size_t i;
     region->denied = json_object();
-    json_array_foreach(json_object_get(region->said, "tables"), i, table)
+    json_array_foreach(json_object_get(region->response, "tables"), i, table)
     {
         const char *name = status_text(table, "name");
         uint64_t changed_ms = status_whole(table, "denial_changed_ms");

@@ -9,7 +9,7 @@ enum { SETTLED_ANSWERS = 2 };
 
 static bool is_known(const struct watched *region, uint64_t since_ns)
 {
-    return region->site->state == SITE_RUNNING && region->said != NULL &&
+    return region->region->state == REGION_RUNNING && region->response != NULL &&
            region->said_asked_ns >= since_ns;
 }
 
@@ -26,8 +26,8 @@ uint64_t watch_gone(const struct watch *watch, uint64_t since_ns)
     uint64_t gone = 0;
     for (uint32_t i = 0; i < watch->count; i++) {
         const struct watched *region = &watch->regions[i];
-        bool has = json_array_size(json_object_get(region->said, "tables")) > 0;
-        if (!region->site->witness && region->had_tables && is_known(region, since_ns) && !has)
+        bool has = json_array_size(json_object_get(region->response, "tables")) > 0;
+        if (!region->region->witness && region->had_tables && is_known(region, since_ns) && !has)
             gone |= UINT64_C(1) << i;
     }
     return gone;
@@ -40,11 +40,11 @@ uint64_t watch_tombstones(const struct watch *watch, uint64_t since_ns)
         const struct watched *region = &watch->regions[i];
         size_t j;
         json_t *table;
-        if (region->site->witness || region->site->state == SITE_DEAD)
+        if (region->region->witness || region->region->state == REGION_DEAD)
             continue;
         if (!is_known(region, since_ns))
             return UINT64_MAX;
-        json_array_foreach(json_object_get(region->said, "tables"), j, table) count +=
+        json_array_foreach(json_object_get(region->response, "tables"), j, table) count +=
             status_whole(table, "tombstones");
     }
     return count;
@@ -55,7 +55,7 @@ static const json_t *find_group(const struct watched *region, const json_t *grou
 {
     size_t i;
     json_t *own;
-    json_array_foreach(json_object_get(region->said, "groups"), i,
+    json_array_foreach(json_object_get(region->response, "groups"), i,
                        own) if (status_is(own, "id", status_text(group, "id")) &&
                                 status_whole(own, "partition") ==
                                     status_whole(group, "partition")) return own;
@@ -66,7 +66,7 @@ static const json_t *find_group(const struct watched *region, const json_t *grou
 static bool member_caught_up(const struct watched *region, const json_t *own, uint64_t last)
 {
     if (own == NULL)
-        return region->site->witness;
+        return region->region->witness;
     if (strcmp(status_text(own, "standing"), "full") != 0)
         return false;
     return json_is_true(json_object_get(own, "witness")) ||
@@ -81,7 +81,7 @@ static bool group_caught_up(const struct watch *watch, const json_t *group)
     json_array_foreach(json_object_get(group, "members"), j, member)
     {
         if (json_is_string(member))
-            members |= census_region(&watch->census, json_string_value(member));
+            members |= replica_history_region(&watch->replicas, json_string_value(member));
     }
     for (uint32_t i = 0; i < watch->count; i++) {
         const json_t *own = find_group(&watch->regions[i], group);
@@ -115,7 +115,7 @@ static bool all_groups(const struct watch *watch, uint64_t since_ns,
     if (!all_known(watch, since_ns))
         return false;
     for (uint32_t i = 0; i < watch->count; i++)
-        json_array_foreach(json_object_get(watch->regions[i].said, "groups"), j, group)
+        json_array_foreach(json_object_get(watch->regions[i].response, "groups"), j, group)
         {
             if (watch_counts(watch, status_text(group, "table")) && !holds(watch, group))
                 return false;
@@ -140,7 +140,8 @@ static bool table_converged(const struct watch *watch, const json_t *table)
     for (uint32_t i = 0; i < watch->count; i++) {
         if (!(members >> i & 1))
             continue;
-        const json_t *other = status_find_table(watch->regions[i].said, status_text(table, "id"));
+        const json_t *other =
+            status_find_table(watch->regions[i].response, status_text(table, "id"));
         if (other == NULL || status_whole(other, "items") != status_whole(table, "items"))
             return false;
     }
@@ -155,13 +156,13 @@ bool watch_converged(const struct watch *watch, uint64_t since_ns)
     json_t *table;
     for (uint32_t i = 0; i < watch->count; i++) {
         const struct watched *region = &watch->regions[i];
-        if (region->site->witness)
+        if (region->region->witness)
             continue;
         if (!is_known(region, since_ns) || region->settled < SETTLED_ANSWERS)
             return false;
     }
     for (uint32_t i = 0; i < watch->count; i++)
-        json_array_foreach(json_object_get(watch->regions[i].said, "tables"), j, table)
+        json_array_foreach(json_object_get(watch->regions[i].response, "tables"), j, table)
         {
             if (!table_converged(watch, table))
                 return false;
@@ -173,14 +174,14 @@ bool watch_converged(const struct watch *watch, uint64_t since_ns)
 
 static bool may_lead(const struct watched *region)
 {
-    return region->site->process != NULL && region->said != NULL;
+    return region->region->process != NULL && region->response != NULL;
 }
 
 uint64_t watch_leaders(const struct watch *watch)
 {
     uint64_t leaders = 0;
     for (uint32_t i = 0; i < watch->count; i++)
-        if (may_lead(&watch->regions[i]) && status_leads(watch->regions[i].said) > 0)
+        if (may_lead(&watch->regions[i]) && status_leads(watch->regions[i].response) > 0)
             leaders |= UINT64_C(1) << i;
     return leaders;
 }
@@ -195,7 +196,7 @@ uint8_t watch_leader_of(const struct watch *watch, const char *table)
         json_t *group;
         if (!may_lead(&watch->regions[i]))
             continue;
-        json_array_foreach(json_object_get(watch->regions[i].said, "groups"), j, group) leads +=
+        json_array_foreach(json_object_get(watch->regions[i].response, "groups"), j, group) leads +=
             json_is_true(json_object_get(group, "leads")) &&
             (table == NULL || strcmp(status_text(group, "table"), table) == 0);
         if (leads > most) {

@@ -10,7 +10,7 @@
 
 struct watched {
     struct watch *watch;
-    struct site *site;
+    struct region_process *region;
     struct client_request *asking; /* NULL: no question is out */
     uint64_t asked_ns;             /* the question that is out */
     uint64_t start;                /* of its processes, the one that what is here is of */
@@ -18,7 +18,7 @@ struct watched {
     uint64_t asked_dead;           /* the Regions that were dead then */
     uint64_t said_asked_ns;        /* when the answer was asked for; 0: there is none */
     uint64_t ended_asked_ns;       /* likewise, of the last question that has ended, well or not */
-    json_t *said;
+    json_t *response;
     size_t said_bytes;
     json_t *denied;     /* denial_changed_ms of each table that was last heard to be denied */
     uint64_t denial_ms; /* the latest change of a denial that it has told */
@@ -32,8 +32,8 @@ struct watched {
 };
 
 struct watch {
-    struct census census;
-    struct census heir;          /* watch_renew_census */
+    struct replica_history replicas;
+    struct replica_history heir; /* watch_renew_history */
     uint64_t census_ns, heir_ns; /* when each was begun; 0: at the start, and there is no heir */
     struct list waits;
     uint32_t losses_told;
@@ -57,8 +57,11 @@ static inline bool watch_counts(const struct watch *watch, const char *name)
 /* The Regions that must hold this table of a status before all have settled. */
 static inline uint64_t watch_members(const struct watch *watch, const json_t *shown)
 {
-    const struct census_table *table = census_find(&watch->census, status_text(shown, "id"));
-    return table != NULL && table->counted ? census_members(&watch->census, table, UINT64_MAX) : 0;
+    const struct replica_table *table =
+        replica_history_find(&watch->replicas, status_text(shown, "id"));
+    return table != NULL && table->counted
+               ? replica_history_members(&watch->replicas, table, UINT64_MAX)
+               : 0;
 }
 
 #endif

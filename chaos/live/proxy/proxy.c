@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The listening side of a proxy: which connections come in, what a cut does to those that are, and
- * which toxics there are. What happens to the bytes is in pair.c. */
+ * which toxics there are. What happens to the bytes is in proxy_connection.c. */
 
 #include <errno.h>
 #include <sys/socket.h>
@@ -33,20 +33,20 @@ static void on_connection(uv_stream_t *stream, int status)
     if (status != 0 || proxy == NULL)
         return;
     loop_refresh_time(proxy->loop);
-    struct pair *pair = pair_new(proxy);
-    bool accepted = uv_accept(stream, (uv_stream_t *)&pair->end[0]) == 0;
+    struct proxy_connection *connection = proxy_connection_new(proxy);
+    bool accepted = uv_accept(stream, (uv_stream_t *)&connection->end[0]) == 0;
     bool open = proxy->enabled && !proxy->refuses;
     if (!accepted || !open || proxy->counts.connections > PROXY_CONNECTIONS_MAX) {
         if (accepted && !open) {
             proxy->counts.blocked_connections++;
-            proxy->counts.blocked_bytes += pair_undelivered(pair);
+            proxy->counts.blocked_bytes += proxy_connection_undelivered(connection);
         }
-        pair_close(pair, true);
+        proxy_connection_close(connection, true);
         return;
     }
-    uv_tcp_nodelay(&pair->end[0], 1);
+    uv_tcp_nodelay(&connection->end[0], 1);
     if (!proxy->holds)
-        pair_open(pair);
+        proxy_connection_open(connection);
 }
 
 static void on_listener_closed(uv_handle_t *handle)
@@ -141,7 +141,7 @@ struct proxy *proxy_new(struct proxy_set *set, const char *name, const struct ad
     rng_init(&proxy->rng, seed_of(set->seed, name));
     list_init(&proxy->toxics[0]);
     list_init(&proxy->toxics[1]);
-    list_init(&proxy->pairs);
+    list_init(&proxy->connections);
     list_append(&set->proxies, &proxy->link);
     set->count++;
     return proxy;
@@ -172,12 +172,12 @@ struct proxy_instant proxy_disable(struct proxy *proxy)
     proxy->enabled = false;
     if (!proxy->is_link)
         stop_listening(proxy);
-    list_each(link, spare, &proxy->pairs)
+    list_each(link, spare, &proxy->connections)
     {
-        struct pair *pair = container_of(link, struct pair, link);
+        struct proxy_connection *connection = container_of(link, struct proxy_connection, link);
         proxy->counts.blocked_connections++;
-        proxy->counts.blocked_bytes += pair_undelivered(pair);
-        pair_close(pair, true);
+        proxy->counts.blocked_bytes += proxy_connection_undelivered(connection);
+        proxy_connection_close(connection, true);
     }
     return (struct proxy_instant){.wall_ms = clock_ns(CLOCK_REALTIME) / NS_PER_MS,
                                   .mono_ns = clock_ns(CLOCK_MONOTONIC)};
@@ -185,16 +185,18 @@ struct proxy_instant proxy_disable(struct proxy *proxy)
 
 void proxy_drop(struct proxy *proxy)
 {
-    list_each(link, spare, &proxy->pairs) pair_close(container_of(link, struct pair, link), true);
+    list_each(link, spare, &proxy->connections)
+        proxy_connection_close(container_of(link, struct proxy_connection, link), true);
 }
 
 uint64_t proxy_held(const struct proxy *proxy)
 {
     uint64_t held = 0;
-    list_each(link, spare, &proxy->pairs)
+    list_each(link, spare, &proxy->connections)
     {
-        const struct pair *pair = container_of(link, struct pair, link);
-        held += pair->way[0].chain.data + pair->way[1].chain.data;
+        const struct proxy_connection *connection =
+            container_of(link, struct proxy_connection, link);
+        held += connection->way[0].pipeline.data + connection->way[1].pipeline.data;
     }
     return held;
 }
@@ -214,7 +216,7 @@ void proxy_renew(struct proxy *proxy)
 
 void proxy_hold(struct proxy *proxy)
 {
-    check(list_empty(&proxy->pairs));
+    check(list_empty(&proxy->connections));
     proxy->holds = true;
 }
 
@@ -223,7 +225,8 @@ void proxy_release(struct proxy *proxy)
     if (!proxy->holds)
         return;
     proxy->holds = false;
-    list_each(link, spare, &proxy->pairs) pair_open(container_of(link, struct pair, link));
+    list_each(link, spare, &proxy->connections)
+        proxy_connection_open(container_of(link, struct proxy_connection, link));
 }
 
 void proxy_move(struct proxy *proxy, const struct address *listen, const struct address *upstream)
@@ -251,30 +254,30 @@ struct toxic *proxy_find_toxic(struct proxy *proxy, const char *name)
 
 /* Tells every connection's chain, and lets what follows from it happen. */
 static void tell_chains(struct proxy *proxy, struct toxic *toxic,
-                        void (*tell)(struct chain *, const struct toxic *, uint64_t))
+                        void (*tell)(struct toxic_pipeline *, const struct toxic *, uint64_t))
 {
     loop_update_time(proxy->loop);
-    list_each(link, spare, &proxy->pairs)
+    list_each(link, spare, &proxy->connections)
     {
-        struct pair *pair = container_of(link, struct pair, link);
-        tell(&pair->way[toxic->stream].chain, toxic, proxy->loop->mono_ns);
-        pair_step(pair);
+        struct proxy_connection *connection = container_of(link, struct proxy_connection, link);
+        tell(&connection->way[toxic->stream].pipeline, toxic, proxy->loop->mono_ns);
+        proxy_connection_step(connection);
     }
 }
 
 void proxy_add_toxic(struct proxy *proxy, struct toxic *toxic)
 {
     list_append(&proxy->toxics[toxic->stream], &toxic->link);
-    tell_chains(proxy, toxic, chain_add);
+    tell_chains(proxy, toxic, toxic_pipeline_add);
 }
 
 void proxy_update_toxic(struct proxy *proxy, struct toxic *toxic)
 {
-    tell_chains(proxy, toxic, chain_update);
+    tell_chains(proxy, toxic, toxic_pipeline_update);
 }
 
 void proxy_remove_toxic(struct proxy *proxy, struct toxic *toxic)
 {
-    tell_chains(proxy, toxic, chain_remove);
+    tell_chains(proxy, toxic, toxic_pipeline_remove);
     toxic_free(toxic);
 }

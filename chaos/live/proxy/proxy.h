@@ -14,7 +14,7 @@
 #include <stdint.h>
 
 #include "chaos/base/os/address.h"
-#include "chaos/live/proxy/chain.h"
+#include "chaos/live/proxy/toxic_pipeline.h"
 #include "conflict/base/list.h"
 #include "net/loop.h"
 
@@ -51,7 +51,7 @@ struct proxy {
     struct rng rng;
     int hold_fd;                     /* -1: the port is not held */
     struct proxy_listener *listener; /* NULL: does not listen */
-    struct list pairs;
+    struct list connections;
 };
 
 struct proxy_set {

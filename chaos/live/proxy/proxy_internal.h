@@ -2,18 +2,19 @@
 #ifndef LIVE_PROXY_PROXY_INTERNAL_H
 #define LIVE_PROXY_PROXY_INTERNAL_H
 
-/* Between proxy.c, which listens and decides, and pair.c, which moves the bytes of one connection.
+/* Between proxy.c, which listens and decides, and proxy_connection.c, which moves the bytes of one
+ * connection.
  */
 
 #include "chaos/live/proxy/proxy.h"
 
 enum { BATCH_MAX = 32 }; /* segments a write */
 
-struct pair;
+struct proxy_connection;
 
 struct way {
-    struct pair *pair;
-    struct chain chain;
+    struct proxy_connection *connection;
+    struct toxic_pipeline pipeline;
     uv_write_t write;
     uv_shutdown_t shutdown;
     struct segment *batch[BATCH_MAX];
@@ -23,7 +24,7 @@ struct way {
     bool shut;  /* and the receiver knows */
 };
 
-struct pair {
+struct proxy_connection {
     struct list link;
     struct proxy *proxy; /* NULL once closing */
     uv_tcp_t end[2];
@@ -39,14 +40,14 @@ struct pair {
 };
 
 /* With the proxy's toxics on both ways; nothing is connected yet. */
-struct pair *pair_new(struct proxy *proxy);
+struct proxy_connection *proxy_connection_new(struct proxy *proxy);
 /* end[0] has been accepted: dials the upstream, and moves bytes from then on. */
-void pair_open(struct pair *pair);
+void proxy_connection_open(struct proxy_connection *connection);
 /* Steps both chains and sees to all that follows. The pair may be closing afterwards. */
-void pair_step(struct pair *pair);
+void proxy_connection_step(struct proxy_connection *connection);
 /* The pair is out of its proxy at once; its memory goes when libuv lets go of its handles. */
-void pair_close(struct pair *pair, bool reset);
+void proxy_connection_close(struct proxy_connection *connection, bool reset);
 /* Bytes that have been sent and will not be delivered if the pair closes now. */
-uint64_t pair_undelivered(struct pair *pair);
+uint64_t proxy_connection_undelivered(struct proxy_connection *connection);
 
 #endif

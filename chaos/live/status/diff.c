@@ -4,7 +4,7 @@
 
 #include "chaos/live/status/diff.h"
 
-#include "chaos/base/text/said.h"
+#include "chaos/base/text/region_json.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hex.h"
 #include "conflict/version_text.h"
@@ -123,7 +123,7 @@ static void compare_key(struct diff *diff, const struct item_page_row rows[SIDES
     item_write_json(&key, rows[has_row(&rows[1])].key);
     findings->key_bytes += key.len;
     json_array_append_new(findings->keys,
-                          json_pack("{s:o?, s:s, s:[oo]}", "key", said_parse(buf_view(&key)),
+                          json_pack("{s:o?, s:s, s:[oo]}", "key", region_json_parse(buf_view(&key)),
                                     "state", late ? "late" : "different", "rows",
                                     row_json(&rows[0]), row_json(&rows[1])));
 }

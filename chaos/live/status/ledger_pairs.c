@@ -32,15 +32,15 @@ void ledger_pairs_add(struct ledger_pairs *pairs, const json_t *row, struct outc
 {
     const struct scenario_cluster *cluster = &outcome->scenario->cluster;
     const char *table = status_text(row, "table");
-    struct remains_conflict pair = {.late = status_is(row, "kind", "late")};
+    struct final_conflict pair = {.late = status_is(row, "kind", "late")};
     struct buf key cleanup(buf_deinit) = {0};
     if (table_name_allowed(table) && !scenario_counts_table(outcome->scenario, table))
         return;
     if (!table_name_allowed(table) || !journal_key_text(json_object_get(row, "key"), &key) ||
         !read_side(json_object_get(row, "winner"), &pair.winner, &pair.winner_deleted) ||
         !read_side(json_object_get(row, "loser"), &pair.loser, &pair.loser_deleted) ||
-        pairs->rows.len / sizeof(pair) == REMAINS_CONFLICTS_MAX ||
-        pairs->key_bytes + key.len > REMAINS_KEY_BYTES_MAX) {
+        pairs->rows.len / sizeof(pair) == FINAL_CONFLICTS_MAX ||
+        pairs->key_bytes + key.len > FINAL_KEY_BYTES_MAX) {
         pairs->lacking = true;
         return;
     }
@@ -51,7 +51,7 @@ void ledger_pairs_add(struct ledger_pairs *pairs, const json_t *row, struct outc
     pair.winner_seen = copy_seen(row, "winner", &outcome->arena);
     pair.loser_seen = copy_seen(row, "loser", &outcome->arena);
     pairs->key_bytes += key.len;
-    if (!pair.loser_deleted && pairs->image_bytes < REMAINS_IMAGE_BYTES_MAX) {
+    if (!pair.loser_deleted && pairs->image_bytes < FINAL_IMAGE_BYTES_MAX) {
         buf_reset(&key);
         json_append(json_object_get(json_object_get(row, "loser"), "item"), &key);
         pair.image = bytes_copy_text(&outcome->arena, buf_view(&key));
@@ -62,7 +62,7 @@ void ledger_pairs_add(struct ledger_pairs *pairs, const json_t *row, struct outc
 
 static int pair_order(const void *a, const void *b)
 {
-    const struct remains_conflict *x = a, *y = b;
+    const struct final_conflict *x = a, *y = b;
     int order = version_compare(x->winner, y->winner);
     order = order != 0 ? order : version_compare(x->loser, y->loser);
     order = order != 0 ? order : strcmp(x->table, y->table);
@@ -71,7 +71,7 @@ static int pair_order(const void *a, const void *b)
 
 void ledger_pairs_conclude(struct ledger_pairs *pairs, struct outcome *outcome)
 {
-    struct remains_conflict *rows = (void *)pairs->rows.at;
+    struct final_conflict *rows = (void *)pairs->rows.at;
     size_t told = pairs->rows.len / sizeof(*rows);
     uint32_t count = 0;
     if (told > 0)

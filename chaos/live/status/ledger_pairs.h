@@ -10,7 +10,7 @@
 #include "chaos/judge/outcome.h"
 
 struct ledger_pairs {
-    struct buf rows; /* struct remains_conflict; their texts are in the outcome's arena */
+    struct buf rows; /* struct final_conflict; their texts are in the outcome's arena */
     size_t key_bytes, image_bytes;
     bool lacking; /* a row was malformed, beyond a limit, or not told */
 };

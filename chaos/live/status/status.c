@@ -46,10 +46,10 @@ json_t *status_denied_tables(const json_t *tables)
     return names;
 }
 
-void status_describe_region(const json_t *said, json_t *region)
+void status_describe_region(const json_t *response, json_t *region)
 {
-    json_t *names = status_denied_tables(json_object_get(said, "tables"));
+    json_t *names = status_denied_tables(json_object_get(response, "tables"));
     if (names != NULL)
         json_object_set_new(region, "denied_tables", names);
-    (void)json_object_update(json_object_get(region, "store"), json_object_get(said, "store"));
+    (void)json_object_update(json_object_get(region, "store"), json_object_get(response, "store"));
 }

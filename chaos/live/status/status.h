@@ -22,7 +22,7 @@ bool status_check_table(const json_t *table);
 json_t *status_denied_tables(const json_t *tables);
 /* Gives `region` these names as its member `denied_tables`, if there are any. Its member `store`,
  * if it has one, gets what the Region says of its store. */
-void status_describe_region(const json_t *said, json_t *region);
+void status_describe_region(const json_t *response, json_t *region);
 /* Raises `into` by one of a table's `logs`. False: it is malformed. */
 bool status_read_known(const json_t *log, struct vv *into);
 
@@ -50,21 +50,21 @@ static inline bool status_is_loading(const json_t *table)
 }
 
 /* How many groups the Region leads. */
-static inline uint32_t status_leads(const json_t *said)
+static inline uint32_t status_leads(const json_t *response)
 {
     uint32_t count = 0;
     size_t i;
     json_t *group;
-    json_array_foreach(json_object_get(said, "groups"), i, group) count +=
+    json_array_foreach(json_object_get(response, "groups"), i, group) count +=
         json_is_true(json_object_get(group, "leads"));
     return count;
 }
 
-static inline const json_t *status_find_table(const json_t *said, const char *id)
+static inline const json_t *status_find_table(const json_t *response, const char *id)
 {
     size_t i;
     json_t *table;
-    json_array_foreach(json_object_get(said, "tables"), i,
+    json_array_foreach(json_object_get(response, "tables"), i,
                        table) if (status_is(table, "id", id)) return table;
     return NULL;
 }

@@ -13,27 +13,27 @@
 
 enum { SHOWN_MAX = 100, IMAGE_SHOWN_MAX = 400 /* bytes */ };
 
-static void put_why(struct page *page, const struct reach_loss *loss, const char *region)
+static void put_why(struct page *page, const struct missing_write *loss, const char *region)
 {
     const char *lost_in = facts_region(page->outcome, loss->lost_in);
     page_printf(page, "<td>%s", loss->doubtful ? "<b>not certain:</b> " : "");
-    switch ((enum reach_reason)loss->reason) {
-    case REACH_DISK:
+    switch ((enum missing_reason)loss->reason) {
+    case MISSING_DISK:
         page_printf(page, "lost with the data of <span class=\"nowrap\">%s</span>", lost_in);
         break;
-    case REACH_REMOVED:
+    case MISSING_REMOVED:
         page_printf(page, "lost when the replica in <span class=\"nowrap\">%s</span> was removed",
                     lost_in);
         break;
-    case REACH_DOWN:
+    case MISSING_DOWN:
         page_put(page, "only in ");
         lost_holders(page->outcome, loss->held_by, &page->to);
         break;
-    case REACH_OVERWRITTEN:
-    case REACH_UNEXPLAINED:
-    case REACH_REASON_COUNT:
+    case MISSING_OVERWRITTEN:
+    case MISSING_UNEXPLAINED:
+    case MISSING_REASON_COUNT:
         page_printf(page, "written in <span class=\"nowrap\">%s</span>, %s", region,
-                    loss->reason != REACH_OVERWRITTEN ? "missing because of a bug in Tidemark"
+                    loss->reason != MISSING_OVERWRITTEN ? "missing because of a bug in Tidemark"
                     : loss->held_by != 0 ? "will be overwritten by a write that had not seen it"
                     : loss->late ? "overwritten by an earlier request that was carried out late"
                                  : "overwritten by a write that had not seen it");
@@ -41,22 +41,22 @@ static void put_why(struct page *page, const struct reach_loss *loss, const char
     page_put(page, "</td>");
 }
 
-static const char *now_of(const struct reach_loss *loss, bool ongoing)
+static const char *now_of(const struct missing_write *loss, bool ongoing)
 {
-    static const char *const states[REACH_STATE_COUNT] = {
-        [REACH_GONE] = "gone",
-        [REACH_OLDER] = "has an older value",
-        [REACH_WRITTEN_AGAIN] = "has a later write, made without this one",
-        [REACH_DELETED_LATER] = "was deleted later",
-        [REACH_UNREAD] = "could not be read",
+    static const char *const states[MISSING_STATE_COUNT] = {
+        [MISSING_GONE] = "gone",
+        [MISSING_OLDER] = "has an older value",
+        [MISSING_WRITTEN_AGAIN] = "has a later write, made without this one",
+        [MISSING_DELETED_LATER] = "was deleted later",
+        [MISSING_UNREAD] = "could not be read",
     };
-    if (ongoing && loss->reason == REACH_DOWN && loss->state == REACH_GONE)
+    if (ongoing && loss->reason == MISSING_DOWN && loss->state == MISSING_GONE)
         return "in no serving Region";
-    return loss->deletion && loss->state == REACH_OLDER ? "the deleted item is back"
-                                                        : states[loss->state];
+    return loss->deletion && loss->state == MISSING_OLDER ? "the deleted item is back"
+                                                          : states[loss->state];
 }
 
-static void put_row(struct page *page, const struct reach_loss *loss)
+static void put_row(struct page *page, const struct missing_write *loss)
 {
     const struct history_op *op = &page->outcome->history.ops[loss->op];
     struct buf key cleanup(buf_deinit) = {0};
@@ -86,7 +86,7 @@ void page_missing(struct page *page)
 {
     static const char *const columns[] = {"Item", "#Written", "Why", "Item now", NULL};
     static const uint32_t order[] = {LOST_RPO | LOST_UNEXPLAINED, LOST_OVERWRITTEN, LOST_DOUBTFUL};
-    const struct reach_losses *missing = &page->outcome->missing;
+    const struct missing_writes *missing = &page->outcome->missing;
     uint32_t count = 0, most = page->rows_max < SHOWN_MAX ? page->rows_max : SHOWN_MAX;
     if (missing->count == 0)
         return;

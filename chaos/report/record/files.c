@@ -22,7 +22,7 @@
 static const char scenario_name[] = "scenario.yaml";
 static const char events_name[] = "events.ndjson";
 static const char history_name[] = "history.ndjson.gz";
-static const char remains_name[] = "remains.ndjson.gz";
+static const char final_name[] = "remains.ndjson.gz";
 static const char journal_name[] = "journal.ndjson.gz";
 
 /* A byte of the binary journal takes fewer bytes than this as text. */
@@ -224,11 +224,11 @@ bool report_write(const struct outcome *outcome, const char *directory, struct b
         return false;
     }
     char *journal cleanup(free_path) = path_of(directory, journal_name, "");
-    char *remains cleanup(free_path) = path_of(directory, remains_name, "");
+    char *final cleanup(free_path) = path_of(directory, final_name, "");
     if (!outcome->has_journal) {
         (void)unlink(journal); /* of an earlier run in this directory */
-        (void)unlink(remains);
-    } else if (!write_file(outcome, directory, remains_name, saved_remains_write, error)) {
+        (void)unlink(final);
+    } else if (!write_file(outcome, directory, final_name, saved_final_state_write, error)) {
         return false;
     }
     char *lost cleanup(free_path) = path_of(directory, REPORT_LOST_NAME, "");
@@ -338,10 +338,10 @@ static bool read_lines(const char *directory, const char *name, uint64_t total_m
     buf_deinit(&source.held);
     if (good) {
         struct buf why cleanup(buf_deinit) = {0};
-        good = read == saved_event_read     ? saved_events_end(reader, &why)
-               : read == saved_remains_read ? saved_remains_end(reader, &why)
-               : read == saved_history_read ? saved_history_end(reader, &why)
-                                            : saved_journal_end(reader, &why);
+        good = read == saved_event_read         ? saved_events_end(reader, &why)
+               : read == saved_final_state_read ? saved_final_state_end(reader, &why)
+               : read == saved_history_read     ? saved_history_end(reader, &why)
+                                                : saved_journal_end(reader, &why);
         if (!good)
             buf_printf(error, "%s:%" PRIu64 ": %.*s\n", path, source.line, (int)why.len, why.at);
     }
@@ -410,7 +410,8 @@ bool report_read(const char *directory, struct scenario *ret_scenario, struct ou
     char *journal cleanup(free_path) = path_of(directory, journal_name, "");
     if (ret_scenario->workload.kind != SCENARIO_EXEC || access(journal, F_OK) != 0)
         return true; /* earlier releases kept no journal */
-    if (!read_lines(directory, remains_name, UINT64_C(1) << 32, saved_remains_read, &reader, error))
+    if (!read_lines(directory, final_name, UINT64_C(1) << 32, saved_final_state_read, &reader,
+                    error))
         return false;
     return read_journal(ret_scenario, directory, saved_journal_of(ret), error);
 }

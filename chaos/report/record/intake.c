@@ -89,7 +89,7 @@ static void start(struct intake *intake)
         if (name == 0)
             continue;
         uint32_t number = versions_get_table(versions, name, bytes_text(table->id));
-        versions->tables[number].remains = table->remains;
+        versions->tables[number].final = table->final;
     }
     outcome->history.versions = outcome->versions = versions;
     intake->builder = (struct journal_history){

@@ -11,9 +11,9 @@
 #include "chaos/journal/line.h"
 #include "chaos/journal/reader.h"
 #include "chaos/report/facts.h"
+#include "chaos/report/record/final_state_lines.h"
 #include "chaos/report/record/home_lines.h"
 #include "chaos/report/record/intake.h"
-#include "chaos/report/record/remains_lines.h"
 #include "conflict/base/check.h"
 #include "conflict/base/crc32c.h"
 
@@ -300,10 +300,10 @@ void saved_events_write(const struct outcome *outcome, struct saved_sink *sink)
     file_end(sink, "type");
 }
 
-void saved_remains_write(const struct outcome *outcome, struct saved_sink *sink)
+void saved_final_state_write(const struct outcome *outcome, struct saved_sink *sink)
 {
     file_begin(sink);
-    remains_lines_write(outcome, sink, line_end);
+    final_lines_write(outcome, sink, line_end);
     file_end(sink, "type");
 }
 
@@ -650,21 +650,21 @@ bool saved_event_read(struct saved_reader *reader, struct bytes text, struct buf
     return read_typed(reader, &reader->events, text, 0, dispatch, why);
 }
 
-static bool read_remains(struct saved_reader *reader, const char *type, json_t *line,
-                         struct buf *why)
+static bool read_final_state(struct saved_reader *reader, const char *type, json_t *line,
+                             struct buf *why)
 {
-    return strcmp(type, "end") == 0 ? read_end(&reader->remains, line, why)
-                                    : remains_line_read(reader, type, line, why);
+    return strcmp(type, "end") == 0 ? read_end(&reader->final, line, why)
+                                    : final_line_read(reader, type, line, why);
 }
 
-bool saved_remains_read(struct saved_reader *reader, struct bytes text, struct buf *why)
+bool saved_final_state_read(struct saved_reader *reader, struct bytes text, struct buf *why)
 {
-    return read_typed(reader, &reader->remains, text, JSON_ALLOW_NUL, read_remains, why);
+    return read_typed(reader, &reader->final, text, JSON_ALLOW_NUL, read_final_state, why);
 }
 
-bool saved_remains_end(const struct saved_reader *reader, struct buf *why)
+bool saved_final_state_end(const struct saved_reader *reader, struct buf *why)
 {
-    return check_end(&reader->remains, why);
+    return check_end(&reader->final, why);
 }
 
 static bool read_list(json_t *line, struct history_op *op, struct buf *values, struct buf *why)

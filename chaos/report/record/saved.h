@@ -31,7 +31,7 @@ struct saved_sink {
 
 void saved_history_write(const struct outcome *outcome, struct saved_sink *sink);
 void saved_events_write(const struct outcome *outcome, struct saved_sink *sink);
-void saved_remains_write(const struct outcome *outcome, struct saved_sink *sink);
+void saved_final_state_write(const struct outcome *outcome, struct saved_sink *sink);
 
 /* Where the rows of a journal go: into an outcome, as lines into a sink, or both. */
 struct saved_journal {
@@ -52,8 +52,8 @@ struct saved_reader {
     uint32_t ledger_cap, item_cap;
     struct converge_item *items; /* of the scan that is being read */
     struct converge_scan *scan;  /* NULL: none is */
-    struct remains_reading *reading;
-    struct saved_sum remains;
+    struct final_reading *reading;
+    struct saved_sum final;
     uint32_t items_left;
     bool begun; /* the first line was read */
     struct saved_sum events, history, requests;
@@ -63,8 +63,8 @@ struct saved_reader {
 /* outcome was initialised for the scenario. */
 void saved_reader_init(struct saved_reader *reader, struct outcome *outcome);
 /* One line of remains.ndjson.gz, which is read after the events; and the end of that file. */
-bool saved_remains_read(struct saved_reader *reader, struct bytes line, struct buf *why);
-bool saved_remains_end(const struct saved_reader *reader, struct buf *why);
+bool saved_final_state_read(struct saved_reader *reader, struct bytes line, struct buf *why);
+bool saved_final_state_end(const struct saved_reader *reader, struct buf *why);
 /* One line of events.ndjson, of history.ndjson.gz; events come first. False: `why` says what no run
  * could have written. */
 bool saved_event_read(struct saved_reader *reader, struct bytes line, struct buf *why);

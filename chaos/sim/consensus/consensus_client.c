@@ -152,7 +152,7 @@ void client_reply(struct world *world, struct member *member, const struct conse
         memcpy(&operation->result, effect->bytes.at, sizeof(operation->result));
         operation->version = operation->result.index;
         acknowledge(world, operation);
-        ghost_fate(world, operation->call.name, FATE_REFUSED);
+        oracle_fate(world, operation->call.name, FATE_REFUSED);
         verdict->failed++;
         break;
     }
@@ -160,7 +160,7 @@ void client_reply(struct world *world, struct member *member, const struct conse
     case CONSENSUS_NOT_SERVING:
         operation = returned(world, effect->token, OP_NOTHING);
         if (operation->call.kind != CALL_READ)
-            ghost_fate(world, operation->call.name, FATE_REFUSED);
+            oracle_fate(world, operation->call.name, FATE_REFUSED);
         if (effect->outcome == CONSENSUS_CONFLICT)
             verdict->conflicts++;
         else
@@ -227,10 +227,10 @@ static void judge_failed(struct world *world, const struct operation *operation)
     const struct item *item = &operation->result;
     bool holds = item->present == operation->call.expected_present &&
                  (!item->present || item->value == operation->call.expected);
-    bool was =
-        item->index == 0 || (item->index <= world->ghost.count &&
-                             memcmp(&world->ghost.at[item->index - 1].items.at[operation->call.key],
-                                    item, sizeof(*item)) == 0);
+    bool was = item->index == 0 ||
+               (item->index <= world->oracle.count &&
+                memcmp(&world->oracle.at[item->index - 1].items.at[operation->call.key], item,
+                       sizeof(*item)) == 0);
     if (holds || !was)
         violate(world, "a condition failed on an item that never was so", "call %llu",
                 (unsigned long long)operation->call.name);

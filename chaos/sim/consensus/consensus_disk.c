@@ -106,7 +106,7 @@ static void disk_do(struct world *world, struct member *member, const struct que
         disk_base(disk, write->base_index, write->base_term);
     for (uint32_t i = 0; i < write->entry_count && i < entries_max; i++)
         disk_append(disk, &write->entries[i]);
-    ghost_write(world, member, write->hard_set ? &before : NULL);
+    oracle_write(world, member, write->hard_set ? &before : NULL);
 }
 
 void disk_take(struct world *world, struct member *member, const struct consensus_effect *effect)

@@ -84,10 +84,10 @@ static void harm(struct world *world, struct member *member, enum sim_consensus_
     if (!others_whole(world, member->index))
         return;
     if (kind == CONSENSUS_FAULT_LOSE_DISK) {
-        world->ghost.disks_harmed = true;
+        world->oracle.disks_harmed = true;
         disk_clear(disk);
     } else if (disk->synced > disk->base_index && !disk->damaged) {
-        world->ghost.disks_harmed = true;
+        world->oracle.disks_harmed = true;
         disk->damaged = draw(world, disk->base_index + 1, disk->synced);
         disk->damage_framing = chance(world, 2);
     }
@@ -241,16 +241,16 @@ void faults_print(const struct world *world, struct buf *to)
     }
 }
 
-void faults_tell(const struct world *world, struct sim_told *told)
+void faults_tell(const struct world *world, struct sim_record *record)
 {
     struct buf text = {0};
     for (uint32_t i = 0; i < world->fault_count; i++) {
         const struct consensus_fault *fault = &world->faults[i];
-        struct sim_told_fault *to = &told->faults[told->fault_count++];
-        *to = (struct sim_told_fault){.from_ns = fault->at_ns,
-                                      .to_ns = fault->until_ns,
-                                      .number = fault->number,
-                                      .node = fault->a};
+        struct sim_record_fault *to = &record->faults[record->fault_count++];
+        *to = (struct sim_record_fault){.from_ns = fault->at_ns,
+                                        .to_ns = fault->until_ns,
+                                        .number = fault->number,
+                                        .node = fault->a};
         buf_reset(&text);
         describe(fault, &text);
         snprintf(to->text, sizeof(to->text), "%.*s", (int)text.len, (const char *)text.at);

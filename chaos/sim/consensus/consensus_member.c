@@ -68,7 +68,7 @@ static void do_apply(struct world *world, struct member *member,
     }
     member->applied = effect->index;
     member->applied_term = effect->entry.term;
-    ghost_applied(world, member);
+    oracle_applied(world, member);
     if (member->applied_due)
         return;
     member->applied_due = true;
@@ -228,7 +228,7 @@ static void on_installed(struct world *world, struct member *member, uint64_t id
     member->applied_term = member->staging_term;
     items_flush(member);
     SOMETIMES(&world->sim, SNAPSHOT);
-    ghost_applied(world, member);
+    oracle_applied(world, member);
     struct consensus_input in = {.kind = CONSENSUS_SNAPSHOT_INSTALLED, .id = id};
     member_step(world, member, &in);
 }
@@ -293,7 +293,7 @@ static void perform(struct world *world, struct member *member,
         disk_take(world, member, effect);
         break;
     case CONSENSUS_SEND:
-        ghost_frame(world, member, effect->bytes);
+        oracle_frame(world, member, effect->bytes);
         net_send(world, member, effect->peer, effect->bytes);
         break;
     case CONSENSUS_EVALUATE:
@@ -348,7 +348,7 @@ void member_step(struct world *world, struct member *member, struct consensus_in
     }
     timer_set(world, member);
     disk_sync(world, member);
-    ghost_step(world, member);
+    oracle_step(world, member);
 }
 
 void member_poke(struct world *world, struct member *member)

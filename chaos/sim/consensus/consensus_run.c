@@ -22,7 +22,7 @@ void violate(struct world *world, const char *violation, const char *format, ...
     vsnprintf(line, sizeof(line), format, args);
     va_end(args);
     world->verdict->violation = violation;
-    world->verdict->told.violated_ns = world->sim.now_ns;
+    world->verdict->record.violated_ns = world->sim.now_ns;
     buf_printf(&world->verdict->detail, "  at %.4f s: %s\n", (double)world->sim.now_ns / 1e9, line);
 }
 
@@ -63,8 +63,8 @@ static bool converged(const struct world *world)
 {
     for (uint8_t i = 0; i < MEMBERS; i++) {
         struct consensus_status status = consensus_status(world->members[i].core);
-        bool same = status.commit == world->ghost.count && status.last == world->ghost.count &&
-                    (!is_data(world, i) || status.applied == world->ghost.count);
+        bool same = status.commit == world->oracle.count && status.last == world->oracle.count &&
+                    (!is_data(world, i) || status.applied == world->oracle.count);
         if (status.standing != CONSENSUS_FULL || !same)
             return false;
     }
@@ -154,7 +154,7 @@ static uint64_t write_steadily(struct world *world, uint8_t member, const struct
         struct call call = {.kind = CALL_PUT, .argument = (int64_t)world->operation_count + 1};
         client_call(world, member, CLIENTS_MAX, &call);
         run_until(world, world->sim.now_ns + 15 * ms);
-        uint64_t lag = world->ghost.count - behind->applied;
+        uint64_t lag = world->oracle.count - behind->applied;
         most = lag > most ? lag : most;
     }
     return most;
@@ -287,7 +287,7 @@ static void tear_down(struct world *world)
         free(member->evaluations);
         buf_deinit(&member->staging);
     }
-    ghost_deinit(&world->ghost);
+    oracle_deinit(&world->oracle);
     free(world->operations);
     arena_deinit(&world->arena);
     sim_deinit(&world->sim);
@@ -319,10 +319,10 @@ static void tell(struct world *world)
     SOMETIMES_IF(sim, QUIET, verdict->quiet > 0);
     SOMETIMES_IF(sim, CONFLICT, verdict->conflicts > 0);
     SOMETIMES_IF(sim, CONDITION, verdict->failed > 0);
-    faults_tell(world, &verdict->told);
-    verdict->told.sometimes = sim->sometimes;
-    verdict->told.operations = world->operation_count;
-    verdict->told.nodes = MEMBERS;
+    faults_tell(world, &verdict->record);
+    verdict->record.sometimes = sim->sometimes;
+    verdict->record.operations = world->operation_count;
+    verdict->record.nodes = MEMBERS;
 }
 
 void sim_consensus_run(uint64_t seed, bool trace, struct sim_consensus_verdict *ret)
@@ -340,7 +340,7 @@ void sim_consensus_replay(const struct sim_replay *replay, struct sim_consensus_
     set_up(&world);
     while (!violated(&world) && world.sim.now_ns < faults_to_ns) {
         run_until(&world, world.sim.now_ns + 50 * ms);
-        ghost_isolation(&world);
+        oracle_isolation(&world);
     }
     world.calm = true;
     faults_heal(&world);

@@ -4,7 +4,7 @@
 
 /* One simulated run of a strong group: three data members, or two and a witness; clients in every
  * Region on few keys; a drawn plan of faults; then healing. After every event the rules of the
- * protocol are checked on the inside of all members (consensus_ghost.c says which); at the end,
+ * protocol are checked on the inside of all members (consensus_oracle.c says which); at the end,
  * that every key's history is linearizable, that everything works again within a bounded time, and
  * that it does so too with one link cut or one member gone. */
 
@@ -22,7 +22,7 @@ struct sim_consensus_verdict {
     uint64_t elections, crashes, snapshots, recoveries, rebuilds, quiet;
     uint64_t checker_unknown; /* keys whose history the search could not judge within its bound */
     uint64_t virtual_ns;
-    struct sim_told told;
+    struct sim_record record;
 };
 
 void sim_consensus_replay(const struct sim_replay *replay, struct sim_consensus_verdict *ret);

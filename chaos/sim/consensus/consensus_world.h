@@ -4,7 +4,7 @@
 
 /* What the files of the strong mode's simulator share: the members with their fake disks and items
  * (consensus_member.c, consensus_disk.c), the network between them (consensus_net.c), the observer
- * who sees all (consensus_ghost.c), clients (consensus_client.c), faults (consensus_fault.c) and
+ * who sees all (consensus_oracle.c), clients (consensus_client.c), faults (consensus_fault.c) and
  * the course of a run (consensus_run.c). */
 
 #include "chaos/check/linear.h"
@@ -143,7 +143,7 @@ struct member {
 
 /* ---- The observer ---- */
 
-struct ghost_entry {
+struct oracle_entry {
     uint64_t term, incarnation, seq;
     uint64_t commit_term; /* of the member that was first to commit it, at the time */
     enum consensus_entry_kind kind;
@@ -152,8 +152,8 @@ struct ghost_entry {
     struct items items; /* after it */
 };
 
-struct ghost_log {
-    struct ghost_entry *at; /* [i] is entry i + 1 */
+struct oracle_log {
+    struct oracle_entry *at; /* [i] is entry i + 1 */
     uint64_t count, cap;
     uint8_t *leaders; /* by term: member + 1 */
     uint64_t terms_cap;
@@ -240,7 +240,7 @@ struct world {
     uint64_t extra_ns[MEMBERS][MEMBERS];
     uint64_t clear_ns[MEMBERS][MEMBERS];
     bool calm; /* healed: no loss, no repeats */
-    struct ghost_log ghost;
+    struct oracle_log oracle;
     struct consensus_fault faults[FAULTS_MAX];
     uint32_t fault_count;
     uint64_t next_incarnation;
@@ -297,14 +297,14 @@ void disk_found(const struct disk *disk, struct arena *arena, struct consensus_s
 void net_send(struct world *world, struct member *from, uint8_t to, struct bytes frame);
 void net_arrive(struct world *world, const struct sim_event *event);
 
-/* consensus_ghost.c */
-void ghost_step(struct world *world, struct member *member);
-void ghost_frame(struct world *world, struct member *member, struct bytes frame);
-void ghost_write(struct world *world, struct member *member, const struct consensus_hard *before);
-void ghost_applied(struct world *world, struct member *member);
-void ghost_fate(struct world *world, uint64_t name, uint8_t fate);
-void ghost_isolation(struct world *world);
-void ghost_deinit(struct ghost_log *ghost);
+/* consensus_oracle.c */
+void oracle_step(struct world *world, struct member *member);
+void oracle_frame(struct world *world, struct member *member, struct bytes frame);
+void oracle_write(struct world *world, struct member *member, const struct consensus_hard *before);
+void oracle_applied(struct world *world, struct member *member);
+void oracle_fate(struct world *world, uint64_t name, uint8_t fate);
+void oracle_isolation(struct world *world);
+void oracle_deinit(struct oracle_log *oracle);
 
 /* consensus_client.c */
 void client_event(struct world *world, uint64_t index);
@@ -322,7 +322,7 @@ void faults_schedule(struct world *world);
 void consensus_fault_begin(struct world *world, struct consensus_fault *fault);
 void consensus_fault_end(struct world *world, struct consensus_fault *fault);
 void faults_heal(struct world *world);
-void faults_tell(const struct world *world, struct sim_told *told);
+void faults_tell(const struct world *world, struct sim_record *record);
 void faults_print(const struct world *world, struct buf *to);
 
 static inline uint64_t draw(struct world *world, uint64_t low, uint64_t high)

@@ -110,7 +110,7 @@ void sim_node_step(struct sim_cluster *cluster, uint32_t index, struct region_in
             sim_call_reply(cluster, index, effect);
             break;
         case REGION_WANT_PEER:
-            sim_newcomer_want(cluster, index, effect->peer);
+            sim_on_demand_want(cluster, index, effect->peer);
             break;
         case REGION_S3_TASK: /* no simulated client starts an export or an import */
             unreachable();
@@ -304,10 +304,10 @@ static void event_run(struct sim_cluster *cluster, const struct sim_event *event
         sim_call_done(cluster, event, false);
         break;
     case EVENT_LISTED:
-        sim_newcomer_list(cluster);
+        sim_on_demand_list(cluster);
         break;
     case EVENT_STARTED:
-        sim_newcomer_started(cluster, event);
+        sim_on_demand_started(cluster, event);
         break;
     case EVENT_CALL_LATE:
         sim_call_done(cluster, event, true);

@@ -54,11 +54,11 @@ void sim_call_reply(struct sim_cluster *cluster, uint32_t callee,
                     const struct region_effect *effect);
 void sim_call_done(struct sim_cluster *cluster, const struct sim_event *event, bool failed);
 
-/* sim_newcomer.c */
+/* sim_on_demand.c */
 bool sim_node_is_known(const struct sim_cluster *cluster, uint32_t node);
-void sim_newcomer_want(struct sim_cluster *cluster, uint32_t node, uint16_t region);
-void sim_newcomer_list(struct sim_cluster *cluster);
-void sim_newcomer_started(struct sim_cluster *cluster, const struct sim_event *event);
+void sim_on_demand_want(struct sim_cluster *cluster, uint32_t node, uint16_t region);
+void sim_on_demand_list(struct sim_cluster *cluster);
+void sim_on_demand_started(struct sim_cluster *cluster, const struct sim_event *event);
 
 /* sim_note.c: takes an effect into the hash of the run. */
 void sim_effect_note(struct sim *sim, uint32_t index, const struct region_effect *effect);

@@ -296,16 +296,16 @@ void sim_plan_print(const struct sim_plan *plan, struct buf *to)
     }
 }
 
-void sim_plan_tell(const struct sim_plan *plan, struct sim_told *told)
+void sim_plan_tell(const struct sim_plan *plan, struct sim_record *record)
 {
     struct buf text = {0};
     for (uint32_t i = 0; i < plan->count; i++) {
         const struct sim_fault *fault = &plan->faults[i];
-        struct sim_told_fault *to = &told->faults[told->fault_count++];
-        *to = (struct sim_told_fault){.from_ns = fault->at_ns,
-                                      .to_ns = fault->until_ns,
-                                      .number = fault->number,
-                                      .node = (uint8_t)fault->a};
+        struct sim_record_fault *to = &record->faults[record->fault_count++];
+        *to = (struct sim_record_fault){.from_ns = fault->at_ns,
+                                        .to_ns = fault->until_ns,
+                                        .number = fault->number,
+                                        .node = (uint8_t)fault->a};
         buf_reset(&text);
         describe(fault, &text);
         snprintf(to->text, sizeof(to->text), "%.*s", (int)text.len, (const char *)text.at);

@@ -59,7 +59,7 @@ void sim_plan_draw(struct sim_plan *plan, struct rng *rng, uint32_t nodes, uint6
 void sim_plan_add(struct sim_plan *plan, struct sim_fault fault);
 /* Leaves out what is not in the set of numbers. */
 void sim_plan_keep(struct sim_plan *plan, uint64_t numbers);
-void sim_plan_tell(const struct sim_plan *plan, struct sim_told *told);
+void sim_plan_tell(const struct sim_plan *plan, struct sim_record *record);
 void sim_fault_begin(struct sim_cluster *cluster, const struct sim_fault *fault);
 /* Undoes this fault; what another fault still holds down stays down (the plan is asked). */
 void sim_fault_end(struct sim_cluster *cluster, const struct sim_plan *plan,

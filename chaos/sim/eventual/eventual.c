@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "chaos/sim/core/tight.h"
+#include "chaos/sim/core/low_capacity.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
@@ -66,17 +66,17 @@ static void check_read(struct run *run, const struct sim_client *client, const s
     run->verdict->reads++;
     /* Unless the key was deleted since for good, before anyone shared it. */
     struct version floor = client->call.acknowledged_before;
-    if (!ghost_has(run->ghost, op->keys[0].key, floor))
+    if (!oracle_has(run->oracle, op->keys[0].key, floor))
         floor = VERSION_NONE;
     if (op->result.attributes.len == 0) {
-        const struct ghost_record *last = ghost_last(run->ghost, op->keys[0].key);
+        const struct oracle_record *last = oracle_last(run->oracle, op->keys[0].key);
         if (last && version_compare(last->record.version, floor) < 0)
             eventual_violate(run,
                              "a read shows nothing although a write was acknowledged before it");
         return;
     }
-    const struct ghost_record *shown =
-        ghost_find_writer(run->ghost, workload_writer(op->result.attributes));
+    const struct oracle_record *shown =
+        oracle_find_writer(run->oracle, workload_writer(op->result.attributes));
     if (!shown)
         eventual_violate(run, "a read shows a write that is not durable");
     else if (version_compare(shown->record.version, floor) < 0)
@@ -89,7 +89,7 @@ static void check_write(struct run *run, struct sim_client *client)
     run->verdict->writes_acknowledged++;
     if (call->kind == WORKLOAD_DELETE)
         return; /* a tombstone names no writer; convergence judges it */
-    const struct ghost_record *written = ghost_find_writer(run->ghost, call->writer);
+    const struct oracle_record *written = oracle_find_writer(run->oracle, call->writer);
     if (!written) {
         eventual_violate(run, "a write was acknowledged before it was durable");
         return;
@@ -166,7 +166,7 @@ static void control_run(struct run *run)
     }
     if (!table) {
         struct op *create = workload_create_table(&run->control_arena, &run->indexes);
-        control_request(run, tight_limit_table(create, run->replay->seed));
+        control_request(run, low_capacity_limit_table(create, run->replay->seed));
         return;
     }
     if (run->joined == 0)
@@ -358,7 +358,7 @@ static void run_init(struct run *run, const struct sim_replay *replay, struct si
     run->cluster.sim.log = replay->log;
     run->replay = replay;
     run->verdict = verdict;
-    run->ghost = ghost_new();
+    run->oracle = oracle_new();
     run->exact = nodes == 2 && rng_one_in(&shape, 2);
     eventual_draw_conditions(run);
     sim_cluster_may_grow(&run->cluster, seed);
@@ -394,7 +394,7 @@ static void run_init(struct run *run, const struct sim_replay *replay, struct si
 static void run_deinit(struct run *run)
 {
     sim_cluster_deinit(&run->cluster);
-    ghost_free(run->ghost);
+    oracle_free(run->oracle);
     for (uint32_t i = 0; i < run->client_count; i++)
         arena_deinit(&run->clients[i].arena);
     arena_deinit(&run->control_arena);
@@ -466,7 +466,7 @@ void sim_eventual_replay(const struct sim_replay *replay, struct sim_verdict *re
         sim_heal(&run->cluster);
         eventual_denial_end(run);
         /* A clock that jumps ahead gives its Region the burst of five minutes. */
-        eventual_settle(run, (tight_write_units(replay->seed) ? 1200 : 60) * second, false);
+        eventual_settle(run, (low_capacity_write_units(replay->seed) ? 1200 : 60) * second, false);
     }
     if (!ret->violation)
         eventual_settle(run, 60 * second, true);
@@ -486,10 +486,10 @@ void sim_eventual_replay(const struct sim_replay *replay, struct sim_verdict *re
         eventual_backups(run);
     if (!replay->drawn) /* else the caller has them */
         sim_plan_print(&run->plan, &ret->detail);
-    sim_plan_tell(&run->plan, &ret->told);
-    ret->told.sometimes = run->cluster.sim.sometimes;
-    ret->told.operations = run->next_writer;
-    ret->told.nodes = run->cluster.node_count;
+    sim_plan_tell(&run->plan, &ret->record);
+    ret->record.sometimes = run->cluster.sim.sometimes;
+    ret->record.operations = run->next_writer;
+    ret->record.nodes = run->cluster.node_count;
     ret->hash = run->cluster.sim.hash;
     ret->events = run->cluster.sim.event_count;
     ret->virtual_ns = run->cluster.sim.now_ns;

@@ -36,7 +36,7 @@ struct sim_verdict {
     uint64_t events, writes_acknowledged, writes_unknown, reads, conflicts, crashes, snapshots;
     uint64_t disks_lost, writes_lost; /* writes: of those disks, and on no other */
     uint64_t virtual_ns;
-    struct sim_told told;
+    struct sim_record record;
 };
 
 /* trace: every core's trace lines go to stderr. */

@@ -17,7 +17,7 @@ void eventual_violate(struct run *run, const char *violation)
     if (run->verdict->violation)
         return;
     run->verdict->violation = violation;
-    run->verdict->told.violated_ns = run->cluster.sim.now_ns;
+    run->verdict->record.violated_ns = run->cluster.sim.now_ns;
 }
 
 void eventual_underived(void *context, uint32_t node, const char *violation)
@@ -31,9 +31,9 @@ void eventual_underived(void *context, uint32_t node, const char *violation)
 /* ---- What became durable ---- */
 
 /* The number that workload.c writes into every item as attribute "w". */
-static void ghost_learn(struct run *run, const struct record *record, uint32_t node)
+static void oracle_learn(struct run *run, const struct record *record, uint32_t node)
 {
-    ghost_hold(run->ghost, record, workload_writer(record->item), node);
+    oracle_hold(run->oracle, record, workload_writer(record->item), node);
 }
 
 struct bytes eventual_item_key(struct bytes row_key)
@@ -132,15 +132,15 @@ void eventual_persisted(void *context, uint32_t node, struct bytes batch, bool d
         if (operation == STORE_DELETE) {
             check_trim(run, node, key);
             if (key.at[0] == KEYSPACE_ITEM && run->cluster.sim.now_ns <= run->shared_ns)
-                ghost_forget(run->ghost, eventual_item_key(key));
+                oracle_forget(run->oracle, eventual_item_key(key));
             else if (key.at[0] == KEYSPACE_ITEM)
-                ghost_settle(run->ghost, eventual_item_key(key), node);
+                oracle_settle(run->oracle, eventual_item_key(key), node);
             SOMETIMES_IF(&run->cluster.sim, TOMBSTONE_PURGED, key.at[0] == KEYSPACE_ITEM);
             continue;
         }
         struct record record;
         if (eventual_row_record(key, value, &record))
-            ghost_learn(run, &record, node);
+            oracle_learn(run, &record, node);
         else if (key.at[0] == KEYSPACE_LEDGER_ROW && key.at[1] == LEDGER_LOST)
             eventual_ledger_persisted(run, node, value);
     }
@@ -225,7 +225,7 @@ const char *eventual_node_differs(struct run *run, uint32_t node, bool tombstone
         if (!record_decode_body(rows.at[i].value, &record))
             return "a row cannot be read";
         struct bytes key = eventual_item_key(rows.at[i].key);
-        const struct ghost_record *last = ghost_last(run->ghost, key);
+        const struct oracle_record *last = oracle_last(run->oracle, key);
         if (!last)
             return "a replica holds a key that nobody wrote";
         if (version_compare(last->record.version, record.version) != 0)
@@ -241,8 +241,8 @@ const char *eventual_node_differs(struct run *run, uint32_t node, bool tombstone
         }
     }
     uint32_t expected = 0;
-    for (uint32_t i = 0; i < ghost_key_count(run->ghost); i++) {
-        const struct ghost_record *last = ghost_last(run->ghost, ghost_key_at(run->ghost, i));
+    for (uint32_t i = 0; i < oracle_key_count(run->oracle); i++) {
+        const struct oracle_record *last = oracle_last(run->oracle, oracle_key_at(run->oracle, i));
         expected += last && !record_is_tombstone(&last->record);
     }
     return live == expected ? NULL : "a replica lacks an item";

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The network, the disks and the limits of a run, drawn from its seed. */
 
-#include "chaos/sim/core/tight.h"
+#include "chaos/sim/core/low_capacity.h"
 #include "chaos/sim/eventual/eventual_internal.h"
 #include "conflict/base/check.h"
 
@@ -31,7 +31,7 @@ void eventual_draw_conditions(struct run *run)
     config->persist_bytes_max = 1 << 20;
     config->call_timeout_ms = 500;
     config->leave_timeout_ms = eventual_leave_timeout_ms(run->replay->seed);
-    config->capacity_declared = tight_write_units(run->replay->seed) > 0;
+    config->capacity_declared = low_capacity_write_units(run->replay->seed) > 0;
     config->transitions_speed = sim_transitions_speed(run->replay->seed);
     config->ledger_rows_max = 1000000;
     struct replicator_config *replication = &config->replication;

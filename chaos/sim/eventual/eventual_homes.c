@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The last phase of some eventual runs: the table gets home rules, and a client in each Region
  * writes items of any home. Meanwhile rules change, homes move or stop serving, processes die,
- * links are cut and disks are full. Counts and rows must then be those of the ghost (home_ghost.h).
- * The phase draws from a generator of its own, and changes nothing of the phases before it. */
+ * links are cut and disks are full. Counts and rows must then be those of the oracle
+ * (home_oracle.h). The phase draws from a generator of its own, and changes nothing of the phases
+ * before it. */
 
 #include "chaos/sim/eventual/eventual_internal.h"
 #include "chaos/sim/eventual/home_mover.h"
@@ -27,7 +28,7 @@ struct home_client {
 struct home_phase {
     struct run *run;
     struct rng rng;
-    struct home_ghost ghost;
+    struct home_oracle oracle;
     struct home_mover mover;
     struct home_view view;
     struct home_client clients[SIM_NODES_MAX];
@@ -62,7 +63,7 @@ static void persisted(void *context, uint32_t node, struct bytes batch, bool dur
 {
     struct home_phase *phase = context;
     struct home_client *client = &phase->clients[node];
-    const char *violation = durable ? NULL : home_ghost_check_late(&phase->ghost, node, batch);
+    const char *violation = durable ? NULL : home_oracle_check_late(&phase->oracle, node, batch);
     if (violation)
         eventual_violate(phase->run, violation);
     if (!is_batch_of(client->op, batch))
@@ -70,10 +71,10 @@ static void persisted(void *context, uint32_t node, struct bytes batch, bool dur
     if (!client->op) {
         eventual_violate(phase->run, "a count is written for which no client waits");
     } else if (durable) {
-        home_ghost_commit(&phase->ghost, node);
+        home_oracle_commit(&phase->oracle, node);
         client->stored = true;
     } else {
-        client->stray_home = home_ghost_judge(&phase->ghost, node, client->op);
+        client->stray_home = home_oracle_judge(&phase->oracle, node, client->op);
         client->judged = true;
     }
 }
@@ -98,7 +99,7 @@ static void replied(void *context, uint32_t node, uint64_t token, struct op *op)
 static void fill_write(struct home_phase *phase, struct op *op, uint64_t key)
 {
     const struct sim_cluster *cluster = &phase->run->cluster;
-    const char name[] = {'h', 'o', 'm', 'e', (char)('0' + key % HOME_GHOST_KEYS), 0};
+    const char name[] = {'h', 'o', 'm', 'e', (char)('0' + key % HOME_ORACLE_KEYS), 0};
     uint16_t owner = cluster->nodes[rng_below(&phase->rng, cluster->node_count)].region;
     struct attribute attributes[] = {
         {bytes_literal("pk"), workload_value(op->arena, VALUE_S, bytes_text(name))},
@@ -122,7 +123,7 @@ static enum op_kind draw_kind(struct home_phase *phase)
 
 static struct op *draw_write(struct home_phase *phase, struct arena *arena)
 {
-    uint64_t key = rng_below(&phase->rng, HOME_GHOST_KEYS);
+    uint64_t key = rng_below(&phase->rng, HOME_ORACLE_KEYS);
     if (rng_one_in(&phase->rng, 4)) {
         struct op *op = workload_op_new(arena, OP_TRANSACT_WRITE_ITEMS);
         transact_begin(op, ACTIONS);
@@ -169,7 +170,7 @@ static void tell_view(struct home_phase *phase)
 
 static void set_serves(struct home_phase *phase, uint32_t node, bool serves)
 {
-    struct home_outage *outage = &phase->ghost.outages[node];
+    struct home_outage *outage = &phase->oracle.outages[node];
     if (!serves && outage->back_ns != 0)
         outage->down_ms = ++phase->outage_count;
     outage->back_ns = serves ? phase->run->cluster.sim.now_ns : 0;
@@ -187,14 +188,14 @@ static void disturb(struct home_phase *phase)
         sim_cluster_crash(cluster, node);
         phase->clients[node].op = NULL;
     } else if (rng_one_in(rng, 5)) {
-        set_serves(phase, node, phase->ghost.outages[node].back_ns == 0);
+        set_serves(phase, node, phase->oracle.outages[node].back_ns == 0);
     }
     cluster->nodes[node].disk_full = rng_one_in(rng, 15);
     if (rng_one_in(rng, 10))
         sim_cluster_cut(cluster, node, (node + 1) % cluster->node_count, rng_one_in(rng, 2));
     if (rng_one_in(rng, 20)) {
         home_mover_stop(&phase->mover);
-        home_ghost_draw_rules(&phase->ghost, rng);
+        home_oracle_draw_rules(&phase->oracle, rng);
     }
     tell_view(phase);
 }
@@ -220,7 +221,7 @@ static void settle(struct home_phase *phase)
         difference = NULL;
         for (uint32_t i = 0; !difference && i < cluster->node_count; i++)
             difference = phase->clients[i].op ? "a write under home rules is never answered"
-                                              : home_ghost_difference(&phase->ghost, i);
+                                              : home_oracle_difference(&phase->oracle, i);
     }
     if (difference)
         eventual_violate(phase->run, difference);
@@ -232,20 +233,20 @@ void eventual_homes(struct run *run)
     if (run->replay->seed % 8 != 1)
         return;
     struct home_phase *phase = xcalloc(1, sizeof(*phase));
-    struct home_ghost *ghost = &phase->ghost;
+    struct home_oracle *oracle = &phase->oracle;
     phase->run = run;
-    phase->view = (struct home_view){&ghost->policy, 1, ghost->outages, cluster->node_count};
+    phase->view = (struct home_view){&oracle->policy, 1, oracle->outages, cluster->node_count};
     rng_init(&phase->rng, run->replay->seed ^ 0x686f6d6573U);
     rng_init(&phase->mover.rng, run->replay->seed ^ 0x6d6f766573U);
-    phase->mover.ghost = ghost;
+    phase->mover.oracle = oracle;
     bool moves = !rng_one_in(&phase->mover.rng, 4);
-    ghost->cluster = cluster;
-    ghost->policy = (struct home_policy){.table = WORKLOAD_TABLE};
-    ghost->policy.mode = moves && rng_one_in(&phase->mover.rng, 3) ? HOME_REJECT : HOME_OBSERVE;
+    oracle->cluster = cluster;
+    oracle->policy = (struct home_policy){.table = WORKLOAD_TABLE};
+    oracle->policy.mode = moves && rng_one_in(&phase->mover.rng, 3) ? HOME_REJECT : HOME_OBSERVE;
     for (uint32_t i = 0; i < cluster->node_count; i++)
-        ghost->outages[i] = (struct home_outage){
+        oracle->outages[i] = (struct home_outage){
             .region = cluster->nodes[i].region, .down_ms = ++phase->outage_count, .back_ns = 1};
-    home_ghost_draw_rules(ghost, &phase->rng);
+    home_oracle_draw_rules(oracle, &phase->rng);
     cluster->context = phase;
     cluster->replied = replied;
     cluster->persisted = persisted;
@@ -263,7 +264,7 @@ void eventual_homes(struct run *run)
     settle(phase);
     for (uint32_t i = 0; i < cluster->node_count; i++)
         arena_deinit(&phase->clients[i].arena);
-    home_ghost_forget_moves(ghost);
-    home_rules_free(ghost->policy.rules);
+    home_oracle_forget_moves(oracle);
+    home_rules_free(oracle->policy.rules);
     free(steal(&cluster->context));
 }

@@ -9,7 +9,7 @@
 #include "chaos/sim/core/fault.h"
 #include "chaos/sim/core/workload.h"
 #include "chaos/sim/eventual/eventual.h"
-#include "chaos/sim/eventual/ghost.h"
+#include "chaos/sim/eventual/oracle.h"
 #include "conflict/region_id.h"
 #include "region/table/description.h"
 
@@ -85,7 +85,7 @@ struct disk_past {
 struct run {
     const struct sim_replay *replay;
     struct sim_cluster cluster;
-    struct ghost *ghost;
+    struct oracle *oracle;
     struct sim_plan plan;
     struct sim_client clients[CLIENTS_MAX];
     uint32_t client_count;
@@ -152,7 +152,7 @@ struct store_rows eventual_items(struct run *run, uint32_t node);
 void eventual_ledger_persisted(struct run *run, uint32_t node, struct bytes encoded);
 /* NULL when the node has the same rows as the first. */
 const char *eventual_ledger_difference(struct run *run, uint32_t node);
-/* One node's rows are true; the ghost takes them for evidence. */
+/* One node's rows are true; the oracle takes them for evidence. */
 void eventual_check_ledger(struct run *run, uint32_t node);
 void eventual_check_ledgers(struct run *run);
 

@@ -20,7 +20,7 @@ void eventual_ledger_persisted(struct run *run, uint32_t node, struct bytes enco
     if (run->replay->unjudged || repeated)
         return;
     if (ledger_body_decode(LEDGER_LOST, encoded, &body) && ledger_row_decode(body.value, &row))
-        ghost_hold_row(run->ghost, row.entry.key, row.entry.loser.version, node);
+        oracle_hold_row(run->oracle, row.entry.key, row.entry.loser.version, node);
     else
         eventual_violate(run, "a ledger row cannot be read");
 }
@@ -42,7 +42,7 @@ static void check_row(void *context, const struct ledger_listed *listed)
     struct ledger_row row;
     const char *wrong =
         ledger_row_decode(listed->value, &row)
-            ? ghost_ledger(run->ghost, row.entry.key, &row.entry.winner, &row.entry.loser)
+            ? oracle_ledger(run->oracle, row.entry.key, &row.entry.winner, &row.entry.loser)
             : "it cannot be read";
     run->verdict->conflicts++;
     SOMETIMES(&run->cluster.sim, LOST_WRITE);
@@ -58,8 +58,8 @@ static void check_overtaken(void *context, const struct ledger_listed *listed)
     struct run *run = context;
     struct ledger_row row;
     if (!ledger_row_decode(listed->value, &row) ||
-        !ghost_overtaken(run->ghost, row.entry.key, row.entry.winner.version,
-                         row.entry.loser.version))
+        !oracle_overtaken(run->oracle, row.entry.key, row.entry.winner.version,
+                          row.entry.loser.version))
         eventual_violate(run, "the row of an overtaken write is not true");
 }
 
@@ -70,7 +70,7 @@ void eventual_check_ledger(struct run *run, uint32_t node)
     check(ledger_each(at->store, LEDGER_OVERTAKEN, at->region, check_overtaken, run));
 }
 
-static void expect_none(struct run *run, const struct ghost_record *write, const char *violation)
+static void expect_none(struct run *run, const struct oracle_record *write, const char *violation)
 {
     if (!write || run->verdict->violation)
         return;
@@ -87,13 +87,13 @@ void eventual_check_ledgers(struct run *run)
     if (run->replay->unjudged)
         return;
     eventual_check_ledger(run, (uint32_t)(run->replay->seed % run->cluster.node_count));
-    expect_none(run, ghost_unaccounted(run->ghost, run->exact), "a lost write is in no ledger");
-    expect_none(run, ghost_line_unnamed(run->ghost), "a lost line of writes is in no ledger");
-    expect_none(run, ghost_exposed(run->ghost), "only one Region knew of a hidden loss");
+    expect_none(run, oracle_unaccounted(run->oracle, run->exact), "a lost write is in no ledger");
+    expect_none(run, oracle_line_unnamed(run->oracle), "a lost line of writes is in no ledger");
+    expect_none(run, oracle_exposed(run->oracle), "only one Region knew of a hidden loss");
     /* A Region that also lost its epoch file may give numbers again. A lost winner then seems to
      * have been seen. The harness, which alone tells what is missing, keeps that file apart. */
     for (uint32_t i = 0; i < run->cluster.node_count; i++)
         if (run->cluster.nodes[i].epoch_repeated)
             return;
-    expect_none(run, ghost_misjudged(run->ghost), "the ledger is wrong about what is missing");
+    expect_none(run, oracle_misjudged(run->oracle), "the ledger is wrong about what is missing");
 }

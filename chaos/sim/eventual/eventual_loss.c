@@ -73,7 +73,7 @@ void eventual_lose_disk(struct run *run, uint32_t node)
         eventual_check_ledger(run, node);
     sim_cluster_lose_disk(&run->cluster, node);
     run->verdict->disks_lost++;
-    run->verdict->writes_lost += ghost_lose(run->ghost, node);
+    run->verdict->writes_lost += oracle_lose(run->oracle, node);
     run->lost[node] = true;
     buf_reset(&run->pasts[node].batches);
     memset(run->acknowledged[node], 0, sizeof(run->acknowledged[node]));

@@ -92,15 +92,15 @@ static void write_again(struct run *run, uint32_t node, struct bytes batch)
     struct record record;
     while (store_batch_take(&batch, &operation, &key, &value)) {
         if (operation == STORE_DELETE && key.at[0] == KEYSPACE_ITEM)
-            ghost_settle(run->ghost, eventual_item_key(key), node);
+            oracle_settle(run->oracle, eventual_item_key(key), node);
         else if (eventual_row_record(key, value, &record) &&
-                 ghost_has(run->ghost, record.key, record.version))
-            ghost_hold(run->ghost, &record, workload_writer(record.item), node);
+                 oracle_has(run->oracle, record.key, record.version))
+            oracle_hold(run->oracle, &record, workload_writer(record.item), node);
     }
 }
 
-/* The ghost cannot follow a table that becomes regional again, so the batches from before the table
- * was shared always stay. */
+/* The oracle cannot follow a table that becomes regional again, so the batches from before the
+ * table was shared always stay. */
 void eventual_rewind(struct run *run, const struct sim_fault *fault)
 {
     uint32_t node = fault->a;
@@ -108,7 +108,7 @@ void eventual_rewind(struct run *run, const struct sim_fault *fault)
         sim_cluster_crash(&run->cluster, node);
     struct buf batches = run->pasts[node].batches;
     run->pasts[node].batches = (struct buf){0};
-    uint64_t writes_lost = run->verdict->writes_lost, lost_before = ghost_lost_count(run->ghost);
+    uint64_t writes_lost = run->verdict->writes_lost, lost_before = oracle_lost_count(run->oracle);
     eventual_lose_disk(run, node);
     struct bytes rest = buf_view(&batches), batch;
     size_t kept = 0;
@@ -119,7 +119,7 @@ void eventual_rewind(struct run *run, const struct sim_fault *fault)
         write_again(run, node, batch);
         kept = batches.len - rest.len;
     }
-    run->verdict->writes_lost = writes_lost + ghost_lost_count(run->ghost) - lost_before;
+    run->verdict->writes_lost = writes_lost + oracle_lost_count(run->oracle) - lost_before;
     run->cluster.nodes[node].rewound = true;
     batches.len = kept;
     run->pasts[node].batches = batches;

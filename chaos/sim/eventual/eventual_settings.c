@@ -10,7 +10,7 @@
 
 #include <inttypes.h>
 
-#include "chaos/sim/core/tight.h"
+#include "chaos/sim/core/low_capacity.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
@@ -100,7 +100,7 @@ static struct op *build(struct run *run)
         control->billing_given = control->throughput_given = true;
         control->billing = BILLING_PROVISIONED;
         control->read_units = client->value;
-        control->write_units = client->value + tight_write_units(run->replay->seed);
+        control->write_units = client->value + low_capacity_write_units(run->replay->seed);
         return op;
     }
 }

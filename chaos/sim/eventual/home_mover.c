@@ -11,18 +11,18 @@ static const uint64_t WAIT_NS_MAX = 600000000;
 
 static void draw_move(struct home_mover *mover)
 {
-    const struct sim_cluster *cluster = mover->ghost->cluster;
-    const struct home_policy *policy = &mover->ghost->policy;
+    const struct sim_cluster *cluster = mover->oracle->cluster;
+    const struct home_policy *policy = &mover->oracle->policy;
     struct rng *rng = &mover->rng;
     uint16_t from = cluster->nodes[rng_below(rng, cluster->node_count)].region;
     uint16_t to = cluster->nodes[rng_below(rng, cluster->node_count)].region;
     mover->move = (struct home_move){.from = from == to ? REGION_ID_NONE : from, .to = to};
-    mover->ghost->moving_keys = UINT32_MAX;
+    mover->oracle->moving_keys = UINT32_MAX;
     if (rng_one_in(rng, 3)) {
         char only[32];
-        uint32_t key = (uint32_t)rng_below(rng, HOME_GHOST_KEYS);
+        uint32_t key = (uint32_t)rng_below(rng, HOME_ORACLE_KEYS);
         snprintf(only, sizeof(only), "pk=*%u", key);
-        mover->ghost->moving_keys = 1U << key;
+        mover->oracle->moving_keys = 1U << key;
         const char *problem = home_move_set_only(&mover->move, bytes_text(only));
         check(problem == NULL);
     }
@@ -37,7 +37,7 @@ static void draw_move(struct home_mover *mover)
 
 static enum handover_action ask_regions(struct home_mover *mover)
 {
-    const struct sim_cluster *cluster = mover->ghost->cluster;
+    const struct sim_cluster *cluster = mover->oracle->cluster;
     struct handover_sample sample = {.mono_ns = cluster->sim.now_ns};
     struct arena arena cleanup(arena_deinit);
     arena_init(&arena);
@@ -63,15 +63,15 @@ static enum handover_action ask_regions(struct home_mover *mover)
 
 void home_mover_stop(struct home_mover *mover)
 {
-    mover->ghost->policy.moving = (struct home_move){0};
+    mover->oracle->policy.moving = (struct home_move){0};
     home_move_deinit(&mover->move);
 }
 
 void home_mover_step(struct home_mover *mover)
 {
-    struct home_ghost *ghost = mover->ghost;
+    struct home_oracle *oracle = mover->oracle;
     if (mover->move.to == REGION_ID_NONE) {
-        if (ghost->policy.move_count == array_len(ghost->moves) || !rng_one_in(&mover->rng, 8))
+        if (oracle->policy.move_count == array_len(oracle->moves) || !rng_one_in(&mover->rng, 8))
             return;
         draw_move(mover);
     }
@@ -79,15 +79,15 @@ void home_mover_step(struct home_mover *mover)
     case HANDOVER_WAIT:
         return;
     case HANDOVER_FENCE:
-        ghost->policy.moving = mover->move;
-        mover->writes_before_fence = ghost->write_count;
+        oracle->policy.moving = mover->move;
+        mover->writes_before_fence = oracle->write_count;
         return;
     case HANDOVER_SWITCH:
         if (!mover->handover.now)
-            home_ghost_note_drained(ghost, mover->handover.old_homes, mover->move.to,
-                                    mover->writes_before_fence);
+            home_oracle_note_drained(oracle, mover->handover.old_homes, mover->move.to,
+                                     mover->writes_before_fence);
         mover->move.epoch = handover_epoch(&mover->handover);
-        home_ghost_take_move(ghost, &mover->move);
+        home_oracle_take_move(oracle, &mover->move);
         break;
     case HANDOVER_GIVE_UP:
         break;

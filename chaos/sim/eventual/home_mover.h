@@ -6,11 +6,11 @@
  * them out with the shipped protocol (conflict/handover.h). Now and then a Region gives no answer.
  */
 
-#include "chaos/sim/eventual/home_ghost.h"
+#include "chaos/sim/eventual/home_oracle.h"
 #include "conflict/handover.h"
 
 struct home_mover {
-    struct home_ghost *ghost;
+    struct home_oracle *oracle;
     struct rng rng;
     struct home_move move; /* under way unless its `to` is REGION_ID_NONE */
     struct handover handover;

@@ -311,24 +311,24 @@ static uint64_t violated_ns(const struct outcome *outcome)
 static void tell(const struct play *play, struct play_figures *ret)
 {
     const struct sim *sim = &play->cluster.sim;
-    struct sim_told *told = &ret->told;
+    struct sim_record *record = &ret->record;
     *ret = (struct play_figures){
         .hash = sim->hash, .events = sim->event_count, .virtual_ns = sim->now_ns};
-    told->operations = play->operations;
-    told->nodes = play->cluster.node_count;
-    told->sometimes = sim->sometimes;
-    told->violated_ns = violated_ns(play->outcome);
+    record->operations = play->operations;
+    record->nodes = play->cluster.node_count;
+    record->sometimes = sim->sometimes;
+    record->violated_ns = violated_ns(play->outcome);
     for (uint32_t i = 0; i < play->fault_count; i++) {
         const struct play_fault *fault = &play->faults[i];
-        if (!fault->told || fault->number == 64 || told->fault_count == SIM_TOLD_FAULTS_MAX)
+        if (!fault->record || fault->number == 64 || record->fault_count == SIM_RECORD_FAULTS_MAX)
             continue;
-        struct sim_told_fault *to = &told->faults[told->fault_count++];
-        *to = (struct sim_told_fault){
-            .from_ns = fault->told->from_ns,
-            .to_ns = fault->told->to_ns ? fault->told->to_ns : sim->now_ns,
+        struct sim_record_fault *to = &record->faults[record->fault_count++];
+        *to = (struct sim_record_fault){
+            .from_ns = fault->record->from_ns,
+            .to_ns = fault->record->to_ns ? fault->record->to_ns : sim->now_ns,
             .number = fault->number,
             .node = fault->regions ? (uint8_t)__builtin_ctz(fault->regions) : 0};
-        snprintf(to->text, sizeof(to->text), "%s", fault->told->target);
+        snprintf(to->text, sizeof(to->text), "%s", fault->record->target);
     }
 }
 

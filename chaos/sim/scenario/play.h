@@ -14,7 +14,7 @@
 
 struct play_figures {
     uint64_t hash, events, virtual_ns;
-    struct sim_told told;
+    struct sim_record record;
 };
 
 /* Whether a scenario can be played, its drawn faults included: each line of error says what cannot

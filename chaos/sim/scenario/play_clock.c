@@ -13,7 +13,7 @@ static int64_t to_ms(int64_t ns)
 /* Whether it began after the one that was found before; in order of the file within an instant. */
 static bool is_later(const struct play_fault *fault, const struct play_fault *found)
 {
-    return found == NULL || fault->told->from_ns >= found->told->from_ns;
+    return found == NULL || fault->record->from_ns >= found->record->from_ns;
 }
 
 static void clock_apply(struct play *play, uint32_t node)
@@ -40,7 +40,7 @@ static void clock_apply(struct play *play, uint32_t node)
         return;
     /* A rate counts from the beginning of time, and shall gain only from its own. */
     clock->rate_ppm = rate->spec->ppm;
-    int64_t passed_ms = now_ms - (int64_t)(rate->told->from_ns / ms);
+    int64_t passed_ms = now_ms - (int64_t)(rate->record->from_ns / ms);
     clock->offset_ms += (passed_ms - now_ms) * clock->rate_ppm / 1000000;
 }
 

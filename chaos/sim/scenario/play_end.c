@@ -314,7 +314,7 @@ static uint64_t tombstones(struct play *play)
     return count;
 }
 
-static bool age_is_wanted(const struct play *play)
+static bool tombstone_expiry_is_wanted(const struct play *play)
 {
     bool asked = play->scenario->workload.mix.erase > 0;
     for (uint32_t i = 0; i < play->scenario->expect.count; i++)
@@ -358,7 +358,7 @@ void play_end(struct play *play)
         if (is_readable(play, i))
             read_ledger(play, i);
     outcome->scans = scan(play, &outcome->scan_count);
-    if (age_is_wanted(play))
+    if (tombstone_expiry_is_wanted(play))
         age(play);
     outcome->ended_ns = now_of(play);
 }

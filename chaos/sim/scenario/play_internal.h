@@ -60,7 +60,7 @@ struct play_queue { /* of due operations that wait for a client: a ring */
 
 struct play_fault {
     const struct scenario_fault *spec;
-    struct outcome_fault *told;
+    struct outcome_fault *record;
     uint8_t number; /* of the replay; 64: it always happens */
     bool active, odd;
     uint64_t generation;                 /* counts its beginnings */

@@ -141,7 +141,7 @@ static void conclude(struct play *play, uint32_t index)
     /* The way to the client takes a little, so nothing is over as it begins. */
     noted->return_ns = now_of(play) + rng_between(&play->cluster.sim.rng, 20000, 100000);
     struct draw_op drawn = request->drawn;
-    struct history_op told = *noted;
+    struct history_op record = *noted;
     sim_log_mark(
         play->cluster.sim.log, now_of(play), request->place, "%" PRIu64 ": %s", request->serial,
         noted->outcome == HISTORY_OK ? "done"
@@ -151,26 +151,26 @@ static void conclude(struct play *play, uint32_t index)
     if (!request->submitted)
         let_go(play, index);
     play->under_way--;
-    if (told.final) {
+    if (record.final) {
         play->looking--;
-        if (told.outcome == HISTORY_OK)
-            history_append(&play->outcome->history, &told, NULL);
+        if (record.outcome == HISTORY_OK)
+            history_append(&play->outcome->history, &record, NULL);
         else
-            play->look_again[play->look_again_count++] = told.key;
+            play->look_again[play->look_again_count++] = record.key;
         return;
     }
-    history_append(&play->outcome->history, &told, NULL);
-    draw_note(&play->draw, &drawn, &told);
+    history_append(&play->outcome->history, &record, NULL);
+    draw_note(&play->draw, &drawn, &record);
     struct play_client *own = &play->clients[client];
-    own->free_ns = told.return_ns;
-    if (drawn.modify && told.outcome == HISTORY_OK && play->running) {
+    own->free_ns = record.return_ns;
+    if (drawn.modify && record.outcome == HISTORY_OK && play->running) {
         struct draw_op next;
         draw_modify(&play->draw, &drawn, draw_value(own->number, ++own->values), &next);
-        play_request_begin(play, client, place, &next, told.return_ns);
+        play_request_begin(play, client, place, &next, record.return_ns);
         return;
     }
     own->busy = false;
-    play_load_next(play, client, told.outcome != HISTORY_OK);
+    play_load_next(play, client, record.outcome != HISTORY_OK);
 }
 
 static void refuse(struct play *play, uint32_t index, enum history_reason reason, bool certain)

@@ -332,11 +332,11 @@ static uint64_t step_ns(const struct play *play, const struct play_fault *fault)
 static void tell(struct play *play, struct play_fault *fault)
 {
     struct buf text = {0};
-    fault->told = outcome_fault(play->outcome);
-    if (!fault->told)
+    fault->record = outcome_fault(play->outcome);
+    if (!fault->record)
         return;
     scenario_fault_print(&play->scenario->cluster, fault->spec, &text);
-    *fault->told = (struct outcome_fault){
+    *fault->record = (struct outcome_fault){
         .id = fault->spec->id,
         .verb = fault->spec->verb,
         .target = outcome_text(play->outcome, "%.*s", (int)text.len, (const char *)text.at),
@@ -359,7 +359,7 @@ void play_fault_begin(struct play *play, uint32_t index)
     fault->regions = 0;
     bool found = aim(play, fault);
     tell(play, fault);
-    if (!fault->told)
+    if (!fault->record)
         return;
     fault->active = lasting == VERB_HOLDS || (lasting == VERB_REPEATS && spec->for_ns > 0);
     fault->odd = true;
@@ -368,18 +368,18 @@ void play_fault_begin(struct play *play, uint32_t index)
     if (spec->verb == VERB_PARTITION && spec->shape == SCENARIO_SWIZZLE)
         fault->luck = rng_next(&play->cluster.sim.rng);
     fault->generation++;
-    fault->told->effective = found && perform(play, fault);
-    fault->told->refused = !found;
+    fault->record->effective = found && perform(play, fault);
+    fault->record->refused = !found;
     if (!found)
-        fault->told->evidence = "nobody was there to hit";
-    else if (!fault->told->effective)
-        fault->told->evidence = only_undoes((enum scenario_verb)spec->verb)
-                                    ? "there was nothing to end"
-                                    : "it was not running any more";
-    fault->told->regions = fault->regions;
+        fault->record->evidence = "nobody was there to hit";
+    else if (!fault->record->effective)
+        fault->record->evidence = only_undoes((enum scenario_verb)spec->verb)
+                                      ? "there was nothing to end"
+                                      : "it was not running any more";
+    fault->record->regions = fault->regions;
     if (!found || !fault->active) {
         fault->active = false;
-        fault->told->to_ns = now_of(play);
+        fault->record->to_ns = now_of(play);
     }
     apply(play);
     if (fault->active)
@@ -420,12 +420,12 @@ void play_fault_end(struct play *play, uint32_t index, uint64_t generation)
     if (!fault->active || fault->generation != generation)
         return;
     play_fault_strike(play, fault);
-    if (fault->hits == 0 && fault->told->effective && play_fault_counts(fault->spec)) {
-        fault->told->effective = false;
-        fault->told->evidence = "nothing met it while it held";
+    if (fault->hits == 0 && fault->record->effective && play_fault_counts(fault->spec)) {
+        fault->record->effective = false;
+        fault->record->evidence = "nothing met it while it held";
     }
     fault->active = false;
-    fault->told->to_ns = now_of(play);
+    fault->record->to_ns = now_of(play);
     switch ((int)scenario_verb_info((enum scenario_verb)fault->spec->verb)->undo) {
     case VERB_PROCESS_START:
         each_start(play, fault->regions);

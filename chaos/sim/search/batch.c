@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/resource.h>
 
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/judge/outcome.h"
 #include "chaos/sim/search/diagram.h"
@@ -54,7 +54,7 @@ static void write_scenario(const char *file, struct buf *to)
 
 static void write_replay(const struct batch *batch, const struct sim_replay *replay, struct buf *to)
 {
-    const struct sim_told *told = &batch->trial->told;
+    const struct sim_record *record = &batch->trial->record;
     if (batch->subject->world)
         buf_printf(to, "tidemark sim --mode %s", batch->subject->world->name);
     else
@@ -62,9 +62,9 @@ static void write_replay(const struct batch *batch, const struct sim_replay *rep
     buf_printf(to, " --first %" PRIu64 " --seeds 1", replay->seed);
     if (replay->faults != UINT64_MAX) {
         buf_append_text(to, " --faults ");
-        for (uint32_t i = 0; i < told->fault_count; i++)
-            buf_printf(to, "%s%u", i ? "," : "", told->faults[i].number);
-        if (told->fault_count == 0)
+        for (uint32_t i = 0; i < record->fault_count; i++)
+            buf_printf(to, "%s%u", i ? "," : "", record->faults[i].number);
+        if (record->fault_count == 0)
             buf_append_text(to, "none");
     }
     if (replay->luck)
@@ -84,9 +84,9 @@ static void draw(struct batch *batch, uint64_t seed, const char *violation)
     const struct sim_diagram diagram = {.title = title,
                                         .violation = violation,
                                         .lanes = batch->subject->lanes,
-                                        .lane_count = (uint32_t)batch->trial->told.nodes,
+                                        .lane_count = (uint32_t)batch->trial->record.nodes,
                                         .log = &batch->trial->log,
-                                        .told = &batch->trial->told};
+                                        .record = &batch->trial->record};
     if (diagram.lane_count == 0) /* it ended before it told */
         return;
     sim_diagram_write(&diagram, &svg);
@@ -123,11 +123,11 @@ static void print_verdict(const struct batch *batch, uint64_t seed)
 static void print_faults(const struct batch *batch, const char *command, bool smaller)
 {
     const struct trial *trial = batch->trial;
-    printf("%u fault%s%s, %" PRIu64 " operation%s:\n", trial->told.fault_count,
-           trial->told.fault_count == 1 ? "" : "s", smaller ? " needed" : "",
-           trial->told.operations, plural(trial->told.operations));
-    for (uint32_t i = 0; i < trial->told.fault_count; i++) {
-        const struct sim_told_fault *fault = &trial->told.faults[i];
+    printf("%u fault%s%s, %" PRIu64 " operation%s:\n", trial->record.fault_count,
+           trial->record.fault_count == 1 ? "" : "s", smaller ? " needed" : "",
+           trial->record.operations, plural(trial->record.operations));
+    for (uint32_t i = 0; i < trial->record.fault_count; i++) {
+        const struct sim_record_fault *fault = &trial->record.faults[i];
         printf("  %2u  %8.3f s to %8.3f s  %s\n", fault->number, (double)fault->from_ns / 1e9,
                (double)fault->to_ns / 1e9, fault->text);
     }
@@ -139,8 +139,8 @@ static json_t *failure_json(const struct batch *batch, const struct sim_replay *
 {
     const struct trial *trial = batch->trial;
     json_t *faults = json_array();
-    for (uint32_t i = 0; i < trial->told.fault_count; i++) {
-        const struct sim_told_fault *fault = &trial->told.faults[i];
+    for (uint32_t i = 0; i < trial->record.fault_count; i++) {
+        const struct sim_record_fault *fault = &trial->record.faults[i];
         json_array_append_new(faults,
                               json_pack("{s:i, s:f, s:f, s:s}", "number", (int)fault->number,
                                         "from", (double)fault->from_ns / 1e9, "to",
@@ -150,7 +150,7 @@ static json_t *failure_json(const struct batch *batch, const struct sim_replay *
         json_pack("{s:I, s:s%, s:s, s:o, s:I, s:I, s:s}", "seed", (json_int_t)replay->seed,
                   "violation", trial->violation, strlen(trial->violation), "detail", trial->detail,
                   "faults", faults, "luck", (json_int_t)replay->luck, "operations",
-                  (json_int_t)trial->told.operations, "again", command);
+                  (json_int_t)trial->record.operations, "again", command);
     check(root != NULL);
     return root;
 }
@@ -202,7 +202,7 @@ static void tally(struct batch *batch)
     for (uint32_t i = 0; i < SIM_FIGURES_MAX; i++)
         batch->figures[i] += trial->figures[i];
     for (uint32_t i = 0; i < SOMETIMES_COUNT; i++)
-        batch->sometimes[i] += trial->told.sometimes >> i & 1;
+        batch->sometimes[i] += trial->record.sometimes >> i & 1;
 }
 
 static bool is_same_again(struct batch *batch, const struct sim_replay *replay)

@@ -191,11 +191,11 @@ static void draw_lanes(struct drawing *drawing, uint32_t bottom)
 static void draw_faults(struct drawing *drawing)
 {
     struct buf *to = drawing->to;
-    const struct sim_told *told = drawing->of->told;
+    const struct sim_record *record = drawing->of->record;
     uint32_t beside[SIM_DIAGRAM_LANES_MAX] = {0};
     uint64_t begin_ns = drawing->point_count ? drawing->points[0].at_ns : 0;
-    for (uint32_t i = 0; i < told->fault_count; i++) {
-        const struct sim_told_fault *fault = &told->faults[i];
+    for (uint32_t i = 0; i < record->fault_count; i++) {
+        const struct sim_record_fault *fault = &record->faults[i];
         if (fault->node >= drawing->of->lane_count || fault->to_ns < begin_ns ||
             fault->from_ns > drawing->end_ns || beside[fault->node] == 3)
             continue;
@@ -287,7 +287,7 @@ void sim_diagram_write(const struct sim_diagram *diagram, struct buf *to)
     struct drawing *drawing = xcalloc(1, sizeof(*drawing));
     drawing->of = diagram;
     drawing->to = to;
-    drawing->end_ns = diagram->violation ? diagram->told->violated_ns : UINT64_MAX;
+    drawing->end_ns = diagram->violation ? diagram->record->violated_ns : UINT64_MAX;
     choose(drawing);
     arrange(drawing);
     uint32_t bottom = y_of(drawing->point_count) + ROW / 2;

@@ -17,7 +17,8 @@ struct sim_diagram {
     const char *const *lanes; /* names */
     uint32_t lane_count;
     const struct sim_log *log;
-    const struct sim_told *told; /* its faults, and when it was violated: the window ends there */
+    const struct sim_record
+        *record; /* its faults, and when it was violated: the window ends there */
 };
 
 void sim_diagram_write(const struct sim_diagram *diagram, struct buf *to);

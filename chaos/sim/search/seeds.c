@@ -6,7 +6,7 @@
 #include <signal.h>
 #include <stdio.h>
 
-#include "chaos/base/os/tell.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/document.h"
 #include "chaos/campaign/worker.h"
 #include "chaos/scenario/random.h"
@@ -158,7 +158,7 @@ static bool plan_scenario(struct seeds *seeds, struct share_plan *plan, struct a
          !document_read_file(file, SCENARIO_FILE_MAX + 1, &seeds->text, &error)) ||
         !scenario_read(&scenario, file, buf_view(&seeds->text), &error) ||
         !play_accepts(&scenario, &error)) {
-        tell_lines(buf_view(&error));
+        terminal_print_lines(buf_view(&error));
         return false;
     }
     plan->first = plan->first != UINT64_MAX ? plan->first : scenario.seed;

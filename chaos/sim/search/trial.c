@@ -55,7 +55,7 @@ static void run_world(const struct sim_world *world, const struct sim_replay *re
     to->events = result.events;
     to->virtual_ns = result.virtual_ns;
     memcpy(to->figures, result.figures, sizeof(to->figures));
-    to->told = result.told;
+    to->record = result.record;
     buf_deinit(&result.detail);
 }
 
@@ -122,7 +122,7 @@ static void run_scenario(const struct subject *subject, const struct sim_replay 
     to->hash = figures.hash;
     to->events = figures.events;
     to->virtual_ns = figures.virtual_ns;
-    to->told = figures.told;
+    to->record = figures.record;
     buf_deinit(&text);
     outcome_deinit(&outcome);
 }
@@ -137,9 +137,9 @@ static void note_abort(struct trial *trial, int signal)
     trial->exit_code = OUTCOME_WRONG;
     snprintf(trial->violation, sizeof(trial->violation), "%s (%s)", what, strsignal(signal));
     snprintf(trial->key, sizeof(trial->key), "%s", what);
-    trial->told.violated_ns = 0;
+    trial->record.violated_ns = 0;
     if (trial->log.count)
-        trial->told.violated_ns = trial->entries[(trial->log.count - 1) % SIM_LOG_MAX].at_ns;
+        trial->record.violated_ns = trial->entries[(trial->log.count - 1) % SIM_LOG_MAX].at_ns;
 }
 
 static void end_if_killed(uint64_t seed, int signal)
@@ -161,7 +161,7 @@ void trial_run(const struct subject *subject, const struct sim_replay *replay, b
     memset(ret, 0, offsetof(struct trial, entries));
     ret->log = (struct sim_log){.until_ns = until_ns, .at = ret->entries};
     own.log = logged ? &ret->log : NULL;
-    own.drawn = &ret->told;
+    own.drawn = &ret->record;
     fflush(NULL);
     pid_t child = fork();
     check(child >= 0);

@@ -41,7 +41,7 @@ struct trial {
     uint64_t figures[SIM_FIGURES_MAX];
     uint64_t measured[SHARE_FIGURE_COUNT]; /* of a share's scenario */
     enum share_reason reasons[SHARE_FIGURE_COUNT];
-    struct sim_told told;
+    struct sim_record record;
     struct sim_log log; /* its entries: */
     struct sim_log_entry entries[SIM_LOG_MAX];
 };

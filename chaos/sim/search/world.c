@@ -66,7 +66,7 @@
                                    .hash = verdict.hash,                                           \
                                    .events = verdict.events,                                       \
                                    .virtual_ns = verdict.virtual_ns,                               \
-                                   .told = verdict.told};                                          \
+                                   .record = verdict.record};                                      \
         memcpy(ret->figures, values, sizeof(values));                                              \
     }
 

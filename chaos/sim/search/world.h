@@ -14,7 +14,7 @@ struct sim_result {
     struct buf detail;     /* the caller's */
     uint64_t hash, events, virtual_ns;
     uint64_t figures[SIM_FIGURES_MAX]; /* by the world's names */
-    struct sim_told told;
+    struct sim_record record;
 };
 
 struct sim_world {

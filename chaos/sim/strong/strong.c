@@ -9,7 +9,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "chaos/sim/core/tight.h"
+#include "chaos/sim/core/low_capacity.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -21,7 +21,7 @@ void strong_violate(struct strong_run *run, const char *violation, const char *f
     if (run->verdict->violation)
         return;
     run->verdict->violation = violation;
-    run->verdict->told.violated_ns = run->cluster.sim.now_ns;
+    run->verdict->record.violated_ns = run->cluster.sim.now_ns;
     char text[512];
     va_list arguments;
     va_start(arguments, format);
@@ -195,7 +195,7 @@ static void run_init(struct strong_run *run, const struct sim_replay *replay,
     run->cluster.config.strong.elect_at_start =
         replay->seed % EAGER_SEEDS_APART == EAGER_SEED_FIRST;
     run->cluster.config.strong.creator_leads = run->cluster.config.strong.elect_at_start;
-    run->cluster.config.capacity_declared = tight_write_units(replay->seed) > 0;
+    run->cluster.config.capacity_declared = low_capacity_write_units(replay->seed) > 0;
     run->cluster.config.trace =
         (struct trace){trace ? trace_line : count_snapshots, run, trace ? TRACE_DEBUG : TRACE_INFO};
     if (trace)
@@ -454,14 +454,14 @@ void sim_strong_replay(const struct sim_replay *replay, struct sim_strong_verdic
                run->dissolves ? ", dissolved" : "", run->cluster.config.partitions_per_table);
     if (!replay->drawn) /* else the caller has them */
         sim_plan_print(&run->plan, &ret->detail);
-    sim_plan_tell(&run->plan, &ret->told);
+    sim_plan_tell(&run->plan, &ret->record);
     SOMETIMES_IF(&run->cluster.sim, SNAPSHOT, ret->snapshots > 0);
     SOMETIMES_IF(&run->cluster.sim, CONFLICT, ret->conflicts > 0);
     SOMETIMES_IF(&run->cluster.sim, CONDITION, ret->failed > 0);
     SOMETIMES_IF(&run->cluster.sim, UNKNOWN, ret->unknown > 0);
-    ret->told.sometimes = run->cluster.sim.sometimes;
-    ret->told.operations = run->operation_count;
-    ret->told.nodes = run->cluster.node_count;
+    ret->record.sometimes = run->cluster.sim.sometimes;
+    ret->record.operations = run->operation_count;
+    ret->record.nodes = run->cluster.node_count;
     ret->hash = run->cluster.sim.hash;
     ret->events = run->cluster.sim.event_count;
     ret->virtual_ns = run->cluster.sim.now_ns;

@@ -34,7 +34,7 @@ struct sim_strong_verdict {
     uint64_t crashes, disks_lost, logs_damaged, snapshots, dissolved, made_again;
     uint64_t checker_unknown; /* keys whose history the search could not judge within its bound */
     uint64_t virtual_ns;
-    struct sim_told told;
+    struct sim_record record;
 };
 
 void sim_strong_replay(const struct sim_replay *replay, struct sim_strong_verdict *ret);

@@ -4,7 +4,7 @@
 
 #include <inttypes.h>
 
-#include "chaos/sim/core/tight.h"
+#include "chaos/sim/core/low_capacity.h"
 #include "chaos/sim/core/workload.h"
 #include "chaos/sim/strong/strong_internal.h"
 #include "conflict/base/check.h"
@@ -89,8 +89,8 @@ static void switch_a_stream_on(struct strong_run *run)
 
 static void create_table(struct strong_run *run)
 {
-    struct op *op = tight_limit_table(sim_strong_create_table(&run->workload, &run->control_arena),
-                                      run->replay->seed);
+    struct op *op = low_capacity_limit_table(
+        sim_strong_create_table(&run->workload, &run->control_arena), run->replay->seed);
     request(run, run->maker, run->created_with_stream ? with_stream(op) : op);
 }
 

@@ -35,7 +35,7 @@ send_request(struct grounds *grounds, uint32_t place, struct client *client, con
     char target[96], authorization[300];
     snprintf(target, sizeof(target), "DynamoDB_20120810.%s", operation == NULL ? "" : operation);
     snprintf(authorization, sizeof(authorization), AUTHORIZATION,
-             grounds->cluster.sites[place].name);
+             grounds->cluster.regions[place].name);
     const struct http_header headers[] = {
         {bytes_literal("content-type"), bytes_literal("application/x-amz-json-1.0")},
         {bytes_literal("x-amz-target"), bytes_text(target)},
@@ -70,9 +70,9 @@ static bool is_answered(void *context)
 int grounds_ask(struct grounds *grounds, uint32_t place, const char *method, const char *path,
                 const char *operation, const char *body)
 {
-    struct site *site = &grounds->cluster.sites[place];
+    struct region_process *region = &grounds->cluster.regions[place];
     grounds->answered = false;
-    send_request(grounds, place, operation == NULL ? site->admin : site->door, method, path,
+    send_request(grounds, place, operation == NULL ? region->admin : region->door, method, path,
                  operation, body, on_answer, grounds);
     grounds_run_until(grounds, is_answered, grounds);
     return grounds->status;
@@ -116,7 +116,7 @@ static void on_pulse(uv_timer_t *timer)
         snprintf(body, sizeof(body),
                  "{\"TableName\":\"tab\",\"Item\":{\"pk\":{\"S\":\"load-%u-%llu\"}}}", i,
                  (unsigned long long)grounds->written++ % 50);
-        send_request(grounds, i, grounds->cluster.sites[i].door, "POST", "/", "PutItem", body,
+        send_request(grounds, i, grounds->cluster.regions[i].door, "POST", "/", "PutItem", body,
                      on_written, &grounds->client[i]);
     }
 }
@@ -146,25 +146,25 @@ void grounds_run_until(struct grounds *grounds, bool (*reached)(void *context), 
     loop_on_round(&grounds->loop, NULL, NULL);
 }
 
-static void on_changed(void *context, struct site *site, const char *line)
+static void on_changed(void *context, struct region_process *region, const char *line)
 {
     struct grounds *grounds = context;
-    uint8_t place = (uint8_t)site->index;
+    uint8_t place = (uint8_t)region->index;
     (void)line;
     if (grounds->inject == NULL)
         return;
-    if (site->state == SITE_RUNNING)
+    if (region->state == REGION_RUNNING)
         inject_serves(grounds->inject, place);
-    if (site->state == SITE_DEAD || site->state == SITE_RUNNING)
+    if (region->state == REGION_DEAD || region->state == REGION_RUNNING)
         outcome_event(&grounds->outcome, grounds->loop.mono_ns, place,
-                      site->state == SITE_DEAD ? "down" : "up", "%s", "");
+                      region->state == REGION_DEAD ? "down" : "up", "%s", "");
 }
 
 static bool all_run(void *context)
 {
     const struct grounds *grounds = context;
-    for (uint32_t i = 0; i < grounds->cluster.site_count; i++)
-        if (grounds->cluster.sites[i].state != SITE_RUNNING)
+    for (uint32_t i = 0; i < grounds->cluster.region_count; i++)
+        if (grounds->cluster.regions[i].state != REGION_RUNNING)
             return false;
     return true;
 }
@@ -280,7 +280,7 @@ static uint8_t leader_of(void *context, const char *table)
     (void)table;
     for (uint8_t i = 0; i < grounds->scenario.cluster.data_count; i++) {
         uint32_t count = 0;
-        if (grounds->cluster.sites[i].state != SITE_RUNNING ||
+        if (grounds->cluster.regions[i].state != REGION_RUNNING ||
             grounds_ask(grounds, i, "GET", "/tidemark/status", NULL, "") != 200)
             continue;
         for (const char *at = grounds->body; (at = strstr(at, "\"leads\":true")) != NULL; at++)

@@ -27,7 +27,7 @@ void program_begin(struct sample_run *run, const char *expect)
     outcome->ended_ns = BEGAN + 10000 * MS;
     outcome->has_journal = true;
     outcome->tally.requests = outcome->tally.good = outcome->tally.promised = PROGRAM_WRITES;
-    outcome->missing.at = arena_array(&outcome->arena, struct reach_loss, PROGRAM_WRITES);
+    outcome->missing.at = arena_array(&outcome->arena, struct missing_write, PROGRAM_WRITES);
     for (uint32_t i = 0; i < PROGRAM_WRITES; i++) {
         struct history_op op = {.kind = HISTORY_PUT, .key = i, .written = i + 1};
         op.intended_ns = op.invoke_ns = BEGAN + 10 * MS * i;
@@ -46,20 +46,20 @@ void program_begin(struct sample_run *run, const char *expect)
     outcome_event(outcome, BEGAN + 8200 * MS, 0, "up", "it serves");
 }
 
-struct reach_loss *program_lose(struct sample_run *run, uint32_t count, enum reach_reason reason,
-                                enum reach_state now)
+struct missing_write *program_lose(struct sample_run *run, uint32_t count,
+                                   enum missing_reason reason, enum missing_state now)
 {
-    struct reach_losses *missing = &run->outcome.missing;
+    struct missing_writes *missing = &run->outcome.missing;
     uint32_t first = missing->count;
     missing->count += count;
     for (uint32_t i = first; i < missing->count; i++)
-        missing->at[i] = (struct reach_loss){
+        missing->at[i] = (struct missing_write){
             .table = "orders",
             .table_id = "7",
             .key = outcome_text(&run->outcome, "{\"id\":{\"S\":\"order-%u\"}}", i),
             .version = {UINT64_C(5) << 16, run->scenario.cluster.region[0].id, i + 1},
             .op = i,
-            .held_by = reason == REACH_DOWN,
+            .held_by = reason == MISSING_DOWN,
             .reason = (uint8_t)reason,
             .now = (uint8_t)now,
             .state = (uint8_t)now};
@@ -68,20 +68,20 @@ struct reach_loss *program_lose(struct sample_run *run, uint32_t count, enum rea
 
 static void add_checks(struct outcome *outcome)
 {
-    uint64_t counts[REACH_REASON_COUNT] = {0}, doubtful = 0;
+    uint64_t counts[MISSING_REASON_COUNT] = {0}, doubtful = 0;
     for (uint32_t i = 0; i < outcome->missing.count; i++) {
-        const struct reach_loss *loss = &outcome->missing.at[i];
+        const struct missing_write *loss = &outcome->missing.at[i];
         doubtful += loss->doubtful;
-        counts[reach_is_rpo(loss) ? REACH_DISK : loss->reason] += !loss->doubtful;
+        counts[missing_is_rpo(loss) ? MISSING_DISK : loss->reason] += !loss->doubtful;
     }
     outcome->checks = arena_array(&outcome->arena, struct outcome_check, 1);
     outcome->checks[outcome->check_count++] = (struct outcome_check){.name = "rpo"};
     struct verdict *rpo = &outcome->checks[0].verdict;
-    verdict_figure(rpo, "rpo_count", counts[REACH_DISK]);
-    verdict_figure(rpo, "rpo_items", counts[REACH_DISK]);
-    verdict_figure(rpo, "rpo_ns", counts[REACH_DISK] * 10 * MS);
-    verdict_figure(rpo, "lost_lww", counts[REACH_OVERWRITTEN]);
-    verdict_figure(rpo, "lost_other", counts[REACH_UNEXPLAINED]);
+    verdict_figure(rpo, "rpo_count", counts[MISSING_DISK]);
+    verdict_figure(rpo, "rpo_items", counts[MISSING_DISK]);
+    verdict_figure(rpo, "rpo_ns", counts[MISSING_DISK] * 10 * MS);
+    verdict_figure(rpo, "lost_lww", counts[MISSING_OVERWRITTEN]);
+    verdict_figure(rpo, "lost_other", counts[MISSING_UNEXPLAINED]);
     verdict_figure(rpo, "repeated_writes", 0);
     verdict_figure(rpo, "unjudged", doubtful);
 }
@@ -107,7 +107,7 @@ void program_make(struct sample_run *run)
 {
     program_begin(run, "{rpo_count: '<=10', rpo_items: 0, repeated_writes: 0, writes: '>1', "
                        "failover: '<=1s', item_failover: '<=1s'}");
-    struct reach_loss *losses = program_lose(run, 120, REACH_DISK, REACH_GONE);
+    struct missing_write *losses = program_lose(run, 120, MISSING_DISK, MISSING_GONE);
     losses[1].key = outcome_text(&run->outcome,
                                  "{\"id\":{\"S\":\"<img src=x>]]>\\u0000\\n\\u202e%0300d\"}}", 0);
     program_end(run);

@@ -12,8 +12,8 @@ enum { PROGRAM_WRITES = 400 };
 /* `expect` is flow YAML. */
 void program_begin(struct sample_run *run, const char *expect);
 /* The next `count` writes are missing. Returns the first of them. */
-struct reach_loss *program_lose(struct sample_run *run, uint32_t count, enum reach_reason reason,
-                                enum reach_state now);
+struct missing_write *program_lose(struct sample_run *run, uint32_t count,
+                                   enum missing_reason reason, enum missing_state now);
 /* Fills the checks and expectations to match the losses. */
 void program_end(struct sample_run *run);
 /* All three steps: 120 lost orders, one with a hostile key, and broken limits. */

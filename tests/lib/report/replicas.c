@@ -22,8 +22,8 @@ struct replicas *replicas_new(enum table_mode mode, const char *more)
     struct outcome_table *table = outcome_table(&replicas->outcome);
     table->name = "orders";
     table->id = "00000000000000000000000000000000";
-    table->remains.key_names[0] = "id";
-    replicas->remains = &table->remains;
+    table->final.key_names[0] = "id";
+    replicas->final = &table->final;
     replicas->mode = mode;
     replicas->write_count = 1;
     for (uint8_t i = 0; i < REPLICAS_REGIONS; i++)
@@ -143,7 +143,7 @@ struct replicas_row *replicas_request(struct replicas *replicas, uint8_t region,
 
 void replicas_expire(struct replicas *replicas, uint8_t region, uint32_t key)
 {
-    replicas->remains->expiring = true;
+    replicas->final->expiring = true;
     (void)write_key(replicas, region, key, true);
 }
 
@@ -161,13 +161,13 @@ static void deliver(struct replicas *replicas, uint8_t to, uint32_t number)
     outcome->conflicts = arena_grow(&outcome->arena, outcome->conflicts, outcome->conflict_count,
                                     &replicas->conflict_cap, sizeof(*outcome->conflicts));
     outcome->conflicts[outcome->conflict_count++] =
-        (struct remains_conflict){.table = "orders",
-                                  .key = key_text(replicas, loser->key),
-                                  .winner = winner->version,
-                                  .loser = loser->version,
-                                  .winner_deleted = winner->deletion,
-                                  .loser_deleted = loser->deletion,
-                                  .regions = bit(to)};
+        (struct final_conflict){.table = "orders",
+                                .key = key_text(replicas, loser->key),
+                                .winner = winner->version,
+                                .loser = loser->version,
+                                .winner_deleted = winner->deletion,
+                                .loser_deleted = loser->deletion,
+                                .regions = bit(to)};
 }
 
 void replicas_ship(struct replicas *replicas, uint8_t from, uint8_t to, uint32_t count)
@@ -206,29 +206,29 @@ void replicas_cut_power(struct replicas *replicas, uint32_t count)
 
 void replicas_settle(struct replicas *replicas)
 {
-    struct remains *remains = replicas->remains;
+    struct final_state *final = replicas->final;
     struct outcome *outcome = &replicas->outcome;
     uint64_t all = replicas->copies[0].has | replicas->copies[1].has | replicas->copies[2].has;
-    remains->logs = arena_new(&outcome->arena, struct remains_log);
-    remains->log_count = 1;
-    remains->heard_ns = outcome->converged_ns = outcome->ended_ns = tick(replicas);
+    final->logs = arena_new(&outcome->arena, struct final_log);
+    final->log_count = 1;
+    final->heard_ns = outcome->converged_ns = outcome->ended_ns = tick(replicas);
     for (uint32_t i = 1; i < replicas->write_count; i++) {
         const struct version version = replicas->writes[i].version;
         if (!(all & bit(i)))
             continue;
-        vv_raise(&remains->logs->known, version.origin, version.seq);
+        vv_raise(&final->logs->known, version.origin, version.seq);
         for (uint8_t to = 0; to < REPLICAS_REGIONS; to++)
             if (!(copy_of(replicas, to)->has & bit(i)))
                 deliver(replicas, to, i);
     }
-    remains->listed = outcome->conflicts_whole = true;
-    remains->items = arena_array(&outcome->arena, struct remains_item, REPLICAS_KEYS);
+    final->listed = outcome->conflicts_whole = true;
+    final->items = arena_array(&outcome->arena, struct final_item, REPLICAS_KEYS);
     for (uint32_t key = 0; key < REPLICAS_KEYS; key++) {
         uint32_t last = replicas->copies[0].stored[key];
         if (has_row(replicas, last))
-            remains->items[remains->item_count++] =
-                (struct remains_item){key_text(replicas, key), replicas->writes[last].version,
-                                      replicas->writes[last].deletion};
+            final->items[final->item_count++] =
+                (struct final_item){key_text(replicas, key), replicas->writes[last].version,
+                                    replicas->writes[last].deletion};
     }
 }
 

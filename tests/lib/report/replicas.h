@@ -2,8 +2,8 @@
 #ifndef TESTS_REPLICAS_H
 #define TESTS_REPLICAS_H
 
-/* A plain model of one table in three Regions. It gives an outcome the journal and the remains that
- * a real run would, and it knows what became of every write. */
+/* A plain model of one table in three Regions. It gives an outcome the journal and the final state
+ * that a real run would, and it knows what became of every write. */
 
 #include "chaos/report/record/intake.h"
 
@@ -33,7 +33,7 @@ struct replicas_row {
 struct replicas {
     struct scenario scenario;
     struct outcome outcome;
-    struct remains *remains;
+    struct final_state *final;
     enum table_mode mode; /* a table that is not eventual has one copy */
     uint64_t now_ns;
     struct replicas_copy copies[REPLICAS_REGIONS];

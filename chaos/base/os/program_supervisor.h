@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef BASE_OS_PROGRAM_SUPERVISOR_H
+#define BASE_OS_PROGRAM_SUPERVISOR_H
+
+/* A process between us and a user's program, for what only a parent can do that never goes on
+ * strike. It ends the program and everything that the program has started, also in other sessions,
+ * when it is told to, when the program itself has ended, and when we die in whatever way. And it
+ * writes what the program prints into a file that has a bound: the beginning, a line about what was
+ * left out, the end.
+ *
+ *     harness --orders--> keeper --signals--> program, in a session of its own
+ *        ^--exit code--     ^--standard output and error--/
+ */
+
+#include <stdint.h>
+#include <sys/types.h>
+
+enum { SUPERVISOR_TAIL_BYTES = 1 << 14 }; /* of the output's end, kept in any case */
+#define SUPERVISOR_OUTPUT_MAX (UINT64_C(16) << 20)
+
+struct program_supervisor_config {
+    char *const *argv;
+    char *const *environment;
+    int output;          /* descriptor */
+    uint64_t output_max; /* of bytes from the beginning */
+};
+
+struct program_supervisor {
+    pid_t pid; /* its exit code is the program's, or 128 + the signal that ended it */
+    int orders;
+};
+
+/* Returns 0, or the errno for which the program could not be started; then nothing is left. */
+int program_supervisor_start(const struct program_supervisor_config *config,
+                             struct program_supervisor *ret);
+/* Asks the program and its process group to end (SIGTERM), or ends all at once. */
+void program_supervisor_ask(const struct program_supervisor *supervisor);
+void program_supervisor_kill(const struct program_supervisor *supervisor);
+/* Once it has been reaped. */
+void program_supervisor_close(struct program_supervisor *supervisor);
+
+#endif

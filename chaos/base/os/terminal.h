@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef BASE_OS_TERMINAL_H
+#define BASE_OS_TERMINAL_H
+
+/* What every command's words to the outside have in common. Whoever reads standard output believes
+ * that he has all of it, so a command whose output could not be written has failed, whatever else
+ * it did: exit code 2 and a line on standard error. A reader who has gone away (`| head`) wanted no
+ * more: nothing is said, and the exit code is that of the work.
+ *
+ * Keys, items and files are users' text, and a terminal obeys the control characters in them. So
+ * stdout and stderr write each one but a tab and a newline as \uXXXX. In JSON that means the same.
+ */
+
+#include "conflict/base/bytes.h"
+
+enum { EXIT_DONE = 0, EXIT_FAILED = 1, EXIT_USAGE = 2, EXIT_UNKNOWN = 3 };
+
+/* The first thing in main. The check itself comes when the process exits, however it does. */
+void terminal_begin(void);
+/* Writes a control sequence of our own to standard output. */
+void terminal_write_sequence(const char *sequence);
+/* Each line of the text to standard error, after our name. */
+void terminal_print_lines(struct bytes text);
+/* Prints the reason likewise, and returns EXIT_USAGE. */
+int terminal_refuse(const char *reason);
+
+#endif

@@ -1,0 +1,398 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps one Region in the state that the active faults ask for. A Region forgets its clock's
+ * offset, its settings and its faults when its process ends. So the next process is told anew: its
+ * clock and its settings by its command line, so that it never serves without them, its faults by a
+ * request. One request at a time goes to a Region, and one that fails is sent again. */
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "chaos/inject/inject_internal.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+enum { ASK_MS_MAX = 2000, RETRY_MS = 100, START_AGAIN_MS = 1000 };
+
+/* A Region gives what it sets aside the first free name (region/process/store_open.c). */
+static bool was_set_aside(const struct place *target)
+{
+    char path[DISK_PATH_MAX + 32];
+    snprintf(path, sizeof(path), "%s/%s.damaged-%u", target->inject->config.cluster->data,
+             target->region->name, target->asides + 1);
+    return access(path, F_OK) == 0;
+}
+
+void fault_target_init(struct place *target, struct inject *inject, uint8_t index)
+{
+    *target = (struct place){
+        .inject = inject, .index = index, .region = &inject->config.cluster->regions[index]};
+    if (scenario_has_store(&inject->config.scenario->cluster, index))
+        target->store = &inject->config.stores->of[index];
+    while (was_set_aside(target))
+        target->asides++;
+}
+
+void fault_target_deinit(struct place *target)
+{
+    if (target->request != NULL)
+        client_cancel(steal(&target->request));
+    target->region->environment = NULL;
+    disk_free(target->disk);
+    for (int i = 0; i < 3; i++)
+        free(target->variables[i]);
+}
+
+bool fault_target_running(const struct place *target)
+{
+    return target->region->state == REGION_RUNNING;
+}
+
+bool fault_target_dead(const struct place *target)
+{
+    return target->region->state == REGION_DEAD && target->region->process == NULL;
+}
+
+static bool settings_told(const struct place *target)
+{
+    for (uint32_t i = 0; i < SETTING_COUNT; i++)
+        if (target->setting_told[i] != target->setting_version[i])
+            return false;
+    return true;
+}
+
+bool fault_target_settled(const struct place *target)
+{
+    return !fault_target_running(target) ||
+           (target->starts == target->region->starts && target->known == target->version &&
+            target->clock_told == target->clock_version && settings_told(target) &&
+            target->request == NULL && region_api_settled(target->region));
+}
+
+void fault_target_changed(struct place *target)
+{
+    target->version++;
+    target->retry_ns = 0;
+    inject_wake(target->inject);
+}
+
+/* For the Region's next process. */
+static void keep_clock(struct place *target, uint64_t now_ns)
+{
+    struct clock *clock = &target->region->clock;
+    place_clock(target, now_ns, &clock->offset_ms, &clock->rate_ppm);
+    clock->since_ns = now_ns;
+}
+
+void fault_target_clock_changed(struct place *target)
+{
+    target->clock_version++;
+    target->retry_ns = 0;
+    keep_clock(target, inject_now(target->inject));
+    inject_wake(target->inject);
+}
+
+void fault_target_setting_changed(struct place *target, enum setting setting)
+{
+    target->setting_version[setting]++;
+    target->retry_ns = 0;
+    target->region->settings_ms[setting] = place_setting_ms(target, setting);
+    inject_wake(target->inject);
+}
+
+void fault_target_start(struct place *target)
+{
+    struct inject *inject = target->inject;
+    struct buf error;
+    if (target->downs + target->pauses == 0 && !inject->leaving)
+        spare_release(target->region);
+    if (target->downs > 0 || !fault_target_dead(target) || inject->leaving ||
+        inject->config.cluster->stopping)
+        return;
+    uint64_t now_ns = inject_now(inject);
+    bool failed = target->starts != target->region->starts; /* the last one was never seen to run */
+    if (failed && now_ns < target->start_ns)
+        return;
+    target->start_ns = now_ns + START_AGAIN_MS * NS_PER_MS;
+    buf_init(&error);
+    keep_clock(target, now_ns);
+    /* One that has not come up, or broke down by itself, may have met what is damaged: then it
+     * begins empty, as its owner would have it do, and the others fill it. What that loses is told.
+     */
+    target->region->discard_damaged = target->flipped && (failed || !target->region->end_expected);
+    (void)region_restart(target->region, &error); /* what fails is tried again at the next tick */
+    buf_deinit(&error);
+}
+
+/* ---- What a Region comes back with ---- */
+
+void fault_target_damage(struct place *target, const char *directory)
+{
+    char aside[DISK_PATH_MAX + sizeof(DISK_ASIDE)];
+    snprintf(aside, sizeof(aside), "%s%s", directory, DISK_ASIDE);
+    /* One that runs writes on, so that a copy of now says little of what it will have lost. */
+    if (!target->damaged)
+        target->kept = fault_target_dead(target) && disk_copy(directory, aside);
+    target->flipped = target->damaged = true;
+}
+
+static void note_loss(struct place *target, enum outcome_loss_why why)
+{
+    struct outcome *outcome = target->inject->config.outcome;
+    uint64_t now_ns = inject_now(target->inject);
+    homes_note_loss(target->region);
+    outcome_lost(outcome, outcome_death_ns(outcome, target->index, now_ns), target->index, why,
+                 target->kept);
+    outcome_event(outcome, now_ns, target->index, "lost", "%s", outcome_loss_text(why));
+}
+
+void fault_target_serves(struct place *target)
+{
+    if (target->served == target->region->starts) /* it was paused */
+        return;
+    target->served = target->region->starts;
+    bool discarded = was_set_aside(target);
+    while (was_set_aside(target))
+        target->asides++;
+    if (discarded)
+        note_loss(target, OUTCOME_LOSS_DISCARDED);
+    else if (target->damaged)
+        note_loss(target, OUTCOME_LOSS_DAMAGED);
+    target->damaged = target->kept = false;
+}
+
+/* ---- Answers ---- */
+
+/* [{"id", "kind", "hits"}]: what each of ours has hit in this process. */
+static void take_hits(struct place *target, const json_t *list)
+{
+    const json_t *entry;
+    size_t i;
+    json_array_foreach(list, i, entry)
+    {
+        const char *id = json_string_value(json_object_get(entry, "id"));
+        json_int_t hits = json_integer_value(json_object_get(entry, "hits"));
+        json_int_t closed = json_integer_value(json_object_get(entry, "closed"));
+        list_each(link, spare, &target->inject->faults)
+        {
+            struct fault *fault = container_of(link, struct fault, link);
+            if (fault->verb != &verb_rule || id == NULL || hits <= 0 ||
+                strcmp(fault->spec->id, id) != 0)
+                continue;
+            fault->hits[target->index].now = (uint64_t)hits;
+            fault->hits[target->index].closed_now = closed > 0 ? (uint64_t)closed : 0;
+        }
+    }
+}
+
+static void take_clock(struct place *target, const json_t *body)
+{
+    const json_t *offset = json_object_get(body, "offset_ms");
+    const json_t *rate = json_object_get(body, "rate_ppm");
+    if (json_integer_value(offset) != target->asked_offset_ms ||
+        json_integer_value(rate) != target->asked_rate_ppm)
+        return;
+    uint8_t bit = (uint8_t)(1u << target->index);
+    list_each(link, spare, &target->inject->faults)
+    {
+        struct fault *fault = container_of(link, struct fault, link);
+        if ((fault->asked & bit) == 0)
+            continue;
+        if (!fault->seen) {
+            fault->clock_ms[0] = target->read_offset_ms;
+            fault->clock_ms[1] = target->asked_offset_ms;
+        }
+        fault->asked &= (uint8_t)~bit;
+        fault->seen = true;
+        fault->times++;
+    }
+    target->read_offset_ms = target->asked_offset_ms;
+    target->clock_told = target->asked_version;
+}
+
+static void take_setting(struct place *target, const json_t *body)
+{
+    uint8_t bit = (uint8_t)(1u << target->index);
+    const json_t *ms = json_object_get(body, "ms");
+    if (!json_is_integer(ms) || (uint64_t)json_integer_value(ms) != target->asked_ms)
+        return;
+    list_each(link, spare, &target->inject->faults)
+    {
+        struct fault *fault = container_of(link, struct fault, link);
+        fault->seen |= (fault->asked & bit) != 0;
+        fault->asked &= (uint8_t)~bit;
+    }
+    target->setting_told[target->asked_setting] = target->asked_version;
+}
+
+/* A Region that refuses says why, and would refuse again. */
+static void take_split(struct place *target, int status, const json_t *body)
+{
+    struct fault *fault = steal(&target->asking);
+    const char *error = json_string_value(json_object_get(body, "error"));
+    if (fault == NULL)
+        return;
+    fault->answered |= (uint8_t)(1u << target->index);
+    if (status == 200)
+        fault->hits[target->index].now =
+            (uint64_t)json_integer_value(json_object_get(body, "shards"));
+    else
+        fault_note(fault, "%s refuses: %s", target->region->name, error == NULL ? "" : error);
+}
+
+static void on_answer(void *context, const struct http_answer *answer)
+{
+    struct place *target = context;
+    enum asked asked = target->asked;
+    target->request = NULL;
+    target->asked = ASKED_NOTHING;
+    bool refused = asked == ASKED_SPLIT && answer->status >= 400 && answer->status < 500;
+    if (answer->status != 200 && !refused) {
+        target->retry_ns = inject_now(target->inject) + RETRY_MS * NS_PER_MS;
+        return;
+    }
+    json_t *body = json_loadb((const char *)answer->body.at, answer->body.len, 0, NULL);
+    if (asked == ASKED_CLOCK) {
+        take_clock(target, body);
+    } else if (asked == ASKED_SETTING) {
+        take_setting(target, body);
+    } else if (asked == ASKED_SPLIT) {
+        take_split(target, answer->status, body);
+    } else if (asked == ASKED_FAULTS) {
+        take_hits(target, json_object_get(body, "faults"));
+        take_hits(target, json_object_get(body, "ended"));
+        target->known = target->asked_version;
+        target->poll_ns = inject_now(target->inject) + POLL_MS * NS_PER_MS;
+    } else if (target->asking != NULL) {
+        uint64_t groups = (uint64_t)json_integer_value(json_object_get(body, "groups"));
+        struct fault *fault = steal(&target->asking);
+        if (groups > fault->hits[target->index].now)
+            fault->hits[target->index].now = groups;
+        if (groups == 0)
+            fault->seen_down |= (uint8_t)(1u << target->index);
+    }
+    json_decref(body);
+    inject_wake(target->inject);
+}
+
+/* ---- Asking ---- */
+
+static void ask(struct place *target, enum asked asked, const char *method, const char *path,
+                json_t *body)
+{
+    const struct http_header headers[] = {
+        {bytes_literal("content-type"), bytes_literal("application/json")}};
+    char *text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
+    struct client_call call = {.method = bytes_text(method),
+                               .path = bytes_text(path),
+                               .headers = headers,
+                               .header_count = 1,
+                               .body = text == NULL ? BYTES_NONE : bytes_text(text),
+                               .timeout_ms = ASK_MS_MAX};
+    target->asked = asked;
+    target->asked_version = asked == ASKED_CLOCK ? target->clock_version
+                            : asked == ASKED_SETTING
+                                ? target->setting_version[target->asked_setting]
+                                : target->version;
+    target->request = client_send(target->region->admin, &call, on_answer, target);
+    free(text);
+    json_decref(body);
+}
+
+static void ask_clock(struct place *target, uint64_t now_ns)
+{
+    uint8_t bit = (uint8_t)(1u << target->index);
+    place_clock(target, now_ns, &target->asked_offset_ms, &target->asked_rate_ppm);
+    list_each(link, spare, &target->inject->faults)
+    {
+        struct fault *fault = container_of(link, struct fault, link);
+        fault->asked &= (uint8_t)~bit;
+        if (place_clock_shares(target, fault))
+            fault->asked |= bit;
+    }
+    ask(target, ASKED_CLOCK, "PUT", "/tidemark/clock",
+        json_pack("{s:I, s:I}", "offset_ms", (json_int_t)target->asked_offset_ms, "rate_ppm",
+                  (json_int_t)target->asked_rate_ppm));
+}
+
+static void ask_setting(struct place *target, enum setting setting)
+{
+    uint8_t bit = (uint8_t)(1u << target->index);
+    const struct fault *by = place_setting_fault(target, setting);
+    list_each(link, spare, &target->inject->faults)
+    {
+        struct fault *fault = container_of(link, struct fault, link);
+        fault->asked &= (uint8_t)~bit;
+        if (fault == by)
+            fault->asked |= bit;
+    }
+    target->asked_setting = setting;
+    target->asked_ms = place_setting_ms(target, setting);
+    ask(target, ASKED_SETTING, "PUT", setting_info(setting)->route,
+        json_pack("{s:I}", "ms", (json_int_t)target->asked_ms));
+}
+
+void fault_target_ask_split(struct place *target, struct fault *fault)
+{
+    if (target->request != NULL || !fault_target_running(target))
+        return;
+    target->asking = fault;
+    ask(target, ASKED_SPLIT, "PUT", "/tidemark/stream-split",
+        json_pack("{s:s}", "table", fault->spec->table));
+}
+
+void fault_target_ask_transfer(struct place *target, struct fault *fault)
+{
+    if (target->request != NULL || !fault_target_running(target))
+        return;
+    json_t *body = json_pack("{s:s}", "to", inject_name(target->inject, fault->to));
+    if (fault->spec->table != NULL)
+        json_object_set_new(body, "table", json_string(fault->spec->table));
+    target->asking = fault;
+    ask(target, ASKED_TRANSFER, "PUT", "/tidemark/transfer", body);
+}
+
+/* A new process knows nothing of faults; its clock and settings are as it was started. */
+static void meet_process(struct place *target)
+{
+    target->starts = target->region->starts;
+    target->start_ns = 0;
+    target->read_offset_ms = 0;
+    target->known = target->version == 0 ? 0 : UINT64_MAX; /* 0: nothing was ever asked of it */
+    target->clock_told = target->clock_version == 0 ? 0 : UINT64_MAX;
+    for (uint32_t i = 0; i < SETTING_COUNT; i++)
+        target->setting_told[i] = target->setting_version[i] == 0 ? 0 : UINT64_MAX;
+    list_each(link, spare, &target->inject->faults)
+    {
+        struct fault *fault = container_of(link, struct fault, link);
+        fault->hits[target->index].before += fault->hits[target->index].now;
+        fault->hits[target->index].now = 0;
+        fault->hits[target->index].closed_before += fault->hits[target->index].closed_now;
+        fault->hits[target->index].closed_now = 0;
+    }
+}
+
+void fault_target_tick(struct place *target, uint64_t now_ns)
+{
+    if (!fault_target_running(target) || target->request != NULL || now_ns < target->retry_ns)
+        return;
+    if (target->starts != target->region->starts)
+        meet_process(target);
+    region_api_tell(target->region, NULL);
+    uint32_t setting = 0;
+    while (setting < SETTING_COUNT &&
+           target->setting_told[setting] == target->setting_version[setting])
+        setting++;
+    json_t *faults = region_faults(target);
+    bool any = json_array_size(json_object_get(faults, "faults")) > 0;
+    if (target->clock_told != target->clock_version)
+        ask_clock(target, now_ns);
+    else if (setting < SETTING_COUNT)
+        ask_setting(target, setting);
+    else if (target->known != target->version)
+        ask(target, ASKED_FAULTS, "PUT", "/tidemark/faults", json_incref(faults));
+    else if (any && now_ns >= target->poll_ns)
+        ask(target, ASKED_FAULTS, "GET", "/tidemark/faults", NULL);
+    json_decref(faults);
+}

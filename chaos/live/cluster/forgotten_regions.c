@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A change is made to a copy of the list, which is adopted once it is on the disk. */
+
+#include "chaos/live/cluster/forgotten_regions.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "chaos/base/os/paths.h"
+#include "chaos/base/text/document.h"
+#include "chaos/base/text/text.h"
+#include "chaos/live/cluster/cluster.h"
+#include "chaos/live/cluster/store_action.h"
+#include "conflict/base/alloc.h"
+
+uint64_t cluster_survivors(const struct cluster *cluster)
+{
+    return cluster_region_set(cluster) & ~cluster->forgotten.list.away;
+}
+
+uint16_t region_id_of(const struct region_process *region)
+{
+    return region->id;
+}
+
+bool region_is_forgotten(const struct region_process *region)
+{
+    return region->cluster->forgotten.list.away >> region_id_of(region) & 1;
+}
+
+struct generation region_generation(const struct region_process *region)
+{
+    return region->cluster->forgotten.list.of[region_id_of(region)];
+}
+
+bool region_has_store(const struct region_process *region)
+{
+    if (region_store_url(region) != NULL)
+        return !region->wiped;
+    char *path = text_new("%s/%s/CURRENT", region->cluster->data, region->name); /* LevelDB's */
+    bool has = access(path, F_OK) == 0 || errno != ENOENT;
+    free(path);
+    return has;
+}
+
+char *region_lost_path(const struct region_process *region, const char *suffix)
+{
+    return text_new("%s/lost/%s%s", region->cluster->data, region->name, suffix);
+}
+
+void region_keep_status(struct region_process *region, json_t *status)
+{
+    if (!json_is_true(json_object_get(status, "ready")))
+        return;
+    json_t *before = region->last_tables;
+    region->last_tables = json_incref(json_object_get(status, "tables"));
+    region->last_tables_ms = region->cluster->loop->wall_ms;
+    json_decref(before);
+}
+
+/* ---- The file ---- */
+
+static bool adopt(struct cluster *cluster, const struct forgotten_list *list, struct buf *error)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    forgotten_json_write(list, &text);
+    buf_append_u8(&text, 0);
+    if (!paths_replace_file(cluster->forgotten.path, (const char *)text.at)) {
+        buf_printf(error, "%s can't be written: %s", cluster->forgotten.path, strerror(errno));
+        return false;
+    }
+    cluster->forgotten.list = *list;
+    atomic_fetch_add(&cluster->outages.board->forgotten, 1);
+    return true;
+}
+
+bool forgotten_regions_init(struct cluster *cluster, struct buf *error)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    const char *path = cluster->forgotten.path = text_new("%s/forgotten.json", cluster->data);
+    if (access(path, F_OK) != 0)
+        return true;
+    if (!document_read_file(path, FORGOTTEN_FILE_BYTES_MAX, &text, error))
+        return false;
+    if (!forgotten_json_read(buf_view(&text), &cluster->forgotten.list)) {
+        buf_printf(error,
+                   "%s is damaged: expected {REGION: {\"generation\": N, \"at_ms\": N, \"away\": "
+                   "true or false}}",
+                   path);
+        return false;
+    }
+    if (cluster_survivors(cluster) == 0)
+        buf_printf(error,
+                   "all of these regions are forgotten in %s: add one that is not to --regions",
+                   path);
+    return cluster_survivors(cluster) != 0;
+}
+
+void forgotten_regions_deinit(struct cluster *cluster)
+{
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        json_decref(steal(&cluster->regions[i].last_tables));
+    free(cluster->forgotten.path);
+}
+
+/* ---- Forgetting and returning ---- */
+
+static const char *find_objection(const struct region_process *region)
+{
+    if (region->witness)
+        return "a witness has no items, and `tidemark region wipe` replaces its store";
+    if (region->store.eraser != NULL)
+        return "`tidemark region wipe` has not ended yet";
+    if (region->process != NULL)
+        return "its process still runs; `tidemark region kill` ends it";
+    if (restart_is_due(region))
+        return "it is about to start again; `tidemark region kill` prevents that";
+    if (cluster_survivors(region->cluster) == UINT64_C(1) << region_id_of(region))
+        return "no other region would be left";
+    if (region_generation(region).number == GENERATION_MAX)
+        return "it has been forgotten too often";
+    return NULL;
+}
+
+/* Frees both paths. A source that is missing is no failure. */
+static bool move_aside(char *from, char *to, struct buf *error)
+{
+    bool good = rename(from, to) == 0 || errno == ENOENT;
+    if (!good)
+        buf_printf(error, "%s can't be renamed to %s: %s", from, to, strerror(errno));
+    free(from);
+    free(to);
+    return good;
+}
+
+bool region_forget(struct region_process *region, struct buf *error)
+{
+    const char *objection = find_objection(region);
+    if (objection != NULL) {
+        buf_printf(error, "region %s can't be forgotten: %s", region->name, objection);
+        return false;
+    }
+    struct forgotten_list list = region->cluster->forgotten.list;
+    struct generation *generation = &list.of[region_id_of(region)];
+    char earlier[32];
+    snprintf(earlier, sizeof(earlier), ".%u.ndjson", generation->number);
+    *generation = (struct generation){generation->number + 1, region->cluster->loop->wall_ms};
+    list.away |= UINT64_C(1) << region_id_of(region);
+    return move_aside(region_lost_path(region, ".ndjson"), region_lost_path(region, earlier),
+                      error) &&
+           adopt(region->cluster, &list, error);
+}
+
+static bool set_store_aside(const struct region_process *region, struct buf *error)
+{
+    const char *data = region->cluster->data;
+    if (region_store_url(region) != NULL)
+        return store_action_mark(region, STORE_ACTION_SET_ASIDE, data, error);
+    return move_aside(
+        text_new("%s/%s", data, region->name),
+        text_new("%s/%s.forgotten-%u", data, region->name, region_generation(region).number),
+        error);
+}
+
+bool region_restart_empty(struct region_process *region, struct buf *error)
+{
+    struct cluster *cluster = region->cluster;
+    if (!region_is_forgotten(region) || region->forgetting != NULL) {
+        buf_printf(error, "region %s can't be started empty: %s", region->name,
+                   region->forgetting != NULL
+                       ? "`tidemark region forget` has not ended yet"
+                       : "it is not forgotten; `tidemark region wipe` deletes its data");
+        return false;
+    }
+    if (region_has_store(region) && !set_store_aside(region, error))
+        return false;
+    struct forgotten_list list = cluster->forgotten.list;
+    list.away &= ~(UINT64_C(1) << region_id_of(region));
+    json_decref(steal(&region->last_tables));
+    return adopt(cluster, &list, error) && region_restart(region, error);
+}

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef LIVE_MONITOR_LIVE_REPORT_INTERNAL_H
+#define LIVE_MONITOR_LIVE_REPORT_INTERNAL_H
+
+/* live_report.c leads jobs through their stages, live_report_api.c makes jobs of requests,
+ * live_report_outcome.c makes a job's outcome, and live_report_answer.c puts the judged outcome
+ * into words. */
+
+#include "chaos/live/monitor/live_report.h"
+
+#define LIVE_REPORT_MS_NS UINT64_C(1000000)
+#define LIVE_REPORT_SHORTENED                                                                      \
+    "the cluster has forgotten its oldest faults or tables, so the count begins later than was "   \
+    "asked for"
+
+enum {
+    LIVE_REPORT_WAITING_MAX = 64,  /* requests; more are refused */
+    LIVE_REPORT_LOSSES_MAX = 256,  /* that wait to be counted; more are told without a count */
+    LIVE_REPORT_LOST_MAX = 100000, /* entries of /v1/lost */
+    LIVE_REPORT_LOST_BYTES_MAX = 32 << 20,
+    LIVE_REPORT_BODIES_BYTES_MAX = 32 << 20 /* of requests under way; further ones name no item */
+};
+
+enum live_report_kind {
+    LIVE_REPORT_HTML,
+    LIVE_REPORT_JSON,
+    LIVE_REPORT_BOTH,
+    LIVE_REPORT_LOST,
+    LIVE_REPORT_LOSSES
+};
+
+struct live_report_job {
+    struct list link;
+    enum live_report_kind kind;
+    struct exchange *exchange;      /* NULL for LIVE_REPORT_LOSSES */
+    uint64_t since_ns;              /* 0: from the start */
+    char table[TABLE_NAME_MAX + 1]; /* empty: all */
+    uint64_t from;                  /* the bit of the only Region whose writes count; 0: all */
+    struct outcome_loss losses[LIVE_REPORT_LOSSES_MAX];
+    uint32_t loss_count;
+    /* The requests that hung at the front door when the Regions were asked, and later those under
+     * way when the items had been read. These are entries of a block (chaos/journal/block.h). */
+    struct buf unanswered;
+
+    /* While the job is judged, the worker thread owns the members from here on. */
+    struct scenario scenario;
+    struct outcome outcome;
+    struct intake *intake;   /* NULL: the journal has not been read yet */
+    struct item_reads *look; /* NULL: no item is to be read, or they all have been */
+    const char *lack;        /* why the journal lacks rows although it shows no gap; or NULL */
+    bool shortened;          /* the outcome begins later than was asked for */
+    bool unsettled;          /* a survivor may yet get writes of a lost Region */
+    struct buf answer;       /* for LIVE_REPORT_LOSSES: one C string for each loss */
+};
+
+/* Takes the job, and answers its exchange. */
+void live_report_enqueue(struct live_report *report, struct live_report_job *job);
+const struct live_report_config *live_report_config(const struct live_report *report);
+
+/* Why a live report that is closed, or about to be, refuses its requests. */
+const char *live_report_end_reason(const struct cluster *cluster);
+
+/* live_report_settle.c: whether the Regions' answers to a question of asked_ns are final.
+ * `inherited` is kept from one call to the next, and begins as UINT64_MAX. */
+bool live_report_is_settled(const struct live_report_config *config, uint64_t asked_ns,
+                            uint64_t *inherited);
+
+/* The control API's hook. */
+bool live_report_api(void *context, struct control_request *request);
+
+/* Fills scenario and outcome, but for the ledger and the journal. */
+void live_report_outcome(const struct live_report_config *config, uint64_t whole_ns,
+                         uint64_t ended_ns, struct live_report_job *job);
+void live_report_answer(struct live_report_job *job);
+
+#endif

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Whether writes of a Region that has stopped still arrive at the others. Until they have, nobody
+ * can tell which of its writes are missing. */
+
+#include "chaos/live/monitor/live_report_internal.h"
+#include "conflict/region_id.h"
+
+static bool has_stopped(const struct region_process *region)
+{
+    return region->process == NULL || region->state == REGION_PAUSED;
+}
+
+/* Sums the numbers that other Regions know of the logs that this one no longer writes. */
+static uint64_t inherited_from(const struct replica_table *table,
+                               const struct region_process *region)
+{
+    const struct replica_copy *own = table->copies[region->index];
+    uint16_t origin = region_id_find(bytes_text(region->name));
+    uint64_t sum = 0;
+    for (uint32_t i = 0; own != NULL && i < SCENARIO_REGIONS_MAX; i++) {
+        const struct replica_copy *copy = table->copies[i];
+        for (uint32_t j = 0; copy != NULL && copy != own && j < copy->log_count; j++) {
+            const struct vv *known = &copy->logs[j].known;
+            bool writes =
+                !has_stopped(region) && own->start == region->starts && j < own->log_count;
+            for (uint32_t k = 0; k < known->count; k++)
+                if (known->at[k].origin == origin &&
+                    !(writes && version_epoch(known->at[k].seq) == own->logs[j].epoch))
+                    sum += known->at[k].seq;
+        }
+    }
+    return sum;
+}
+
+static uint64_t count_inherited(const struct live_report_config *config, uint64_t lost)
+{
+    const struct replica_table *table = watch_history(config->watch)->tables;
+    const struct cluster *cluster = config->control->cluster;
+    uint64_t sum = 0;
+    for (; table != NULL; table = table->hh.next)
+        for (uint32_t i = 0; i < cluster->region_count; i++)
+            sum += lost >> i & 1 ? inherited_from(table, &cluster->regions[i]) : 0;
+    return sum;
+}
+
+/* Whether a slow link still holds bytes of a process that has stopped. */
+static bool is_in_flight(const struct cluster *cluster, uint64_t asked_ns, uint64_t lost)
+{
+    for (uint32_t i = 0; i < cluster->link_count; i++) {
+        const struct cluster_link *link = &cluster->links[i];
+        if (region_is_forgotten(link->from) || has_stopped(link->to))
+            continue; /* nobody reads its streams */
+        bool old = has_stopped(link->from) ||
+                   asked_ns < link->from->dead_ns + link_delay_ms(link) * LIVE_REPORT_MS_NS;
+        if (lost >> link->from->index & 1 && old && proxy_held(link->proxy) > 0)
+            return true;
+    }
+    return false;
+}
+
+bool live_report_is_settled(const struct live_report_config *config, uint64_t asked_ns,
+                            uint64_t *inherited)
+{
+    const struct cluster *cluster = config->control->cluster;
+    uint64_t lost = config->record->lost_regions, before = *inherited;
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
+        if (cluster->regions[i].dead_ns > asked_ns || cluster->regions[i].paused_ns > asked_ns)
+            return false;
+        lost |= (uint64_t)has_stopped(&cluster->regions[i]) << i;
+    }
+    if (lost == 0)
+        return true;
+    if (is_in_flight(cluster, asked_ns, lost)) {
+        *inherited = UINT64_MAX;
+        return false;
+    }
+    *inherited = count_inherited(config, lost);
+    return *inherited == before;
+}

@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "chaos/live/monitor/recorder_faults.h"
+
+#include <inttypes.h>
+
+#include "chaos/base/text/text.h"
+#include "conflict/base/alloc.h"
+
+_Static_assert(SCENARIO_VERB_COUNT <= 64, "a set of verbs is one word");
+
+static uint64_t verb_if(bool holds, enum scenario_verb verb)
+{
+    return (uint64_t)holds << verb;
+}
+
+static void free_texts(struct outcome_fault *fault)
+{
+    free((char *)fault->id);
+    free((char *)fault->scope);
+    free((char *)fault->evidence);
+}
+
+/* Far fewer faults than SCENARIO_FAULTS_MAX can hold at once, so one has always ended. */
+static void make_room(struct recorder_faults *faults)
+{
+    struct outcome *record = faults->record;
+    struct outcome_fault *first = NULL, *end = record->faults + record->fault_count;
+    for (struct outcome_fault *fault = record->faults; fault < end; fault++)
+        if (fault->to_ns != 0 && (first == NULL || fault->to_ns < first->to_ns))
+            first = fault;
+    check(first != NULL);
+    faults->forgotten_ns = first->to_ns;
+    free_texts(first);
+    memmove(first, first + 1, (size_t)(end - first - 1) * sizeof(*first));
+    record->fault_count--;
+}
+
+static const char *cause_of(const struct cluster_event *event)
+{
+    return event->command != NULL ? event->command : event->text;
+}
+
+static void begin(struct recorder_faults *faults, const struct cluster_event *event,
+                  struct outcome_fault fault)
+{
+    struct outcome *record = faults->record;
+    if (record->fault_count == SCENARIO_FAULTS_MAX)
+        make_room(faults);
+    fault.id = text_new("f%" PRIu64, ++faults->begun_count);
+    fault.scope = fault.scope == NULL ? NULL : xstrdup(fault.scope);
+    fault.evidence = xstrdup(cause_of(event));
+    fault.effective = true;
+    record->faults[record->fault_count++] = fault;
+}
+
+/* Makes `verbs` the faults without a scope that hold at like.target. Targets are compared by their
+ * addresses. */
+static void keep_to(struct recorder_faults *faults, const struct cluster_event *event,
+                    struct outcome_fault like, uint64_t verbs)
+{
+    struct outcome *record = faults->record;
+    for (uint32_t i = 0; i < record->fault_count; i++) {
+        struct outcome_fault *fault = &record->faults[i];
+        if (fault->to_ns != 0 || fault->target != like.target || fault->scope != NULL)
+            continue;
+        if (fault->verb == VERB_PROCESS_KILL && verbs >> VERB_DISK_WIPE & 1 &&
+            strcmp(fault->evidence, cause_of(event)) == 0)
+            fault->verb = VERB_DISK_WIPE; /* the kill was the first step of the wipe */
+        if (!(verbs >> fault->verb & 1))
+            fault->to_ns = event->at_ns;
+        verbs &= ~verb_if(true, fault->verb);
+    }
+    for (; verbs != 0; verbs &= verbs - 1) {
+        like.verb = (uint8_t)__builtin_ctzll(verbs);
+        begin(faults, event, like);
+    }
+}
+
+static bool is_like(const struct outcome_fault *fault, const struct outcome_fault *like)
+{
+    return fault->to_ns == 0 && fault->target == like->target && fault->verb == like->verb &&
+           strcmp(fault->scope, like->scope) == 0;
+}
+
+/* The same for the Region's API faults. They always have a scope, which may be empty. */
+static void keep_to_api(struct recorder_faults *faults, const struct cluster_event *event,
+                        struct outcome_fault like, const struct api_fault_list *list)
+{
+    struct outcome *record = faults->record;
+    struct outcome_fault held[FAULTS_STANDING_MAX];
+    struct arena arena cleanup(arena_deinit);
+    arena_init(&arena);
+    for (uint32_t i = 0; i < list->count; i++) {
+        struct buf scope cleanup(buf_deinit) = {0};
+        api_fault_print_scope(list->at[i].table, &list->at[i].aim, &scope);
+        like.verb = api_error_throttles(list->at[i].error) ? VERB_API_THROTTLE : VERB_API_ERROR;
+        like.scope = bytes_copy_text(&arena, buf_view(&scope));
+        held[i] = like;
+        bool known = false;
+        for (uint32_t j = 0; j < record->fault_count && !known; j++)
+            known = is_like(&record->faults[j], &like);
+        if (!known)
+            begin(faults, event, like);
+    }
+    for (uint32_t j = 0; j < record->fault_count; j++) {
+        struct outcome_fault *fault = &record->faults[j];
+        bool stays = fault->to_ns != 0 || fault->target != like.target || fault->scope == NULL;
+        for (uint32_t i = 0; i < list->count && !stays; i++)
+            stays = is_like(fault, &held[i]);
+        if (!stays)
+            fault->to_ns = event->at_ns;
+    }
+}
+
+static uint64_t verbs_of_region(const struct region_process *region)
+{
+    return verb_if(region->state == REGION_DEAD,
+                   region->wiped ? VERB_DISK_WIPE : VERB_PROCESS_KILL) |
+           verb_if(region->state == REGION_PAUSED, VERB_PROCESS_PAUSE) |
+           verb_if(region->isolated, VERB_PARTITION) |
+           verb_if(region->clock.offset_ms != 0, VERB_CLOCK_OFFSET) |
+           verb_if(region->clock.rate_ppm != 0, VERB_CLOCK_RATE) |
+           verb_if(region->settings_ms[SETTING_INDEX_DELAY] > 0, VERB_INDEX_DELAY) |
+           verb_if(region->settings_ms[SETTING_TRANSACTION_HOLD] > 0, VERB_TRANSACTION_HOLD);
+}
+
+static uint64_t verbs_of_link(const struct cluster_link *link, uint64_t usual_delay_ms)
+{
+    static const enum scenario_verb nearest[TOXIC_TYPE_COUNT] = {
+        [TOXIC_LATENCY] = VERB_LINK_DELAY,    [TOXIC_BANDWIDTH] = VERB_LINK_BANDWIDTH,
+        [TOXIC_SLOW_CLOSE] = VERB_LINK_DELAY, [TOXIC_TIMEOUT] = VERB_LINK_BLACKHOLE,
+        [TOXIC_RESET_PEER] = VERB_LINK_RESET, [TOXIC_SLICER] = VERB_LINK_JITTER,
+        [TOXIC_LIMIT_DATA] = VERB_LINK_RESET, [TOXIC_HOLD] = VERB_LINK_BLACKHOLE};
+    uint64_t verbs = verb_if(link->cut, VERB_LINK_CUT);
+    for (int stream = TOXIC_UPSTREAM; stream <= TOXIC_DOWNSTREAM; stream++)
+        list_each(at, spare, &link->proxy->toxics[stream])
+        {
+            const struct toxic *toxic = container_of(at, struct toxic, link);
+            bool usual = toxic->type == TOXIC_LATENCY && stream == TOXIC_UPSTREAM &&
+                         link_delay_ms(link) <= usual_delay_ms;
+            verbs |= verb_if(toxic->type != TOXIC_NOOP && !usual, nearest[toxic->type]);
+        }
+    return verbs;
+}
+
+void recorder_faults_update(struct recorder_faults *faults, const struct cluster_event *event)
+{
+    const struct cluster *cluster = faults->cluster;
+    /* Clients notice a kill before the process is reaped. */
+    bool killed =
+        strcmp(event->kind, "down") == 0 && event->command != NULL && event->region->end_expected;
+    struct outcome_fault like = {.from_ns = killed ? event->region->signalled_ns : event->at_ns};
+    for (uint32_t i = 0; i < cluster->region_count; i++) {
+        like.target = cluster->regions[i].name;
+        like.regions = UINT64_C(1) << i;
+        if (cluster->regions[i].state == REGION_STARTING)
+            continue;
+        keep_to(faults, event, like, verbs_of_region(&cluster->regions[i]));
+        keep_to_api(faults, event, like, &cluster->regions[i].api.faults);
+    }
+    for (uint32_t i = 0; i < cluster->link_count; i++) {
+        const struct cluster_link *link = &cluster->links[i];
+        like.target = link->proxy->name;
+        like.regions = UINT64_C(1) << link->from->index | UINT64_C(1) << link->to->index;
+        keep_to(faults, event, like, verbs_of_link(link, faults->usual_delay_ms[i]));
+    }
+}
+
+void recorder_faults_init(struct recorder_faults *faults, const struct cluster *cluster,
+                          struct outcome *record)
+{
+    *faults = (struct recorder_faults){.cluster = cluster, .record = record};
+    recorder_faults_add_links(faults);
+}
+
+void recorder_faults_add_links(struct recorder_faults *faults)
+{
+    const struct cluster *cluster = faults->cluster;
+    for (; faults->link_count < cluster->link_count; faults->link_count++)
+        faults->usual_delay_ms[faults->link_count] =
+            link_delay_ms(&cluster->links[faults->link_count]);
+}
+
+void recorder_faults_deinit(struct recorder_faults *faults)
+{
+    while (faults->record->fault_count > 0)
+        free_texts(&faults->record->faults[--faults->record->fault_count]);
+}

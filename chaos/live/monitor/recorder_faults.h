@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef LIVE_MONITOR_RECORDER_FAULTS_H
+#define LIVE_MONITOR_RECORDER_FAULTS_H
+
+/* The faults of `tidemark up`. They are read from the cluster's state after each event, so it does
+ * not matter which command begins or ends one: /reset ends a cut just as `link heal` does. */
+
+#include "chaos/judge/outcome.h"
+#include "chaos/live/cluster/cluster.h"
+
+struct recorder_faults {
+    const struct cluster *cluster;
+    struct outcome *record; /* the texts of its faults are ours, and not in its arena */
+    uint64_t begun_count;
+    uint64_t forgotten_ns; /* the latest end of a fault that had to make room */
+    /* The delays of the configuration are no faults. By the link's place in the cluster. */
+    uint64_t usual_delay_ms[SCENARIO_REGIONS_MAX * SCENARIO_REGIONS_MAX];
+    uint32_t link_count;
+};
+
+void recorder_faults_init(struct recorder_faults *faults, const struct cluster *cluster,
+                          struct outcome *record);
+/* The cluster has got further links. Their present delays are the usual ones. */
+void recorder_faults_add_links(struct recorder_faults *faults);
+void recorder_faults_deinit(struct recorder_faults *faults);
+/* Begins and ends faults in the record, as of this event. */
+void recorder_faults_update(struct recorder_faults *faults, const struct cluster_event *event);
+
+#endif

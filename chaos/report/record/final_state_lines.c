@@ -1,0 +1,430 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "chaos/report/record/final_state_lines.h"
+
+#include "chaos/journal/key.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+#include "conflict/region_id.h"
+#include "conflict/version_text.h"
+
+enum {
+    LOGS_MAX = 1 << 20,
+    REMOVALS_MAX = 1 << 22
+}; /* of all tables; more than a replica history holds */
+
+struct known { /* an entry of a vector */
+    const char *region;
+    uint64_t epoch, count;
+    bool former;
+};
+
+struct version_members {
+    const char *text, *epoch;
+};
+
+static const struct version_members item_version = {"version", "epoch"};
+static const struct version_members winner_version = {"winner", "winner_epoch"};
+static const struct version_members loser_version = {"loser", "loser_epoch"};
+static const char *const key_members[] = {"partition_key", "sort_key"};
+
+#define OF(type, member) .key = #member, .offset = offsetof(struct type, member)
+
+static const struct line_field ledger_fields[] = {
+    {.key = "whole", .offset = offsetof(struct outcome, conflicts_whole), .type = LINE_BOOL},
+};
+static const struct line_field conflict_fields[] = {
+    {OF(final_conflict, table), .type = LINE_TEXT, .required = true},
+    {OF(final_conflict, winner_deleted), .type = LINE_BOOL},
+    {OF(final_conflict, loser_deleted), .type = LINE_BOOL},
+    {OF(final_conflict, winner_seen), .type = LINE_TEXT},
+    {OF(final_conflict, loser_seen), .type = LINE_TEXT},
+    {OF(final_conflict, late), .type = LINE_BOOL},
+    {OF(final_conflict, regions), .type = LINE_REGIONS},
+};
+#define OF_REMAINS(member) .key = #member, .offset = offsetof(struct outcome_table, final.member)
+static const struct line_field table_fields[] = {
+    {OF(outcome_table, id), .type = LINE_TEXT, .required = true},
+    {OF_REMAINS(expiring), .type = LINE_BOOL},
+    {OF_REMAINS(lost), .type = LINE_BOOL},
+    {OF_REMAINS(deleted), .type = LINE_BOOL},
+    {OF_REMAINS(heard_ns), .type = LINE_MOMENT, .none = UINT64_MAX},
+    {OF_REMAINS(family), .type = LINE_TEXT},
+    {OF_REMAINS(seen_ns), .type = LINE_MOMENT},
+    {OF_REMAINS(listed), .type = LINE_BOOL},
+    {OF_REMAINS(away), .type = LINE_REGIONS},
+};
+static const struct line_field log_fields[] = {{OF(final_log, partial), .type = LINE_BOOL}};
+static const struct line_field known_fields[] = {
+    {OF(known, region), .type = LINE_TEXT, .required = true},
+    {OF(known, epoch), .type = LINE_U64},
+    {OF(known, count), .type = LINE_U64, .required = true},
+    {OF(known, former), .type = LINE_BOOL},
+};
+static const struct line_field removal_fields[] = {
+    {OF(final_removal, at_ns), .type = LINE_MOMENT, .required = true},
+    {OF(final_removal, region), .type = LINE_REGION, .required = true},
+};
+static const char *const holder_states[] = {"lost", "removed", "dead", "waiting", NULL};
+static const struct line_field holder_fields[] = {
+    {OF(final_holder, at_ns), .type = LINE_MOMENT, .required = true},
+    {OF(final_holder, heard_ns), .type = LINE_MOMENT},
+    {OF(final_holder, region), .type = LINE_REGION, .required = true},
+    {OF(final_holder, state), .type = LINE_NAME, .names = holder_states, .required = true},
+};
+static const struct line_field item_fields[] = {{OF(final_item, deleted), .type = LINE_BOOL}};
+
+enum kind { LEDGER, CONFLICT, TABLE, LOG, KNOWN, REMOVAL, HOLDER, ITEM, KIND_COUNT };
+
+static const struct {
+    const char *type;
+    struct line_shape shape;
+    uint32_t count_max;
+} kinds[KIND_COUNT] = {
+    [LEDGER] = {"ledger", LINE_SHAPE(ledger_fields), 1},
+    [CONFLICT] = {"conflict", LINE_SHAPE(conflict_fields), FINAL_CONFLICTS_MAX},
+    [TABLE] = {"table", LINE_SHAPE(table_fields), OUTCOME_TABLES_MAX},
+    [LOG] = {"log", LINE_SHAPE(log_fields), LOGS_MAX},
+    [KNOWN] = {"known", LINE_SHAPE(known_fields), (LOGS_MAX * VV_MAX)},
+    [REMOVAL] = {"removal", LINE_SHAPE(removal_fields), REMOVALS_MAX},
+    [HOLDER] = {"holder", LINE_SHAPE(holder_fields), (OUTCOME_TABLES_MAX * FINAL_HOLDERS_MAX)},
+    [ITEM] = {"item", LINE_SHAPE(item_fields), FINAL_ITEMS_MAX},
+};
+
+/* ---- Writing ---- */
+
+struct writer {
+    struct lines lines;
+    struct saved_sink *sink;
+    void (*end_line)(struct saved_sink *sink);
+};
+
+static struct buf *begin_line(const struct writer *writer, enum kind kind, const void *from)
+{
+    struct buf *to = &writer->sink->to;
+    buf_append_text(to, "{\"type\":\"");
+    buf_append_text(to, kinds[kind].type);
+    buf_append_u8(to, '"');
+    line_write(&writer->lines, &kinds[kind].shape, from, false, to);
+    return to;
+}
+
+static void write_line(const struct writer *writer, enum kind kind, const void *from)
+{
+    begin_line(writer, kind, from);
+    writer->end_line(writer->sink);
+}
+
+/* `json` is the member's value, or its beginning. */
+static void write_member(const char *name, const char *json, struct buf *to)
+{
+    buf_append_text(to, ",\"");
+    buf_append_text(to, name);
+    buf_append_text(to, "\":");
+    buf_append_text(to, json);
+}
+
+static void write_version(struct version_members members, struct version version, struct buf *to)
+{
+    char text[VERSION_TEXT_MAX];
+    write_member(members.text, "\"", to);
+    buf_append(to, text, version_print(version, text));
+    buf_append_u8(to, '"');
+    write_member(members.epoch, "", to);
+    line_u64_write(version_epoch(version.seq), to);
+}
+
+static void write_key_name(const char *member, const char *name, struct buf *to)
+{
+    json_t *string = json_string(name);
+    char *json = json_dumps(string, JSON_ENCODE_ANY);
+    check(json != NULL); /* the name has come from JSON */
+    write_member(member, json, to);
+    free(json);
+    json_decref(string);
+}
+
+static void write_known(const struct writer *writer, uint16_t origin, uint64_t seq, bool former)
+{
+    uint64_t epoch = version_epoch(seq);
+    const struct known known = {region_id_name(origin), epoch, seq - version_epoch_base(epoch),
+                                former};
+    write_line(writer, KNOWN, &known);
+}
+
+static void write_log(const struct writer *writer, const struct final_log *log)
+{
+    write_line(writer, LOG, log);
+    for (uint32_t i = 0; i < log->known.count; i++)
+        write_known(writer, log->known.at[i].origin, log->known.at[i].seq, false);
+    for (uint32_t i = 0; i < log->former_count; i++)
+        write_known(writer, log->former[i].origin, log->former[i].seq, true);
+}
+
+static void write_table(const struct writer *writer, const struct outcome_table *table)
+{
+    const struct final_state *final = &table->final;
+    struct buf *to = begin_line(writer, TABLE, table);
+    for (size_t i = 0; i < array_len(key_members) && final->key_names[i] != NULL; i++)
+        write_key_name(key_members[i], final->key_names[i], to);
+    writer->end_line(writer->sink);
+    for (uint32_t i = 0; i < final->log_count; i++)
+        write_log(writer, &final->logs[i]);
+    for (uint32_t i = 0; i < final->removal_count; i++)
+        write_line(writer, REMOVAL, &final->removals[i]);
+    for (uint32_t i = 0; i < final->holder_count; i++) {
+        write_line(writer, HOLDER, &final->holders[i]);
+        for (uint32_t j = 0; j < final->holders[i].log_count; j++)
+            write_log(writer, &final->holders[i].logs[j]);
+    }
+    for (uint32_t i = 0; i < final->item_count; i++) {
+        begin_line(writer, ITEM, &final->items[i]);
+        write_member("key", final->items[i].key, to);
+        write_version(item_version, final->items[i].version, to);
+        writer->end_line(writer->sink);
+    }
+}
+
+void final_lines_write(const struct outcome *outcome, struct saved_sink *sink,
+                       void (*end_line)(struct saved_sink *sink))
+{
+    const struct writer writer = {
+        {.cluster = &outcome->scenario->cluster, .began_ns = outcome->began_ns}, sink, end_line};
+    write_line(&writer, LEDGER, outcome);
+    for (uint32_t i = 0; i < outcome->conflict_count; i++) {
+        const struct final_conflict *conflict = &outcome->conflicts[i];
+        struct buf *to = begin_line(&writer, CONFLICT, conflict);
+        write_member("key", conflict->key, to);
+        write_version(winner_version, conflict->winner, to);
+        write_version(loser_version, conflict->loser, to);
+        if (conflict->image != NULL)
+            write_member("loser_item", conflict->image, to);
+        end_line(sink);
+    }
+    for (uint32_t i = 0; i < outcome->table_count; i++)
+        write_table(&writer, &outcome->tables[i]);
+}
+
+/* ---- Reading ---- */
+
+struct final_reading { /* in the outcome's arena */
+    struct outcome *outcome;
+    const struct lines *lines;
+    uint32_t counts[KIND_COUNT]; /* of the lines so far */
+    size_t key_bytes[KIND_COUNT];
+    struct final_state *final; /* of the last table */
+    struct final_log *log;     /* its last log; or NULL */
+    /* The line that is being read: */
+    enum kind kind;
+    json_t *line;
+    struct buf *why;
+};
+
+static bool expect(const struct final_reading *reading, bool holds, const char *member,
+                   const char *expected)
+{
+    if (!holds)
+        buf_printf(reading->why, "%s: expected %s", member, expected);
+    return holds;
+}
+
+/* Reads the members that are left in the line. */
+static bool take_fields(const struct final_reading *reading, void *to)
+{
+    return line_read(reading->lines, &kinds[reading->kind].shape, reading->line, to, reading->why);
+}
+
+static bool take_key(struct final_reading *reading, const char **ret)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    size_t *total = &reading->key_bytes[reading->kind];
+    bool good = journal_key_text(json_object_get(reading->line, "key"), &text);
+    json_object_del(reading->line, "key");
+    *total += text.len;
+    *ret = bytes_copy_text(&reading->outcome->arena, buf_view(&text));
+    return expect(reading, good, "key", "one or two attributes in DynamoDB's JSON") &&
+           expect(reading, *total <= FINAL_KEY_BYTES_MAX, "key", "no more than a run keeps");
+}
+
+static bool take_version(const struct final_reading *reading, struct version_members members,
+                         struct version *ret)
+{
+    const char *text = json_string_value(json_object_get(reading->line, members.text));
+    const json_t *number = json_object_get(reading->line, members.epoch);
+    uint64_t epoch;
+    bool good = text != NULL && line_u64_read(number, VERSION_EPOCH_MAX, &epoch) &&
+                version_parse(bytes_text(text), epoch, ret);
+    json_object_del(reading->line, members.text);
+    json_object_del(reading->line, members.epoch);
+    return expect(reading, good, members.text, "a version and its epoch");
+}
+
+/* Returns the array with one more element. Its room doubles when its count is a power of two. */
+static void *append(const struct final_reading *reading, void *at, uint32_t *count,
+                    const void *element, size_t size)
+{
+    uint32_t cap = *count;
+    if (*count == 0)
+        at = arena_alloc(&reading->outcome->arena, size);
+    else if ((*count & (*count - 1)) == 0)
+        at = arena_grow(&reading->outcome->arena, at, *count, &cap, size);
+    memcpy((char *)at + (*count)++ * size, element, size);
+    return at;
+}
+
+/* Leaves a member that is no object, so that take_fields refuses it. */
+static const char *take_image(const struct final_reading *reading)
+{
+    const json_t *image = json_object_get(reading->line, "loser_item");
+    if (!json_is_object(image))
+        return NULL;
+    char *text = json_dumps(image, JSON_COMPACT);
+    check(text != NULL); /* it has come from JSON */
+    arena_hold(&reading->outcome->arena, free, text);
+    json_object_del(reading->line, "loser_item");
+    return text;
+}
+
+static bool read_conflict(struct final_reading *reading)
+{
+    struct outcome *to = reading->outcome;
+    struct final_conflict row = {.image = take_image(reading)};
+    if (!take_key(reading, &row.key) || !take_version(reading, winner_version, &row.winner) ||
+        !take_version(reading, loser_version, &row.loser) || !take_fields(reading, &row))
+        return false;
+    to->conflicts = append(reading, to->conflicts, &to->conflict_count, &row, sizeof(row));
+    return true;
+}
+
+static bool read_table(struct final_reading *reading)
+{
+    struct outcome *outcome = reading->outcome;
+    struct outcome_table table = {0};
+    uint32_t index = reading->counts[TABLE] - 1;
+    for (size_t i = 0; i < array_len(key_members); i++) {
+        const char *name = json_string_value(json_object_get(reading->line, key_members[i]));
+        if (name == NULL || strlen(name) > LINE_TEXT_MAX)
+            break; /* take_fields refuses a member that is left */
+        table.final.key_names[i] = bytes_copy_text(&outcome->arena, bytes_text(name));
+        json_object_del(reading->line, key_members[i]);
+    }
+    if (!take_fields(reading, &table))
+        return false;
+    bool next = index < outcome->table_count && strcmp(table.id, outcome->tables[index].id) == 0;
+    if (!expect(reading, next, "id", "that of the next table of events.ndjson"))
+        return false;
+    reading->final = &outcome->tables[index].final;
+    *reading->final = table.final;
+    reading->log = NULL;
+    return true;
+}
+
+static bool read_holder(struct final_reading *reading, struct final_state *to)
+{
+    struct final_holder holder = {0};
+    if (!expect(reading, to->holder_count < FINAL_HOLDERS_MAX, "type",
+                "no more holders than a run keeps") ||
+        !take_fields(reading, &holder))
+        return false;
+    to->holders = append(reading, to->holders, &to->holder_count, &holder, sizeof(holder));
+    return true;
+}
+
+/* A log belongs to the last holder above it, or else to the survivors. */
+static bool read_log(struct final_reading *reading, struct final_state *to)
+{
+    struct final_holder *holder = to->holder_count == 0 ? NULL : &to->holders[to->holder_count - 1];
+    struct final_log **logs = holder != NULL ? &holder->logs : &to->logs;
+    uint32_t *count = holder != NULL ? &holder->log_count : &to->log_count;
+    struct final_log log = {0};
+    if (!expect(reading, holder != NULL || !to->lost, "type", "no log of a lost table") ||
+        !take_fields(reading, &log))
+        return false;
+    *logs = append(reading, *logs, count, &log, sizeof(log));
+    reading->log = &(*logs)[*count - 1];
+    return true;
+}
+
+static bool read_known(struct final_reading *reading)
+{
+    struct known known = {0};
+    struct final_log *log = reading->log;
+    if (!expect(reading, log != NULL, "type", "a log above") || !take_fields(reading, &known))
+        return false;
+    const struct version last = {0, region_id_find(bytes_text(known.region)),
+                                 version_epoch_base(known.epoch) + known.count};
+    uint32_t before = log->known.count + log->former_count;
+    bool valid = last.origin != REGION_ID_NONE && known.epoch <= VERSION_EPOCH_MAX &&
+                 version_epoch(known.count) == 0;
+    if (valid && known.former)
+        log->former = append(reading, log->former, &log->former_count, &last, sizeof(last));
+    else if (valid)
+        vv_raise(&log->known, last.origin, last.seq);
+    return expect(reading, log->known.count + log->former_count > before, "region, epoch, count",
+                  "a new entry of the log");
+}
+
+static bool read_removal(struct final_reading *reading, struct final_state *to)
+{
+    struct final_removal removal = {0};
+    if (!take_fields(reading, &removal))
+        return false;
+    to->removals = append(reading, to->removals, &to->removal_count, &removal, sizeof(removal));
+    return true;
+}
+
+static bool read_item(struct final_reading *reading, struct final_state *to)
+{
+    struct final_item item = {0};
+    if (!expect(reading, to->listed, "type", "no item of a table that was not listed") ||
+        !take_key(reading, &item.key) || !take_version(reading, item_version, &item.version) ||
+        !take_fields(reading, &item))
+        return false;
+    to->items = append(reading, to->items, &to->item_count, &item, sizeof(item));
+    return true;
+}
+
+static bool dispatch(struct final_reading *reading)
+{
+    switch (reading->kind) {
+    case LEDGER:
+        return take_fields(reading, reading->outcome);
+    case CONFLICT:
+        return read_conflict(reading);
+    case TABLE:
+        return read_table(reading);
+    case LOG:
+        return read_log(reading, reading->final);
+    case KNOWN:
+        return read_known(reading);
+    case REMOVAL:
+        return read_removal(reading, reading->final);
+    case HOLDER:
+        return read_holder(reading, reading->final);
+    case ITEM:
+        return read_item(reading, reading->final);
+    case KIND_COUNT:
+        break;
+    }
+    unreachable();
+}
+
+bool final_line_read(struct saved_reader *reader, const char *type, json_t *line, struct buf *why)
+{
+    enum kind kind = LEDGER;
+    while (kind < KIND_COUNT && strcmp(type, kinds[kind].type) != 0)
+        kind++;
+    if (reader->reading == NULL)
+        reader->reading = arena_new(&reader->outcome->arena, struct final_reading);
+    struct final_reading *reading = reader->reading;
+    reading->outcome = reader->outcome;
+    reading->lines = &reader->lines;
+    reading->kind = kind;
+    reading->line = line;
+    reading->why = why;
+    return expect(reading, kind < KIND_COUNT, "type",
+                  "ledger, conflict, table, log, known, removal, holder, item or end") &&
+           expect(reading, ++reading->counts[kind] <= kinds[kind].count_max, "type",
+                  "no more such lines than a run writes") &&
+           expect(reading, kind <= TABLE || reading->final != NULL, "type", "a table above") &&
+           dispatch(reading);
+}

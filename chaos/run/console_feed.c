@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the console of a run's cluster shows of the run: the faults that hold just now, and
+ * the scenario's faults and the run's notes as events. */
+
+#include <jansson.h>
+
+#include "chaos/run/run_internal.h"
+#include "conflict/base/alloc.h"
+
+static json_t *fault_of(const struct run *run, const struct outcome_fault *fault)
+{
+    const struct outcome *outcome = &run->outcome;
+    uint64_t since_ms = (fault->from_ns - outcome->began_ns) / RUN_MS_NS + outcome->began_wall_ms;
+    return json_pack("{s:s, s:s, s:s, s:I, s:s}", "id", fault->id, "verb",
+                     scenario_verb_info((enum scenario_verb)fault->verb)->name, "target",
+                     fault->target == NULL ? "" : fault->target, "since_ms", (json_int_t)since_ms,
+                     "evidence", fault->evidence == NULL ? "" : fault->evidence);
+}
+
+static json_t *faults(void *context)
+{
+    const struct run *run = context;
+    json_t *all = json_array();
+    for (uint32_t i = 0; i < run->outcome.fault_count; i++) {
+        const struct outcome_fault *fault = &run->outcome.faults[i];
+        if (fault->to_ns == 0 && !fault->refused)
+            json_array_append_new(all, fault_of(run, fault));
+    }
+    return all;
+}
+
+void console_feed_init(struct run *run)
+{
+    run->feed.control = (struct control_run){faults, run};
+    run->control->run = &run->feed.control;
+    const char *refusal =
+        run->journal != NULL ? NULL : "a built-in workload is judged only when its run has ended";
+    run->feed.report = live_report_new(
+        &(struct live_report_config){run->control, run->door, run->watch, &run->outcome, refusal});
+}
+
+static void tell_fault(struct run *run, const struct outcome_fault *fault, const char *kind,
+                       const char *change)
+{
+    bool one = __builtin_popcountll(fault->regions) == 1;
+    struct buf target cleanup(buf_deinit) = {0};
+    outcome_fault_print(fault, &target);
+    buf_append_u8(&target, 0);
+    events_add(&run->cluster, kind,
+               one ? &run->cluster.regions[__builtin_ctzll(fault->regions)] : NULL, NULL,
+               "Fault %s %s: %s%s%s.", fault->id, change,
+               scenario_verb_info((enum scenario_verb)fault->verb)->name,
+               fault->target == NULL ? "" : " ", (const char *)target.at);
+}
+
+/* The cluster and the watch note the other kinds themselves. */
+static void tell_event(struct run *run, const struct outcome_event *event)
+{
+    static const char *const kinds[] = {"heal", "lost", "note", "stop"};
+    const struct region_process *region =
+        event->region < run->cluster.region_count ? &run->cluster.regions[event->region] : NULL;
+    for (size_t i = 0; i < array_len(kinds); i++)
+        if (strcmp(event->kind, kinds[i]) == 0)
+            events_add(&run->cluster, "note", region, NULL, "%s: %s.",
+                       region == NULL ? "The run" : region->name, event->text);
+}
+
+void console_feed_tick(struct run *run)
+{
+    const struct outcome *outcome = &run->outcome;
+    struct console_feed *feed = &run->feed;
+    for (uint32_t i = 0; i < outcome->fault_count; i++) {
+        const struct outcome_fault *fault = &outcome->faults[i];
+        if (i >= feed->faults)
+            tell_fault(run, fault, "fault", fault->refused ? "could not be begun" : "begins");
+        if (fault->to_ns != 0 && !fault->refused && !feed->ended[i])
+            tell_fault(run, fault, "fault_over", "is over");
+        feed->ended[i] = fault->to_ns != 0;
+    }
+    feed->faults = outcome->fault_count;
+    while (outcome->began_ns != 0 && feed->events < outcome->event_count)
+        tell_event(run, &outcome->events[feed->events++]);
+    for (; feed->losses < outcome->disk_loss_count; feed->losses++)
+        if (run->journal != NULL && run->stage < STAGE_END)
+            live_report_tell_loss(feed->report, &outcome->disk_losses[feed->losses]);
+}
+
+bool console_feed_losses(const struct run *run)
+{
+    return run->feed.losses == run->outcome.disk_loss_count &&
+           !live_report_is_telling(run->feed.report);
+}

@@ -5,6 +5,7 @@
 #include <ctype.h>
 #include <strings.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/scenario/fields.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -17,14 +18,9 @@ struct group {
 
 static const char *const lists[] = {"partition", "sort", "filters", "numbers"};
 
-static const char *text_of(const json_t *target, const char *member)
-{
-    return json_string_value(json_object_get(target, member));
-}
-
 bool catalog_is_local(const json_t *target)
 {
-    const char *type = text_of(target, "type");
+    const char *type = json_get_text(target, "type");
     return type && strcmp(type, "local") == 0;
 }
 
@@ -50,8 +46,8 @@ static void append_group(struct group group, struct buf *to)
  * may come with a third, so they keep all names. */
 static void append_shape(const json_t *target, struct group group, struct buf *to)
 {
-    buf_printf(to, "%d%d%d", text_of(target, "index") != NULL, catalog_is_local(target),
-               json_is_true(json_object_get(target, "strong")));
+    buf_printf(to, "%d%d%d", json_get_text(target, "index") != NULL, catalog_is_local(target),
+               json_get_flag(target, "strong"));
     for (size_t i = 0; i < array_len(lists); i++) {
         const json_t *names = json_object_get(target, lists[i]);
         buf_append_u8(to, names ? '[' : '-');
@@ -133,11 +129,11 @@ struct catalog catalog_make(const json_t *targets)
     for (size_t i = 0; i < json_array_size(targets); i++) {
         const json_t *target = json_array_get(targets, i);
         buf_reset(&key);
-        append_name(text_of(target, "table"), &key);
+        append_name(json_get_text(target, "table"), &key);
         json_array_append_new(find_or_add(catalog.tables, &key), json_integer((json_int_t)i));
         add_to_groups(&catalog, i, NULL, shapes);
-        if (text_of(target, "index"))
-            add_to_groups(&catalog, i, text_of(target, "index"), shapes);
+        if (json_get_text(target, "index"))
+            add_to_groups(&catalog, i, json_get_text(target, "index"), shapes);
     }
     return catalog;
 }
@@ -172,7 +168,8 @@ bool catalog_is_near(struct catalog *catalog, const char *word, bool *ret)
     *ret = json_is_true(before);
     for (size_t i = 0; !before && !*ret && i < json_array_size(catalog->targets); i++) {
         const json_t *target = json_array_get(catalog->targets, i);
-        const char *name = text_of(target, text_of(target, "index") ? "index" : "table");
+        const char *name =
+            json_get_text(target, json_get_text(target, "index") ? "index" : "table");
         if (++catalog->spellings > CATALOG_SPELLINGS_MAX)
             return false;
         *ret = name && field_nearest(word, &name, 1);

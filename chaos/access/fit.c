@@ -5,6 +5,7 @@
 #include <ctype.h>
 #include <strings.h>
 
+#include "chaos/base/text/json_get.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
 
@@ -19,11 +20,6 @@ struct match {
 };
 
 /* ---- Names ---- */
-
-static const char *text_of(const json_t *target, const char *member)
-{
-    return json_string_value(json_object_get(target, member));
-}
 
 static bool same(const char *a, const char *b)
 {
@@ -259,7 +255,7 @@ static struct fit fit_names(const struct claim *claim, struct catalog *catalog)
 
 static bool is_candidate(const struct claim *claim, const json_t *target)
 {
-    const char *index = text_of(target, "index");
+    const char *index = json_get_text(target, "index");
     if (claim->search != is_vector_index(target))
         return false;
     if (claim_is_of_item(claim))
@@ -281,7 +277,7 @@ static struct fit explain_no_candidate(const struct claim *claim, const json_t *
                                                          : "There is no global secondary index.";
     for (size_t i = 0; i < json_array_size(targets); i++) {
         const json_t *target = json_array_get(targets, i);
-        if (same(claim->index, text_of(target, "index")))
+        if (same(claim->index, json_get_text(target, "index")))
             reason = claim->search             ? "The index %s is no vector index."
                      : is_vector_index(target) ? "Only SearchVectors can read the vector index %s."
                      : claim->local            ? "The index %s is global, not local."
@@ -298,7 +294,7 @@ static struct fit explain_other_key(const struct claim *claim, const json_t *tar
         struct match match = match_terms(claim, json_array_get(targets, i), true);
         if (!is_vector_index(match.target) && !use_values(&match, match.partition))
             return refuse(&match,
-                          text_of(match.target, "index")
+                          json_get_text(match.target, "index")
                               ? "The key %s belongs to this index, which the row does not use."
                               : "The key %s belongs to this table, which the row does not use.",
                           name_at(match.partition, 0));
@@ -338,11 +334,10 @@ static struct fit fit_candidates(const struct claim *claim, const struct catalog
             continue;
         struct match match = match_terms(claim, target, literal);
         struct fit fit = fit_target(&match);
-        if (fit.served < BY_NOTHING && claim->transaction &&
-            json_is_true(json_object_get(target, "strong")))
+        if (fit.served < BY_NOTHING && claim->transaction && json_get_flag(target, "strong"))
             fit = refuse(&match, "A strong table takes no transactions.", NULL);
         if (fit.served < BY_NOTHING && claim->consistent && !claim->search &&
-            text_of(target, "index") && !catalog_is_local(target))
+            json_get_text(target, "index") && !catalog_is_local(target))
             fit = refuse(&match, FIT_NOT_CONSISTENT, NULL);
         if (!first || fit.served < best.served ||
             (fit.served == best.served && match.closeness > closeness)) {
@@ -350,7 +345,7 @@ static struct fit fit_candidates(const struct claim *claim, const struct catalog
             closeness = match.closeness;
         }
         first = first ? first : target;
-        several |= !same(text_of(first, "table"), text_of(target, "table"));
+        several |= !same(json_get_text(first, "table"), json_get_text(target, "table"));
     }
     if (!first)
         return explain_no_candidate(claim, targets);

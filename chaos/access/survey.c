@@ -6,6 +6,7 @@
 
 #include "chaos/access/condition.h"
 #include "chaos/access/verdict.h"
+#include "chaos/base/text/json_get.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
@@ -20,18 +21,8 @@ struct survey {
 
 static const char *text_of(const json_t *object, const char *member)
 {
-    const char *text = json_string_value(json_object_get(object, member));
+    const char *text = json_get_text(object, member);
     return text ? text : "";
-}
-
-static json_int_t count_of(const json_t *object, const char *member)
-{
-    return json_integer_value(json_object_get(object, member));
-}
-
-static bool flag_of(const json_t *object, const char *member)
-{
-    return json_is_true(json_object_get(object, member));
 }
 
 /* ---- Taking ---- */
@@ -50,14 +41,14 @@ static json_t *intern(json_t *all, size_t count_max, json_t *sighting)
 /* Takes a number out of a sighting, so that it does not tell sightings apart. */
 static json_int_t take_count(json_t *sighting, const char *member)
 {
-    json_int_t count = count_of(sighting, member);
+    json_int_t count = json_get_integer(sighting, member);
     json_object_del(sighting, member);
     return count;
 }
 
 static void add_count(json_t *object, const char *member, json_int_t count)
 {
-    json_object_set_new(object, member, json_integer(count_of(object, member) + count));
+    json_object_set_new(object, member, json_integer(json_get_integer(object, member) + count));
 }
 
 static void take_operation(struct survey *survey, json_t *sighting)
@@ -82,7 +73,7 @@ static void take_hot_key(struct survey *survey, const char *region, json_t *sigh
 {
     json_int_t units = take_count(sighting, "units");
     json_t *known = intern(survey->hot_keys, SURVEY_HOT_KEYS_MAX, sighting);
-    if (!known || units <= count_of(known, "units"))
+    if (!known || units <= json_get_integer(known, "units"))
         return;
     json_object_set_new(known, "units", json_integer(units));
     json_object_set_new(known, "region", json_string(region));
@@ -170,7 +161,7 @@ static json_t *describe_pattern(const json_t *pattern, double seconds)
     struct buf text cleanup(buf_deinit) = {0};
     const json_t *key = json_object_get(pattern, "key"),
                  *filter = json_object_get(pattern, "filter");
-    json_int_t count = count_of(pattern, "count");
+    json_int_t count = json_get_integer(pattern, "count");
     json_t *row = json_object();
     buf_printf(&text, "%s %s%s", text_of(pattern, "operation"), subject_of(pattern),
                json_array_size(key) > 0 ? " by " : "");
@@ -180,19 +171,20 @@ static json_t *describe_pattern(const json_t *pattern, double seconds)
     write_condition(key, &text);
     json_object_set_new(row, "key_condition", take_string(&text));
     json_object_set_new(row, "read_or_write",
-                        json_string(flag_of(pattern, "writes") ? "write" : "read"));
+                        json_string(json_get_flag(pattern, "writes") ? "write" : "read"));
     json_object_set_new(row, "frequency",
                         json_sprintf("%lld (%.1f/s)", count, (double)count / seconds));
     json_object_set_new(row, "served_by",
                         json_sprintf("%s%s", text_of(pattern, "operation"),
-                                     flag_of(pattern, "partiql") ? " (PartiQL)" : ""));
+                                     json_get_flag(pattern, "partiql") ? " (PartiQL)" : ""));
     json_object_set(row, "table", json_object_get(pattern, "table"));
     buf_append_text(&text, text_of(pattern, "index"));
     json_object_set_new(row, "index", take_string(&text));
     write_names(filter, &text);
     json_object_set_new(row, "filter", take_string(&text));
     if (filter)
-        buf_printf(&text, "%lld of %lld", count_of(pattern, "kept"), count_of(pattern, "read"));
+        buf_printf(&text, "%lld of %lld", json_get_integer(pattern, "kept"),
+                   json_get_integer(pattern, "read"));
     json_object_set_new(row, "items_kept", take_string(&text));
     json_object_set_new(row, "count", json_integer(count));
     return row;
@@ -202,8 +194,8 @@ static int by_table_and_count(const void *one, const void *other)
 {
     const json_t *a = *(const json_t *const *)one, *b = *(const json_t *const *)other;
     int order = strcmp(text_of(a, "table"), text_of(b, "table"));
-    if (order == 0 && count_of(a, "count") != count_of(b, "count"))
-        return count_of(a, "count") > count_of(b, "count") ? -1 : 1;
+    if (order == 0 && json_get_integer(a, "count") != json_get_integer(b, "count"))
+        return json_get_integer(a, "count") > json_get_integer(b, "count") ? -1 : 1;
     order = order != 0 ? order : strcmp(text_of(a, "operation"), text_of(b, "operation"));
     return order != 0 ? order : strcmp(subject_of(a), subject_of(b));
 }
@@ -224,12 +216,13 @@ static void add_finding(json_t *findings, const char *kind, const json_t *sighti
 
 static void judge_pattern(const json_t *pattern, const json_t *row, json_t *findings)
 {
-    json_int_t count = count_of(pattern, "count");
+    json_int_t count = json_get_integer(pattern, "count");
     if (strcmp(text_of(pattern, "operation"), "Scan") == 0)
         add_finding(findings, "scan", pattern,
                     json_sprintf("was scanned, in %lld request%s.", count, plural(count)));
     else if (strcmp(text_of(pattern, "operation"), "Query") == 0 &&
-             filter_is_wasteful(count_of(pattern, "kept"), count_of(pattern, "read")))
+             filter_is_wasteful(json_get_integer(pattern, "kept"),
+                                json_get_integer(pattern, "read")))
         add_finding(findings, "filter", pattern,
                     json_sprintf("was queried with a filter on `%s` that kept %s items.",
                                  text_of(row, "filter"), text_of(row, "items_kept")));
@@ -238,12 +231,12 @@ static void judge_pattern(const json_t *pattern, const json_t *row, json_t *find
 static void judge_hot_key(const json_t *hot, json_t *findings)
 {
     struct buf key cleanup(buf_deinit) = {0};
-    bool writes = flag_of(hot, "writes");
+    bool writes = json_get_flag(hot, "writes");
     condition_write_json(json_text(json_object_get(hot, "hot")), &key);
     add_finding(findings, "hot_key", hot,
                 json_sprintf("has a hot key: `%.*s` took %lld %s units in one second in %s. A "
                              "partition serves %d.",
-                             (int)key.len, (const char *)key.at, count_of(hot, "units"),
+                             (int)key.len, (const char *)key.at, json_get_integer(hot, "units"),
                              writes ? "write" : "read", text_of(hot, "region"),
                              writes ? PARTITION_WRITE_UNITS : PARTITION_READ_UNITS));
 }
@@ -314,7 +307,7 @@ void survey_write_markdown(json_t *report, struct buf *to)
     const json_t *rows = json_object_get(report, "patterns");
     const json_t *findings = json_object_get(report, "findings");
     buf_printf(to, "# Access patterns\n\nSeen in %.1f seconds.\n\n|",
-               json_number_value(json_object_get(report, "seconds")));
+               json_get_number(report, "seconds"));
     for (size_t i = 0; i < array_len(columns); i++)
         buf_printf(to, " %s |", columns[i].heading);
     buf_append_text(to, "\n|");

@@ -5,6 +5,7 @@
 #include <ctype.h>
 
 #include "chaos/access/fit.h"
+#include "chaos/base/text/json_get.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
 
@@ -129,11 +130,10 @@ static json_t *describe_reason(const struct fit *fit)
     struct buf text cleanup(buf_deinit) = {0};
     if (!fit->reason)
         return NULL;
-    const char *gap = strstr(fit->reason, "%s"),
-               *index = json_string_value(json_object_get(fit->target, "index"));
+    const char *gap = strstr(fit->reason, "%s"), *index = json_get_text(fit->target, "index");
     if (fit->target)
-        buf_printf(&text, "%s%s%s: ", json_string_value(json_object_get(fit->target, "table")),
-                   index ? ", index " : "", index ? index : "");
+        buf_printf(&text, "%s%s%s: ", json_get_text(fit->target, "table"), index ? ", index " : "",
+                   index ? index : "");
     buf_append(&text, fit->reason, gap ? (size_t)(gap - fit->reason) : strlen(fit->reason));
     if (gap) {
         condition_write_name(bytes_text(fit->subject ? fit->subject : ""), &text);

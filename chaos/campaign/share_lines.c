@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <math.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/report/facts.h"
 #include "conflict/base/alloc.h"
@@ -173,8 +174,8 @@ static uint64_t get_figure(struct members *members, enum share_figure figure)
 
 static enum share_reason get_reason(const json_t *run, enum share_figure figure)
 {
-    const char *word = json_string_value(json_object_get(
-        json_object_get(run, "unknown"), scenario_metric_name(share_figure_metric(figure))));
+    const char *word = json_get_text(json_object_get(run, "unknown"),
+                                     scenario_metric_name(share_figure_metric(figure)));
     for (enum share_reason reason = 0; word != NULL && reason < SHARE_REASON_COUNT; reason++)
         if (strcmp(word, share_reason_word(reason)) == 0)
             return reason;

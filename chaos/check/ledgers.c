@@ -253,8 +253,7 @@ static void conclude(const struct judge *judge, const struct history *history, u
     if (open > 0)
         buf_printf(&text, "; %" PRIu64 " write%s without a row, and may need none", open,
                    open == 1 ? " is" : "s are");
-    buf_append_u8(&text, 0);
-    verdict_conclude(judge->verdict, history, "%s", (const char *)text.at);
+    verdict_conclude(judge->verdict, history, "%s", buf_text(&text));
 }
 
 void check_ledgers(const struct history *history, const struct ledgers_options *options,

@@ -5,6 +5,7 @@
 
 #include "chaos/access/verdict.h"
 #include "chaos/base/os/terminal.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/cli/access_command.h"
 #include "chaos/cli/verb.h"
 #include "chaos/live/render/render_internal.h"
@@ -129,11 +130,12 @@ static void render_verdicts(json_t *answer, struct buf *to)
         bool has_line = json_object_get(row, "line") != NULL;
         if (json_object_get(row, "reason") == NULL)
             continue;
-        findings += json_is_true(json_object_get(row, "finding"));
+        findings += json_get_flag(row, "finding");
         unknown += strcmp(text(row, "served_by"), "unknown") == 0;
         buf_printf(to, "%-8s %s %lld: %s\n         %s\n", text(row, "served_by"),
-                   has_line ? "line" : "pattern", integer(row, has_line ? "line" : "place"),
-                   text(row, "pattern"), text(row, "reason"));
+                   has_line ? "line" : "pattern",
+                   json_get_integer(row, has_line ? "line" : "place"), text(row, "pattern"),
+                   text(row, "reason"));
     }
     render_count((json_int_t)json_array_size(rows), "pattern", to);
     buf_append_text(to, ", ");

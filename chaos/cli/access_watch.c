@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "chaos/access/survey.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/value.h"
 #include "chaos/cli/access_command.h"
 #include "chaos/cli/verb.h"
@@ -121,7 +122,7 @@ static int run(struct watch *watch, char **program)
     if (begun == NULL)
         return EXIT_USAGE;
     snprintf(watch->route, sizeof(watch->route), "/v1/watch?watch=%lld",
-             json_integer_value(json_object_get(begun, "watch")));
+             json_get_integer(begun, "watch"));
     sigemptyset(&watch->signals);
     sigaddset(&watch->signals, SIGINT);
     sigaddset(&watch->signals, SIGTERM);
@@ -138,7 +139,7 @@ static int run(struct watch *watch, char **program)
         json_release(&report);
     if (report != NULL && watch->child_failed) {
         json_object_set_new(report, "incomplete", json_string("The command has failed."));
-        if (json_is_true(json_object_get(report, "passes")))
+        if (json_get_flag(report, "passes"))
             json_object_set_new(report, "passes", json_null());
     }
     return verb_conclude(watch->options, report, "passes", survey_write_markdown);

@@ -240,7 +240,7 @@ static bool load(const char *name, struct scenario *scenario, struct buf *text, 
 static int check_one(const char *name)
 {
     struct scenario scenario;
-    struct buf text = {0}, error = {0};
+    struct buf text cleanup(buf_deinit) = {0}, error cleanup(buf_deinit) = {0};
     scenario_init(&scenario);
     bool good = load(name, &scenario, &text, &error);
     if (good)
@@ -249,8 +249,6 @@ static int check_one(const char *name)
     else
         terminal_print_lines(buf_view(&error));
     scenario_deinit(&scenario);
-    buf_deinit(&text);
-    buf_deinit(&error);
     return good ? EXIT_DONE : EXIT_FAILED;
 }
 
@@ -268,7 +266,7 @@ static int list_shipped(void)
     for (uint32_t i = 0; i < shipped_scenario_count; i++) {
         const struct shipped_scenario *shipped = &shipped_scenarios[i];
         struct scenario scenario;
-        struct buf error = {0};
+        struct buf error cleanup(buf_deinit) = {0};
         scenario_init(&scenario);
         bool good = scenario_read(&scenario, shipped->name, bytes_make(shipped->text, shipped->len),
                                   &error);
@@ -278,7 +276,6 @@ static int list_shipped(void)
                                                           : "eventual",
                good ? scenario.about : "this program cannot read it");
         scenario_deinit(&scenario);
-        buf_deinit(&error);
     }
     return EXIT_DONE;
 }
@@ -315,7 +312,7 @@ static enum outcome_exit run_one(const struct arguments *arguments, uint64_t num
                                  struct buf *error)
 {
     struct scenario scenario;
-    struct buf text = {0};
+    struct buf text cleanup(buf_deinit) = {0};
     enum outcome_exit exit_code = OUTCOME_HARNESS;
     const char *name = arguments->words.at[1];
     scenario_init(&scenario);
@@ -341,7 +338,6 @@ static enum outcome_exit run_one(const struct arguments *arguments, uint64_t num
         free(directory);
     }
     scenario_deinit(&scenario);
-    buf_deinit(&text);
     return exit_code;
 }
 
@@ -350,12 +346,11 @@ static enum outcome_exit run_one(const struct arguments *arguments, uint64_t num
 static int run_all(const struct arguments *arguments)
 {
     uint64_t count[OUTCOME_SLOW + 1] = {0}, runs = 0;
-    struct buf error = {0};
+    struct buf error cleanup(buf_deinit) = {0};
     setvbuf(stdout, NULL, _IOLBF, 0);
     while (runs < arguments->repeat && count[OUTCOME_HARNESS] == 0 && !signals_came())
         count[run_one(arguments, ++runs, &error)]++;
     terminal_print_lines(buf_view(&error));
-    buf_deinit(&error);
     if (arguments->repeat > 1)
         printf("%llu of %llu run%s passed\n", (unsigned long long)count[OUTCOME_PASS],
                (unsigned long long)runs, plural(runs));
@@ -404,7 +399,7 @@ static int recheck(const struct arguments *arguments)
 {
     struct scenario scenario;
     struct outcome outcome;
-    struct buf error = {0};
+    struct buf error cleanup(buf_deinit) = {0};
     int exit_code = OUTCOME_HARNESS;
     if (report_read(arguments->words.at[1], &scenario, &outcome, &error)) {
         outcome_judge(&outcome, uv_hrtime);
@@ -419,7 +414,6 @@ static int recheck(const struct arguments *arguments)
     outcome_deinit(&outcome);
     scenario_deinit(&scenario);
     terminal_print_lines(buf_view(&error));
-    buf_deinit(&error);
     return exit_code;
 }
 

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "chaos/base/os/address.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
@@ -22,6 +23,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "net/client.h"
+#include "region/api/json/json.h"
 
 enum { ANSWER_MS_MAX = 120000, PATH_MAX_LEN = 256 };
 #define DEFAULT_CONTROL "127.0.0.1:8474"
@@ -78,9 +80,9 @@ static void print_answer(struct asking *asking, json_t *json)
 static void on_answer(void *context, const struct http_answer *answer)
 {
     struct asking *asking = context;
-    json_t *json =
+    json_t *json cleanup(json_release) =
         json_loadb((const char *)answer->body.at, answer->body.len, JSON_ALLOW_NUL, NULL);
-    const char *error = json_string_value(json_object_get(json, "error"));
+    const char *error = json_get_text(json, "error");
     if (asking->options->quiet && asking->options->kept != NULL)
         keep_answer(asking, answer, json);
     else if (answer->status == 0)
@@ -95,7 +97,6 @@ static void on_answer(void *context, const struct http_answer *answer)
         print_answer(asking, json);
     if (asking->render == NULL && asking->options->kept == NULL)
         asking->exit_code = command_report(asking->options, answer->status, json);
-    json_decref(json);
     loop_stop(&asking->loop);
 }
 
@@ -343,9 +344,8 @@ static bool check_target(const struct command_options *options, const char *regi
     struct command_options asking = *options;
     asking.quiet = true;
     asking.timeout_ms = SCHEMAS_MS_MAX;
-    json_t *schemas = command_fetch(&asking, "GET", "/v1/schemas", "");
+    json_t *schemas cleanup(json_release) = command_fetch(&asking, "GET", "/v1/schemas", "");
     enum api_target target = api_target_find(fault, region, schemas, note);
-    json_decref(schemas);
     return target != API_TARGET_UNFIT;
 }
 
@@ -360,7 +360,7 @@ static int run_api(const struct command_options *options, const char *const *wor
     char path[PATH_MAX_LEN];
     struct api_fault fault;
     struct buf why cleanup(buf_deinit) = {0};
-    json_t *body = api_body(options);
+    json_t *body cleanup(json_release) = api_body(options);
     if (api_fault_read(verb, body, &why, &fault) &&
         (verb == API_FAULT_HEAL || check_target(options, words[2], &fault, &why))) {
         char *text = json_dumps(body, JSON_COMPACT);
@@ -373,7 +373,6 @@ static int run_api(const struct command_options *options, const char *const *wor
         fail("%.*s", (int)why.len, (const char *)why.at);
         code = EXIT_USAGE;
     }
-    json_decref(body);
     return code;
 }
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/cli/command_report.h"
 
+#include "chaos/base/text/json_get.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -20,7 +22,7 @@ int command_report(const struct command_options *options, int status, json_t *an
 {
     const char *headline = NULL, *faults, *service, *missing, *page = NULL;
     const char *path = options->out != NULL ? options->out : COMMAND_REPORT_FILE;
-    const char *why = json_string_value(json_object_get(answer, "why_incomplete"));
+    const char *why = json_get_text(answer, "why_incomplete");
     json_int_t writes;
     if (status != 200 || answer == NULL)
         return status == 409 ? EXIT_UNKNOWN : EXIT_USAGE;

@@ -9,10 +9,12 @@
 #include <unistd.h>
 
 #include "chaos/base/os/terminal.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/render/render.h"
 #include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
+#include "region/api/json/json.h"
 
 /* The ledger is worth showing without the other two answers, and a large journal takes long. */
 enum { OTHER_ANSWER_MS_MAX = 5000 };
@@ -36,8 +38,7 @@ static json_t *ask_aside(const struct command_options *options, const char *rout
     struct buf path cleanup(buf_deinit) = {0};
     buf_append_text(&path, route);
     text_add_parameter(&path, "table", options->table);
-    buf_append_u8(&path, 0);
-    json_t *answer = command_fetch(&asking, "GET", (const char *)path.at, "");
+    json_t *answer = command_fetch(&asking, "GET", buf_text(&path), "");
     buf_deinit(&reply.silent);
     *ret_status = reply.status;
     return answer;
@@ -47,14 +48,15 @@ static json_t *ask_aside(const struct command_options *options, const char *rout
 static const char *find_unheard(const struct command_options *options)
 {
     unsigned status;
-    json_t *answer = ask_aside(options, "/v1/converged?timeout_ms=0", &status), *lack;
+    json_t *answer cleanup(json_release) =
+        ask_aside(options, "/v1/converged?timeout_ms=0", &status),
+                   *lack;
     bool lacks = false;
     size_t i;
     json_array_foreach(json_object_get(answer, "lacking"), i, lack)
     {
-        lacks |= !status_is(lack, "lacks", "entries");
+        lacks |= !json_has_text(lack, "lacks", "entries");
     }
-    json_decref(answer);
     if (status != 200)
         return "it is not known whether all writes have reached all Regions";
     return lacks ? "some writes have not reached all Regions" : NULL;
@@ -79,7 +81,7 @@ static json_t *select_rows(json_t *ledger, const struct command_options *options
     {
         if (options->missing && json_is_false(json_object_get(row, "missing")))
             continue;
-        if (options->table == NULL || status_is(row, "table", options->table))
+        if (options->table == NULL || json_has_text(row, "table", options->table))
             json_array_append(kept, row);
     }
     return kept;
@@ -88,17 +90,15 @@ static json_t *select_rows(json_t *ledger, const struct command_options *options
 /* Each partition numbers its own writes, so a version alone does not name one. */
 static char *name_write(json_t *write, json_t *version)
 {
-    json_t *parts = json_pack("[O?O?O?]", json_object_get(write, "table"),
-                              json_object_get(write, "key"), version);
-    char *name = json_dumps(parts, JSON_COMPACT | JSON_SORT_KEYS);
-    json_decref(parts);
-    return name;
+    json_t *parts cleanup(json_release) = json_pack("[O?O?O?]", json_object_get(write, "table"),
+                                                    json_object_get(write, "key"), version);
+    return json_dumps(parts, JSON_COMPACT | JSON_SORT_KEYS);
 }
 
 /* The overwritten writes of /v1/lost that none of the rows has as its loser. */
 static json_t *select_unlisted(json_t *judged, json_t *rows)
 {
-    json_t *listed = json_object(), *unlisted = json_array(), *each;
+    json_t *listed cleanup(json_release) = json_object(), *unlisted = json_array(), *each;
     size_t i;
     json_array_foreach(rows, i, each)
     {
@@ -109,11 +109,10 @@ static json_t *select_unlisted(json_t *judged, json_t *rows)
     json_array_foreach(json_object_get(judged, "lost"), i, each)
     {
         char *name = name_write(each, json_object_get(each, "version"));
-        if (status_is(each, "why", "overwritten") && json_object_get(listed, name) == NULL)
+        if (json_has_text(each, "why", "overwritten") && json_object_get(listed, name) == NULL)
             json_array_append(unlisted, each);
         free(name);
     }
-    json_decref(listed);
     return unlisted;
 }
 
@@ -132,7 +131,7 @@ static void say_doubts(const struct doubts *doubts, struct buf *to)
 static void say_rows(const struct command_options *options, json_t *rows, struct bytes silent,
                      const struct doubts *doubts, struct buf *to)
 {
-    json_t *unlisted = select_unlisted(doubts->judged, rows);
+    json_t *unlisted cleanup(json_release) = select_unlisted(doubts->judged, rows);
     bool sure = doubts->unheard == NULL && !doubts->unjudged && json_array_size(unlisted) == 0;
     if (json_array_size(rows) == 0)
         render_no_conflicts(options->table, options->missing, sure, silent, to);
@@ -143,7 +142,6 @@ static void say_rows(const struct command_options *options, json_t *rows, struct
     if (json_array_size(unlisted) > 0)
         render_missing("overwritten according to the journal only", unlisted, to);
     say_doubts(doubts, to);
-    json_decref(unlisted);
 }
 
 /* With --json the journal is not judged: programs poll that form, and its array has no place for
@@ -156,8 +154,8 @@ int conflicts_command(const struct command_options *options)
     struct command_reply reply = {0};
     struct command_options asking = *options;
     asking.reply = &reply;
-    json_t *ledger = command_fetch(&asking, "GET", "/v1/conflicts", "");
-    json_t *rows = select_rows(ledger, options);
+    json_t *ledger cleanup(json_release) = command_fetch(&asking, "GET", "/v1/conflicts", "");
+    json_t *rows cleanup(json_release) = select_rows(ledger, options);
     struct buf text cleanup(buf_deinit) = {0};
     if (ledger != NULL && options->json) {
         say_doubts(&doubts, &text);
@@ -168,8 +166,6 @@ int conflicts_command(const struct command_options *options)
         say_rows(options, rows, buf_view(&reply.silent), &doubts, &text);
         fwrite(text.at, 1, text.len, stdout);
     }
-    json_decref(rows);
-    json_decref(ledger);
     json_decref(doubts.judged);
     buf_deinit(&reply.silent);
     return reply.exit_code;

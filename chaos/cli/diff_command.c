@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/cli/verb.h"
 #include "chaos/live/render/render_internal.h"
@@ -25,7 +26,7 @@ static void render_key(json_t *answer, json_t *key, struct buf *to)
     for (size_t side = 0; side < 2; side++) {
         json_t *row = json_array_get(json_object_get(key, "rows"), side);
         buf_printf(to, "  %s: %s%s", region_of(answer, side),
-                   json_is_true(json_object_get(row, "deleted")) ? "deleted " : "",
+                   json_get_flag(row, "deleted") ? "deleted " : "",
                    json_is_object(row) ? text(row, "version") : "absent");
     }
     buf_append_u8(to, '\n');
@@ -34,7 +35,8 @@ static void render_key(json_t *answer, json_t *key, struct buf *to)
 static void render_diff(json_t *answer, struct buf *to)
 {
     json_t *keys = json_object_get(answer, "keys"), *items = json_object_get(answer, "items");
-    json_int_t different = integer(answer, "different"), late = integer(answer, "late");
+    json_int_t different = json_get_integer(answer, "different"),
+               late = json_get_integer(answer, "late");
     buf_printf(to, "%s: ", text(answer, "table"));
     if (!json_is_boolean(json_object_get(answer, "equal"))) {
         buf_printf(to, "unknown: %s\n", text(answer, "why_unknown"));
@@ -47,9 +49,8 @@ static void render_diff(json_t *answer, struct buf *to)
     for (size_t side = 0; side < 2; side++)
         buf_printf(to, "%s %lld in %s", side == 0 ? "; items:" : ",",
                    json_integer_value(json_array_get(items, side)), region_of(answer, side));
-    buf_append_text(to, json_is_true(json_object_get(answer, "replicas"))
-                            ? "\n"
-                            : "; the two tables do not replicate\n");
+    buf_append_text(to, json_get_flag(answer, "replicas") ? "\n"
+                                                          : "; the two tables do not replicate\n");
     for (size_t i = 0; i < json_array_size(keys); i++)
         render_key(answer, json_array_get(keys, i), to);
     uint64_t count = (uint64_t)different + (uint64_t)late;
@@ -106,7 +107,6 @@ int diff_command(int argc, char **argv)
         buf_printf(&path, "&%s=", names[i]);
         text_percent_encode(words.at[i + 1], &path);
     }
-    buf_append_u8(&path, 0);
-    json_t *answer = command_fetch(&arguments.common, "GET", (const char *)path.at, "");
+    json_t *answer = command_fetch(&arguments.common, "GET", buf_text(&path), "");
     return verb_conclude(&arguments.common, answer, "equal", render_diff);
 }

@@ -5,6 +5,7 @@
 
 #include "chaos/base/os/option.h"
 #include "chaos/base/os/terminal.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
 #include "chaos/cli/command.h"
@@ -16,6 +17,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/harness/home_json.h"
+#include "region/api/json/json.h"
 
 struct arguments {
     struct drill_plan plan;
@@ -173,7 +175,7 @@ static bool take_links(json_t *list, struct config *config, struct buf *error)
     while (config->link_count < json_array_size(list) && config->link_count < CONFIG_LINKS_MAX) {
         json_t *response = json_array_get(list, config->link_count);
         struct link_config *link = &config->links[config->link_count++];
-        link->delay_ms = (uint64_t)integer(response, "delay_ms");
+        link->delay_ms = (uint64_t)json_get_integer(response, "delay_ms");
         if (!config_find_region(bytes_text(text(response, "from")), &link->from, error) ||
             !config_find_region(bytes_text(text(response, "to")), &link->to, error))
             return false;
@@ -185,21 +187,18 @@ static bool take_links(json_t *list, struct config *config, struct buf *error)
 static json_t *set_of(json_t *table)
 {
     json_t *set = json_pack("{s:n, s:n, s:n}", "rules", "mode", "settle_ms");
-    json_t *moves = json_array(), *move;
+    json_t *moves cleanup(json_release) = json_array(), *move;
     size_t i;
     json_object_update_existing(set, table);
     json_array_foreach(json_object_get(table, "moves"), i, move)
     {
         if (strcmp(text(move, "state"), "moved") == 0)
-            json_array_append_new(moves,
-                                  json_pack("{s:s*, s:s, s:s*}", "from",
-                                            json_string_value(json_object_get(move, "from")), "to",
-                                            text(move, "to"), "only",
-                                            json_string_value(json_object_get(move, "only"))));
+            json_array_append_new(
+                moves, json_pack("{s:s*, s:s, s:s*}", "from", json_get_text(move, "from"), "to",
+                                 text(move, "to"), "only", json_get_text(move, "only")));
     }
     if (json_array_size(moves) > 0)
         json_object_set(set, "moves", moves);
-    json_decref(moves);
     return set;
 }
 
@@ -229,12 +228,12 @@ static bool read_settings(const struct arguments *arguments, struct config *conf
         return config_load(config, arguments->homes, error) && config_check(config, error);
     bool good = true;
     for (size_t i = 0; i < array_len(routes) && good; i++) {
-        json_t *answer = command_fetch(&arguments->cluster, "GET", routes[i].path, "");
+        json_t *answer cleanup(json_release) =
+            command_fetch(&arguments->cluster, "GET", routes[i].path, "");
         if (answer == NULL)
             buf_append_text(error,
                             "a drill takes its rules from a running cluster, or from --homes FILE");
         good = answer != NULL && routes[i].take(answer, config, error);
-        json_decref(answer);
     }
     return good;
 }

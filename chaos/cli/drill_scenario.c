@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -47,7 +48,7 @@ static json_t *homes_of(const struct config *config, const char *mode)
     const char *table;
     json_object_foreach(config->homes, table, set)
     {
-        const char *own = json_string_value(json_object_get(set, "mode"));
+        const char *own = json_get_text(set, "mode");
         json_object_set_new(homes, table,
                             json_pack("{s:O?, s:s*, s:o}", "rules", json_object_get(set, "rules"),
                                       "mode", mode != NULL ? mode : own, "settle",

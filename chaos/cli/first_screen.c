@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/control/control.h"
 #include "chaos/live/render/render.h"
@@ -16,8 +17,9 @@ void first_screen_print_json(const struct first_screen *screen)
     json_t *regions = json_array();
     for (uint32_t i = 0; i < cluster->region_count; i++)
         json_array_append_new(regions, cluster_api_region(&cluster->regions[i]));
-    json_t *all = json_pack("{s:s, s:s, s:s, s:o}", "endpoint", screen->door, "control",
-                            screen->control, "data", screen->data, "regions", regions);
+    json_t *all cleanup(json_release) =
+        json_pack("{s:s, s:s, s:s, s:o}", "endpoint", screen->door, "control", screen->control,
+                  "data", screen->data, "regions", regions);
     if (screen->load != NULL)
         json_object_set_new(all, "tables", load_report(screen->load));
     json_object_set_new(all, "pid", json_integer(getpid()));
@@ -26,7 +28,6 @@ void first_screen_print_json(const struct first_screen *screen)
     cluster_tls_describe(&cluster->tls, all);
     json_dumpf(all, stdout, JSON_COMPACT);
     fputc('\n', stdout);
-    json_decref(all);
 }
 
 static void print_tables(const struct table_load *load)
@@ -35,7 +36,7 @@ static void print_tables(const struct table_load *load)
     struct buf text cleanup(buf_deinit) = {0};
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        buf_printf(&text, "  %-16s ", json_string_value(json_object_get(row, "name")));
+        buf_printf(&text, "  %-16s ", json_get_text(row, "name"));
         load_print_row(row, &text);
         buf_append_u8(&text, '\n');
     }

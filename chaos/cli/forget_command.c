@@ -3,10 +3,13 @@
 
 #include "chaos/live/control/forget.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/value.h"
 #include "chaos/cli/verb.h"
 #include "chaos/live/render/render_internal.h"
 #include "chaos/live/status/status.h"
+#include "conflict/base/alloc.h"
+#include "region/api/json/json.h"
 
 /* ---- The report ---- */
 
@@ -27,7 +30,7 @@ static void render_exchange(json_t *report, struct buf *to)
 {
     json_t *lack;
     size_t i;
-    if (json_is_true(json_object_get(report, "complete"))) {
+    if (json_get_flag(report, "complete")) {
         bool strong = json_array_size(json_object_get(report, "strong")) > 0;
         put_names("all of its writes that survive are in ", report, "survivors",
                   strong ? "; this does not cover strong tables" : "", to);
@@ -38,8 +41,8 @@ static void render_exchange(json_t *report, struct buf *to)
     json_array_foreach(json_object_get(report, "lacks"), i, lack)
     {
         buf_printf(to, "%s still lacks ", text(lack, "region"));
-        if (status_is(lack, "lacks", "writes"))
-            render_count(integer(lack, "count"), "write", to);
+        if (json_has_text(lack, "lacks", "writes"))
+            render_count(json_get_integer(lack, "count"), "write", to);
         else
             buf_append_text(to, "a complete copy");
         buf_printf(to, " of table %s\n", text(lack, "table"));
@@ -54,16 +57,16 @@ static void render_list(json_t *lost, bool exact, struct buf *to)
     bool all = json_is_integer(json_object_get(lost, "writes"));
     buf_printf(to, "%s%s",
                all ? "lost: " : "lost of the other global tables: ", exact ? "" : "at most ");
-    render_count(integer(lost, all ? "writes" : "counted"), "write", to);
+    render_count(json_get_integer(lost, all ? "writes" : "counted"), "write", to);
     buf_printf(to, "%s; the list is %s\n", all ? " of global tables" : "", text(lost, "file"));
     json_array_foreach(json_object_get(lost, "tables"), i, table)
     {
         buf_printf(to, "  %s: ", text(table, "table"));
-        render_count(integer(table, "writes"), "write", to);
-        if (integer(table, "listed") < integer(table, "writes"))
+        render_count(json_get_integer(table, "writes"), "write", to);
+        if (json_get_integer(table, "listed") < json_get_integer(table, "writes"))
             buf_printf(to, "; %" JSON_INTEGER_FORMAT " can still be read and are listed",
-                       integer(table, "listed"));
-        if (integer(table, "listed") > 0) {
+                       json_get_integer(table, "listed"));
+        if (json_get_integer(table, "listed") > 0) {
             buf_append_text(to, ", the oldest from ");
             render_instant(table, "oldest_ms", to);
             buf_append_text(to, " by the lost Region's clock");
@@ -84,7 +87,7 @@ static void render_bounds(json_t *lost, bool gone, bool confirmed, struct buf *t
     json_array_foreach(json_object_get(lost, "tables"), i, row)
     {
         buf_printf(to, "  %s: at least ", text(row, "table"));
-        render_count(integer(row, "at_least"), "write", to);
+        render_count(json_get_integer(row, "at_least"), "write", to);
         buf_printf(to, " that its heartbeats announced and no survivor %sreceived\n",
                    confirmed ? "" : "that has answered ");
     }
@@ -92,10 +95,10 @@ static void render_bounds(json_t *lost, bool gone, bool confirmed, struct buf *t
     json_array_foreach(json_object_get(lost, "heartbeats"), i, row)
     {
         buf_printf(to, "  its last heartbeat to %s left %" JSON_INTEGER_FORMAT " ms before its end",
-                   text(row, "region"), integer(row, "before_end_ms"));
+                   text(row, "region"), json_get_integer(row, "before_end_ms"));
         if (json_is_integer(json_object_get(row, "writes_per_second"))) {
             buf_append_text(to, ", at ");
-            render_count(integer(row, "writes_per_second"), "write", to);
+            render_count(json_get_integer(row, "writes_per_second"), "write", to);
             buf_append_text(to, " a second");
         }
         buf_append_u8(to, '\n');
@@ -122,16 +125,16 @@ static void render_report(json_t *report, struct buf *to)
               ", which may have some of what is told as lost", to);
     put_names("lost: an unknown number of writes of ", report, "uncounted",
               ", because a second member is down or has lost its data", to);
-    if (status_is(report, "disk", "read"))
+    if (json_has_text(report, "disk", "read"))
         render_list(lost, confirmed && json_array_size(json_object_get(report, "partial")) == 0,
                     to);
     else
-        render_bounds(lost, status_is(report, "disk", "gone"), confirmed, to);
+        render_bounds(lost, json_has_text(report, "disk", "gone"), confirmed, to);
     json_array_foreach(json_object_get(lost, "only_there"), i, table)
     {
         buf_printf(to, "table %s (", text(table, "table"));
-        render_count(integer(table, "items"), "item", to);
-        if (json_is_true(json_object_get(table, "global")))
+        render_count(json_get_integer(table, "items"), "item", to);
+        if (json_get_flag(table, "global"))
             buf_append_text(to, ") has no replica left\n");
         else if (confirmed)
             buf_printf(to, ") was only in %s\n", text(report, "region"));
@@ -140,7 +143,7 @@ static void render_report(json_t *report, struct buf *to)
     }
     put_names("strong tables that still count it as a member: ", report, "strong", "", to);
     put_names("tables whose home rules still name it: ", report, "homes", "", to);
-    if (integer(lost, "counted") > 0 &&
+    if (json_get_integer(lost, "counted") > 0 &&
         strstr(text(report, "summary"), "No acknowledged write") != NULL)
         buf_append_text(to, "the writes of that list were not acknowledged at the front door, or "
                             "other writes have carried their data to the survivors\n");
@@ -189,14 +192,13 @@ static const struct option_command forget = {
 static void add_summary(const struct command_options *common, json_t *report)
 {
     const struct command_options quiet = {.control = common->control, .quiet = true};
-    json_t *told = command_fetch(&quiet, "GET", "/v1/lost", "");
-    const char *summary = json_string_value(json_object_get(told, "summary"));
-    const char *why = json_string_value(json_object_get(told, "error"));
+    json_t *told cleanup(json_release) = command_fetch(&quiet, "GET", "/v1/lost", "");
+    const char *summary = json_get_text(told, "summary");
+    const char *why = json_get_text(told, "error");
     if (summary == NULL && why == NULL)
         why = "the cluster gave no list";
     json_object_update_new(report,
                            json_pack("{s:s?, s:s?}", "summary", summary, "why_no_summary", why));
-    json_decref(told);
 }
 
 int forget_command(int argc, char **argv)
@@ -218,7 +220,7 @@ int forget_command(int argc, char **argv)
     json_t *report = command_fetch(&arguments.common, "POST", path, "");
     if (report == NULL)
         return EXIT_USAGE;
-    bool complete = json_is_true(json_object_get(report, "complete"));
+    bool complete = json_get_flag(report, "complete");
     add_summary(&arguments.common, report);
     verb_print(&arguments.common, report, render_report);
     json_decref(report);

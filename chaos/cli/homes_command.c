@@ -7,6 +7,7 @@
 
 #include "chaos/base/os/option.h"
 #include "chaos/base/os/terminal.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
@@ -19,6 +20,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/harness/home_json.h"
+#include "region/api/json/json.h"
 #include "region/item/item.h"
 
 /* A row is listed once it is durable, which is later than its time. So --follow looks back. */
@@ -113,7 +115,7 @@ static int set_rules(const struct arguments *arguments)
         return terminal_refuse("--mode: expected " HOME_MODES_EXPECTED);
     if (arguments->settle != NULL && !homes_read_settle(arguments->settle, &settle_ms))
         return terminal_refuse("--settle: expected " HOMES_SETTLE_EXPECTED);
-    json_t *set =
+    json_t *set cleanup(json_release) =
         json_pack("{s:[], s:I, s:s*}", "rules", "settle_ms", settle_ms, "mode", arguments->mode);
     char *body = fill_set(arguments, set, &error) ? json_dumps(set, JSON_COMPACT) : NULL;
     int code = EXIT_USAGE;
@@ -124,7 +126,6 @@ static int set_rules(const struct arguments *arguments)
     else
         code = show(arguments, fetch(arguments, "PUT", "/v1/homes/", body), render_homes_set);
     free(body);
-    json_decref(set);
     return code;
 }
 
@@ -168,7 +169,7 @@ static json_t *fetch_rows(const struct arguments *arguments, const char *path, c
         page = fetch(arguments, "GET", route, "");
         free(route);
         json_array_extend(rows, json_object_get(page, name));
-        next = json_string_value(json_object_get(page, "next"));
+        next = json_get_text(page, "next");
     }
     json_object_set_new(page, name, rows);
     return page;
@@ -204,7 +205,7 @@ static json_t *print_new_strays(const struct arguments *arguments, json_t *rows,
 
 static int follow_strays(const struct arguments *arguments, json_int_t since_ms)
 {
-    json_t *seen = json_object();
+    json_t *seen cleanup(json_release) = json_object();
     for (; fflush(stdout) == 0 && !ferror(stdout); usleep(FOLLOW_PAUSE_US)) {
         json_int_t settled_ms = ms_ago(FOLLOW_BACK_MS);
         json_t *answer = fetch_strays(arguments, since_ms);
@@ -213,14 +214,13 @@ static int follow_strays(const struct arguments *arguments, json_int_t since_ms)
         json_array_extend(json_object_get(answer, "strays"), json_object_get(answer, "late"));
         json_t *ids = print_new_strays(arguments, json_object_get(answer, "strays"), seen);
         /* A Region that did not answer may have older rows. */
-        if (json_is_true(json_object_get(answer, "exact"))) {
+        if (json_get_flag(answer, "exact")) {
             json_object_clear(seen);
             since_ms = settled_ms > since_ms ? settled_ms : since_ms;
         }
         json_object_update_new(seen, ids);
         json_decref(answer);
     }
-    json_decref(seen);
     return ferror(stdout) ? EXIT_FAILED : EXIT_USAGE;
 }
 
@@ -228,10 +228,10 @@ static int follow_strays(const struct arguments *arguments, json_int_t since_ms)
 static int judge_strays(json_t *answer, bool listed_only)
 {
     if (json_array_size(json_object_get(answer, "strays")) > 0 ||
-        (!listed_only && integer(answer, "stray") > 0))
+        (!listed_only && json_get_integer(answer, "stray") > 0))
         return EXIT_FAILED;
-    bool judged = integer(answer, "writes") > integer(answer, "no_rule");
-    return judged && json_is_true(json_object_get(answer, "exact")) ? EXIT_DONE : EXIT_UNKNOWN;
+    bool judged = json_get_integer(answer, "writes") > json_get_integer(answer, "no_rule");
+    return judged && json_get_flag(answer, "exact") ? EXIT_DONE : EXIT_UNKNOWN;
 }
 
 static int run_strays(const struct arguments *arguments)

@@ -5,6 +5,7 @@
 
 #include "chaos/access/condition.h"
 #include "chaos/base/os/terminal.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/cli/access_command.h"
 #include "chaos/cli/tables_command.h"
 #include "chaos/cli/verb.h"
@@ -57,24 +58,20 @@ static const struct option_command command = {
 
 /* ---- The answer in words ---- */
 
-static double number(json_t *object, const char *field)
-{
-    return json_number_value(json_object_get(object, field));
-}
-
 static void render_row(json_t *row, bool throttles, struct buf *to)
 {
     struct buf key cleanup(buf_deinit) = {0};
-    buf_printf(to, "    %10.15g %8lld %8lld", number(row, "value"), integer(row, "reads"),
-               integer(row, "writes"));
+    buf_printf(to, "    %10.15g %8lld %8lld", json_get_number(row, "value"),
+               json_get_integer(row, "reads"), json_get_integer(row, "writes"));
     if (!throttles)
-        buf_printf(to, " %10lld %10.15g %11.15g", integer(row, "replicated_writes"),
-                   number(row, "read_units"), number(row, "write_units"));
+        buf_printf(to, " %10lld %10.15g %11.15g", json_get_integer(row, "replicated_writes"),
+                   json_get_number(row, "read_units"), json_get_number(row, "write_units"));
     buf_append_text(to, "  ");
     json_append(json_object_get(row, "key"), &key);
     condition_write_json(key.len > 0 ? buf_view(&key) : bytes_literal("all keys"), to);
     if (json_object_get(row, "value_at_most") != NULL)
-        buf_printf(to, "  (at least; the value is at most %.15g)", number(row, "value_at_most"));
+        buf_printf(to, "  (at least; the value is at most %.15g)",
+                   json_get_number(row, "value_at_most"));
     buf_append_u8(to, '\n');
 }
 
@@ -83,19 +80,19 @@ static void render_rule(json_t *rule, const char *title, bool throttles, struct 
     json_t *keys = json_object_get(rule, "keys"), *total = json_object_get(rule, "total");
     if (rule == NULL)
         return;
-    buf_printf(to, "  %s:%s\n", title, number(total, "value") == 0 ? " none" : "");
-    if (number(total, "value") == 0)
+    buf_printf(to, "  %s:%s\n", title, json_get_number(total, "value") == 0 ? " none" : "");
+    if (json_get_number(total, "value") == 0)
         return;
     buf_printf(to, "    %10s %8s %8s%s  key\n", throttles ? "throttled" : "value", "reads",
                "writes", throttles ? "" : " replicated read units write units");
     for (size_t i = 0; i < json_array_size(keys); i++)
         render_row(json_array_get(keys, i), throttles, to);
     render_row(total, throttles, to);
-    if (!json_is_true(json_object_get(rule, "exact")))
+    if (!json_get_flag(rule, "exact"))
         buf_printf(to,
                    "    There were too many keys to count each. The value of a key that is not "
                    "counted is at most %.15g.\n",
-                   number(rule, "uncounted_value_at_most"));
+                   json_get_number(rule, "uncounted_value_at_most"));
 }
 
 static void render_keys(json_t *answer, struct buf *to)
@@ -185,8 +182,7 @@ static int switch_all(const struct arguments *arguments, const char *table)
             .name = "UpdateContributorInsights"};
         caller_send_json(caller, request,
                          json_pack("{s:s, s:s*, s:s}", "TableName", table, "IndexName",
-                                   json_string_value(json_object_get(entry, "index")),
-                                   "ContributorInsightsAction",
+                                   json_get_text(entry, "index"), "ContributorInsightsAction",
                                    arguments->enable ? "ENABLE" : "DISABLE"),
                          on_switched, &switching);
         loop_run(&switching.loop);

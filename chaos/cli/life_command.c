@@ -6,9 +6,12 @@
 #include <uv.h>
 
 #include "chaos/base/os/identity.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/cli/verb.h"
 #include "chaos/live/status/status.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 enum { HEALTH_MS_MAX = 10000, STOP_MS_MAX = 60000, RESET_MS_MAX = 120000, PAUSE_MS = 5 };
 
@@ -51,7 +54,7 @@ static const struct option_command reset_command = {
 
 static void render_state(json_t *answer, struct buf *to)
 {
-    buf_printf(to, "%s\n", json_string_value(json_object_get(answer, "state")));
+    buf_printf(to, "%s\n", json_get_text(answer, "state"));
 }
 
 /* False: this is no answer of life_api.c. */
@@ -100,11 +103,9 @@ static bool still_answers(const char *control, struct process_identity harness)
     const struct command_options quiet = {
         .control = control, .timeout_ms = STOP_MS_MAX, .quiet = true};
     struct process_identity now;
-    json_t *answer = command_fetch(&quiet, "GET", "/v1/health", "");
-    bool same = read_harness(answer, &now) && now.pid == harness.pid &&
-                now.start_ticks == harness.start_ticks;
-    json_decref(answer);
-    return same;
+    json_t *answer cleanup(json_release) = command_fetch(&quiet, "GET", "/v1/health", "");
+    return read_harness(answer, &now) && now.pid == harness.pid &&
+           now.start_ticks == harness.start_ticks;
 }
 
 static bool await_end(const char *control, struct process_identity harness)
@@ -148,7 +149,7 @@ static void render_reset(json_t *answer, struct buf *to)
     buf_printf(to,
                "the cluster is reset to its baseline (%" PRIu64
                " ms): it holds what it held after `up` or the last `tables load`\n",
-               status_whole(answer, "took_ms"));
+               json_get_whole(answer, "took_ms"));
 }
 
 int life_command_reset(int argc, char **argv)
@@ -160,7 +161,7 @@ int life_command_reset(int argc, char **argv)
     json_t *answer = command_fetch(&arguments.common, "POST", "/v1/reset", "");
     if (answer == NULL)
         return EXIT_FAILED;
-    bool done = status_is(answer, "state", "ready");
+    bool done = json_has_text(answer, "state", "ready");
     if (done)
         verb_print(&arguments.common, answer, render_reset);
     else

@@ -8,7 +8,9 @@
 #include "chaos/cli/verb.h"
 #include "chaos/live/control/control.h"
 #include "chaos/live/render/render_internal.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 struct arguments {
     struct command_options common;
@@ -70,13 +72,12 @@ int move_command(int argc, char **argv)
     if (move == NULL)
         return terminal_refuse("the value of an option is not UTF-8");
     char *path = text_new("/v1/homes/%s/move", words.at[2]), *body = json_dumps(move, JSON_COMPACT);
-    json_t *answer = command_fetch(&arguments.common, "POST", path, body);
+    json_t *answer cleanup(json_release) = command_fetch(&arguments.common, "POST", path, body);
     int code = EXIT_USAGE;
     if (answer != NULL) {
         verb_print(&arguments.common, answer, render_move_result);
         code = strcmp(text(answer, "state"), "moved") == 0 ? EXIT_DONE : EXIT_FAILED;
     }
-    json_decref(answer);
     json_decref(move);
     free(body);
     free(path);

@@ -2,6 +2,7 @@
 
 #include "chaos/cli/positions_command.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
 #include "chaos/cli/verb.h"
@@ -10,6 +11,7 @@
 #include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 struct arguments {
     struct command_options common;
@@ -35,8 +37,7 @@ static json_t *fetch(const struct arguments *arguments, const char *route, const
     text_add_parameter(&path, "table", arguments->common.table);
     text_add_parameter(&path, "since", arguments->common.since);
     text_add_parameter(&path, name, value);
-    buf_append_u8(&path, 0);
-    return command_fetch(&arguments->common, "GET", (const char *)path.at, "");
+    return command_fetch(&arguments->common, "GET", buf_text(&path), "");
 }
 
 /* ---- tidemark wait ---- */
@@ -99,16 +100,16 @@ static void add_missing(const struct arguments *arguments, json_t *answer)
     static const char *const copied[] = {"judged_writes", "since_ms",          "summary",
                                          "resurrected",   "torn_transactions", "granted_twice",
                                          "lost_tables"};
-    json_t *told = fetch(arguments, "/v1/lost", "from", arguments->regions);
-    json_t *lost = json_array(), *overwritten = json_array(), *write;
+    json_t *told cleanup(json_release) = fetch(arguments, "/v1/lost", "from", arguments->regions);
+    json_t *lost cleanup(json_release) = json_array(), *overwritten = json_array(), *write;
     size_t i;
     json_array_foreach(json_object_get(told, "lost"), i, write)
     {
-        json_array_append(status_is(write, "why", "overwritten") ? overwritten : lost, write);
+        json_array_append(json_has_text(write, "why", "overwritten") ? overwritten : lost, write);
     }
-    bool complete = json_is_true(json_object_get(told, "complete"));
-    const char *why = told != NULL ? json_string_value(json_object_get(told, "why_incomplete"))
-                                   : "the cluster gave no list";
+    bool complete = json_get_flag(told, "complete");
+    const char *why =
+        told != NULL ? json_get_text(told, "why_incomplete") : "the cluster gave no list";
     json_object_update_new(
         answer, json_pack("{s:O?, s:O?, s:b, s:s?}", "lost",
                           complete || json_array_size(lost) > 0 ? lost : NULL, "overwritten",
@@ -118,34 +119,33 @@ static void add_missing(const struct arguments *arguments, json_t *answer)
         json_object_update_new(answer,
                                json_pack("{s:O?}", copied[i], json_object_get(told, copied[i])));
     json_decref(overwritten);
-    json_decref(lost);
-    json_decref(told);
 }
 
 static int judge_rpo(const json_t *answer)
 {
-    bool known = json_is_true(json_object_get(answer, "complete")), judged = false;
+    bool known = json_get_flag(answer, "complete"), judged = false;
     json_t *write, *region, *table;
     size_t i, j;
     if (json_array_size(json_object_get(answer, "lost_tables")) > 0)
         return EXIT_FAILED;
     json_array_foreach(json_object_get(answer, "lost"), i, write)
     {
-        if (!json_is_true(json_object_get(write, "doubtful")))
+        if (!json_get_flag(write, "doubtful"))
             return EXIT_FAILED;
     }
     json_array_foreach(json_object_get(answer, "regions"), i, region)
     {
         const json_t *tables = json_object_get(region, "tables");
-        bool dead = status_is(region, "state", "dead"); /* the list of lost writes covers it */
+        bool dead = json_has_text(region, "state", "dead"); /* the list of lost writes covers it */
         known &= dead || json_is_array(tables);
         judged |=
-            json_array_size(tables) > 0 || (dead && status_whole(answer, "judged_writes") > 0);
+            json_array_size(tables) > 0 || (dead && json_get_whole(answer, "judged_writes") > 0);
         json_array_foreach(tables, j, table)
         {
-            bool exact = json_is_true(json_object_get(table, "exact"));
-            bool alone = status_is(table, "kind", "alone") && status_whole(table, "items") > 0;
-            if (alone || (exact && status_whole(table, "gone") > 0))
+            bool exact = json_get_flag(table, "exact");
+            bool alone =
+                json_has_text(table, "kind", "alone") && json_get_whole(table, "items") > 0;
+            if (alone || (exact && json_get_whole(table, "gone") > 0))
                 return EXIT_FAILED;
             known &= exact;
         }

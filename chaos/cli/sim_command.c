@@ -16,8 +16,10 @@
 #include "chaos/sim/scenario/play.h"
 #include "chaos/sim/search/batch.h"
 #include "chaos/sim/search/seeds.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/plant.h"
+#include "region/api/json/json.h"
 
 enum option_key {
     KEY_MODE = 'm',
@@ -201,7 +203,7 @@ static bool load(const char *name, struct scenario *scenario, struct buf *error)
 static int run_seed(const struct arguments *arguments, uint64_t nth, json_t *to)
 {
     struct scenario scenario;
-    struct buf error = {0};
+    struct buf error cleanup(buf_deinit) = {0};
     int exit_code = EXIT_USAGE;
     scenario_init(&scenario);
     if (load(arguments->scenario, &scenario, &error)) {
@@ -216,7 +218,6 @@ static int run_seed(const struct arguments *arguments, uint64_t nth, json_t *to)
             exit_code = batch_run(&subject, &batch, to);
     }
     terminal_print_lines(buf_view(&error));
-    buf_deinit(&error);
     scenario_deinit(&scenario);
     return exit_code;
 }
@@ -280,14 +281,13 @@ int simulate_command(int argc, char **argv)
         return EXIT_USAGE;
     }
     setvbuf(stdout, NULL, _IOLBF, 0);
-    json_t *found = json_array();
+    json_t *found cleanup(json_release) = json_array();
     int exit_code =
         arguments.scenario ? run_scenario(&arguments, found) : run_worlds(&arguments, found);
     if (arguments.json && json_array_size(found) > 0) {
         json_dumpf(found, stdout, JSON_INDENT(2) | JSON_REAL_PRECISION(6));
         printf("\n");
     }
-    json_decref(found);
     return exit_code;
 }
 

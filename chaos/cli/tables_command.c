@@ -8,6 +8,7 @@
 
 #include "chaos/base/os/paths.h"
 #include "chaos/base/os/terminal.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/cli/verb.h"
 #include "chaos/tables/load.h"
 #include "chaos/tables/save.h"
@@ -82,7 +83,7 @@ bool tables_find_target(const struct command_options *common, const char *endpoi
     json_t *told cleanup(json_release) = command_fetch(common, "GET", "/v1/endpoint", "");
     if (told == NULL)
         return false;
-    const char *host = json_string_value(json_object_get(told, "host"));
+    const char *host = json_get_text(told, "host");
     if (json_unpack(told, "{s:i, s:s, s:I}", "port", &port, "first_region", &region, "resets",
                     &ret->resets) != 0 ||
         (ret->first_region = region_id_find(bytes_text(region))) == REGION_ID_NONE ||
@@ -91,7 +92,7 @@ bool tables_find_target(const struct command_options *common, const char *endpoi
         fputs("tidemark: " COMMAND_FOREIGN_ANSWER "\n", stderr);
         return false;
     }
-    const char *key = json_string_value(json_object_get(told, "cluster_key"));
+    const char *key = json_get_text(told, "cluster_key");
     snprintf(ret->cluster_key, sizeof(ret->cluster_key), "%s", key != NULL ? key : "");
     if (host != NULL)
         snprintf(door.host, sizeof(door.host), "%s", host);
@@ -109,7 +110,7 @@ static void render_tables(json_t *answer, struct buf *to)
     const json_t *rows = json_object_get(answer, "tables");
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        buf_printf(to, "%s: ", json_string_value(json_object_get(row, "name")));
+        buf_printf(to, "%s: ", json_get_text(row, "name"));
         load_print_row(row, to);
         buf_append_u8(to, '\n');
     }

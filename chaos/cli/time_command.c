@@ -2,13 +2,16 @@
 
 #include "chaos/cli/time_command.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
 #include "chaos/cli/verb.h"
 #include "chaos/live/control/region_ask.h"
 #include "chaos/live/render/render_internal.h"
 #include "chaos/live/status/status.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 struct arguments {
     struct command_options common;
@@ -64,13 +67,13 @@ static const struct option_command clock_command = {
 static json_t *clock_of(json_t *region)
 {
     json_t *kept = json_object_get(region, "clock");
-    if (!status_is(region, "state", "running"))
-        return json_pack("{s:I, s:I}", "offset_ms", integer(kept, "offset_ms"), "rate_ppm",
-                         integer(kept, "rate_ppm"));
+    if (!json_has_text(region, "state", "running"))
+        return json_pack("{s:I, s:I}", "offset_ms", json_get_integer(kept, "offset_ms"), "rate_ppm",
+                         json_get_integer(kept, "rate_ppm"));
     if (!json_is_integer(json_object_get(region, "clock_offset_ms")))
         return json_null();
-    return json_pack("{s:I, s:I}", "offset_ms", integer(region, "clock_offset_ms"), "rate_ppm",
-                     integer(region, "clock_rate_ppm"));
+    return json_pack("{s:I, s:I}", "offset_ms", json_get_integer(region, "clock_offset_ms"),
+                     "rate_ppm", json_get_integer(region, "clock_rate_ppm"));
 }
 
 static void render_clocks(json_t *regions, struct buf *to)
@@ -85,15 +88,14 @@ static int show_clocks(const struct command_options *options)
     if (console == NULL)
         return EXIT_USAGE;
     size_t i;
-    json_t *clocks = json_array(), *region;
+    json_t *clocks cleanup(json_release) = json_array(), *region;
     json_array_foreach(json_object_get(console, "regions"), i, region)
     {
-        if (status_is(region, "kind", "region"))
+        if (json_has_text(region, "kind", "region"))
             json_array_append_new(clocks, json_pack("{s:s, s:o}", "name", text(region, "name"),
                                                     "clock", clock_of(region)));
     }
     verb_print(options, clocks, render_clocks);
-    json_decref(clocks);
     json_decref(console);
     return EXIT_DONE;
 }
@@ -101,11 +103,11 @@ static int show_clocks(const struct command_options *options)
 static void render_change(json_t *region, struct buf *to)
 {
     render_clock(region, to);
-    if (integer(region, "versions_ahead_ms") > 0)
+    if (json_get_integer(region, "versions_ahead_ms") > 0)
         buf_printf(to,
                    "its versions stay %" JSON_INTEGER_FORMAT
                    " ms ahead, so its writes can beat later ones; `tidemark reset` undoes that\n",
-                   integer(region, "versions_ahead_ms"));
+                   json_get_integer(region, "versions_ahead_ms"));
 }
 
 /* NULL: the words are not understood. */
@@ -138,10 +140,8 @@ int time_command_clock(int argc, char **argv)
     if (change == NULL)
         return terminal_refuse(
             "expected tidemark clock [offset REGION MS | rate REGION PPM | reset REGION]");
-    json_t *answer = post(&arguments, "clock", change, render_change);
-    int code = answer != NULL ? EXIT_DONE : EXIT_USAGE;
-    json_decref(answer);
-    return code;
+    json_t *answer cleanup(json_release) = post(&arguments, "clock", change, render_change);
+    return answer != NULL ? EXIT_DONE : EXIT_USAGE;
 }
 
 /* ---- tidemark ttl ---- */
@@ -165,7 +165,7 @@ static int judge_sweep(const json_t *answer)
 {
     if (json_array_size(json_object_get(answer, "tables")) == 0)
         return EXIT_UNKNOWN;
-    return json_is_true(json_object_get(answer, "complete")) ? EXIT_DONE : EXIT_FAILED;
+    return json_get_flag(answer, "complete") ? EXIT_DONE : EXIT_FAILED;
 }
 
 int time_command_ttl(int argc, char **argv)
@@ -182,10 +182,10 @@ int time_command_ttl(int argc, char **argv)
     if (table != NULL && !table_name_allowed(table))
         return terminal_refuse("--table: expected " TABLE_NAME_EXPECTED);
     char *verb = text_new("ttl-%s", arguments.words.at[1]);
-    json_t *answer = post(&arguments, verb, json_pack("{s:s*}", "table", table),
-                          sweep ? render_ttl_sweep : render_ttl_hold);
+    json_t *answer cleanup(json_release) =
+        post(&arguments, verb, json_pack("{s:s*}", "table", table),
+             sweep ? render_ttl_sweep : render_ttl_hold);
     int code = answer == NULL ? EXIT_USAGE : sweep ? judge_sweep(answer) : EXIT_DONE;
-    json_decref(answer);
     free(verb);
     return code;
 }

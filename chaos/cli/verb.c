@@ -5,6 +5,7 @@
 #include "chaos/base/os/terminal.h"
 #include "chaos/base/text/value.h"
 #include "chaos/live/control/control.h"
+#include "conflict/base/alloc.h"
 
 /* The place of the next word from `at` on, after any --control and --json. */
 static int find_word(int argc, char **argv, int at)
@@ -35,11 +36,10 @@ void verb_print(const struct command_options *options, json_t *answer,
         fputc('\n', stdout);
         return;
     }
-    struct buf text = {0};
+    struct buf text cleanup(buf_deinit) = {0};
     render(answer, &text);
     if (text.len > 0)
         fwrite(text.at, 1, text.len, stdout);
-    buf_deinit(&text);
 }
 
 int verb_conclude(const struct command_options *options, json_t *answer, const char *verdict,

@@ -9,9 +9,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/inject/inject_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 enum { ASK_MS_MAX = 2000, RETRY_MS = 100, START_AGAIN_MS = 1000 };
 
@@ -171,9 +173,9 @@ static void take_hits(struct place *target, const json_t *list)
     size_t i;
     json_array_foreach(list, i, entry)
     {
-        const char *id = json_string_value(json_object_get(entry, "id"));
-        json_int_t hits = json_integer_value(json_object_get(entry, "hits"));
-        json_int_t closed = json_integer_value(json_object_get(entry, "closed"));
+        const char *id = json_get_text(entry, "id");
+        json_int_t hits = json_get_integer(entry, "hits");
+        json_int_t closed = json_get_integer(entry, "closed");
         list_each(link, spare, &target->inject->faults)
         {
             struct fault *fault = container_of(link, struct fault, link);
@@ -230,13 +232,12 @@ static void take_setting(struct place *target, const json_t *body)
 static void take_split(struct place *target, int status, const json_t *body)
 {
     struct fault *fault = steal(&target->asking);
-    const char *error = json_string_value(json_object_get(body, "error"));
+    const char *error = json_get_text(body, "error");
     if (fault == NULL)
         return;
     fault->answered |= (uint8_t)(1u << target->index);
     if (status == 200)
-        fault->hits[target->index].now =
-            (uint64_t)json_integer_value(json_object_get(body, "shards"));
+        fault->hits[target->index].now = (uint64_t)json_get_integer(body, "shards");
     else
         fault_note(fault, "%s refuses: %s", target->region->name, error == NULL ? "" : error);
 }
@@ -252,7 +253,8 @@ static void on_answer(void *context, const struct http_answer *answer)
         target->retry_ns = inject_now(target->inject) + RETRY_MS * NS_PER_MS;
         return;
     }
-    json_t *body = json_loadb((const char *)answer->body.at, answer->body.len, 0, NULL);
+    json_t *body cleanup(json_release) =
+        json_loadb((const char *)answer->body.at, answer->body.len, 0, NULL);
     if (asked == ASKED_CLOCK) {
         take_clock(target, body);
     } else if (asked == ASKED_SETTING) {
@@ -265,14 +267,13 @@ static void on_answer(void *context, const struct http_answer *answer)
         target->known = target->asked_version;
         target->poll_ns = inject_now(target->inject) + POLL_MS * NS_PER_MS;
     } else if (target->asking != NULL) {
-        uint64_t groups = (uint64_t)json_integer_value(json_object_get(body, "groups"));
+        uint64_t groups = (uint64_t)json_get_integer(body, "groups");
         struct fault *fault = steal(&target->asking);
         if (groups > fault->hits[target->index].now)
             fault->hits[target->index].now = groups;
         if (groups == 0)
             fault->seen_down |= (uint8_t)(1u << target->index);
     }
-    json_decref(body);
     inject_wake(target->inject);
 }
 
@@ -384,7 +385,7 @@ void fault_target_tick(struct place *target, uint64_t now_ns)
     while (setting < SETTING_COUNT &&
            target->setting_told[setting] == target->setting_version[setting])
         setting++;
-    json_t *faults = region_faults(target);
+    json_t *faults cleanup(json_release) = region_faults(target);
     bool any = json_array_size(json_object_get(faults, "faults")) > 0;
     if (target->clock_told != target->clock_version)
         ask_clock(target, now_ns);
@@ -394,5 +395,4 @@ void fault_target_tick(struct place *target, uint64_t now_ns)
         ask(target, ASKED_FAULTS, "PUT", "/tidemark/faults", json_incref(faults));
     else if (any && now_ns >= target->poll_ns)
         ask(target, ASKED_FAULTS, "GET", "/tidemark/faults", NULL);
-    json_decref(faults);
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "chaos/inject/inject_internal.h"
+#include "conflict/base/alloc.h"
 
 static void note(struct inject *inject, uint8_t region, const char *format, const char *a,
                  const char *b)
@@ -92,10 +93,9 @@ void manual_faults_heal(struct inject *inject)
             target->region->api.untold = true; /* fault_target_tick tells it */
         }
         if (is_stopped(target)) {
-            struct buf error = {0};
+            struct buf error cleanup(buf_deinit) = {0};
             note(inject, i, "%s was stopped%s", target->region->name, "");
             (void)region_resume(target->region, &error);
-            buf_deinit(&error);
         }
         for (uint32_t j = 0; j < SETTING_COUNT; j++) {
             if (!is_set(target, j))

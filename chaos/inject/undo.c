@@ -17,8 +17,10 @@
 #include <jansson.h>
 
 #include "chaos/base/os/identity.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/shim/disk.h"
 #include "conflict/base/alloc.h"
+#include "region/api/json/json.h"
 
 enum { UNDO_BYTES_MAX = 1 << 20 };
 
@@ -107,17 +109,16 @@ static bool undo_file(const char *path)
 /* 1: undone; 0: there was nothing to undo; -1: not a line of ours. */
 static int undo_line(const char *line, size_t len)
 {
-    json_t *root = json_loadb(line, len, JSON_REJECT_DUPLICATES, NULL);
-    const char *what = json_string_value(json_object_get(root, "undo"));
-    const char *path = json_string_value(json_object_get(root, "path"));
-    json_int_t pid = json_integer_value(json_object_get(root, "pid"));
-    json_int_t since = json_integer_value(json_object_get(root, "began"));
+    json_t *root cleanup(json_release) = json_loadb(line, len, JSON_REJECT_DUPLICATES, NULL);
+    const char *what = json_get_text(root, "undo");
+    const char *path = json_get_text(root, "path");
+    json_int_t pid = json_get_integer(root, "pid");
+    json_int_t since = json_get_integer(root, "began");
     int result = -1;
     if (what != NULL && strcmp(what, "process") == 0 && pid > 1 && pid <= INT32_MAX)
         result = is_ours((pid_t)pid, (uint64_t)since) && kill((pid_t)pid, SIGKILL) == 0;
     else if (what != NULL && strcmp(what, "file") == 0 && path != NULL)
         result = undo_file(path);
-    json_decref(root);
     return result;
 }
 

@@ -5,7 +5,9 @@
 #include <inttypes.h>
 
 #include "chaos/inject/inject_internal.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 /* ---- At the boundaries of messages and requests ---- */
 
@@ -130,11 +132,10 @@ static void tell_door(struct fault *fault, struct place *target)
     if (door == NULL)
         return;
     take_door_hits(fault, target); /* the door forgets a rule that ends */
-    json_t *rules = region_faults(target);
+    json_t *rules cleanup(json_release) = region_faults(target);
     char *text = json_dumps(rules, JSON_COMPACT);
     door_block(door, target->region, bytes_text(text));
     free(text);
-    json_decref(rules);
 }
 
 static void rule_changed(struct fault *fault)

@@ -3,6 +3,7 @@
 
 #include "chaos/journal/body.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/journal/key.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hash.h"
@@ -26,7 +27,7 @@ static void add(struct body_targets *targets, const char *table, const json_t *p
                 enum tail_action action)
 {
     if (table == NULL)
-        table = json_string_value(json_object_get(part, "TableName"));
+        table = json_get_text(part, "TableName");
     if (table == NULL || !json_is_object(part) || targets->count == TAIL_ITEMS_MAX)
         return;
     const json_t *key = json_object_get(part, "Key");
@@ -34,7 +35,7 @@ static void add(struct body_targets *targets, const char *table, const json_t *p
         (struct body_target){.table = table_of(table),
                              .attributes = key != NULL ? key : json_object_get(part, "Item"),
                              .action = action,
-                             .consistent = json_is_true(json_object_get(part, "ConsistentRead"))};
+                             .consistent = json_get_flag(part, "ConsistentRead")};
 }
 
 static void add_batch(struct body_targets *targets, json_t *tables)
@@ -192,11 +193,10 @@ void body_note_digest(struct journal_row *row, struct bytes body)
 
 bool body_target_key(const struct body_target *target, const char *const names[2], struct buf *to)
 {
-    json_t *key = json_object();
+    json_t *key cleanup(json_release) = json_object();
     bool whole = true;
     for (size_t i = 0; i < 2 && names[i] != NULL; i++)
         whole &= json_object_set(key, names[i], json_object_get(target->attributes, names[i])) == 0;
     whole = whole && journal_key_text(key, to);
-    json_decref(key);
     return whole;
 }

@@ -433,7 +433,8 @@ const char *judge_sentence(struct outcome *outcome)
                                         [OUTCOME_HARNESS] = "harness error",
                                         [OUTCOME_UNKNOWN] = "unknown",
                                         [OUTCOME_SLOW] = "too slow"};
-    struct buf reason = {0}, facts = {0}, all = {0};
+    struct buf reason cleanup(buf_deinit) = {0}, facts cleanup(buf_deinit) = {0},
+                      all cleanup(buf_deinit) = {0};
     bool misnamed = outcome->tables_unmet != NULL && outcome->tally.left_out > 0;
     bool no_write = outcome->exit == OUTCOME_UNKNOWN && !misnamed && judge_saw_no_write(outcome);
     if (no_write) { /* then figures such as "RPO 0" would mislead */
@@ -456,9 +457,5 @@ const char *judge_sentence(struct outcome *outcome)
     judge_say_direct(outcome, &all);
     say_load(outcome, &all);
     judge_say_served(outcome, &all);
-    const char *text = bytes_copy_text(&outcome->arena, buf_view(&all));
-    buf_deinit(&reason);
-    buf_deinit(&facts);
-    buf_deinit(&all);
-    return text;
+    return bytes_copy_text(&outcome->arena, buf_view(&all));
 }

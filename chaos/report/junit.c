@@ -70,7 +70,7 @@ static void add_run(struct suite *suite)
     struct buf *to = &suite->cases;
     open_case(suite, "run", bytes_literal("run"), outcome->ended_ns - outcome->began_ns);
     if (outcome->harness != NULL || dud != NULL) {
-        struct buf message = {0};
+        struct buf message cleanup(buf_deinit) = {0};
         suite->errors++;
         if (outcome->harness != NULL)
             buf_append_text(&message, outcome->harness);
@@ -82,7 +82,6 @@ static void add_run(struct suite *suite)
         if (outcome->harness == NULL && dud->evidence != NULL)
             put_text(dud->evidence, to);
         buf_append_text(to, "</error>\n");
-        buf_deinit(&message);
     } else if (outcome->exit == OUTCOME_SLOW && outcome->stopped != NULL) {
         suite->failures++;
         open_element(suite, "failure", "slow", bytes_text(outcome->stopped));
@@ -91,10 +90,9 @@ static void add_run(struct suite *suite)
     buf_append_text(to, "      <system-out>");
     put_text(outcome->verdict, to);
     buf_append_text(to, "\nagain: ");
-    struct buf command = {0};
+    struct buf command cleanup(buf_deinit) = {0};
     facts_command(outcome, &command);
     text_xml(buf_view(&command), to);
-    buf_deinit(&command);
     buf_append_text(to, "</system-out>\n");
     close_case(suite);
 }
@@ -120,11 +118,10 @@ static void put_counterexample(const struct outcome *outcome, const struct verdi
                                struct buf *to)
 {
     for (uint32_t i = 0; i < verdict->op_count; i++) {
-        struct buf line = {0};
+        struct buf line cleanup(buf_deinit) = {0};
         facts_operation(outcome, verdict->ops[i], &line);
         buf_append_u8(to, '\n');
         text_xml(buf_view(&line), to);
-        buf_deinit(&line);
     }
 }
 
@@ -199,7 +196,7 @@ static void add_expects(struct suite *suite)
     for (uint32_t i = 0; i < suite->outcome->expect_count; i++) {
         const struct outcome_expect *expect = &suite->outcome->expects[i];
         bool timing = measure_is_timing(suite->outcome, expect->expect);
-        struct buf text = {0};
+        struct buf text cleanup(buf_deinit) = {0};
         buf_printf(&text, "%s: ", expect->expect->text);
         judge_say_measured(suite->outcome, expect, "", &text);
         open_case(suite, "expect", bytes_text(expect->expect->text), 0);
@@ -217,7 +214,6 @@ static void add_expects(struct suite *suite)
         text_xml(buf_view(&text), &suite->cases);
         buf_append_text(&suite->cases, "</system-out>\n");
         close_case(suite);
-        buf_deinit(&text);
     }
 }
 
@@ -232,8 +228,7 @@ static void put_path(const char *name, const char *directory, const char *file, 
 {
     struct buf path cleanup(buf_deinit) = {0};
     buf_printf(&path, "%s/%s", directory, file);
-    buf_append_u8(&path, 0);
-    put_property(name, (const char *)path.at, to);
+    put_property(name, buf_text(&path), to);
 }
 
 /* The schema allows these on <testsuites> and <testsuite>, and `skipped` only on the second. */

@@ -12,6 +12,7 @@
 #include "chaos/judge/measure.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/measures.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
 enum { RESULT_VERSION = 1, LIST_MAX = 1000 };
@@ -75,7 +76,7 @@ static uint64_t figure(const struct outcome *outcome, const char *name, const ch
 
 static json_t *run_of(const struct outcome *outcome)
 {
-    struct buf text = {0};
+    struct buf text cleanup(buf_deinit) = {0};
     json_t *run = json_object();
     set_text(run, "scenario", outcome->scenario->name);
     set_text(run, "file", outcome->scenario_file);
@@ -90,9 +91,7 @@ static json_t *run_of(const struct outcome *outcome)
     set_text(run, "harness", outcome->harness);
     buf_reset(&text);
     facts_command(outcome, &text);
-    buf_append_u8(&text, 0);
-    set_text(run, "reproduce", (const char *)text.at);
-    buf_deinit(&text);
+    set_text(run, "reproduce", buf_text(&text));
     return run;
 }
 
@@ -381,7 +380,7 @@ static json_t *checkers_of(const struct outcome *outcome)
     for (uint32_t i = 0; i < outcome->check_count; i++) {
         const struct outcome_check *check = &outcome->checks[i];
         json_t *json = json_object(), *figures = json_object(), *ops = json_array();
-        struct buf text = {0};
+        struct buf text cleanup(buf_deinit) = {0};
         text_clean(facts_verdict(check), &text);
         set_text(json, "name", check->name);
         set_text(json, "verdict", verdict_text(check->verdict.kind));
@@ -399,7 +398,6 @@ static json_t *checkers_of(const struct outcome *outcome)
         }
         set(json, "counterexample", ops);
         json_array_append_new(list, json);
-        buf_deinit(&text);
     }
     return list;
 }

@@ -3,11 +3,13 @@
  * the batch of each write. So the counts of a wiped disk, which the recount opens, and those of the
  * Region's new store add up to the exact number. After any other loss the counts are partial. */
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/live/monitor/region_get.h"
 #include "chaos/live/render/render_internal.h"
 #include "chaos/run/run_internal.h"
 #include "conflict/base/alloc.h"
+#include "region/api/json/json.h"
 #include "region/data/home_tally.h"
 
 enum { ANSWER_MS_MAX = 20000, STRAY_TEXT_MAX = 2048 };
@@ -86,7 +88,7 @@ static uint64_t homes_written(const struct run *run, json_t *response, uint64_t 
         {
             uint8_t home = place_of(run, text(tally, "home"));
             if (home != SCENARIO_REGION_NONE && scenario_counts_table(run->scenario, name) &&
-                moment_of(run, integer(tally, "last_ms")) >= since_ns)
+                moment_of(run, json_get_integer(tally, "last_ms")) >= since_ns)
                 homes |= UINT64_C(1) << home;
         }
     }
@@ -110,14 +112,15 @@ enum home_wait home_counts_wait(struct run *run, uint8_t homes, uint64_t since_n
 
 static bool take_tally(struct run *run, uint8_t region, const char *table, json_t *response)
 {
-    struct takeover_tally tally = {.table = outcome_text(&run->outcome, "%s", table),
-                                   .region = region,
-                                   .home = place_of(run, text(response, "home")),
-                                   .count = (uint64_t)integer(response, "count"),
-                                   .first_ns = moment_of(run, integer(response, "first_ms")),
-                                   .last_ns = moment_of(run, integer(response, "last_ms")),
-                                   .down_ns = moment_of(run, integer(response, "down_ms"))};
-    if ((uint64_t)integer(response, "down_ms") == HOME_TALLY_OF_MOVES)
+    struct takeover_tally tally = {
+        .table = outcome_text(&run->outcome, "%s", table),
+        .region = region,
+        .home = place_of(run, text(response, "home")),
+        .count = (uint64_t)json_get_integer(response, "count"),
+        .first_ns = moment_of(run, json_get_integer(response, "first_ms")),
+        .last_ns = moment_of(run, json_get_integer(response, "last_ms")),
+        .down_ns = moment_of(run, json_get_integer(response, "down_ms"))};
+    if ((uint64_t)json_get_integer(response, "down_ms") == HOME_TALLY_OF_MOVES)
         tally.down_ns = 0;
     while (tally.class < HOME_CLASS_COUNT &&
            strcmp(home_class_name(tally.class), text(response, "class")) != 0)
@@ -160,7 +163,7 @@ static void take_strays(struct run *run, json_t *response, json_t *seen)
         json_object_set_new(seen, text(row, "id"), json_true());
         render_stray_write(row, &line);
         text_line(buf_view(&line), STRAY_TEXT_MAX, &clean);
-        const struct outcome_stray stray = {moment_of(run, integer(row, "at_ms")),
+        const struct outcome_stray stray = {moment_of(run, json_get_integer(row, "at_ms")),
                                             bytes_copy_text(&run->outcome.arena, buf_view(&clean))};
         (void)outcome_add_stray(&run->outcome, stray);
     }
@@ -190,7 +193,8 @@ static void take_outages(struct run *run)
     size_t i;
     json_array_foreach(outages->past, i, past)
     {
-        take_outage(run, text(past, "region"), integer(past, "down_ms"), integer(past, "back_ms"));
+        take_outage(run, text(past, "region"), json_get_integer(past, "down_ms"),
+                    json_get_integer(past, "back_ms"));
     }
     for (i = 0; i < outages->count; i++)
         if (outages->newest[i].back_ns == 0)
@@ -207,7 +211,7 @@ static bool counts_were_dropped(const struct run *run)
     {
         json_t *table = json_object_get(run->cluster.homes.tables, name);
         if (json_object_get(table, "off") != NULL ||
-            integer(table, "since_ms") > (json_int_t)run->homes_set_ms)
+            json_get_integer(table, "since_ms") > (json_int_t)run->homes_set_ms)
             return true;
     }
     return false;
@@ -217,7 +221,7 @@ void home_counts_conclude(struct run *run)
 {
     struct outcome *outcome = &run->outcome;
     uint8_t regions = run->scenario->cluster.data_count;
-    json_t *seen = json_object();
+    json_t *seen cleanup(json_release) = json_object();
     outcome->homes.counted = true;
     if (counts_were_dropped(run))
         outcome->homes.counts.partial = (UINT64_C(1) << regions) - 1;
@@ -233,5 +237,4 @@ void home_counts_conclude(struct run *run)
                         seen);
     }
     take_outages(run);
-    json_decref(seen);
 }

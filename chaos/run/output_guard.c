@@ -14,6 +14,8 @@
 #include <unistd.h>
 
 #include "chaos/base/text/text.h"
+#include "conflict/base/alloc.h"
+#include "region/api/json/json.h"
 
 #define MARK ".tidemark"
 
@@ -36,11 +38,10 @@ static bool has_mark(const char *directory)
 static bool has_result(const char *directory)
 {
     char *path = text_new("%s/result.json", directory);
-    json_t *result = json_load_file(path, JSON_REJECT_DUPLICATES, NULL);
+    json_t *result cleanup(json_release) = json_load_file(path, JSON_REJECT_DUPLICATES, NULL);
     const json_t *run = json_object_get(result, "run");
     bool ours = json_is_integer(json_object_get(result, "version")) &&
                 json_is_string(json_object_get(run, "tidemark"));
-    json_decref(result);
     free(path);
     return ours;
 }

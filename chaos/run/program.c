@@ -133,7 +133,7 @@ static const char *last_lines(const char *text, size_t len)
 static void print_tail(FILE *from)
 {
     char text[TAIL_BYTES];
-    struct buf clean = {0};
+    struct buf clean cleanup(buf_deinit) = {0};
     if (fseek(from, -TAIL_BYTES, SEEK_END) != 0)
         rewind(from); /* it is shorter */
     size_t len = fread(text, 1, sizeof(text), from);
@@ -144,7 +144,6 @@ static void print_tail(FILE *from)
         if (lines != NULL || *line != 0)
             fprintf(stderr, "  | %s\n", line);
     free(rest);
-    buf_deinit(&clean);
 }
 
 void program_conclude(const struct run *run)

@@ -336,7 +336,7 @@ static void print_verdict(struct run *run, const struct buf *error)
 /* Even a run that failed is judged by what there is. */
 static void conclude(struct run *run)
 {
-    struct buf error = {0};
+    struct buf error cleanup(buf_deinit) = {0};
     progress_stage(run, "judging");
     run->spoilt |= output_guard_space(run->output.directory) < OUTPUT_BYTES_FULL;
     if (run->journal != NULL)
@@ -348,7 +348,6 @@ static void conclude(struct run *run)
     outcome_judge(&run->outcome, now_ns);
     report_write(&run->outcome, run->output.directory, &error);
     print_verdict(run, &error);
-    buf_deinit(&error);
 }
 
 bool run_start_cluster(struct run *run, struct buf *error)
@@ -370,7 +369,7 @@ static bool begin(struct run *run, struct buf *error)
 
 static void live(struct run *run)
 {
-    struct buf error = {0};
+    struct buf error cleanup(buf_deinit) = {0};
     loop_init(&run->loop);
     signals_init(&run->signals, &run->loop, on_signal, run);
     check(uv_timer_init(&run->loop.uv, &run->tick) == 0);
@@ -386,13 +385,12 @@ static void live(struct run *run)
     if (!run->cluster.stopping || !cluster_stopped(&run->cluster))
         loop_run(&run->loop);
     close_all(run);
-    buf_deinit(&error);
 }
 
 enum outcome_exit run_scenario(const struct run_options *options)
 {
     struct run *run = xcalloc(1, sizeof(*run));
-    struct buf error = {0};
+    struct buf error cleanup(buf_deinit) = {0};
     enum outcome_exit exit_code = OUTCOME_HARNESS;
     raise_descriptor_limit();
     random_expand(options->scenario, options->seed);
@@ -417,7 +415,6 @@ enum outcome_exit run_scenario(const struct run_options *options)
     free(run->journal);
     config_deinit(&run->config);
     outcome_deinit(&run->outcome);
-    buf_deinit(&error);
     free(run);
     return exit_code;
 }

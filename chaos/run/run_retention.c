@@ -21,6 +21,7 @@
 #include "chaos/run/output_guard.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hash.h"
+#include "region/api/json/json.h"
 
 #define SEAL ".seal"
 #define SEAL_FORM "{s:I, s:I, s:i, s:I}"
@@ -142,11 +143,10 @@ void run_retention_seal(const char *folder)
     if (fd < 0)
         return;
     clock_gettime(CLOCK_REALTIME, &now);
-    json_t *seal =
+    json_t *seal cleanup(json_release) =
         json_pack(SEAL_FORM, "ended_ns", (json_int_t)now.tv_sec * 1000000000 + now.tv_nsec,
                   "fingerprint", sum, "pid", self.pid, "start_ticks", (json_int_t)self.start_ticks);
     json_dumpfd(seal, fd, JSON_COMPACT);
-    json_decref(seal);
     close(fd);
 }
 
@@ -159,12 +159,11 @@ static bool read_seal(struct sealed_folder *folder)
         return false;
     ssize_t len = read(fd, text, sizeof(text));
     close(fd);
-    json_t *seal = len > 0 ? json_loadb(text, (size_t)len, 0, NULL) : NULL;
+    json_t *seal cleanup(json_release) = len > 0 ? json_loadb(text, (size_t)len, 0, NULL) : NULL;
     bool good =
         json_unpack(seal, SEAL_FORM, "ended_ns", &folder->ended_ns, "fingerprint",
                     &folder->fingerprint, "pid", &folder->maker.pid, "start_ticks", &ticks) == 0;
     folder->maker.start_ticks = (uint64_t)ticks;
-    json_decref(seal);
     return good && folder->fingerprint >= 0;
 }
 

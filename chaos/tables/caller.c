@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "chaos/base/text/json_get.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
@@ -68,7 +69,7 @@ static const char *reason_of(const struct http_answer *answer, const json_t *jso
     static const char *const members[] = {"message", "Message", "error", "__type"};
     for (size_t i = 0; i < array_len(members); i++)
         if (json_is_string(json_object_get(json, members[i])))
-            return json_string_value(json_object_get(json, members[i]));
+            return json_get_text(json, members[i]);
     return answer->failure != NULL ? answer->failure : "the answer is not one of Tidemark's";
 }
 
@@ -80,7 +81,7 @@ static void on_answer(void *context, const struct http_answer *answer)
     struct caller_request *request = &call->request;
     char failure[FAILURE_BYTES_MAX];
     json_t *json cleanup(json_release) = large_json_read_answer(answer->body);
-    const char *type = json_string_value(json_object_get(json, "__type"));
+    const char *type = json_get_text(json, "__type");
     type = type != NULL && strchr(type, '#') != NULL ? strchr(type, '#') + 1 : "";
     struct caller_reply reply = {
         .type = type, .may_pass = may_pass(answer, type), .json = json, .text = answer->body};

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <inttypes.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/tables/item_text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -117,7 +118,7 @@ static bool has(struct bytes object, const char *name)
 static const char *key_name(const struct table_plan *plan)
 {
     const json_t *key = json_array_get(json_object_get(plan->create, "KeySchema"), 0);
-    return json_string_value(json_object_get(key, "AttributeName"));
+    return json_get_text(key, "AttributeName");
 }
 
 /* A key may have the name of a member that DynamoDB writes beside Item or Items. */

@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 
+#include "chaos/base/text/json_get.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
@@ -66,8 +67,7 @@ void job_fail(struct load_job *job, const char *reason)
 {
     struct buf text cleanup(buf_deinit) = {0};
     buf_printf(&text, "%s: %s: %s", job->plan->origin, job->plan->name, reason);
-    buf_append_u8(&text, 0);
-    finish(job->load, (const char *)text.at);
+    finish(job->load, buf_text(&text));
 }
 
 bool job_heard(struct load_job *job, const struct caller_reply *reply)
@@ -134,7 +134,7 @@ static const json_t *find_region(const struct table_load *load, uint16_t region)
 
 static bool is_forgotten(const struct table_load *load, uint16_t region)
 {
-    return json_is_true(json_object_get(find_region(load, region), "forgotten"));
+    return json_get_flag(find_region(load, region), "forgotten");
 }
 
 /* Why the Region cannot take part now, or NULL. */
@@ -386,8 +386,8 @@ json_t *load_report(const struct table_load *load)
 void load_print_row(const json_t *row, struct buf *to)
 {
     const json_t *regions = json_object_get(row, "regions");
-    const char *witness = json_string_value(json_object_get(row, "witness"));
-    uint64_t items = (uint64_t)json_integer_value(json_object_get(row, "items"));
+    const char *witness = json_get_text(row, "witness");
+    uint64_t items = (uint64_t)json_get_integer(row, "items");
     if (regions == NULL) {
         buf_append_text(to, "kept as it is; nothing is loaded into it");
         return;

@@ -11,6 +11,7 @@
 
 #include "chaos/tables/load_internal.h"
 
+#include "chaos/base/text/json_get.h"
 #include "conflict/base/alloc.h"
 #include "conflict/region_id.h"
 
@@ -120,7 +121,7 @@ static void on_converged(void *context, const struct caller_reply *reply)
     json_t *lacking = json_object_get(reply->json, "lacking");
     if (!job_heard(job, reply))
         return;
-    if (json_is_true(json_object_get(reply->json, "converged"))) {
+    if (json_get_flag(reply->json, "converged")) {
         job_attach_policies(job);
     } else if (json_array_size(lacking) > 0 && !json_equal(lacking, job->seen)) {
         json_decref(job->seen);
@@ -300,8 +301,7 @@ static json_t *next_change(json_t *settings, const json_t *table)
     {
         const json_t *there = json_object_get(table, key);
         bool is_stream = json_is_object(wanted);
-        if (there == NULL ? !json_is_true(json_object_get(wanted, "StreamEnabled"))
-                          : json_equal(there, wanted))
+        if (there == NULL ? !json_get_flag(wanted, "StreamEnabled") : json_equal(there, wanted))
             continue;
         return is_stream && there != NULL ? json_pack("{s:{s:b}}", key, "StreamEnabled", false)
                                           : json_pack("{s:O}", key, wanted);

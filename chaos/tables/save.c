@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <sys/stat.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
 #include "chaos/tables/item_text.h"
 #include "conflict/base/alloc.h"
@@ -57,7 +58,7 @@ static json_t *ask(struct saver *saver, uint16_t region, const char *name, json_
 
 static const char *text_of(const json_t *object, const char *key)
 {
-    const char *text = json_string_value(json_object_get(object, key));
+    const char *text = json_get_text(object, key);
     return text != NULL ? text : "";
 }
 
@@ -68,8 +69,7 @@ static FILE *create_file(const struct saver *saver, const char *prefix, const ch
 {
     struct buf path cleanup(buf_deinit) = {0};
     buf_printf(&path, "%s/%s%s.json", saver->order->folder, prefix, stem);
-    buf_append_u8(&path, 0);
-    return fopen((const char *)path.at, "wxe");
+    return fopen(buf_text(&path), "wxe");
 }
 
 static bool cannot_write(struct saver *saver)
@@ -183,7 +183,7 @@ static bool add_policy(struct saver *saver, uint16_t region, const char *arn, co
 {
     json_t *answer cleanup(json_release) =
         ask(saver, region, "GetResourcePolicy", json_pack("{s:s}", "ResourceArn", arn));
-    const char *rest = json_string_value(json_object_get(answer, "Policy"));
+    const char *rest = json_get_text(answer, "Policy");
     const char *label = strstr(arn, "/stream/");
     struct buf text cleanup(buf_deinit) = {0};
     if (rest == NULL)
@@ -223,7 +223,7 @@ static json_t *describe(struct saver *saver, uint16_t region, const char *name)
         return NULL;
     if (!describe_scaling(saver, region, all) || !add_policies(saver, region, all))
         return NULL;
-    json_int_t met = json_integer_value(json_object_get(saver->saved, name));
+    json_int_t met = json_get_integer(saver->saved, name);
     json_object_set_new(saver->saved, name, json_integer(met | (json_int_t)1 << region));
     return steal(&all);
 }
@@ -254,10 +254,10 @@ static bool await_replicas(struct saver *saver, const char *name, const json_t *
         buf_printf(&route, "%s,", json_string_value(json_array_get(regions, i)));
     route.at[route.len - 1] = 0;
     json_t *answer cleanup(json_release) = ask(saver, REGION_ID_NONE, (const char *)route.at, NULL);
-    if (answer != NULL && !json_is_true(json_object_get(answer, "converged")))
+    if (answer != NULL && !json_get_flag(answer, "converged"))
         buf_printf(saver->error, "%s: its replicas differ; `tidemark wait converged` tells more\n",
                    name);
-    return json_is_true(json_object_get(answer, "converged"));
+    return json_get_flag(answer, "converged");
 }
 
 static bool save_table(struct saver *saver, uint16_t region, const char *name)
@@ -295,7 +295,7 @@ static bool is_wanted(const struct saver *saver, uint16_t region, const char *na
     bool named = saver->order->name_count == 0;
     for (uint32_t i = 0; i < saver->order->name_count; i++)
         named |= strcmp(name, saver->order->names[i]) == 0;
-    return named && !(json_integer_value(json_object_get(saver->saved, name)) >> region & 1);
+    return named && !(json_get_integer(saver->saved, name) >> region & 1);
 }
 
 /* A table that is being restored or imported cannot be read yet. A new replica is no such table. */
@@ -346,7 +346,7 @@ static bool find_running(struct saver *saver, const json_t *regions)
         const json_t *region = json_array_get(regions, i);
         const char *state = text_of(region, "state");
         if (strcmp(text_of(region, "kind"), "region") != 0 || region_of(region) == REGION_ID_NONE ||
-            json_is_true(json_object_get(region, "forgotten")))
+            json_get_flag(region, "forgotten"))
             continue;
         if (strcmp(state, "dead") == 0 || strcmp(state, "paused") == 0) {
             buf_printf(saver->error, "Region %s is %s, so its tables cannot be saved\n",
@@ -365,8 +365,7 @@ static bool save_all(struct saver *saver)
     if (regions == NULL || !find_running(saver, regions))
         return false;
     buf_printf(&items, "%s/items", saver->order->folder);
-    buf_append_u8(&items, 0);
-    if (mkdir((const char *)items.at, 0777) != 0)
+    if (mkdir(buf_text(&items), 0777) != 0)
         return cannot_write(saver);
     for (size_t i = 0; i < json_array_size(regions); i++) {
         uint16_t region = region_of(json_array_get(regions, i));

@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "chaos/base/text/json_get.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -216,7 +217,7 @@ void answer_print(const struct http_answer *answer, struct buf *to)
         return;
     }
     json_t *root cleanup(answer_json_free) = answer_json(answer->body);
-    const char *message = json_string_value(json_object_get(root, "message"));
+    const char *message = json_get_text(root, "message");
     char scratch[64];
     struct bytes type = answer_error_type(answer->body, scratch);
     buf_printf(to, "%d %.*s%s%.300s", answer->status, (int)type.len, (const char *)type.at,

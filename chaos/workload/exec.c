@@ -106,8 +106,7 @@ static void build(const struct drive *drive, struct environment *environment)
     set(environment, "TIDEMARK_CONTROL", text);
     for (uint8_t place = 0; place < drive->data_count; place++)
         buf_printf(&names, "%s%s", place > 0 ? "," : "", cluster->region[place].name);
-    buf_append_u8(&names, 0);
-    set(environment, "TIDEMARK_REGIONS", (const char *)names.at);
+    set(environment, "TIDEMARK_REGIONS", buf_text(&names));
     snprintf(seed, sizeof(seed), "%" PRIu64, drive->config.seed);
     set(environment, "TIDEMARK_SEED", seed);
 }

@@ -12,6 +12,7 @@
 
 #include "chaos/workload/drive_internal.h"
 
+#include "chaos/base/text/json_get.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -60,8 +61,8 @@ static void read_replicas(const struct drive *drive, const json_t *table, uint8_
     *ret_all = *ret_active = 0;
     for (size_t i = 0; i < json_array_size(replicas); i++) {
         const json_t *replica = json_array_get(replicas, i);
-        const char *name = json_string_value(json_object_get(replica, "RegionName"));
-        const char *status = json_string_value(json_object_get(replica, "ReplicaStatus"));
+        const char *name = json_get_text(replica, "RegionName");
+        const char *status = json_get_text(replica, "ReplicaStatus");
         for (uint8_t place = 0; name != NULL && place < drive->data_count; place++) {
             if (strcmp(name, cluster->region[place].name) != 0)
                 continue;
@@ -112,7 +113,7 @@ static void on_described(void *context, const struct http_answer *answer)
         return;
     json_t *root cleanup(answer_json_free) = answer_json(answer->body);
     const json_t *table = json_object_get(root, "Table");
-    const char *status = json_string_value(json_object_get(table, "TableStatus"));
+    const char *status = json_get_text(table, "TableStatus");
     if (answer->status == 200)
         retry_trouble(drive, prepare->place, "the table or a replica is not ACTIVE", NULL);
     else

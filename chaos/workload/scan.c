@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/workload/drive_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -39,7 +40,7 @@ void scan_free(struct drive *drive)
 static struct converge_item read_item(struct drive *drive, const json_t *item)
 {
     struct converge_item ret = {.digest = digest_of(item)};
-    const char *pk = json_string_value(json_object_get(json_object_get(item, "pk"), "S"));
+    const char *pk = json_get_text(json_object_get(item, "pk"), "S");
     if (pk == NULL || !request_read_key(bytes_text(pk), &ret.key)) {
         ret.key = UINT32_MAX;
         ret.element = ret.digest;
@@ -147,7 +148,7 @@ bool drive_find_key(const struct drive *drive, struct bytes table_name, struct b
     if (drive->workload->kind == SCENARIO_EXEC || !bytes_is(table_name, REQUEST_TABLE))
         return false;
     json_t *root cleanup(answer_json_free) = answer_json(key_json);
-    const char *pk = json_string_value(json_object_get(json_object_get(root, "pk"), "S"));
+    const char *pk = json_get_text(json_object_get(root, "pk"), "S");
     if (pk == NULL || !request_read_key(bytes_text(pk), ret_key))
         return false;
     *ret_table = 0;

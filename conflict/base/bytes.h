@@ -103,6 +103,13 @@ void buf_append_varint(struct buf *buf, uint64_t value);
 void buf_append_prefixed(struct buf *buf, struct bytes from);
 void buf_printf(struct buf *buf, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+/* The contents with a NUL behind them, until the next change. `len` does not count the NUL. */
+static inline const char *buf_text(struct buf *buf)
+{
+    *buf_reserve(buf, 1) = 0;
+    return (const char *)buf->at;
+}
+
 static inline struct bytes buf_view(const struct buf *buf)
 {
     return (struct bytes){buf->at, buf->len};

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/live/control/forget.h"
 #include "chaos/live/status/status.h"
 
@@ -37,7 +38,7 @@ static void expect(int generation_in_europe, uint64_t at_least, bool complete)
                               .region_count = array_len(regions),
                               .data = "no-such-directory",
                               .forgotten.list = {.of[AP].number = 2, .away = 1 << AP}};
-    const struct region_process region = {.cluster = &cluster, .name = LOST, .region = AP};
+    const struct region_process region = {.cluster = &cluster, .name = LOST, .id = AP};
     struct positions sample;
     positions_init(&sample, cluster_survivors(&cluster));
     hear(&sample, US, 2, 30, 35);
@@ -45,7 +46,7 @@ static void expect(int generation_in_europe, uint64_t at_least, bool complete)
     json_t *report = forget_report_new(&region, &sample, &(struct positions_gap){0});
     const json_t *lost = json_object_get(report, "lost");
     assert_int_equal(json_is_true(json_object_get(report, "complete")), complete);
-    assert_int_equal(status_whole(lost, "at_least"), at_least);
+    assert_int_equal(json_get_whole(lost, "at_least"), at_least);
     assert_true(json_is_null(json_object_get(lost, "writes")));
     assert_true(json_is_null(json_object_get(lost, "only_there")));
     json_decref(report);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/unicode.h"
 
@@ -93,10 +94,9 @@ json_t *text_json_new(const char *text)
 {
     if (text == NULL)
         return json_null();
-    struct buf clean = {0};
+    struct buf clean cleanup(buf_deinit) = {0};
     text_clean(bytes_text(text), &clean);
     json_t *json = json_stringn(clean.len == 0 ? "" : (const char *)clean.at, clean.len);
-    buf_deinit(&clean);
     check(json != NULL);
     return json;
 }

@@ -4,11 +4,13 @@
 
 #include <stdio.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/cluster/cluster.h"
 #include "chaos/live/render/render.h"
 #include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
+#include "region/api/json/json.h"
 
 static bool is_absent(const struct cluster *cluster, const json_t *replica)
 {
@@ -16,8 +18,8 @@ static bool is_absent(const struct cluster *cluster, const json_t *replica)
     for (uint32_t i = 0; i < cluster->region_count; i++)
         if (cluster->regions[i].id == region)
             return false;
-    return region != REGION_ID_NONE && !status_is(replica, "status", "DELETING") &&
-           !status_is(replica, "status", "CREATION_FAILED");
+    return region != REGION_ID_NONE && !json_has_text(replica, "status", "DELETING") &&
+           !json_has_text(replica, "status", "CREATION_FAILED");
 }
 
 /* `found` has each pair once, however many Regions name it. */
@@ -38,7 +40,7 @@ static void add_table(const struct cluster *cluster, const json_t *table, json_t
 
 json_t *absent_replicas(const struct cluster *cluster)
 {
-    json_t *found = json_object(), *each;
+    json_t *found cleanup(json_release) = json_object(), *each;
     for (uint32_t i = 0; i < cluster->region_count; i++) {
         const struct region_process *region = &cluster->regions[i];
         size_t j;
@@ -49,17 +51,15 @@ json_t *absent_replicas(const struct cluster *cluster)
     json_t *list = json_object_size(found) > 0 ? json_array() : NULL;
     const char *key;
     json_object_foreach(found, key, each) json_array_append(list, each);
-    json_decref(found);
     return list;
 }
 
 void absent_warn(const struct cluster *cluster)
 {
-    json_t *absent = absent_replicas(cluster);
+    json_t *absent cleanup(json_release) = absent_replicas(cluster);
     for (size_t i = 0; i < json_array_size(absent); i++) {
         struct buf text cleanup(buf_deinit) = {0};
         render_absent(json_array_get(absent, i), &text);
         fprintf(stderr, "tidemark: %.*s\n", (int)text.len, (const char *)text.at);
     }
-    json_decref(absent);
 }

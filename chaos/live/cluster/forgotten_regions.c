@@ -9,10 +9,12 @@
 
 #include "chaos/base/os/paths.h"
 #include "chaos/base/text/document.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/cluster/cluster.h"
 #include "chaos/live/cluster/store_action.h"
 #include "conflict/base/alloc.h"
+#include "region/api/json/json.h"
 
 uint64_t cluster_survivors(const struct cluster *cluster)
 {
@@ -51,12 +53,11 @@ char *region_lost_path(const struct region_process *region, const char *suffix)
 
 void region_keep_status(struct region_process *region, json_t *status)
 {
-    if (!json_is_true(json_object_get(status, "ready")))
+    if (!json_get_flag(status, "ready"))
         return;
-    json_t *before = region->last_tables;
+    json_t *before cleanup(json_release) = region->last_tables;
     region->last_tables = json_incref(json_object_get(status, "tables"));
     region->last_tables_ms = region->cluster->loop->wall_ms;
-    json_decref(before);
 }
 
 /* ---- The file ---- */
@@ -65,8 +66,7 @@ static bool adopt(struct cluster *cluster, const struct forgotten_list *list, st
 {
     struct buf text cleanup(buf_deinit) = {0};
     forgotten_json_write(list, &text);
-    buf_append_u8(&text, 0);
-    if (!paths_replace_file(cluster->forgotten.path, (const char *)text.at)) {
+    if (!paths_replace_file(cluster->forgotten.path, buf_text(&text))) {
         buf_printf(error, "%s can't be written: %s", cluster->forgotten.path, strerror(errno));
         return false;
     }

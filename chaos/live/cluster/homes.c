@@ -9,6 +9,7 @@
 
 #include "chaos/base/os/paths.h"
 #include "chaos/base/text/document.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/cluster/cluster.h"
@@ -16,10 +17,11 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/harness/home_json.h"
+#include "region/api/json/json.h"
 
 static json_int_t since_of(const json_t *table)
 {
-    return json_integer_value(json_object_get(table, "since_ms"));
+    return json_get_integer(table, "since_ms");
 }
 
 /* ---- The file ---- */
@@ -35,7 +37,7 @@ static json_t *file_of(const struct cluster *cluster, json_t *tables)
 
 static bool save(struct cluster *cluster, json_t *tables, struct buf *error)
 {
-    json_t *file = file_of(cluster, tables);
+    json_t *file cleanup(json_release) = file_of(cluster, tables);
     char *text = json_dumps(file, JSON_COMPACT);
     bool fits = json_object_size(tables) <= HOME_TABLES_MAX && strlen(text) <= HOME_FILE_BYTES_MAX;
     bool good = fits && paths_replace_file(cluster->homes.path, text);
@@ -49,7 +51,6 @@ static bool save(struct cluster *cluster, json_t *tables, struct buf *error)
                    "TABLE --off` makes room",
                    HOME_TABLES_MAX, HOME_FILE_BYTES_MAX >> 20);
     free(text);
-    json_decref(file);
     return good;
 }
 
@@ -112,7 +113,7 @@ static json_t *edit_table(struct cluster *cluster, json_t *tables, const char *n
 /* `moves` may be NULL. */
 static void begin_version(json_t *table, json_t *moves)
 {
-    json_int_t version = json_integer_value(json_object_get(table, "version"));
+    json_int_t version = json_get_integer(table, "version");
     json_object_set_new(table, "version", json_integer(version + 1));
     json_object_del(table, "moving");
     if (moves != NULL)
@@ -126,7 +127,7 @@ static const char *const sources[] = {"command", "file", "tag"};
 /* `set` is NULL if the source gives no rules. */
 static void set_source(json_t *table, const char *source, json_t *set)
 {
-    json_t *before = json_incref(home_json_in_force(table));
+    json_t *before cleanup(json_release) = json_incref(home_json_in_force(table));
     if (set == NULL) {
         json_object_del(table, source);
     } else if (!json_equal(set, json_object_get(table, source))) {
@@ -140,7 +141,6 @@ static void set_source(json_t *table, const char *source, json_t *set)
     json_t *after = home_json_in_force(table);
     if (after != NULL && !json_equal(before, after))
         begin_version(table, json_object_get(after, "moves"));
-    json_decref(before);
 }
 
 json_t *homes_tables_of(const struct cluster *cluster, uint16_t region, const char *except)
@@ -300,11 +300,10 @@ void homes_take_line(struct region_process *region, struct bytes line)
         homes_note_loss(region);
     if (!bytes_take(&line, strlen(HOME_LINE_TAG), &word) || !bytes_is(word, HOME_LINE_TAG))
         return;
-    json_t *response = json_loadb((const char *)line.at, line.len, 0, NULL);
+    json_t *response cleanup(json_release) = json_loadb((const char *)line.at, line.len, 0, NULL);
     const char *name = json_string_value(json_array_get(response, 0));
     if (name != NULL && table_name_allowed(name))
         take_tag(region, name, json_array_get(response, 1));
-    json_decref(response);
 }
 
 /* ---- Life ---- */
@@ -316,7 +315,8 @@ static bool load(struct cluster *cluster, struct buf *error)
     struct home_view view = {0};
     if (!document_read_file(cluster->homes.path, HOME_FILE_BYTES_MAX, &text, error))
         return false;
-    json_t *file = json_loadb((const char *)text.at, text.len, JSON_REJECT_DUPLICATES, NULL);
+    json_t *file cleanup(json_release) =
+        json_loadb((const char *)text.at, text.len, JSON_REJECT_DUPLICATES, NULL);
     bool good = home_json_read_file(file, &view, &reason);
     home_json_free_policies(&view);
     if (good)
@@ -331,7 +331,6 @@ static bool load(struct cluster *cluster, struct buf *error)
         if (region == NULL || region->witness)
             mark_lost(cluster->homes.tables, name, INT64_MAX);
     }
-    json_decref(file);
     return good;
 }
 

@@ -14,6 +14,7 @@
 #include "chaos/live/cluster/cluster_ports.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 enum { FILE_BYTES_MAX = 64 * 1024 };
 
@@ -229,7 +230,7 @@ static bool load(struct on_demand *on_demand, struct buf *error)
     struct buf text cleanup(buf_deinit) = {0};
     if (!document_read_file(on_demand->path, FILE_BYTES_MAX, &text, error))
         return false;
-    json_t *names = json_loadb((const char *)text.at, text.len, 0, NULL);
+    json_t *names cleanup(json_release) = json_loadb((const char *)text.at, text.len, 0, NULL);
     bool good = json_is_array(names);
     for (size_t i = 0; good && i < json_array_size(names); i++) {
         const char *name = json_string_value(json_array_get(names, i));
@@ -240,7 +241,6 @@ static bool load(struct on_demand *on_demand, struct buf *error)
     else
         buf_printf(error, "%s is damaged: expected a list of Regions, such as [\"eu-central-1\"]",
                    on_demand->path);
-    json_decref(names);
     return good;
 }
 

@@ -7,6 +7,7 @@
 #include "chaos/base/text/region_json.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 enum { PAUSE_MS_MIN = 2, PAUSE_MS_MAX = 100, BYTES_PER_PAUSE_MS = 4096 };
 
@@ -76,7 +77,8 @@ static void on_answer(void *context, const struct http_answer *answer)
 {
     struct question *question = context;
     struct rounds *rounds = question->rounds;
-    json_t *status = answer->status == 200 ? region_json_parse(answer->body) : NULL;
+    json_t *status cleanup(json_release) =
+        answer->status == 200 ? region_json_parse(answer->body) : NULL;
     question->request = NULL;
     rounds->answer_bytes += answer->body.len;
     if ((rounds->goal.sources & ~rounds->noted.heard) >> question->region & 1)
@@ -84,7 +86,6 @@ static void on_answer(void *context, const struct http_answer *answer)
     positions_hear(&rounds->now, question->region, status);
     if (rounds->table == NULL)
         region_keep_status(&rounds->cluster->regions[question - rounds->questions], status);
-    json_decref(status);
     if (--rounds->open_count == 0)
         end_round(rounds);
 }

@@ -84,8 +84,7 @@ static void start(struct region_process *region)
                                               region->cluster->restarts.after_crash);
     if (plan.kind == RESTART_LATER)
         start_after(region, plan.pause_ms);
-    buf_append_u8(&error, 0);
-    region_changed(region, REGION_DEAD, (const char *)error.at);
+    region_changed(region, REGION_DEAD, buf_text(&error));
 }
 
 static void on_timer(uv_timer_t *timer)

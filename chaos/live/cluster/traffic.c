@@ -6,6 +6,7 @@
 
 #include <uthash.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -207,9 +208,9 @@ static struct heard_table *find_table(const struct counters *region, struct byte
 /* Returns the direct writes that are new. A new process counts from 0. */
 static json_int_t hear_table(struct counters *region, uint64_t start, const json_t *shown)
 {
-    const char *name = json_string_value(json_object_get(shown, "name"));
-    const char *status = json_string_value(json_object_get(shown, "status"));
-    json_int_t count = json_integer_value(json_object_get(shown, "direct_writes"));
+    const char *name = json_get_text(shown, "name");
+    const char *status = json_get_text(shown, "status");
+    json_int_t count = json_get_integer(shown, "direct_writes");
     if (name == NULL)
         return 0;
     struct heard_table *table = find_table(region, bytes_text(name));

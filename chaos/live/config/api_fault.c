@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -95,7 +96,7 @@ static json_t *typed_text(json_t *value)
 /* `tidemark keys` prints a key as {"pk":{"S":"a"}}. This replaces such a key by its value. */
 static bool unwrap_key(json_t *members, struct buf *error)
 {
-    const char *key = json_string_value(json_object_get(members, "key"));
+    const char *key = json_get_text(members, "key");
     json_t *printed cleanup(json_release) = key == NULL ? NULL : json_loads(key, 0, NULL);
     json_t *value = typed_text(json_object_iter_value(json_object_iter(printed)));
     if (value != NULL && json_object_size(printed) > 1)
@@ -146,8 +147,7 @@ static bool check_lost_by_version(const struct api_fault *fault, const json_t *o
         before = ", ";
     }
     buf_append_u8(&expected, ')');
-    buf_append_u8(&expected, 0);
-    return refuse(error, (const char *)expected.at, operations);
+    return refuse(error, buf_text(&expected), operations);
 }
 
 bool api_fault_read(enum api_fault_verb verb, json_t *body, struct buf *error,

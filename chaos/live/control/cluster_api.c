@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/live/cluster/traffic.h"
 #include "chaos/live/control/console.h"
 #include "chaos/live/control/control.h"
@@ -15,6 +16,7 @@
 #include "chaos/live/control/wipe_api.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 #define DELAY_MS_MAX INT64_C(3600000)
 enum { NEWEST_MAX = 1000 };
@@ -417,14 +419,13 @@ static void send_report(struct control_request *request, const char *name, const
 /* Of the newest run. */
 static void serve_report(struct control_request *request)
 {
-    json_t *runs = runs_list(request->control->runs), *newest = json_array_get(runs, 0);
+    json_t *runs cleanup(json_release) = runs_list(request->control->runs),
+                 *newest = json_array_get(runs, 0);
     if (newest == NULL)
         control_fail(request->control, request->exchange, 404,
                      "no run of `tidemark chaos` has left a report here");
     else
-        send_report(request, json_string_value(json_object_get(newest, "name")),
-                    json_string_value(json_object_get(newest, "time")));
-    json_decref(runs);
+        send_report(request, json_get_text(newest, "name"), json_get_text(newest, "time"));
 }
 
 /* ---- All routes ---- */

@@ -11,12 +11,14 @@
 
 #include "chaos/base/os/paths.h"
 #include "chaos/base/text/document.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/cluster/positions_wait.h"
 #include "chaos/live/cluster/store_action.h"
 #include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 enum { PAUSE_MS_MIN = 5, PAUSE_MS_MAX = 500, REPORT_BYTES_MAX = 16 << 20 };
 
@@ -82,12 +84,11 @@ static void on_read(void *context, int code, int signal)
     struct forgetting *forgetting = context;
     struct region_process *region = forgetting->region;
     char *const *paths = forgetting->paths;
-    json_t *sums = code == 0 && signal == 0 ? load(paths[FILE_SUMS]) : NULL;
+    json_t *sums cleanup(json_release) = code == 0 && signal == 0 ? load(paths[FILE_SUMS]) : NULL;
     if (json_is_array(sums) && rename(paths[FILE_LIST], paths[FILE_WRITES]) == 0) {
         forget_report_take_sums(forgetting->report, sums, paths[FILE_WRITES]);
         (void)json_dump_file(forgetting->report, paths[FILE_REPORT], JSON_COMPACT);
     }
-    json_decref(sums);
     finish(forgetting);
     if (cluster_interruption(region->cluster) != NULL)
         region->cluster->changed(region->cluster->changed_context, region, NULL);
@@ -107,14 +108,13 @@ static bool start_reader(struct forgetting *forgetting, const struct positions *
                           store[1], NULL};
     const struct process_events events = {
         .exited = on_read, .context = forgetting, .errors = cluster->log_fd};
-    json_t *held = forget_report_held(sample);
+    json_t *held cleanup(json_release) = forget_report_held(sample);
     if (paths_make(directory, 0700) &&
         json_dump_file(held, forgetting->paths[FILE_HELD], JSON_COMPACT) == 0)
         forgetting->reader = process_start(cluster->loop, argv, &events);
     if (forgetting->reader == NULL)
         fprintf(stderr, "tidemark: the lost writes cannot be listed in %s: %s\n", directory,
                 strerror(errno));
-    json_decref(held);
     while (store_count > 0)
         free(store[--store_count]);
     free(directory);
@@ -191,8 +191,8 @@ static void begin(struct control_request *request, struct region_process *region
         forgetting->paths[i] = region_lost_path(region, suffixes[i]);
     check(uv_timer_init(&region->cluster->loop->uv, &forgetting->timer) == 0);
     json_t *kept = load(forgetting->paths[FILE_REPORT]);
-    if (json_is_true(json_object_get(kept, "complete")) &&
-        status_whole(kept, "generation") == region_generation(region).number &&
+    if (json_get_flag(kept, "complete") &&
+        json_get_whole(kept, "generation") == region_generation(region).number &&
         access(forgetting->paths[FILE_WRITES], F_OK) == 0) {
         forgetting->report = kept;
         finish(forgetting);

@@ -4,6 +4,7 @@
 
 #include "chaos/live/control/forget.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hex.h"
@@ -15,7 +16,7 @@ static const json_t *word_of(const struct region_process *region, const struct p
                              uint16_t survivor)
 {
     const json_t *word = json_object_get(sample->forgotten[survivor], region->name);
-    return status_whole(word, "generation") >= region_generation(region).number ? word : NULL;
+    return json_get_whole(word, "generation") >= region_generation(region).number ? word : NULL;
 }
 
 static uint64_t those_who_say(const struct region_process *region, const struct positions *sample,
@@ -23,7 +24,7 @@ static uint64_t those_who_say(const struct region_process *region, const struct 
 {
     uint64_t set = 0;
     for (uint16_t id = 1; id <= REGION_ID_MAX; id++)
-        set |= (uint64_t)json_is_true(json_object_get(word_of(region, sample, id), field)) << id;
+        set |= (uint64_t)json_get_flag(word_of(region, sample, id), field) << id;
     return set;
 }
 
@@ -85,10 +86,10 @@ static uint64_t count_announced(const struct region_process *region, const struc
         const json_t *logs = json_object_get(word_of(region, sample, id), "announced");
         for (size_t i = 0; i < json_array_size(logs); i++) {
             const json_t *log = json_array_get(logs, i);
-            uint64_t partition = status_whole(log, "partition");
+            uint64_t partition = json_get_whole(log, "partition");
             uint64_t seq =
-                version_epoch_base(status_whole(log, "epoch")) + status_whole(log, "count");
-            if (status_is(log, "id", table->id) && partition < table->partition_count &&
+                version_epoch_base(json_get_whole(log, "epoch")) + json_get_whole(log, "count");
+            if (json_has_text(log, "id", table->id) && partition < table->partition_count &&
                 seq > ends[partition])
                 ends[partition] = seq;
         }
@@ -108,7 +109,7 @@ static json_t *list_heartbeats(const struct region_process *region, const struct
     for (uint32_t i = 0; i < cluster->region_count && region->dead_ns != 0; i++) {
         const struct region_process *survivor = &cluster->regions[i];
         const json_t *word = word_of(region, sample, region_id_of(survivor));
-        uint64_t beat_ns = status_whole(word, "heartbeat_mono_ns");
+        uint64_t beat_ns = json_get_whole(word, "heartbeat_mono_ns");
         if (beat_ns == 0 || survivor == region)
             continue;
         uint64_t end_ns =
@@ -130,9 +131,9 @@ static json_t *list_alone(const struct region_process *region, const struct posi
     json_array_foreach(region->last_tables, i, table)
     {
         if (status_check_table(table) && positions_find(sample, status_text(table, "id")) == NULL &&
-            (all_heard || status_is(table, "mode", "regional")))
+            (all_heard || json_has_text(table, "mode", "regional")))
             json_array_append_new(all, json_pack("{s:s, s:o}", "table", status_text(table, "name"),
-                                                 "items", whole(status_whole(table, "items"))));
+                                                 "items", whole(json_get_whole(table, "items"))));
     }
     return all;
 }
@@ -223,12 +224,12 @@ void forget_report_take_sums(json_t *report, const json_t *sums, const char *fil
     size_t i;
     json_array_foreach(sums, i, sum)
     {
-        bool global = json_is_true(json_object_get(sum, "global"));
+        bool global = json_get_flag(sum, "global");
         if (confirmed || !global)
             json_array_append(json_object_get(sum, "items") != NULL ? alone : tables, sum);
         if (global)
             json_array_append(uncounted, json_object_get(sum, "table"));
-        writes += status_whole(sum, "writes");
+        writes += json_get_whole(sum, "writes");
     }
     json_object_set_new(report, "disk", json_string("read"));
     json_object_set_new(report, "lost",

@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/control/control.h"
@@ -76,7 +77,7 @@ static uint64_t counting_began_ms(json_t *tables, const char *only)
     json_t *table;
     json_object_foreach(tables, name, table)
     {
-        json_int_t since_ms = json_integer_value(json_object_get(table, "since_ms"));
+        json_int_t since_ms = json_get_integer(table, "since_ms");
         if ((only == NULL || strcmp(name, only) == 0) && since_ms < earliest_ms)
             earliest_ms = since_ms;
     }

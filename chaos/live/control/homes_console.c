@@ -2,8 +2,11 @@
 /* What the console shows of home rules. The page asks once a second, so the answer has a bounded
  * number of tables, rules and strays. */
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/live/control/homes_sum.h"
 #include "chaos/live/render/render_internal.h"
+#include "conflict/base/alloc.h"
+#include "region/api/json/json.h"
 
 enum { TABLES_SHOWN_MAX = 20, RULES_SHOWN_MAX = 8 };
 
@@ -11,7 +14,7 @@ enum { TABLES_SHOWN_MAX = 20, RULES_SHOWN_MAX = 8 };
 static bool is_current(const struct cluster *cluster, const char *table, json_t *json)
 {
     json_t *kept = json_object_get(cluster->homes.tables, table);
-    return kept != NULL && integer(kept, "since_ms") == integer(json, "since_ms");
+    return kept != NULL && json_get_integer(kept, "since_ms") == json_get_integer(json, "since_ms");
 }
 
 static json_t *first_of(json_t *list, size_t count_max)
@@ -43,8 +46,9 @@ static void add_count(json_t *sums, const char *name, json_t *tally)
         json_object_set_new(sums, name, json_object());
     json_t *classes = json_object_get(sums, name);
     const char *class = text(tally, "class");
-    json_object_set_new(classes, class,
-                        json_integer(integer(classes, class) + integer(tally, "count")));
+    json_object_set_new(
+        classes, class,
+        json_integer(json_get_integer(classes, class) + json_get_integer(tally, "count")));
 }
 
 /* NULL: the table is not shown. */
@@ -98,12 +102,11 @@ static void insert_stray(json_t *newest, json_t *row)
 
 json_t *homes_sum_console(const struct cluster *cluster, json_t *const *response, const char *only)
 {
-    json_t *sum = homes_sum_rules(cluster, response, only), *all = json_object_get(sum, "tables"),
-           *row;
+    json_t *sum cleanup(json_release) = homes_sum_rules(cluster, response, only),
+                *all = json_object_get(sum, "tables"), *row;
     json_t *answer = json_pack("{s:I, s:o, s:O, s:{}, s:[]}", "table_count",
                                (json_int_t)json_array_size(all), "tables", show_tables(all),
                                "unknown", json_object_get(sum, "unknown"), "regions", "strays");
-    json_decref(sum);
     for (uint32_t region = 0; region < cluster->region_count; region++) {
         if (response[region] == NULL)
             continue;

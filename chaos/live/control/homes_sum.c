@@ -2,11 +2,13 @@
 
 #include "chaos/live/control/homes_sum.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/cluster/forgotten_regions.h"
 #include "chaos/live/render/render_internal.h"
 #include "conflict/base/alloc.h"
 #include "region/api/harness/home_json.h"
+#include "region/api/json/json.h"
 #include "region/data/home_tally.h"
 
 struct sum {
@@ -21,7 +23,7 @@ struct sum {
 
 static void add_to(json_t *object, const char *name, json_int_t more)
 {
-    json_object_set_new(object, name, json_integer(integer(object, name) + more));
+    json_object_set_new(object, name, json_integer(json_get_integer(object, name) + more));
 }
 
 static bool agree_in(json_t *a, json_t *b, const char *name)
@@ -69,7 +71,7 @@ static json_t *find_end(const struct outages *outages, json_t *tally)
 static json_t *get_takeover(struct sum *sum, const struct region_process *region, json_t *tally)
 {
     const struct outages *outages = &sum->cluster->outages;
-    json_int_t down_ms = integer(tally, "down_ms");
+    json_int_t down_ms = json_get_integer(tally, "down_ms");
     char *key = text_new("%s %s %lld", region->name, text(tally, "home"), (long long)down_ms);
     json_t *line = json_object_get(sum->takeovers, key);
     if (line == NULL) {
@@ -90,17 +92,17 @@ static void add_tally(struct sum *sum, const struct region_process *region, json
 {
     const char *class = text(tally, "class");
     bool failover = strcmp(class, home_class_name(HOME_FAILOVER)) == 0;
-    add_writes(sum->line, class, integer(tally, "count"));
-    add_writes(sum->all, class, integer(tally, "count"));
+    add_writes(sum->line, class, json_get_integer(tally, "count"));
+    add_writes(sum->all, class, json_get_integer(tally, "count"));
     if (!failover && strcmp(class, home_class_name(HOME_SETTLING)) != 0)
         return;
-    if ((uint64_t)integer(tally, "down_ms") == HOME_TALLY_OF_MOVES)
+    if ((uint64_t)json_get_integer(tally, "down_ms") == HOME_TALLY_OF_MOVES)
         return;
     json_t *line = get_takeover(sum, region, tally);
-    add_to(line, failover ? "count" : "settling", integer(tally, "count"));
-    add_to(line, failover ? "last_ms" : "settling_last_ms", integer(tally, "last_ms"));
+    add_to(line, failover ? "count" : "settling", json_get_integer(tally, "count"));
+    add_to(line, failover ? "last_ms" : "settling_last_ms", json_get_integer(tally, "last_ms"));
     if (failover)
-        add_to(line, "first_ms", integer(tally, "first_ms"));
+        add_to(line, "first_ms", json_get_integer(tally, "first_ms"));
 }
 
 static int compare_times(const void *a, const void *b)
@@ -113,12 +115,14 @@ static int compare_times(const void *a, const void *b)
 static double settling_share(const struct sum *sum, json_int_t settle_ms)
 {
     json_int_t *backs = xcalloc(json_object_size(sum->takeovers), sizeof(*backs));
-    json_int_t since_ms = integer(sum->kept, "since_ms"), covered_ms = since_ms, total_ms = 0;
+    json_int_t since_ms = json_get_integer(sum->kept, "since_ms"), covered_ms = since_ms,
+               total_ms = 0;
     json_int_t now_ms = (json_int_t)sum->cluster->loop->wall_ms;
     size_t count = 0;
     const char *key;
     json_t *line;
-    json_object_foreach(sum->takeovers, key, line) backs[count++] = integer(line, "back_ms");
+    json_object_foreach(sum->takeovers, key, line) backs[count++] =
+        json_get_integer(line, "back_ms");
     qsort(backs, count, sizeof(*backs), compare_times);
     for (size_t i = 0; i < count; i++) {
         json_int_t from_ms = backs[i] > covered_ms ? backs[i] : covered_ms;
@@ -145,18 +149,19 @@ static void add_region(struct sum *sum, const struct region_process *region)
 {
     json_t *response = sum->response[region->index], *figures = figures_of(sum, region->index),
            *tally;
-    bool dead_throughout = region->state == REGION_DEAD &&
-                           (json_int_t)region->service.ended_ms < integer(sum->kept, "since_ms");
+    bool dead_throughout =
+        region->state == REGION_DEAD &&
+        (json_int_t)region->service.ended_ms < json_get_integer(sum->kept, "since_ms");
     if (response == NULL && !dead_throughout && !region_is_arriving(region))
         note_unknown(sum, region->name,
                      region_is_forgotten(region)       ? "forgotten"
                      : region->state == REGION_RUNNING ? "silent"
                                                        : region_state_name(region->state));
-    if (json_is_true(json_object_get(response, "stale")))
+    if (json_get_flag(response, "stale"))
         note_unknown(sum, region->name, "rules unreadable");
-    if (json_is_true(json_object_get(figures, "uncounted")))
+    if (json_get_flag(figures, "uncounted"))
         note_unknown(sum, region->name, "disk was full");
-    if (json_is_true(json_object_get(json_object_get(response, "strong"), sum->name)))
+    if (json_get_flag(json_object_get(response, "strong"), sum->name))
         json_object_set_new(sum->line, "strong", json_true());
     size_t i;
     json_array_foreach(json_object_get(figures, "counts"), i, tally) add_tally(sum, region, tally);
@@ -172,7 +177,7 @@ static json_t *list_moves(const struct sum *sum)
         json_t *line =
             json_pack("{s:n, s:n, s:n, s:n, s:n}", "from", "to", "only", "version", "at_ms");
         json_object_update_existing(line, move);
-        if (integer(move, "at_ms") == 0)
+        if (json_get_integer(move, "at_ms") == 0)
             json_object_update_new(line, json_pack("{s:n, s:n}", "version", "at_ms"));
         json_object_set_new(line, "state", json_string("moved"));
         json_array_append_new(list, line);
@@ -217,10 +222,10 @@ static void add_table(struct sum *sum, bool with_rules)
 {
     json_t *set = home_json_in_force(sum->kept), *unused;
     const char *region;
-    sum->line =
-        json_pack("{s:s, s:O?, s:I, s:I, s:b}", "table", sum->name, "source",
-                  json_object_get(sum->kept, "source"), "version", integer(sum->kept, "version"),
-                  "since_ms", integer(sum->kept, "since_ms"), "strong", false);
+    sum->line = json_pack("{s:s, s:O?, s:I, s:I, s:b}", "table", sum->name, "source",
+                          json_object_get(sum->kept, "source"), "version",
+                          json_get_integer(sum->kept, "version"), "since_ms",
+                          json_get_integer(sum->kept, "since_ms"), "strong", false);
     sum->takeovers = json_object();
     begin_counts(sum->line);
     for (uint32_t i = 0; i < sum->cluster->region_count; i++)
@@ -232,7 +237,7 @@ static void add_table(struct sum *sum, bool with_rules)
     }
     if (set != NULL && with_rules)
         add_rules(sum, set);
-    if (set != NULL || integer(sum->line, "writes") > 0 ||
+    if (set != NULL || json_get_integer(sum->line, "writes") > 0 ||
         json_is_false(json_object_get(sum->line, "exact")))
         json_array_append(json_object_get(sum->all, "tables"), sum->line);
     json_decref(sum->line);
@@ -277,7 +282,7 @@ static json_t *take_lowest(json_t *const *response, uint32_t count, size_t *take
 
 void homes_sum_cover_rows(json_t *answer)
 {
-    json_t *listed = json_object(), *line;
+    json_t *listed cleanup(json_release) = json_object(), *line;
     size_t i;
     json_array_foreach(json_object_get(answer, "strays"), i, line)
     {
@@ -285,13 +290,13 @@ void homes_sum_cover_rows(json_t *answer)
     }
     json_array_foreach(json_object_get(answer, "tables"), i, line)
     {
-        json_int_t uncounted = integer(listed, text(line, "table")) - integer(line, "stray");
+        json_int_t uncounted =
+            json_get_integer(listed, text(line, "table")) - json_get_integer(line, "stray");
         if (uncounted <= 0)
             continue;
         add_writes(line, "stray", uncounted);
         add_writes(answer, "stray", uncounted);
     }
-    json_decref(listed);
 }
 
 /* {name: rows, "next": token} */
@@ -303,7 +308,7 @@ static json_t *join_pages(const struct cluster *cluster, json_t *const *response
     /* The page ends where the first of the Regions' pages ends: beyond it rows may be missing. */
     const char *next = NULL;
     for (uint32_t i = 0; i < count; i++) {
-        const char *token = json_string_value(json_object_get(response[i], "next"));
+        const char *token = json_get_text(response[i], "next");
         if (token != NULL && (next == NULL || strcmp(token, next) < 0))
             next = token;
     }

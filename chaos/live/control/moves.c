@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/live/cluster/positions_wait.h"
 #include "chaos/live/control/control.h"
 #include "chaos/live/control/request_command.h"
@@ -242,7 +243,7 @@ static const char *find_interruption(const struct mover *mover)
     if (exchange_abandoned(mover->exchange))
         return "the client has hung up";
     if (home_json_in_force(table) == NULL ||
-        integer(table, "version") + 1 != integer(mover->move, "version"))
+        json_get_integer(table, "version") + 1 != json_get_integer(mover->move, "version"))
         return "the table's tag has changed its rules";
     return NULL;
 }

@@ -3,6 +3,7 @@
  * fail requests. The control API checks what came, asks the Region at its own port, and answers
  * once the Region has. */
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
 #include "chaos/live/control/control.h"
 #include "chaos/live/control/region_ask.h"
@@ -10,6 +11,7 @@
 #include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 /* ---- Answers ---- */
 
@@ -28,7 +30,7 @@ static json_t *on_set(const struct region_ask *ask, const json_t *response)
 {
     (void)response;
     struct region_process *region = ask->region;
-    uint64_t ms = status_whole(ask->body, "ms");
+    uint64_t ms = json_get_whole(ask->body, "ms");
     region->settings_ms[ask->setting] = ms;
     events_add(region->cluster, "setting", region, ask->command, "%s %s %llu ms.", region->name,
                ask->setting == SETTING_INDEX_DELAY ? "delays its global indexes by"
@@ -109,12 +111,10 @@ static void note_faults(const struct control_request *request, const struct regi
         return;
     }
     struct buf lines cleanup(buf_deinit) = {0};
-    json_t *json = cluster_api_region(region);
+    json_t *json cleanup(json_release) = cluster_api_region(region);
     render_api_faults(json, &lines);
-    buf_append_u8(&lines, 0);
-    const char *text = (const char *)lines.at;
+    const char *text = buf_text(&lines);
     control_note(request, "api", region, "%.*s.", (int)strcspn(text, "\n"), text);
-    json_decref(json);
 }
 
 static void change_faults(struct control_request *request, struct region_process *region,

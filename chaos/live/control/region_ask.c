@@ -2,9 +2,11 @@
 
 #include "chaos/live/control/region_ask.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/live/control/request_command.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 enum { ANSWER_MS_MAX = 5000 };
 
@@ -12,8 +14,9 @@ static void on_answer(void *context, const struct http_answer *answer)
 {
     struct region_ask *ask = context;
     const char *name = ask->region->name;
-    json_t *response = json_loadb((const char *)answer->body.at, answer->body.len, 0, NULL);
-    const char *error = json_string_value(json_object_get(response, "error"));
+    json_t *response cleanup(json_release) =
+        json_loadb((const char *)answer->body.at, answer->body.len, 0, NULL);
+    const char *error = json_get_text(response, "error");
     if (answer->status == 200 && response != NULL)
         control_answer(ask->control, ask->exchange, 200, ask->done(ask, response));
     else if (answer->status == 0)
@@ -24,7 +27,6 @@ static void on_answer(void *context, const struct http_answer *answer)
     else
         control_fail(ask->control, ask->exchange, answer->status >= 400 ? answer->status : 500,
                      "region %s refuses: %s", name, error != NULL ? error : "it does not say why");
-    json_decref(response);
     json_decref(ask->body);
     free(ask->command);
     free(ask);

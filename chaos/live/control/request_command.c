@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/live/control/request_command.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/control/control.h"
 #include "conflict/base/alloc.h"
@@ -32,7 +33,7 @@ static void spell_curl(const struct control_request *request, struct buf *to)
 
 static long long whole(const struct control_request *request, const char *member)
 {
-    return json_integer_value(json_object_get(request->body, member));
+    return json_get_integer(request->body, member);
 }
 
 static void spell_api_options(const struct control_request *request, enum api_fault_verb verb,
@@ -53,7 +54,7 @@ static void spell_api_options(const struct control_request *request, enum api_fa
         buf_printf(to, " --table %s", fault.table);
     static const char *const aimed[] = {"index", "key", "reason"};
     for (size_t i = 0; i < array_len(aimed); i++) {
-        const char *value = json_string_value(json_object_get(request->body, aimed[i]));
+        const char *value = json_get_text(request->body, aimed[i]);
         if (value == NULL)
             continue;
         buf_printf(to, " --%s ", aimed[i]);
@@ -67,14 +68,13 @@ static void spell_api_options(const struct control_request *request, enum api_fa
 static void spell_region(const struct control_request *request, struct buf *to)
 {
     const char *region = request->path[2], *verb = request->path[3], *hyphen = strchr(verb, '-');
-    const char *table = json_string_value(json_object_get(request->body, "table"));
+    const char *table = json_get_text(request->body, "table");
     enum api_fault_verb change;
     if (hyphen == NULL) {
         buf_printf(to, "tidemark region %s %s", verb, region);
-        if (strcmp(verb, "restart") == 0 &&
-            json_is_true(json_object_get(request->body, "discard_damaged_store")))
+        if (strcmp(verb, "restart") == 0 && json_get_flag(request->body, "discard_damaged_store"))
             buf_append_text(to, " --discard-damaged-store");
-        if (strcmp(verb, "restart") == 0 && json_is_true(json_object_get(request->body, "empty")))
+        if (strcmp(verb, "restart") == 0 && json_get_flag(request->body, "empty"))
             buf_append_text(to, " --empty");
         return;
     }
@@ -119,19 +119,19 @@ static bool is_quotable(const char *text)
 
 static void spell_move(const struct control_request *request, struct buf *to)
 {
-    const char *from = json_string_value(json_object_get(request->body, "from"));
-    const char *only = json_string_value(json_object_get(request->body, "only"));
+    const char *from = json_get_text(request->body, "from");
+    const char *only = json_get_text(request->body, "only");
     if (!is_quotable(only) || request->path[2][0] == '-') {
         spell_curl(request, to);
         return;
     }
     buf_printf(to, "tidemark home move %s --to %s", request->path[2],
-               json_string_value(json_object_get(request->body, "to")));
+               json_get_text(request->body, "to"));
     if (from != NULL)
         buf_printf(to, " --from %s", from);
     if (only != NULL)
         buf_printf(to, " --only '%s'", only);
-    if (json_is_true(json_object_get(request->body, "now")))
+    if (json_get_flag(request->body, "now"))
         buf_append_text(to, " --now");
     else if (json_object_get(request->body, "wait_ms") != NULL &&
              whole(request, "wait_ms") != MOVE_WAIT_MS_DEFAULT)

@@ -12,8 +12,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "chaos/base/text/json_get.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 enum {
     NAME_MAX_LEN = 64,
@@ -162,12 +164,10 @@ static json_t *read_verdict(struct bytes head)
     const uint8_t *end = head.len == 0 ? NULL : memmem(head.at, head.len, mark, sizeof(mark) - 1);
     if (end == NULL)
         return NULL;
-    struct buf text = {0};
+    struct buf text cleanup(buf_deinit) = {0};
     buf_append_bytes(&text, bytes_make(head.at, (size_t)(end - head.at)));
     buf_append_u8(&text, '}');
-    json_t *verdict = json_loadb((const char *)text.at, text.len, JSON_REJECT_DUPLICATES, NULL);
-    buf_deinit(&text);
-    return verdict;
+    return json_loadb((const char *)text.at, text.len, JSON_REJECT_DUPLICATES, NULL);
 }
 
 /* NULL: it has not ended, or this is no run. */
@@ -179,9 +179,9 @@ static json_t *tell(const char *directory, const struct candidate *candidate)
     if (run < 0 || fstatat(run, "report.html", &page, AT_SYMLINK_NOFOLLOW) != 0 ||
         !read_file(run, "result.json", HEAD_BYTES_MAX, &head, &status))
         return NULL;
-    json_t *found = read_verdict(buf_view(&head));
-    const char *result = json_string_value(json_object_get(found, "result"));
-    const char *verdict = json_string_value(json_object_get(found, "verdict"));
+    json_t *found cleanup(json_release) = read_verdict(buf_view(&head));
+    const char *result = json_get_text(found, "result");
+    const char *verdict = json_get_text(found, "verdict");
     char path[2 * NAME_MAX_LEN + 16];
     snprintf(path, sizeof(path), "/v1/runs/%s/%s", candidate->name, candidate->time);
     json_int_t at_ms = (json_int_t)status.st_mtim.tv_sec * 1000 + status.st_mtim.tv_nsec / 1000000;
@@ -190,7 +190,6 @@ static json_t *tell(const char *directory, const struct candidate *candidate)
         json = json_pack("{s:s, s:s, s:s, s:s, s:I, s:s}", "name", candidate->name, "time",
                          candidate->time, "result", result, "verdict", verdict, "at_ms", at_ms,
                          "report", path);
-    json_decref(found);
     return json;
 }
 

@@ -5,6 +5,7 @@
 
 #include <uthash.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/region_json.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/cluster/absent.h"
@@ -305,14 +306,13 @@ struct loss {
 
 static const char *text_of(json_t *row, const char *part, const char *field)
 {
-    const char *text =
-        json_string_value(json_object_get(part == NULL ? row : json_object_get(row, part), field));
+    const char *text = json_get_text(part == NULL ? row : json_object_get(row, part), field);
     return text == NULL ? "" : text;
 }
 
 static int64_t detected_ms(json_t *row)
 {
-    return json_integer_value(json_object_get(row, "detected_at_ms"));
+    return json_get_integer(row, "detected_at_ms");
 }
 
 /* A region that saw a later winner knows more; of two that know the same, the first to notice

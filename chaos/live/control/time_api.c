@@ -2,6 +2,7 @@
 /* A Region's clock, and when its items expire. The harness remembers the clock and the hold, and
  * gives them to each new process of the Region. So both can also be set while it is dead. */
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/control/region_ask.h"
 #include "chaos/live/control/request_command.h"
@@ -48,8 +49,9 @@ static json_t *on_clock(const struct region_ask *ask, const json_t *response)
     json_t *json = cluster_api_region(region),
            *setting cleanup(json_release) = json_deep_copy(response);
     if (json_object_del(setting, "versions_ahead_ms") == 0)
-        json_object_set_new(json, "versions_ahead_ms",
-                            json_integer((json_int_t)status_whole(response, "versions_ahead_ms")));
+        json_object_set_new(
+            json, "versions_ahead_ms",
+            json_integer((json_int_t)json_get_whole(response, "versions_ahead_ms")));
     (void)clock_set_json(&region->clock, region->cluster->loop->mono_ns, setting);
     json_object_set_new(json, "clock", time_api_clock(region));
     return note(ask, "clock", json, render_clock);
@@ -100,8 +102,8 @@ static json_t *on_swept(const struct region_ask *ask, const json_t *response)
     size_t i;
     json_array_foreach(tables, i, table)
     {
-        deleted += status_whole(table, "deleted");
-        complete &= json_is_true(json_object_get(table, "complete"));
+        deleted += json_get_whole(table, "deleted");
+        complete &= json_get_flag(table, "complete");
     }
     json_object_update_new(json, json_pack("{s:I, s:b, s:O?}", "deleted", (json_int_t)deleted,
                                            "complete", complete, "tables", tables));

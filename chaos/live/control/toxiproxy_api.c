@@ -10,6 +10,7 @@
 #include "chaos/live/control/control.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 /* The version of the API that we follow, then ours. */
 #define API_VERSION "2.12.0+tidemark." TIDEMARK_VERSION
@@ -395,9 +396,8 @@ static void serve_toxics(struct control_request *request, struct proxy *proxy)
     struct refusal refusal;
     struct toxic *toxic = NULL;
     if (is(request, "GET")) {
-        json_t *described = encode(proxy);
+        json_t *described cleanup(json_release) = encode(proxy);
         answer(request, 200, json_incref(json_object_get(described, "toxics")));
-        json_decref(described);
     } else if (!is(request, "POST")) {
         refuse_method(request);
     } else if (add_toxic(request, proxy, &refusal, &toxic)) {

@@ -5,6 +5,7 @@
 #include "chaos/journal/quality.h"
 #include "conflict/base/alloc.h"
 #include "region/api/harness/faults.h"
+#include "region/api/json/json.h"
 #include "region/api/large_json.h"
 
 /* What the tables of a request come to. */
@@ -44,7 +45,7 @@ static struct subject subject_of(const struct door_counter *counter, const struc
 static void read_refusal(struct bytes answer, struct arena *arena, struct journal_row *row,
                          struct tail *tail)
 {
-    json_t *body = large_json_read_answer(answer);
+    json_t *body cleanup(json_release) = large_json_read_answer(answer);
     const char *type = "", *message = "";
     json_unpack(body, "{s?s, s?s, s?s}", "__type", &type, "message", &message, "Message", &message);
     const char *name = strchr(type, '#');
@@ -55,7 +56,6 @@ static void read_refusal(struct bytes answer, struct arena *arena, struct journa
     tail->message = bytes_copy(arena, bytes_text(message));
     if (tail->head.error == API_CONDITION_FAILED)
         row->outcome = row->left_ns == 0 ? JOURNAL_DONE : JOURNAL_UNTOLD;
-    json_decref(body);
 }
 
 /* False: the request does not count. */

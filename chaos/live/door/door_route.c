@@ -117,8 +117,7 @@ static struct region_process *start_region(struct door_route *route, struct exch
     buf_printf(&message,
                ". It cannot be started: %.*s. Set the client's region to one of the cluster's.",
                (int)reason.len, (const char *)reason.at);
-    buf_append_u8(&message, 0);
-    answer_self(route, exchange, API_UNRECOGNIZED_CLIENT, (const char *)message.at);
+    answer_self(route, exchange, API_UNRECOGNIZED_CLIENT, buf_text(&message));
     return NULL;
 }
 

@@ -8,6 +8,7 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/region_json.h"
 #include "chaos/live/monitor/region_get.h"
 #include "chaos/live/status/ledger_pairs.h"
@@ -91,7 +92,7 @@ static void keep_rows_of_lists(struct ledger_reading *reading, struct ledgers_ro
 /* The Region that answers may have only a copy of the row, and neither of the two writes. */
 static uint64_t detector_bit(const struct cluster *cluster, const json_t *row)
 {
-    const char *name = json_string_value(json_object_get(row, "detected_in"));
+    const char *name = json_get_text(row, "detected_in");
     for (uint32_t i = 0; name != NULL && i < cluster->region_count; i++)
         if (strcmp(cluster->regions[i].name, name) == 0)
             return UINT64_C(1) << i;
@@ -101,8 +102,8 @@ static uint64_t detector_bit(const struct cluster *cluster, const json_t *row)
 static void add_row(struct ledger_reading *reading, const struct region_process *region,
                     const json_t *from)
 {
-    const char *table = json_string_value(json_object_get(from, "table"));
-    const char *kind = json_string_value(json_object_get(from, "kind"));
+    const char *table = json_get_text(from, "table");
+    const char *kind = json_get_text(from, "kind");
     const json_t *winner = json_object_get(from, "winner"), *loser = json_object_get(from, "loser");
     char *key = json_dumps(json_object_get(from, "key"), JSON_COMPACT | JSON_ENCODE_ANY);
     struct ledgers_row row = {.winner = value_of(winner),
@@ -147,7 +148,7 @@ static void reader_done(struct reader *reader)
 static bool take_page(struct reader *reader, const json_t *page)
 {
     const json_t *rows = json_object_get(page, "conflicts");
-    const char *next = json_string_value(json_object_get(page, "next"));
+    const char *next = json_get_text(page, "next");
     size_t i;
     json_t *row;
     if (!json_is_array(rows))
@@ -172,7 +173,7 @@ static void on_status(void *context, const struct http_answer *answer)
     const json_t *counts = json_object_get(status, "ledger");
     reader->asking = NULL;
     reader->reading->pairs.lacking |=
-        counts == NULL || status_whole(counts, "trimmed") > 0 || reader->after != NULL;
+        counts == NULL || json_get_whole(counts, "trimmed") > 0 || reader->after != NULL;
     reader_done(reader);
 }
 
@@ -206,11 +207,10 @@ static void on_answer(void *context, const struct http_answer *answer)
 
 static void ask(struct reader *reader)
 {
-    struct buf path = {0};
+    struct buf path cleanup(buf_deinit) = {0};
     buf_printf(&path, "/tidemark/conflicts?limit=%u%s%s", reader->rows,
                reader->after == NULL ? "" : "&after=", reader->after == NULL ? "" : reader->after);
     reader->asking = region_get(reader->region, buf_view(&path), PAGE_MS, on_answer, reader);
-    buf_deinit(&path);
 }
 
 struct ledger_reading *ledger_read(struct cluster *cluster, struct drive *drive,

@@ -13,6 +13,7 @@
 #include "chaos/report/lost.h"
 #include "chaos/report/report.h"
 #include "conflict/base/alloc.h"
+#include "region/api/json/json.h"
 
 /* ---- What is not known ---- */
 
@@ -107,7 +108,7 @@ static void write_lost(const struct live_report_job *job, struct buf *to)
     if (listed < count)
         buf_printf(&text, "%sonly the first %u of %u writes are listed", judged ? "" : "; ", listed,
                    count);
-    json_t *head = head_of(outcome, &text, judged);
+    json_t *head cleanup(json_release) = head_of(outcome, &text, judged);
     json_object_update_new(head, findings_json(outcome, judged));
     buf_reset(&text);
     report_sentence(outcome, REPORT_MISSING, &text);
@@ -117,7 +118,6 @@ static void write_lost(const struct live_report_job *job, struct buf *to)
     buf_append_text(to, members);
     buf_append_u8(to, '}');
     free(members);
-    json_decref(head);
 }
 
 /* ---- /v1/live-report ---- */

@@ -4,6 +4,8 @@
 
 #include "chaos/live/monitor/live_report_internal.h"
 #include "chaos/live/status/status.h"
+#include "conflict/base/alloc.h"
+#include "region/api/json/json.h"
 
 /* ---- The timeline ---- */
 
@@ -59,12 +61,12 @@ static void note_lasting_denials(const struct cluster *cluster, struct outcome *
 {
     for (uint8_t i = 0; i < cluster->region_count; i++) {
         const struct region_process *region = &cluster->regions[i];
-        json_t *names = region->wiped ? NULL : status_denied_tables(region->last_tables);
+        json_t *names cleanup(json_release) =
+            region->wiped ? NULL : status_denied_tables(region->last_tables);
         for (size_t j = 0; j < json_array_size(names); j++)
             outcome_event(outcome, outcome->ended_ns, i, "denying",
                           "A resource policy in %s still denies the replication of table %s.",
                           region->name, json_string_value(json_array_get(names, j)));
-        json_decref(names);
     }
 }
 

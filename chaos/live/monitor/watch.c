@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "chaos/base/os/process_usage.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/live/cluster/traffic.h"
 #include "chaos/live/monitor/watch_internal.h"
 #include "chaos/live/status/status.h"
@@ -41,7 +42,8 @@ static void read_lag(const struct watch *watch, const json_t *response, uint64_t
             continue;
         json_array_foreach(json_object_get(table, "replication"), j, peer)
         {
-            uint64_t ms = status_whole(peer, "oldest_ms"), count = status_whole(peer, "pending");
+            uint64_t ms = json_get_whole(peer, "oldest_ms"),
+                     count = json_get_whole(peer, "pending");
             oldest = ms > oldest ? ms : oldest;
             most = count > most ? count : most;
         }
@@ -64,13 +66,12 @@ static bool is_settled(const struct watched *region)
         uint64_t served = UINT64_C(1) << (region - watch->regions);
         json_array_foreach(json_object_get(table, "replication"), j, peer)
         {
-            if (status_whole(peer, "pending") == 0 &&
-                json_is_true(json_object_get(peer, "connected")))
+            if (json_get_whole(peer, "pending") == 0 && json_get_flag(peer, "connected"))
                 served |= replica_history_region(&watch->replicas, status_text(peer, "to"));
         }
-        if (members != 0 && !status_is(table, "status", "ACTIVE"))
+        if (members != 0 && !json_has_text(table, "status", "ACTIVE"))
             return false;
-        if ((members & ~served) != 0 && !status_is(table, "mode", "strong"))
+        if ((members & ~served) != 0 && !json_has_text(table, "mode", "strong"))
             return false;
     }
     return true;
@@ -140,7 +141,7 @@ static void ask(struct watched *region, uint64_t now_ns)
 {
     char path[64];
     snprintf(path, sizeof(path), "/tidemark/status?removed_from=%" PRIu64,
-             status_whole(region->response, "removed_count"));
+             json_get_whole(region->response, "removed_count"));
     const struct http_header headers[] = {
         {bytes_literal("host"), bytes_text(region->region->dial)},
         {bytes_literal("accept"), bytes_literal("application/json")},
@@ -275,10 +276,9 @@ void watch_sample(struct watch *watch, uint64_t now_ns)
         sample->region[i].pending = pending;
         sample->region[i].lag_ns =
             oldest_ms > UINT64_MAX / 1000000 ? UINT64_MAX : oldest_ms * 1000000;
-        sample->region[i].clock_offset_ns =
-            json_integer_value(json_object_get(clock, "offset_ms")) * 1000000;
+        sample->region[i].clock_offset_ns = json_get_integer(clock, "offset_ms") * 1000000;
         sample->region[i].conflicts =
-            status_whole(json_object_get(region->response, "conflicts"), "rows");
+            json_get_whole(json_object_get(region->response, "conflicts"), "rows");
         tell_changes(region, sample->region[i].leads, sample->region[i].conflicts, now_ns);
     }
 }

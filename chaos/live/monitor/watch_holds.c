@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the last answers of the Regions say together: whether they are equal, and who leads. */
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/live/monitor/watch_internal.h"
 
 enum { SETTLED_ANSWERS = 2 };
@@ -45,7 +46,7 @@ uint64_t watch_tombstones(const struct watch *watch, uint64_t since_ns)
         if (!is_known(region, since_ns))
             return UINT64_MAX;
         json_array_foreach(json_object_get(region->response, "tables"), j, table) count +=
-            status_whole(table, "tombstones");
+            json_get_whole(table, "tombstones");
     }
     return count;
 }
@@ -56,9 +57,9 @@ static const json_t *find_group(const struct watched *region, const json_t *grou
     size_t i;
     json_t *own;
     json_array_foreach(json_object_get(region->response, "groups"), i,
-                       own) if (status_is(own, "id", status_text(group, "id")) &&
-                                status_whole(own, "partition") ==
-                                    status_whole(group, "partition")) return own;
+                       own) if (json_has_text(own, "id", status_text(group, "id")) &&
+                                json_get_whole(own, "partition") ==
+                                    json_get_whole(group, "partition")) return own;
     return NULL;
 }
 
@@ -69,8 +70,8 @@ static bool member_caught_up(const struct watched *region, const json_t *own, ui
         return region->region->witness;
     if (strcmp(status_text(own, "standing"), "full") != 0)
         return false;
-    return json_is_true(json_object_get(own, "witness")) ||
-           (status_whole(own, "applied") == last && *status_text(own, "leader") != 0);
+    return json_get_flag(own, "witness") ||
+           (json_get_whole(own, "applied") == last && *status_text(own, "leader") != 0);
 }
 
 static bool group_caught_up(const struct watch *watch, const json_t *group)
@@ -85,8 +86,8 @@ static bool group_caught_up(const struct watch *watch, const json_t *group)
     }
     for (uint32_t i = 0; i < watch->count; i++) {
         const json_t *own = find_group(&watch->regions[i], group);
-        if (own != NULL && status_whole(own, "last") > last)
-            last = status_whole(own, "last");
+        if (own != NULL && json_get_whole(own, "last") > last)
+            last = json_get_whole(own, "last");
     }
     for (uint32_t i = 0; i < watch->count; i++)
         if (members >> i & 1 &&
@@ -100,8 +101,7 @@ static bool group_led(const struct watch *watch, const json_t *group)
     uint32_t leaders = 0;
     for (uint32_t i = 0; i < watch->count; i++) {
         const json_t *own = find_group(&watch->regions[i], group);
-        leaders += own != NULL && json_is_true(json_object_get(own, "leads")) &&
-                   json_is_true(json_object_get(own, "serving"));
+        leaders += own != NULL && json_get_flag(own, "leads") && json_get_flag(own, "serving");
     }
     return leaders == 1;
 }
@@ -142,7 +142,7 @@ static bool table_converged(const struct watch *watch, const json_t *table)
             continue;
         const json_t *other =
             status_find_table(watch->regions[i].response, status_text(table, "id"));
-        if (other == NULL || status_whole(other, "items") != status_whole(table, "items"))
+        if (other == NULL || json_get_whole(other, "items") != json_get_whole(table, "items"))
             return false;
     }
     return true;
@@ -197,7 +197,7 @@ uint8_t watch_leader_of(const struct watch *watch, const char *table)
         if (!may_lead(&watch->regions[i]))
             continue;
         json_array_foreach(json_object_get(watch->regions[i].response, "groups"), j, group) leads +=
-            json_is_true(json_object_get(group, "leads")) &&
+            json_get_flag(group, "leads") &&
             (table == NULL || strcmp(status_text(group, "table"), table) == 0);
         if (leads > most) {
             most = leads;

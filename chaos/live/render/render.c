@@ -9,11 +9,13 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/render/render.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
+#include "region/api/json/json.h"
 
 enum { COLUMNS_MAX = 8 };
 
@@ -102,19 +104,19 @@ static void note_restart(json_t *region, struct buf *notes)
 /* What is special about a region, for the last column. */
 static void cell_notes(struct table *table, json_t *region)
 {
-    json_int_t delay_ms = json_integer_value(json_object_get(region, "index_delay_ms"));
-    json_int_t hold_ms = json_integer_value(json_object_get(region, "transaction_hold_ms"));
-    struct buf notes = {0};
-    if (json_is_true(json_object_get(region, "isolated")))
+    json_int_t delay_ms = json_get_integer(region, "index_delay_ms");
+    json_int_t hold_ms = json_get_integer(region, "transaction_hold_ms");
+    struct buf notes cleanup(buf_deinit) = {0};
+    if (json_get_flag(region, "isolated"))
         buf_append_text(&notes, "isolated");
     if (strcmp(text(region, "state"), "running") == 0 &&
         json_is_null(json_object_get(region, "conflicts")))
         buf_printf(&notes, "%sgives no answer", notes.len > 0 ? " " : "");
-    if (json_is_true(json_object_get(region, "wiped"))) {
+    if (json_get_flag(region, "wiped")) {
         comma(&notes);
         buf_append_text(&notes, "data deleted");
     }
-    if (json_is_true(json_object_get(region, "forgotten"))) {
+    if (json_get_flag(region, "forgotten")) {
         comma(&notes);
         buf_append_text(&notes, "forgotten");
     }
@@ -128,7 +130,7 @@ static void cell_notes(struct table *table, json_t *region)
         buf_append_text(&notes, "clock is ");
         render_clock_setting(json_object_get(region, "clock"), &notes);
     }
-    if (json_is_true(json_object_get(region, "ttl_held"))) {
+    if (json_get_flag(region, "ttl_held")) {
         comma(&notes);
         buf_append_text(&notes, "Time to Live on hold");
     }
@@ -144,7 +146,6 @@ static void cell_notes(struct table *table, json_t *region)
     if (json_is_string(json_object_get(store, "server")))
         buf_printf(&notes, " at %s, schema %s", text(store, "server"), text(store, "schema"));
     cell(table, "%.*s", (int)notes.len, notes.len == 0 ? "" : (const char *)notes.at);
-    buf_deinit(&notes);
 }
 
 static void render_regions(json_t *regions, struct buf *to)
@@ -191,7 +192,7 @@ static void render_links(json_t *links, struct buf *to)
 /* 0 is no lag that was measured: nothing has been sent yet. */
 static void cell_lag(struct table *table, json_t *line, const char *field)
 {
-    if (json_number_value(json_object_get(line, field)) > 0)
+    if (json_get_number(line, field) > 0)
         number(table, line, field, " ms");
     else
         cell(table, "-");
@@ -256,16 +257,16 @@ static void strong_collect(struct strong *strong, json_t *groups)
     json_t *group;
     json_array_foreach(groups, i, group)
     {
-        json_int_t partition = integer(group, "partition"), term = integer(group, "term");
+        json_int_t partition = json_get_integer(group, "partition"),
+                   term = json_get_integer(group, "term");
         if (partition < 0 || partition >= PARTITIONS_MAX)
             continue;
         if (partition >= strong->partition_count)
             strong->partition_count = partition + 1;
-        if (integer(group, "commit") > strong->partitions[partition].commit)
-            strong->partitions[partition].commit = integer(group, "commit");
-        if (json_is_true(json_object_get(group, "leads")) &&
-            (strong->partitions[partition].leader == NULL ||
-             term > strong->partitions[partition].term)) {
+        if (json_get_integer(group, "commit") > strong->partitions[partition].commit)
+            strong->partitions[partition].commit = json_get_integer(group, "commit");
+        if (json_get_flag(group, "leads") && (strong->partitions[partition].leader == NULL ||
+                                              term > strong->partitions[partition].term)) {
             strong->partitions[partition].leader = text(group, "region");
             strong->partitions[partition].term = term;
         }
@@ -279,12 +280,12 @@ static void strong_compare(struct strong *strong, json_t *groups)
     json_t *group;
     json_array_foreach(groups, i, group)
     {
-        json_int_t partition = integer(group, "partition");
+        json_int_t partition = json_get_integer(group, "partition");
         uint32_t m = strong_member(strong, text(group, "region"));
         if (partition < 0 || partition >= PARTITIONS_MAX || m == MEMBERS_MAX)
             continue;
-        bool witness = json_is_true(json_object_get(group, "witness"));
-        json_int_t has = integer(group, witness ? "last" : "applied");
+        bool witness = json_get_flag(group, "witness");
+        json_int_t has = json_get_integer(group, witness ? "last" : "applied");
         json_int_t commit = strong->partitions[partition].commit;
         const char *leader = strong->partitions[partition].leader;
         strong->members[m].witness |= witness;
@@ -363,7 +364,7 @@ static void render_strong(json_t *groups, struct buf *to)
 {
     static const char *const names[] = {"STRONG TABLE", "LEADERS", "MEMBERS", "BEHIND"};
     struct table table = {0};
-    json_t *by_table = json_object(), *group, *of_table;
+    json_t *by_table cleanup(json_release) = json_object(), *group, *of_table;
     const char *name;
     size_t i;
     json_array_foreach(groups, i, group)
@@ -378,7 +379,6 @@ static void render_strong(json_t *groups, struct buf *to)
     head(&table, names, array_len(names));
     json_object_foreach(by_table, name, of_table) render_strong_table(&table, name, of_table);
     table_print(&table, to);
-    json_decref(by_table);
 }
 
 static void render_failing(json_t *regions, struct buf *to)
@@ -430,9 +430,9 @@ static void render_stores(json_t *regions, struct buf *to)
         json_t *standby = json_object_get(store, "synchronous_standby");
         if (json_object_get(store, "trouble") != NULL)
             buf_printf(to, "  %s: %s\n", text(region, "name"), text(store, "trouble"));
-        if (integer(store, "write_waits_ms") > 0)
+        if (json_get_integer(store, "write_waits_ms") > 0)
             buf_printf(to, "  %s: a write has waited %" JSON_INTEGER_FORMAT " s for PostgreSQL%s\n",
-                       text(region, "name"), integer(store, "write_waits_ms") / 1000,
+                       text(region, "name"), json_get_integer(store, "write_waits_ms") / 1000,
                        json_is_true(standby) ? "; check that a synchronous standby answers" : "");
         if (json_is_false(standby)) {
             comma(&alone);

@@ -2,15 +2,13 @@
 /* The answers of `tidemark home` and `tidemark strays` in words. Rules, names and values are the
  * user's text, so they are printed as JSON, which has no control characters. */
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/live/render/render_internal.h"
 #include "chaos/live/status/status.h"
+#include "conflict/base/alloc.h"
+#include "region/api/json/json.h"
 
 enum { RULES_SHOWN_MAX = 20, MOVES_SHOWN_MAX = 20, CHANGES_SHOWN_MAX = 4 };
-
-static bool is_set(json_t *object, const char *field)
-{
-    return json_is_true(json_object_get(object, field));
-}
 
 /* Calls `put` for each table, or says that there is none. */
 static void put_tables(json_t *answer, const char *named,
@@ -25,7 +23,7 @@ static void put_tables(json_t *answer, const char *named,
     {
         buf_printf(to, "%s: ", text(table, "table"));
         put(answer, table, to);
-        if (is_set(table, "strong"))
+        if (json_get_flag(table, "strong"))
             buf_append_text(to, "  not judged: the table is strongly consistent, so any Region "
                                 "may write any item\n");
     }
@@ -38,13 +36,14 @@ static void put_counts(json_t *table, struct buf *to)
         {"failover_writes", "in a failover"},
         {"settling", "settling"},
         {"no_rule", "with no rule or no replica in their home"}};
-    buf_append_text(to, is_set(table, "exact") ? "" : "at least ");
-    render_count(integer(table, "writes"), "write", to);
-    buf_printf(to, ", %lld at home, ", (long long)integer(table, "home"));
-    render_count(integer(table, "stray"), "stray", to);
+    buf_append_text(to, json_get_flag(table, "exact") ? "" : "at least ");
+    render_count(json_get_integer(table, "writes"), "write", to);
+    buf_printf(to, ", %lld at home, ", (long long)json_get_integer(table, "home"));
+    render_count(json_get_integer(table, "stray"), "stray", to);
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
-        if (integer(table, others[i][0]) > 0)
-            buf_printf(to, ", %lld %s", (long long)integer(table, others[i][0]), others[i][1]);
+        if (json_get_integer(table, others[i][0]) > 0)
+            buf_printf(to, ", %lld %s", (long long)json_get_integer(table, others[i][0]),
+                       others[i][1]);
     buf_append_u8(to, '\n');
 }
 
@@ -57,9 +56,10 @@ static void put_unknown(json_t *answer, struct buf *to)
     {
         buf_printf(to, "unknown: counts of %s are missing (%s), so there may be more strays\n",
                    text(line, "region"), text(line, "reason"));
-        lasting |= status_is(line, "reason", "silent") || status_is(line, "reason", "paused") ||
-                   status_is(line, "reason", "starting") ||
-                   status_is(line, "reason", "rules unreadable");
+        lasting |= json_has_text(line, "reason", "silent") ||
+                   json_has_text(line, "reason", "paused") ||
+                   json_has_text(line, "reason", "starting") ||
+                   json_has_text(line, "reason", "rules unreadable");
     }
     if (i > 0 && !lasting)
         buf_append_text(to, "`tidemark strays --reset` starts new counts, which are exact again\n");
@@ -76,14 +76,14 @@ static void put_way(json_t *move, struct buf *to)
         buf_append_text(to, " for ");
         render_value(json_object_get(move, "only"), "-", true, to);
     }
-    if (integer(move, "version") > 0)
-        buf_printf(to, ", version %lld", (long long)integer(move, "version"));
+    if (json_get_integer(move, "version") > 0)
+        buf_printf(to, ", version %lld", (long long)json_get_integer(move, "version"));
 }
 
 void render_move(json_t *move, struct buf *to)
 {
     put_way(move, to);
-    if (integer(move, "at_ms") == 0)
+    if (json_get_integer(move, "at_ms") == 0)
         return;
     buf_printf(to, ", %s %s ", text(move, "state"),
                strcmp(text(move, "state"), "moved") == 0 ? "at" : "since");
@@ -98,15 +98,15 @@ void render_move_result(json_t *answer, struct buf *to)
         buf_printf(to, ": %s", text(answer, "reason"));
     } else if (json_object_get(answer, "drained") != NULL) {
         buf_append_text(to, ". Drained ");
-        render_count(integer(answer, "drained"), "write", to);
-        buf_printf(to, " in %lld ms", (long long)integer(answer, "drain_ms"));
+        render_count(json_get_integer(answer, "drained"), "write", to);
+        buf_printf(to, " in %lld ms", (long long)json_get_integer(answer, "drain_ms"));
         if (json_is_integer(json_object_get(answer, "refused"))) {
             buf_append_text(to, "; the fence refused ");
-            render_count(integer(answer, "refused"), "write", to);
+            render_count(json_get_integer(answer, "refused"), "write", to);
         }
     } else if (json_is_integer(json_object_get(answer, "pending"))) {
         buf_append_text(to, ". Did not wait for ");
-        render_count(integer(answer, "pending"), "write", to);
+        render_count(json_get_integer(answer, "pending"), "write", to);
     } else {
         buf_append_text(to, ". An unknown number of writes may arrive late or never");
     }
@@ -139,7 +139,7 @@ static void put_heading(json_t *answer, json_t *table, struct buf *to)
 {
     (void)answer;
     render_count((json_int_t)json_array_size(json_object_get(table, "rules")), "rule", to);
-    buf_printf(to, ", version %lld, %s\n", (long long)integer(table, "version"),
+    buf_printf(to, ", version %lld, %s\n", (long long)json_get_integer(table, "version"),
                text(table, "mode"));
 }
 
@@ -157,7 +157,7 @@ static void put_rules(const char *label, json_t *rules, struct buf *to)
 
 static void put_home(json_t *answer, json_t *table, struct buf *to)
 {
-    double share = json_number_value(json_object_get(table, "settling_share"));
+    double share = json_get_number(table, "settling_share");
     if (json_object_get(table, "rules") == NULL) {
         buf_append_text(to, "no rules any more\n");
     } else {
@@ -165,14 +165,14 @@ static void put_home(json_t *answer, json_t *table, struct buf *to)
         put_rules("rules", json_object_get(table, "rules"), to);
         put_moves(json_object_get(table, "moves"), to);
         buf_printf(to, "  %-14s%s\n  %-14s%g s", "source", text(table, "source"), "settle",
-                   (double)integer(table, "settle_ms") / 1000);
+                   (double)json_get_integer(table, "settle_ms") / 1000);
         if (share > 0)
             buf_printf(to, "; %.3g %% of the time was spent settling", 100 * share);
         buf_append_u8(to, '\n');
     }
     buf_printf(to, "  %-14s", "counts");
     put_counts(table, to);
-    if (integer(table, "writes") > 0 && is_set(table, "exact"))
+    if (json_get_integer(table, "writes") > 0 && json_get_flag(table, "exact"))
         put_rules("never fitted", json_object_get(table, "never_fitted"), to);
 }
 
@@ -205,12 +205,11 @@ static void put_key(json_t *key, struct buf *to)
     json_t *value;
     json_object_foreach(key, name, value)
     {
-        json_t *quoted = json_string(name);
+        json_t *quoted cleanup(json_release) = json_string(name);
         buf_append_text(to, before);
         render_value(quoted, "-", true, to);
         buf_append_u8(to, ':');
         put_typed(value, to);
-        json_decref(quoted);
         before = ",";
     }
     buf_append_u8(to, '}');
@@ -231,8 +230,9 @@ static void put_changes(json_t *stray, struct buf *to)
         buf_append_text(to, " -> ");
         put_typed(json_object_get(change, "new"), to);
     }
-    if (integer(stray, "changed_count") > (json_int_t)shown)
-        buf_printf(to, " and %lld more", integer(stray, "changed_count") - (long long)shown);
+    if (json_get_integer(stray, "changed_count") > (json_int_t)shown)
+        buf_printf(to, " and %lld more",
+                   json_get_integer(stray, "changed_count") - (long long)shown);
 }
 
 void render_stray_write(json_t *stray, struct buf *to)
@@ -242,7 +242,7 @@ void render_stray_write(json_t *stray, struct buf *to)
                lost_to != NULL ? "late" : text(stray, "operation"));
     put_key(json_object_get(stray, "key"), to);
     buf_printf(to, "  home %s, %s in %s%s", text(stray, "home"), text(stray, "outcome"),
-               text(stray, "region"), is_set(stray, "split") ? ", split transaction" : "");
+               text(stray, "region"), json_get_flag(stray, "split") ? ", split transaction" : "");
     if (json_is_string(lost_to))
         buf_printf(to, ", lost to %s", json_string_value(lost_to));
     put_changes(stray, to);
@@ -259,16 +259,17 @@ void render_stray(json_t *stray, struct buf *to)
 static void put_failover(json_t *line, struct buf *to)
 {
     buf_printf(to, "  failover from %s to %s: ", text(line, "home"), text(line, "region"));
-    render_count(integer(line, "count"), "write", to);
-    if (integer(line, "count") > 0) {
+    render_count(json_get_integer(line, "count"), "write", to);
+    if (json_get_integer(line, "count") > 0) {
         buf_append_text(to, ", ");
         render_instant(line, "first_ms", to);
         buf_append_text(to, " to ");
         render_instant(line, "last_ms", to);
     }
-    if (integer(line, "settling") > 0)
-        buf_printf(to, "; %lld more after the home was back", (long long)integer(line, "settling"));
-    buf_append_text(to, is_set(line, "ongoing") ? "; the home is not back\n" : "\n");
+    if (json_get_integer(line, "settling") > 0)
+        buf_printf(to, "; %lld more after the home was back",
+                   (long long)json_get_integer(line, "settling"));
+    buf_append_text(to, json_get_flag(line, "ongoing") ? "; the home is not back\n" : "\n");
 }
 
 /* The rows of one table, below the heading if there are any. Returns their number. */
@@ -290,7 +291,7 @@ static json_int_t put_rows(json_t *rows, json_t *name, const char *heading, stru
 static void put_strays(json_t *answer, json_t *table, struct buf *to)
 {
     json_t *name = json_object_get(table, "table"), *line;
-    json_int_t unlisted = integer(table, "stray");
+    json_int_t unlisted = json_get_integer(table, "stray");
     size_t i;
     put_counts(table, to);
     json_array_foreach(json_object_get(answer, "failover"), i, line)
@@ -308,11 +309,11 @@ void render_strays(json_t *answer, const char *table, struct buf *to)
 {
     put_tables(answer, table, put_strays, to);
     put_unknown(answer, to);
-    if (json_array_size(json_object_get(answer, "tables")) == 0 || !is_set(answer, "exact"))
+    if (json_array_size(json_object_get(answer, "tables")) == 0 || !json_get_flag(answer, "exact"))
         return;
-    if (integer(answer, "writes") == 0)
+    if (json_get_integer(answer, "writes") == 0)
         buf_append_text(to, "unknown: no write has been judged\n");
-    else if (integer(answer, "writes") == integer(answer, "no_rule"))
+    else if (json_get_integer(answer, "writes") == json_get_integer(answer, "no_rule"))
         buf_append_text(to, "unknown: no rule has fitted, or the homes have no replica\n");
 }
 

@@ -4,18 +4,14 @@
 
 /* What the files share that read answers in JSON and put them into words. */
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/live/render/render.h"
 
 /* The field's text, or a dash. */
 static inline const char *text(json_t *object, const char *field)
 {
-    const char *value = json_string_value(json_object_get(object, field));
+    const char *value = json_get_text(object, field);
     return value == NULL ? "-" : value;
-}
-
-static inline json_int_t integer(json_t *object, const char *field)
-{
-    return json_integer_value(json_object_get(object, field));
 }
 
 /* One indented line. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Answers that are no table: what was lost, and what a command has done. */
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/live/render/render_internal.h"
 #include "chaos/live/status/status.h"
 
@@ -12,7 +13,7 @@
 
 void render_instant(json_t *object, const char *field, struct buf *to)
 {
-    json_int_t ms = json_integer_value(json_object_get(object, field));
+    json_int_t ms = json_get_integer(object, field);
     time_t seconds = (time_t)(ms / 1000);
     struct tm parts;
     char printed[32];
@@ -45,7 +46,7 @@ void render_value(json_t *value, const char *none, bool brief, struct buf *to)
 static void render_side(const char *name, json_t *side, bool brief, struct buf *to)
 {
     buf_printf(to, "  %-6s  %s  %s  ", name, text(side, "region"), text(side, "version"));
-    bool expired = json_is_true(json_object_get(side, "expired"));
+    bool expired = json_get_flag(side, "expired");
     render_value(json_object_get(side, "item"), expired ? "(deleted by Time to Live)" : "(deleted)",
                  brief, to);
     buf_append_text(to, "\n");
@@ -98,13 +99,13 @@ void render_conflicts_brief(json_t *conflicts, struct buf *to)
 void render_link(json_t *link, struct buf *to)
 {
     bool cut = strcmp(text(link, "state"), "cut") == 0;
-    const char *held_by = json_string_value(json_object_get(link, "held_by"));
+    const char *held_by = json_get_text(link, "held_by");
     buf_printf(to, "%s -> %s is %s", text(link, "from"), text(link, "to"), cut ? "cut" : "up");
-    if (json_integer_value(json_object_get(link, "effective_ms")) > 0) {
+    if (json_get_integer(link, "effective_ms") > 0) {
         buf_append_text(to, cut ? ", nothing passes since " : " since ");
         render_instant(link, "effective_ms", to);
     }
-    json_int_t delay_ms = json_integer_value(json_object_get(link, "delay_ms"));
+    json_int_t delay_ms = json_get_integer(link, "delay_ms");
     if (delay_ms > 0)
         buf_printf(to, ", delay %" JSON_INTEGER_FORMAT " ms", delay_ms);
     if (held_by != NULL)
@@ -121,7 +122,7 @@ static void render_cut(json_t *links, struct buf *to)
     json_array_foreach(links, i, link)
     {
         const char *from = text(link, "from"), *other = text(link, "to");
-        const char *held_by = json_string_value(json_object_get(link, "held_by"));
+        const char *held_by = json_get_text(link, "held_by");
         buf_printf(to, "  %s -> %s is still cut: `tidemark ", from, other);
         if (held_by != NULL)
             buf_printf(to, "region rejoin %s", held_by);
@@ -134,21 +135,20 @@ static void render_cut(json_t *links, struct buf *to)
 void render_region(json_t *region, struct buf *to)
 {
     json_t *pid = json_object_get(region, "pid");
-    bool isolated = json_is_true(json_object_get(region, "isolated"));
+    bool isolated = json_get_flag(region, "isolated");
     buf_printf(to, "%s is %s", text(region, "name"), text(region, "state"));
     if (json_is_integer(pid))
         buf_printf(to, ", process %" JSON_INTEGER_FORMAT, json_integer_value(pid));
     if (isolated)
         buf_append_text(to, ", isolated");
-    if (json_is_true(json_object_get(region, "wiped")))
+    if (json_get_flag(region, "wiped"))
         buf_append_text(to, ", its data is deleted");
     if (json_object_get(region, "effective_ms") != NULL) {
         buf_append_text(to, isolated ? ": nothing passes on its links since " : ", rejoined at ");
         render_instant(region, "effective_ms", to);
     }
     buf_append_text(to, "\n");
-    if (json_is_true(json_object_get(region, "wiped")) &&
-        strcmp(text(region, "kind"), "witness") != 0)
+    if (json_get_flag(region, "wiped") && strcmp(text(region, "kind"), "witness") != 0)
         buf_append_text(to, "  a table returns only if another Region has it, and without its own "
                             "settings, such as resource policies, tags, deletion protection and "
                             "the stream of a strong table\n");
@@ -176,7 +176,7 @@ void render_api_faults(json_t *region, struct buf *to)
                              : json_object_get(fault, "reason") != NULL ? text(fault, "reason")
                                                                         : "throttling";
         buf_printf(to, "%s: %s for %g%% of", text(region, "name"), answer,
-                   json_number_value(json_object_get(fault, "percent")));
+                   json_get_number(fault, "percent"));
         json_array_foreach(json_object_get(fault, "operations"), j, operation)
         {
             buf_printf(to, "%s %s", j == 0 ? "" : ",",
@@ -193,7 +193,7 @@ void render_api_faults(json_t *region, struct buf *to)
 
 void render_index_delay(json_t *region, struct buf *to)
 {
-    json_int_t delay_ms = json_integer_value(json_object_get(region, "index_delay_ms"));
+    json_int_t delay_ms = json_get_integer(region, "index_delay_ms");
     buf_printf(to, "%s: global secondary indexes follow their tables ", text(region, "name"));
     if (delay_ms > 0)
         buf_printf(to, "%" JSON_INTEGER_FORMAT " ms late\n", delay_ms);
@@ -203,7 +203,7 @@ void render_index_delay(json_t *region, struct buf *to)
 
 void render_transaction_hold(json_t *region, struct buf *to)
 {
-    json_int_t hold_ms = json_integer_value(json_object_get(region, "transaction_hold_ms"));
+    json_int_t hold_ms = json_get_integer(region, "transaction_hold_ms");
     buf_printf(to, "%s: transactions keep their items ", text(region, "name"));
     if (hold_ms > 0)
         buf_printf(to, "for at least %" JSON_INTEGER_FORMAT " ms\n", hold_ms);
@@ -213,7 +213,7 @@ void render_transaction_hold(json_t *region, struct buf *to)
 
 void render_stream_split(json_t *region, struct buf *to)
 {
-    json_int_t shards = json_integer_value(json_object_get(region, "shards"));
+    json_int_t shards = json_get_integer(region, "shards");
     buf_printf(to, "%s: ", text(region, "name"));
     if (shards == 0)
         buf_printf(
@@ -233,7 +233,8 @@ void render_count(json_int_t count, const char *noun, struct buf *to)
 
 void render_clock_setting(json_t *clock, struct buf *to)
 {
-    json_int_t offset_ms = integer(clock, "offset_ms"), rate_ppm = integer(clock, "rate_ppm");
+    json_int_t offset_ms = json_get_integer(clock, "offset_ms"),
+               rate_ppm = json_get_integer(clock, "rate_ppm");
     if (offset_ms == 0)
         buf_append_text(to, json_is_object(clock) ? "on time" : "unknown");
     else
@@ -252,7 +253,7 @@ void render_clock(json_t *region, struct buf *to)
 
 void render_ttl_hold(json_t *region, struct buf *to)
 {
-    bool held = json_is_true(json_object_get(region, "ttl_held"));
+    bool held = json_get_flag(region, "ttl_held");
     buf_printf(to, "%s: Time to Live %s\n", text(region, "name"),
                held ? "is on hold" : "deletes expired items");
 }
@@ -260,14 +261,14 @@ void render_ttl_hold(json_t *region, struct buf *to)
 void render_ttl_sweep(json_t *region, struct buf *to)
 {
     size_t tables = json_array_size(json_object_get(region, "tables"));
-    json_int_t deleted = integer(region, "deleted");
+    json_int_t deleted = json_get_integer(region, "deleted");
     buf_printf(to, "%s: ", text(region, "name"));
     if (tables == 0)
         buf_append_text(to, "nothing was swept, as no table that you selected has Time to Live");
     else
         buf_printf(to, "deleted %" JSON_INTEGER_FORMAT " expired item%s of %zu table%s", deleted,
                    plural((uint64_t)deleted), tables, plural(tables));
-    if (!json_is_true(json_object_get(region, "complete")))
+    if (!json_get_flag(region, "complete"))
         buf_append_text(to, "; some may be left, as the store failed or a table is changing");
     buf_append_u8(to, '\n');
 }

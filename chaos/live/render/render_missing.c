@@ -2,10 +2,12 @@
 /* The lines of /v1/lost, as `tidemark rpo` and `tidemark conflicts` list them. Programs read these
  * lists, so a line ends with its `why`. What that means is told below the list. */
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/live/render/render_internal.h"
 #include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 enum { WRITES_SHOWN_MAX = 20 };
 
@@ -25,19 +27,19 @@ static void say_holders(json_t *write, bool with_state, struct buf *to)
 
 static void say_reason(json_t *write, struct buf *to)
 {
-    if (status_is(write, "why", "region_down")) {
+    if (json_has_text(write, "why", "region_down")) {
         buf_append_text(to, "not lost for good, but only in ");
         say_holders(write, true, to);
-    } else if (status_is(write, "why", "lost_with_disk")) {
+    } else if (json_has_text(write, "why", "lost_with_disk")) {
         buf_printf(to, "lost with the data of %s", text(write, "lost_in"));
-    } else if (status_is(write, "why", "replica_removed")) {
+    } else if (json_has_text(write, "why", "replica_removed")) {
         buf_printf(to, "lost when the replica in %s was removed", text(write, "lost_in"));
-    } else if (!status_is(write, "why", "overwritten")) {
+    } else if (!json_has_text(write, "why", "overwritten")) {
         buf_append_text(to, "missing for no known reason, which is a bug of Tidemark");
     } else if (json_array_size(json_object_get(write, "held_by")) > 0) {
         buf_append_text(to, "will be replaced when the winning write reaches ");
         say_holders(write, false, to);
-    } else if (json_is_true(json_object_get(write, "late"))) {
+    } else if (json_get_flag(write, "late")) {
         buf_append_text(to, "replaced by a late request, which its client had given up");
     } else {
         buf_append_text(to, "replaced by a concurrent write in another Region");
@@ -50,9 +52,8 @@ static void count_reason(json_t *reasons, json_t *write)
     struct buf words cleanup(buf_deinit) = {0};
     buf_printf(&words, "%s: ", text(write, "why"));
     say_reason(write, &words);
-    buf_append_u8(&words, 0);
-    const char *reason = (const char *)words.at;
-    json_object_set_new(reasons, reason, json_integer(integer(reasons, reason) + 1));
+    const char *reason = buf_text(&words);
+    json_object_set_new(reasons, reason, json_integer(json_get_integer(reasons, reason) + 1));
 }
 
 /* ---- Lists ---- */
@@ -62,7 +63,7 @@ static void render_write(json_t *write, struct buf *to)
     buf_append_text(to, "  ");
     render_instant(write, "at_ms", to);
     buf_printf(to, "  %s  %s ", text(write, "table"),
-               status_is(write, "operation", "delete") ? "delete" : "write");
+               json_has_text(write, "operation", "delete") ? "delete" : "write");
     render_value(json_object_get(write, "key"), "-", true, to);
     buf_printf(to, "  in %s  %s\n", text(write, "region"), text(write, "why"));
 }
@@ -72,10 +73,10 @@ void render_missing(const char *title, json_t *writes, struct buf *to)
 {
     struct buf lines cleanup(buf_deinit) = {0};
     size_t i, count = 0;
-    json_t *each, *reasons = json_object();
+    json_t *each, *reasons cleanup(json_release) = json_object();
     json_array_foreach(writes, i, each)
     {
-        if (json_is_true(json_object_get(each, "doubtful")))
+        if (json_get_flag(each, "doubtful"))
             continue;
         count_reason(reasons, each);
         if (++count <= WRITES_SHOWN_MAX)
@@ -94,5 +95,4 @@ void render_missing(const char *title, json_t *writes, struct buf *to)
     {
         buf_printf(to, "%" JSON_INTEGER_FORMAT " marked %s\n", json_integer_value(each), reason);
     }
-    json_decref(reasons);
 }

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/live/render/render_internal.h"
 #include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
@@ -10,11 +11,11 @@
 
 static void render_silent(json_t *region, struct buf *to)
 {
-    if (status_is(region, "state", "running"))
+    if (json_has_text(region, "state", "running"))
         buf_printf(to, "%s gives no answer", text(region, "region"));
-    else if (status_is(region, "state", "absent"))
+    else if (json_has_text(region, "state", "absent"))
         buf_printf(to, "%s has a replica, but is not in this cluster", text(region, "region"));
-    else if (json_is_true(json_object_get(region, "forgotten")))
+    else if (json_get_flag(region, "forgotten"))
         buf_printf(to, "%s was forgotten", text(region, "region"));
     else
         buf_printf(to, "%s is %s", text(region, "region"), text(region, "state"));
@@ -24,14 +25,14 @@ static void render_silent(json_t *region, struct buf *to)
 
 static void render_lack(json_t *lack, struct buf *to)
 {
-    uint64_t count = status_whole(lack, "count");
+    uint64_t count = json_get_whole(lack, "count");
     buf_printf(to, "  %s: %s ", text(lack, "table"), text(lack, "region"));
-    if (status_is(lack, "lacks", "writes"))
+    if (json_has_text(lack, "lacks", "writes"))
         buf_printf(to, "lacks %" PRIu64 " write%s of %s\n", count, plural(count),
                    text(lack, "origin"));
-    else if (status_is(lack, "lacks", "entries"))
+    else if (json_has_text(lack, "lacks", "entries"))
         buf_printf(to, "has not applied %" PRIu64 " of the log's entries\n", count);
-    else if (status_is(lack, "lacks", "table"))
+    else if (json_has_text(lack, "lacks", "table"))
         buf_append_text(to, "does not have the table\n");
     else
         buf_append_text(to, "is still being filled\n");
@@ -41,7 +42,8 @@ void render_converged(json_t *answer, struct buf *to)
 {
     json_t *converged = json_object_get(answer, "converged"), *entry;
     json_t *silent = json_object_get(answer, "silent");
-    uint64_t waited_ms = status_whole(answer, "waited_ms"), tables = status_whole(answer, "tables");
+    uint64_t waited_ms = json_get_whole(answer, "waited_ms"),
+             tables = json_get_whole(answer, "tables");
     size_t i;
     if (json_is_true(converged))
         buf_printf(to, "%" PRIu64 " table%s converged after %" PRIu64 " ms\n", tables,
@@ -68,15 +70,16 @@ void render_converged(json_t *answer, struct buf *to)
 
 static void render_gone(json_t *table, struct buf *to)
 {
-    uint64_t gone = status_whole(table, "gone");
+    uint64_t gone = json_get_whole(table, "gone");
     const char *peer;
     json_t *missing;
-    if (!json_is_true(json_object_get(table, "exact")))
+    if (!json_get_flag(table, "exact"))
         buf_append_text(to, json_object_get(table, "estimate") != NULL ? "about " : "up to ");
-    render_count(integer(table, "gone"), "write", to);
+    render_count(json_get_integer(table, "gone"), "write", to);
     buf_append_text(to, " would be lost");
     if (json_is_integer(json_object_get(table, "oldest_ms")))
-        buf_printf(to, ", the oldest at most %" PRIu64 " ms old", status_whole(table, "oldest_ms"));
+        buf_printf(to, ", the oldest at most %" PRIu64 " ms old",
+                   json_get_whole(table, "oldest_ms"));
     json_object_foreach(json_object_get(table, "missing"), peer, missing)
     {
         if (json_is_null(missing))
@@ -94,8 +97,9 @@ static void render_risk(json_t *region, struct buf *to)
     size_t i;
     if (!json_is_array(tables)) {
         render_silent(region, to);
-        buf_append_text(
-            to, status_is(region, "state", "dead") ? "\n" : ": the cost of its loss is unknown\n");
+        buf_append_text(to, json_has_text(region, "state", "dead")
+                                ? "\n"
+                                : ": the cost of its loss is unknown\n");
         return;
     }
     buf_printf(to, "if %s were lost now:%s\n", text(region, "region"),
@@ -103,9 +107,9 @@ static void render_risk(json_t *region, struct buf *to)
     json_array_foreach(tables, i, table)
     {
         buf_printf(to, "  %s: ", text(table, "table"));
-        if (status_is(table, "kind", "alone")) {
+        if (json_has_text(table, "kind", "alone")) {
             buf_append_text(to, "it has no other replica, and would be lost with ");
-            render_count(integer(table, "items"), "item", to);
+            render_count(json_get_integer(table, "items"), "item", to);
         } else if (json_is_integer(json_object_get(table, "gone"))) {
             render_gone(table, to);
         } else {
@@ -132,7 +136,7 @@ void render_rpo(json_t *answer, struct buf *to)
     buf_append_text(to, "counted since ");
     render_instant(answer, "since_ms", to);
     buf_append_text(to, "; writes from before this start of `tidemark up` are never counted\n");
-    if (json_is_array(lost) && !json_is_true(json_object_get(answer, "complete")))
+    if (json_is_array(lost) && !json_get_flag(answer, "complete"))
         buf_printf(to, "the list is not exact: %s\n", text(answer, "why_incomplete"));
     buf_printf(to, "%s\n", text(answer, "summary"));
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/live/status/ledger_pairs.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
 #include "chaos/journal/key.h"
 #include "chaos/live/status/status.h"
@@ -32,7 +33,7 @@ void ledger_pairs_add(struct ledger_pairs *pairs, const json_t *row, struct outc
 {
     const struct scenario_cluster *cluster = &outcome->scenario->cluster;
     const char *table = status_text(row, "table");
-    struct final_conflict pair = {.late = status_is(row, "kind", "late")};
+    struct final_conflict pair = {.late = json_has_text(row, "kind", "late")};
     struct buf key cleanup(buf_deinit) = {0};
     if (table_name_allowed(table) && !scenario_counts_table(outcome->scenario, table))
         return;
@@ -45,7 +46,7 @@ void ledger_pairs_add(struct ledger_pairs *pairs, const json_t *row, struct outc
         return;
     }
     for (uint8_t i = 0; i < cluster->region_count; i++)
-        pair.regions |= (uint64_t)status_is(row, "detected_in", cluster->region[i].name) << i;
+        pair.regions |= (uint64_t)json_has_text(row, "detected_in", cluster->region[i].name) << i;
     pair.table = bytes_copy_text(&outcome->arena, bytes_text(table));
     pair.key = bytes_copy_text(&outcome->arena, buf_view(&key));
     pair.winner_seen = copy_seen(row, "winner", &outcome->arena);

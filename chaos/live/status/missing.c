@@ -3,12 +3,14 @@
 
 #include "chaos/live/status/missing.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hex.h"
 #include "conflict/ledger.h"
 #include "conflict/region_id.h"
+#include "region/api/json/json.h"
 
 struct judged_row {
     struct record winner, loser;
@@ -17,7 +19,7 @@ struct judged_row {
 
 static bool read_hex(const json_t *side, const char *field, struct buf *to)
 {
-    const char *text = json_string_value(json_object_get(side, field));
+    const char *text = json_get_text(side, field);
     struct bytes from = bytes_text(text == NULL ? "" : text);
     if (from.len < 2 || !hex_decode(from, buf_reserve(to, from.len / 2)))
         return false;
@@ -48,7 +50,7 @@ static const char *loser_of(const json_t *row)
 /* The row of a lost write names a winner that had not seen it, so it is the one to be told. */
 static void unmark_repeats(json_t *rows)
 {
-    json_t *losers = json_object(), *row;
+    json_t *losers cleanup(json_release) = json_object(), *row;
     size_t i;
     json_array_foreach(rows, i, row)
     {
@@ -60,7 +62,6 @@ static void unmark_repeats(json_t *rows)
         if (is_overtaken(row) && json_object_get(losers, loser_of(row)) != NULL)
             json_object_del(row, "missing");
     }
-    json_decref(losers);
 }
 
 /* A write from a slow clock loses to the version that it found. But a Region that lacked that
@@ -69,7 +70,7 @@ static void unmark_repeats(json_t *rows)
 static bool may_live_on(const struct judged_row *at, const json_t *row, const json_t *noticed,
                         const struct record *current)
 {
-    uint64_t regions = (uint64_t)json_integer_value(json_object_get(noticed, loser_of(row)));
+    uint64_t regions = (uint64_t)json_get_integer(noticed, loser_of(row));
     return at->missing && resolve_seen(&at->winner, &at->loser) &&
            !version_is_none(current->version) && resolve_seen(&at->loser, current) &&
            !(regions >> current->version.origin & 1);
@@ -78,14 +79,14 @@ static bool may_live_on(const struct judged_row *at, const json_t *row, const js
 static void note_noticer(json_t *noticed, const json_t *row)
 {
     uint16_t region = region_id_find(bytes_text(status_text(row, "detected_in")));
-    uint64_t regions = (uint64_t)json_integer_value(json_object_get(noticed, loser_of(row)));
+    uint64_t regions = (uint64_t)json_get_integer(noticed, loser_of(row));
     json_object_set_new(noticed, loser_of(row),
                         json_integer((json_int_t)(regions | UINT64_C(1) << region)));
 }
 
 static void mark_item(json_t *rows)
 {
-    json_t *noticed = json_object();
+    json_t *noticed cleanup(json_release) = json_object();
     struct judged_row *judged = xcalloc(json_array_size(rows), sizeof(*judged));
     struct ledger_named *writes = xcalloc(2 * json_array_size(rows), sizeof(*writes));
     struct record current = {0}, held = {0};
@@ -110,7 +111,6 @@ static void mark_item(json_t *rows)
         bool known = judged[i].known && !may_live_on(&judged[i], row, noticed, &current);
         json_object_set_new(row, "missing", known ? json_boolean(judged[i].missing) : json_null());
     }
-    json_decref(noticed);
     unmark_repeats(rows);
     free(writes);
     free(judged);
@@ -118,11 +118,11 @@ static void mark_item(json_t *rows)
 
 char *missing_item_name(const json_t *row)
 {
-    json_t *parts = json_pack("[O?O?O?]", json_object_get(row, "table"), json_object_get(row, "id"),
-                              json_object_get(row, "key"));
+    json_t *parts cleanup(json_release) =
+        json_pack("[O?O?O?]", json_object_get(row, "table"), json_object_get(row, "id"),
+                  json_object_get(row, "key"));
     char *name = json_dumps(parts, JSON_COMPACT | JSON_SORT_KEYS);
     check(name != NULL);
-    json_decref(parts);
     return name;
 }
 
@@ -137,7 +137,7 @@ bool missing_wants(json_t *items, json_t *row, bool overtaken)
 
 bool missing_hides(const json_t *row)
 {
-    return is_overtaken(row) && !json_is_true(json_object_get(row, "missing"));
+    return is_overtaken(row) && !json_get_flag(row, "missing");
 }
 
 static void add_to_item(json_t *items, json_t *row)
@@ -151,12 +151,11 @@ static void add_to_item(json_t *items, json_t *row)
 
 void missing_mark(json_t *const *rows_of, uint32_t region_count)
 {
-    json_t *items = json_object(), *rows, *row;
+    json_t *items cleanup(json_release) = json_object(), *rows, *row;
     const char *name;
     for (uint32_t i = 0; i < region_count; i++) {
         size_t j;
         json_array_foreach(rows_of[i], j, row) add_to_item(items, row);
     }
     json_object_foreach(items, name, rows) mark_item(rows);
-    json_decref(items);
 }

@@ -4,6 +4,7 @@
 
 #include "chaos/live/status/positions.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -42,7 +43,7 @@ static struct positions_table *find_or_add(struct positions *sample, const json_
     table = arena_new(&sample->arena, struct positions_table);
     table->id = bytes_copy_text(&sample->arena, bytes_text(status_text(shown, "id")));
     table->name = bytes_copy_text(&sample->arena, bytes_text(status_text(shown, "name")));
-    table->partition_count = (uint32_t)status_whole(shown, "partitions");
+    table->partition_count = (uint32_t)json_get_whole(shown, "partitions");
     HASH_ADD_KEYPTR(hh, sample->tables, table->id, STATUS_ID_LEN, table);
     return table;
 }
@@ -54,11 +55,11 @@ static uint64_t read_members(const json_t *shown, uint16_t region)
     uint64_t members = UINT64_C(1) << region;
     json_array_foreach(json_object_get(shown, "replicas"), i, replica)
     {
-        if (!status_is(replica, "status", "DELETING") &&
-            !status_is(replica, "status", "CREATION_FAILED"))
+        if (!json_has_text(replica, "status", "DELETING") &&
+            !json_has_text(replica, "status", "CREATION_FAILED"))
             members |= UINT64_C(1) << status_region(replica, "region");
     }
-    return status_is(shown, "status", "DELETING") ? 0 : members;
+    return json_has_text(shown, "status", "DELETING") ? 0 : members;
 }
 
 static bool read_table(struct positions *sample, uint16_t region, const json_t *shown)
@@ -72,31 +73,30 @@ static bool read_table(struct positions *sample, uint16_t region, const json_t *
     table->copies[region] = copy;
     table->named |= read_members(shown, region);
     table->members = table->named & sample->regions;
-    copy->strong = status_is(shown, "mode", "strong");
-    copy->ever_strong = json_is_true(json_object_get(shown, "ever_strong"));
-    copy->denied = json_is_true(json_object_get(shown, "denied"));
-    copy->filling = status_is(shown, "status", "CREATING") && !status_is_loading(shown);
-    copy->fenced = status_whole(shown, "fenced");
-    copy->items = status_whole(shown, "items");
+    copy->strong = json_has_text(shown, "mode", "strong");
+    copy->ever_strong = json_get_flag(shown, "ever_strong");
+    copy->denied = json_get_flag(shown, "denied");
+    copy->filling = json_has_text(shown, "status", "CREATING") && !status_is_loading(shown);
+    copy->fenced = json_get_whole(shown, "fenced");
+    copy->items = json_get_whole(shown, "items");
     copy->logs = arena_array(&sample->arena, struct positions_log, table->partition_count);
     json_array_foreach(json_object_get(shown, "replication"), i, peer)
     {
         uint16_t to = status_region(peer, "to");
-        copy->oldest_ms[to] = status_whole(peer, "oldest_ms");
-        if (status_whole(peer, "pending") > 0 && status_whole(peer, "untimed") == 0)
+        copy->oldest_ms[to] = json_get_whole(peer, "oldest_ms");
+        if (json_get_whole(peer, "pending") > 0 && json_get_whole(peer, "untimed") == 0)
             copy->timed |= UINT64_C(1) << to;
     }
     if (json_array_size(logs) != (copy->strong ? 0 : table->partition_count))
         return false;
     json_array_foreach(logs, i, log)
     {
-        copy->logs[i].epoch = status_whole(log, "epoch");
+        copy->logs[i].epoch = json_get_whole(log, "epoch");
         /* Nobody is left to complete the snapshot of a table without other replicas. */
-        copy->filling |=
-            json_is_true(json_object_get(log, "partial")) && !status_is(shown, "mode", "regional");
+        copy->filling |= json_get_flag(log, "partial") && !json_has_text(shown, "mode", "regional");
         const json_t *given = json_object_get(log, "given");
         copy->logs[i].given =
-            version_epoch_base(status_whole(given, "epoch")) + status_whole(given, "count");
+            version_epoch_base(json_get_whole(given, "epoch")) + json_get_whole(given, "count");
         if (!status_read_known(log, &copy->logs[i].known))
             return false;
     }
@@ -107,15 +107,16 @@ static bool read_group(struct positions *sample, uint16_t region, const json_t *
 {
     struct positions_table *table = find(sample, status_text(group, "id"));
     struct positions_copy *copy = table != NULL ? table->copies[region] : NULL;
-    uint64_t partition = status_whole(group, "partition");
+    uint64_t partition = json_get_whole(group, "partition");
     if (copy == NULL || !copy->strong)
         return true; /* the Region is the table's witness, or the group is being dissolved */
     if (partition >= table->partition_count)
         return false;
     /* A group shows the term 0 until it has read its log. */
-    copy->filling |= !status_is(group, "standing", "full") || status_whole(group, "term") == 0;
-    copy->logs[partition].last = status_whole(group, "last");
-    copy->logs[partition].applied = status_whole(group, "applied");
+    copy->filling |=
+        !json_has_text(group, "standing", "full") || json_get_whole(group, "term") == 0;
+    copy->logs[partition].last = json_get_whole(group, "last");
+    copy->logs[partition].applied = json_get_whole(group, "applied");
     return true;
 }
 
@@ -125,7 +126,7 @@ void positions_hear(struct positions *sample, uint16_t region, const json_t *sta
     check(!(sample->heard >> region & 1));
     const json_t *tables = json_object_get(status, "tables");
     const json_t *groups = json_object_get(status, "groups");
-    bool good = json_is_true(json_object_get(status, "ready")) && json_is_array(tables);
+    bool good = json_get_flag(status, "ready") && json_is_array(tables);
     for (size_t i = 0; good && i < json_array_size(tables); i++)
         good = read_table(sample, region, json_array_get(tables, i));
     for (size_t i = 0; good && i < json_array_size(groups); i++)

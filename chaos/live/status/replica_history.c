@@ -6,6 +6,7 @@
 
 #include "chaos/live/status/replica_history.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/live/status/status.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
@@ -108,7 +109,7 @@ static void read_family(struct replica_history *replicas, const json_t *shown,
 static struct replica_table *read_table(struct replica_history *replicas, const json_t *shown)
 {
     const char *id = status_text(shown, "id"), *name = status_text(shown, "name");
-    uint64_t partitions = status_whole(shown, "partitions");
+    uint64_t partitions = json_get_whole(shown, "partitions");
     struct replica_table *table = find(replicas, id);
     if (status_is_loading(shown))
         return NULL;
@@ -132,15 +133,15 @@ static struct replica_table *read_table(struct replica_history *replicas, const 
     read_family(replicas, shown, table);
     if (partitions > 0)
         table->partition_count = (uint32_t)partitions;
-    table->ever_strong |= json_is_true(json_object_get(shown, "ever_strong"));
-    table->expiring |= json_is_true(json_object_get(shown, "expiring"));
+    table->ever_strong |= json_get_flag(shown, "ever_strong");
+    table->expiring |= json_get_flag(shown, "expiring");
     return table;
 }
 
 static bool read_log(const json_t *shown, struct replica_history_log *log)
 {
-    log->epoch = status_whole(shown, "epoch");
-    log->partial = json_is_true(json_object_get(shown, "partial"));
+    log->epoch = json_get_whole(shown, "epoch");
+    log->partial = json_get_flag(shown, "partial");
     return status_read_known(shown, &log->known) && log->epoch <= VERSION_EPOCH_MAX;
 }
 
@@ -149,16 +150,16 @@ static void read_copy(struct replica_history *replicas, const json_t *shown,
 {
     size_t i;
     json_t *replica, *log, *logs = json_object_get(shown, "logs");
-    copy->deleting = status_is(shown, "status", "DELETING");
-    copy->split = json_is_true(json_object_get(shown, "disassociated"));
-    copy->direct_writes = status_whole(shown, "direct_writes");
+    copy->deleting = json_has_text(shown, "status", "DELETING");
+    copy->split = json_get_flag(shown, "disassociated");
+    copy->direct_writes = json_get_whole(shown, "direct_writes");
     copy->replicas = 0;
     json_array_foreach(json_object_get(shown, "replicas"), i, replica)
     {
-        if (!status_is(replica, "status", "DELETING"))
+        if (!json_has_text(replica, "status", "DELETING"))
             copy->replicas |= replica_history_region(replicas, status_text(replica, "region"));
     }
-    copy->filling = status_is(shown, "status", "CREATING") && copy->replicas != 0;
+    copy->filling = json_has_text(shown, "status", "CREATING") && copy->replicas != 0;
     size_t count = json_array_size(logs);
     if (copy->logs == NULL && count > 0 && count <= STATUS_PARTITIONS_MAX) {
         copy->logs = arena_array(&replicas->arena, struct replica_history_log, count);
@@ -211,7 +212,7 @@ static void hear_table(struct replica_history *replicas,
     set_state(copy, state, answer);
     copy->answer = replicas->answers;
     copy->last_ns = answer->asked_ns;
-    uint64_t writes = replica_history_copy_writes(copy), items = status_whole(shown, "items");
+    uint64_t writes = replica_history_copy_writes(copy), items = json_get_whole(shown, "items");
     uint64_t direct_before = copy->direct_writes;
     read_copy(replicas, shown, copy);
     if (copy->direct_writes > direct_before)
@@ -248,7 +249,7 @@ void replica_history_hear(struct replica_history *replicas,
     size_t i;
     json_t *shown;
     check(answer->region < SCENARIO_REGIONS_MAX);
-    if (!json_is_true(json_object_get(answer->status, "ready")))
+    if (!json_get_flag(answer->status, "ready"))
         return; /* it has not read all its tables yet */
     replicas->answers++;
     replicas->began_with_tables |= !(replicas->heard >> answer->region & 1) &&

@@ -2,6 +2,7 @@
 
 #include "chaos/live/status/status.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
 #include "conflict/region_id.h"
 
@@ -15,7 +16,7 @@ bool status_check_table(const json_t *table)
     const char *id = status_text(table, "id");
     return strspn(id, "0123456789abcdef") == STATUS_ID_LEN && id[STATUS_ID_LEN] == 0 &&
            table_name_allowed(status_text(table, "name")) &&
-           status_whole(table, "partitions") <= STATUS_PARTITIONS_MAX;
+           json_get_whole(table, "partitions") <= STATUS_PARTITIONS_MAX;
 }
 
 bool status_read_known(const json_t *log, struct vv *into)
@@ -25,7 +26,7 @@ bool status_read_known(const json_t *log, struct vv *into)
     json_array_foreach(json_object_get(log, "known"), i, known)
     {
         uint16_t origin = status_region(known, "region");
-        uint64_t epoch = status_whole(known, "epoch"), count = status_whole(known, "count");
+        uint64_t epoch = json_get_whole(known, "epoch"), count = json_get_whole(known, "count");
         if (origin == REGION_ID_NONE || epoch > VERSION_EPOCH_MAX || version_epoch(count) != 0 ||
             (count > 0 && !vv_raise(into, origin, version_epoch_base(epoch) + count)))
             return false;
@@ -38,7 +39,7 @@ json_t *status_denied_tables(const json_t *tables)
     json_t *names = NULL;
     for (size_t i = 0; i < json_array_size(tables); i++) {
         const json_t *table = json_array_get(tables, i);
-        if (!json_is_true(json_object_get(table, "denied")))
+        if (!json_get_flag(table, "denied"))
             continue;
         names = names != NULL ? names : json_array();
         json_array_append_new(names, json_string(status_text(table, "name")));

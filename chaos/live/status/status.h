@@ -9,6 +9,7 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "chaos/base/text/json_get.h"
 #include "conflict/version.h"
 
 enum { STATUS_ID_LEN = 32, STATUS_PARTITIONS_MAX = 64 };
@@ -26,27 +27,16 @@ void status_describe_region(const json_t *response, json_t *region);
 /* Raises `into` by one of a table's `logs`. False: it is malformed. */
 bool status_read_known(const json_t *log, struct vv *into);
 
-static inline uint64_t status_whole(const json_t *object, const char *field)
-{
-    json_int_t value = json_integer_value(json_object_get(object, field));
-    return value < 0 ? 0 : (uint64_t)value;
-}
-
 static inline const char *status_text(const json_t *object, const char *field)
 {
-    const char *value = json_string_value(json_object_get(object, field));
+    const char *value = json_get_text(object, field);
     return value == NULL ? "" : value;
-}
-
-static inline bool status_is(const json_t *object, const char *field, const char *text)
-{
-    return strcmp(status_text(object, field), text) == 0;
 }
 
 /* Whether a restore or an import fills the table. It is CREATING, but is no replica that lags. */
 static inline bool status_is_loading(const json_t *table)
 {
-    return json_is_true(json_object_get(table, "loading"));
+    return json_get_flag(table, "loading");
 }
 
 /* How many groups the Region leads. */
@@ -56,7 +46,7 @@ static inline uint32_t status_leads(const json_t *response)
     size_t i;
     json_t *group;
     json_array_foreach(json_object_get(response, "groups"), i, group) count +=
-        json_is_true(json_object_get(group, "leads"));
+        json_get_flag(group, "leads");
     return count;
 }
 
@@ -65,7 +55,7 @@ static inline const json_t *status_find_table(const json_t *response, const char
     size_t i;
     json_t *table;
     json_array_foreach(json_object_get(response, "tables"), i,
-                       table) if (status_is(table, "id", id)) return table;
+                       table) if (json_has_text(table, "id", id)) return table;
     return NULL;
 }
 

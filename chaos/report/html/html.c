@@ -104,7 +104,7 @@ void page_cut(struct page *page, const char *what, uint64_t shown, uint64_t coun
 {
     if (shown >= count)
         return;
-    struct buf note = {0};
+    struct buf note cleanup(buf_deinit) = {0};
     buf_append_text(&note, "Of ");
     text_count(count, &note);
     buf_printf(&note, " %s, ", what);
@@ -116,7 +116,6 @@ void page_cut(struct page *page, const char *what, uint64_t shown, uint64_t coun
     buf_append_text(&page->left_out, "<li>");
     text_xml(buf_view(&note), &page->left_out);
     buf_append_text(&page->left_out, "</li>\n");
-    buf_deinit(&note);
 }
 
 void page_svg(struct page *page, const char *class, uint32_t height, const char *title,
@@ -223,7 +222,7 @@ static void put_facts(struct page *page)
     const struct outcome *outcome = page->outcome;
     const struct scenario *scenario = outcome->scenario;
     const struct scenario_cluster *cluster = &scenario->cluster;
-    struct buf text = {0};
+    struct buf text cleanup(buf_deinit) = {0};
     page_put(page, "<dl class=\"facts\">\n");
     if (!outcome->ongoing)
         page_fact(page, "Consistency", cluster->mode == SCENARIO_STRONG ? "strong" : "eventual");
@@ -254,7 +253,6 @@ static void put_facts(struct page *page)
     page_fact(page, "Started", outcome->simulated ? "in virtual time" : (const char *)text.at);
     page_fact(page, "Tidemark", outcome->version);
     page_put(page, "</dl>\n");
-    buf_deinit(&text);
 }
 
 /* Without the word that it begins with, which the banner says larger. */
@@ -295,8 +293,7 @@ static void put_summary(struct page *page)
     for (enum report_topic topic = 0; topic < REPORT_TOPIC_COUNT; topic++) {
         struct buf text cleanup(buf_deinit) = {0};
         report_sentence(page->outcome, topic, &text);
-        buf_append_u8(&text, 0);
-        page_fact(page, headings[topic], (const char *)text.at);
+        page_fact(page, headings[topic], buf_text(&text));
     }
     page_put(page, "</dl>\n");
 }
@@ -380,7 +377,7 @@ static void put_command(struct page *page, struct bytes command)
 static void put_again(struct page *page, bool whole)
 {
     const struct outcome *outcome = page->outcome;
-    struct buf command = {0};
+    struct buf command cleanup(buf_deinit) = {0};
     facts_command(outcome, &command);
     page_put(page, "<h3 id=\"again\">Run it again</h3>\n");
     if (outcome->simulated != NULL) {
@@ -395,7 +392,6 @@ static void put_again(struct page *page, bool whole)
         page_put(page, "<p>Judge this run again, from the directory of this page:</p>\n");
         put_command(page, bytes_literal("tidemark chaos recheck ."));
     }
-    buf_deinit(&command);
     if (*outcome->scenario_text == 0)
         return;
     if (!whole) {

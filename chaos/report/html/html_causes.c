@@ -36,8 +36,7 @@ void page_fault_target(struct page *page, const struct outcome_fault *fault)
 {
     struct buf text cleanup(buf_deinit) = {0};
     outcome_fault_print(fault, &text);
-    buf_append_u8(&text, 0);
-    page_text(page, (const char *)text.at);
+    page_text(page, buf_text(&text));
 }
 
 static void put_fault(struct page *page, uint32_t number, const struct outcome_fault *fault)

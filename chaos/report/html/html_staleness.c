@@ -8,6 +8,7 @@
 #include "chaos/base/text/text_output.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/html/page.h"
+#include "conflict/base/alloc.h"
 
 #define MS_NS 1e6
 
@@ -109,12 +110,10 @@ void page_staleness(struct page *page)
         char class[32];
         snprintf(class, sizeof(class), "line c%u%s", row->region % 8u,
                  row->strong ? " strong" : "");
-        struct buf name = {0};
+        struct buf name cleanup(buf_deinit) = {0};
         buf_printf(&name, "%s %s", facts_region(page->outcome, row->region),
                    row->strong ? "strong" : "eventual");
-        buf_append_u8(&name, 0);
-        page_legend(page, class, (const char *)name.at);
-        buf_deinit(&name);
+        page_legend(page, class, buf_text(&name));
     }
     page_put(page, "</figcaption>\n");
     page_svg(page, "plot", 200, "Staleness curve",

@@ -81,12 +81,11 @@ void lane_figure(struct page *page, const char *name)
 void lane_plot(struct page *page, uint8_t region, uint32_t height, const char *name,
                const char *description)
 {
-    struct buf title = {0};
+    struct buf title cleanup(buf_deinit) = {0};
     buf_printf(&title, "%s: %s", facts_region(page->outcome, region), name);
     buf_append_u8(&title, 0);
     page_put(page, "</figcaption>\n");
     page_svg(page, "plot", height, (const char *)title.at, description);
-    buf_deinit(&title);
 }
 
 void lane_end(struct page *page)

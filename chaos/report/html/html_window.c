@@ -15,6 +15,7 @@
 #include "chaos/base/text/text_output.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/html/page.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
 enum { ROWS_A_FINDING = 20 }; /* of the page's: a page that must be small shows fewer findings */
@@ -72,7 +73,7 @@ static void put_bar(struct page *page, struct window window, const struct histor
 static void put_operation(struct page *page, struct window window, uint32_t index, bool culprit)
 {
     const struct history_op *op = &page->outcome->history.ops[index];
-    struct buf line = {0};
+    struct buf line cleanup(buf_deinit) = {0};
     if (!facts_is_program(page->outcome))
         buf_printf(&line, "item %" PRIu32 ": ", op->key);
     facts_operation(page->outcome, index, &line);
@@ -83,7 +84,6 @@ static void put_operation(struct page *page, struct window window, uint32_t inde
     page_put(page, "</span>");
     put_bar(page, window, op, culprit);
     page_put(page, "</li>\n");
-    buf_deinit(&line);
 }
 
 /* Of what Regions held in the end and of ledgers, no operation is the one that does not fit. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/report/record/final_state_lines.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/journal/key.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -248,7 +249,7 @@ static bool take_key(struct final_reading *reading, const char **ret)
 static bool take_version(const struct final_reading *reading, struct version_members members,
                          struct version *ret)
 {
-    const char *text = json_string_value(json_object_get(reading->line, members.text));
+    const char *text = json_get_text(reading->line, members.text);
     const json_t *number = json_object_get(reading->line, members.epoch);
     uint64_t epoch;
     bool good = text != NULL && line_u64_read(number, VERSION_EPOCH_MAX, &epoch) &&
@@ -301,7 +302,7 @@ static bool read_table(struct final_reading *reading)
     struct outcome_table table = {0};
     uint32_t index = reading->counts[TABLE] - 1;
     for (size_t i = 0; i < array_len(key_members); i++) {
-        const char *name = json_string_value(json_object_get(reading->line, key_members[i]));
+        const char *name = json_get_text(reading->line, key_members[i]);
         if (name == NULL || strlen(name) > LINE_TEXT_MAX)
             break; /* take_fields refuses a member that is left */
         table.final.key_names[i] = bytes_copy_text(&outcome->arena, bytes_text(name));

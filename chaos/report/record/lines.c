@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "chaos/base/text/text_output.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
 #define EXACT_MAX (UINT64_C(1) << 53)
@@ -230,10 +231,9 @@ static bool text_read(const struct lines *lines, const json_t *json, const char 
 {
     if (!json_is_string(json) || json_string_length(json) > LINE_TEXT_MAX)
         return false;
-    struct buf clean = {0};
+    struct buf clean cleanup(buf_deinit) = {0};
     text_clean(bytes_make(json_string_value(json), json_string_length(json)), &clean);
     *ret = bytes_copy_text(lines->arena, buf_view(&clean));
-    buf_deinit(&clean);
     return true;
 }
 

@@ -3,6 +3,7 @@
  * What no protocol survives is not done: a disk is harmed only while the other two are whole. */
 
 #include "chaos/sim/consensus/consensus_world.h"
+#include "conflict/base/alloc.h"
 
 #include <stdio.h>
 
@@ -243,7 +244,7 @@ void faults_print(const struct world *world, struct buf *to)
 
 void faults_tell(const struct world *world, struct sim_record *record)
 {
-    struct buf text = {0};
+    struct buf text cleanup(buf_deinit) = {0};
     for (uint32_t i = 0; i < world->fault_count; i++) {
         const struct consensus_fault *fault = &world->faults[i];
         struct sim_record_fault *to = &record->faults[record->fault_count++];
@@ -255,5 +256,4 @@ void faults_tell(const struct world *world, struct sim_record *record)
         describe(fault, &text);
         snprintf(to->text, sizeof(to->text), "%.*s", (int)text.len, (const char *)text.at);
     }
-    buf_deinit(&text);
 }

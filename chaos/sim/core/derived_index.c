@@ -64,7 +64,7 @@ static void add_operations(struct derived_batch *batch, struct queue *queue, uin
 static void take_queues(struct look *look)
 {
     struct derived_batch *batch = look->batch;
-    struct buf begin = {0}, end = {0};
+    struct buf begin cleanup(buf_deinit) = {0}, end cleanup(buf_deinit) = {0};
     struct bytes from = keyspace_delayed(&begin, look->table, 0);
     struct bytes to = keyspace_delayed(&end, look->table + 1, 0);
     struct store_rows rows = derived_range(batch, from, to);
@@ -80,8 +80,6 @@ static void take_queues(struct look *look)
             bytes_compare(row->key, to) < 0)
             add_operations(batch, &look->queue_after, &cap_after, row->new);
     }
-    buf_deinit(&begin);
-    buf_deinit(&end);
 }
 
 /* What a key holds once the queue is carried out, if the store holds `stored` now. */
@@ -111,7 +109,7 @@ struct entry {
 
 static struct entry entry_of(const struct look *look, struct bytes row_key, struct bytes item)
 {
-    struct buf key = {0}, projected = {0}, whole = {0};
+    struct buf key cleanup(buf_deinit) = {0}, projected cleanup(buf_deinit) = {0}, whole = {0};
     struct entry entry = {0};
     bool there = item.len > 0;
     if (there && look->index)
@@ -123,8 +121,6 @@ static struct entry entry_of(const struct look *look, struct bytes row_key, stru
         entry.key = keep(look->batch, &whole);
         entry.item = bytes_copy(&look->batch->memory, buf_view(&projected));
     }
-    buf_deinit(&key);
-    buf_deinit(&projected);
     return entry;
 }
 
@@ -217,10 +213,9 @@ static const char *check_entry(struct look *look, struct bytes key, struct bytes
     struct record record;
     if (!index_entry_decode(value, &projected))
         return "an entry of an index cannot be read";
-    struct buf at = {0};
+    struct buf at cleanup(buf_deinit) = {0};
     struct bytes row_key = row_key_of(look, key, projected);
     struct bytes body = derived_after(batch, keyspace_item(&at, look->table, row_key));
-    buf_deinit(&at);
     bool there = body.len > 0 && record_decode_body(body, &record);
     struct entry entry = entry_of(look, row_key, there ? record.item : BYTES_NONE);
     return bytes_equal(entry.key, key) && bytes_equal(entry.item, projected)
@@ -242,7 +237,7 @@ static bool carries_out(const struct look *look)
 static const char *check_entries(struct look *look)
 {
     const struct derived_batch *batch = look->batch;
-    struct buf prefix = {0};
+    struct buf prefix cleanup(buf_deinit) = {0};
     struct bytes own = keyspace_index(&prefix, look->table, look->number, BYTES_NONE);
     bool carries = carries_out(look);
     const char *wrong = NULL;
@@ -257,7 +252,6 @@ static const char *check_entries(struct look *look)
                                          settled(look, row->key)))
             wrong = "a delayed index is changed by something else than its queue";
     }
-    buf_deinit(&prefix);
     return wrong;
 }
 
@@ -285,12 +279,10 @@ static const char *check_cursor(struct look *look)
         (look->before.phase == look->after.phase &&
          bytes_equal(look->before.cursor, look->after.cursor)))
         return NULL;
-    struct buf begin = {0}, end = {0};
+    struct buf begin cleanup(buf_deinit) = {0}, end cleanup(buf_deinit) = {0};
     struct store_rows rows =
         derived_range(look->batch, keyspace_item(&begin, look->table, look->before.cursor),
                       keyspace_item(&end, look->table + 1, BYTES_NONE));
-    buf_deinit(&begin);
-    buf_deinit(&end);
     const char *wrong = NULL;
     for (uint32_t i = 0; i < rows.count && !wrong; i++)
         wrong = check_passed(look, &rows.at[i]);
@@ -331,7 +323,7 @@ static const char *check_table(struct derived_batch *batch, uint32_t table,
                                const struct description *d)
 {
     const char *wrong = NULL;
-    struct buf key = {0};
+    struct buf key cleanup(buf_deinit) = {0};
     struct look all = {.batch = batch, .table = table, .schema = d->table.schema};
     take_queues(&all);
     for (uint32_t number = 1; number < d->index_next && !wrong; number++) {
@@ -349,7 +341,6 @@ static const char *check_table(struct derived_batch *batch, uint32_t table,
         if (find_definition(&look, d))
             wrong = check_index(&look);
     }
-    buf_deinit(&key);
     return wrong;
 }
 
@@ -369,14 +360,12 @@ static uint32_t table_of_row(const struct derived_row *row)
 /* Most tables have none, and descriptions take time to read. */
 static bool has_index(struct derived_batch *batch, uint32_t table)
 {
-    struct buf begin = {0}, end = {0};
+    struct buf begin cleanup(buf_deinit) = {0}, end cleanup(buf_deinit) = {0};
     struct bytes from = keyspace_index_state(&begin, table, 0);
     struct bytes to = keyspace_index_state(&end, table + 1, 0);
     bool found = derived_range(batch, from, to).count > 0;
     for (uint32_t i = 0; i < batch->row_count && !found; i++)
         found = batch->rows[i].key.at[0] == KEYSPACE_INDEX_STATE;
-    buf_deinit(&begin);
-    buf_deinit(&end);
     return found;
 }
 
@@ -384,7 +373,7 @@ const char *derived_index(struct derived_batch *batch)
 {
     const char *wrong = NULL;
     uint32_t last = 0;
-    struct buf key = {0};
+    struct buf key cleanup(buf_deinit) = {0};
     for (uint32_t i = 0; i < batch->row_count && !wrong; i++) {
         uint32_t table = table_of_row(&batch->rows[i]);
         if (table == 0 || table == last)
@@ -397,7 +386,6 @@ const char *derived_index(struct derived_batch *batch)
         if (row.len > 0 && description_decode(row, true, &d) && !d.dropped)
             wrong = check_table(batch, table, &d);
     }
-    buf_deinit(&key);
     return wrong;
 }
 
@@ -406,15 +394,13 @@ const char *derived_index(struct derived_batch *batch)
 /* An index that is built, against its whole table. */
 static const char *index_unrest(struct look *look)
 {
-    struct buf begin = {0}, end = {0};
+    struct buf begin cleanup(buf_deinit) = {0}, end cleanup(buf_deinit) = {0};
     struct store_rows items =
         derived_range(look->batch, keyspace_item(&begin, look->table, BYTES_NONE),
                       keyspace_item(&end, look->table + 1, BYTES_NONE));
     struct store_rows entries =
         derived_range(look->batch, keyspace_index(&begin, look->table, look->number, BYTES_NONE),
                       keyspace_index(&end, look->table, look->number + 1, BYTES_NONE));
-    buf_deinit(&begin);
-    buf_deinit(&end);
     uint32_t count = 0;
     for (uint32_t i = 0; i < items.count; i++) {
         struct record record;
@@ -436,12 +422,10 @@ static const char *index_unrest(struct look *look)
 
 static const char *table_unrest(struct derived_batch *batch, const struct description *d)
 {
-    struct buf begin = {0}, end = {0};
+    struct buf begin cleanup(buf_deinit) = {0}, end cleanup(buf_deinit) = {0};
     uint32_t table = d->table.number, built = 0;
     struct store_rows rows = derived_range(batch, keyspace_index_state(&begin, table, 0),
                                            keyspace_index_state(&end, table + 1, 0));
-    buf_deinit(&begin);
-    buf_deinit(&end);
     for (uint32_t i = 0; i < rows.count; i++) {
         struct bytes key = rows.at[i].key;
         struct look look = {.batch = batch,

@@ -298,7 +298,7 @@ void sim_plan_print(const struct sim_plan *plan, struct buf *to)
 
 void sim_plan_tell(const struct sim_plan *plan, struct sim_record *record)
 {
-    struct buf text = {0};
+    struct buf text cleanup(buf_deinit) = {0};
     for (uint32_t i = 0; i < plan->count; i++) {
         const struct sim_fault *fault = &plan->faults[i];
         struct sim_record_fault *to = &record->faults[record->fault_count++];
@@ -310,5 +310,4 @@ void sim_plan_tell(const struct sim_plan *plan, struct sim_record *record)
         describe(fault, &text);
         snprintf(to->text, sizeof(to->text), "%.*s", (int)text.len, (const char *)text.at);
     }
-    buf_deinit(&text);
 }

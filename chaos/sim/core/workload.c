@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
 #include "region/item/number.h"
@@ -33,10 +34,9 @@ static enum workload_kind draw_kind(const struct workload *workload, struct rng 
 
 struct value workload_value(struct arena *arena, enum value_type type, struct bytes payload)
 {
-    struct buf to = {0};
+    struct buf to cleanup(buf_deinit) = {0};
     value_write(&to, type, payload);
     struct bytes whole = bytes_copy(arena, buf_view(&to));
-    buf_deinit(&to);
     struct value value;
     struct bytes rest = whole;
     bool taken = value_take(&rest, &value);
@@ -58,12 +58,11 @@ struct value workload_number(struct arena *arena, uint64_t value)
 
 struct bytes workload_item(struct arena *arena, struct attribute *attributes, size_t count)
 {
-    struct buf to = {0};
+    struct buf to cleanup(buf_deinit) = {0};
     item_begin(&to);
     bool distinct = attributes_write_sorted(&to, attributes, count);
     check(distinct);
     struct bytes item = bytes_copy(arena, buf_view(&to));
-    buf_deinit(&to);
     return item;
 }
 

@@ -14,6 +14,7 @@
 #include "chaos/judge/outcome.h"
 #include "chaos/sim/search/diagram.h"
 #include "chaos/sim/search/minimise.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"
 
@@ -158,7 +159,7 @@ static json_t *failure_json(const struct batch *batch, const struct sim_replay *
 static void fail(struct batch *batch, struct sim_replay *replay)
 {
     const struct batch_options *options = batch->options;
-    struct buf command = {0};
+    struct buf command cleanup(buf_deinit) = {0};
     bool smaller =
         options->whole && (batch->subject->world || batch->trial->exit_code == OUTCOME_WRONG ||
                            batch->trial->exit_code == OUTCOME_SLOW);
@@ -188,7 +189,6 @@ static void fail(struct batch *batch, struct sim_replay *replay)
         minimise_log(batch->subject, replay, batch->trial);
         draw(batch, replay->seed, batch->trial->violation);
     }
-    buf_deinit(&command);
 }
 
 /* ---- A seed ---- */
@@ -240,10 +240,9 @@ static void run_seed(struct batch *batch, uint64_t seed)
         if (!batch->subject->world && good && !options->quiet)
             print_verdict(batch, seed);
         if (options->report && options->seeds == 1) {
-            struct buf command = {0};
+            struct buf command cleanup(buf_deinit) = {0};
             write_replay(batch, &replay, &command);
             write_page(batch, &replay, (const char *)command.at);
-            buf_deinit(&command);
         }
         if (options->diagram && options->seeds == 1) {
             minimise_log(batch->subject, &replay, batch->trial);

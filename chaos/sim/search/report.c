@@ -9,12 +9,13 @@
 
 #include "chaos/report/report.h"
 #include "chaos/scenario/shipped.h"
+#include "conflict/base/alloc.h"
 
 /* It has been read once, so it can be; if it is gone by now, the page does without. */
 static void add_text(struct outcome *outcome, const char *name)
 {
     const struct shipped_scenario *shipped = shipped_find(name);
-    struct buf text = {0};
+    struct buf text cleanup(buf_deinit) = {0};
     FILE *file = shipped == NULL ? fopen(name, "re") : NULL;
     if (shipped != NULL)
         buf_append(&text, shipped->text, shipped->len);
@@ -23,12 +24,11 @@ static void add_text(struct outcome *outcome, const char *name)
         fclose(file);
     }
     outcome->scenario_text = bytes_copy_text(&outcome->arena, buf_view(&text));
-    buf_deinit(&text);
 }
 
 bool simulate_report(struct outcome *outcome, const char *file, const char *again, const char *path)
 {
-    struct buf page = {0};
+    struct buf page cleanup(buf_deinit) = {0};
     outcome->scenario_file = file;
     outcome->simulated = again;
     add_text(outcome, file);
@@ -38,6 +38,5 @@ bool simulate_report(struct outcome *outcome, const char *file, const char *agai
     good = to != NULL && fclose(to) == 0 && good;
     if (!good)
         fprintf(stderr, "tidemark: %s can't be written: %s\n", path, strerror(errno));
-    buf_deinit(&page);
     return good;
 }

@@ -16,6 +16,7 @@
 #include "chaos/judge/outcome.h"
 #include "chaos/sim/scenario/play.h"
 #include "chaos/sim/search/report.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
 const char *subject_name(const struct subject *subject)
@@ -101,7 +102,7 @@ static void run_scenario(const struct subject *subject, const struct sim_replay 
 {
     struct outcome outcome;
     struct play_figures figures;
-    struct buf text = {0};
+    struct buf text cleanup(buf_deinit) = {0};
     outcome_init(&outcome, subject->scenario);
     play_scenario(subject->scenario, replay, &outcome, &figures);
     if (subject->report != NULL)
@@ -123,7 +124,6 @@ static void run_scenario(const struct subject *subject, const struct sim_replay 
     to->events = figures.events;
     to->virtual_ns = figures.virtual_ns;
     to->record = figures.record;
-    buf_deinit(&text);
     outcome_deinit(&outcome);
 }
 

@@ -2,6 +2,7 @@
 
 #include "chaos/tables/sources/definition.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/scenario/fields.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -103,8 +104,8 @@ static void read_billing(struct definition *definition)
     const char *mode =
         definition_text(definition, summary != NULL ? summary : definition->table, "BillingMode");
     const json_t *units = json_object_get(plan->create, "ProvisionedThroughput");
-    bool has_units = json_integer_value(json_object_get(units, "ReadCapacityUnits")) > 0 ||
-                     json_integer_value(json_object_get(units, "WriteCapacityUnits")) > 0;
+    bool has_units = json_get_integer(units, "ReadCapacityUnits") > 0 ||
+                     json_get_integer(units, "WriteCapacityUnits") > 0;
     bool needs_no_units = units != NULL || is_of_type(definition, "AWS::Serverless::SimpleTable");
     if (mode == NULL)
         mode = !has_units && needs_no_units ? "PAY_PER_REQUEST" : "PROVISIONED";

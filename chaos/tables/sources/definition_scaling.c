@@ -5,6 +5,7 @@
 
 #include "chaos/tables/sources/definition.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/scenario/fields.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -222,7 +223,7 @@ void definition_read_scaling(struct definition *definition)
     const json_t *indexes = json_object_get(plan->create, "GlobalSecondaryIndexes");
     for (size_t i = 0; i < json_array_size(indexes) && i < INDEXES_GLOBAL_MAX; i++) {
         const json_t *index = json_array_get(indexes, i);
-        const char *name = json_string_value(json_object_get(index, "IndexName"));
+        const char *name = json_get_text(index, "IndexName");
         supplied |= name != NULL && supply_write_policy(plan, index, name);
     }
     if (supplied)

@@ -5,6 +5,7 @@
 
 #include "chaos/tables/sources/definition.h"
 
+#include "chaos/base/text/json_get.h"
 #include "conflict/base/check.h"
 #include "region/op/op_throughput.h"
 #include "region/table/throughput.h"
@@ -169,7 +170,7 @@ static void read_class(struct definition *definition, const struct node *map,
         json_object_set_new(create, "TableClass", json_string(name));
         return;
     }
-    const char *first = json_string_value(json_object_get(create, "TableClass"));
+    const char *first = json_get_text(create, "TableClass");
     if (name == NULL && definition->resource != NULL)
         name = "STANDARD";
     if (name != NULL && strcmp(name, first != NULL ? first : "STANDARD") != 0)
@@ -215,7 +216,7 @@ void definition_supply_units(struct definition *definition)
 static void drop_unless_above(json_t *created, const char *member, json_int_t implied)
 {
     json_t *warm = json_object_get(created, "WarmThroughput");
-    if (json_integer_value(json_object_get(warm, member)) <= implied)
+    if (json_get_integer(warm, member) <= implied)
         json_object_del(warm, member);
     if (json_object_size(warm) == 0)
         json_object_del(created, "WarmThroughput");
@@ -231,13 +232,11 @@ static void trim_warm(struct definition *definition, struct subject subject,
     if (node_find(node_find(subject.map, "WarmThroughput"), "Status") == NULL)
         return;
     drop_unless_above(created, "ReadUnitsPerSecond",
-                      units != NULL
-                          ? json_integer_value(json_object_get(units, "ReadCapacityUnits"))
-                          : WARM_READ_ON_DEMAND);
+                      units != NULL ? json_get_integer(units, "ReadCapacityUnits")
+                                    : WARM_READ_ON_DEMAND);
     drop_unless_above(created, "WriteUnitsPerSecond",
-                      units != NULL
-                          ? json_integer_value(json_object_get(units, "WriteCapacityUnits"))
-                          : WARM_WRITE_ON_DEMAND);
+                      units != NULL ? json_get_integer(units, "WriteCapacityUnits")
+                                    : WARM_WRITE_ON_DEMAND);
 }
 
 void definition_trim_warm(struct definition *definition)

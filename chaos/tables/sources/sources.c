@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <sys/stat.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/scenario/fields.h"
 #include "chaos/tables/item_reader.h"
 #include "chaos/tables/sources/table_file.h"
@@ -134,8 +135,7 @@ static bool read_table_file(struct table_plans *plans, const char *path, const j
 {
     struct buf text cleanup(buf_deinit) = {0};
     const json_t *known = json_object_get(stacks, name_of(path));
-    const struct table_stack stack = {json_string_value(json_object_get(known, "name")),
-                                      json_string_value(json_object_get(known, "region"))};
+    const struct table_stack stack = {json_get_text(known, "name"), json_get_text(known, "region")};
     return sources_read_text(path, &text, error) &&
            table_file_read(plans, path, buf_view(&text), &stack, error);
 }
@@ -319,9 +319,9 @@ static bool read_summary(const char *path, uint64_t *count, struct buf *error)
     if (!sources_read_text(path, &text, error))
         return false;
     json_t *summary cleanup(json_release) = json_read(NULL, buf_view(&text));
-    const char *format = json_string_value(json_object_get(summary, "outputFormat"));
-    const char *type = json_string_value(json_object_get(summary, "exportType"));
-    json_int_t items = json_integer_value(json_object_get(summary, "itemCount"));
+    const char *format = json_get_text(summary, "outputFormat");
+    const char *type = json_get_text(summary, "exportType");
+    json_int_t items = json_get_integer(summary, "itemCount");
     *count += items > 0 ? (uint64_t)items : 0;
     if (format != NULL && (strcmp(format, "DYNAMODB_JSON") == 0 || strcmp(format, "ION") == 0) &&
         (type == NULL || strcmp(type, "FULL_EXPORT") == 0))

@@ -4,6 +4,7 @@
 
 #include "chaos/tables/sources/sources_internal.h"
 
+#include "chaos/base/text/json_get.h"
 #include "conflict/base/alloc.h"
 
 bool cdk_is_folder(struct table_plans *plans, const char *folder)
@@ -25,14 +26,14 @@ static bool read_manifest(const char *path, json_t **ret, struct buf *error)
 
 static const char *text_in(const json_t *object, const char *outer, const char *inner)
 {
-    return json_string_value(json_object_get(json_object_get(object, outer), inner));
+    return json_get_text(json_object_get(object, outer), inner);
 }
 
 /* The environment of a stack is aws://ACCOUNT/REGION. Its nested templates are among its assets. */
 static bool add_stack(struct table_plans *plans, const char *folder, const char *id,
                       const json_t *stack, struct cdk_manifest *to, struct buf *error)
 {
-    const char *environment = json_string_value(json_object_get(stack, "environment"));
+    const char *environment = json_get_text(stack, "environment");
     const char *slash = environment != NULL ? strrchr(environment, '/') : NULL;
     const char *file = text_in(stack, "properties", "templateFile"), *hash;
     if (file == NULL)

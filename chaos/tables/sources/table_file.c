@@ -4,6 +4,7 @@
 
 #include <ctype.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/scenario/fields.h"
 #include "chaos/tables/sources/definition.h"
 #include "chaos/tables/sources/serverless.h"
@@ -121,7 +122,7 @@ static void read_template(struct reader *reader, struct template_scope *scope,
                           const struct node *root)
 {
     struct table_plans *plans = scope->plans;
-    const char *region = json_string_value(json_object_get(plans->parameters, "AWS::Region"));
+    const char *region = json_get_text(plans->parameters, "AWS::Region");
     const struct node *parameters = node_find(root, "Parameters");
     scope->root = root;
     check_template_repeats(reader, root);

@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <strings.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/scenario/fields.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -165,7 +166,7 @@ const struct node *scope_find_in(const struct template_scope *scope, const char 
 
 const char *scope_find_given(struct template_scope *scope, const char *name)
 {
-    const char *value = json_string_value(json_object_get(scope->plans->parameters, name));
+    const char *value = json_get_text(scope->plans->parameters, name);
     if (value != NULL)
         json_object_set_new_nocheck(scope->plans->used_parameters, name, json_true());
     return value;
@@ -189,9 +190,8 @@ static const struct node *fail_not_allowed(struct template_scope *scope,
     const struct node *at = node_find(parameter, "AllowedValues")->first;
     for (; at != NULL && list.len < ALLOWED_BYTES_MAX; at = at->next)
         buf_printf(&list, "%s %.80s", list.len == 0 ? ":" : ",", at->text != NULL ? at->text : "?");
-    buf_append_u8(&list, 0);
     return scope_fail(scope, parameter, "'%.80s' is not among the AllowedValues%s%s", value,
-                      (const char *)list.at, at != NULL ? " and more" : "");
+                      buf_text(&list), at != NULL ? " and more" : "");
 }
 
 /* What the stack is deployed with. *ret stays NULL if that leaves the parameter its default. */

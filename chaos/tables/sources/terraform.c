@@ -5,6 +5,7 @@
 
 #include "chaos/tables/sources/translate.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/scenario/fields.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -130,14 +131,13 @@ static const json_t *find_configured(struct terraform *terraform, const struct r
             buf_append_u8(&key, (uint8_t)*at);
         in_index = *at == '[' || (in_index && *at != ']');
     }
-    buf_append_u8(&key, 0);
-    return json_object_get(terraform->configured, (const char *)key.at);
+    return json_object_get(terraform->configured, buf_text(&key));
 }
 
 static const char *find_given(struct terraform *terraform, const char *name)
 {
     json_object_set_new(terraform->scope->plans->used_parameters, name, json_true());
-    return json_string_value(json_object_get(terraform->scope->plans->parameters, name));
+    return json_get_text(terraform->scope->plans->parameters, name);
 }
 
 /* What the user has given as ADDRESS.KEY, or else the attribute. May be NULL. */
@@ -145,7 +145,7 @@ static const char *find_value(struct terraform *terraform, const struct resource
                               const char *key)
 {
     const char *given = find_given(terraform, join(terraform, resource->address, ".", key));
-    return given != NULL ? given : json_string_value(json_object_get(resource->values, key));
+    return given != NULL ? given : json_get_text(resource->values, key);
 }
 
 static void fail_unknown(struct terraform *terraform, const struct resource *resource,
@@ -172,8 +172,7 @@ static const struct node *find_provider_region(struct terraform *terraform,
 {
     const struct node *providers =
         node_find(node_find(terraform->document, "configuration"), "provider_config");
-    const char *key = json_string_value(
-        json_object_get(find_configured(terraform, resource), "provider_config_key"));
+    const char *key = json_get_text(find_configured(terraform, resource), "provider_config_key");
     if (key == NULL)
         return NULL;
     const struct node *expressions = node_find(node_find(providers, key), "expressions");
@@ -187,7 +186,7 @@ static const char *find_region(struct terraform *terraform, const struct resourc
 {
     const char *region = find_value(terraform, resource, "region");
     if (region == NULL || *region == 0)
-        region = region_in(terraform, json_string_value(json_object_get(resource->values, "arn")));
+        region = region_in(terraform, json_get_text(resource->values, "arn"));
     if (region != NULL)
         return region;
     const struct node *expression = find_provider_region(terraform, resource);

@@ -4,6 +4,7 @@
 
 #include "chaos/tables/sources/translate.h"
 
+#include "chaos/base/text/json_get.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -16,7 +17,7 @@ static json_t *get(const json_t *values, const char *key)
 
 static json_t *get_units(const json_t *values, const char *key)
 {
-    const char *text = json_string_value(json_object_get(values, key));
+    const char *text = json_get_text(values, key);
     return text != NULL && *text != '0' && *text != '-' ? get(values, key) : NULL;
 }
 
@@ -117,9 +118,8 @@ static void add_replicas(json_t *table, const json_t *values)
     json_t *replicas = json_array();
     for (size_t i = 0; i < json_array_size(blocks); i++) {
         const json_t *from = json_array_get(blocks, i);
-        json_t *replica =
-            terraform_replica(from, json_string_value(json_object_get(from, "region_name")));
-        if (json_is_true(json_object_get(from, "propagate_tags")))
+        json_t *replica = terraform_replica(from, json_get_text(from, "region_name"));
+        if (json_get_flag(from, "propagate_tags"))
             json_object_set_new(replica, "Tags", tags(values));
         json_object_set_new(table, "MultiRegionConsistency", get(from, "consistency_mode"));
         json_array_append_new(replicas, replica);
@@ -151,19 +151,19 @@ json_t *terraform_table(const json_t *values)
         "LocalSecondaryIndexes", local_indexes(values), "BillingMode", get(values, "billing_mode"),
         "TableClass", get(values, "table_class"), "Tags", tags(values), "DeletionProtectionEnabled",
         get(values, "deletion_protection_enabled"));
-    if (json_is_true(json_object_get(values, "stream_enabled")))
+    if (json_get_flag(values, "stream_enabled"))
         json_object_set_new(table, "StreamSpecification",
                             json_pack("{s:o*}", "StreamViewType", get(values, "stream_view_type")));
-    if (json_is_true(json_object_get(expiry, "enabled")))
+    if (json_get_flag(expiry, "enabled"))
         json_object_set_new(table, "TimeToLiveSpecification",
                             json_pack("{s:b, s:o*}", "Enabled", true, "AttributeName",
                                       get(expiry, "attribute_name")));
-    if (json_is_true(json_object_get(recovery, "enabled")))
+    if (json_get_flag(recovery, "enabled"))
         json_object_set_new(table, "PointInTimeRecoverySpecification",
                             json_pack("{s:b, s:o*}", "PointInTimeRecoveryEnabled", true,
                                       "RecoveryPeriodInDays",
                                       get_units(recovery, "recovery_period_in_days")));
-    if (json_is_true(json_object_get(encryption, "enabled")))
+    if (json_get_flag(encryption, "enabled"))
         json_object_set_new(table, "SSESpecification",
                             json_pack("{s:b, s:o*}", "Enabled", true, "KMSMasterKeyId",
                                       get(encryption, "kms_key_arn")));

@@ -4,6 +4,7 @@
 
 #include "chaos/tables/sources/translate.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/scenario/fields.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -17,7 +18,7 @@ static json_t *key_schema(const json_t *owner, json_t *types)
         json_t *part = json_object_get(json_object_get(owner, "KeyAttributes"), parts[i][0]);
         for (size_t j = 0; j < (json_is_array(part) ? json_array_size(part) : 1); j++) {
             json_t *key = json_is_array(part) ? json_array_get(part, j) : part;
-            const char *name = json_string_value(json_object_get(key, "AttributeName"));
+            const char *name = json_get_text(key, "AttributeName");
             if (name == NULL || *name == 0)
                 continue;
             json_array_append_new(
@@ -38,7 +39,7 @@ static void add_scaling(json_t *description, const char *table, const json_t *ca
     json_t *targets = json_array(), *policies = json_array();
     for (size_t i = 0; i < array_len(kinds); i++) {
         const json_t *scaling = json_object_get(capacity, kinds[i][0]);
-        json_t *target =
+        json_t *target cleanup(json_release) =
             json_pack("{s:s+, s:s, s:O*}", "ResourceId", "table/", table, "ScalableDimension",
                       kinds[i][1], "TargetTrackingScalingPolicyConfiguration",
                       json_object_get(scaling, "ScalingPolicyConfiguration"));
@@ -46,7 +47,6 @@ static void add_scaling(json_t *description, const char *table, const json_t *ca
             json_array_append(targets, target);
             json_array_append(policies, target);
         }
-        json_decref(target);
     }
     json_object_set_new(description, "ScalableTargets", targets);
     json_object_set_new(description, "ScalingPolicies", policies);
@@ -75,7 +75,7 @@ static json_t *describe(const json_t *model)
     json_t *schema = key_schema(model, types), *definitions = json_array();
     bool on_demand = units == NULL ||
                      bytes_is(json_text(json_object_get(model, "BillingMode")), "PAY_PER_REQUEST");
-    const char *name = json_string_value(json_object_get(model, "TableName")), *attribute;
+    const char *name = json_get_text(model, "TableName"), *attribute;
     json_t *description = json_pack(
         "{s:{s:s*, s:o, s:o, s:o, s:o, s:s, s:O*}}", "Table", "TableName", name, "KeySchema",
         schema, "AttributeDefinitions", definitions, "GlobalSecondaryIndexes",

@@ -28,7 +28,7 @@ set(room_live live)
 set(room_control control)
 set(room_cli cli)
 set(room_postgresql postgresql)
-set(room_inject inject)
+set(room_inject inject control) # a test may ask the control API
 
 # For `./check PATH`. The target and the label room_<room> are the tests of a room. Each line of rooms.txt names a room
 # and one of its files.

@@ -414,10 +414,10 @@ static void faults_can_be_left_out(void **state)
     play_with(&all, "eventual", "lww-conflict", storm, 5, UINT64_MAX);
     play_with(&one, "eventual", "lww-conflict", storm, 5, 2);
     play_with(&none, "eventual", "lww-conflict", storm, 5, 0);
-    assert_int_equal(all.figures.told.fault_count, 2); /* undo has no number */
-    assert_int_equal(one.figures.told.fault_count, 1);
-    assert_int_equal(one.figures.told.faults[0].number, 1);
-    assert_int_equal(none.figures.told.fault_count, 0);
+    assert_int_equal(all.figures.record.fault_count, 2); /* undo has no number */
+    assert_int_equal(one.figures.record.fault_count, 1);
+    assert_int_equal(one.figures.record.faults[0].number, 1);
+    assert_int_equal(none.figures.record.fault_count, 0);
     assert_true(sample_at(&one, 1500 * ms)->region[0].up);
     assert_false(sample_at(&all, 1500 * ms)->region[0].up);
     drop(&all);

@@ -13,8 +13,8 @@
 #include "chaos/check/chain.h"
 #include "chaos/check/converge.h"
 #include "chaos/check/counter.h"
+#include "chaos/check/lost_by_value.h"
 #include "chaos/check/register.h"
-#include "chaos/check/rpo.h"
 #include "chaos/check/set.h"
 #include "chaos/workload/request.h"
 #include "conflict/base/alloc.h"
@@ -97,7 +97,7 @@ static void run(struct regions *regions, const char *mode, const char *workload)
     regions_await(regions);
     regions_work(regions, OPERATIONS);
     expect_convergence(regions);
-    drive_look(regions->drive, ALL, PATIENCE_NS, regions_on_done, regions);
+    drive_final_read(regions->drive, ALL, PATIENCE_NS, regions_on_done, regions);
     regions_await(regions);
     expect_history(regions);
 }
@@ -113,7 +113,7 @@ static void expect_chain(const struct regions *regions, bool eventual)
 static void expect_nothing_lost(const struct regions *regions, bool strong)
 {
     struct verdict verdict;
-    check_rpo(&regions->history, &(struct rpo_options){.strong = strong}, NULL, &verdict);
+    check_lost_by_value(&regions->history, &(struct rpo_options){.strong = strong}, NULL, &verdict);
     assert_true(verdict_get(&verdict, "acked") > 0);
     expect_ok(regions, &verdict);
 }
@@ -274,7 +274,7 @@ static void test_region_goes_away(void **state)
     }
     region_start(&regions->at[1]);
     regions_work(regions, 200);
-    drive_look(regions->drive, ALL, PATIENCE_NS, regions_on_done, regions);
+    drive_final_read(regions->drive, ALL, PATIENCE_NS, regions_on_done, regions);
     regions_await(regions);
     for (uint32_t i = 0; i < regions->history.count; i++)
         assert_null(history_op_fault(&regions->history.ops[i]));
@@ -330,7 +330,7 @@ static void test_only_the_workload_is_in_metrics(void **state)
         assert_false(metrics_name(regions, of_requests[i]));
     regions_work(regions, 10);
     expect_convergence(regions);
-    drive_look(regions->drive, ALL, PATIENCE_NS, regions_on_done, regions);
+    drive_final_read(regions->drive, ALL, PATIENCE_NS, regions_on_done, regions);
     regions_await(regions);
     assert_true(metrics_name(regions, "Customer"));
     assert_false(metrics_name(regions, "GetItem"));

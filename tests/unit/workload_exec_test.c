@@ -177,8 +177,8 @@ static void test_output_is_bounded(void **state)
     run_to_end(*state, "'seq -f %09.0f 30000'", 0);
     assert_int_equal(stat(output, &status), 0);
     snprintf(left_out, sizeof(left_out), "\n[tidemark: %d bytes are left out here]\n",
-             COUNT * LINE - FIRST - KEEPER_TAIL_BYTES);
-    assert_int_equal(status.st_size, FIRST + KEEPER_TAIL_BYTES + (off_t)strlen(left_out));
+             COUNT * LINE - FIRST - SUPERVISOR_TAIL_BYTES);
+    assert_int_equal(status.st_size, FIRST + SUPERVISOR_TAIL_BYTES + (off_t)strlen(left_out));
     FILE *file = fopen(output, "r");
     assert_non_null(file);
     size_t len = fread(text, 1, sizeof(text) - 1, file);
@@ -190,7 +190,7 @@ static void test_output_is_bounded(void **state)
         assert_memory_equal(text + i * LINE, number, LINE);
     }
     assert_memory_equal(text + FIRST, left_out, strlen(left_out));
-    for (int i = 1; i <= KEEPER_TAIL_BYTES / LINE; i++) {
+    for (int i = 1; i <= SUPERVISOR_TAIL_BYTES / LINE; i++) {
         snprintf(number, sizeof(number), "%09d\n", COUNT - i + 1);
         assert_memory_equal(text + len - (size_t)(i * LINE), number, LINE);
     }
@@ -298,9 +298,9 @@ static void test_harness_is_killed(void **state)
     struct regions *regions = *state;
     struct witness witness;
     open_deaf(regions, &witness);
-    pid_t keeper = regions->drive->keeper.pid;
+    pid_t keeper = regions->drive->supervisor.pid;
     /* The end of the orders is all that the keeper sees of our death. */
-    close(regions->drive->keeper.orders);
+    close(regions->drive->supervisor.orders);
     expect_gone(&witness);
     int status;
     assert_int_equal(waitpid(keeper, &status, 0), keeper);
@@ -314,7 +314,7 @@ static void test_keeper_is_killed(void **state)
     int code = -1;
     open_exec(regions, "[/bin/sleep, '1000']");
     drive_phase(regions->drive, &regions->scenario.phases[0]);
-    kill(regions->drive->keeper.pid, SIGKILL);
+    kill(regions->drive->supervisor.pid, SIGKILL);
     while (!drive_exited(regions->drive, &code))
         uv_run(&regions->loop.uv, UV_RUN_ONCE);
     assert_int_equal(code, 128 + SIGKILL);

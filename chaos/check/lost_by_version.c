@@ -274,6 +274,21 @@ static void find_losses(const struct evidence *evidence, struct missing_writes *
         qsort(to->at, to->count, sizeof(loss), loss_order);
 }
 
+static void find_self_refused(const struct evidence *evidence, struct missing_writes *to)
+{
+    for (uint32_t i = evidence->calls.count; i-- > 0;) {
+        const struct call *call = &evidence->calls.at[i];
+        const struct history_op *last = &evidence->history->ops[call->last];
+        const struct versions_entry *made = &evidence->versions->at[call->version];
+        if (call->acked != VERSIONS_NO_OP || call->version == 0 || made->kept ||
+            last->reason != HISTORY_REASON_CONDITION || !evidence_judges(evidence, last) ||
+            (last->saw == HISTORY_SAW_VALUE ? last->value != call->version : !made->deletion))
+            continue;
+        to->self_refused++;
+        to->first_self_refused = call->last;
+    }
+}
+
 static void ask(uint32_t item, bool *asked, struct missing_writes *to)
 {
     if (item != HISTORY_KEY_NONE && !asked[item])
@@ -423,6 +438,7 @@ void check_lost_by_version(const struct history *history, struct versions *versi
                                           .perhaps_repeated = evidence.calls.perhaps_repeated,
                                           .replaced_by_twins = evidence.replaced_by_twins};
     find_losses(&evidence, ret_losses, ret);
+    find_self_refused(&evidence, ret_losses);
     evidence_find_findings(&evidence, ret_losses);
     find_questions(&evidence, ret_losses);
     conclude(&evidence, ret_losses, ret);

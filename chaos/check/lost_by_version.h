@@ -89,6 +89,9 @@ struct missing_writes {
     bool grants_unknown;  /* a conditional write has met one from before the history */
     bool repeats_unknown; /* as in struct calls */
     uint32_t first_repeated, perhaps_repeated; /* likewise */
+    /* Missing writes that were never acknowledged, because the retry failed its condition on the
+     * version of the first try. A program may take that for success. The first is such a retry. */
+    uint32_t self_refused, first_self_refused;
     uint32_t replaced_by_twins; /* versions that are gone, though their call stands */
     uint32_t deleted_items; /* items that rpo_items leaves out because they were deleted later */
 };

@@ -37,7 +37,7 @@ static void render_exchange(json_t *report, struct buf *to)
         return;
     }
     put_names("not confirmed by ", report, "unconfirmed",
-              ", which could not say what it has; it may have writes that are told as lost", to);
+              "; a Region that has not answered may have writes that are told as lost", to);
     json_array_foreach(json_object_get(report, "lacks"), i, lack)
     {
         buf_printf(to, "%s still lacks ", text(lack, "region"));

@@ -140,7 +140,10 @@ void report_home_timeline(const struct outcome *outcome, uint8_t home, struct bu
         put_delayed(outcome, last, to);
     buf_append_text(to, "\nresult: ");
     report_headline(outcome, to);
-    buf_append_text(to, "\nlost: ");
+    bool only_overwritten =
+        facts_figure(outcome, METRIC_RPO_COUNT, SCENARIO_REGION_ALL).most == 0 &&
+        facts_figure(outcome, METRIC_LOST_UPDATES, SCENARIO_REGION_ALL).least > 0;
+    buf_append_text(to, only_overwritten ? "\noverwritten: " : "\nlost: ");
     report_sentence(outcome, REPORT_MISSING, to);
     buf_append_text(to, "\nhomes: ");
     report_home_counts(outcome, to);

@@ -294,11 +294,12 @@ static void say_repeated(const struct outcome *outcome, struct buf *to)
     buf_append_text(to, " took effect more than once");
     summary_limits(outcome, METRIC_REPEATED_WRITES, to);
     if (outcome->versions != NULL) {
-        buf_append_text(to, count > 1 ? ", first that of " : ": that of ");
+        buf_append_text(to, ", for example on ");
         findings_name_item(outcome, outcome->missing.first_repeated, to);
     }
-    buf_append_text(to, ". A try got no answer but was carried out, and then an equal request was "
-                        "carried out too. ");
+    buf_append_text(
+        to, ". A request was carried out, then sent again with its token or after a timeout, and "
+            "carried out again. ");
 }
 
 static void summary_service(const struct outcome *outcome, struct buf *to)

@@ -179,8 +179,9 @@ static void say_no_loss(const struct outcome *outcome, bool clear, struct buf *t
             return;
     buf_append_text(to, !clear || findings_any(outcome)
                             ? "No write was lost through the failure of a Region"
-                        : scope.len > 0 ? "None of the judged writes is missing"
-                                        : "No acknowledged write is missing");
+                        : scope.len > 0 || outcome->missing.self_refused > 0
+                            ? "None of the judged writes is missing"
+                            : "No acknowledged write is missing");
     summary_limits(outcome, METRIC_RPO_COUNT, to);
     buf_append_text(to, ". ");
 }
@@ -210,6 +211,19 @@ static void say_writes(const struct outcome *outcome, struct buf *to)
     say_doubt(outcome, &rpo, &updates, any, to);
 }
 
+static void say_self_refused(const struct outcome *outcome, struct buf *to)
+{
+    uint32_t count = outcome->missing.self_refused;
+    if (count == 0)
+        return;
+    text_counted(count, "unacknowledged write", to);
+    buf_append_text(to, count == 1 ? " is missing that the program may rely on: "
+                                   : " are missing that the program may rely on, such as ");
+    findings_name_item(outcome, outcome->missing.first_self_refused, to);
+    buf_append_text(to, ". Its first try got no answer, and its retry failed its condition because "
+                        "the first try had been carried out. ");
+}
+
 void summary_missing(const struct outcome *outcome, struct buf *to)
 {
     bool program = facts_is_program(outcome);
@@ -227,5 +241,6 @@ void summary_missing(const struct outcome *outcome, struct buf *to)
     } else {
         say_writes(outcome, to);
     }
+    say_self_refused(outcome, to);
     summary_scope(outcome, to);
 }

@@ -57,6 +57,13 @@ static void has_headline(const struct replicas *model, const char *part)
         fail_msg("%s lacks %s", (const char *)text.at, part);
 }
 
+static bool says(const struct replicas *model, enum report_topic topic, const char *part)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    report_sentence(&model->outcome, topic, &text);
+    return strstr(buf_text(&text), part) != NULL;
+}
+
 /* The answer to a repeated token names the item, and neither an effect nor a version. */
 static void repeat_token(struct replicas *model, const struct replicas_row *first)
 {
@@ -310,11 +317,31 @@ static void an_equal_request_is_a_retry_only_within_30_s(void **state)
         put(model, US, JOURNAL_DONE)->row.digest = first->row.digest;
         judge(model);
         assert_true(figure(model, METRIC_REPEATED_WRITES).most == (seconds < 30));
-        struct buf text cleanup(buf_deinit) = {0};
-        report_sentence(&model->outcome, REPORT_SERVICE, &text);
-        buf_append_u8(&text, 0);
-        assert_int_equal(strstr((const char *)text.at, "once: that of 1 in table orders") != NULL,
-                         seconds < 30);
+        assert_int_equal(says(model, REPORT_SERVICE, "on 1 in table orders"), seconds < 30);
+        replicas_free(model);
+    }
+}
+
+static void a_lost_write_is_named_if_its_retry_failed_on_it(void **state)
+{
+    (void)state;
+    for (int shipped = 0; shipped < 2; shipped++) {
+        struct replicas *model = replicas_new(TABLE_EVENTUAL, "");
+        const struct replicas_row *first = put(model, US, JOURNAL_UNTOLD);
+        struct replicas_row *retry = replicas_request(model, US, OP_GET_ITEM, KEY, JOURNAL_DONE);
+        retry->row.kind = OP_PUT_ITEM;
+        retry->row.call = first->row.call;
+        retry->row.digest = first->row.digest;
+        retry->row.status = 400;
+        retry->tail.head.error = API_CONDITION_FAILED;
+        retry->item.action = TAIL_ACTION_PUT;
+        retry->item.conditional = true;
+        replicas_request(model, EU, OP_PUT_ITEM, KEY + 1, JOURNAL_DONE);
+        if (shipped)
+            ship(model, US, EU);
+        replicas_wipe(model, US);
+        assert_int_equal(judge(model)->count, 0);
+        assert_int_equal(says(model, REPORT_MISSING, "may rely on: 1 in table orders"), !shipped);
         replicas_free(model);
     }
 }
@@ -332,6 +359,7 @@ int main(void)
         cmocka_unit_test(a_request_that_ended_first_is_not_late),
         cmocka_unit_test(an_older_journal_leaves_unknown_what_it_lacks),
         cmocka_unit_test(a_lock_that_is_lost_is_granted_twice),
+        cmocka_unit_test(a_lost_write_is_named_if_its_retry_failed_on_it),
         cmocka_unit_test(an_item_is_perhaps_back_if_an_update_replaced_its_data),
         cmocka_unit_test(a_put_is_perhaps_whole_if_it_lacked_the_attribute),
         cmocka_unit_test(a_further_try_may_have_restored_the_write),

@@ -135,6 +135,37 @@ static bool selects(const char *cell, struct arena *arena)
                               "everything anykey notspecified unspecified notused unused "));
 }
 
+/* Whether the cell tests its key in words that DynamoDB lacks, as in "SK like a%", or has a
+ * wildcard where no key can use one. Words in quotes or brackets are values. */
+static bool has_foreign_test(const char *cell)
+{
+    size_t len = strlen(cell);
+    if (len > 1 && (strchr("*%", *cell) || cell[len - 1] == '%'))
+        return true;
+    for (const char *at = cell; *at != 0 && !strchr("\"'<{(=", *at); at += len + (at[len] == ' ')) {
+        char word[PATTERN_WORD_MAX];
+        len = strcspn(at, " \"'<{(=");
+        pattern_fold(bytes_make(at, len), word);
+        if ((at > cell || at[len] == ' ') && memchr(at, '#', len) == NULL &&
+            pattern_among(word, " like ilike is exists matches matching regex includes including "
+                                "containing except excluding before after since until greater "
+                                "less newer older "))
+            return true;
+    }
+    return false;
+}
+
+static void read_key(const char *cell, const char *role, struct arena *arena,
+                     struct key_condition *to)
+{
+    if (!selects(cell, arena))
+        return;
+    if (has_foreign_test(cell))
+        to->has_foreign_test = true;
+    else
+        condition_read_key(cell, role, arena, to);
+}
+
 /* The conditions of a write drop no items. */
 static void read_other_conditions(const char *cell, struct arena *arena, struct claim *to)
 {
@@ -172,10 +203,8 @@ struct claim claim_read(const struct access_pattern *pattern, struct arena *aren
         read_words(table, arena, &claim);
     if (!pattern_is_blank(cells[COLUMN_KEY_CONDITION]))
         condition_read(cells[COLUMN_KEY_CONDITION], arena, &claim.condition);
-    if (selects(cells[COLUMN_PARTITION_KEY], arena))
-        condition_read_key(cells[COLUMN_PARTITION_KEY], "PK", arena, &claim.condition);
-    if (selects(cells[COLUMN_SORT_KEY], arena))
-        condition_read_key(cells[COLUMN_SORT_KEY], "SK", arena, &claim.condition);
+    read_key(cells[COLUMN_PARTITION_KEY], "PK", arena, &claim.condition);
+    read_key(cells[COLUMN_SORT_KEY], "SK", arena, &claim.condition);
     if (claim.search && is_filled(cells[COLUMN_FILTER], arena))
         condition_read(cells[COLUMN_FILTER], arena, &claim.condition);
     if (claim.condition.of_select) {

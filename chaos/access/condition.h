@@ -38,6 +38,7 @@ struct key_condition {
     struct condition_term terms[CONDITION_TERMS_MAX];
     uint32_t count;
     bool has_or, has_not, says_scan, says_filter;
+    bool has_foreign_test;     /* such as LIKE, in the column of a key */
     bool too_long;             /* it has more terms, or deeper parentheses, than were read */
     bool of_select;            /* the text is a statement of PartiQL */
     const char *table, *index; /* behind its FROM; NULL: none */

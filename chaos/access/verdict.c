@@ -91,10 +91,17 @@ static struct fit fit_words(const struct access_pattern *pattern, const struct c
     if (condition->too_long)
         return (struct fit){.served = BY_UNKNOWN,
                             "The condition has too many terms or parentheses to be checked."};
+    if (condition->has_foreign_test)
+        return (struct fit){
+            .served = BY_UNKNOWN,
+            "A key is tested in words that DynamoDB lacks; use =, <, >, BETWEEN or begins_with."};
     if (claim->search)
         return fit_search_words(condition);
     if (claim_is_of_item(claim) && !claim->item_write && claim->of_index && !claim->of_table)
         return (struct fit){.served = BY_NOTHING, "GetItem cannot read an index; use Query."};
+    if (claim_is_of_item(claim) && claim->index && !claim->of_table && cells[COLUMN_PARTITION_KEY])
+        return (struct fit){.served = BY_UNKNOWN,
+                            "Only a Query or Scan can use an index; name the table, and its key."};
     if (claim->consistent && claim->global && !claim->local && !claim_is_of_item(claim))
         return (struct fit){.served = BY_NOTHING, FIT_NOT_CONSISTENT};
     if (condition->count == 0 && !condition->has_prose && !condition->of_select &&

@@ -126,8 +126,10 @@ static bool is_item(const struct table_plan *plan, struct bytes object)
 {
     static const char *const beside[] = {
         "Item", "Items", "Count", "ScannedCount", "TableName", "NextToken", "LastEvaluatedKey"};
+    bool holds = bytes_starts_with(item_text_member(object, "Item"), bytes_literal("{")) ||
+                 bytes_starts_with(item_text_member(object, "Items"), bytes_literal("["));
     for (size_t i = 0; i < array_len(beside); i++)
-        if (strcmp(key_name(plan), beside[i]) == 0 && (has(object, "Item") || has(object, "Items")))
+        if (strcmp(key_name(plan), beside[i]) == 0 && holds)
             return false;
     return has(object, key_name(plan));
 }
@@ -322,7 +324,7 @@ static const char *take_member(struct item_reader *reader, bool *found)
         const char *mixed = check_name(reader);
         return mixed != NULL ? mixed : enter_list(reader);
     }
-    if (list && (reader->nested || !reader->standard))
+    if (list && (reader->nested || !reader->standard || !is_empty(look_ahead(reader))))
         reader->skipped_path = reader->path;
     if (!reader->nested && peek(reader) == '{' &&
         (bytes_is(name, "\"RequestItems\"") || bytes_is(name, "\"Responses\""))) {
@@ -336,7 +338,8 @@ static const char *take_member(struct item_reader *reader, bool *found)
     if (!reader->standard && peek(reader) == '{' && names_table(reader->plan, name) &&
         has(look_ahead(reader), "Keys"))
         return "this is a request of `batch-get-item`, which has only keys: give its output";
-    bool token = bytes_is(name, "\"LastEvaluatedKey\"") || bytes_is(name, "\"NextToken\"");
+    bool token = bytes_is(name, "\"LastEvaluatedKey\"") || bytes_is(name, "\"NextToken\"") ||
+                 (bytes_is(name, "\"UnprocessedKeys\"") && !is_empty(look_ahead(reader)));
     *found = bytes_is(name, "\"Item\"");
     reader->has_items |= *found;
     reader->partial |= token && peek(reader) != 'n'; /* null */
@@ -377,6 +380,8 @@ static const char *step_at_top(struct item_reader *reader, bool *found)
         return STRAY_COMMA;
     if (peek(reader) == '/' || peek(reader) == '`')
         return "this is not valid JSON: remove the comment or the Markdown fence";
+    if (peek(reader) == 0xef || (reader->rest.len > 1 && memchr(reader->rest.at, 0, 2) != NULL))
+        return "this is a byte order mark within the file, or UTF-16 without one: save it as UTF-8";
     struct bytes object = peek(reader) == '{' ? look_ahead(reader) : BYTES_NONE;
     *found = is_item(reader->plan, object);
     return *found ? take_value(reader) : enter_value(reader, object);

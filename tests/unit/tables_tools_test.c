@@ -79,7 +79,8 @@ static void assert_read(const char *text, const char *name, const char *value, c
 #define SERVICE                                                                                    \
     "service: shop\nprovider: {name: aws, region: \"${opt:region, 'eu-west-1'}\"}\n"               \
     "params: {default: {p: any}, prod: {p: live}}\n"                                               \
-    "custom: {base: &b {dev: small}, size: {<<: *b}, loop: '${self:custom.loop}', l: [aaa, "       \
+    "custom: {base: &b {dev: small}, size: {<<: *b}, loop: '${self:custom.loop}', "                \
+    "n: [1.0, 1.10, '1.0', 10], l: [aaa, "                                                         \
     "bbb]}\n"
 #define NAMED(name)                                                                                \
     SERVICE "resources:\n  Resources:\n    Bell: {Properties: {Name: '${ssm:/bell}'}}\n"           \
@@ -107,6 +108,8 @@ static void variables_of_the_serverless_framework_are_resolved(void **state)
         {"Resources: {T: {Type: AWS::Serverless::SimpleTable, Properties: "
          "{PrimaryKey: {Name: '${self:custom.key}', Type: String}}}}",
          "Name: this is a variable of the Serverless Framework: give the serverless.yml"},
+        {NAMED("${self:custom.n.0}-${self:custom.n.1}-${self:custom.n.2}-${self:custom.n.3}"),
+         "<1-1.1-1.0-10 "},
         {NAMED("${self:custom.loop}"), "depends on itself"},
         {NAMED("a${self:custom}"), "${self:custom} is no text"},
         {NAMED("${self:service"), "is not closed"},
@@ -200,6 +203,16 @@ static void the_provider_describes_the_stack(void **state)
     "    {address: aws_dynamodb_table_replica.x, type: aws_dynamodb_table_replica,\n"              \
     "     provider_config_key: aws.far, expressions: {global_table_arn:\n"                         \
     "       {references: [aws_dynamodb_table.x.arn, aws_dynamodb_table.x]}}}]}}}}\n"
+#define TF_OWN_PROVIDER(inner, outer)                                                              \
+    "planned_values: {root_module: {child_modules: [{resources: [" TF_TABLE(                       \
+        "") "]}]}}\n"                                                                              \
+            "variables: {r: {value: eu-west-1}}\nconfiguration:\n"                                 \
+            "  provider_config: {p: {module_address: module.m.module.n,\n"                         \
+            "    expressions: {region: {references: [var.r]}}}}\n"                                 \
+            "  root_module: {module_calls: {m: {expressions: {s: " outer "}, module: {\n"          \
+            "    resources: [{address: aws_dynamodb_table.x, type: aws_dynamodb_table,\n"          \
+            "      provider_config_key: p}], module_calls: {n: {expressions: {" inner "},\n"       \
+            "      module: {variables: {r: {default: us-east-2}}}}}}}}}\n"
 #define TF_INDEXED                                                                                 \
     TF_STATE(TF("table",                                                                           \
                 "name: dogs, hash_key: id, range_key: a, read_capacity: 2, write_capacity: 3, "    \
@@ -242,6 +255,11 @@ static void states_and_plans_of_terraform_are_read(void **state)
          "[aws_kms_key.k]}}]}}]}}",
          "a.x: left out: only an apply knows its kms_key_arn\n<dogs "},
         {TF_PLAN("var.r", TF("table_replica", "") TF_TABLE("")), "<dogs eu-west-1 us-west-2>"},
+        {TF_OWN_PROVIDER("r: {references: [var.s]}", "{constant_value: us-west-2}"),
+         "<dogs us-west-2>"},
+        {TF_OWN_PROVIDER("r: {references: [var.s]}", "{references: [var.r]}"), "<dogs eu-west-1>"},
+        {TF_OWN_PROVIDER("r: {references: [each.key]}", "{}"), "does not tell its region"},
+        {TF_OWN_PROVIDER("", "{}"), "<dogs us-east-2>"},
         {TF_PLAN("local.r", TF_TABLE("")), "'module.m[0].aws_dynamodb_table.x.region=VALUE'"},
         {TF_PLAN("var.r", TF("table", TF_KEY)), "does not tell its name"},
         {TF_PLAN("var.r", TF_TABLE("")) "resource_changes: [{type: aws_dynamodb_table, "

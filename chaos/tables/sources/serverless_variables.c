@@ -317,6 +317,19 @@ static const struct node *read_variable(struct service *service, const char **at
     return value;
 }
 
+/* The framework reads 1.10 as a number, and puts it into a text as 1.1. */
+static struct bytes printed(const struct node *scalar)
+{
+    const char *text = scalar->text, *point = text + strspn(text, "0123456789");
+    size_t len = strlen(text);
+    if (scalar->quoted || scalar->parent == NULL || point == text || *point != '.' ||
+        point[1 + strspn(point + 1, "0123456789")] != 0)
+        return bytes_text(text);
+    while (text[len - 1] == '0')
+        len--;
+    return bytes_make(text, len - (text[len - 1] == '.'));
+}
+
 static const struct node *substitute(struct service *service, const char *text)
 {
     struct buf result cleanup(buf_deinit) = {0};
@@ -330,7 +343,7 @@ static const struct node *substitute(struct service *service, const char *text)
         if (value->kind != NODE_SCALAR || value->tag != NULL)
             return scope_fail(service->scope, value, "%.120s is no text",
                               trim(service, open, rest));
-        buf_append_text(&result, value->text);
+        buf_append_bytes(&result, printed(value));
     }
     buf_append_text(&result, rest);
     return scope_make_text(service->scope, service->root, buf_view(&result));

@@ -237,8 +237,10 @@ static const char *nearest_parameter(const struct table_plans *plans, const char
     json_t *value;
     json_object_foreach(plans->used_parameters, name, value)
     {
+        const char *colon = strchr(name, ':'); /* as in opt:stage */
         if (json_object_get(plans->parameters, name) == NULL &&
-            field_nearest(word, &name, 1) != NULL)
+            (field_nearest(word, &name, 1) != NULL ||
+             (colon != NULL && strcmp(colon + 1, word) == 0)))
             return name;
     }
     return NULL;
@@ -389,10 +391,9 @@ static bool check_items(struct table_plans *plans, struct table_plan *plan, stru
         plans_note(plans, plan, "the files have only %" PRIu64 " of the export's %" PRIu64 " items",
                    count, promised);
     if (reader.partial_path != NULL)
-        plans_note(plans, plan, "%s has only a part of a scan", reader.partial_path);
+        plans_note(plans, plan, "%s has only a part of a scan or batch", reader.partial_path);
     if (reader.skipped_path != NULL)
-        plans_note(plans, plan, "only the list with the table's name is read from %s",
-                   reader.skipped_path);
+        plans_note(plans, plan, "%s has further lists, which are not read", reader.skipped_path);
     if (reader.renamed_path != NULL)
         plans_note(plans, plan, "%s has its items under the name %s, which is not the table's",
                    reader.renamed_path, reader.other_name);

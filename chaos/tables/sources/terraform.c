@@ -166,19 +166,56 @@ static const char *region_in(struct terraform *terraform, const char *arn)
     return bytes_copy_text(terraform->scope->arena, bytes_make(at + 10, strcspn(at + 10, ":")));
 }
 
-/* The provider's `region`. Before Terraform 1.2, a module's key began with the module's name. */
-static const struct node *find_provider_region(struct terraform *terraform,
-                                               const struct resource *resource)
+/* Before Terraform 1.2, a module's key began with the module's name. NULL: it names no Region. */
+static const struct node *find_provider(struct terraform *terraform,
+                                        const struct resource *resource)
 {
     const struct node *providers =
         node_find(node_find(terraform->document, "configuration"), "provider_config");
     const char *key = json_get_text(find_configured(terraform, resource), "provider_config_key");
     if (key == NULL)
         return NULL;
-    const struct node *expressions = node_find(node_find(providers, key), "expressions");
-    if (expressions == NULL && strchr(key, ':') != NULL)
-        expressions = node_find(node_find(providers, strrchr(key, ':') + 1), "expressions");
-    return node_find(expressions, "region");
+    const struct node *provider = node_find(providers, key);
+    if (node_find(provider, "expressions") == NULL && strchr(key, ':') != NULL)
+        provider = node_find(providers, strrchr(key, ':') + 1);
+    return node_find(node_find(provider, "expressions"), "region") != NULL ? provider : NULL;
+}
+
+/* The call of the module at an address such as module.a.module.b. NULL: there is none. */
+static const struct node *find_call(struct terraform *terraform, const char *address)
+{
+    const struct node *call = NULL,
+                      *module =
+                          node_find(node_find(terraform->document, "configuration"), "root_module");
+    while (module != NULL && strncmp(address, "module.", 7) == 0) {
+        const struct bytes name = bytes_make(address + 7, strcspn(address + 7, "."));
+        call = node_find(node_find(module, "module_calls"),
+                         bytes_copy_text(terraform->scope->arena, name));
+        module = node_find(call, "module");
+        address += 7 + name.len + (address[7 + name.len] == '.');
+    }
+    return call;
+}
+
+/* A constant or one variable. A module's variable comes from its call. Empty: it is computed. */
+static const char *evaluate(struct terraform *terraform, const struct node *expression,
+                            const char *module_address)
+{
+    const struct node *call = find_call(terraform, module_address);
+    for (bool at_root = *module_address == 0;; at_root = call == NULL) {
+        const struct node *reference = first_of(expression, "references");
+        if (!reference || reference->next || !reference->text ||
+            strncmp(reference->text, "var.", 4) != 0)
+            return text_of(expression, "constant_value");
+        const char *name = reference->text + 4;
+        if (at_root)
+            return text_of(node_find(node_find(terraform->document, "variables"), name), "value");
+        if ((expression = node_find(node_find(call, "expressions"), name)) == NULL)
+            return text_of(node_find(node_find(node_find(call, "module"), "variables"), name),
+                           "default");
+        const struct node *caller = call->parent->parent;
+        call = strcmp(caller->key, "module") == 0 ? caller->parent : NULL;
+    }
 }
 
 /* NULL: the provider computes its Region, and the plan does not have the result. */
@@ -189,16 +226,13 @@ static const char *find_region(struct terraform *terraform, const struct resourc
         region = region_in(terraform, json_get_text(resource->values, "arn"));
     if (region != NULL)
         return region;
-    const struct node *expression = find_provider_region(terraform, resource);
-    const struct node *reference = first_of(expression, "references");
-    region = text_of(expression, "constant_value");
-    if (reference && !reference->next && reference->text && !strncmp(reference->text, "var.", 4))
-        region = text_of(
-            node_find(node_find(terraform->document, "variables"), reference->text + 4), "value");
+    const struct node *provider = find_provider(terraform, resource);
+    region = evaluate(terraform, node_find(node_find(provider, "expressions"), "region"),
+                      text_of(provider, "module_address"));
     if (*region != 0)
         return region;
     region = find_given(terraform, "AWS::Region");
-    return region || expression ? region : region_id_name(terraform->scope->plans->region);
+    return region || provider ? region : region_id_name(terraform->scope->plans->region);
 }
 
 static struct resource *find_table(struct terraform *terraform, const char *key)

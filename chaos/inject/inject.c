@@ -371,7 +371,7 @@ void inject_heal(struct inject *inject, uint64_t timeout_ns,
 static bool needs_shim(const struct scenario_fault *fault)
 {
     bool of_files = fault->verb == VERB_DISK_BITFLIP || fault->verb == VERB_DISK_TRUNCATE;
-    return (scenario_verb_is_of_disk(fault->verb) && !of_files) || fault->lose_unsynced;
+    return (scenario_verb_target(fault->verb) == TARGET_DISK && !of_files) || fault->lose_unsynced;
 }
 
 bool inject_needs_disk(const struct scenario *scenario)

@@ -88,11 +88,10 @@ static bool resolve_region(struct fault *fault)
     if (!resolve(fault, &region))
         return false;
     /* A witness has no clients, and no items. */
-    if (verb == VERB_CLIENT_BLOCK || verb == VERB_API_ERROR || verb == VERB_API_THROTTLE ||
-        verb == VERB_INDEX_DELAY || verb == VERB_STREAM_SPLIT || verb == VERB_TRANSACTION_HOLD)
+    if (scenario_verb_target(verb) == TARGET_CLIENTS || scenario_verb_target(verb) == TARGET_ITEMS)
         count = cluster->data_count;
     fault->regions = places_of(count, region);
-    if (scenario_verb_is_of_store(verb))
+    if (scenario_verb_target(verb) == TARGET_STORE)
         fault->regions &= cluster->store_regions;
     if (verb == VERB_REPLICATION_PAUSE)
         target_pairs(count, region, SCENARIO_REGION_ALL, true, fault->pairs);
@@ -110,63 +109,18 @@ static bool resolve_leader(struct fault *fault)
 
 bool target_resolve(struct fault *fault)
 {
-    switch ((enum scenario_verb)fault->spec->verb) {
-    case VERB_LINK_CUT:
-    case VERB_LINK_BLACKHOLE:
-    case VERB_LINK_RESET:
-    case VERB_LINK_DELAY:
-    case VERB_LINK_JITTER:
-    case VERB_LINK_BANDWIDTH:
-    case VERB_LINK_FLAP:
-    case VERB_LINK_LOSS:
-    case VERB_LINK_DUPLICATE:
-    case VERB_LINK_CORRUPT:
-    case VERB_LINK_REORDER:
+    switch ((int)scenario_verb_target(fault->spec->verb)) {
+    case TARGET_LINKS:
         return resolve_link(fault);
-    case VERB_PARTITION:
+    case TARGET_PARTITION:
         return resolve_partition(fault);
-    case VERB_LEADER_KILL:
-    case VERB_LEADER_TRANSFER:
+    case TARGET_LEADER:
         return resolve_leader(fault);
-    case VERB_UNDO:
-    case VERB_HEAL_ALL:
+    case TARGET_FAULTS:
         return true;
-    case VERB_REPLICATION_PAUSE:
-    case VERB_CLIENT_BLOCK:
-    case VERB_PROCESS_KILL:
-    case VERB_PROCESS_START:
-    case VERB_PROCESS_RESTART:
-    case VERB_PROCESS_RESTART_LOOP:
-    case VERB_PROCESS_PAUSE:
-    case VERB_PROCESS_HICCUP:
-    case VERB_PROCESS_RESUME:
-    case VERB_CLOCK_OFFSET:
-    case VERB_CLOCK_RATE:
-    case VERB_CLOCK_STEP:
-    case VERB_CLOCK_STROBE:
-    case VERB_CLOCK_RESET:
-    case VERB_DISK_FULL:
-    case VERB_DISK_SLOW:
-    case VERB_DISK_FSYNC_ERROR:
-    case VERB_DISK_IO_ERROR:
-    case VERB_DISK_BITFLIP:
-    case VERB_DISK_TRUNCATE:
-    case VERB_DISK_TORN_WRITE:
-    case VERB_DISK_WIPE:
-    case VERB_API_ERROR:
-    case VERB_API_THROTTLE:
-    case VERB_INDEX_DELAY:
-    case VERB_STREAM_SPLIT:
-    case VERB_TRANSACTION_HOLD:
-    case VERB_STORE_CUT:
-    case VERB_STORE_SLOW:
-    case VERB_STORE_KILL_PRIMARY:
-    case VERB_STORE_HANG:
+    default:
         return resolve_region(fault);
-    case SCENARIO_VERB_COUNT:
-        break;
     }
-    unreachable();
 }
 
 /* "us-east-1, eu-west-1"; "us-east-1 -> eu-west-1, eu-west-1 -> us-east-1". */

@@ -21,7 +21,7 @@ static bool is_program(const struct outcome *outcome)
 
 bool measure_may_hurt(const struct outcome_fault *fault)
 {
-    return fault->verb != VERB_UNDO && fault->verb != VERB_HEAL_ALL && !fault->refused;
+    return scenario_verb_target(fault->verb) != TARGET_FAULTS && !fault->refused;
 }
 
 bool measure_has_all_requests(const struct outcome *outcome)
@@ -32,14 +32,8 @@ bool measure_has_all_requests(const struct outcome *outcome)
 /* Whether the fault keeps its Region from answering clients. */
 static bool stops_region(const struct outcome_fault *fault)
 {
-    static const bool stops[SCENARIO_VERB_COUNT] = {
-        [VERB_CLIENT_BLOCK] = true,    [VERB_PROCESS_KILL] = true,
-        [VERB_PROCESS_RESTART] = true, [VERB_PROCESS_RESTART_LOOP] = true,
-        [VERB_PROCESS_PAUSE] = true,   [VERB_PROCESS_HICCUP] = true,
-        [VERB_DISK_TORN_WRITE] = true, [VERB_DISK_WIPE] = true,
-        [VERB_LEADER_KILL] = true,     [VERB_API_ERROR] = true,
-        [VERB_API_THROTTLE] = true,    [VERB_STORE_CUT] = true};
-    return stops[fault->verb] && !fault->refused;
+    return scenario_verb_has(fault->verb, VERB_KILLS | VERB_PAUSES | VERB_REFUSES_CLIENTS) &&
+           !fault->refused;
 }
 
 static int fault_order(const void *a, const void *b)

@@ -9,43 +9,15 @@
 #include "chaos/report/facts.h"
 
 enum { NAMED_MAX = 3, DENIAL_EVENTS_MAX = 12 /* each table's denial has up to three */ };
-enum weight { WEIGHT_OTHER, WEIGHT_CUT_OFF, WEIGHT_DOWN, WEIGHT_WIPED, WEIGHT_COUNT };
 
-/* The words before and after the fault's Regions. Other verbs are told by their names. */
-static const struct phrase {
-    const char *before, *after;
-    enum weight weight;
-} phrases[SCENARIO_VERB_COUNT] = {
-    [VERB_DISK_WIPE] = {"", " went down and lost all data on disk", WEIGHT_WIPED},
-    [VERB_PROCESS_KILL] = {"", " went down", WEIGHT_DOWN},
-    [VERB_LEADER_KILL] = {"the leader, ", ", went down", WEIGHT_DOWN},
-    [VERB_PROCESS_RESTART] = {"", " went down for a restart", WEIGHT_DOWN},
-    [VERB_PROCESS_RESTART_LOOP] = {"", " began to restart again and again", WEIGHT_CUT_OFF},
-    [VERB_PROCESS_PAUSE] = {"", " froze", WEIGHT_CUT_OFF},
-    [VERB_PROCESS_HICCUP] = {"", " began to freeze again and again", WEIGHT_OTHER},
-    [VERB_LINK_CUT] = {"a network cut began between ", "", WEIGHT_CUT_OFF},
-    [VERB_LINK_BLACKHOLE] = {"a silent network cut began between ", "", WEIGHT_CUT_OFF},
-    [VERB_LINK_DELAY] = {"a network delay began between ", "", WEIGHT_OTHER},
-    [VERB_LINK_LOSS] = {"the network between ", " began to drop messages", WEIGHT_OTHER},
-    [VERB_PARTITION] = {"the network of ", " was split", WEIGHT_CUT_OFF},
-    [VERB_REPLICATION_PAUSE] = {"replication was paused for ", "", WEIGHT_CUT_OFF},
-    [VERB_CLIENT_BLOCK] = {"clients were cut off from ", "", WEIGHT_CUT_OFF},
-    [VERB_CLOCK_OFFSET] = {"the clock was set wrong in ", "", WEIGHT_OTHER},
-    [VERB_DISK_FULL] = {"disk space ran short in ", "", WEIGHT_OTHER},
-    [VERB_DISK_SLOW] = {"the disk became slow in ", "", WEIGHT_OTHER},
-    [VERB_STORE_CUT] = {"PostgreSQL became unreachable for ", "", WEIGHT_DOWN},
-    [VERB_STORE_SLOW] = {"PostgreSQL became slow for ", "", WEIGHT_OTHER},
-    [VERB_STORE_KILL_PRIMARY] = {"the PostgreSQL primary of ", " was killed", WEIGHT_DOWN},
-    [VERB_STORE_HANG] = {"the PostgreSQL primary of ", " froze", WEIGHT_CUT_OFF},
-    [VERB_API_ERROR] = {"", " began to answer with errors", WEIGHT_CUT_OFF},
-    [VERB_API_THROTTLE] = {"", " began to throttle requests", WEIGHT_CUT_OFF},
-};
+static const struct scenario_phrase *phrase_of(const struct outcome_fault *fault)
+{
+    return &scenario_verb_info(fault->verb)->phrase;
+}
 
 static bool is_remedy(const struct outcome_fault *fault)
 {
-    return fault->verb == VERB_UNDO || fault->verb == VERB_HEAL_ALL ||
-           fault->verb == VERB_PROCESS_START || fault->verb == VERB_PROCESS_RESUME ||
-           fault->verb == VERB_CLOCK_RESET;
+    return scenario_verb_has(fault->verb, VERB_ENDS_OTHERS);
 }
 
 static bool struck(const struct outcome_fault *fault)
@@ -59,7 +31,7 @@ uint8_t summary_struck_region(const struct outcome *outcome)
     for (uint32_t i = 0; i < outcome->fault_count; i++) {
         const struct outcome_fault *fault = &outcome->faults[i];
         if (struck(fault) && __builtin_popcountll(fault->regions) == 1 &&
-            (gravest == NULL || phrases[fault->verb].weight > phrases[gravest->verb].weight))
+            (gravest == NULL || phrase_of(fault)->severity > phrase_of(gravest)->severity))
             gravest = fault;
     }
     return gravest == NULL ? 0 : (uint8_t)__builtin_ctzll(gravest->regions);
@@ -92,7 +64,7 @@ static uint64_t back_ns(const struct outcome *outcome, const struct outcome_faul
 static void say_end(const struct outcome *outcome, const struct outcome_fault *fault,
                     struct buf *to)
 {
-    bool down = phrases[fault->verb].weight >= WEIGHT_DOWN;
+    bool down = phrase_of(fault)->severity >= SEVERITY_DOWN;
     uint64_t back = down ? back_ns(outcome, fault) : 0;
     if (back != 0) {
         bool several = __builtin_popcountll(fault->regions) > 1;
@@ -121,9 +93,9 @@ static bool is_one_way(const struct outcome_fault *fault)
 static void say_fault(const struct outcome *outcome, const struct outcome_fault *fault,
                       struct buf *to)
 {
-    static const struct phrase isolated = {"", " was isolated", WEIGHT_CUT_OFF};
+    static const struct scenario_phrase isolated = {"", " was isolated", SEVERITY_CUT_OFF};
     bool alone = fault->verb == VERB_PARTITION && __builtin_popcountll(fault->regions) == 1;
-    const struct phrase *phrase = alone && outcome->ongoing ? &isolated : &phrases[fault->verb];
+    const struct scenario_phrase *phrase = alone && outcome->ongoing ? &isolated : phrase_of(fault);
     bool worded = phrase->before != NULL && fault->regions != 0;
     buf_append_text(to, "At ");
     summary_moment(outcome, fault->from_ns, to);
@@ -143,21 +115,21 @@ static void say_fault(const struct outcome *outcome, const struct outcome_fault 
     say_end(outcome, fault, to);
 }
 
-/* `counts` holds the number of faults of each weight. */
+/* `counts` holds the number of faults of each severity. */
 static void say_heaviest(const struct outcome *outcome, const uint32_t *counts, struct buf *to)
 {
-    uint32_t room[WEIGHT_COUNT], seen[WEIGHT_COUNT] = {0}, left = NAMED_MAX;
-    for (int weight = WEIGHT_COUNT - 1; weight >= 0; weight--) {
-        room[weight] = counts[weight] < left ? counts[weight] : left;
-        left -= room[weight];
+    uint32_t room[SEVERITY_COUNT], seen[SEVERITY_COUNT] = {0}, left = NAMED_MAX;
+    for (int severity = SEVERITY_COUNT - 1; severity >= 0; severity--) {
+        room[severity] = counts[severity] < left ? counts[severity] : left;
+        left -= room[severity];
     }
     for (uint32_t i = 0; i < outcome->fault_count; i++) {
         const struct outcome_fault *fault = &outcome->faults[i];
-        enum weight weight = phrases[fault->verb].weight;
+        enum scenario_severity severity = phrase_of(fault)->severity;
         if (!struck(fault))
             continue;
-        uint32_t older = seen[weight]++, newer = counts[weight] - seen[weight];
-        if ((outcome->ongoing ? newer : older) < room[weight])
+        uint32_t older = seen[severity]++, newer = counts[severity] - seen[severity];
+        if ((outcome->ongoing ? newer : older) < room[severity])
             say_fault(outcome, fault, to);
     }
 }
@@ -245,10 +217,10 @@ static void say_denials(const struct outcome *outcome, struct buf *to)
 
 void summary_faults(const struct outcome *outcome, struct buf *to)
 {
-    uint32_t counts[WEIGHT_COUNT] = {0}, count = 0, duds = 0;
+    uint32_t counts[SEVERITY_COUNT] = {0}, count = 0, duds = 0;
     for (uint32_t i = 0; i < outcome->fault_count; i++) {
         const struct outcome_fault *fault = &outcome->faults[i];
-        counts[phrases[fault->verb].weight] += struck(fault);
+        counts[phrase_of(fault)->severity] += struck(fault);
         count += struck(fault);
         duds += !struck(fault) && !is_remedy(fault);
     }
@@ -258,9 +230,9 @@ void summary_faults(const struct outcome *outcome, struct buf *to)
     if (count > NAMED_MAX) {
         text_counted(count - NAMED_MAX, "more fault", to);
         buf_append_text(to, " took effect");
-        if (counts[WEIGHT_WIPED] > NAMED_MAX) {
+        if (counts[SEVERITY_WIPED] > NAMED_MAX) {
             buf_append_text(to, ", including ");
-            text_counted(counts[WEIGHT_WIPED] - NAMED_MAX, "lost disk", to);
+            text_counted(counts[SEVERITY_WIPED] - NAMED_MAX, "lost disk", to);
         }
         buf_append_text(to, ". ");
     }

@@ -72,7 +72,7 @@ static bool may_end(const struct run *run, uint32_t index)
 {
     for (uint32_t i = 0; i < run->outcome.fault_count; i++) {
         const struct outcome_fault *fault = &run->outcome.faults[i];
-        if (scenario_verb_is_of_disk(fault->verb) && fault->regions >> index & 1)
+        if (scenario_verb_target(fault->verb) == TARGET_DISK && fault->regions >> index & 1)
             return true;
     }
     return false;

@@ -139,8 +139,8 @@ bool stores_loss_is_explained(const struct run *run, uint8_t place)
     for (uint32_t i = 0; i < run->outcome.fault_count; i++) {
         const struct outcome_fault *fault = &run->outcome.faults[i];
         if ((fault->regions >> place & 1) != 0 &&
-            (scenario_verb_is_of_store(fault->verb) || fault->verb == VERB_PROCESS_PAUSE ||
-             fault->verb == VERB_PROCESS_HICCUP))
+            (scenario_verb_target(fault->verb) == TARGET_STORE ||
+             scenario_verb_has(fault->verb, VERB_PAUSES)))
             return true;
     }
     return false;

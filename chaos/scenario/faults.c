@@ -135,71 +135,33 @@ static const char *fault_of_link(const struct scenario_cluster *cluster,
 static const char *fault_of_cluster(const struct scenario_cluster *cluster,
                                     const struct scenario_fault *fault)
 {
-    bool strong = cluster->mode == SCENARIO_STRONG;
-    switch ((enum scenario_verb)fault->verb) {
-    case VERB_LEADER_KILL:
-    case VERB_LEADER_TRANSFER:
-        if (!strong)
+    switch (scenario_verb_target(fault->verb)) {
+    case TARGET_LEADER:
+        if (cluster->mode != SCENARIO_STRONG)
             return "there are leaders only in a cluster of `mode: strong`";
-        if (fault->verb == VERB_LEADER_TRANSFER && is_witness(cluster, fault->to))
+        if (is_witness(cluster, fault->to))
             return "a witness leads nothing: name a Region that has data";
         return fault->to == SCENARIO_REGION_ALL || fault->to == SCENARIO_REGION_LEADER
                    ? "leadership goes to one Region: name it, or leave 'to' out"
                    : NULL;
-    case VERB_PARTITION:
+    case TARGET_PARTITION:
         return fault_of_partition(cluster, fault);
-    case VERB_CLIENT_BLOCK:
-    case VERB_API_ERROR:
-    case VERB_API_THROTTLE:
+    case TARGET_CLIENTS:
         return is_witness(cluster, fault->region) ? "a witness has no clients" : NULL;
-    case VERB_INDEX_DELAY:
-    case VERB_STREAM_SPLIT:
-    case VERB_TRANSACTION_HOLD:
+    case TARGET_ITEMS:
         return is_witness(cluster, fault->region)
                    ? "a witness has no items, indexes or streams: name a Region that has data"
                    : NULL;
-    case VERB_REPLICATION_PAUSE:
+    case TARGET_REPLICATION:
         return cluster->region_count < 2 ? "one Region alone replicates to nobody" : NULL;
-    case VERB_LINK_CUT:
-    case VERB_LINK_BLACKHOLE:
-    case VERB_LINK_RESET:
-    case VERB_LINK_DELAY:
-    case VERB_LINK_JITTER:
-    case VERB_LINK_BANDWIDTH:
-    case VERB_LINK_FLAP:
-    case VERB_LINK_LOSS:
-    case VERB_LINK_DUPLICATE:
-    case VERB_LINK_CORRUPT:
-    case VERB_LINK_REORDER:
+    case TARGET_LINKS:
         return fault_of_link(cluster, fault);
-    case VERB_PROCESS_KILL:
-    case VERB_PROCESS_START:
-    case VERB_PROCESS_RESTART:
-    case VERB_PROCESS_RESTART_LOOP:
-    case VERB_PROCESS_PAUSE:
-    case VERB_PROCESS_HICCUP:
-    case VERB_PROCESS_RESUME:
-    case VERB_CLOCK_OFFSET:
-    case VERB_CLOCK_RATE:
-    case VERB_CLOCK_STEP:
-    case VERB_CLOCK_STROBE:
-    case VERB_CLOCK_RESET:
-    case VERB_UNDO:
-    case VERB_HEAL_ALL:
-    case SCENARIO_VERB_COUNT:
+    case TARGET_PROCESS:
+    case TARGET_CLOCK:
+    case TARGET_FAULTS:
         return NULL;
-    case VERB_STORE_CUT:
-    case VERB_STORE_SLOW:
-    case VERB_STORE_KILL_PRIMARY:
-    case VERB_STORE_HANG:
-    case VERB_DISK_FULL:
-    case VERB_DISK_SLOW:
-    case VERB_DISK_FSYNC_ERROR:
-    case VERB_DISK_IO_ERROR:
-    case VERB_DISK_BITFLIP:
-    case VERB_DISK_TRUNCATE:
-    case VERB_DISK_TORN_WRITE:
-    case VERB_DISK_WIPE:
+    case TARGET_DISK:
+    case TARGET_STORE:
         return scenario_store_refusal(cluster, fault->verb, fault->region);
     }
     unreachable();
@@ -234,8 +196,8 @@ static const char *fault_of_values(const struct scenario_fault *fault)
         return "a jitter of nothing changes nothing";
     if (fault->verb == VERB_CLOCK_RATE && fault->ppm == 0)
         return "a rate of 0 ppm changes nothing";
-    if ((fault->verb == VERB_STREAM_SPLIT || fault->verb == VERB_API_THROTTLE) &&
-        fault->table != NULL && !table_name_allowed(fault->table))
+    if (scenario_verb_target(fault->verb) != TARGET_LEADER && fault->table != NULL &&
+        !table_name_allowed(fault->table))
         return "expected `table` to be " TABLE_NAME_EXPECTED;
     return NULL;
 }
@@ -260,8 +222,7 @@ static void check_whole_ms(struct reader *reader, const struct node *node,
                            const struct scenario_fault *fault)
 {
     uint32_t whole = PARAM_BIT(PERIOD) | PARAM_BIT(DOWN) | PARAM_BIT(OFFSET);
-    if (fault->verb == VERB_LINK_REORDER || fault->verb == VERB_INDEX_DELAY ||
-        fault->verb == VERB_TRANSACTION_HOLD)
+    if (scenario_verb_has(fault->verb, VERB_DELAY_IN_MS))
         whole |= PARAM_BIT(DELAY);
     for (uint32_t i = 0; i < SCENARIO_PARAM_COUNT; i++) {
         const struct field *field = &scenario_shape_params.at[i];

@@ -62,16 +62,18 @@ void scenario_read_weights(struct reader *reader, const struct node *node, void 
     for (const struct node *at = node->first; at != NULL; at = at->next) {
         double weight;
         enum scenario_verb verb = scenario_verb_find(bytes_text(at->key));
-        const char *unfit = reader->lost ? NULL
-                                         : scenario_store_refusal(&reader->scenario->cluster, verb,
-                                                                  SCENARIO_REGION_NONE);
+        const char *unfit =
+            reader->lost || verb == SCENARIO_VERB_COUNT
+                ? NULL
+                : scenario_store_refusal(&reader->scenario->cluster, verb, SCENARIO_REGION_NONE);
         if (verb == SCENARIO_VERB_COUNT)
             field_unknown(reader, at, known, known_count);
         else if (!random_can_draw(verb, strong))
             reader_fail(reader, at, "%s cannot be drawn%s", at->key,
                         random_can_draw(verb, true) ? " in an eventual cluster"
-                        : verb == VERB_STREAM_SPLIT ? ": it needs the name of a table"
-                                                    : ": it only ends what others began");
+                        : scenario_verb_has(verb, VERB_ENDS_OTHERS)
+                            ? ": it only ends what others began"
+                            : ": it needs the name of a table");
         else if (at->kind != NODE_SCALAR || !value_number(bytes_text(at->text), &weight) ||
                  weight > WEIGHT_MAX)
             reader_fail(reader, at, "expected a number from 0 to %d", WEIGHT_MAX);

@@ -14,10 +14,10 @@
 
 bool random_can_draw(enum scenario_verb verb, bool strong)
 {
-    bool ends_others = verb == VERB_PROCESS_START || verb == VERB_PROCESS_RESUME ||
-                       verb == VERB_CLOCK_RESET || verb == VERB_UNDO || verb == VERB_HEAL_ALL;
-    bool of_leaders = verb == VERB_LEADER_KILL || verb == VERB_LEADER_TRANSFER;
-    bool names_table = verb == VERB_STREAM_SPLIT; /* and a draw knows no table */
+    bool ends_others = scenario_verb_has(verb, VERB_ENDS_OTHERS);
+    bool of_leaders = scenario_verb_target(verb) == TARGET_LEADER;
+    bool names_table =
+        scenario_verb_info(verb)->required & PARAM_BIT(TABLE); /* a draw knows none */
     return !ends_others && !names_table && (strong || !of_leaders);
 }
 
@@ -46,20 +46,13 @@ static enum scenario_verb draw_verb(struct rng *rng, const double weight[SCENARI
     return last;
 }
 
-/* Verbs that release 0.1.0 did not have. */
-static bool is_new(enum scenario_verb verb)
-{
-    return verb == VERB_INDEX_DELAY || verb == VERB_STREAM_SPLIT || verb == VERB_TRANSACTION_HOLD ||
-           scenario_verb_is_of_store(verb);
-}
-
 /* Swarm testing: leaving out some kinds of fault altogether lets the others go further. A new verb
  * without a weight takes no number from `rng`, so that a seed draws the same faults as in 0.1.0. */
 static void thin_out(struct rng *rng, double weight[SCENARIO_VERB_COUNT])
 {
     enum scenario_verb keep = draw_verb(rng, weight);
     for (uint32_t i = 0; i < SCENARIO_VERB_COUNT; i++) {
-        if (is_new(i) && !(weight[i] > 0))
+        if (scenario_verb_has(i, VERB_AFTER_0_1_0) && !(weight[i] > 0))
             continue;
         bool out = rng_one_in(rng, 2);
         if (out && i != (uint32_t)keep)
@@ -79,12 +72,11 @@ static uint8_t draw_member(struct rng *rng, uint8_t set)
 static uint8_t draw_region(struct rng *rng, const struct scenario_cluster *cluster,
                            enum scenario_verb verb)
 {
-    if (scenario_verb_is_of_store(verb))
+    enum scenario_target target = scenario_verb_target(verb);
+    if (target == TARGET_STORE)
         return draw_member(rng, cluster->store_regions);
-    bool of_process = verb == VERB_PROCESS_KILL || verb == VERB_PROCESS_PAUSE ||
-                      verb == VERB_PROCESS_RESTART || verb == VERB_PROCESS_RESTART_LOOP ||
-                      verb == VERB_PROCESS_HICCUP;
-    bool witness_too = of_process || verb == VERB_PARTITION || verb == VERB_REPLICATION_PAUSE;
+    bool of_process = target == TARGET_PROCESS;
+    bool witness_too = of_process || target == TARGET_PARTITION || target == TARGET_REPLICATION;
     uint64_t drawn = rng_below(rng, witness_too ? cluster->region_count : cluster->data_count);
     bool leader = rng_one_in(rng, 3);
     return leader && of_process && cluster->mode == SCENARIO_STRONG ? SCENARIO_REGION_LEADER
@@ -131,7 +123,7 @@ static uint8_t draw_how(struct rng *rng, uint8_t shape)
 static bool draw_param(struct rng *rng, const struct scenario_cluster *cluster,
                        enum scenario_param param, uint64_t hold_ns, struct scenario_fault *fault)
 {
-    bool of_api = fault->verb == VERB_API_ERROR || fault->verb == VERB_API_THROTTLE;
+    bool of_api = scenario_verb_target(fault->verb) == TARGET_CLIENTS;
     switch ((int)param) {
     case PARAM_REGION:
         fault->region = draw_region(rng, cluster, fault->verb);

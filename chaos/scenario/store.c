@@ -36,12 +36,12 @@ const char *scenario_store_refusal(const struct scenario_cluster *cluster, enum 
                                    uint8_t region)
 {
     bool named = region < cluster->region_count;
-    if (scenario_verb_is_of_disk(verb) &&
+    if (scenario_verb_target(verb) == TARGET_DISK &&
         (named ? scenario_has_store(cluster, region) : cluster->store_regions != 0))
         return named ? "this Region has its rows in PostgreSQL, not on its disk: use a store.* verb"
                      : "some Regions have their rows in PostgreSQL, so a fault of a disk must name "
                        "a Region that uses LevelDB";
-    if (!scenario_verb_is_of_store(verb))
+    if (scenario_verb_target(verb) != TARGET_STORE)
         return NULL;
     if (cluster->store_regions == 0)
         return "it needs `cluster: {store: postgresql}`";

@@ -8,8 +8,14 @@
 #include "conflict/base/rng.h"
 
 static const struct scenario_verb_info verbs[] = {
-#define VERB(enumerator, text, lasts, must, may, undone_by, about)                                 \
-    {text, VERB_##lasts, must, may, VERB_##undone_by, about},
+#define VERB(enumerator, text, lasts, on, must, may, undone_by, ...)                               \
+    {.name = text,                                                                                 \
+     .lasting = VERB_##lasts,                                                                      \
+     .target = TARGET_##on,                                                                        \
+     .required = must,                                                                             \
+     .optional = may,                                                                              \
+     .undo = VERB_##undone_by,                                                                     \
+     .help = __VA_ARGS__},
     SCENARIO_VERB_MAP(VERB)
 #undef VERB
 };
@@ -19,6 +25,16 @@ const struct scenario_verb_info *scenario_verb_info(enum scenario_verb verb)
 {
     check(verb < SCENARIO_VERB_COUNT);
     return &verbs[verb];
+}
+
+enum scenario_target scenario_verb_target(enum scenario_verb verb)
+{
+    return scenario_verb_info(verb)->target;
+}
+
+bool scenario_verb_has(enum scenario_verb verb, uint32_t flags)
+{
+    return (scenario_verb_info(verb)->flags & flags) != 0;
 }
 
 enum scenario_verb scenario_verb_find(struct bytes name)

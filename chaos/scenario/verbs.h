@@ -91,114 +91,205 @@ enum scenario_lasting {
 #define THROTTLE_AIM (PARAM_BIT(REASON) | PARAM_BIT(INDEX) | PARAM_BIT(KEY))
 #define KILL_HOW (PARAM_BIT(SIGNAL) | PARAM_BIT(LOSE_UNSYNCED))
 
-/* VERB(enumerator, name, lasting, required parameters, optional ones, undo, help)
+/* What a verb acts on. That also decides which clusters can take it. */
+enum scenario_target {
+    TARGET_LINKS,       /* from `from` to `to` */
+    TARGET_PARTITION,   /* the links that `shape` cuts */
+    TARGET_REPLICATION, /* all links into and out of `region` */
+    TARGET_PROCESS,     /* of `region`, which may be a witness */
+    TARGET_CLOCK,       /* likewise */
+    TARGET_CLIENTS,     /* of a Region with data */
+    TARGET_ITEMS,       /* of a Region with data, with their indexes and streams */
+    TARGET_DISK,        /* of a Region that uses LevelDB */
+    TARGET_STORE,       /* the servers of a Region that uses PostgreSQL */
+    TARGET_LEADER,      /* of `table`, in strong mode */
+    TARGET_FAULTS       /* other faults, whatever they act on */
+};
+
+enum scenario_verb_flag {
+    VERB_ENDS_OTHERS = 1 << 0, /* and does no harm of its own */
+    VERB_KILLS = 1 << 1,
+    VERB_PAUSES = 1 << 2,
+    VERB_REFUSES_CLIENTS = 1 << 3, /* without a signal to the process */
+    VERB_COUNTS_HITS = 1 << 4,     /* it has no effect unless it meets a message, request or call */
+    VERB_DELAY_IN_MS = 1 << 5,     /* a Region times `delay`, in whole milliseconds */
+    VERB_AFTER_0_1_0 = 1 << 6      /* every new verb, so that old seeds draw the same faults */
+};
+
+/* Of many faults, the summary of a run names the gravest. */
+enum scenario_severity {
+    SEVERITY_OTHER,
+    SEVERITY_CUT_OFF,
+    SEVERITY_DOWN,
+    SEVERITY_WIPED,
+    SEVERITY_COUNT
+};
+
+/* The summary's words before and after the fault's Regions. NULL: it gives the verb's name. */
+struct scenario_phrase {
+    const char *before, *after;
+    enum scenario_severity severity;
+};
+
+/* VERB(enumerator, name, lasting, target, required parameters, optional ones, undo, help, and by
+ * name any further members of struct scenario_verb_info)
  * undo: the verb that ends it, for a scenario that wants to choose the moment; HEAL_ALL when only
- * `for`, `undo` and heal-all do. */
+ * `for`, `undo` and heal-all do. Seeds depend on the order of the rows. */
 #define SCENARIO_VERB_MAP(VERB)                                                                    \
-    VERB(LINK_CUT, "link.cut", HOLDS, LINK_ENDS, PARAM_BIT(DIRECTION), HEAL_ALL,                   \
-         "Resets the link's connections and refuses new ones")                                     \
-    VERB(LINK_BLACKHOLE, "link.blackhole", HOLDS, LINK_ENDS, PARAM_BIT(DIRECTION), HEAL_ALL,       \
-         "Accepts connections and delivers nothing")                                               \
-    VERB(LINK_RESET, "link.reset", REPEATS, LINK_ENDS, PARAM_BIT(DIRECTION) | PARAM_BIT(PERIOD),   \
-         HEAL_ALL, "Resets the link's connections; new ones are let in")                           \
-    VERB(LINK_DELAY, "link.delay", HOLDS, LINK_ENDS | PARAM_BIT(DELAY),                            \
+    VERB(LINK_CUT, "link.cut", HOLDS, LINKS, LINK_ENDS, PARAM_BIT(DIRECTION), HEAL_ALL,            \
+         "Resets the link's connections and refuses new ones", .flags = VERB_COUNTS_HITS,          \
+         .phrase = {"a network cut began between ", "", SEVERITY_CUT_OFF})                         \
+    VERB(LINK_BLACKHOLE, "link.blackhole", HOLDS, LINKS, LINK_ENDS, PARAM_BIT(DIRECTION),          \
+         HEAL_ALL, "Accepts connections and delivers nothing", .flags = VERB_COUNTS_HITS,          \
+         .phrase = {"a silent network cut began between ", "", SEVERITY_CUT_OFF})                  \
+    VERB(LINK_RESET, "link.reset", REPEATS, LINKS, LINK_ENDS,                                      \
+         PARAM_BIT(DIRECTION) | PARAM_BIT(PERIOD), HEAL_ALL,                                       \
+         "Resets the link's connections; new ones are let in")                                     \
+    VERB(LINK_DELAY, "link.delay", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(DELAY),                     \
          PARAM_BIT(DIRECTION) | PARAM_BIT(JITTER) | PARAM_BIT(DISTRIBUTION), HEAL_ALL,             \
-         "Adds to the link's delay")                                                               \
-    VERB(LINK_JITTER, "link.jitter", HOLDS, LINK_ENDS | PARAM_BIT(JITTER),                         \
-         PARAM_BIT(DIRECTION) | PARAM_BIT(DISTRIBUTION), HEAL_ALL, "Makes the delay uneven")       \
-    VERB(LINK_BANDWIDTH, "link.bandwidth", HOLDS, LINK_ENDS | PARAM_BIT(RATE),                     \
-         PARAM_BIT(DIRECTION), HEAL_ALL, "Limits the link's bytes a second")                       \
-    VERB(LINK_FLAP, "link.flap", HOLDS, LINK_ENDS | PARAM_BIT(PERIOD),                             \
+         "Adds to the link's delay", .flags = VERB_COUNTS_HITS,                                    \
+         .phrase = {"a network delay began between ", "", SEVERITY_OTHER})                         \
+    VERB(LINK_JITTER, "link.jitter", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(JITTER),                  \
+         PARAM_BIT(DIRECTION) | PARAM_BIT(DISTRIBUTION), HEAL_ALL, "Makes the delay uneven",       \
+         .flags = VERB_COUNTS_HITS)                                                                \
+    VERB(LINK_BANDWIDTH, "link.bandwidth", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(RATE),              \
+         PARAM_BIT(DIRECTION), HEAL_ALL, "Limits the link's bytes a second",                       \
+         .flags = VERB_COUNTS_HITS)                                                                \
+    VERB(LINK_FLAP, "link.flap", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERIOD),                      \
          PARAM_BIT(DIRECTION) | PARAM_BIT(DOWN), HEAL_ALL,                                         \
-         "Cuts the link for `down` at the start of each period")                                   \
-    VERB(LINK_LOSS, "link.loss", HOLDS, LINK_ENDS | PARAM_BIT(PERCENT),                            \
-         PARAM_BIT(DIRECTION) | PARAM_BIT(CORRELATION), HEAL_ALL, "Drops messages")                \
-    VERB(LINK_DUPLICATE, "link.duplicate", HOLDS, LINK_ENDS | PARAM_BIT(PERCENT),                  \
-         PARAM_BIT(DIRECTION) | PARAM_BIT(CORRELATION), HEAL_ALL, "Delivers messages twice")       \
-    VERB(LINK_CORRUPT, "link.corrupt", HOLDS, LINK_ENDS | PARAM_BIT(PERCENT),                      \
+         "Cuts the link for `down` at the start of each period", .flags = VERB_COUNTS_HITS)        \
+    VERB(LINK_LOSS, "link.loss", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERCENT),                     \
+         PARAM_BIT(DIRECTION) | PARAM_BIT(CORRELATION), HEAL_ALL, "Drops messages",                \
+         .flags = VERB_COUNTS_HITS,                                                                \
+         .phrase = {"the network between ", " began to drop messages", SEVERITY_OTHER})            \
+    VERB(LINK_DUPLICATE, "link.duplicate", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERCENT),           \
+         PARAM_BIT(DIRECTION) | PARAM_BIT(CORRELATION), HEAL_ALL, "Delivers messages twice",       \
+         .flags = VERB_COUNTS_HITS)                                                                \
+    VERB(LINK_CORRUPT, "link.corrupt", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERCENT),               \
          PARAM_BIT(DIRECTION) | PARAM_BIT(CORRELATION), HEAL_ALL,                                  \
-         "Flips one bit of a message; the receiver must detect it and close the stream")           \
-    VERB(LINK_REORDER, "link.reorder", HOLDS, LINK_ENDS | PARAM_BIT(PERCENT),                      \
+         "Flips one bit of a message; the receiver must detect it and close the stream",           \
+         .flags = VERB_COUNTS_HITS)                                                                \
+    VERB(LINK_REORDER, "link.reorder", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERCENT),               \
          PARAM_BIT(DIRECTION) | PARAM_BIT(DELAY) | PARAM_BIT(CORRELATION), HEAL_ALL,               \
-         "Holds messages back for `delay`, so that later ones overtake them")                      \
-    VERB(PARTITION, "partition", HOLDS, PARAM_BIT(SHAPE), PARAM_BIT(REGION) | PARAM_BIT(HOW),      \
-         HEAL_ALL, "Cuts several links at once, in the given shape")                               \
-    VERB(REPLICATION_PAUSE, "replication.pause", HOLDS, PARAM_BIT(REGION), 0, HEAL_ALL,            \
-         "Holds replication into and out of a Region, as AWS FIS does; clients are served")        \
-    VERB(CLIENT_BLOCK, "client.block", HOLDS, PARAM_BIT(REGION), PARAM_BIT(HOW), HEAL_ALL,         \
-         "Keeps clients from a Region; replication goes on")                                       \
-    VERB(PROCESS_KILL, "process.kill", HOLDS, PARAM_BIT(REGION), KILL_HOW, PROCESS_START,          \
-         "Ends a Region's process")                                                                \
-    VERB(PROCESS_START, "process.start", ONCE, PARAM_BIT(REGION), 0, HEAL_ALL,                     \
-         "Starts a killed Region on its data")                                                     \
-    VERB(PROCESS_RESTART, "process.restart", ONCE, PARAM_BIT(REGION), KILL_HOW | PARAM_BIT(DOWN),  \
-         HEAL_ALL, "Ends a Region's process and starts it after `down`")                           \
-    VERB(PROCESS_RESTART_LOOP, "process.restart-loop", HOLDS,                                      \
+         "Holds messages back for `delay`, so that later ones overtake them",                      \
+         .flags = VERB_COUNTS_HITS | VERB_DELAY_IN_MS)                                             \
+    VERB(PARTITION, "partition", HOLDS, PARTITION, PARAM_BIT(SHAPE),                               \
+         PARAM_BIT(REGION) | PARAM_BIT(HOW), HEAL_ALL,                                             \
+         "Cuts several links at once, in the given shape", .flags = VERB_COUNTS_HITS,              \
+         .phrase = {"the network of ", " was split", SEVERITY_CUT_OFF})                            \
+    VERB(REPLICATION_PAUSE, "replication.pause", HOLDS, REPLICATION, PARAM_BIT(REGION), 0,         \
+         HEAL_ALL,                                                                                 \
+         "Holds replication into and out of a Region, as AWS FIS does; clients are served",        \
+         .flags = VERB_COUNTS_HITS,                                                                \
+         .phrase = {"replication was paused for ", "", SEVERITY_CUT_OFF})                          \
+    VERB(CLIENT_BLOCK, "client.block", HOLDS, CLIENTS, PARAM_BIT(REGION), PARAM_BIT(HOW),          \
+         HEAL_ALL, "Keeps clients from a Region; replication goes on",                             \
+         .flags = VERB_REFUSES_CLIENTS | VERB_COUNTS_HITS,                                         \
+         .phrase = {"clients were cut off from ", "", SEVERITY_CUT_OFF})                           \
+    VERB(PROCESS_KILL, "process.kill", HOLDS, PROCESS, PARAM_BIT(REGION), KILL_HOW, PROCESS_START, \
+         "Ends a Region's process", .flags = VERB_KILLS,                                           \
+         .phrase = {"", " went down", SEVERITY_DOWN})                                              \
+    VERB(PROCESS_START, "process.start", ONCE, PROCESS, PARAM_BIT(REGION), 0, HEAL_ALL,            \
+         "Starts a killed Region on its data", .flags = VERB_ENDS_OTHERS)                          \
+    VERB(PROCESS_RESTART, "process.restart", ONCE, PROCESS, PARAM_BIT(REGION),                     \
+         KILL_HOW | PARAM_BIT(DOWN), HEAL_ALL,                                                     \
+         "Ends a Region's process and starts it after `down`", .flags = VERB_KILLS,                \
+         .phrase = {"", " went down for a restart", SEVERITY_DOWN})                                \
+    VERB(PROCESS_RESTART_LOOP, "process.restart-loop", HOLDS, PROCESS,                             \
          PARAM_BIT(REGION) | PARAM_BIT(PERIOD), KILL_HOW | PARAM_BIT(DOWN), PROCESS_START,         \
-         "Ends a Region's process at the start of each period, and starts it after `down`")        \
-    VERB(PROCESS_PAUSE, "process.pause", HOLDS, PARAM_BIT(REGION), 0, PROCESS_RESUME,              \
-         "Freezes a Region's process (SIGSTOP)")                                                   \
-    VERB(PROCESS_HICCUP, "process.hiccup", HOLDS, PARAM_BIT(REGION) | PARAM_BIT(PERIOD),           \
+         "Ends a Region's process at the start of each period, and starts it after `down`",        \
+         .flags = VERB_KILLS,                                                                      \
+         .phrase = {"", " began to restart again and again", SEVERITY_CUT_OFF})                    \
+    VERB(PROCESS_PAUSE, "process.pause", HOLDS, PROCESS, PARAM_BIT(REGION), 0, PROCESS_RESUME,     \
+         "Freezes a Region's process (SIGSTOP)", .flags = VERB_PAUSES,                             \
+         .phrase = {"", " froze", SEVERITY_CUT_OFF})                                               \
+    VERB(PROCESS_HICCUP, "process.hiccup", HOLDS, PROCESS, PARAM_BIT(REGION) | PARAM_BIT(PERIOD),  \
          PARAM_BIT(DOWN), PROCESS_RESUME,                                                          \
-         "Freezes a Region's process for `down` at the start of each period (SIGSTOP)")            \
-    VERB(PROCESS_RESUME, "process.resume", ONCE, PARAM_BIT(REGION), 0, HEAL_ALL,                   \
-         "Lets a paused process go on (SIGCONT)")                                                  \
-    VERB(CLOCK_OFFSET, "clock.offset", HOLDS, PARAM_BIT(REGION) | PARAM_BIT(OFFSET), 0,            \
-         CLOCK_RESET, "Sets a Region's wall clock `offset` away from the true time")               \
-    VERB(CLOCK_RATE, "clock.rate", HOLDS, PARAM_BIT(REGION) | PARAM_BIT(PPM), 0, CLOCK_RESET,      \
-         "Lets a Region's wall clock run fast or slow")                                            \
-    VERB(CLOCK_STEP, "clock.step", HOLDS, PARAM_BIT(REGION) | PARAM_BIT(OFFSET), 0, CLOCK_RESET,   \
-         "Moves a Region's wall clock by `offset` from its present time")                          \
-    VERB(CLOCK_STROBE, "clock.strobe", HOLDS,                                                      \
+         "Freezes a Region's process for `down` at the start of each period (SIGSTOP)",            \
+         .flags = VERB_PAUSES, .phrase = {"", " began to freeze again and again", SEVERITY_OTHER}) \
+    VERB(PROCESS_RESUME, "process.resume", ONCE, PROCESS, PARAM_BIT(REGION), 0, HEAL_ALL,          \
+         "Lets a paused process go on (SIGCONT)", .flags = VERB_ENDS_OTHERS)                       \
+    VERB(CLOCK_OFFSET, "clock.offset", HOLDS, CLOCK, PARAM_BIT(REGION) | PARAM_BIT(OFFSET), 0,     \
+         CLOCK_RESET, "Sets a Region's wall clock `offset` away from the true time",               \
+         .flags = VERB_COUNTS_HITS, .phrase = {"the clock was set wrong in ", "", SEVERITY_OTHER}) \
+    VERB(CLOCK_RATE, "clock.rate", HOLDS, CLOCK, PARAM_BIT(REGION) | PARAM_BIT(PPM), 0,            \
+         CLOCK_RESET, "Lets a Region's wall clock run fast or slow", .flags = VERB_COUNTS_HITS)    \
+    VERB(CLOCK_STEP, "clock.step", HOLDS, CLOCK, PARAM_BIT(REGION) | PARAM_BIT(OFFSET), 0,         \
+         CLOCK_RESET, "Moves a Region's wall clock by `offset` from its present time",             \
+         .flags = VERB_COUNTS_HITS)                                                                \
+    VERB(CLOCK_STROBE, "clock.strobe", HOLDS, CLOCK,                                               \
          PARAM_BIT(REGION) | PARAM_BIT(OFFSET) | PARAM_BIT(PERIOD), 0, CLOCK_RESET,                \
-         "Moves the clock by the offset and back, half a period each")                             \
-    VERB(CLOCK_RESET, "clock.reset", ONCE, PARAM_BIT(REGION), 0, HEAL_ALL,                         \
-         "Puts a Region's clock right")                                                            \
-    VERB(DISK_FULL, "disk.full", HOLDS, PARAM_BIT(REGION), PARAM_BIT(FREE), HEAL_ALL,              \
-         "No space is left (ENOSPC)")                                                              \
-    VERB(DISK_SLOW, "disk.slow", HOLDS, PARAM_BIT(REGION) | PARAM_BIT(DELAY),                      \
+         "Moves the clock by the offset and back, half a period each", .flags = VERB_COUNTS_HITS)  \
+    VERB(CLOCK_RESET, "clock.reset", ONCE, CLOCK, PARAM_BIT(REGION), 0, HEAL_ALL,                  \
+         "Puts a Region's clock right", .flags = VERB_ENDS_OTHERS)                                 \
+    VERB(DISK_FULL, "disk.full", HOLDS, DISK, PARAM_BIT(REGION), PARAM_BIT(FREE), HEAL_ALL,        \
+         "No space is left (ENOSPC)", .flags = VERB_COUNTS_HITS,                                   \
+         .phrase = {"disk space ran short in ", "", SEVERITY_OTHER})                               \
+    VERB(DISK_SLOW, "disk.slow", HOLDS, DISK, PARAM_BIT(REGION) | PARAM_BIT(DELAY),                \
          PARAM_BIT(JITTER) | PARAM_BIT(FILES) | PARAM_BIT(CALLS) | PARAM_BIT(PERCENT), HEAL_ALL,   \
-         "Calls to the disk take longer")                                                          \
-    VERB(DISK_FSYNC_ERROR, "disk.fsync_error", HOLDS, PARAM_BIT(REGION),                           \
-         PARAM_BIT(FILES) | PARAM_BIT(PERCENT), HEAL_ALL, "fsync fails (EIO)")                     \
-    VERB(DISK_IO_ERROR, "disk.io_error", HOLDS, PARAM_BIT(REGION),                                 \
+         "Calls to the disk take longer", .flags = VERB_COUNTS_HITS,                               \
+         .phrase = {"the disk became slow in ", "", SEVERITY_OTHER})                               \
+    VERB(DISK_FSYNC_ERROR, "disk.fsync_error", HOLDS, DISK, PARAM_BIT(REGION),                     \
+         PARAM_BIT(FILES) | PARAM_BIT(PERCENT), HEAL_ALL, "fsync fails (EIO)",                     \
+         .flags = VERB_COUNTS_HITS)                                                                \
+    VERB(DISK_IO_ERROR, "disk.io_error", HOLDS, DISK, PARAM_BIT(REGION),                           \
          PARAM_BIT(FILES) | PARAM_BIT(CALLS) | PARAM_BIT(PERCENT), HEAL_ALL,                       \
-         "Calls to the disk fail (EIO)")                                                           \
-    VERB(DISK_BITFLIP, "disk.bitflip", ONCE, PARAM_BIT(REGION),                                    \
+         "Calls to the disk fail (EIO)", .flags = VERB_COUNTS_HITS)                                \
+    VERB(DISK_BITFLIP, "disk.bitflip", ONCE, DISK, PARAM_BIT(REGION),                              \
          PARAM_BIT(FILES) | PARAM_BIT(BITS), HEAL_ALL, "Flips bits in a Region's files")           \
-    VERB(DISK_TRUNCATE, "disk.truncate", ONCE, PARAM_BIT(REGION),                                  \
+    VERB(DISK_TRUNCATE, "disk.truncate", ONCE, DISK, PARAM_BIT(REGION),                            \
          PARAM_BIT(FILES) | PARAM_BIT(SIZE), HEAL_ALL, "Cuts the end off the newest file")         \
-    VERB(DISK_TORN_WRITE, "disk.torn_write", HOLDS, PARAM_BIT(REGION), PARAM_BIT(FILES),           \
-         PROCESS_START, "Writes only half of the next write, and ends the process there")          \
-    VERB(DISK_WIPE, "disk.wipe", HOLDS, PARAM_BIT(REGION), 0, PROCESS_START,                       \
-         "Ends a Region's process and removes its data")                                           \
-    VERB(LEADER_KILL, "leader.kill", HOLDS, 0, PARAM_BIT(TABLE) | KILL_HOW, PROCESS_START,         \
-         "Ends the process that leads the table's groups (strong mode)")                           \
-    VERB(LEADER_TRANSFER, "leader.transfer", ONCE, 0, PARAM_BIT(TABLE) | PARAM_BIT(TO), HEAL_ALL,  \
-         "Hands leadership to another Region (strong mode)")                                       \
-    VERB(API_ERROR, "api.error", HOLDS, PARAM_BIT(REGION),                                         \
+    VERB(DISK_TORN_WRITE, "disk.torn_write", HOLDS, DISK, PARAM_BIT(REGION), PARAM_BIT(FILES),     \
+         PROCESS_START, "Writes only half of the next write, and ends the process there",          \
+         .flags = VERB_KILLS)                                                                      \
+    VERB(DISK_WIPE, "disk.wipe", HOLDS, DISK, PARAM_BIT(REGION), 0, PROCESS_START,                 \
+         "Ends a Region's process and removes its data", .flags = VERB_KILLS,                      \
+         .phrase = {"", " went down and lost all data on disk", SEVERITY_WIPED})                   \
+    VERB(LEADER_KILL, "leader.kill", HOLDS, LEADER, 0, PARAM_BIT(TABLE) | KILL_HOW, PROCESS_START, \
+         "Ends the process that leads the table's groups (strong mode)", .flags = VERB_KILLS,      \
+         .phrase = {"the leader, ", ", went down", SEVERITY_DOWN})                                 \
+    VERB(LEADER_TRANSFER, "leader.transfer", ONCE, LEADER, 0, PARAM_BIT(TABLE) | PARAM_BIT(TO),    \
+         HEAL_ALL, "Hands leadership to another Region (strong mode)")                             \
+    VERB(API_ERROR, "api.error", HOLDS, CLIENTS, PARAM_BIT(REGION),                                \
          PARAM_BIT(PERCENT) | PARAM_BIT(OPERATIONS) | PARAM_BIT(ERROR), HEAL_ALL,                  \
-         "Answers requests with an error instead of carrying them out")                            \
-    VERB(API_THROTTLE, "api.throttle", HOLDS, PARAM_BIT(REGION),                                   \
+         "Answers requests with an error instead of carrying them out",                            \
+         .flags = VERB_REFUSES_CLIENTS | VERB_COUNTS_HITS,                                         \
+         .phrase = {"", " began to answer with errors", SEVERITY_CUT_OFF})                         \
+    VERB(API_THROTTLE, "api.throttle", HOLDS, CLIENTS, PARAM_BIT(REGION),                          \
          PARAM_BIT(PERCENT) | PARAM_BIT(OPERATIONS) | PARAM_BIT(TABLE) | THROTTLE_AIM, HEAL_ALL,   \
-         "Throttles requests: all, or those of a table, an index or a key")                        \
-    VERB(INDEX_DELAY, "index.delay", HOLDS, PARAM_BIT(REGION) | PARAM_BIT(DELAY), 0, HEAL_ALL,     \
-         "Makes a Region's global secondary indexes lag by `delay`")                               \
-    VERB(STREAM_SPLIT, "stream.split", ONCE, PARAM_BIT(REGION) | PARAM_BIT(TABLE), 0, HEAL_ALL,    \
-         "Closes the open shards of the table's stream; each gets a child")                        \
-    VERB(TRANSACTION_HOLD, "transaction.hold", HOLDS, PARAM_BIT(REGION) | PARAM_BIT(DELAY), 0,     \
-         HEAL_ALL, "Makes a Region's transactions keep their items for at least `delay`")          \
-    VERB(STORE_CUT, "store.cut", HOLDS, PARAM_BIT(REGION), 0, HEAL_ALL,                            \
-         "Resets a Region's connections to its PostgreSQL servers and refuses new ones")           \
-    VERB(STORE_SLOW, "store.slow", HOLDS, PARAM_BIT(REGION) | PARAM_BIT(DELAY),                    \
+         "Throttles requests: all, or those of a table, an index or a key",                        \
+         .flags = VERB_REFUSES_CLIENTS | VERB_COUNTS_HITS,                                         \
+         .phrase = {"", " began to throttle requests", SEVERITY_CUT_OFF})                          \
+    VERB(INDEX_DELAY, "index.delay", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY), 0,        \
+         HEAL_ALL, "Makes a Region's global secondary indexes lag by `delay`",                     \
+         .flags = VERB_DELAY_IN_MS | VERB_AFTER_0_1_0)                                             \
+    VERB(STREAM_SPLIT, "stream.split", ONCE, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(TABLE), 0,       \
+         HEAL_ALL, "Closes the open shards of the table's stream; each gets a child",              \
+         .flags = VERB_AFTER_0_1_0)                                                                \
+    VERB(TRANSACTION_HOLD, "transaction.hold", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY), \
+         0, HEAL_ALL, "Makes a Region's transactions keep their items for at least `delay`",       \
+         .flags = VERB_DELAY_IN_MS | VERB_AFTER_0_1_0)                                             \
+    VERB(STORE_CUT, "store.cut", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL,                     \
+         "Resets a Region's connections to its PostgreSQL servers and refuses new ones",           \
+         .flags = VERB_REFUSES_CLIENTS | VERB_COUNTS_HITS | VERB_AFTER_0_1_0,                      \
+         .phrase = {"PostgreSQL became unreachable for ", "", SEVERITY_DOWN})                      \
+    VERB(STORE_SLOW, "store.slow", HOLDS, STORE, PARAM_BIT(REGION) | PARAM_BIT(DELAY),             \
          PARAM_BIT(JITTER) | PARAM_BIT(DISTRIBUTION), HEAL_ALL,                                    \
-         "Adds `delay` to each round trip from a Region to its PostgreSQL servers")                \
-    VERB(STORE_KILL_PRIMARY, "store.kill_primary", HOLDS, PARAM_BIT(REGION), 0, HEAL_ALL,          \
-         "Kills a Region's primary PostgreSQL server and promotes a standby")                      \
-    VERB(STORE_HANG, "store.hang", HOLDS, PARAM_BIT(REGION), 0, HEAL_ALL,                          \
-         "Freezes a Region's primary PostgreSQL server (SIGSTOP) and promotes a standby")          \
-    VERB(UNDO, "undo", ONCE, PARAM_BIT(FAULT), 0, HEAL_ALL, "Ends the fault that has this id")     \
-    VERB(HEAL_ALL, "heal-all", ONCE, 0, 0, HEAL_ALL, "Ends all faults")
+         "Adds `delay` to each round trip from a Region to its PostgreSQL servers",                \
+         .flags = VERB_COUNTS_HITS | VERB_AFTER_0_1_0,                                             \
+         .phrase = {"PostgreSQL became slow for ", "", SEVERITY_OTHER})                            \
+    VERB(STORE_KILL_PRIMARY, "store.kill_primary", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL,   \
+         "Kills a Region's primary PostgreSQL server and promotes a standby",                      \
+         .flags = VERB_AFTER_0_1_0,                                                                \
+         .phrase = {"the PostgreSQL primary of ", " was killed", SEVERITY_DOWN})                   \
+    VERB(STORE_HANG, "store.hang", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL,                   \
+         "Freezes a Region's primary PostgreSQL server (SIGSTOP) and promotes a standby",          \
+         .flags = VERB_AFTER_0_1_0,                                                                \
+         .phrase = {"the PostgreSQL primary of ", " froze", SEVERITY_CUT_OFF})                     \
+    VERB(UNDO, "undo", ONCE, FAULTS, PARAM_BIT(FAULT), 0, HEAL_ALL,                                \
+         "Ends the fault that has this id", .flags = VERB_ENDS_OTHERS)                             \
+    VERB(HEAL_ALL, "heal-all", ONCE, FAULTS, 0, 0, HEAL_ALL, "Ends all faults",                    \
+         .flags = VERB_ENDS_OTHERS)
 
 enum scenario_verb {
 #define VERB(enumerator, ...) VERB_##enumerator,
@@ -207,25 +298,21 @@ enum scenario_verb {
         SCENARIO_VERB_COUNT
 };
 
-static inline bool scenario_verb_is_of_disk(enum scenario_verb verb)
-{
-    return verb >= VERB_DISK_FULL && verb <= VERB_DISK_WIPE;
-}
-
-static inline bool scenario_verb_is_of_store(enum scenario_verb verb)
-{
-    return verb >= VERB_STORE_CUT && verb <= VERB_STORE_HANG;
-}
-
 struct scenario_verb_info {
     const char *name;
     enum scenario_lasting lasting;
+    enum scenario_target target;
     uint32_t required, optional; /* sets of PARAM_BIT */
     enum scenario_verb undo;
     const char *help;
+    uint32_t flags; /* enum scenario_verb_flag */
+    struct scenario_phrase phrase;
 };
 
 const struct scenario_verb_info *scenario_verb_info(enum scenario_verb verb);
+enum scenario_target scenario_verb_target(enum scenario_verb verb);
+/* Whether the verb has any of these flags. */
+bool scenario_verb_has(enum scenario_verb verb, uint32_t flags);
 /* SCENARIO_VERB_COUNT: there is none of that name. */
 enum scenario_verb scenario_verb_find(struct bytes name);
 

@@ -7,34 +7,7 @@
 
 bool play_fault_counts(const struct scenario_fault *spec)
 {
-    switch ((int)spec->verb) {
-    case VERB_LINK_CUT:
-    case VERB_LINK_BLACKHOLE:
-    case VERB_LINK_DELAY:
-    case VERB_LINK_JITTER:
-    case VERB_LINK_BANDWIDTH:
-    case VERB_LINK_FLAP:
-    case VERB_LINK_LOSS:
-    case VERB_LINK_DUPLICATE:
-    case VERB_LINK_CORRUPT:
-    case VERB_LINK_REORDER:
-    case VERB_REPLICATION_PAUSE:
-    case VERB_API_ERROR:
-    case VERB_API_THROTTLE:
-    case VERB_CLOCK_OFFSET:
-    case VERB_CLOCK_RATE:
-    case VERB_CLOCK_STEP:
-    case VERB_CLOCK_STROBE:
-    case VERB_DISK_FULL:
-    case VERB_DISK_SLOW:
-    case VERB_DISK_FSYNC_ERROR:
-        return true;
-    case VERB_PARTITION:
-    case VERB_CLIENT_BLOCK:
-        return spec->how != SCENARIO_RESET;
-    default:
-        return false;
-    }
+    return scenario_verb_has(spec->verb, VERB_COUNTS_HITS) && spec->how != SCENARIO_RESET;
 }
 
 void play_disk_used(struct play *play, uint32_t node, bool durable)
@@ -52,6 +25,6 @@ void play_fault_strike(struct play *play, struct play_fault *fault)
     if (verb == VERB_LINK_CUT || verb == VERB_LINK_FLAP || verb == VERB_PARTITION)
         play_links_strike(play, fault);
     for (uint32_t i = 0; i < play->cluster.node_count; i++)
-        fault->hits += verb >= VERB_CLOCK_OFFSET && verb <= VERB_CLOCK_STROBE &&
-                       fault->regions >> i & 1 && play_node_up(play, i);
+        fault->hits += scenario_verb_target(verb) == TARGET_CLOCK && fault->regions >> i & 1 &&
+                       play_node_up(play, i);
 }

@@ -43,20 +43,6 @@ const char *play_verb_refusal(const struct scenario_fault *fault)
 
 /* ---- Numbers ---- */
 
-static bool only_undoes(enum scenario_verb verb)
-{
-    switch ((int)verb) {
-    case VERB_UNDO:
-    case VERB_HEAL_ALL:
-    case VERB_PROCESS_START:
-    case VERB_PROCESS_RESUME:
-    case VERB_CLOCK_RESET:
-        return true;
-    default:
-        return false;
-    }
-}
-
 void play_faults_init(struct play *play)
 {
     const struct scenario *scenario = play->scenario;
@@ -69,7 +55,7 @@ void play_faults_init(struct play *play)
             struct play_fault *fault = &play->faults[play->fault_count++];
             fault->spec = &scenario->phases[i].faults[j];
             fault->number = 64;
-            if (!only_undoes((enum scenario_verb)fault->spec->verb))
+            if (!scenario_verb_has(fault->spec->verb, VERB_ENDS_OTHERS))
                 fault->number = (uint8_t)(number < 63 ? number++ : 63);
         }
     }
@@ -373,7 +359,7 @@ void play_fault_begin(struct play *play, uint32_t index)
     if (!found)
         fault->record->evidence = "nobody was there to hit";
     else if (!fault->record->effective)
-        fault->record->evidence = only_undoes((enum scenario_verb)spec->verb)
+        fault->record->evidence = scenario_verb_has(spec->verb, VERB_ENDS_OTHERS)
                                       ? "there was nothing to end"
                                       : "it was not running any more";
     fault->record->regions = fault->regions;

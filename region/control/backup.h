@@ -6,8 +6,8 @@
  * restore makes a table, and fills it from a backup or from an image that was made for it. All of
  * this is each Region's own. Only a restore may read from another Region. */
 
-#include "region/control/catalog.h"
 #include "region/control/image.h"
+#include "region/control/upward.h"
 #include "region/op/op_backup.h"
 
 struct backups {
@@ -53,8 +53,6 @@ void backups_free(struct region *region); /* after the tables */
 /* At the start: a row of KEYSPACE_BACKUP, without its tag; and then once. */
 bool backups_take_row(struct region *region, struct bytes key, struct bytes value);
 void backups_start(struct region *region);
-/* Adds what follows from a change of a table to its batch: a window, a system backup, a restore. */
-void backups_write_change(struct region *region, struct batch *batch, struct change_op *change);
 /* After each step. */
 void backups_advance(struct region *region);
 

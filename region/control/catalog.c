@@ -11,13 +11,12 @@
  * for their names mean nothing in this Region. */
 
 #include "region/control/catalog.h"
-#include "region/control/control.h"
 #include "region/control/index_life.h"
 #include "region/control/membership.h"
 #include "region/control/quota.h"
-#include "region/control/restore.h"
 #include "region/control/split.h"
 #include "region/control/transition.h"
+#include "region/control/upward.h"
 #include "region/data/change.h"
 #include "region/data/home_tally.h"
 #include "region/data/log_figures.h"
@@ -430,7 +429,7 @@ static void take_end(struct region *region, const struct batch *batch, bool dura
     uint32_t charges = group_charges(region, table);
     struct schema *schema_before = schema_ref(table->d.table.schema);
     group_note_change(region, table, &change->next);
-    tags_note_change(region, change);
+    settings_note_home_tag(region, change);
     adopt(region, table, &change->next);
     index_life_adopt(region, change, schema_before);
     schema_unref(schema_before);

@@ -404,7 +404,7 @@ static bool may_delete(struct region *region, struct op *op, struct table_state 
         return op_fail(op, API_VALIDATION,
                        "Resource cannot be deleted as it is currently protected against deletion. "
                        "Disable deletion protection first.");
-    if (replicas_sourced_lately(region, table))
+    if (leave_is_too_soon(region, table))
         return op_fail(op, API_VALIDATION, "%s", replicas_source_message);
     return true;
 }

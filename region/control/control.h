@@ -4,14 +4,9 @@
 
 /* The operations of the control plane. */
 
-#include "region/control/catalog.h"
+#include "region/control/upward.h"
 
 void control_begin(struct region *region, struct op *op, uint64_t token);
-void control_answer_change(struct region *region, struct change_op *change);
-/* The table is not changing any more: takes up what was parked. */
-void control_resume(struct region *region, struct table_state *table);
-/* All checks at peers have been answered. */
-void control_checked(struct region *region, struct change_op *change);
 /* Takes the operation up again once the table is not changing any more. */
 void control_park(struct table_state *table, struct op *op, uint64_t token);
 /* The table that the operation names. False: it is refused, as there is none. */
@@ -49,8 +44,6 @@ struct tag_set {
 /* `tags` with those of the request added, or with their keys removed. */
 void tag_set_edit(const struct tag *tags, uint32_t count, const struct op_control *control,
                   bool removes, struct tag_set *ret);
-/* Counts for region_home_tag_changes, before the change becomes the table's description. */
-void tags_note_change(struct region *region, const struct change_op *change);
 /* control_indexes.c */
 void indexes_add(struct region *region, struct description *d,
                  const struct index_definition *definition, const struct op_units *units);
@@ -71,7 +64,6 @@ bool replicas_begin(struct region *region, struct op *op, uint64_t token,
 bool replicas_update(struct region *region, struct op *op, uint64_t token,
                      struct table_state *table);
 void replicas_leave(struct region *region, struct change_op *change);
-bool replicas_sourced_lately(const struct region *region, const struct table_state *table);
 extern const char replicas_source_message[];
 /* Whether a table of this Region can have a replica there. The target must be of the same
  * partition, and a peer or a Region that the cluster can start. */
@@ -85,6 +77,11 @@ bool replicas_refuse_key(struct op *op);
 void replicas_set_keys(struct region *region, const struct op_control *control,
                        struct description *next);
 bool table_has_replica(const struct table *table, uint16_t region);
+
+/* control_split.c: whether the request has a Disassociate action. */
+bool split_is_asked(const struct op_control *control);
+/* False: refused at once. */
+bool split_begin(struct region *region, struct op *op, uint64_t token, struct table_state *table);
 
 /* control_strong.c: what UpdateTable does to strong tables, and to make one. */
 bool strong_check_witnesses(struct op *op);

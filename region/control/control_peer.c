@@ -5,10 +5,10 @@
  * it; only a call makes a table, so that no stale Hello can bring one back. */
 
 #include "conflict/region_id.h"
-#include "region/control/control.h"
 #include "region/control/membership.h"
 #include "region/control/refill.h"
 #include "region/control/split.h"
+#include "region/control/upward.h"
 #include "region/data/replicate.h"
 
 static const uint64_t PUSH_RETRY_NS = (uint64_t)1000 * NS_PER_MS;
@@ -220,7 +220,7 @@ static enum call_outcome check_member(struct region *region, const struct descri
     /* Nothing was copied when a strong table was made: it is dissolved at any time. */
     if (strong_setup_runs(&known.strong))
         return CALL_OK;
-    return replicas_sourced_lately(region, table) ? CALL_SOURCE : CALL_OK;
+    return leave_is_too_soon(region, table) ? CALL_SOURCE : CALL_OK;
 }
 
 static enum call_outcome check_create(const struct region *region, const struct description *asked)

@@ -12,14 +12,11 @@
 #include "region/control/control_throughput.h"
 #include "region/control/membership.h"
 #include "region/control/newcomer.h"
-#include "region/control/split.h"
 #include "region/table/kms.h"
 
 const char replicas_source_message[] =
     "Replica cannot be deleted because it has acted as a source region for new replica(s) being "
     "added to the table in the last 24 hours.";
-
-static const uint64_t SOURCE_MS = (uint64_t)24 * 60 * 60 * 1000;
 
 /* ---- What can be refused without the table ---- */
 
@@ -391,19 +388,6 @@ bool replicas_begin(struct region *region, struct op *op, uint64_t token, struct
 void replicas_leave(struct region *region, struct change_op *change)
 {
     ask(region, change, CALL_CHECK_MEMBER);
-}
-
-bool replicas_sourced_lately(const struct region *region, const struct table_state *table)
-{
-    uint16_t own = region->config.region;
-    for (uint32_t i = 0; i < table->d.member_count; i++) {
-        const struct member *member = &table->d.members[i];
-        if (member->region != own && member->source == own && member->since_ms > 0 &&
-            (member->state == MEMBER_CREATING || member->state == MEMBER_ACTIVE) &&
-            region->wall_ms < member->since_ms + SOURCE_MS)
-            return true;
-    }
-    return false;
 }
 
 static bool explain(struct change_op *change)

@@ -124,11 +124,3 @@ struct bytes region_home_tag(const struct table *table)
             return table->lists->tags[i].value;
     return BYTES_NONE;
 }
-
-void tags_note_change(struct region *region, const struct change_op *change)
-{
-    struct bytes before = region_home_tag(&change->table->d.table);
-    bool comes_or_goes = change->kind == CHANGE_CREATE || change->kind == CHANGE_DROP;
-    region->home_tag_changes += !bytes_equal(before, region_home_tag(&change->next.table)) ||
-                                (comes_or_goes && before.len > 0);
-}

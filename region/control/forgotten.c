@@ -6,7 +6,7 @@
 #include "conflict/region_id.h"
 #include "region/control/membership.h"
 #include "region/control/refill.h"
-#include "region/control/restore.h"
+#include "region/control/upward.h"
 #include "region/data/batch.h"
 #include "region/data/replicate.h"
 
@@ -195,8 +195,7 @@ bool forgotten_is_settled(const struct region *region, uint16_t id)
         const struct member *member = group_member(&table->d, id);
         if (member && forget_is_due(region, &table->d, member))
             return false;
-        if (table->restore && table->restore->source.region == id &&
-            restore_source_is_forgotten(region, table->restore))
+        if (table->restore && restore_has_lost_source(region, table->restore, id))
             return false;
         for (uint32_t j = 0; j < table->d.table.partition_count; j++)
             if (apply_is_pending(&table->partitions[j], id))

@@ -59,6 +59,8 @@ void group_tell_peers(struct region *region); /* the Hello's descriptions, if th
 
 /* Whether a member in the state of `own` drops its table without handing writes over. */
 bool leave_is_due(const struct table_state *table, const struct member *own);
+/* Whether this Region was the source of a replica that was added in the last 24 hours. */
+bool leave_is_too_soon(const struct region *region, const struct table_state *table);
 /* Makes the change drop the table. */
 void group_drop(struct region *region, struct change_op *change);
 /* The same, for a replica. Warns if no other member has confirmed all its writes. */
@@ -72,6 +74,8 @@ bool leave_advance(struct region *region, struct table_state *table, const struc
  * was made without knowledge of it. */
 void settings_tell_lost(struct region *region, const struct description *before,
                         const struct description *after);
+/* Counts for region_home_tag_changes, before the change becomes the table's description. */
+void settings_note_home_tag(struct region *region, const struct change_op *change);
 /* Drops indexes that contradict earlier ones, after descriptions were joined. */
 void settings_resolve(struct region *region, struct description *d);
 /* Refuse what clients must not make: a description that is too large, and too much in all for one

@@ -191,3 +191,17 @@ bool leave_advance(struct region *region, struct table_state *table, const struc
     }
     return false;
 }
+
+bool leave_is_too_soon(const struct region *region, const struct table_state *table)
+{
+    static const uint64_t SOURCE_MS = (uint64_t)24 * 60 * 60 * 1000;
+    uint16_t own = region->config.region;
+    for (uint32_t i = 0; i < table->d.member_count; i++) {
+        const struct member *member = &table->d.members[i];
+        if (member->region != own && member->source == own && member->since_ms > 0 &&
+            (member->state == MEMBER_CREATING || member->state == MEMBER_ACTIVE) &&
+            region->wall_ms < member->since_ms + SOURCE_MS)
+            return true;
+    }
+    return false;
+}

@@ -62,10 +62,16 @@ bool restore_reads(const struct region *region, struct image_id image)
     return false;
 }
 
-bool restore_source_is_forgotten(const struct region *region, const struct restore *restore)
+static bool source_is_forgotten(const struct region *region, const struct restore *restore)
 {
     return !is_local(region, restore) &&
            restore->generation < forgotten_number(region, restore->source.region);
+}
+
+bool restore_has_lost_source(const struct region *region, const struct restore *restore,
+                             uint16_t id)
+{
+    return restore->source.region == id && source_is_forgotten(region, restore);
 }
 
 /* ---- Its row ---- */
@@ -277,7 +283,7 @@ static void advance(struct region *region, struct restore *restore)
     if (!restore->failed) {
         restore->busy = true;
         table->users++;
-        if (restore_source_is_forgotten(region, restore))
+        if (source_is_forgotten(region, restore))
             restore_fail(region, restore, "its source's Region was forgotten");
         else if (!local)
             restore_peer_ask_page(region, restore);

@@ -53,10 +53,8 @@ void restore_create(struct region *region, struct request *request, const struct
 
 void restore_new(struct region *region, struct table_state *table,
                  const struct restore_source *source);
-void restore_free(struct restore *restore); /* takes NULL */
 /* Whether a restore of this Region reads that image of this Region. */
 bool restore_reads(const struct region *region, struct image_id image);
-bool restore_source_is_forgotten(const struct region *region, const struct restore *restore);
 bool restore_take_row(struct region *region, struct bytes key, struct bytes value);
 /* The batch creates or drops a table that has a restore. */
 void restore_write_change(struct region *region, struct batch *batch, struct change_op *change);

@@ -246,3 +246,11 @@ bool settings_check_room(const struct region *region, struct op *op, const struc
     return region->told_bytes + description_size(d, false) <= DESCRIPTIONS_BYTES_MAX ||
            refuse_all(op);
 }
+
+void settings_note_home_tag(struct region *region, const struct change_op *change)
+{
+    struct bytes before = region_home_tag(&change->table->d.table);
+    bool comes_or_goes = change->kind == CHANGE_CREATE || change->kind == CHANGE_DROP;
+    region->home_tag_changes += !bytes_equal(before, region_home_tag(&change->next.table)) ||
+                                (comes_or_goes && before.len > 0);
+}

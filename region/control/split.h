@@ -17,10 +17,6 @@
 
 #include "region/control/catalog.h"
 
-/* Whether the request has a Disassociate action. */
-bool split_is_asked(const struct op_control *control);
-/* False: refused at once. */
-bool split_begin(struct region *region, struct op *op, uint64_t token, struct table_state *table);
 /* Takes the next step if this Region is SPLITTING. True: a change has begun. */
 bool split_advance(struct region *region, struct table_state *table, const struct member *own);
 /* The answer to a peer's MERGE call that has brought nothing new: CALL_DRAINED or CALL_OK. */

@@ -7,7 +7,7 @@
 
 #include "region/data/home_tally.h"
 
-#include "region/data/batch.h"
+#include "region/data/state.h"
 
 enum { TALLY_FORMAT = 1 };
 

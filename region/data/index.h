@@ -18,7 +18,6 @@
  */
 
 #include "region/data/batch.h"
-#include "region/store/index_row.h"
 
 /* A row that came while the next page was on its way. */
 struct index_fresh {
@@ -27,27 +26,6 @@ struct index_fresh {
     uint64_t bytes; /* of its entry */
     uint32_t key_len;
     uint8_t key[];
-};
-
-/* Phase and cursor are those of the newest batch that was emitted. Only one batch that moves them
- * is in flight at a time. */
-struct table_index {
-    uint32_t number; /* in the store; no other index of the table ever had it */
-    struct stamp defined;
-    struct buf name;
-    enum index_phase phase;
-    bool damaged;                  /* see index_row.h */
-    struct buf cursor;             /* a row key; empty: no row is counted yet */
-    uint64_t entries, bytes;       /* writes in flight included */
-    enum index_phase phase_before; /* of the batch that moved them last, should it be void */
-    struct buf cursor_before;
-    /* BUILDING: rows are noted as fresh since the last page was emitted. False: a batch was void
-     * since, so the next page cannot be counted. */
-    bool noting;
-    struct index_fresh *fresh; /* uthash */
-    uint64_t delayed;          /* see index_row.h */
-    uint64_t resume_ns;        /* index_life.c: not to be taken up again before */
-    struct meter *meter;       /* meter.c; NULL: nothing was measured yet */
 };
 
 /* What one batch does to one index; or, with number 0, to the queue of its table: `entries` rows

@@ -19,7 +19,6 @@
 #include "region/data/lane.h"
 #include "conflict/base/prefetch.h"
 #include "conflict/record.h"
-#include "region/data/batch.h"
 #include "region/data/fetch.h"
 #include "region/item/item.h"
 

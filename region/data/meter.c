@@ -4,7 +4,6 @@
 #include "region/data/meter.h"
 
 #include "region/data/bucket.h"
-#include "region/data/index.h"
 #include "region/item/key.h"
 #include "region/monitor/monitor.h"
 #include "region/op/transact.h"

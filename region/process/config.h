@@ -13,7 +13,15 @@
 #include "conflict/base/trace.h"
 #include "net/server.h"
 #include "region/core/region.h"
-#include "region/process/store_postgresql.h"
+
+enum store_action {
+    STORE_ACTION_NONE,
+    STORE_ACTION_ERASE,     /* deletes all rows */
+    STORE_ACTION_KEEP,      /* copies the rows to a second table */
+    STORE_ACTION_KEEP_LIVE, /* the same, while another process owns them (postgresql/keeper.h) */
+    STORE_ACTION_SET_ASIDE, /* moves the rows to a new table */
+    STORE_ACTION_RESTORE    /* replaces the rows by that copy */
+};
 
 struct config_peer {
     uint16_t region;

@@ -27,6 +27,7 @@
 #include "region/process/s3_thread.h"
 #include "region/process/serve.h"
 #include "region/process/store_engine.h"
+#include "region/process/store_postgresql.h"
 #include "region/process/store_tell.h"
 
 enum drain_state { SERVING, DRAINING, SETTLING, DRAINED };

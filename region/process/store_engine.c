@@ -8,6 +8,7 @@
 
 #include "conflict/base/alloc.h"
 #include "region/process/directories.h"
+#include "region/process/store_postgresql.h"
 
 static bool has_content(const char *directory, const char *name)
 {

@@ -12,6 +12,7 @@
 #include <stddef.h>
 
 #include "net/loop.h"
+#include "region/process/config.h"
 #include "region/process/log.h"
 #include "region/process/store_readers.h"
 #include "region/store/store.h"
@@ -23,15 +24,6 @@ enum {
 
 /* In the data directory: the number of the last durable group. */
 #define STORE_GROUPS_FILE "GROUPS"
-
-enum store_action {
-    STORE_ACTION_NONE,
-    STORE_ACTION_ERASE,     /* deletes all rows */
-    STORE_ACTION_KEEP,      /* copies the rows to a second table */
-    STORE_ACTION_KEEP_LIVE, /* the same, while another process owns them (postgresql/keeper.h) */
-    STORE_ACTION_SET_ASIDE, /* moves the rows to a new table */
-    STORE_ACTION_RESTORE    /* replaces the rows by that copy */
-};
 
 struct store_postgresql_config {
     const char *url;       /* has passed store_url_check */

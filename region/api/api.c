@@ -9,14 +9,13 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
-#include "region/api/api_internal.h"
 #include "region/api/authenticate.h"
 #include "region/api/constraints.h"
 #include "region/api/json/json.h"
 #include "region/api/large_json.h"
+#include "region/api/operations.h"
 #include "region/api/permissions.h"
 #include "region/api/service.h"
-#include "region/api/shapes.h"
 #include "region/api/sigv4.h"
 #include "region/op/authorize.h"
 
@@ -232,7 +231,7 @@ static bool parse_body(struct op *op, const struct api_config *config, struct by
     if (!read_json(op, config->json, body, &json))
         return false;
     const struct api_operation *operation = api_operation(op->kind);
-    const char *problem = constraints_check(op->kind, json, op->arena);
+    const char *problem = constraints_check(op->kind, operation->request, json, op->arena);
     if (problem)
         return op_fail(op, API_VALIDATION, "%s", problem);
     struct request request = {.op = op, .arena = op->arena, .body = json};
@@ -243,7 +242,7 @@ static bool parse_body(struct op *op, const struct api_config *config, struct by
         return false;
     }
     if (op->caller)
-        permissions_list(&request);
+        permissions_list(op, json);
     return true;
 }
 
@@ -270,4 +269,29 @@ struct op *api_parse(const struct api_config *config, const struct api_request *
     if (op->kind == OP_DESCRIBE_ENDPOINTS)
         op->host = bytes_text(printable(arena, request->host));
     return op;
+}
+
+void api_respond(const struct op *op, struct buf *body)
+{
+    if (op->result.error != API_OK) {
+        respond_failure(op, body);
+        return;
+    }
+    const struct api_operation *operation = api_operation(op_called(op));
+    if (!operation->respond)
+        return;
+    buf_append_text(body, "{");
+    operation->respond(&(struct answer){.to = body}, op);
+    buf_append_text(body, "}");
+}
+
+void api_respond_error(enum api_error error, const char *message, struct buf *body)
+{
+    respond_error(error, message, body);
+}
+
+enum api_error api_witness_error(struct bytes target)
+{
+    return bytes_is(target, "DynamoDB_20120810.DescribeTable") ? API_RESOURCE_NOT_FOUND
+                                                               : API_UNKNOWN_OPERATION;
 }

@@ -81,7 +81,4 @@ struct bytes sigv4_region(struct bytes authorization, struct bytes path);
  * R.localhost[:port], dynamodb.R.localhost; empty for others. */
 struct bytes host_region(struct bytes host);
 
-/* An account's tables live under one id, whatever the access key. */
-#define API_ACCOUNT_ID IAM_ACCOUNT_ID
-
 #endif

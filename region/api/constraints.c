@@ -14,7 +14,6 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/api_internal.h"
 #include "region/api/violations.h"
 
 static void check_table_name(struct violations *violations, const json_t *value, bool pattern_first)
@@ -48,10 +47,9 @@ static void check_index_name(struct violations *violations, const json_t *value)
 }
 
 /* One of the members that say what the answer is to contain. */
-static void check_setting(struct violations *violations, enum op_kind kind, const json_t *body,
-                          const char *name)
+static void check_setting(struct violations *violations, const struct shape *shape,
+                          const json_t *body, const char *name)
 {
-    const struct shape *shape = api_operation(kind)->request;
     if (strcmp(name, "ReturnValues") != 0) {
         shape_check_member(shape, body, name, violations);
         return;
@@ -69,8 +67,8 @@ static void check_setting(struct violations *violations, enum op_kind kind, cons
 
 /* UpdateItem reports the name alone, then the first of the settings, and two of them without the
  * usual introduction. */
-static const char *check_update_item(const json_t *body, struct violations *violations,
-                                     struct arena *arena)
+static const char *check_update_item(const struct shape *shape, const json_t *body,
+                                     struct violations *violations, struct arena *arena)
 {
     static const struct {
         const char *name;
@@ -81,50 +79,52 @@ static const char *check_update_item(const json_t *body, struct violations *viol
                     {"ReturnConsumedCapacity", true}};
     check_table_name(violations, json_member(body, "TableName"), true);
     for (size_t i = 0; i < array_len(settings) && violations->count == 0; i++) {
-        check_setting(violations, OP_UPDATE_ITEM, body, settings[i].name);
+        check_setting(violations, shape, body, settings[i].name);
         if (violations->count > 0 && settings[i].bare)
             return bytes_copy_text(arena, buf_view(&violations->text));
     }
     if (violations->count == 0)
-        shape_check_member(api_operation(OP_UPDATE_ITEM)->request, body, "AttributeUpdates",
-                           violations);
+        shape_check_member(shape, body, "AttributeUpdates", violations);
     return violations_message(violations, arena);
 }
 
-static const char *check_names_and_settings(enum op_kind kind, const json_t *body,
-                                            struct violations *violations, struct arena *arena)
+static const char *check_names_and_settings(enum op_kind kind, const struct shape *shape,
+                                            const json_t *body, struct violations *violations,
+                                            struct arena *arena)
 {
     static const char *const settings[] = {"ReturnConsumedCapacity", "ReturnValues",
                                            "ReturnItemCollectionMetrics",
                                            "ReturnValuesOnConditionCheckFailure"};
     if (kind == OP_UPDATE_ITEM)
-        return check_update_item(body, violations, arena);
+        return check_update_item(shape, body, violations, arena);
     if (kind == OP_BATCH_GET_ITEM) {
-        shape_check(api_operation(kind)->request, body, violations); /* only these are left */
+        shape_check(shape, body, violations); /* only these are left */
         return violations_message(violations, arena);
     }
     check_table_name(violations, json_member(body, "TableName"), false);
     check_index_name(violations, json_member(body, "IndexName"));
     for (size_t i = 0; i < array_len(settings); i++)
-        check_setting(violations, kind, body, settings[i]);
+        check_setting(violations, shape, body, settings[i]);
     return violations_message(violations, arena);
 }
 
-static void check_bounds(enum op_kind kind, const json_t *body, struct violations *violations)
+static void check_bounds(const struct shape *shape, const json_t *body,
+                         struct violations *violations)
 {
     static const char *const names[] = {"AttributesToGet", "IndexName", "Limit",
                                         "RequestItems",    "Segment",   "TableName",
                                         "TotalSegments"};
     violations->newer = true;
     for (size_t i = 0; i < array_len(names); i++)
-        shape_check_member(api_operation(kind)->request, body, names[i], violations);
+        shape_check_member(shape, body, names[i], violations);
 }
 
-static const char *check_in_steps(enum op_kind kind, const json_t *body, struct arena *arena)
+static const char *check_in_steps(enum op_kind kind, const struct shape *shape, const json_t *body,
+                                  struct arena *arena)
 {
     struct violations violations cleanup(violations_deinit);
     violations_init(&violations);
-    shape_check(api_operation(kind)->request, body, &violations);
+    shape_check(shape, body, &violations);
     if (violations.missing)
         return violations_message(&violations, arena);
     if (violations.count == 0) { /* as nearly always */
@@ -133,11 +133,11 @@ static const char *check_in_steps(enum op_kind kind, const json_t *body, struct 
         return violations_message(&violations, arena);
     }
     violations_reset(&violations);
-    check_bounds(kind, body, &violations);
+    check_bounds(shape, body, &violations);
     if (violations.count > 0)
         return violations_message(&violations, arena);
     violations_reset(&violations);
-    return check_names_and_settings(kind, body, &violations, arena);
+    return check_names_and_settings(kind, shape, body, &violations, arena);
 }
 
 /* The operations on a table look at its name first. */
@@ -154,11 +154,11 @@ static const char *check_table(enum op_kind kind, const json_t *body)
     return NULL;
 }
 
-static const char *check_at_once(enum op_kind kind, const json_t *body, struct arena *arena)
+static const char *check_at_once(const struct shape *shape, const json_t *body, struct arena *arena)
 {
     struct violations violations cleanup(violations_deinit);
     violations_init(&violations);
-    shape_check(api_operation(kind)->request, body, &violations);
+    shape_check(shape, body, &violations);
     return violations_message(&violations, arena);
 }
 
@@ -166,7 +166,8 @@ static const char one_account[] =
     "One or more parameter values were invalid: GlobalTableSourceArn" API_NOT_AVAILABLE
     "A cluster has one account. Add a replica with UpdateTable instead.";
 
-const char *constraints_check(enum op_kind kind, const json_t *body, struct arena *arena)
+const char *constraints_check(enum op_kind kind, const struct shape *shape, const json_t *body,
+                              struct arena *arena)
 {
     const char *problem = NULL;
     switch (kind) {
@@ -177,7 +178,7 @@ const char *constraints_check(enum op_kind kind, const json_t *body, struct aren
     case OP_QUERY:
     case OP_SCAN:
     case OP_BATCH_GET_ITEM:
-        return check_in_steps(kind, body, arena);
+        return check_in_steps(kind, shape, body, arena);
     case OP_CREATE_TABLE:
         /* Such a request has no key schema. It is told the real reason. */
         problem = json_member(body, "GlobalTableSourceArn") ? one_account : check_table(kind, body);
@@ -233,5 +234,5 @@ const char *constraints_check(enum op_kind kind, const json_t *body, struct aren
     case OP_KIND_COUNT:
         break;
     }
-    return problem ? problem : check_at_once(kind, body, arena);
+    return problem ? problem : check_at_once(shape, body, arena);
 }

@@ -2,13 +2,15 @@
 #ifndef API_CONSTRAINTS_H
 #define API_CONSTRAINTS_H
 
-#include "conflict/base/arena.h"
-#include "region/api/json/json.h"
-#include "region/op/op.h"
+#include "region/api/shapes.h"
+
+/* Stands between the name of what is refused and the reason. */
+#define API_NOT_AVAILABLE " is not available in this version of Tidemark. "
 
 /* Checks the constraints of single members, in the order in which AWS does it for the operation.
  * The body has passed shape_check_types. NULL when all is well, else the message of a
  * ValidationException, in the arena or static. */
-const char *constraints_check(enum op_kind kind, const json_t *body, struct arena *arena);
+const char *constraints_check(enum op_kind kind, const struct shape *shape, const json_t *body,
+                              struct arena *arena);
 
 #endif

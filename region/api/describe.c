@@ -6,8 +6,7 @@
 
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
-#include "region/api/api_internal.h"
-#include "region/api/backups.h"
+#include "region/api/respond.h"
 #include "region/api/stream_names.h"
 #include "region/item/item_json.h"
 #include "region/table/kms.h"
@@ -138,7 +137,7 @@ void describe_encryption(struct buf *to, const struct table *table, uint16_t reg
     const char *key = table_key_find(table, region);
     buf_printf(to, "{\"Status\":\"%s\"", status);
     write_key_arn(to, ",\"SSEType\":\"KMS\",\"KMSMasterKeyArn\":", region,
-                  key ? key : API_ACCOUNT_ID ":key/" KMS_MANAGED_KEY_ID);
+                  key ? key : IAM_ACCOUNT_ID ":key/" KMS_MANAGED_KEY_ID);
     buf_append_text(to, "}");
 }
 

@@ -4,7 +4,7 @@
 
 #include <inttypes.h>
 
-#include "region/api/backups.h"
+#include "region/api/respond.h"
 #include "region/api/stream_names.h"
 #include "region/item/item_json.h"
 #include "region/table/throughput.h"

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "conflict/base/check.h"
-#include "region/api/vectors.h"
+#include "region/api/respond.h"
 #include "region/item/item_json.h"
 #include "region/item/vector.h"
 

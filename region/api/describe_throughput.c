@@ -5,7 +5,7 @@
 #include <inttypes.h>
 
 #include "conflict/hlc.h"
-#include "region/api/api_internal.h"
+#include "region/api/respond.h"
 #include "region/item/item_json.h"
 #include "region/table/throughput.h"
 

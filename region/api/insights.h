@@ -4,8 +4,7 @@
 
 /* Requests and answers of Contributor Insights, for the rows of operations.c. */
 
-#include "region/api/api_internal.h"
-#include "region/api/shapes.h"
+#include "region/api/parse.h"
 #include "region/table/insight.h"
 
 extern const struct shape shape_update_insights, shape_describe_insights, shape_list_insights;

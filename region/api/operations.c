@@ -3,15 +3,10 @@
  * parses it, and what writes the answer. A row that is missing here, or that OP_MAP does not have,
  * fails to compile. Below are the operations that are refused. */
 
+#include "region/api/operations.h"
 #include "conflict/base/check.h"
-#include "region/api/api_internal.h"
-#include "region/api/backups.h"
 #include "region/api/insights.h"
 #include "region/api/resource_policies.h"
-#include "region/api/s3_api.h"
-#include "region/api/scaling.h"
-#include "region/api/shapes.h"
-#include "region/api/vectors.h"
 
 #define ROW(enumerator, ...) static const struct api_operation row_##enumerator = {__VA_ARGS__}
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What several operations' requests have in common: table names, placeholders, expressions. */
 
-#include "region/api/api_internal.h"
+#include "region/api/parse.h"
 
 #include "conflict/base/alloc.h"
 #include "conflict/region_id.h"
@@ -56,15 +56,15 @@ bool request_table_name(struct request *request, struct bytes text, const char *
         return true;
     }
     bool formed = split_arn(text, fields, &name);
-    if (formed && !bytes_is(fields[ARN_ACCOUNT], API_ACCOUNT_ID))
+    if (formed && !bytes_is(fields[ARN_ACCOUNT], IAM_ACCOUNT_ID))
         return op_fail(op, API_ACCESS_DENIED,
-                       "Access is denied. The account is " API_ACCOUNT_ID ".");
+                       "Access is denied. The account is " IAM_ACCOUNT_ID ".");
     if (formed && !bytes_is(fields[ARN_REGION], region_id_name(op->region)))
         return refuse_region(op, text, path);
     if (!formed || !bytes_is(fields[ARN_PARTITION], region_id_partition(op->region)->name))
         return request_refuse(
             request, "Invalid TableArn: Invalid ResourceArn provided as input: it must name a "
-                     "table of the account " API_ACCOUNT_ID " in this Region");
+                     "table of the account " IAM_ACCOUNT_ID " in this Region");
     op->arn_tables = arena_grow(request->arena, op->arn_tables, op->arn_table_count,
                                 &op->arn_table_cap, sizeof(*op->arn_tables));
     *ret = op->arn_tables[op->arn_table_count++] = bytes_copy(request->arena, name);

@@ -2,7 +2,7 @@
 /* The requests of backups, point-in-time recovery and restores. An override of an index is only
  * read here: the control plane compares it with the indexes of the source. */
 
-#include "region/api/backups.h"
+#include "region/api/parse.h"
 #include "region/api/stream_names.h"
 #include "region/item/vector.h"
 
@@ -205,8 +205,8 @@ bool parse_restore_backup(struct request *request)
 
 static const char *account_hint(struct bytes arn)
 {
-    static const char own[] = ":" API_ACCOUNT_ID ":";
-    return memmem(arn.at, arn.len, own, strlen(own)) ? "" : ". The account is " API_ACCOUNT_ID ".";
+    static const char own[] = ":" IAM_ACCOUNT_ID ":";
+    return memmem(arn.at, arn.len, own, strlen(own)) ? "" : ". The account is " IAM_ACCOUNT_ID ".";
 }
 
 static bool read_source_table(struct request *request, struct restore_source *to)

@@ -3,8 +3,8 @@
  * beside its keys is kept as JSON, to be given back with the keys that were left unprocessed. */
 
 #include "conflict/base/alloc.h"
-#include "region/api/api_internal.h"
 #include "region/api/json/value_json.h"
+#include "region/api/parse.h"
 
 /* Gathers the groups; the keys are counted first, so that they lie in one array. */
 static bool begin_groups(struct request *request, json_t *items, uint32_t keys_max,

@@ -4,7 +4,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/api_internal.h"
+#include "region/api/parse.h"
 #include "region/api/resource_policies.h"
 
 #define INVALID "One or more parameter values were invalid: "

@@ -6,7 +6,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/vectors.h"
+#include "region/api/parse.h"
 #include "region/op/index_check.h"
 
 #define INVALID "One or more parameter values were invalid: "

@@ -3,7 +3,7 @@
  * two that they must have, and to look for each of the others would be a good part of their cost.
  */
 
-#include "region/api/api_internal.h"
+#include "region/api/parse.h"
 
 /* Nothing is asked beyond the required members, which are there: the constraints have been checked.
  */

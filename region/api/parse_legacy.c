@@ -4,8 +4,8 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/api_internal.h"
 #include "region/api/json/value_json.h"
+#include "region/api/parse.h"
 
 #define INVALID "One or more parameter values were invalid: "
 

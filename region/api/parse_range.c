@@ -2,8 +2,8 @@
 /* Query and Scan: which attributes, which rows, from where on. */
 
 #include "conflict/base/alloc.h"
-#include "region/api/api_internal.h"
 #include "region/api/json/value_json.h"
+#include "region/api/parse.h"
 #include "region/api/violations.h"
 
 /* Query introduces what it says of Select as a fault of the request, Scan does not. */
@@ -21,8 +21,8 @@ static bool check_select_value(struct request *request)
 {
     struct violations violations cleanup(violations_deinit);
     violations_init(&violations);
-    shape_check_member(api_operation(request->op->kind)->request, request->body, "Select",
-                       &violations);
+    shape_check_member(request->op->kind == OP_QUERY ? &shape_query : &shape_scan, request->body,
+                       "Select", &violations);
     const char *problem = violations_message(&violations, request->arena);
     return !problem || request_refuse(request, problem);
 }

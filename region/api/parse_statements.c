@@ -3,10 +3,9 @@
  * lowered once their tables are known (region/op/statement.h). */
 
 #include "conflict/base/alloc.h"
-#include "region/api/api_internal.h"
 #include "region/api/constraints.h"
 #include "region/api/json/json.h"
-#include "region/api/shapes.h"
+#include "region/api/parse.h"
 #include "region/api/statement_json.h"
 #include "region/op/transact.h"
 
@@ -24,7 +23,7 @@ static const char *check_names(struct arena *arena, struct bytes table, struct b
     json_object_set_new(names, "TableName", json_stringn((const char *)table.at, table.len));
     if (index.len > 0)
         json_object_set_new(names, "IndexName", json_stringn((const char *)index.at, index.len));
-    return constraints_check(OP_SCAN, names, arena);
+    return constraints_check(OP_SCAN, &shape_scan, names, arena);
 }
 
 /* Reads one statement of the request. Returns NULL, or the message; then `ret` has no tree. */

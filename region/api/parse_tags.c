@@ -5,7 +5,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
-#include "region/api/api_internal.h"
+#include "region/api/parse.h"
 #include "region/api/stream_names.h"
 
 #define INVALID "One or more parameter values were invalid: "

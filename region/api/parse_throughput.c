@@ -2,7 +2,7 @@
 /* OnDemandThroughput, WarmThroughput and TableClass, and the members by which one replica
  * overrides them. What depends on the table is refused by op/op_throughput.c. */
 
-#include "region/api/api_internal.h"
+#include "region/api/parse.h"
 
 #define INVALID "One or more parameter values were invalid: "
 

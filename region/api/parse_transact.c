@@ -7,7 +7,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/api_internal.h"
+#include "region/api/parse.h"
 #include "region/op/transact.h"
 
 static const char *const condition_only[] = {"ConditionExpression", NULL};

@@ -3,7 +3,7 @@
  * be among the request's AttributeDefinitions, and the vector attribute must not. op/index_check.c
  * has the rules that depend on the table as it is. */
 
-#include "region/api/vectors.h"
+#include "region/api/parse.h"
 #include "region/item/vector.h"
 #include "region/op/index_check.h"
 

@@ -20,8 +20,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
-#include "region/api/s3_api.h"
-#include "region/api/scaling.h"
+#include "region/api/respond.h"
 #include "region/op/authorize.h"
 #include "region/op/op_policy.h"
 #include "region/op/op_stream.h"
@@ -35,48 +34,48 @@ struct permission_row {
     const char *service; /* NULL: dynamodb */
     const char *action;  /* NULL: the operation's name */
     /* Adds to the permission that the row gives, which is `first`. */
-    void (*more)(struct request *request, struct permission first);
+    void (*more)(const struct op *op, struct permission first);
 };
 
 /* ---- Permissions ---- */
 
-static void add(struct request *request, struct permission need)
+static void add(const struct op *op, struct permission need)
 {
-    struct op_caller *caller = request->op->caller;
-    caller->needs = arena_grow(request->arena, caller->needs, caller->need_count, &caller->need_cap,
-                               sizeof(need));
+    struct op_caller *caller = op->caller;
+    caller->needs =
+        arena_grow(op->arena, caller->needs, caller->need_count, &caller->need_cap, sizeof(need));
     caller->needs[caller->need_count++] = need;
 }
 
-static void add_action(struct request *request, struct permission on, const char *action)
+static void add_action(const struct op *op, struct permission on, const char *action)
 {
     on.action = bytes_text(action);
-    add(request, on);
+    add(op, on);
 }
 
 /* A table of another Region has its tags and its policy there, so only identity policies count. */
-static struct permission on_table(struct request *request, struct bytes name, uint64_t stream_ms,
+static struct permission on_table(const struct op *op, struct bytes name, uint64_t stream_ms,
                                   uint16_t region)
 {
     struct buf arn cleanup(buf_deinit) = {0};
     resource_arn_write(&arn, name, stream_ms, region);
-    return (struct permission){
-        .resource = bytes_copy(request->arena, buf_view(&arn)),
-        .table = region == request->op->region ? bytes_copy(request->arena, name) : BYTES_NONE,
-        .stream_ms = stream_ms};
+    return (struct permission){.resource = bytes_copy(op->arena, buf_view(&arn)),
+                               .table =
+                                   region == op->region ? bytes_copy(op->arena, name) : BYTES_NONE,
+                               .stream_ms = stream_ms};
 }
 
 /* `text` is the name of a table, or an ARN. */
-static struct permission on_named(struct request *request, struct bytes text)
+static struct permission on_named(const struct op *op, struct bytes text)
 {
-    uint16_t region = request->op->region;
+    uint16_t region = op->region;
     if (!bytes_starts_with(text, bytes_literal("arn:")))
-        return on_table(request, text, 0, region);
-    struct bytes rest = text, tables = on_table(request, BYTES_NONE, 0, region).resource;
+        return on_table(op, text, 0, region);
+    struct bytes rest = text, tables = on_table(op, BYTES_NONE, 0, region).resource;
     if (bytes_starts_with(text, tables) && bytes_take(&rest, tables.len, &tables) &&
         !memchr(rest.at, '/', rest.len))
-        return on_table(request, rest, 0, region);
-    return (struct permission){.resource = bytes_copy(request->arena, text)};
+        return on_table(op, rest, 0, region);
+    return (struct permission){.resource = bytes_copy(op->arena, text)};
 }
 
 static struct bytes joined(struct arena *arena, struct bytes first, struct bytes second)
@@ -90,74 +89,74 @@ static struct bytes joined(struct arena *arena, struct bytes first, struct bytes
 /* ---- Operations that need more than their own action ---- */
 
 /* AWS fills a new replica or a restored table in the caller's name. */
-static void add_filling(struct request *request, struct permission target)
+static void add_filling(const struct op *op, struct permission target)
 {
     static const char *const actions[] = {
         "dynamodb:Scan",    "dynamodb:Query",      "dynamodb:UpdateItem",    "dynamodb:PutItem",
         "dynamodb:GetItem", "dynamodb:DeleteItem", "dynamodb:BatchWriteItem"};
     for (size_t i = 0; i < array_len(actions); i++)
-        add_action(request, target, actions[i]);
+        add_action(op, target, actions[i]);
 }
 
-static void more_to_create(struct request *request, struct permission table)
+static void more_to_create(const struct op *op, struct permission table)
 {
-    const struct op_control *control = request->op->control;
+    const struct op_control *control = op->control;
     if (control->tag_count > 0)
-        add_action(request, table, "dynamodb:TagResource");
+        add_action(op, table, "dynamodb:TagResource");
     if (control->policy)
-        add_action(request, table, "dynamodb:PutResourcePolicy");
+        add_action(op, table, "dynamodb:PutResourcePolicy");
 }
 
-static void add_member_updates(struct request *request, const struct op_replica_update *updates,
+static void add_member_updates(const struct op *op, const struct op_replica_update *updates,
                                uint32_t count, bool witnesses)
 {
     for (uint32_t i = 0; i < count; i++) {
         uint16_t region = region_id_find(updates[i].region);
         if (region == REGION_ID_NONE)
             continue; /* the request will be refused */
-        struct permission there = on_table(request, request->op->table_name, 0, region);
+        struct permission there = on_table(op, op->table_name, 0, region);
         bool creates = updates[i].kind == REPLICA_UPDATE_CREATE;
         if (witnesses) {
-            add_action(request, there,
+            add_action(op, there,
                        creates ? "dynamodb:CreateGlobalTableWitness"
                                : "dynamodb:DeleteGlobalTableWitness");
         } else if (creates) {
-            add_action(request, there, "dynamodb:CreateTable");
-            add_action(request, there, "dynamodb:CreateTableReplica");
-            add_filling(request, there);
+            add_action(op, there, "dynamodb:CreateTable");
+            add_action(op, there, "dynamodb:CreateTableReplica");
+            add_filling(op, there);
         } else if (updates[i].kind == REPLICA_UPDATE_DELETE) {
-            add_action(request, there, "dynamodb:DeleteTable");
-            add_action(request, there, "dynamodb:DeleteTableReplica");
+            add_action(op, there, "dynamodb:DeleteTable");
+            add_action(op, there, "dynamodb:DeleteTableReplica");
         } else {
-            add_action(request, there, "dynamodb:UpdateTable");
+            add_action(op, there, "dynamodb:UpdateTable");
         }
     }
 }
 
-static void more_to_update(struct request *request, struct permission table)
+static void more_to_update(const struct op *op, struct permission table)
 {
     (void)table;
-    const struct op_control *control = request->op->control;
-    add_member_updates(request, control->replicas, control->replica_count, false);
-    add_member_updates(request, control->witnesses, control->witness_count, true);
+    const struct op_control *control = op->control;
+    add_member_updates(op, control->replicas, control->replica_count, false);
+    add_member_updates(op, control->witnesses, control->witness_count, true);
 }
 
-static void more_to_restore(struct request *request, struct permission source)
+static void more_to_restore(const struct op *op, struct permission source)
 {
     (void)source;
-    add_filling(request, on_named(request, request->op->table_name));
+    add_filling(op, on_named(op, op->table_name));
 }
 
-static void more_to_register(struct request *request, struct permission target)
+static void more_to_register(const struct op *op, struct permission target)
 {
-    if (request->op->control->tag_count > 0)
-        add_action(request, target, "application-autoscaling:TagResource");
+    if (op->control->tag_count > 0)
+        add_action(op, target, "application-autoscaling:TagResource");
 }
 
-static void more_to_bulk_put(struct request *request, struct permission operations)
+static void more_to_bulk_put(const struct op *op, struct permission operations)
 {
     (void)operations;
-    add_action(request, on_named(request, request->op->table_name), "dynamodb:BulkPutItems");
+    add_action(op, on_named(op, op->table_name), "dynamodb:BulkPutItems");
 }
 
 /* ---- The rows ---- */
@@ -254,46 +253,52 @@ static const struct permission_row *const rows[] = {
 
 /* ---- From a row to permissions ---- */
 
-static struct permission on_any_target(struct request *request)
+static struct permission on_any_target(const struct op *op)
 {
     struct buf arn cleanup(buf_deinit) = {0};
-    scaling_write_arn_start(&arn, request->op->region);
+    scaling_write_arn_start(&arn, op->region);
     buf_append_text(&arn, "*");
-    return (struct permission){.resource = bytes_copy(request->arena, buf_view(&arn))};
+    return (struct permission){.resource = bytes_copy(op->arena, buf_view(&arn))};
 }
 
-static struct permission on_resource(struct request *request, const struct permission_row *row)
+static struct bytes text_of(const json_t *body, const char *name)
 {
-    const struct op *op = request->op;
+    const json_t *text = json_member(body, name);
+    return text ? json_text(text) : BYTES_NONE;
+}
+
+static struct permission on_resource(const struct op *op, const json_t *body,
+                                     const struct permission_row *row)
+{
     const struct op_policy *policy = op->control ? op->control->policy : NULL;
     if (row->anything)
         return (struct permission){.resource = bytes_literal("*")};
     if (row->target)
-        return on_any_target(request);
+        return on_any_target(op);
     if (row->table)
-        return on_table(request, op->table_name, 0, op->region);
+        return on_table(op, op->table_name, 0, op->region);
     if (row->bulk) {
         struct buf arn cleanup(buf_deinit) = {0};
         s3_job_arn_write(&arn, &(struct s3_job_row){.kind = S3_BULK_PUT, .id = bytes_literal("*")},
                          op->region);
-        return (struct permission){.resource = bytes_copy(request->arena, buf_view(&arn))};
+        return (struct permission){.resource = bytes_copy(op->arena, buf_view(&arn))};
     }
     if (row->stream)
-        return on_table(request, op->stream->name.table, op->stream->name.label_ms, op->region);
+        return on_table(op, op->stream->name.table, op->stream->name.label_ms, op->region);
     if (policy && policy->attached.stream_ms != 0)
-        return on_table(request, op->table_name, policy->attached.stream_ms, op->region);
-    struct bytes named = row->member ? request_text(request, row->member) : BYTES_NONE;
+        return on_table(op, op->table_name, policy->attached.stream_ms, op->region);
+    struct bytes named = row->member ? text_of(body, row->member) : BYTES_NONE;
     if (named.len == 0 && row->instead)
-        named = request_text(request, row->instead);
-    struct permission need = on_named(request, named.len > 0 ? named : bytes_literal("*"));
-    struct bytes index = row->indexed ? request_text(request, "IndexName") : BYTES_NONE;
+        named = text_of(body, row->instead);
+    struct permission need = on_named(op, named.len > 0 ? named : bytes_literal("*"));
+    struct bytes index = row->indexed ? text_of(body, "IndexName") : BYTES_NONE;
     if (index.len > 0)
-        need.resource = joined(request->arena, need.resource,
-                               joined(request->arena, bytes_literal("/index/"), index));
+        need.resource =
+            joined(op->arena, need.resource, joined(op->arena, bytes_literal("/index/"), index));
     if (!row->suffix)
         return need;
     return (struct permission){.resource =
-                                   joined(request->arena, need.resource, bytes_text(row->suffix))};
+                                   joined(op->arena, need.resource, bytes_text(row->suffix))};
 }
 
 static void write_action(enum op_kind kind, struct buf *to)
@@ -303,18 +308,18 @@ static void write_action(enum op_kind kind, struct buf *to)
                row->action ? row->action : op_name(kind));
 }
 
-void permissions_list(struct request *request)
+void permissions_list(const struct op *op, const json_t *body)
 {
-    const struct permission_row *row = rows[request->op->kind];
+    const struct permission_row *row = rows[op->kind];
     if (row->items)
         return;
-    struct permission need = on_resource(request, row);
+    struct permission need = on_resource(op, body, row);
     struct buf action cleanup(buf_deinit) = {0};
-    write_action(request->op->kind, &action);
-    need.action = bytes_copy(request->arena, buf_view(&action));
-    add(request, need);
+    write_action(op->kind, &action);
+    need.action = bytes_copy(op->arena, buf_view(&action));
+    add(op, need);
     if (row->more)
-        row->more(request, need);
+        row->more(op, need);
 }
 
 bool permissions_know_action(const char *pattern)

@@ -4,10 +4,11 @@
 
 /* Which IAM actions an operation needs, and on which resources. */
 
-#include "region/api/api_internal.h"
+#include "region/api/json/json.h"
+#include "region/op/op.h"
 
 /* Fills the needs of op->caller, for a request that has been parsed. */
-void permissions_list(struct request *request);
+void permissions_list(const struct op *op, const json_t *body);
 /* Whether a request can need an action that matches the pattern, such as "dynamodb:Get*". */
 bool permissions_know_action(const char *pattern);
 

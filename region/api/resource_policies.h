@@ -4,8 +4,7 @@
 
 /* Requests and answers of the operations on resource policies. */
 
-#include "region/api/api_internal.h"
-#include "region/api/shapes.h"
+#include "region/api/parse.h"
 
 extern const struct shape shape_put_policy, shape_get_policy, shape_delete_policy;
 

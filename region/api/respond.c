@@ -6,9 +6,7 @@
 
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
-#include "region/api/api_internal.h"
-#include "region/api/respond_capacity.h"
-#include "region/api/vectors.h"
+#include "region/api/respond.h"
 #include "region/item/item_json.h"
 #include "region/op/transact.h"
 
@@ -400,33 +398,17 @@ static void write_error_message(struct buf *to, enum api_error error, const char
     buf_append_text(to, "}");
 }
 
-void api_respond_error(enum api_error error, const char *message, struct buf *body)
+void respond_error(enum api_error error, const char *message, struct buf *body)
 {
     write_error_start(body, error);
     write_error_message(body, error, message);
 }
 
-enum api_error api_witness_error(struct bytes target)
+void respond_failure(const struct op *op, struct buf *body)
 {
-    return bytes_is(target, "DynamoDB_20120810.DescribeTable") ? API_RESOURCE_NOT_FOUND
-                                                               : API_UNKNOWN_OPERATION;
-}
-
-void api_respond(const struct op *op, struct buf *body)
-{
-    if (op->statement && op->result.error != API_OK)
+    if (op->statement)
         op = statement_refusal(op);
     const struct op_result *result = &op->result;
-    if (result->error == API_OK) {
-        const struct api_operation *operation = api_operation(op_called(op));
-        if (!operation->respond)
-            return;
-        struct answer answer = {.to = body};
-        buf_append_text(body, "{");
-        operation->respond(&answer, op);
-        buf_append_text(body, "}");
-        return;
-    }
     write_error_start(body, result->error);
     if (result->error_item.len > 0) {
         buf_append_text(body, ",\"Item\":");

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* See respond_capacity.h. */
+/* Writes the parts of an answer on capacity that name tables and indexes. */
 
-#include "region/api/respond_capacity.h"
+#include <inttypes.h>
 
 #include "conflict/base/alloc.h"
+#include "region/api/respond.h"
 #include "region/api/stream_names.h"
 #include "region/item/item_json.h"
 #include "region/op/throttle.h"
@@ -63,4 +64,15 @@ void respond_throttling_reasons(struct buf *to, const struct op *op)
     }
     if (any)
         buf_append_u8(to, ']');
+}
+
+void vector_capacity_write(struct buf *to, const struct op_capacity *capacity)
+{
+    for (uint32_t i = 0; i < capacity->vector_count; i++) {
+        buf_append_text(to, i > 0 ? "," : ",\"VectorIndexes\":{");
+        json_write_string(to, capacity->vectors[i].name);
+        buf_printf(to, ":{\"VectorWriteRequestBytes\":%" PRIu64 ".0}", capacity->vectors[i].bytes);
+    }
+    if (capacity->vector_count > 0)
+        buf_append_text(to, "}");
 }

@@ -4,8 +4,8 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/api_internal.h"
 #include "region/api/harness/faults.h"
+#include "region/api/respond.h"
 #include "region/api/statement_json.h"
 #include "region/item/item_json.h"
 #include "region/op/transact.h"

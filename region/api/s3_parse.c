@@ -8,11 +8,12 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hex.h"
-#include "region/api/s3_api.h"
+#include "region/api/parse.h"
 #include "region/api/violations.h"
 #include "region/item/item_json.h"
 
 enum { LIST_DEFAULT = 25, BULK_LIST_DEFAULT = 10, TOKEN_BYTES_MAX = 4096 };
+enum { S3_SETTINGS_BYTES_MAX = 256 * 1024 }; /* of a start, as the job keeps it */
 
 static struct op_s3 *begin(struct request *request, enum s3_job_kind kind)
 {
@@ -44,7 +45,7 @@ static bool is_number(struct bytes text)
 
 static bool is_account(struct bytes text)
 {
-    return text.len == strlen(API_ACCOUNT_ID) && is_number(text);
+    return text.len == strlen(IAM_ACCOUNT_ID) && is_number(text);
 }
 
 static bool is_token(struct bytes text)
@@ -84,11 +85,11 @@ static void find_mismatches(struct violations *violations, const struct shape *s
     }
 }
 
-static bool check_patterns(struct request *request)
+static bool check_patterns(struct request *request, const struct shape *shape)
 {
     struct violations violations cleanup(violations_deinit);
     violations_init(&violations);
-    find_mismatches(&violations, api_operation(request->op->kind)->request, request->body);
+    find_mismatches(&violations, shape, request->body);
     const char *problem = violations_message(&violations, request->arena);
     return !problem || request_refuse(request, problem);
 }
@@ -124,7 +125,7 @@ static bool is_setting(const struct shape *owner, const char *name)
 
 static const char *default_of(const struct shape *owner, const char *name)
 {
-    static const char *const defaults[][2] = {{"S3BucketOwner", API_ACCOUNT_ID},
+    static const char *const defaults[][2] = {{"S3BucketOwner", IAM_ACCOUNT_ID},
                                               {"InputCompressionType", "NONE"},
                                               {"PerformanceTier", "STANDARD"},
                                               {"ExportFormat", "DYNAMODB_JSON"},
@@ -133,17 +134,6 @@ static const char *default_of(const struct shape *owner, const char *name)
         if (strcmp(defaults[i][0], name) == 0)
             return defaults[i][1];
     return owner == &shape_start_export && strcmp(name, "S3SseAlgorithm") == 0 ? "AES256" : NULL;
-}
-
-static int append_dumped(const char *at, size_t len, void *to)
-{
-    buf_append(to, at, len);
-    return 0;
-}
-
-void s3_json_write(struct buf *to, const json_t *json)
-{
-    json_dump_callback(json, append_dumped, to, JSON_COMPACT | JSON_ENCODE_ANY | JSON_SORT_KEYS);
 }
 
 /* Writes the members that the shape knows, in the shape's order. */
@@ -175,11 +165,11 @@ static void write_setting(struct buf *to, const struct shape *shape, const json_
     buf_append_u8(to, '}');
 }
 
-static bool read_settings(struct request *request)
+static bool read_settings(struct request *request, const struct shape *shape)
 {
     struct s3_job_row *asked = &request->op->control->s3->asked;
     struct buf settings cleanup(buf_deinit) = {0};
-    write_setting(&settings, api_operation(request->op->kind)->request, request->body);
+    write_setting(&settings, shape, request->body);
     struct bytes token = request_text(request, "ClientToken");
     if (settings.len > S3_SETTINGS_BYTES_MAX || token.len > TOKEN_BYTES_MAX)
         return op_fail(request->op, API_VALIDATION,
@@ -235,17 +225,17 @@ static bool read_export_times(struct request *request, struct op_s3 *s3)
 bool parse_start_export(struct request *request)
 {
     struct op_s3 *s3 = begin(request, S3_EXPORT);
-    return check_patterns(request) &&
+    return check_patterns(request, &shape_start_export) &&
            request_table_name(request, request_text(request, "TableArn"), NULL,
                               &request->op->table_name) &&
            check_encryption(request) && read_export_times(request, s3) &&
-           request_read_export_filter(request) && read_settings(request);
+           request_read_export_filter(request) && read_settings(request, &shape_start_export);
 }
 
 bool parse_start_import(struct request *request)
 {
     begin(request, S3_IMPORT);
-    if (!check_patterns(request))
+    if (!check_patterns(request, &shape_start_import))
         return false;
     struct request options = inside(request, "InputFormatOptions");
     if (options.body && json_member(options.body, "Csv") &&
@@ -258,7 +248,7 @@ bool parse_start_import(struct request *request)
         if (json_member(given, *name))
             json_object_set(creation, *name, json_member(given, *name));
     return parse_create_table(&(struct request){request->op, request->arena, creation}) &&
-           read_settings(request);
+           read_settings(request, &shape_start_import);
 }
 
 static bool read_bulk_output(struct request *output, struct s3_job_row *asked)
@@ -283,14 +273,14 @@ bool parse_start_bulk_put(struct request *request)
 {
     struct s3_job_row *asked = &begin(request, S3_BULK_PUT)->asked;
     struct request output = inside(request, "OutputS3Configuration");
-    if (!check_patterns(request) || !request_read_table(request) ||
+    if (!check_patterns(request, &shape_start_bulk_put) || !request_read_table(request) ||
         !read_bulk_output(&output, asked))
         return false;
     double units = json_number_value(json_member(request->body, "MaxWriteRequestUnits"));
     asked->units_max = units < UINT32_MAX ? (uint64_t)units : UINT32_MAX;
     if (request_is(request, "PerformanceTier", "ACCELERATED"))
         asked->flags |= S3_ACCELERATED;
-    return read_settings(request);
+    return read_settings(request, &shape_start_bulk_put);
 }
 
 /* ---- Describe, Cancel, List ---- */

@@ -4,7 +4,7 @@
 
 #include "conflict/base/alloc.h"
 #include "region/api/large_json.h"
-#include "region/api/s3_api.h"
+#include "region/api/parse.h"
 
 static struct request request_of(enum op_kind kind, json_t *body, struct arena *arena)
 {

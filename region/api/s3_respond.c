@@ -7,7 +7,8 @@
 #include "conflict/base/check.h"
 #include "conflict/base/hex.h"
 #include "conflict/region_id.h"
-#include "region/api/s3_api.h"
+#include "region/api/respond.h"
+#include "region/api/shapes.h"
 #include "region/api/stream_names.h"
 #include "region/item/item_json.h"
 
@@ -21,7 +22,7 @@ static const struct {
 
 static void write_arn_front(struct buf *to, const char *service, uint16_t region)
 {
-    buf_printf(to, "arn:%s:%s:%s:" API_ACCOUNT_ID ":", region_id_partition(region)->name, service,
+    buf_printf(to, "arn:%s:%s:%s:" IAM_ACCOUNT_ID ":", region_id_partition(region)->name, service,
                region_id_name(region));
 }
 
@@ -269,4 +270,15 @@ void respond_s3_list(struct answer *answer, const struct op *op)
     buf_append_u8(answer_member(answer, "NextToken"), '"');
     hex_encode(bytes_make(token, sizeof(token)), to);
     buf_append_u8(to, '"');
+}
+
+static int append_dumped(const char *at, size_t len, void *to)
+{
+    buf_append(to, at, len);
+    return 0;
+}
+
+void s3_json_write(struct buf *to, const json_t *json)
+{
+    json_dump_callback(json, append_dumped, to, JSON_COMPACT | JSON_ENCODE_ANY | JSON_SORT_KEYS);
 }

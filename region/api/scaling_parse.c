@@ -4,7 +4,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/scaling.h"
+#include "region/api/parse.h"
 
 #define UNSUPPORTED "Unsupported service namespace, resource type or scalable dimension"
 

@@ -4,7 +4,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/scaling.h"
+#include "region/api/parse.h"
 
 #define FAILED "Failed to update settings for global table with name"
 

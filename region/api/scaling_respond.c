@@ -5,7 +5,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/region_id.h"
-#include "region/api/scaling.h"
+#include "region/api/respond.h"
 #include "region/item/item_json.h"
 #include "region/table/throughput.h"
 
@@ -25,7 +25,7 @@ void scaling_write_resource(struct buf *to, struct scaling_address address)
 void scaling_write_arn_start(struct buf *to, uint16_t region)
 {
     buf_printf(to,
-               "arn:%s:application-autoscaling:%s:" API_ACCOUNT_ID
+               "arn:%s:application-autoscaling:%s:" IAM_ACCOUNT_ID
                ":scalable-target/" SCALING_ID_PREFIX,
                region_id_partition(region)->name, region_id_name(region));
 }
@@ -42,7 +42,7 @@ static void write_target_arn(struct buf *to, const struct scaling_found *found, 
 static void write_policy_arn(struct buf *to, const struct scaling_found *found, uint16_t region)
 {
     cleanup(buf_deinit) struct buf arn = {0};
-    buf_printf(&arn, "arn:%s:autoscaling:%s:" API_ACCOUNT_ID ":scalingPolicy:",
+    buf_printf(&arn, "arn:%s:autoscaling:%s:" IAM_ACCOUNT_ID ":scalingPolicy:",
                region_id_partition(region)->name, region_id_name(region));
     describe_id(&arn, found->id);
     buf_append_text(&arn, ":resource/dynamodb/");
@@ -58,7 +58,7 @@ static void write_role(struct buf *to, const struct scaling_target *target, uint
         json_write_string(to, target->role);
     else
         buf_printf(to,
-                   "\"arn:%s:iam::" API_ACCOUNT_ID ":role/aws-service-role/dynamodb.application-"
+                   "\"arn:%s:iam::" IAM_ACCOUNT_ID ":role/aws-service-role/dynamodb.application-"
                    "autoscaling.amazonaws.com/AWSServiceRoleForApplicationAutoScaling_"
                    "DynamoDBTable\"",
                    region_id_partition(region)->name);

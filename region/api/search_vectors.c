@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* SearchVectors from JSON and to JSON, and the bytes that writes consume in vector indexes. */
+/* Reads the request of SearchVectors, and writes its answer. */
 
 #include <float.h>
 #include <inttypes.h>
 
 #include "region/api/json/value_json.h"
-#include "region/api/vectors.h"
+#include "region/api/parse.h"
 #include "region/expr/expr_search.h"
 #include "region/item/item_json.h"
 #include "region/op/search.h"
@@ -100,15 +100,4 @@ void respond_search_vectors(struct answer *answer, const struct op *op)
     if (op->return_capacity != CAPACITY_NONE)
         buf_printf(answer_member(answer, "ConsumedCapacity"),
                    "{\"VectorSearchRequestBytes\":%" PRIu64 ".0}", search->consumed_bytes);
-}
-
-void vector_capacity_write(struct buf *to, const struct op_capacity *capacity)
-{
-    for (uint32_t i = 0; i < capacity->vector_count; i++) {
-        buf_append_text(to, i > 0 ? "," : ",\"VectorIndexes\":{");
-        json_write_string(to, capacity->vectors[i].name);
-        buf_printf(to, ":{\"VectorWriteRequestBytes\":%" PRIu64 ".0}", capacity->vectors[i].bytes);
-    }
-    if (capacity->vector_count > 0)
-        buf_append_text(to, "}");
 }

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The requests of backups, point-in-time recovery and restores; see shapes.h. */
 
-#include "region/api/backups.h"
 #include "region/api/shape_parts.h"
-#include "region/api/vectors.h"
+#include "region/op/op_backup.h"
 
 #define BOUNDED(name, of_kind, low, high)                                                          \
     static const struct shape name = {                                                             \

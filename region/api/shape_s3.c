@@ -2,7 +2,6 @@
 /* The requests of exports, imports and bulk puts, as shape_tables.c has those of tables. Their
  * patterns are checked in s3_parse.c. */
 
-#include "region/api/s3_api.h"
 #include "region/api/shape_parts.h"
 
 #define TEXT(name, low, high)                                                                      \

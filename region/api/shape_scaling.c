@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The requests of auto scaling, as shape_tables.c has those of tables. */
 
-#include "region/api/scaling.h"
 #include "region/api/shape_parts.h"
 
 static const struct shape integer = {.kind = SHAPE_INTEGER};

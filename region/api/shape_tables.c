@@ -4,7 +4,6 @@
 
 #include "conflict/base/check.h"
 #include "region/api/shape_parts.h"
-#include "region/api/vectors.h"
 #include "region/op/transact.h"
 
 static const struct shape blob = {.kind = SHAPE_BLOB};

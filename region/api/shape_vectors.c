@@ -3,7 +3,6 @@
  * those of a SearchSchema, have texts of their own in the parsers. */
 
 #include "region/api/shape_parts.h"
-#include "region/api/vectors.h"
 
 ENUMERATION(distance, "DOT_PRODUCT", "COSINE", "EUCLIDEAN");
 ENUMERATION(element_type, "HASH", "INLINE_FILTER");

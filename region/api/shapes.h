@@ -65,6 +65,26 @@ extern const struct shape shape_get_item, shape_put_item, shape_update_item, sha
 
 extern const struct shape shape_execute_statement, shape_batch_execute, shape_execute_transaction;
 
+/* shape_backups.c */
+extern const struct shape shape_update_recovery, shape_describe_recovery, shape_create_backup,
+    shape_describe_backup, shape_delete_backup, shape_list_backups, shape_restore_backup,
+    shape_restore_time;
+
+/* shape_vectors.c: a list of VectorIndex, a list of VectorIndexUpdate, and a request. */
+extern const struct shape shape_vector_indexes, shape_vector_updates, shape_search_vectors;
+
+/* shape_s3.c */
+enum { S3_PAGE_TOKEN_LEN = 112 }; /* SDKs refuse a shorter NextToken */
+extern const struct shape shape_start_export, shape_describe_export, shape_list_exports,
+    shape_start_import, shape_describe_import, shape_list_imports, shape_start_bulk_put,
+    shape_one_bulk_put, shape_list_bulk_puts;
+
+/* shape_scaling.c */
+extern const struct shape shape_register_target, shape_deregister_target, shape_describe_targets,
+    shape_put_policy_of_target, shape_delete_policy_of_target, shape_describe_policies,
+    shape_describe_scaling_events, shape_tag_target, shape_untag_target, shape_list_target_tags,
+    shape_update_replica_scaling;
+
 extern const struct shape api_shape_value;
 /* Those members of all answers in which the harness meets items. */
 extern const struct shape shape_answer;

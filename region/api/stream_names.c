@@ -9,11 +9,11 @@
 #include "conflict/base/calendar.h"
 #include "conflict/base/hash.h"
 #include "conflict/region_id.h"
-#include "region/api/api.h"
 #include "region/api/shapes.h"
+#include "region/iam/principal.h"
 
 #define TABLE_ARN_SERVICE ":dynamodb:"
-#define TABLE_ARN_MIDDLE ":" API_ACCOUNT_ID ":table/"
+#define TABLE_ARN_MIDDLE ":" IAM_ACCOUNT_ID ":table/"
 #define SHARD_PREFIX "shardId-"
 
 enum { SHARD_TIME_LEN = 20, SHARD_MARK_LEN = 8 };

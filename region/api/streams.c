@@ -7,7 +7,7 @@
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"
 #include "conflict/region_id.h"
-#include "region/api/api_internal.h"
+#include "region/api/parse.h"
 #include "region/api/stream_names.h"
 #include "region/item/item_json.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Requests and answers of Time to Live. */
 
-#include "region/api/api_internal.h"
+#include "region/api/parse.h"
 #include "region/item/item_json.h"
 
 bool parse_update_expiry(struct request *request)

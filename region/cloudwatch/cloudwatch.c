@@ -127,7 +127,7 @@ static void authorize(struct cloudwatch_call *call, struct op *op,
     struct buf action cleanup(buf_deinit) = {0}, resource cleanup(buf_deinit) = {0};
     buf_printf(&action, "cloudwatch:%s", operation->name);
     if (operation->run == get_rule_report)
-        buf_printf(&resource, "arn:%s:cloudwatch:%s:" API_ACCOUNT_ID ":insight-rule/%s",
+        buf_printf(&resource, "arn:%s:cloudwatch:%s:" IAM_ACCOUNT_ID ":insight-rule/%s",
                    region_id_partition(op->region)->name, region_id_name(op->region),
                    call_quote(call, call_text(call, call->input, "RuleName")));
     else

@@ -6,7 +6,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/hex.h"
-#include "region/api/s3_api.h"
+#include "region/api/respond.h"
 #include "region/api/stream_names.h"
 #include "region/format/ion.h"
 #include "region/item/item_json.h"

@@ -9,7 +9,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/hex.h"
 #include "conflict/region_id.h"
-#include "region/api/s3_api.h"
+#include "region/api/parse.h"
 #include "region/process/s3_session.h"
 
 #define STOPS "Remainder of the file will not be processed."

@@ -7,7 +7,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/hex.h"
-#include "region/api/s3_api.h"
+#include "region/api/parse.h"
 #include "region/format/export_text.h"
 #include "region/item/item_json.h"
 #include "region/process/s3_session.h"
@@ -170,7 +170,7 @@ static bool turn_to_report(struct s3_session *session, const struct s3_task *tas
     output->file = report;
     buf_reset(&output->key);
     s3_folder_write(&output->key, s3_setting(session, BULK_OUTPUT, "S3KeyPrefix"));
-    buf_printf(&output->key, "BulkOperation/" API_ACCOUNT_ID ":%.*s%s", (int)task->job->id.len,
+    buf_printf(&output->key, "BulkOperation/" IAM_ACCOUNT_ID ":%.*s%s", (int)task->job->id.len,
                (const char *)task->job->id.at, endings[report]);
     return s3_upload_begin(&output->upload, output->bucket, buf_view(&output->key),
                            report != S3_REPORT_MANIFEST, &session->failure);

@@ -90,7 +90,7 @@ static const char *read_key(struct definition *definition, const struct node *no
     if (template_evaluate(definition->scope, node, &value) && value == NULL)
         return NULL;
     const char *text = value != NULL && value->text != NULL ? value->text : "";
-    enum kms_outcome outcome = kms_key_read(bytes_text(text), region, API_ACCOUNT_ID, kept);
+    enum kms_outcome outcome = kms_key_read(bytes_text(text), region, IAM_ACCOUNT_ID, kept);
     if (outcome == KMS_AWS_MANAGED || strstr(text, KMS_MANAGED_KEY_ID) != NULL)
         return NULL;
     if (outcome == KMS_OK)

@@ -178,7 +178,7 @@ static const char *meaning_of(struct service *service, const char *variable)
     if (strcmp(variable, "aws:region") == 0)
         return "${opt:region, self:provider.region}";
     if (strcmp(variable, "aws:accountId") == 0)
-        return API_ACCOUNT_ID;
+        return IAM_ACCOUNT_ID;
     if (strncmp(variable, "param:", 6) != 0)
         return NULL;
     const char *name = variable + 6;

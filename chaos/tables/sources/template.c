@@ -246,7 +246,7 @@ static const char *pseudo_value(const struct template_scope *scope, const char *
     const struct region_partition *partition = region_id_partition(scope->region);
     const char *const pseudo[][2] = {
         {"AWS::Region", region_id_name(scope->region)}, {"AWS::Partition", partition->name},
-        {"AWS::URLSuffix", partition->domain},          {"AWS::AccountId", API_ACCOUNT_ID},
+        {"AWS::URLSuffix", partition->domain},          {"AWS::AccountId", IAM_ACCOUNT_ID},
         {"AWS::StackName", scope->stack_name},
     };
     for (size_t i = 0; i < array_len(pseudo); i++)

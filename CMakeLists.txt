@@ -120,17 +120,21 @@ tm_library(base DIRS conflict/base)
 tm_library(conflict DIRS conflict LINKS base)
 tm_library(replicator DIRS replicator PROTO replicator/replicator.proto LINKS conflict PkgConfig::PROTOBUF_C)
 tm_library(witness DIRS witness PROTO witness/consensus.proto LINKS conflict PkgConfig::PROTOBUF_C)
-set(region_rooms item expr store iam table op monitor data strong control core) # bottom up
+set(region_rooms item expr store iam table op monitor state data strong catalog control core) # bottom up
 list(TRANSFORM region_rooms PREPEND region/)
 tm_library(region_core DIRS ${region_rooms} PROTO region/table/control.proto LINKS replicator witness m)
-tm_library(region_api DIRS region/api/json region/api/harness region/api region/cloudwatch
+set(api_rooms json harness shape answer policy request)
+list(TRANSFORM api_rooms PREPEND region/api/)
+tm_library(region_api DIRS ${api_rooms} region/api region/cloudwatch
            LINKS region_core PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::DEFLATE PkgConfig::SSL m)
 tm_library(region_format DIRS region/format LINKS region_api PkgConfig::ZSTD)
-set(leveldb_sources region/process/store_leveldb.c region/process/directories.c)
+set(leveldb_sources region/process/store/store_leveldb.c region/process/base/directories.c)
 tm_library(region_leveldb FILES ${leveldb_sources} LINKS region_core ${LEVELDB} pthread)
 tm_library(net DIRS net/tls net
            LINKS base PkgConfig::UV PkgConfig::NGHTTP2 PkgConfig::SSL PkgConfig::ZLIB ${HTTP_PARSER})
-tm_library(region_node DIRS region/process EXCEPT ${leveldb_sources}
+set(process_rooms base store s3 driver peers admin)
+list(TRANSFORM process_rooms PREPEND region/process/)
+tm_library(region_node DIRS ${process_rooms} region/process EXCEPT ${leveldb_sources}
            LINKS region_format region_leveldb net PkgConfig::CYAML)
 include(region/process/postgresql/engine.cmake)
 tm_library(text DIRS chaos/base/text LINKS base PkgConfig::YAML PkgConfig::JANSSON m)

@@ -77,7 +77,7 @@ uv\.h net/|region/process/|chaos/(base/os|live|postgresql|workload|inject|run|cl
 nghttp2/ net/
 openssl/ net/|region/api/|region/process/
 http_parser\.h net/
-leveldb/ region/process/store_leveldb
+leveldb/ region/process/store/store_leveldb
 libpq region/process/postgresql/libpq
 protobuf-c/ replicator/replicator_wire|region/table/description|witness/consensus_wire
 (zstd|csv)\.h region/format/

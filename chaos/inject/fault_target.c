@@ -17,7 +17,7 @@
 
 enum { ASK_MS_MAX = 2000, RETRY_MS = 100, START_AGAIN_MS = 1000 };
 
-/* A Region gives what it sets aside the first free name (region/process/store_open.c). */
+/* A Region gives what it sets aside the first free name (region/process/store/store_open.c). */
 static bool was_set_aside(const struct place *target)
 {
     char path[DISK_PATH_MAX + 32];

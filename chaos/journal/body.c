@@ -8,8 +8,8 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/hash.h"
 #include "region/api/json/json.h"
-#include "region/api/shapes.h"
-#include "region/api/statement_json.h"
+#include "region/api/shape/shapes.h"
+#include "region/api/shape/statement_json.h"
 #include "region/item/item_json.h"
 
 static struct bytes table_of(const char *name_or_arn)

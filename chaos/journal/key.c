@@ -3,7 +3,7 @@
 
 #include "conflict/base/alloc.h"
 #include "region/api/json/value_json.h"
-#include "region/api/shapes.h"
+#include "region/api/shape/shapes.h"
 #include "region/item/item_json.h"
 
 bool journal_key_encode(const json_t *key, struct arena *arena, struct bytes *ret)

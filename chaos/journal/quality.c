@@ -4,7 +4,7 @@
 #include "chaos/check/rto.h"
 #include "conflict/region_id.h"
 #include "region/api/harness/faults.h"
-#include "region/control/denial.h"
+#include "region/catalog/denial.h"
 #include "region/op/transact.h"
 
 static const struct quality mistake = {QUALITY_NEITHER, HISTORY_REASON_REJECTED};

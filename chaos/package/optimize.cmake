@@ -12,10 +12,10 @@ set(hot_files
     "\\.pb-c\\.c$")
 set(never_hot # settings of tables, membership, backups, files, CloudWatch's queries, and the Region's own routes
     "^region/(cloudwatch|format)/"
-    "^region/control/(backup|control|image|quota|recovery|restore|s3_|settings|split)"
-    "^region/control/(forgotten|membership|newcomer|refill)"
-    "^region/api/(describe|parse_(backups|control|index|sse|tags|throughput)|policy_|resource_|s3_|scaling_)"
-    "^region/process/(admin|config|s3_)"
+    "^region/control/"
+    "^region/catalog/(control|forgotten|membership|quota|refill|settings|split)"
+    "^region/api/[a-z]+/(describe|parse_(backups|control|index|sse|tags|throughput)|policy_|resource_|s3_|scaling_)"
+    "^region/process/(admin/admin|base/config|s3/)"
     "main\\.c$")
 # These get -Og, and other libraries -O1.
 set(mostly_waiting os live control run inject postgresql scenario tables access shares simulate cli)

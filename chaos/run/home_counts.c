@@ -10,7 +10,7 @@
 #include "chaos/run/run_internal.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
-#include "region/data/home_tally.h"
+#include "region/state/home_tally.h"
 
 enum { ANSWER_MS_MAX = 20000, STRAY_TEXT_MAX = 2048 };
 

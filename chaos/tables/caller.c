@@ -11,8 +11,8 @@
 #include "net/client.h"
 #include "region/api/client_proof.h"
 #include "region/api/harness/door_word.h"
-#include "region/api/large_json.h"
 #include "region/api/service.h"
+#include "region/api/shape/large_json.h"
 
 enum { PAUSE_MS_MAX = 100, HEADER_BYTES_MAX = 128, FAILURE_BYTES_MAX = 1024 };
 enum { ANSWER_BYTES_MAX = 64 << 20 };

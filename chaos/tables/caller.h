@@ -29,7 +29,7 @@ struct caller_reply {    /* borrowed for the callback */
     const char *failure; /* NULL: it has succeeded. Else a line that names request and Region. */
     const char *type;    /* of DynamoDB's error, such as "ResourceNotFoundException"; else "" */
     bool may_pass;       /* the failure may */
-    json_t *json;        /* its items may be encoded: see region/api/large_json.h */
+    json_t *json;        /* its items may be encoded: see region/api/shape/large_json.h */
     struct bytes text;
 };
 

@@ -8,7 +8,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
-#include "region/api/stream_names.h"
+#include "region/api/shape/stream_names.h"
 
 enum { JOBS_AT_ONCE = 4 };
 

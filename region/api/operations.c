@@ -5,8 +5,8 @@
 
 #include "region/api/operations.h"
 #include "conflict/base/check.h"
-#include "region/api/insights.h"
-#include "region/api/resource_policies.h"
+#include "region/api/request/insights.h"
+#include "region/api/request/resource_policies.h"
 
 #define ROW(enumerator, ...) static const struct api_operation row_##enumerator = {__VA_ARGS__}
 

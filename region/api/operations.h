@@ -4,7 +4,7 @@
 
 /* Tells for each operation how its request is read and how its answer is written. */
 
-#include "region/api/parse.h"
+#include "region/api/request/parse.h"
 
 struct api_operation {
     const struct shape *request; /* its members: shapes.h */

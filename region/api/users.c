@@ -6,8 +6,8 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/calendar.h"
 #include "conflict/base/check.h"
-#include "region/api/policy_json.h"
-#include "region/api/policy_notes.h"
+#include "region/api/policy/policy_json.h"
+#include "region/api/policy/policy_notes.h"
 #include "region/item/item.h"
 
 struct users {

@@ -8,8 +8,8 @@
 
 #include "conflict/base/arena.h"
 #include "region/api/json/json.h"
-#include "region/data/figures.h"
 #include "region/monitor/monitor.h"
+#include "region/state/figures.h"
 
 #define NAMESPACE "AWS/DynamoDB"
 

@@ -7,7 +7,7 @@
 
 #include "region/api/api.h"
 #include "region/cloudwatch/wire.h"
-#include "region/data/figures.h"
+#include "region/state/figures.h"
 
 enum { CLOUDWATCH_BODY_MAX = 2 * 1024 * 1024 };
 

@@ -3,7 +3,7 @@
 #include "region/cloudwatch/key_report.h"
 
 #include "conflict/base/alloc.h"
-#include "region/api/insights.h"
+#include "region/api/request/insights.h"
 #include "region/item/item_json.h"
 #include "region/item/key.h"
 

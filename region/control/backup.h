@@ -6,8 +6,8 @@
  * restore makes a table, and fills it from a backup or from an image that was made for it. All of
  * this is each Region's own. Only a restore may read from another Region. */
 
+#include "region/catalog/upward.h"
 #include "region/control/image.h"
-#include "region/control/upward.h"
 #include "region/op/op_backup.h"
 
 struct backups {

@@ -4,7 +4,7 @@
 
 /* The operations of the control plane. */
 
-#include "region/control/upward.h"
+#include "region/catalog/upward.h"
 
 void control_begin(struct region *region, struct op *op, uint64_t token);
 /* Takes the operation up again once the table is not changing any more. */

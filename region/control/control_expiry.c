@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* UpdateTimeToLive and DescribeTimeToLive. The setting is one of a table's registers, so all
- * Regions of a global table get it. Each then makes its own entries (control/index_life.c). */
+ * Regions of a global table get it. Each then makes its own entries (catalog/index_life.c). */
 
 #include "conflict/region_id.h"
+#include "region/catalog/denial.h"
+#include "region/catalog/membership.h"
 #include "region/control/control.h"
-#include "region/control/denial.h"
-#include "region/control/membership.h"
 
 bool expiry_describe(struct region *region, struct op *op, uint64_t token)
 {

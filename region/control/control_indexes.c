@@ -2,9 +2,9 @@
 /* Secondary indexes in CreateTable and UpdateTable: what becomes of a table's description, and what
  * the answer shows. What is refused, op/index_check.c says. */
 
+#include "region/catalog/membership.h"
 #include "region/control/control.h"
 #include "region/control/control_throughput.h"
-#include "region/control/membership.h"
 
 void indexes_add(struct region *region, struct description *d,
                  const struct index_definition *definition, const struct op_units *units)

@@ -4,8 +4,8 @@
 
 #include "region/control/control_insights.h"
 
+#include "region/catalog/membership.h"
 #include "region/control/control.h"
-#include "region/control/membership.h"
 #include "region/op/op_insights.h"
 
 enum { CHANGE_MS_ON_AWS = 3000 };

@@ -4,7 +4,7 @@
 
 /* The operations of Contributor Insights, as rows of OP_CONTROL_MAP name them. */
 
-#include "region/data/state.h"
+#include "region/state/state.h"
 
 bool insights_update(struct region *region, struct op *op, uint64_t token);
 bool insights_describe(struct region *region, struct op *op, uint64_t token);

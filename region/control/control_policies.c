@@ -3,8 +3,8 @@
  * gives. Each Region has its own policies, so a change is not told to any other. A policy holds
  * from the moment it is durable. */
 
+#include "region/catalog/membership.h"
 #include "region/control/control.h"
-#include "region/control/membership.h"
 #include "region/data/stream.h"
 #include "region/op/authorize.h"
 #include "region/op/op_policy.h"

@@ -8,9 +8,9 @@
  * included: clients match on them. */
 
 #include "conflict/region_id.h"
+#include "region/catalog/membership.h"
 #include "region/control/control.h"
 #include "region/control/control_throughput.h"
-#include "region/control/membership.h"
 #include "region/control/newcomer.h"
 #include "region/table/kms.h"
 

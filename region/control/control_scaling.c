@@ -4,9 +4,9 @@
 #include "region/control/control_scaling.h"
 
 #include "conflict/region_id.h"
+#include "region/catalog/membership.h"
 #include "region/control/control.h"
 #include "region/control/control_throughput.h"
-#include "region/control/membership.h"
 #include "region/op/op_scaling.h"
 
 static bool is_usable(const struct table_state *table)

@@ -9,7 +9,7 @@
  * members of a global table share the targets for writes. A new replica inherits the targets for
  * reads, and a later change of one is that Region's override. Tags stay in their Region. */
 
-#include "region/control/catalog.h"
+#include "region/catalog/catalog.h"
 
 /* RegisterScalableTarget, DeregisterScalableTarget, PutScalingPolicy, DeleteScalingPolicy */
 bool scaling_change(struct region *region, struct op *op, uint64_t token);

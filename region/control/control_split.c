@@ -2,8 +2,8 @@
 /* Checks UpdateTable's Disassociate, and takes the first step of split.h. */
 
 #include "conflict/region_id.h"
+#include "region/catalog/membership.h"
 #include "region/control/control.h"
-#include "region/control/membership.h"
 
 bool split_is_asked(const struct op_control *control)
 {

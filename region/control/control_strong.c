@@ -4,9 +4,9 @@
  * change is told in membership_strong.c. */
 
 #include "conflict/region_id.h"
+#include "region/catalog/membership.h"
 #include "region/control/control.h"
 #include "region/control/control_throughput.h"
-#include "region/control/membership.h"
 #include "region/control/newcomer.h"
 #include "region/strong/strong.h"
 

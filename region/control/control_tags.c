@@ -3,9 +3,9 @@
  * Each Region has its own, so a change is not told to any other. They are kept in the order of
  * their keys. */
 
+#include "region/catalog/membership.h"
 #include "region/control/control.h"
-#include "region/control/membership.h"
-#include "region/data/home_view.h"
+#include "region/state/home_view.h"
 
 /* The first tag whose key is not before this one. */
 static uint32_t position(const struct tag *tags, uint32_t count, struct bytes key)

@@ -4,9 +4,9 @@
 #include "region/control/control_throughput.h"
 
 #include "conflict/region_id.h"
+#include "region/catalog/membership.h"
+#include "region/catalog/quota.h"
 #include "region/control/control.h"
-#include "region/control/membership.h"
-#include "region/control/quota.h"
 
 #define INVALID "One or more parameter values were invalid: "
 

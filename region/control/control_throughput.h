@@ -6,7 +6,7 @@
  * checks return false once they have refused the op. The other functions write into a description
  * that is about to become a change. */
 
-#include "region/control/catalog.h"
+#include "region/catalog/catalog.h"
 #include "region/table/throughput.h"
 
 /* Sets a shared register. Its stamp is later than that of every other register here, so the order

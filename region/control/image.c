@@ -9,7 +9,7 @@
 
 #include "region/control/image_internal.h"
 
-#include "region/control/catalog.h"
+#include "region/catalog/catalog.h"
 #include "region/data/window.h"
 #include "region/strong/strong.h"
 

@@ -13,8 +13,8 @@
  *                         +---------+-----> FAILED: rows of the store were damaged */
 
 #include "region/data/batch.h"
-#include "region/data/fetch.h"
 #include "region/data/history.h"
+#include "region/state/fetch.h"
 
 /* Who drops the image. The numbers are on disks. */
 enum image_owner {

@@ -5,8 +5,8 @@
 
 #include "conflict/home.h"
 #include "conflict/region_id.h"
+#include "region/catalog/membership.h"
 #include "region/control/control.h"
-#include "region/control/membership.h"
 
 struct newcomer_wait {
     struct list link;

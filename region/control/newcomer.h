@@ -11,7 +11,7 @@
  * The owner must give PEER_ADD to a Region before any message that mentions the newcomer. A Region
  * keeps logs and tombstones only for the members of a table that are its peers. */
 
-#include "region/data/state.h"
+#include "region/state/state.h"
 
 enum { NEWCOMER_WAITING_MAX = 1000 }; /* requests; more are throttled */
 

@@ -13,7 +13,7 @@
 #include "conflict/base/plant.h"
 #include "conflict/record.h"
 #include "conflict/region_id.h"
-#include "region/control/membership.h"
+#include "region/catalog/membership.h"
 
 enum { ROW_FORMAT = 1, RETRY_MS = 1000 };
 /* Restores take turns, so that their pages leave the store to requests. */

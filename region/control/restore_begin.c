@@ -3,8 +3,8 @@
  * and the overrides are turned into the members of a CreateTable. So the new table has exactly what
  * AWS restores: the key, indexes, billing, throughput and encryption. */
 
+#include "region/catalog/membership.h"
 #include "region/control/control.h"
-#include "region/control/membership.h"
 #include "region/control/restore.h"
 #include "region/op/index_check.h"
 #include "region/table/kms.h"

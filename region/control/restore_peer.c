@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "conflict/region_id.h"
-#include "region/control/forgotten.h"
+#include "region/catalog/forgotten.h"
 #include "region/control/restore.h"
 #include "region/op/restore_wire.h"
 

@@ -13,8 +13,8 @@
 #include "region/control/image.h"
 #include "region/control/s3_jobs.h"
 #include "region/control/s3_task.h"
-#include "region/data/fetch.h"
-#include "region/data/lane_set.h"
+#include "region/state/fetch.h"
+#include "region/state/lane_set.h"
 
 enum s3_phase {
     S3_PHASE_QUEUED, /* other jobs run first */

@@ -2,7 +2,7 @@
 /* The list of jobs and their phases; see s3_job.h. A job goes on only at the end of a step, so no
  * phase is entered from within another. */
 
-#include "region/control/membership.h"
+#include "region/catalog/membership.h"
 #include "region/control/s3_job.h"
 
 static const uint64_t RETRY_NS = (uint64_t)200 * NS_PER_MS;

@@ -11,7 +11,7 @@
  *      s3_load.c       imports and bulk puts: records to items, and the lines of the reports
  *      s3_export.c     exports: an image of the table, or its history, to lines */
 
-#include "region/control/catalog.h"
+#include "region/catalog/catalog.h"
 
 /* The functions of OP_CONTROL_MAP. */
 bool s3_start_export(struct region *region, struct op *op, uint64_t token);

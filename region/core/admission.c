@@ -3,13 +3,13 @@
 
 #include "region/core/admission.h"
 
-#include "region/control/catalog.h"
-#include "region/data/meter.h"
-#include "region/data/request.h"
+#include "region/catalog/catalog.h"
 #include "region/item/item_json.h"
 #include "region/item/key.h"
 #include "region/item/number.h"
 #include "region/op/transact.h"
+#include "region/state/meter.h"
+#include "region/state/request.h"
 
 /* ---- Faults ---- */
 

@@ -11,7 +11,7 @@
 #include "conflict/record.h"
 #include "region/core/core.h"
 #include "region/core/transaction.h"
-#include "region/data/fetch.h"
+#include "region/state/fetch.h"
 
 enum { PAGE_ROWS_MAX = 512, PAGE_BYTES_READ_MAX = 1024 * 1024 };
 

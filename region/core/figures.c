@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The figures of a Region; region/data/figures.h says what each is. */
+/* The figures of a Region; region/state/figures.h says what each is. */
 
-#include "region/data/figures.h"
+#include "region/state/figures.h"
 
-#include "region/control/catalog.h"
-#include "region/control/expiry_sweep.h"
+#include "region/catalog/catalog.h"
+#include "region/catalog/expiry_sweep.h"
 #include "region/data/index.h"
-#include "region/data/meter.h"
 #include "region/monitor/monitor.h"
+#include "region/state/meter.h"
 
 uint32_t region_table_count(const struct region *region)
 {

@@ -3,7 +3,7 @@
 #include "region/core/forward.h"
 
 #include "conflict/region_id.h"
-#include "region/control/catalog.h"
+#include "region/catalog/catalog.h"
 #include "region/op/forward_wire.h"
 
 struct sent_call {

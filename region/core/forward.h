@@ -14,7 +14,7 @@
  * A call is sent once. Without an answer its outcome is unknown, and the client decides whether to
  * try again. The sender stores nothing: it gets the item by replication, as all Regions do. */
 
-#include "region/data/request.h"
+#include "region/state/request.h"
 
 /* Of the calls under way to one peer. As many bytes from one peer are served at a time. The
  * writes and answers of both directions fit the 256 streams of one connection. */

@@ -3,11 +3,11 @@
 #include "region/core/home.h"
 
 #include "conflict/base/plant.h"
-#include "region/control/forgotten.h"
-#include "region/data/home_find.h"
+#include "region/catalog/forgotten.h"
 #include "region/data/ledger_rows.h"
-#include "region/data/stray.h"
 #include "region/op/transact.h"
+#include "region/state/home_find.h"
+#include "region/state/stray.h"
 
 struct judged_write {
     const struct op_key *key;

@@ -10,7 +10,7 @@
  * counts and rows get a batch of their own, for which the reply waits. */
 
 #include "region/data/batch.h"
-#include "region/data/home_view.h"
+#include "region/state/home_view.h"
 
 struct home_place {
     const struct home_policy *policy; /* NULL: the table is not judged */

@@ -7,10 +7,10 @@
 #include "region/control/control.h"
 #include "region/core/forward.h"
 #include "region/core/home.h"
-#include "region/data/home_tally.h"
 #include "region/item/item_json.h"
 #include "region/item/number.h"
 #include "region/op/transact.h"
+#include "region/state/home_tally.h"
 
 struct guard {
     struct region *region;

@@ -12,7 +12,7 @@
  * by then. It may not be durable yet: a move must wait for the numbers that were given out
  * (region_log.given), and not only for the durable end of the log. */
 
-#include "region/data/request.h"
+#include "region/state/request.h"
 
 /* Whether the request has to pass the guard. Call these two only while region.home_view is set. */
 bool home_guard_watches(const struct region *region, const struct op *op);

@@ -2,10 +2,10 @@
 /* See region_prefetch in region.h. The requests have not been checked against their tables yet.
  * One that names no valid key is passed over here, and refused when it is stepped. */
 
-#include "region/control/catalog.h"
+#include "region/catalog/catalog.h"
 #include "region/core/region.h"
-#include "region/data/lane.h"
 #include "region/item/key.h"
+#include "region/state/lane.h"
 
 /* Appends the row key of an item, or of a key's attributes. */
 static bool write_row_key(const struct key_schema *schema, struct bytes item, struct buf *to)

@@ -5,10 +5,10 @@
  * indexes, is read piece by piece until the language says that the page is full. */
 
 #include "conflict/record.h"
-#include "region/control/catalog.h"
+#include "region/catalog/catalog.h"
 #include "region/core/core.h"
-#include "region/data/fetch.h"
 #include "region/data/index.h"
+#include "region/state/fetch.h"
 #include "region/strong/strong.h"
 
 static read_rows take_key, take_page, take_fetch;

@@ -4,8 +4,8 @@
 
 /* One Region as a state machine. Its inputs are requests, peers' messages, completed reads and
  * writes, and the passing of time. Its effects are reads, batches, replies and messages. It uses no
- * socket, file, clock or thread: region/process/driver.c or the simulator performs the effects, and
- * both run this object code.
+ * socket, file, clock or thread: region/process/driver/driver.c or the simulator performs the
+ * effects, and both run this object code.
  *
  * Order: PERSIST effects are numbered 1, 2, 3, ... and take effect in that order. All other effects
  * may be performed in any order. A REPLY, SEND or CALL_REPLY that depends on a write is emitted by
@@ -20,8 +20,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "region/data/figures.h"
-#include "region/data/step.h"
+#include "region/state/figures.h"
+#include "region/state/step.h"
 
 struct region;
 

@@ -6,19 +6,19 @@
 
 #include "conflict/base/plant.h"
 #include "conflict/region_id.h"
+#include "region/catalog/index_life.h"
+#include "region/catalog/membership.h"
 #include "region/control/backup.h"
-#include "region/control/index_life.h"
-#include "region/control/membership.h"
 #include "region/control/s3_jobs.h"
 #include "region/core/core.h"
 #include "region/data/epoch.h"
-#include "region/data/fetch.h"
 #include "region/data/history.h"
-#include "region/data/home_tally.h"
 #include "region/data/ledger_rows.h"
 #include "region/data/meta.h"
 #include "region/data/replicate.h"
 #include "region/data/stream.h"
+#include "region/state/fetch.h"
+#include "region/state/home_tally.h"
 #include "region/strong/strong.h"
 
 /* They speak up as soon as they are connected. */

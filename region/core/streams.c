@@ -6,12 +6,12 @@
  * Clients see what is durable, and nothing else: a record in flight may become void, and its number
  * is then given to another. */
 
-#include "region/control/catalog.h"
+#include "region/catalog/catalog.h"
 #include "region/core/core.h"
-#include "region/data/fetch.h"
 #include "region/data/history.h"
 #include "region/data/stream.h"
 #include "region/op/op_stream.h"
+#include "region/state/fetch.h"
 
 static read_rows take_records, take_times;
 

@@ -23,11 +23,11 @@
 #include "region/core/core.h"
 #include "region/core/home.h"
 #include "region/core/home_guard.h"
-#include "region/data/fetch.h"
-#include "region/data/lane_set.h"
 #include "region/data/local_write.h"
 #include "region/data/token.h"
 #include "region/op/transact.h"
+#include "region/state/fetch.h"
+#include "region/state/lane_set.h"
 
 /* How long a request waits for an earlier one with the same token. */
 enum { TOKEN_WAIT_MS = 10000 };

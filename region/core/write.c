@@ -11,9 +11,9 @@
 #include "region/core/core.h"
 #include "region/core/home.h"
 #include "region/core/home_guard.h"
-#include "region/data/fetch.h"
-#include "region/data/lane_set.h"
 #include "region/data/local_write.h"
+#include "region/state/fetch.h"
+#include "region/state/lane_set.h"
 #include "region/strong/strong.h"
 
 /* Returns the batch, which is yet to be emitted. */

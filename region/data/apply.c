@@ -15,12 +15,12 @@
 #include "region/data/change.h"
 #include "region/data/epoch.h"
 #include "region/data/home_late.h"
-#include "region/data/lane_set.h"
 #include "region/data/ledger_lost.h"
-#include "region/data/meter.h"
 #include "region/data/pace.h"
 #include "region/data/purge.h"
 #include "region/data/replicate.h"
+#include "region/state/lane_set.h"
+#include "region/state/meter.h"
 
 static batch_done take_end;
 

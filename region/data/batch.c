@@ -20,7 +20,7 @@
 #include "region/data/meta.h"
 #include "region/data/replicate.h"
 #include "region/data/stream.h"
-#include "region/data/upward.h"
+#include "region/state/upward.h"
 
 enum { SPARE_MAX = 64, SPARE_BYTES_MAX = 64 * 1024 };
 

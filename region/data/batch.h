@@ -4,7 +4,7 @@
 
 /* Batches of rows on their way to the store; see batch.c. */
 
-#include "region/data/lane.h"
+#include "region/state/lane.h"
 
 /* What a client is told whose write was void. */
 extern const char BATCH_VOID[];

@@ -7,10 +7,10 @@
  * Streams show a record for a day only. Where recovery keeps it longer, a second front passes over
  * the records in the same way, and removes nothing. */
 
-#include "region/data/fetch.h"
 #include "region/data/history.h"
 #include "region/data/stream.h"
 #include "region/data/window.h"
+#include "region/state/fetch.h"
 
 static read_rows take_front, take_aging;
 static batch_done take_end, take_expired;

@@ -3,9 +3,9 @@
 #include "region/data/home_late.h"
 
 #include "conflict/base/plant.h"
-#include "region/data/home_find.h"
 #include "region/data/ledger_rows.h"
-#include "region/data/stray.h"
+#include "region/state/home_find.h"
+#include "region/state/stray.h"
 
 /* Empty for the deletion of an item that is not there. */
 static struct bytes deciding_item(const struct record *stored, const struct record *record)

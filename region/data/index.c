@@ -5,9 +5,9 @@
 
 #include "conflict/base/plant.h"
 #include "region/data/index_delay.h"
-#include "region/data/meter.h"
 #include "region/item/expiry.h"
 #include "region/item/item.h"
+#include "region/state/meter.h"
 
 static void forget_fresh(struct table_index *index)
 {

@@ -3,7 +3,7 @@
 #define REGION_INDEX_H
 
 /* The secondary indexes of a table: their entries in the batches of the items' changes, and their
- * counts. control/index_life.c makes and removes indexes.
+ * counts. catalog/index_life.c makes and removes indexes.
  *
  * Time to Live finds expired items by an index of its own (region/item/expiry.h). It is the last of
  * a table's, behind those of the schema, and has the name of the attribute.

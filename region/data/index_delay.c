@@ -4,8 +4,8 @@
 
 #include "region/data/index_delay.h"
 
-#include "region/data/fetch.h"
 #include "region/data/index.h"
+#include "region/state/fetch.h"
 
 static read_rows take_page;
 static batch_done take_end;

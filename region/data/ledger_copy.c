@@ -4,9 +4,9 @@
  * sent whole: a page with repeats waits until their originals have been read. */
 
 #include "conflict/region_id.h"
-#include "region/data/fetch.h"
 #include "region/data/ledger_rows.h"
 #include "region/data/replicate.h"
+#include "region/state/fetch.h"
 
 struct feed_page {
     struct feed_page *next; /* region.feed_pages */

@@ -12,8 +12,8 @@
 #include "region/data/ledger_lost.h"
 
 #include "conflict/record.h"
-#include "region/data/fetch.h"
 #include "region/data/ledger_rows.h"
+#include "region/state/fetch.h"
 
 enum { FORMAT_PLAIN_NAME = 1, FORMAT = 3 };
 

@@ -4,7 +4,7 @@
 
 #include "region/data/ledger_repeats.h"
 
-#include "region/data/figures.h"
+#include "region/state/figures.h"
 
 enum { ORIGINALS_MAX = 1 << 17 };
 

@@ -4,9 +4,9 @@
 
 #include "region/data/ledger_rows.h"
 
-#include "region/data/fetch.h"
 #include "region/data/ledger_lost.h"
 #include "region/data/ledger_repeats.h"
+#include "region/state/fetch.h"
 
 enum { ID_DRAWN_BITS = 20 };
 

@@ -4,8 +4,8 @@
 #include "region/data/pace.h"
 
 #include "conflict/record.h"
-#include "region/data/meter.h"
 #include "region/data/replicate.h"
+#include "region/state/meter.h"
 
 enum { RETRY_MS = 50 };
 

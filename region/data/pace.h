@@ -9,7 +9,7 @@
  * Snapshots never wait: they repair or create a replica. Nor does a table that a member is leaving,
  * because a handover that makes no progress is given up, and then writes are lost. */
 
-#include "region/data/lane.h"
+#include "region/state/lane.h"
 
 /* Takes the capacity for one record, whose lane is known. False: the record has to wait, and
  * pace_resume is due at the Region's next retry. */

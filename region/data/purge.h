@@ -5,7 +5,7 @@
 /* Removes rows from a range by rule, each checked in its lane; see purge.c. */
 
 #include "conflict/version.h"
-#include "region/data/state.h"
+#include "region/state/state.h"
 
 struct purge_rule {
     struct vv vv;    /* covers the version, */

@@ -7,11 +7,11 @@
 #include "region/data/replicate.h"
 #include "conflict/record.h"
 #include "region/data/batch.h"
-#include "region/data/fetch.h"
 #include "region/data/ledger_rows.h"
 #include "region/data/purge.h"
-#include "region/data/upward.h"
 #include "region/monitor/monitor.h"
+#include "region/state/fetch.h"
+#include "region/state/upward.h"
 
 static read_rows take_log, take_snapshot, take_trim;
 static batch_done trimmed;

@@ -5,7 +5,7 @@
 /* What peers send and are sent: replicate.c stands between the replicator and the store, apply.c
  * takes a peer's records in. */
 
-#include "region/data/state.h"
+#include "region/state/state.h"
 
 void replicate(struct region *region, const struct replicator_input *in);
 void replicate_dirty(struct region *region); /* reports what has become durable */

@@ -9,7 +9,7 @@
 
 #include "region/data/token.h"
 
-#include "region/data/fetch.h"
+#include "region/state/fetch.h"
 
 enum {
     TOKEN_ROW_FORMAT = 1,

@@ -4,8 +4,8 @@
 #include "region/data/walk.h"
 
 #include "region/data/batch.h"
-#include "region/data/fetch.h"
 #include "region/data/replicate.h"
+#include "region/state/fetch.h"
 
 static read_rows take_page;
 static batch_done take_end;

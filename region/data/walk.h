@@ -8,7 +8,7 @@
  *      read a page -> lanes of the rows that are wanted -> visit -> one batch, durable -> next page
  */
 
-#include "region/data/lane_set.h"
+#include "region/state/lane_set.h"
 
 struct walk;
 

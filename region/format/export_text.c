@@ -6,8 +6,8 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/hex.h"
-#include "region/api/respond.h"
-#include "region/api/stream_names.h"
+#include "region/api/answer/respond.h"
+#include "region/api/shape/stream_names.h"
 #include "region/format/ion.h"
 #include "region/item/item_json.h"
 

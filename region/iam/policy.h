@@ -7,7 +7,7 @@
  *
  * A document is the policy's JSON in the encoding of items (item.h): objects are maps, arrays are
  * lists, and every scalar is a string. So a Region reads its stored policies without a parser of
- * JSON. region/api/policy_json.h makes documents. */
+ * JSON. region/api/policy/policy_json.h makes documents. */
 
 #include "conflict/base/arena.h"
 #include "region/iam/principal.h"

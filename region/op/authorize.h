@@ -7,8 +7,8 @@
  * exists, and the Regions that take part in a forwarded or strong write decide nothing.
  *
  * region/api has verified the signature, and has listed what the operation needs
- * (api/permissions.c). Operations on items have no such list: their needs follow from their keys
- * and expressions (authorize_items.c). */
+ * (api/policy/permissions.c). Operations on items have no such list: their needs follow from their
+ * keys and expressions (authorize_items.c). */
 
 #include "region/iam/policy.h"
 #include "region/op/op.h"

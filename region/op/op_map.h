@@ -12,8 +12,8 @@
  *     function   the part that is specific to this operation. Each block says which file calls it
  *
  * The API's half of the row (request, parser, answer) is in region/api/operations.c, and the IAM
- * actions and resources are in region/api/permissions.c. Without those, or without the function,
- * the build fails. No other place lists operations.
+ * actions and resources are in region/api/policy/permissions.c. Without those, or without the
+ * function, the build fails. No other place lists operations.
  *
  * An operation that no shape fits brings a shape of its own: a block here, an enumerator in op.h,
  * and a branch in region_take_request (region/core/region.c). */

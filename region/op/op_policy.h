@@ -7,7 +7,7 @@
 #include "region/table/policies.h"
 
 struct op_policy {
-    const char *const *notes; /* for the log; api/policy_notes.h */
+    const char *const *notes; /* for the log; api/policy/policy_notes.h */
     uint32_t note_count;
     /* The request; of Get and Delete only stream_ms. The answer replaces `text` and `revision`. */
     struct attached_policy attached;

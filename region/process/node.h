@@ -10,8 +10,8 @@
 #include <stdint.h>
 
 #include "net/loop.h"
-#include "region/process/config.h"
-#include "region/process/log.h"
+#include "region/process/base/config.h"
+#include "region/process/base/log.h"
 
 struct node;
 

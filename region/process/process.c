@@ -11,10 +11,10 @@
 
 #include "conflict/region_id.h"
 #include "net/notify.h"
-#include "region/process/json_memory.h"
-#include "region/process/lost_list.h"
+#include "region/process/admin/lost_list.h"
+#include "region/process/base/json_memory.h"
 #include "region/process/node.h"
-#include "region/process/store_engine.h"
+#include "region/process/store/store_engine.h"
 
 /* Its readers are in libc. */
 __attribute__((visibility("default"))) const char *argp_program_version;

@@ -11,8 +11,8 @@
 
 #include "conflict/record.h"
 #include "region/data/index.h"
-#include "region/data/meter.h"
 #include "region/data/window.h"
+#include "region/state/meter.h"
 #include "region/strong/strong_internal.h"
 
 enum { BATCH_BYTES_MAX = 1024 * 1024 };

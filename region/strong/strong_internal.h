@@ -12,9 +12,9 @@
 
 #include "conflict/base/plant.h"
 #include "conflict/base/spares.h"
-#include "region/data/fetch.h"
 #include "region/data/replicate.h"
-#include "region/data/upward.h"
+#include "region/state/fetch.h"
+#include "region/state/upward.h"
 #include "region/strong/strong.h"
 #include "region/strong/strong_rows.h"
 #include "witness/relay.h"

@@ -22,7 +22,7 @@ enum member_state {
     MEMBER_SPLITTING
 };
 
-/* Whether a member's own resource policy denies its replication (control/denial.h). Only that
+/* Whether a member's own resource policy denies its replication (catalog/denial.h). Only that
  * member writes this register. */
 struct denial {
     uint64_t time;         /* hlc.h; the later one wins */

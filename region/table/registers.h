@@ -19,7 +19,7 @@ enum register_scope {
     SCOPE_SHARED,  /* by all members; the later stamp wins */
     SCOPE_HIGHEST, /* by all members; the higher value wins */
     SCOPE_LOCAL,   /* never leaves this Region */
-    SCOPE_DEADLINE /* local: when a transition ends (region/control/transition.h) */
+    SCOPE_DEADLINE /* local: when a transition ends (region/catalog/transition.h) */
 };
 
 /* REGISTER(enumerator, scope, name). The numbers are on disks, so new rows go to the end. */

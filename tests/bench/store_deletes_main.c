@@ -8,7 +8,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/process/store_postgresql.h"
+#include "region/process/store/store_postgresql.h"
 #include "region/store/keyspace.h"
 
 enum { VALUE_BYTES = 200 };

@@ -8,7 +8,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/value_json.h"
-#include "region/api/large_json.h"
+#include "region/api/shape/large_json.h"
 #include "region/item/item_json.h"
 #include "tests/lib/nul_names.h"
 

@@ -5,7 +5,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/statement_json.h"
+#include "region/api/shape/statement_json.h"
 #include "region/expr/expr_wire.h"
 #include "region/item/key.h"
 

@@ -5,7 +5,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
-#include "region/api/stream_names.h"
+#include "region/api/shape/stream_names.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -2,9 +2,9 @@
 /* The row of a stray or a late write, which must encode to the same bytes; and that of a tally,
  * behind its key. */
 
-#include "region/data/home_tally.h"
-#include "region/data/state.h"
-#include "region/data/stray.h"
+#include "region/state/home_tally.h"
+#include "region/state/state.h"
+#include "region/state/stray.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

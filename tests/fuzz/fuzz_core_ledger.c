@@ -4,7 +4,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/data/figures.h"
+#include "region/state/figures.h"
 #include "region/store/ledger_store.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

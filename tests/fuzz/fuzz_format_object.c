@@ -3,7 +3,7 @@
  * how the text is cut into parts. An item of Ion is the same after it has been written and read. */
 
 #include "conflict/base/check.h"
-#include "region/api/parse.h"
+#include "region/api/request/parse.h"
 #include "region/format/ion.h"
 #include "tests/lib/object_text.h"
 

@@ -4,7 +4,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/crc32c.h"
-#include "region/process/epoch_file.h"
+#include "region/process/base/epoch_file.h"
 
 static void round_trip(struct bytes content)
 {

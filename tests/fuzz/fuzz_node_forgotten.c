@@ -5,8 +5,8 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/harness/forgotten_json.h"
-#include "region/control/forgotten.h"
-#include "region/process/lost_list.h"
+#include "region/catalog/forgotten.h"
+#include "region/process/admin/lost_list.h"
 
 static void try_file(struct bytes text)
 {

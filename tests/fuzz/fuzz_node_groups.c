@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "conflict/base/check.h"
-#include "region/process/peers_internal.h"
+#include "region/process/peers/peers_internal.h"
 #include "replicator/replicator.pb-c.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The last block of a LevelDB log, whatever is in it. */
 
-#include "region/process/store_tail.h"
+#include "region/process/store/store_tail.h"
 
 #include <stdint.h>
 

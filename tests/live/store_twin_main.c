@@ -10,7 +10,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/rng.h"
-#include "region/process/store_postgresql.h"
+#include "region/process/store/store_postgresql.h"
 
 enum { READS_PER_ROUND = 100, CHANGES_MAX = 60 };
 

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "region/control/denial.h"
+#include "region/catalog/denial.h"
 #include "tests/lib/core/fixture_strong.h"
 #include "tests/lib/signed_call.h"
 

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 #include <zlib.h>
 
-#include "region/api/large_json.h"
+#include "region/api/shape/large_json.h"
 #include "region/api/sigv4.h"
 #include "tests/lib/language.h"
 

@@ -13,7 +13,7 @@
 #include "conflict/base/check.h"
 #include "conflict/base/rng.h"
 #include "region/api/json/value_json.h"
-#include "region/api/large_json.h"
+#include "region/api/shape/large_json.h"
 
 struct reading {
     struct bytes item;

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "region/api/statement_json.h"
+#include "region/api/shape/statement_json.h"
 #include "tests/lib/partiql_tables.h"
 
 static const char *repeat(const char *text, const char *between, int count)

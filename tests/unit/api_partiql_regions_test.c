@@ -11,8 +11,8 @@
 
 #include "region/api/harness/faults.h"
 #include "region/api/harness/tail.h"
-#include "region/data/home_view.h"
 #include "region/op/statement.h"
+#include "region/state/home_view.h"
 #include "tests/lib/core/consumer.h"
 #include "tests/lib/core/fixture_strong.h"
 #include "tests/lib/partiql_call.h"

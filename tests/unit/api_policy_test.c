@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "conflict/base/check.h"
-#include "region/api/policy_json.h"
-#include "region/api/policy_notes.h"
+#include "region/api/policy/policy_json.h"
+#include "region/api/policy/policy_notes.h"
 #include "region/op/authorize.h"
 #include "tests/lib/signed_call.h"
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "region/data/home_view.h"
+#include "region/state/home_view.h"
 #include "tests/lib/capacity_call.h"
 
 enum { US, EU, AP };

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "region/data/bucket.h"
+#include "region/state/bucket.h"
 #include "tests/lib/capacity_call.h"
 
 #define TAB "'TableName':'tab',"

@@ -13,7 +13,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/rng.h"
-#include "region/control/catalog.h"
+#include "region/catalog/catalog.h"
 #include "region/op/search.h"
 #include "region/table/description_wire.h"
 #include "tests/lib/region_call.h"

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "region/control/membership.h"
+#include "region/catalog/membership.h"
 #include "tests/lib/core/fixture.h"
 
 /* What a stamp was given with is a function of the stamp, as it is in life. */

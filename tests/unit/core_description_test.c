@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "conflict/base/alloc.h"
-#include "region/control/membership.h"
+#include "region/catalog/membership.h"
 #include "tests/lib/core/fixture.h"
 
 static struct description table(void)

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "region/control/forgotten.h"
+#include "region/catalog/forgotten.h"
 #include "tests/lib/core/fixture_strong.h"
 
 enum { LOST = 1, SINCE_MS = 1234 };

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "region/core/forward.h"
-#include "region/data/home_tally.h"
+#include "region/state/home_tally.h"
 #include "tests/lib/core/fixture.h"
 
 enum { US, EU, AP, NODES };

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "region/core/home.h"
-#include "region/data/home_tally.h"
+#include "region/state/home_tally.h"
 #include "region/store/keyspace.h"
 #include "tests/lib/core/fixture.h"
 

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "conflict/base/rng.h"
-#include "region/control/catalog.h"
+#include "region/catalog/catalog.h"
 #include "region/data/batch.h"
 #include "region/store/keyspace.h"
 #include "tests/lib/core/fixture.h"

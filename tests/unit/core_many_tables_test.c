@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "region/data/state.h"
+#include "region/state/state.h"
 #include "tests/lib/core/fixture.h"
 
 enum { FEW = 40, MANY = 400, PAUSE_MS_MAX = 5000, HOUR_MS = 3600 * 1000 };

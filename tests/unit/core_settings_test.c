@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "conflict/base/alloc.h"
-#include "region/data/state.h"
+#include "region/state/state.h"
 #include "tests/lib/core/fixture.h"
 
 enum { LINES_MAX = 16 };

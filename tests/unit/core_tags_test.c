@@ -12,7 +12,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/data/home_view.h"
+#include "region/state/home_view.h"
 #include "tests/lib/core/fixture.h"
 
 /* "a=1 b=2": for UntagResource the values are left out. */

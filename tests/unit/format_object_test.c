@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "conflict/base/check.h"
-#include "region/api/parse.h"
+#include "region/api/request/parse.h"
 #include "region/format/csv_rows.h"
 #include "region/format/ion_binary.h"
 #include "tests/lib/object_text.h"

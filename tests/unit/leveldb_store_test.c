@@ -2,7 +2,7 @@
 /* The LevelDB store against the store in memory on random operations, and against what a disk does:
  * restarts, a second process, damaged files, no space left. */
 
-#include "region/process/store_leveldb.h"
+#include "region/process/store/store_leveldb.h"
 
 #include <dirent.h>
 #include <fcntl.h>

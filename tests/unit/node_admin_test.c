@@ -10,7 +10,7 @@
 
 #include "conflict/base/check.h"
 #include "net/grpc.h"
-#include "region/process/peers_internal.h"
+#include "region/process/peers/peers_internal.h"
 #include "tests/lib/node/members.h"
 #include "tests/lib/node/stranger.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Flags and files: what they set, and that each mistake is refused with the place and the name. */
 
-#include "region/process/config.h"
+#include "region/process/base/config.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

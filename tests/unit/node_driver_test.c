@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The driver with the real core on a store that fails when the test says so. */
 
-#include "region/process/driver.h"
+#include "region/process/driver/driver.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

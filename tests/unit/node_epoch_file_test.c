@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a start finds in the epoch file, after each way in which the process before it can end. */
 
-#include "region/process/epoch_file.h"
+#include "region/process/base/epoch_file.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -12,7 +12,7 @@
 #include <jansson.h>
 
 #include "conflict/base/rng.h"
-#include "region/process/json_memory.h"
+#include "region/process/base/json_memory.h"
 
 enum { TREES = 12, ROUNDS = 4000, TEXT_MAX = 40000 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A log line is one line, whatever is in the message. */
 
-#include "region/process/log.h"
+#include "region/process/base/log.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

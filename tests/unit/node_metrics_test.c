@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Histograms, and their text. */
 
-#include "region/process/metrics.h"
+#include "region/process/base/metrics.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -15,7 +15,7 @@
 #include "conflict/base/crc32c.h"
 #include "conflict/region_id.h"
 #include "net/server.h"
-#include "region/process/peers_internal.h"
+#include "region/process/peers/peers_internal.h"
 #include "replicator/replicator.pb-c.h"
 
 static void test_a_message_is_its_body(void **state)

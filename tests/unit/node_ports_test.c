@@ -11,7 +11,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/process/peers_internal.h"
+#include "region/process/peers/peers_internal.h"
 #include "tests/lib/node/members.h"
 #include "tests/lib/node/stranger.h"
 

@@ -2,7 +2,7 @@
 /* The storage thread on a store that writes when the test lets it: what waits goes down together
  * and in order, and a full disk takes along everything that was built on what it refused. */
 
-#include "region/process/storage.h"
+#include "region/process/store/storage.h"
 
 #include <semaphore.h>
 #include <setjmp.h>

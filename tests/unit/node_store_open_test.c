@@ -2,7 +2,7 @@
 /* Turned bits in real files: a store either says that it is damaged, or holds all that was durable;
  * never less in silence. And what becomes of a damaged store. */
 
-#include "region/process/store_open.h"
+#include "region/process/store/store_open.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,7 +20,7 @@
 #include "conflict/base/check.h"
 #include "conflict/base/crc32c.h"
 #include "conflict/base/rng.h"
-#include "region/process/store_tail.h"
+#include "region/process/store/store_tail.h"
 
 /* ---- Logs, from memory ---- */
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads in passes, over readers that answer from the store in memory, newest question first. */
 
-#include "region/process/store_recall.h"
+#include "region/process/store/store_recall.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -16,7 +16,7 @@
 #include "conflict/base/check.h"
 #include "conflict/base/transitions.h"
 #include "region/api/harness/home_json.h"
-#include "region/api/policy_notes.h"
+#include "region/api/policy/policy_notes.h"
 #include "region/api/users.h"
 
 static const struct {

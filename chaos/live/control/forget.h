@@ -26,7 +26,7 @@ uint64_t forget_report_settled(const struct region_process *region, const struct
 /* The report as far as it is known without the Region's disk. */
 json_t *forget_report_new(const struct region_process *region, const struct positions *sample,
                           const struct positions_gap *gap);
-/* The input of the disk's reader, and its output (region/process/lost_list.h). */
+/* The input of the disk's reader, and its output (region/process/admin/lost_list.h). */
 json_t *forget_report_held(const struct positions *sample);
 void forget_report_take_sums(json_t *report, const json_t *sums, const char *file);
 /* Sets `homes`: the tables whose rules still give items a home in the Region. */

@@ -22,7 +22,8 @@
 
 enum { PAUSE_MS_MIN = 5, PAUSE_MS_MAX = 500, REPORT_BYTES_MAX = 16 << 20 };
 
-/* In DATA/lost. The first three are the reader's (region/process/lost_list.h), and are removed. */
+/* In DATA/lost. The first three are the reader's (region/process/admin/lost_list.h), and are
+ * removed. */
 enum { FILE_HELD, FILE_LIST, FILE_SUMS, FILE_WRITES, FILE_REPORT, FILE_STEM, FILE_COUNT };
 static const char *const suffixes[FILE_COUNT] = {".held", ".list", ".sums", ".ndjson", ".json", ""};
 

@@ -9,7 +9,7 @@
 #include "conflict/base/alloc.h"
 #include "region/api/harness/home_json.h"
 #include "region/api/json/json.h"
-#include "region/data/home_tally.h"
+#include "region/state/home_tally.h"
 
 struct sum {
     const struct cluster *cluster;

@@ -6,7 +6,7 @@
 #include "conflict/base/alloc.h"
 #include "region/api/harness/faults.h"
 #include "region/api/json/json.h"
-#include "region/api/large_json.h"
+#include "region/api/shape/large_json.h"
 
 /* What the tables of a request come to. */
 struct subject {

@@ -7,7 +7,7 @@
 #include "chaos/sim/eventual/eventual_internal.h"
 
 #include "conflict/base/check.h"
-#include "region/control/forgotten.h"
+#include "region/catalog/forgotten.h"
 
 enum { RUNS_ONE_IN = 8, FAULT_TICKS = 25, TICKS_MAX = 1500 };
 static const uint64_t TICK_NS = 40000000;

@@ -7,9 +7,9 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"
-#include "region/data/home_tally.h"
-#include "region/data/stray.h"
 #include "region/item/key.h"
+#include "region/state/home_tally.h"
+#include "region/state/stray.h"
 #include "region/store/ledger_store.h"
 
 /* Now and then a Region without a replica. */

@@ -9,7 +9,7 @@
  * An item's key is "home" and a digit. Its attribute "owner" may name a Region. */
 
 #include "chaos/sim/core/cluster.h"
-#include "region/data/home_view.h"
+#include "region/state/home_view.h"
 
 enum { HOME_ORACLE_KEYS = 5, HOME_ORACLE_VERSIONS_MAX = 2048 };
 

@@ -6,8 +6,8 @@
 #include "chaos/sim/eventual/home_oracle.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/data/stray.h"
 #include "region/item/key.h"
+#include "region/state/stray.h"
 #include "region/store/keyspace.h"
 #include "region/store/ledger_store.h"
 

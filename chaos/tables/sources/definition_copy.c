@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* YAML and CloudFormation have only text where the API has numbers. The API's own
- * table of members (region/api/shapes.h) says which type each value gets. */
+ * table of members (region/api/shape/shapes.h) says which type each value gets. */
 
 #include "chaos/tables/sources/definition.h"
 
 #include "chaos/base/text/value.h"
 #include "conflict/base/check.h"
-#include "region/api/shapes.h"
+#include "region/api/shape/shapes.h"
 
 enum { STRUCT_MEMBERS_MAX = 16 };
 

@@ -5,7 +5,7 @@
 #include "chaos/tables/sources/definition.h"
 
 #include "conflict/base/check.h"
-#include "region/api/insights.h"
+#include "region/api/request/insights.h"
 
 /* `map` has the mode under `mode_key`. `index` is NULL for the table. */
 static void add(struct definition *definition, const struct node *map, const char *mode_key,

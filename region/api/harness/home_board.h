@@ -15,7 +15,7 @@
 #include <stdatomic.h>
 
 #include "region/api/harness/peer_board.h"
-#include "region/data/home_view.h"
+#include "region/state/home_view.h"
 
 /* Holds the number of the descriptor that a Region maps. */
 #define HOME_BOARD_VARIABLE "TIDEMARK_HOME_BOARD"

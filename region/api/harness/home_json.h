@@ -16,7 +16,7 @@
 
 #include <jansson.h>
 
-#include "region/data/home_view.h"
+#include "region/state/home_view.h"
 
 enum { HOME_TABLES_MAX = 1000, HOME_FILE_BYTES_MAX = 32 << 20, HOME_SETTLE_MS_DEFAULT = 10000 };
 

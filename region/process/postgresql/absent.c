@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "conflict/base/check.h"
-#include "region/process/store_postgresql.h"
+#include "region/process/store/store_postgresql.h"
 
 struct store *store_postgresql_open(const struct store_postgresql_config *config, char *error,
                                     size_t error_len)

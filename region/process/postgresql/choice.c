@@ -4,8 +4,8 @@
 
 #include "region/process/postgresql/choice.h"
 
+#include "region/process/base/thread.h"
 #include "region/process/postgresql/deadline.h"
-#include "region/process/thread.h"
 
 enum { REFUSAL_MS_MAX = 1500 }; /* a slower failure is a time-out */
 

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "conflict/base/check.h"
-#include "region/process/store_postgresql.h"
+#include "region/process/store/store_postgresql.h"
 
 static struct timespec time_of(uint64_t ms)
 {

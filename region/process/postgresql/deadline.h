@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <time.h>
 
-#include "region/process/log.h"
+#include "region/process/base/log.h"
 
 struct deadline {
     timer_t timer;

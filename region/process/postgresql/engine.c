@@ -23,7 +23,7 @@
 #include "region/process/postgresql/keeper.h"
 #include "region/process/postgresql/readers.h"
 #include "region/process/postgresql/rows.h"
-#include "region/process/store_tell.h"
+#include "region/process/store/store_tell.h"
 
 /* The lock's time-out comes first, so that the server does not wait on for a dead client. */
 enum { OPENING_STEP_MS_MAX = 10000, OPENING_LOCK_MS_MAX = 8000, STATEMENT_BYTES = 512 };

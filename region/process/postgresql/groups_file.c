@@ -13,7 +13,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/crc32c.h"
-#include "region/process/store_postgresql.h"
+#include "region/process/store/store_postgresql.h"
 
 enum { FORMAT = 1, READ_BYTES_MAX = 64 };
 

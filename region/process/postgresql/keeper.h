@@ -10,7 +10,7 @@
  *   2. It takes a snapshot, and prints `fixed`. The harness freezes the Regions for this step.
  *   3. It copies the rows of the snapshot, and commits. */
 
-#include "region/process/store_postgresql.h"
+#include "region/process/store/store_postgresql.h"
 
 enum { KEEPER_MARK_BYTES = 80 };
 

@@ -12,9 +12,9 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"
+#include "region/process/base/thread.h"
 #include "region/process/postgresql/choice.h"
-#include "region/process/store_tell.h"
-#include "region/process/thread.h"
+#include "region/process/store/store_tell.h"
 
 enum { WAIT_MS_MAX = 10000, ATTEMPT_MS_MAX = 5000, SERVER_POLL_MS = 100, LOCK_POLL_MS = 400 };
 enum { REFUSALS_MAX = 5, STATEMENT_BYTES = 256, GROUP_SLOW_MS = 3000 };

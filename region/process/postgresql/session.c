@@ -11,7 +11,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/process/store_tell.h"
+#include "region/process/store/store_tell.h"
 
 /* They are sent with the connection's first packet, so that a role's own never apply. */
 static const char *const settings[] = {

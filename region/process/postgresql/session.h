@@ -9,7 +9,7 @@
 
 #include "conflict/base/arena.h"
 #include "region/process/postgresql/libpq.h"
-#include "region/process/store_postgresql.h"
+#include "region/process/store/store_postgresql.h"
 
 enum { SESSION_HOSTS_MAX = 16, SCHEMA_NAME_MAX = 63 };
 

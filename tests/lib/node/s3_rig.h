@@ -6,7 +6,7 @@
  * "bkt". In all JSON that a test gives, ' stands for ". Results last until the test ends. */
 
 #include "region/api/json/json.h"
-#include "region/process/s3_files.h"
+#include "region/process/s3/s3_files.h"
 #include "tests/lib/core/fixture.h"
 
 struct s3_rig {

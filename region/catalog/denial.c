@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* See denial.h. AWS has not published the texts of these refusals, so those here are Tidemark's. */
+
+#include "region/catalog/denial.h"
+
+#include "conflict/hlc.h"
+#include "conflict/region_id.h"
+#include "region/catalog/membership.h"
+#include "region/catalog/split.h"
+#include "region/table/arn.h"
+#include "region/table/policies.h"
+
+/* A Region's clock can be moved at any time, so the end of a wait is polled. */
+static const uint64_t LOOK_NS = (uint64_t)250 * NS_PER_MS;
+
+static uint64_t bit_of(uint16_t region)
+{
+    return UINT64_C(1) << region;
+}
+
+/* ---- The policies ---- */
+
+static bool denies_any(const struct region *region, const struct description *d, uint64_t stream_ms,
+                       const char *const *actions)
+{
+    const struct attached_policy *attached = policies_find(d->policies, stream_ms);
+    if (!attached)
+        return false;
+    struct buf arn cleanup(buf_deinit) = {0};
+    resource_arn_write(&arn, bytes_text(d->table.name), stream_ms, region->config.region);
+    const struct principal role = principal_of_replication();
+    const struct bytes secure = bytes_literal("true");
+    struct policy_request request = {.principal = &role,
+                                     .region = region->config.region,
+                                     .wall_ms = region->wall_ms,
+                                     .resource = buf_view(&arn),
+                                     .values[POLICY_KEY_SECURE_TRANSPORT] = {&secure, 1}};
+    if (d->table.lists && stream_ms == 0) {
+        request.resource_tags = d->table.lists->tags;
+        request.resource_tag_count = d->table.lists->tag_count;
+    }
+    for (uint64_t steps = 0; *actions; actions++) {
+        request.action = bytes_text(*actions);
+        enum policy_verdict verdict = policy_decide(&request, attached->policy, &steps);
+        if (verdict == POLICY_DENIED_BY_RESOURCE || verdict == POLICY_TOO_COSTLY)
+            return true;
+    }
+    return false;
+}
+
+/* The actions are those that AWS FIS denies to pause replication. Only an eventual table is
+ * replicated through its stream. */
+static bool policies_deny(const struct region *region, const struct description *d)
+{
+    static const char *const on_table[] = {"dynamodb:GetItem",
+                                           "dynamodb:PutItem",
+                                           "dynamodb:UpdateItem",
+                                           "dynamodb:DeleteItem",
+                                           "dynamodb:Scan",
+                                           "dynamodb:DescribeTable",
+                                           "dynamodb:UpdateTable",
+                                           "dynamodb:DescribeTimeToLive",
+                                           "dynamodb:UpdateTimeToLive",
+                                           NULL};
+    static const char *const on_stream[] = {"dynamodb:DescribeStream", "dynamodb:GetShardIterator",
+                                            "dynamodb:GetRecords", NULL};
+    return denies_any(region, d, 0, on_table) ||
+           (d->table.mode != TABLE_STRONG && d->table.stream != STREAM_NONE &&
+            denies_any(region, d, d->table.stream_wall_ms, on_stream));
+}
+
+static bool policies_read_clock(const struct table_policies *policies)
+{
+    for (uint32_t i = 0; policies && i < policies->count; i++) {
+        if (policy_reads_clock(policies->at[i].policy))
+            return true;
+    }
+    return false;
+}
+
+/* ---- The state ---- */
+
+static bool has_lapsed(const struct description *d, const struct member *member)
+{
+    return strong_setup_runs(&d->strong) && member->denial.lapsed_epoch == d->strong.epoch;
+}
+
+void denial_settle(struct region *region, struct table_state *table)
+{
+    struct description *d = &table->d;
+    bool denied = false;
+    d->table.denied_regions = 0;
+    for (uint32_t i = 0; d->table.mode != TABLE_REGIONAL && i < d->member_count; i++) {
+        const struct member *member = &d->members[i];
+        bool own = member->region == region->config.region;
+        if (member->state == MEMBER_REMOVED ||
+            !(own ? has_lapsed(d, member) || policies_deny(region, d)
+                  : member->denial.since_ms > 0))
+            continue;
+        d->table.denied_regions |= bit_of(member->region);
+        denied |= own;
+    }
+    region->has_denied_strong |= denied && d->table.mode == TABLE_STRONG;
+    if (denied == table->denied)
+        return;
+    table->denied = denied;
+    trace_emit(&region->config.trace, denied ? TRACE_WARN : TRACE_INFO,
+               denied ? "replication is denied by a resource policy table=%s"
+                      : "replication is no longer denied table=%s",
+               d->table.name);
+    for (uint32_t i = 0; i < d->table.partition_count; i++) {
+        if (table->partitions[i].replica)
+            replica_hold(table->partitions[i].replica, denied);
+    }
+}
+
+bool denial_holds(const struct region *region, const struct table *table, uint64_t *ret_changed_ms)
+{
+    const struct description *d = &table_of(table)->d;
+    struct denial written = {0};
+    for (uint32_t i = 0; i < d->member_count; i++) {
+        if (d->members[i].region == region->config.region && d->members[i].state != MEMBER_REMOVED)
+            written = d->members[i].denial;
+    }
+    *ret_changed_ms = hlc_ms(written.time);
+    /* The end counts once it is written, so that it comes together with its time. */
+    return table_of(table)->denied || (written.since_ms > 0 && table->mode != TABLE_REGIONAL);
+}
+
+static void write_denial(struct region *region, struct table_state *table, uint64_t since_ms,
+                         uint32_t lapsed_epoch)
+{
+    struct change_op *change = change_new(table);
+    struct denial *denial = &group_member(&change->next, region->config.region)->denial;
+    struct stamp now = group_stamp(region, (struct stamp){.time = denial->time});
+    *denial = (struct denial){now.time, since_ms, lapsed_epoch};
+    change_write(region, change);
+}
+
+/* As a replica that is disassociated, but without the exchange of pending writes. */
+static void leave_group(struct region *region, struct table_state *table)
+{
+    trace_emit(&region->config.trace, TRACE_WARN,
+               "replication was denied for 20 hours: the replica becomes a table of its own "
+               "table=%s",
+               table->d.table.name);
+    struct change_op *change = change_new(table);
+    group_set_member(region, &change->next, region->config.region, MEMBER_REMOVED);
+    group_member(&change->next, region->config.region)->kept = true;
+    split_detach(region, change);
+    change_write(region, change);
+}
+
+bool denial_advance(struct region *region, struct table_state *table, const struct member *own)
+{
+    const struct description *d = &table->d;
+    uint64_t since_ms = own->denial.since_ms;
+    bool timed = d->table.mode != TABLE_REGIONAL && policies_read_clock(d->policies);
+    if (timed)
+        denial_settle(region, table);
+    if (timed || table->denied)
+        retry_at(region, region->mono_ns + LOOK_NS);
+    if (table->denied != (since_ms > 0)) {
+        write_denial(region, table, table->denied ? region->wall_ms + (region->wall_ms == 0) : 0,
+                     0);
+        return true;
+    }
+    bool strong = d->table.mode == TABLE_STRONG;
+    if (!table->denied || has_lapsed(d, own) || own->state == MEMBER_DELETING ||
+        region->wall_ms < since_ms + (strong ? DENIAL_STRONG_MS : DENIAL_EVENTUAL_MS))
+        return false;
+    if (strong)
+        write_denial(region, table, since_ms, d->strong.epoch);
+    else
+        leave_group(region, table);
+    return true;
+}
+
+/* ---- Refusals ---- */
+
+static bool refuse(struct op *op, const struct table *table, uint16_t region)
+{
+    return op_fail(op, API_ACCESS_DENIED,
+                   DENIAL_MESSAGE_START
+                   "%s in region %s is in the state "
+                   "REPLICATION_NOT_AUTHORIZED: a resource-based policy has denied access to the "
+                   "role AWSServiceRoleForDynamoDBReplication.",
+                   table->name, region_id_name(region));
+}
+
+bool denial_admits_items(const struct region *region, struct op *op)
+{
+    for (uint32_t i = 0; i < op_table_count(op); i++) {
+        const struct table_state *table = catalog_find(region, op_table_name(op, i));
+        bool consistent = op->group_count > 0 ? op->groups[i].consistent_read : op->consistent_read;
+        if (table && table->denied && table->d.table.mode == TABLE_STRONG &&
+            (consistent || op_writes(op->kind)))
+            return refuse(op, &table->d.table, region->config.region);
+    }
+    return true;
+}
+
+static bool is_replicated(const struct op *op)
+{
+    const struct op_control *control = op->control;
+    return op->kind != OP_UPDATE_TABLE || control->replicas_given || control->billing_given ||
+           control->throughput_given || control->stream_given || control->sse_given ||
+           control->index_updates_given || control->limits_given || control->class_given;
+}
+
+bool denial_admits_change(struct op *op, const struct description *d)
+{
+    for (uint32_t i = 0; d->table.denied_regions != 0 && i < d->member_count; i++) {
+        const struct member *member = &d->members[i];
+        /* The only change of a strong table's replicas is their deletion. */
+        bool frees = has_lapsed(d, member) && op->control->replicas_given;
+        if ((d->table.denied_regions & bit_of(member->region)) && !frees && is_replicated(op))
+            return refuse(op, &d->table, member->region);
+    }
+    return true;
+}

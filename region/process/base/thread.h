@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef PROCESS_BASE_THREAD_H
+#define PROCESS_BASE_THREAD_H
+
+/* Starting threads, and how the kernel schedules them. */
+
+#include <pthread.h>
+#include <stdbool.h>
+
+/* Starts a thread that takes no signals, so that they all reach the loop's thread. */
+pthread_t thread_start(void *(*run)(void *context), void *context);
+
+/* Asks for time slices of half the default for the calling thread, or for the default again. With
+ * short slices, Linux 6.12 and later let a thread that wakes go before threads that compute for
+ * long, such as LevelDB's compaction. Its share of the processor stays the same. Other threads keep
+ * the default, and so does this one if the kernel refuses. */
+void thread_ask_slices(bool halved);
+
+#endif

@@ -1,0 +1,494 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The token that the core hands back is the request's address: the core answers each operation
+ * exactly once, and the request lives until then, also when its client has gone. */
+
+#include "region/process/driver/serve.h"
+
+#include "conflict/base/alloc.h"
+#include "conflict/base/arena.h"
+#include "conflict/base/check.h"
+#include "conflict/base/list.h"
+#include "conflict/region_id.h"
+#include "conflict/version_text.h"
+#include "net/cors.h"
+#include "region/api/api.h"
+#include "region/api/harness/door_word.h"
+#include "region/api/harness/tail.h"
+#include "region/api/json/json.h"
+#include "region/api/service.h"
+#include "region/process/driver/gate.h"
+#include "region/process/driver/home_headers.h"
+#include "region/process/driver/monitoring.h"
+
+#define CONTENT_TYPE "application/x-amz-json-1.0"
+
+enum {
+    REQUESTS_KEPT_MAX = 256,
+    ARENA_KEPT_MAX = 256 * 1024, /* a request that used more gives its memory back */
+    BUFFER_KEPT_MAX = 1024 * 1024,
+    HELD_MAX = 10000 /* by a fault; what comes on top of it is dropped */
+};
+
+struct request {
+    struct list link; /* in spares, in pending, or in held */
+    struct arena arena;
+    struct exchange *exchange;
+    struct op *op; /* held: answered by the core; NULL: it has not come to the core yet */
+    uint64_t start_ns;
+};
+
+struct serve {
+    struct api_config api;
+    struct loop *loop;
+    struct metrics *metrics;
+    struct monitor *monitor; /* the core's; NULL: nothing is measured, or not yet */
+    bool witness;
+    struct bytes door_word;  /* empty: there is no front door */
+    const struct gate *gate; /* NULL: no signature is verified */
+    const struct clock *clock;
+    struct driver *driver;    /* NULL: not ready */
+    uint64_t id_high, id_low; /* of request ids */
+    struct list spares, pending;
+    uint32_t spare_count, pending_count;
+    struct faults *faults; /* NULL: none */
+    struct list held;
+    uint32_t held_count;
+    struct buf body, scratch;
+};
+
+static struct request *request_take(struct serve *serve)
+{
+    struct list *link = list_take(&serve->spares);
+    if (link) {
+        serve->spare_count--;
+        return container_of(link, struct request, link);
+    }
+    struct request *request = xcalloc(1, sizeof(*request));
+    list_init(&request->link);
+    arena_init(&request->arena);
+    return request;
+}
+
+static void request_free(struct request *request)
+{
+    arena_deinit(&request->arena);
+    free(request);
+}
+
+static void request_recycle(struct serve *serve, struct request *request)
+{
+    if (serve->spare_count == REQUESTS_KEPT_MAX || request->arena.used > ARENA_KEPT_MAX) {
+        request_free(request);
+        return;
+    }
+    arena_reset(&request->arena);
+    request->exchange = NULL;
+    request->op = NULL;
+    list_append(serve->spares.next, &request->link); /* in front: its memory is in the cache */
+    serve->spare_count++;
+}
+
+static void trim(struct buf *buf)
+{
+    if (buf->cap > BUFFER_KEPT_MAX)
+        buf_deinit(buf);
+}
+
+/* What the front door asks for with this digit of its header. */
+static enum op_detail detail_of(int digit)
+{
+    return digit > 0 && digit <= OP_DETAIL_SAMPLE ? (enum op_detail)digit : OP_DETAIL_NONE;
+}
+
+/* Sends what is in serve->body. op and tail may be NULL. */
+static void answer(struct serve *serve, struct exchange *exchange, enum api_error error,
+                   const struct op *op, const struct tail *tail)
+{
+    struct bytes body = buf_view(&serve->body);
+    struct bytes accept = http_request_header(exchange_request(exchange), "accept-encoding");
+    struct api_answer answer;
+    buf_reset(&serve->scratch);
+    api_finish(error, accept, serve->id_high, ++serve->id_low, &body, &serve->scratch, &answer);
+    struct http_header headers[7 + HOME_HEADERS_MAX + CORS_HEADERS_MAX] = {
+        {bytes_literal("server"), bytes_literal("tidemark")},
+        {bytes_literal("content-type"),
+         bytes_text(api_service_of(op ? op->kind : OP_KIND_COUNT)->content_type)},
+        {bytes_literal("x-amzn-requestid"),
+         bytes_make(answer.request_id, sizeof(answer.request_id) - 1)},
+        {bytes_literal("x-amz-crc32"), bytes_text(answer.crc32)},
+    };
+    uint32_t count = 4;
+    if (answer.content_encoding)
+        headers[count++] = (struct http_header){bytes_literal("content-encoding"),
+                                                bytes_text(answer.content_encoding)};
+    char version_text[VERSION_TEXT_MAX], tail_len[DECIMAL_LEN_MAX];
+    struct version version = op ? op_version(op) : VERSION_NONE;
+    if (!version_is_none(version))
+        headers[count++] =
+            (struct http_header){bytes_literal("x-tidemark-version"),
+                                 bytes_make(version_text, version_print(version, version_text))};
+    if (op && (op->stray_home != REGION_ID_NONE || op->routes || op->statement))
+        count += home_headers(op, headers + count);
+    if (tail) {
+        struct buf *sent = answer.content_encoding ? &serve->scratch : &serve->body;
+        tail_encode(tail, sent);
+        headers[count++] = (struct http_header){
+            bytes_literal(TAIL_HEADER),
+            bytes_make(tail_len, decimal_encode(tail_len, sent->len - body.len))};
+        body = buf_view(sent);
+    }
+    count += cors_headers(exchange_request(exchange), headers + count);
+    exchange_respond(exchange, answer.status, headers, count, body);
+    trim(&serve->body);
+    trim(&serve->scratch);
+}
+
+static const struct table *find_table(void *serve, struct bytes name)
+{
+    const struct driver *driver = ((const struct serve *)serve)->driver;
+    return driver ? region_table_find(driver_core(driver), name) : NULL;
+}
+
+static void finish(struct serve *serve, struct request *request, struct op *op)
+{
+    enum api_error error = op->result.error;
+    buf_reset(&serve->body);
+    api_respond(op, &serve->body);
+    bool recorded = op->detail != OP_DETAIL_NONE;
+    struct tail tail;
+    if (recorded)
+        tail = tail_of_op(op);
+    answer(serve, request->exchange, error, op, recorded ? &tail : NULL);
+    uint64_t latency_ns = uv_hrtime() - request->start_ns;
+    metrics_request(serve->metrics, op_called(op), error, latency_ns);
+    if (serve->monitor)
+        monitor_answered(serve->monitor, op, latency_ns, find_table, serve);
+    if (op->routes || op->statement)
+        metrics_forwarded(serve->metrics, op);
+    request_recycle(serve, request);
+}
+
+/* An answer to any request, whatever it asks for. */
+static void answer_all(struct serve *serve, struct exchange *exchange, enum api_error error,
+                       const char *text)
+{
+    buf_reset(&serve->body);
+    api_respond_error(error, text, &serve->body);
+    struct bytes word = http_request_header(exchange_request(exchange), DOOR_WORD_HEADER);
+    const struct tail tail = tail_of_refusal(error, text);
+    answer(serve, exchange, error, NULL,
+           detail_of(door_word_digit(serve->door_word, word)) != OP_DETAIL_NONE ? &tail : NULL);
+    metrics_request(serve->metrics, OP_KIND_COUNT, error, 0);
+}
+
+static void drop(struct serve *serve, struct request *request)
+{
+    exchange_abort(request->exchange);
+    request_recycle(serve, request);
+}
+
+/* Until serve_release. */
+static void hold(struct serve *serve, struct request *request, struct op *op)
+{
+    if (serve->held_count == HELD_MAX) {
+        drop(serve, request);
+        return;
+    }
+    request->op = op;
+    list_append(&serve->held, &request->link);
+    serve->held_count++;
+}
+
+static bool has_faults(const struct serve *serve)
+{
+    return serve->faults && serve->faults->count > 0;
+}
+
+static enum faults_verdict strike_client(struct serve *serve, const struct exchange *exchange)
+{
+    struct bytes value = http_request_header(exchange_request(exchange), DOOR_WORD_HEADER);
+    return faults_client(serve->faults, exchange_connection(exchange),
+                         door_word_digit(serve->door_word, value) != DOOR_WORD_ABSENT);
+}
+
+/* A fault strikes before the request is parsed, but its metrics need the tables that it names. */
+static void measure_struck(struct serve *serve, const struct http_request *http,
+                           enum api_error error)
+{
+    struct arena arena cleanup(arena_deinit) = {0};
+    const struct api_request api = {.method = http->method,
+                                    .path = bytes_literal("/"),
+                                    .target = http_request_header(http, "x-amz-target"),
+                                    .content_type = http_request_header(http, "content-type"),
+                                    .body = http->body};
+    struct op *op = api_parse(&(struct api_config){.region = serve->api.region}, &api, &arena);
+    op->result.error = error;
+    op->exempt = http_request_header(http, LOAD_HEADER).len > 0;
+    monitor_answered(serve->monitor, op, 0, find_table, serve);
+}
+
+/* Whether a fault has seen to the request. DynamoDB's errors spare CloudWatch. */
+static bool strike_request(struct serve *serve, struct exchange *exchange)
+{
+    switch (strike_client(serve, exchange)) {
+    case FAULTS_PASS:
+        break;
+    case FAULTS_DROP:
+        exchange_abort(exchange);
+        return true;
+    case FAULTS_HOLD: {
+        struct request *request = request_take(serve);
+        request->exchange = exchange;
+        hold(serve, request, NULL);
+        return true;
+    }
+    }
+    const struct http_request *http = exchange_request(exchange);
+    if (monitoring_is_asked(http))
+        return false;
+    struct bytes target = http_request_header(http, "x-amz-target");
+    enum api_error error = faults_request(serve->faults, target);
+    if (error != API_OK && serve->monitor)
+        measure_struck(serve, http, error);
+    if (error != API_OK)
+        answer_all(serve, exchange, error, faults_answer_text(op_find_target(target), error));
+    return error != API_OK;
+}
+
+/* Under --auth, makes `client` the request's client. */
+static void find_client(const struct serve *serve, const struct exchange *exchange, bool from_door,
+                        struct api_client *client, struct api_request *api)
+{
+    if (!serve->gate || !gate_find_client(serve->gate, exchange, from_door, client))
+        return;
+    client->machine_ms = serve->loop->wall_ms;
+    client->wall_ms = clock_wall_ms(serve->clock, serve->loop->mono_ns, client->machine_ms);
+    api->client = client;
+}
+
+static void serve_cloudwatch(struct serve *serve, struct request *request,
+                             const struct api_request *api)
+{
+    struct api_answer ids;
+    struct bytes none = BYTES_NONE;
+    api_finish(API_OK, BYTES_NONE, serve->id_high, ++serve->id_low, &none, &serve->scratch, &ids);
+    monitoring_serve(driver_core(serve->driver), request->exchange, &serve->api, api,
+                     ids.request_id);
+    request_recycle(serve, request);
+}
+
+void serve_request(struct serve *serve, struct exchange *exchange)
+{
+    if (has_faults(serve) && strike_request(serve, exchange))
+        return;
+    if (cors_is_preflight(exchange_request(exchange))) {
+        buf_reset(&serve->body);
+        answer(serve, exchange, API_OK, NULL, NULL);
+        return;
+    }
+    if (serve->witness) {
+        struct bytes target = http_request_header(exchange_request(exchange), "x-amz-target");
+        answer_all(serve, exchange, api_witness_error(target), SERVE_WITNESS_TEXT);
+        return;
+    }
+    if (exchange_is_still_encoded(exchange)) {
+        answer_all(serve, exchange, API_INTERNAL, API_UNKNOWN_ENCODING);
+        return;
+    }
+    if (!serve->driver) {
+        answer_all(serve, exchange, API_UNAVAILABLE, "The Region is starting. Try again shortly.");
+        return;
+    }
+    const struct http_request *http = exchange_request(exchange);
+    struct request *request = request_take(serve);
+    request->exchange = exchange;
+    request->start_ns = serve->loop->mono_ns;
+    struct api_request api = {
+        .method = http->method, .path = http->path, .host = http->host, .body = http->body};
+    int digit = DOOR_WORD_ABSENT;
+    bool of_loader = false;
+    /* One pass: the headers that matter are few among many. */
+    for (uint32_t i = 0; i < http->header_count; i++) {
+        struct bytes name = http->headers[i].name;
+        struct bytes value = http->headers[i].value;
+        if (bytes_is(name, "x-amz-target"))
+            api.target = value;
+        else if (bytes_is(name, "content-type"))
+            api.content_type = value;
+        else if (bytes_is(name, "authorization"))
+            api.authorization = value;
+        else if (bytes_is(name, "x-amz-date"))
+            api.amz_date = value;
+        else if (bytes_is(name, "x-amz-security-token"))
+            api.amz_security_token = value;
+        else if (bytes_is(name, DOOR_WORD_HEADER))
+            digit = door_word_digit(serve->door_word, value);
+        else if (bytes_is(name, LOAD_HEADER))
+            of_loader = value.len > 0;
+    }
+    struct api_client client;
+    find_client(serve, exchange, digit != DOOR_WORD_ABSENT, &client, &api);
+    if (cloudwatch_is_asked(&api)) {
+        serve_cloudwatch(serve, request, &api);
+        return;
+    }
+    struct op *op = api_parse(&serve->api, &api, &request->arena);
+    of_loader &= !op->caller; /* under --auth only the cluster's key can be the loader */
+    op->detail = detail_of(digit);
+    op->direct = digit == DOOR_WORD_ABSENT;
+    op->exempt = of_loader;
+    op->loads = op->kind == OP_BATCH_WRITE_ITEM && of_loader;
+    if (op->result.error != API_OK || op->answered ||
+        (has_faults(serve) && !faults_admit(serve->faults, op))) {
+        finish(serve, request, op);
+        return;
+    }
+    list_append(&serve->pending, &request->link);
+    serve->pending_count++;
+    struct region_input in = {
+        .kind = REGION_REQUEST, .token = (uint64_t)(uintptr_t)request, .op = op};
+    driver_push(serve->driver, &in, 0);
+}
+
+/* An answer on its way out, past the faults. */
+static void give(struct serve *serve, struct request *request, struct op *op)
+{
+    enum faults_verdict verdict =
+        has_faults(serve) ? strike_client(serve, request->exchange) : FAULTS_PASS;
+    if (verdict == FAULTS_DROP)
+        drop(serve, request);
+    else if (verdict == FAULTS_HOLD)
+        hold(serve, request, op);
+    else
+        finish(serve, request, op);
+}
+
+void serve_reply(struct serve *serve, uint64_t token, struct op *op)
+{
+    struct request *request = (struct request *)(uintptr_t)token;
+    list_remove(&request->link);
+    serve->pending_count--;
+    if (op->throttle && serve->faults)
+        faults_count_throttled(serve->faults, op);
+    give(serve, request, op);
+}
+
+void serve_release(struct serve *serve)
+{
+    struct list held;
+    list_init(&held);
+    list_append_all(&held, &serve->held);
+    serve->held_count = 0;
+    for (struct list *link; (link = list_take(&held)) != NULL;) {
+        struct request *request = container_of(link, struct request, link);
+        struct exchange *exchange = request->exchange;
+        if (request->op) {
+            give(serve, request, request->op);
+        } else if (exchange_abandoned(exchange)) {
+            drop(serve, request); /* nobody waits for it any more: it is not carried out */
+        } else {
+            request_recycle(serve, request);
+            serve_request(serve, exchange);
+        }
+    }
+}
+
+void serve_set_door_word(struct serve *serve, const char *word)
+{
+    serve->door_word = word ? bytes_text(word) : BYTES_NONE;
+}
+
+void serve_set_gate(struct serve *serve, const struct gate *gate, const struct clock *clock)
+{
+    serve->gate = gate;
+    serve->clock = clock;
+}
+
+void serve_set_first(struct serve *serve, bool first)
+{
+    serve->api.is_first = first;
+}
+
+void serve_set_faults(struct serve *serve, struct faults *faults)
+{
+    serve->faults = faults;
+}
+
+uint32_t serve_pending(const struct serve *serve)
+{
+    return serve->pending_count;
+}
+
+void serve_abort(struct serve *serve)
+{
+    list_each(link, spare, &serve->pending)
+    {
+        exchange_abort(container_of(link, struct request, link)->exchange);
+    }
+    for (struct list *link; (link = list_take(&serve->held)) != NULL;)
+        drop(serve, container_of(link, struct request, link));
+    serve->held_count = 0;
+    serve->driver = NULL;
+}
+
+void serve_refuse(int status, struct buf *body, const char **ret_content_type)
+{
+    *ret_content_type = CONTENT_TYPE;
+    switch (status) {
+    case 413:
+        api_respond_error(API_REQUEST_TOO_LARGE, "Request size exceeded 16 MB limit", body);
+        return;
+    case 503:
+        api_respond_error(API_UNAVAILABLE, "The Region is busy. Try again shortly.", body);
+        return;
+    case 408:
+        api_respond_error(API_SERIALIZATION, "The request did not arrive in time.", body);
+        return;
+    case 431:
+        api_respond_error(API_SERIALIZATION, "The request's headers are too large.", body);
+        return;
+    default:
+        api_respond_error(API_SERIALIZATION, "The request is not well-formed HTTP.", body);
+        return;
+    }
+}
+
+void serve_begin(struct serve *serve, struct driver *driver)
+{
+    serve->driver = driver;
+    serve->monitor = region_monitor(driver_core(driver));
+}
+
+struct serve *serve_new(const struct config *config, struct loop *loop, struct metrics *metrics,
+                        uint64_t seed)
+{
+    struct serve *serve = xcalloc(1, sizeof(*serve));
+    serve->api = (struct api_config){
+        .region = config->core.region,
+        .strict_credentials = config->strict_credentials,
+        .json = json_reader_new(),
+    };
+    serve->loop = loop;
+    serve->metrics = metrics;
+    serve->witness = config->core.witness_only;
+    serve->id_high = seed;
+    list_init(&serve->spares);
+    list_init(&serve->pending);
+    list_init(&serve->held);
+    buf_init(&serve->body);
+    buf_init(&serve->scratch);
+    return serve;
+}
+
+void serve_free(struct serve *serve)
+{
+    if (!serve)
+        return;
+    list_append_all(&serve->spares, &serve->pending);
+    for (struct list *link = list_take(&serve->spares); link; link = list_take(&serve->spares))
+        request_free(container_of(link, struct request, link));
+    json_reader_free(serve->api.json);
+    buf_deinit(&serve->body);
+    buf_deinit(&serve->scratch);
+    free(serve);
+}

@@ -6,6 +6,7 @@
 #include "conflict/region_id.h"
 #include "region/catalog/membership.h"
 #include "region/item/vector.h"
+#include "region/state/home_view.h"
 
 /* ---- Lost settings ---- */
 
@@ -245,6 +246,14 @@ bool settings_check_room(const struct region *region, struct op *op, const struc
 {
     return region->told_bytes + description_size(d, false) <= DESCRIPTIONS_BYTES_MAX ||
            refuse_all(op);
+}
+
+struct bytes region_home_tag(const struct table *table)
+{
+    for (uint32_t i = 0; table->lists && i < table->lists->tag_count; i++)
+        if (bytes_is(table->lists->tags[i].key, HOME_TAG))
+            return table->lists->tags[i].value;
+    return BYTES_NONE;
 }
 
 void settings_note_home_tag(struct region *region, const struct change_op *change)

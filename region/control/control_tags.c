@@ -5,7 +5,6 @@
 
 #include "region/catalog/membership.h"
 #include "region/control/control.h"
-#include "region/state/home_view.h"
 
 /* The first tag whose key is not before this one. */
 static uint32_t position(const struct tag *tags, uint32_t count, struct bytes key)
@@ -115,12 +114,4 @@ bool tags_list(struct region *region, struct op *op, uint64_t token)
     op->result.tags = lists->tags;
     op->result.tag_count = lists->tag_count;
     return false;
-}
-
-struct bytes region_home_tag(const struct table *table)
-{
-    for (uint32_t i = 0; table->lists && i < table->lists->tag_count; i++)
-        if (bytes_is(table->lists->tags[i].key, HOME_TAG))
-            return table->lists->tags[i].value;
-    return BYTES_NONE;
 }

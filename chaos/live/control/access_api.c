@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Serves the routes behind `tidemark keys` and `tidemark access`. The harness keeps the survey, so
+ * a watch outlasts resets and the deaths of Regions. */
 
 #include "chaos/live/control/access_api.h"
 
@@ -6,7 +8,8 @@
 
 #include "chaos/access/survey.h"
 #include "chaos/base/text/text.h"
-#include "chaos/live/control/region_poll.h"
+#include "chaos/live/control/region_ask.h"
+#include "chaos/live/control/routes.h"
 #include "conflict/base/alloc.h"
 #include "region/api/harness/home_board.h"
 #include "region/api/json/json.h"
@@ -38,7 +41,8 @@ static json_t *sum_keys(const struct cluster *cluster, json_t *const *response, 
             json_array_append_new(counts, entry);
         }
     }
-    json_object_update_new(answer, json_pack("{s:s, s:o}", "table", table, "counts", counts));
+    json_object_update_new(answer,
+                           json_pack("{s:s, s:o}", "table", table ? table : "", "counts", counts));
     return answer;
 }
 
@@ -67,67 +71,60 @@ static json_t *sum_schemas(const struct cluster *cluster, json_t *const *respons
     return answer;
 }
 
-static void serve_keys(struct control_request *request)
+void access_api_keys(struct control_request *request)
 {
-    char table[TABLE_NAME_BYTES_MAX + 1];
     uint64_t limit = KEYS_LIMIT_DEFAULT;
-    if (!control_query_table(request, table) ||
+    if (!control_query_table(request) ||
         !control_query_whole(request, "limit", 0, KEY_TALLY_MAX, &limit))
         return;
-    char *path = text_new("/tidemark/keys?table=%s&limit=%" PRIu64, table, limit);
-    region_poll(request, path, table, sum_keys, ANSWER_MS_MAX);
+    char *path = text_new("/tidemark/keys?table=%s&limit=%" PRIu64, request->table, limit);
+    region_ask_all(request, path, sum_keys, ANSWER_MS_MAX);
     free(path);
+}
+
+void access_api_schemas(struct control_request *request)
+{
+    region_ask_all(request, "/tidemark/schemas", sum_schemas, ANSWER_MS_MAX);
 }
 
 /* ---- The watch ---- */
 
-static void serve_watch(struct control_request *request)
+static void renew(struct control_request *request, uint64_t watch)
+{
+    atomic_store(&request->control->cluster->outages.board->watch_until_ns,
+                 request->began_ns + (uint64_t)WATCH_LEASE_MS * 1000000);
+    control_reply(request, json_pack("{s:I}", "watch", (json_int_t)watch));
+}
+
+void access_api_begin_watch(struct control_request *request)
+{
+    struct cluster *cluster = request->control->cluster;
+    survey_free(cluster->survey);
+    cluster->survey = survey_new();
+    cluster->survey_began_ns = request->began_ns;
+    renew(request, atomic_fetch_add(&cluster->outages.board->watch, 1) + 1);
+}
+
+/* The variant ends the watch. */
+void access_api_keep_watch(struct control_request *request)
 {
     struct cluster *cluster = request->control->cluster;
     struct home_board *board = cluster->outages.board;
-    uint64_t now_ns = uv_hrtime(), watch = 0;
-    if (bytes_is(request->method, "POST")) {
-        survey_free(cluster->survey);
-        cluster->survey = survey_new();
-        cluster->survey_began_ns = now_ns;
-        watch = atomic_fetch_add(&board->watch, 1) + 1;
-    } else if (!control_query_whole(request, "watch", 1, INT64_MAX, &watch)) {
+    uint64_t now_ns = request->began_ns, watch = 0;
+    if (!control_query_whole(request, "watch", 1, INT64_MAX, &watch))
         return;
-    } else if (cluster->survey == NULL || watch != atomic_load(&board->watch)) {
-        control_fail(request->control, request->exchange, 409,
-                     "the watch has been ended: a cluster has one watch at a time");
+    if (cluster->survey == NULL || watch != atomic_load(&board->watch)) {
+        control_refuse(request, 409, "the watch has been ended: a cluster has one watch at a time");
         return;
-    } else if (now_ns >= atomic_load(&board->watch_until_ns)) {
-        survey_note_gap(cluster->survey, "The watch was stopped for more than a minute.");
     }
-    bool ends = bytes_is(request->method, "DELETE");
-    atomic_store(&board->watch_until_ns, ends ? 0 : now_ns + (uint64_t)WATCH_LEASE_MS * 1000000);
-    control_answer(
-        request->control, request->exchange, 200,
-        ends ? survey_report(cluster->survey, (double)(now_ns - cluster->survey_began_ns + 1) / 1e9)
-             : json_pack("{s:I}", "watch", (json_int_t)watch));
-    if (ends)
-        cluster->survey = survey_free(cluster->survey);
-}
-
-bool access_api(struct control_request *request)
-{
-    if (request->path_len != 2 || strcmp(request->path[0], "v1") != 0)
-        return false;
-    const char *route = request->path[1];
-    struct bytes method = request->method;
-    bool watch = strcmp(route, "watch") == 0, keys = strcmp(route, "keys") == 0;
-    if (!watch && !keys && strcmp(route, "schemas") != 0)
-        return false;
-    if (watch ? !bytes_is(method, "POST") && !bytes_is(method, "PUT") && !bytes_is(method, "DELETE")
-              : !bytes_is(method, "GET"))
-        control_fail(request->control, request->exchange, 405, "method not allowed: expected %s",
-                     watch ? "POST, PUT or DELETE" : "GET");
-    else if (watch)
-        serve_watch(request);
-    else if (keys)
-        serve_keys(request);
-    else
-        region_poll(request, "/tidemark/schemas", NULL, sum_schemas, ANSWER_MS_MAX);
-    return true;
+    if (now_ns >= atomic_load(&board->watch_until_ns))
+        survey_note_gap(cluster->survey, "The watch was stopped for more than a minute.");
+    if (!request->route->variant) {
+        renew(request, watch);
+        return;
+    }
+    atomic_store(&board->watch_until_ns, 0);
+    control_reply(request, survey_report(cluster->survey,
+                                         (double)(now_ns - cluster->survey_began_ns + 1) / 1e9));
+    cluster->survey = survey_free(cluster->survey);
 }

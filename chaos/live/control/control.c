@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The part of the control API that all routes share: who may ask, what was asked, how answers look.
- */
+/* Decides who may ask, reads what was asked, and writes the answers, for all routes. */
 
 #include "chaos/live/control/control.h"
 
@@ -12,12 +11,10 @@
 #include "chaos/base/os/listener.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
-#include "chaos/live/control/access_api.h"
 #include "chaos/live/control/console.h"
 #include "chaos/live/control/forget.h"
-#include "chaos/live/control/request_command.h"
+#include "chaos/live/control/routes.h"
 #include "chaos/live/control/runs.h"
-#include "chaos/live/control/wipe_api.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "net/http.h"
@@ -103,13 +100,29 @@ const char *control_suspicion(const struct control *control, const struct http_r
 
 /* ---- Answers ---- */
 
-static void respond(struct control *control, struct exchange *exchange, int status,
-                    struct control_notes notes, struct bytes body)
+static void release(struct control_request *request)
+{
+    if (--request->holders > 0)
+        return;
+    json_decref(request->body);
+    json_decref(request->partial);
+    free(request);
+}
+
+struct exchange *control_take_exchange(struct control_request *request)
+{
+    struct exchange *exchange = steal(&request->exchange);
+    check(exchange != NULL);
+    release(request);
+    return exchange;
+}
+
+static void respond(struct control_request *request, struct control_head head, struct bytes body)
 {
     char id[32];
     uint32_t count = 0;
     struct http_header headers[7];
-    snprintf(id, sizeof(id), "%020" PRIu64, ++control->answers);
+    snprintf(id, sizeof(id), "%020" PRIu64, ++request->control->answers);
     headers[count++] =
         (struct http_header){bytes_literal("x-toxiproxy-request-id"), bytes_text(id)};
     headers[count++] =
@@ -121,40 +134,34 @@ static void respond(struct control *control, struct exchange *exchange, int stat
     if (body.len > 0)
         headers[count++] =
             (struct http_header){bytes_literal("content-type"), bytes_literal("application/json")};
-    if (notes.note.len > 0)
-        headers[count++] = (struct http_header){bytes_literal("x-tidemark-note"), notes.note};
-    if (notes.silent.len > 0)
-        headers[count++] = (struct http_header){bytes_literal("x-tidemark-silent"), notes.silent};
-    exchange_respond(exchange, status, headers, count, body);
+    if (head.note.len > 0)
+        headers[count++] = (struct http_header){bytes_literal("x-tidemark-note"), head.note};
+    if (head.silent.len > 0)
+        headers[count++] = (struct http_header){bytes_literal("x-tidemark-silent"), head.silent};
+    exchange_respond(control_take_exchange(request), head.status, headers, count, body);
 }
 
-void control_answer_noted(struct control *control, struct exchange *exchange, int status,
-                          struct control_notes notes, json_t *json)
+void control_reply_as(struct control_request *request, struct control_head head, json_t *json)
 {
     char *text = json_dumps(json, JSON_COMPACT | JSON_ENCODE_ANY);
-    check(text != NULL);
-    respond(control, exchange, status, notes, bytes_text(text));
+    check(text != NULL || head.status == 204);
+    respond(request, head, text != NULL ? bytes_text(text) : BYTES_NONE);
     free(text);
     json_decref(json);
 }
 
-void control_answer(struct control *control, struct exchange *exchange, int status, json_t *json)
+void control_reply(struct control_request *request, json_t *json)
 {
-    control_answer_noted(control, exchange, status, (struct control_notes){0}, json);
+    int status = request->route->status;
+    control_reply_as(request, (struct control_head){.status = status != 0 ? status : 200}, json);
 }
 
-void control_answer_text(struct control *control, struct exchange *exchange, struct bytes json)
+void control_reply_text(struct control_request *request, struct bytes json)
 {
-    respond(control, exchange, 200, (struct control_notes){0}, json);
+    respond(request, (struct control_head){.status = 200}, json);
 }
 
-void control_answer_empty(struct control *control, struct exchange *exchange, int status)
-{
-    respond(control, exchange, status, (struct control_notes){0}, BYTES_NONE);
-}
-
-void control_fail(struct control *control, struct exchange *exchange, int status,
-                  const char *format, ...)
+bool control_refuse(struct control_request *request, int status, const char *format, ...)
 {
     char message[1024];
     va_list args;
@@ -162,11 +169,13 @@ void control_fail(struct control *control, struct exchange *exchange, int status
     vsnprintf(message, sizeof(message), format, args);
     va_end(args);
     /* A name that is no UTF-8 may have been cut in the middle; the answer must stay JSON. */
-    json_t *told = json_string(message);
-    if (told == NULL)
-        told = json_string("the request names something that is not UTF-8");
-    control_answer(control, exchange, status,
-                   json_pack("{s:o, s:i}", "error", told, "status", status));
+    json_t *error = json_string(message);
+    if (error == NULL)
+        error = json_string("the request names something that is not UTF-8");
+    json_t *body = json_pack("{s:o, s:i}", "error", error, "status", status);
+    (void)json_object_update(body, request->partial);
+    control_reply_as(request, (struct control_head){.status = status}, body);
+    return false;
 }
 
 /* ---- Requests ---- */
@@ -183,15 +192,19 @@ void control_note(const struct control_request *request, const char *kind,
     free(text);
 }
 
+struct bytes control_query(const struct control_request *request, const char *name)
+{
+    return query_value(exchange_request(request->exchange)->path, name);
+}
+
 bool control_query_whole(struct control_request *request, const char *name, uint64_t min,
                          uint64_t max, uint64_t *value)
 {
-    struct bytes text = query_value(exchange_request(request->exchange)->path, name);
+    struct bytes text = control_query(request, name);
     if (text.at == NULL || (value_whole(text, value) && *value >= min && *value <= max))
         return true;
-    control_fail(request->control, request->exchange, 400,
-                 "%s: expected a number from %" PRIu64 " to %" PRIu64, name, min, max);
-    return false;
+    return control_refuse(request, 400, "%s: expected a number from %" PRIu64 " to %" PRIu64, name,
+                          min, max);
 }
 
 /* Names with commas between them, which a URL library writes as %2C. 0: a name is unknown. */
@@ -212,138 +225,84 @@ static uint64_t parse_regions(struct bytes list)
     return regions;
 }
 
-bool control_query_regions(const struct control_request *request, const char *name, int refusal,
+bool control_query_regions(struct control_request *request, const char *name, int refusal,
                            uint64_t *ret)
 {
     const struct cluster *cluster = request->control->cluster;
-    struct bytes list = query_value(exchange_request(request->exchange)->path, name);
+    struct bytes list = control_query(request, name);
     uint64_t all = cluster_region_set(cluster);
     *ret = list.at == NULL ? all : parse_regions(list);
     if (*ret != 0 && (*ret & ~all) == 0)
         return true;
     struct buf names cleanup(buf_deinit) = {0};
     cluster_names(cluster, false, &names);
-    control_fail(request->control, request->exchange, refusal, "%s: expected one or more of %.*s",
-                 name, (int)names.len, (const char *)names.at);
-    return false;
+    return control_refuse(request, refusal, "%s: expected one or more of %s", name,
+                          buf_text(&names));
 }
 
-bool control_query_table(const struct control_request *request, char ret[TABLE_NAME_BYTES_MAX + 1])
+bool control_set_table(struct control_request *request, struct bytes name)
 {
-    struct bytes name = query_value(exchange_request(request->exchange)->path, "table");
-    memset(ret, 0, TABLE_NAME_BYTES_MAX + 1);
-    if (name.at != NULL && name.len <= TABLE_NAME_BYTES_MAX)
-        memcpy(ret, name.at, name.len);
-    if (name.at == NULL || table_name_allowed(ret))
-        return true;
-    control_fail(request->control, request->exchange, 400, "table: expected " TABLE_NAME_EXPECTED);
-    return false;
-}
-
-static int hex(uint8_t c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    c |= 0x20;
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
-static bool decode_segment(struct bytes from, char *to)
-{
-    size_t len = 0;
-    for (size_t i = 0; i < from.len; i++) {
-        uint8_t c = from.at[i];
-        if (c == '%') {
-            bool whole = from.len - i > 2;
-            int high = whole ? hex(from.at[i + 1]) : -1;
-            int low = whole ? hex(from.at[i + 2]) : -1;
-            if (high < 0 || low < 0 || (high == 0 && low == 0))
-                return false;
-            c = (uint8_t)(high << 4 | low);
-            i += 2;
-        }
-        if (len + 1 >= CONTROL_SEGMENT_MAX)
-            return false;
-        to[len++] = (char)c;
-    }
-    to[len] = 0;
-    return true;
-}
-
-static bool split_path(struct bytes path, struct control_request *request)
-{
-    path = query_strip(path);
-    if (path.len == 0 || path.at[0] != '/')
+    if (name.len > TABLE_NAME_BYTES_MAX)
         return false;
-    if (path.len > 1 && path.at[path.len - 1] == '/')
-        path.len--;
-    size_t at = 1;
-    while (at < path.len) {
-        const uint8_t *slash = memchr(path.at + at, '/', path.len - at);
-        size_t end = slash == NULL ? path.len : (size_t)(slash - path.at);
-        if (request->path_len == CONTROL_PATH_MAX ||
-            !decode_segment(bytes_make(path.at + at, end - at), request->path[request->path_len++]))
-            return false;
-        at = end + 1;
-    }
-    return true;
+    memcpy(request->table, name.at, name.len);
+    request->table[name.len] = 0;
+    return table_name_allowed(request->table);
 }
 
-static bool wait_for_reset(struct control_request *request)
+bool control_query_table(struct control_request *request)
 {
-    struct control *control = request->control;
-    if (!control->cluster->resetting)
-        return false;
-    if (!backlog_add(&control->backlog, request->exchange))
-        control_fail(control, request->exchange, 503, "%s", cluster_interruption(control->cluster));
-    return true;
+    struct bytes name = control_query(request, "table");
+    return name.at == NULL || control_set_table(request, name) ||
+           control_refuse(request, 400, "table: expected " TABLE_NAME_EXPECTED);
 }
 
-static bool route(struct control_request *request, struct control_hook hook)
+const char *control_table(const struct control_request *request)
 {
-    return life_api(request) || tables_api(request) || wait_for_reset(request) ||
-           (hook.take != NULL && hook.take(hook.context, request)) || toxiproxy_api(request) ||
-           cluster_api(request) || homes_api(request) || access_api(request) || reset_api(request);
+    return request->table[0] != 0 ? request->table : NULL;
 }
 
-static void serve(struct control *control, struct exchange *exchange, struct control_hook hook)
+bool control_body_has(const struct control_request *request, size_t member_count)
 {
-    const struct http_request *http = exchange_request(exchange);
-    struct control_request *request = xcalloc(1, sizeof(*request));
-    request->control = control;
-    request->exchange = exchange;
-    request->method = http->method;
-    snprintf(request->body_error, sizeof(request->body_error), "EOF");
-    if (http->body.len > 0) {
+    return exchange_request(request->exchange)->body.len == 0 ||
+           (json_is_object(request->body) && json_object_size(request->body) == member_count);
+}
+
+/* ---- The server ---- */
+
+static struct control_request *request_new(struct control *control, struct exchange *exchange)
+{
+    struct control_request *request = xmalloc(sizeof(*request));
+    *request = (struct control_request){.control = control,
+                                        .exchange = exchange,
+                                        .began_ns = uv_hrtime(),
+                                        .body_error = "EOF",
+                                        .holders = 1};
+    return request;
+}
+
+void control_serve(struct control_request *request)
+{
+    struct bytes body = exchange_request(request->exchange)->body;
+    if (body.len > 0 && request->body == NULL) {
         json_error_t error;
-        request->body = json_loadb((const char *)http->body.at, http->body.len,
+        request->body = json_loadb((const char *)body.at, body.len,
                                    JSON_REJECT_DUPLICATES | JSON_DISABLE_EOF_CHECK, &error);
         if (request->body == NULL)
             snprintf(request->body_error, sizeof(request->body_error), "%.140s", error.text);
     }
-    if (!split_path(http->path, request) || !route(request, hook))
-        control_fail(
-            control, exchange, 404,
-            "no such route: expected one of Toxiproxy's (/proxies, /populate, /reset, "
-            "/version) or /v1/status, /v1/conflicts, /v1/regions, /v1/links, /v1/runs, /v1/events, "
-            "/v1/lost, /v1/rpo, /v1/converged, /v1/live-report, /v1/homes, /v1/strays, /v1/health, "
-            "/v1/keys, /v1/schemas, /v1/watch, /v1/stop, /v1/reset, or / for the console");
-    json_decref(request->body);
-    free(request);
-}
-
-void control_serve(struct control *control, struct exchange *exchange)
-{
-    serve(control, exchange, (struct control_hook){0});
+    request->holders++;
+    router_serve(request);
+    release(request);
 }
 
 static void serve_late(void *context, struct exchange *exchange)
 {
     struct control *control = context;
+    struct control_request *request = request_new(control, exchange);
     if (control->cluster->stopping)
-        control_fail(control, exchange, 503, "%s", cluster_interruption(control->cluster));
+        control_refuse(request, 503, "%s", cluster_interruption(control->cluster));
     else
-        serve(control, exchange, control->hook);
+        control_serve(request);
 }
 
 void control_serve_backlog(struct control *control)
@@ -356,16 +315,13 @@ static void on_request(void *context, struct exchange *exchange)
     struct control *control = context;
     const struct http_request *http = exchange_request(exchange);
     const char *suspicion = control_suspicion(control, http);
-    if (suspicion != NULL) {
-        control_fail(control, exchange, 403, "%s", suspicion);
-        return;
-    }
     const struct console_file *file = console_find(http);
-    if (file != NULL) {
+    if (suspicion != NULL)
+        control_refuse(request_new(control, exchange), 403, "%s", suspicion);
+    else if (file != NULL)
         console_serve(file, exchange);
-        return;
-    }
-    serve(control, exchange, control->hook);
+    else
+        control_serve(request_new(control, exchange));
 }
 
 static void on_refuse(void *context, int status, struct buf *body, const char **ret_content_type)

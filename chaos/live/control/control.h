@@ -2,15 +2,16 @@
 #ifndef LIVE_CONTROL_CONTROL_H
 #define LIVE_CONTROL_CONTROL_H
 
-/* The control API: Toxiproxy's routes as they are (toxiproxy_api.c), ours under /v1/
- * (cluster_api.c, report.c), the console's page at `/` (console.h). Whoever can reach it can cut
+/* Serves the control API: Toxiproxy's routes as they are, ours under /v1/ (routes.c lists both),
+ * and the console's page at `/` (console.h). Whoever can reach it can cut
  * links and open proxies, so it listens on loopback and refuses what a foreign web page could send:
- * another Origin, a cross-Region fetch, a Host that is neither its address nor allowed by name. */
+ * another Origin, a cross-site fetch, a Host that is neither its address nor allowed by name. */
 
 #include <jansson.h>
 
 #include "chaos/base/os/backlog.h"
 #include "chaos/base/text/table_name.h"
+#include "chaos/live/cluster/baseline.h"
 #include "chaos/live/cluster/cluster.h"
 #include "net/server.h"
 
@@ -27,15 +28,18 @@ struct control_run {
 
 struct control_request;
 
-/* Lets a room above this one see each request that the guards have let in, before the routes do. */
-struct control_hook {
-    /* True: the hook answers the exchange, or gives it back by control_serve, now or later. */
-    bool (*take)(void *context, struct control_request *request);
+/* What the monitor, a room above this one, does for the routes. */
+struct control_monitor {
+    /* Answers /v1/lost, or else /v1/live-report. */
+    void (*judge)(void *context, struct control_request *request, bool lost);
+    /* Sees each request of a route with ROUTE_SILENCES first. True: the monitor refuses the request
+     * or passes it to control_serve, now or later. */
+    bool (*hold)(void *context, struct control_request *request);
     void *context;
 };
 
 struct control {
-    struct control_hook hook; /* zero: none */
+    struct control_monitor monitor; /* zero: none */
     struct cluster *cluster;
     const struct control_run *run; /* the runner's, who sets it; NULL: no chaos here */
     const char *runs;              /* the directory of finished runs (runs.h) */
@@ -53,24 +57,33 @@ struct control {
     uint32_t inquiry_count;  /* open requests of positions_api.c */
 };
 
-/* One request, taken apart. A route that answers later keeps `control` and `exchange`; the rest is
- * freed when the route returns. A route GET /v1/NAME is a row of `shown` in cluster_api.c. */
+/* One request, taken apart. It lives until it is answered and its route's function has returned. So
+ * a function that answers later keeps only this pointer, and does not use it after the answer. */
 struct control_request {
     struct control *control;
     struct exchange *exchange;
-    struct bytes method;
+    const struct route *route;
+    uint64_t began_ns;
     char path[CONTROL_PATH_MAX][CONTROL_SEGMENT_MAX]; /* decoded segments */
     uint32_t path_len;
     json_t *body; /* NULL: there was none, or it isn't JSON; body_error says which */
     char body_error[160];
-};
+    json_t *partial; /* members that a refusal adds to its body; owned; NULL: none */
+    uint32_t holders;
+    bool was_held; /* by the monitor */
 
-/* An answer that waits for a region. Its `done` frees it. */
-struct region_answer {
-    struct cluster_wait wait;
-    struct control *control;
-    struct exchange *exchange;
+    /* What the path names. Only a Region and a link outlast the call of the route's function. */
     struct region_process *region;
+    struct cluster_link *link;
+    struct proxy *proxy;
+    struct toxic *toxic;
+    char table[TABLE_NAME_BYTES_MAX + 1]; /* also of control_query_table; empty: none */
+
+    union { /* for an answer that comes later */
+        struct cluster_wait region_wait;
+        struct baseline_wait baseline_wait;
+        json_t *(*region_done)(struct control_request *request, const json_t *response);
+    };
 };
 
 /* NULL: error says why. */
@@ -79,68 +92,70 @@ void control_close(struct control *control);
 
 /* Serves the requests that have waited for the end of a reset. */
 void control_serve_backlog(struct control *control);
-/* Serves a request that the hook had taken. */
-void control_serve(struct control *control, struct exchange *exchange);
+/* Serves a request that the monitor has held. */
+void control_serve(struct control_request *request);
 
 /* What a web page could have sent, and which of our rules says so; NULL: let it in. */
 const char *control_suspicion(const struct control *control, const struct http_request *request);
 
-/* Answers end the exchange. json is taken. */
-void control_answer(struct control *control, struct exchange *exchange, int status, json_t *json);
-/* Headers for what the body has no place for; empty ones are left out. */
-struct control_notes {
-    struct bytes note;   /* x-tidemark-note */
-    struct bytes silent; /* x-tidemark-silent */
-};
-void control_answer_noted(struct control *control, struct exchange *exchange, int status,
-                          struct control_notes notes, json_t *json);
-/* 200, with JSON that is text already. */
-void control_answer_text(struct control *control, struct exchange *exchange, struct bytes json);
-void control_answer_empty(struct control *control, struct exchange *exchange, int status);
-/* {"error": ..., "status": ...}, for all routes. */
-void control_fail(struct control *control, struct exchange *exchange, int status,
-                  const char *format, ...) __attribute__((format(printf, 4, 5)));
+/* ---- Answers. Each ends the request. ---- */
 
-/* Notes the event that a request has caused, with the request's command (request_command.h). */
-void control_note(const struct control_request *request, const char *kind,
-                  const struct region_process *region, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
+/* With the route's status. Takes `json`; NULL: no body. */
+void control_reply(struct control_request *request, json_t *json);
+struct control_head {
+    int status;
+    struct bytes note, silent; /* x-tidemark-note and x-tidemark-silent; empty ones are left out */
+};
+void control_reply_as(struct control_request *request, struct control_head head, json_t *json);
+/* 200, with JSON that is text already. */
+void control_reply_text(struct control_request *request, struct bytes json);
+/* {"error": ..., "status": ...}. Returns false. */
+bool control_refuse(struct control_request *request, int status, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Leaves the answer to the caller. */
+struct exchange *control_take_exchange(struct control_request *request);
+
+/* ---- Reading a request ---- */
+
+/* The value as it was sent; its `at` is NULL if the name is absent. */
+struct bytes control_query(const struct control_request *request, const char *name);
 /* Reads a whole number from the query; `value` stays if the name is absent. False: the request has
  * been refused. */
 bool control_query_whole(struct control_request *request, const char *name, uint64_t min,
                          uint64_t max, uint64_t *value);
 /* Reads a list of Regions from the query, as a set of their ids; all if the name is absent. False:
  * the request has been refused with the status `refusal`. */
-bool control_query_regions(const struct control_request *request, const char *name, int refusal,
+bool control_query_regions(struct control_request *request, const char *name, int refusal,
                            uint64_t *ret);
-/* Reads `table` from the query; "" if it is absent. False: the request has been refused. */
-bool control_query_table(const struct control_request *request, char ret[TABLE_NAME_BYTES_MAX + 1]);
+/* Reads request->table from the query, if it is there. False: the request has been refused. */
+bool control_query_table(struct control_request *request);
+/* False: no table can have this name. */
+bool control_set_table(struct control_request *request, struct bytes name);
+/* request->table, or NULL if it is empty. */
+const char *control_table(const struct control_request *request);
+/* Whether the body is absent, or an object with so many members. */
+bool control_body_has(const struct control_request *request, size_t member_count);
 
-/* Each answers, and returns true, when the route is one of its own. */
-bool toxiproxy_api(struct control_request *request);
-bool cluster_api(struct control_request *request);
-bool life_api(struct control_request *request);
-bool tables_api(struct control_request *request);
-bool reset_api(struct control_request *request);
-bool homes_api(struct control_request *request);
-/* Answers when the home has moved, or cannot. */
-void moves_begin(struct control_request *request, const char *table);
+/* The command that does the same as a request whose values have been checked. The caller frees it.
+ */
+char *request_command_write(const struct control_request *request);
+/* Notes the event that a request has caused, with that command. */
+void control_note(const struct control_request *request, const char *kind,
+                  const struct region_process *region, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
+
+/* ---- What the routes' files share ---- */
+
 enum { MOVE_WAIT_MS_DEFAULT = 30000, MOVE_WAIT_MS_MAX = 3600000 };
-/* The verbs of `/v1/regions/{r}/` that the Region itself carries out. */
-bool region_api(struct control_request *request, struct region_process *region);
-bool time_api(struct control_request *request, struct region_process *region);
+
 /* {offset_ms, rate_ppm}, as of now. */
 json_t *time_api_clock(const struct region_process *region);
 
-/* Answer later, from what the regions say. */
-void positions_api_converged(struct control_request *request);
-void positions_api_rpo(struct control_request *request);
-void status_api_status(struct control *control, struct exchange *exchange);
-void status_api_console(struct control *control, struct exchange *exchange);
-/* The last so many, at most 1000; 0: all. */
-void status_api_conflicts(struct control *control, struct exchange *exchange, uint32_t newest);
+/* Deletes the data of the request's Region, which is dead or has been killed, and then answers. */
+void wipe_api(struct control_request *request);
+/* For a stop or a reset. cluster->changed tells when each erase has ended. */
+void wipe_stop(struct cluster *cluster);
 
-void diff_api(struct control_request *request);
 /* Answers the comparisons that still run. */
 void diff_api_stop(struct control *control);
 
@@ -150,10 +165,7 @@ json_t *status_api_merge(json_t *const *rows_of, uint32_t region_count);
 
 /* A setting (setting.h) is in it only while it is above 0. */
 json_t *cluster_api_region(const struct region_process *region);
-/* The `wait` of a new region_answer. */
-struct cluster_wait *cluster_api_wait(struct control_request *request,
-                                      struct region_process *region, enum region_state wanted,
-                                      void (*done)(struct cluster_wait *wait, bool reached));
+json_t *cluster_api_all_regions(const struct cluster *cluster);
 json_t *cluster_api_link(const struct cluster_link *link);
 
 #endif

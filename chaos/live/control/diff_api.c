@@ -1,21 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The route /v1/diff. A comparison has one request under way at a time, so the Regions serve their
+/* Serves /v1/diff. A comparison has one request under way at a time, so the Regions serve their
  * clients between any two of its steps. */
 
-#include "chaos/live/control/control.h"
+#include "chaos/live/control/routes.h"
 #include "chaos/live/status/diff.h"
 #include "conflict/base/alloc.h"
-#include "net/query.h"
 
 enum { COMPARISONS_MAX = 4, ANSWER_MS_MAX = 10000 };
 
 struct comparison {
     struct list link; /* control.comparisons */
-    struct control *control;
-    struct exchange *exchange;
-    char table[TABLE_NAME_BYTES_MAX + 1];
+    struct control_request *request;
     struct region_process *regions[2], *asked;
-    struct client_request *request;
+    struct client_request *asking;
     uint64_t deadline_ns;
     struct diff *diff;
 };
@@ -23,10 +20,10 @@ struct comparison {
 /* Takes `result`. */
 static void finish(struct comparison *comparison, json_t *result)
 {
-    json_t *answer = json_pack("{s:s, s:[ss]}", "table", comparison->table, "regions",
+    json_t *answer = json_pack("{s:s, s:[ss]}", "table", comparison->request->table, "regions",
                                comparison->regions[0]->name, comparison->regions[1]->name);
     json_object_update_new(answer, result);
-    control_answer(comparison->control, comparison->exchange, 200, answer);
+    control_reply(comparison->request, answer);
     list_remove(&comparison->link);
     diff_free(comparison->diff);
     free(comparison);
@@ -70,41 +67,40 @@ static void ask(struct comparison *comparison)
 {
     struct buf path cleanup(buf_deinit) = {0};
     struct region_process *region =
-        comparison->regions[diff_next(comparison->diff, comparison->table, &path)];
+        comparison->regions[diff_next(comparison->diff, comparison->request->table, &path)];
     const struct client_call call = {
         .method = bytes_literal("GET"), .path = buf_view(&path), .timeout_ms = ANSWER_MS_MAX};
     comparison->asked = region;
     if (region->state != REGION_RUNNING)
         give_up(comparison, region->name, "is not running");
-    else if (uv_hrtime() >= comparison->deadline_ns || exchange_abandoned(comparison->exchange))
+    else if (uv_hrtime() >= comparison->deadline_ns ||
+             exchange_abandoned(comparison->request->exchange))
         give_up(comparison, "the comparison", "did not end within its timeout");
     else
-        comparison->request = client_send(region->admin, &call, on_answer, comparison);
+        comparison->asking = client_send(region->admin, &call, on_answer, comparison);
 }
 
 /* False: the request has been refused. */
-static bool read_names(const struct control_request *request, struct comparison *to)
+static bool read_names(struct control_request *request, struct comparison *to)
 {
     struct cluster *cluster = request->control->cluster;
-    struct bytes path = exchange_request(request->exchange)->path;
-    struct region_process *a = to->regions[0] = cluster_find(cluster, query_value(path, "a"));
-    struct region_process *b = to->regions[1] = cluster_find(cluster, query_value(path, "b"));
-    if (!control_query_table(request, to->table))
+    struct region_process *a = to->regions[0] = cluster_find(cluster, control_query(request, "a"));
+    struct region_process *b = to->regions[1] = cluster_find(cluster, control_query(request, "b"));
+    if (!control_query_table(request))
         return false;
-    if (to->table[0] != 0 && a != NULL && b != NULL && a != b && !a->witness && !b->witness)
+    if (request->table[0] != 0 && a != NULL && b != NULL && a != b && !a->witness && !b->witness)
         return true;
     struct buf names cleanup(buf_deinit) = {0};
     cluster_names(cluster, false, &names);
-    control_fail(request->control, request->exchange, 400,
-                 "expected a table and two different Regions, a and b, of %.*s", (int)names.len,
-                 (const char *)names.at);
-    return false;
+    return control_refuse(request, 400,
+                          "expected a table and two different Regions, a and b, of %s",
+                          buf_text(&names));
 }
 
 void diff_api(struct control_request *request)
 {
     struct control *control = request->control;
-    struct comparison read = {.control = control, .exchange = request->exchange};
+    struct comparison read = {.request = request};
     uint64_t limit = DIFF_KEYS_DEFAULT, timeout_ms = DIFF_TIME_MS_DEFAULT, running = 0;
     if (!read_names(request, &read) ||
         !control_query_whole(request, "limit", 0, DIFF_KEYS_MAX, &limit) ||
@@ -114,8 +110,8 @@ void diff_api(struct control_request *request)
          at = at->next)
         running++;
     if (running == COMPARISONS_MAX) {
-        control_fail(control, request->exchange, 503,
-                     "%d comparisons are running already: ask again later", COMPARISONS_MAX);
+        control_refuse(request, 503, "%d comparisons are running already: ask again later",
+                       COMPARISONS_MAX);
         return;
     }
     struct comparison *comparison = xmalloc(sizeof(*comparison));
@@ -132,7 +128,7 @@ void diff_api_stop(struct control *control)
     list_each(link, spare, &control->comparisons)
     {
         struct comparison *comparison = container_of(link, struct comparison, link);
-        client_cancel(comparison->request);
+        client_cancel(comparison->asking);
         give_up(comparison, "the cluster",
                 control->cluster->resetting ? "is being reset" : "is stopping");
     }

@@ -13,7 +13,6 @@ enum { FORGET_WAIT_MS_DEFAULT = 30000, FORGET_WAIT_MS_MAX = 3600000 };
 
 /* ---- forget_api.c ---- */
 
-void forget_api(struct control_request *request, struct region_process *region);
 /* For a stop or a reset, after positions_stop. cluster->changed tells when a reader of a disk has
  * ended.
  */

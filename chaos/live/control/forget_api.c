@@ -15,6 +15,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/live/cluster/positions_wait.h"
 #include "chaos/live/cluster/store_action.h"
+#include "chaos/live/control/routes.h"
 #include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -29,9 +30,8 @@ static const char *const suffixes[FILE_COUNT] = {".held", ".list", ".sums", ".nd
 
 struct forgetting {
     struct region_process *region;
-    struct control *control;
-    struct exchange *exchange;
-    uint64_t began_ns, wait_ms;
+    struct control_request *request;
+    uint64_t wait_ms;
     uint64_t asked; /* the survivors that were up when the last round began */
     uv_timer_t timer;
     struct process *reader;
@@ -55,16 +55,16 @@ static void finish(struct forgetting *forgetting)
         unlink(forgetting->paths[i]);
     region->forgetting = NULL;
     if (region->cluster->stopping) {
-        control_fail(forgetting->control, forgetting->exchange, 503,
-                     "region %s is forgotten, but the cluster is stopping: repeat the command "
-                     "after its next start",
-                     region->name);
+        control_refuse(forgetting->request, 503,
+                       "region %s is forgotten, but the cluster is stopping: repeat the command "
+                       "after its next start",
+                       region->name);
     } else if (region->cluster->resetting) {
-        control_fail(forgetting->control, forgetting->exchange, 503,
-                     "the cluster is being reset, which brings region %s back", region->name);
+        control_refuse(forgetting->request, 503,
+                       "the cluster is being reset, which brings region %s back", region->name);
     } else {
         forget_report_set_homes(forgetting->report, region);
-        control_answer(forgetting->control, forgetting->exchange, 200, steal(&forgetting->report));
+        control_reply(forgetting->request, steal(&forgetting->report));
     }
     uv_close((uv_handle_t *)&forgetting->timer, free_forgetting);
 }
@@ -141,13 +141,13 @@ static void ask(uv_timer_t *timer);
 static void on_positions(void *context, const struct positions_result *result)
 {
     struct forgetting *forgetting = context;
-    uint64_t waited_ms = (uv_hrtime() - forgetting->began_ns) / 1000000;
+    uint64_t waited_ms = (uv_hrtime() - forgetting->request->began_ns) / 1000000;
     if (result == NULL) {
         finish(forgetting);
         return;
     }
     if (!is_exchanged(forgetting, result) && waited_ms < forgetting->wait_ms &&
-        !exchange_abandoned(forgetting->exchange)) {
+        !exchange_abandoned(forgetting->request->exchange)) {
         uint64_t pause_ms = PAUSE_MS_MIN + waited_ms / 4;
         uv_timer_start(&forgetting->timer, ask, pause_ms < PAUSE_MS_MAX ? pause_ms : PAUSE_MS_MAX,
                        0);
@@ -184,9 +184,8 @@ static void begin(struct control_request *request, struct region_process *region
 {
     struct forgetting *forgetting = region->forgetting = xmalloc(sizeof(*forgetting));
     *forgetting = (struct forgetting){.region = region,
-                                      .control = request->control,
-                                      .exchange = request->exchange,
-                                      .began_ns = uv_hrtime(),
+                                      .request = request,
+
                                       .wait_ms = wait_ms};
     for (size_t i = 0; i < FILE_COUNT; i++)
         forgetting->paths[i] = region_lost_path(region, suffixes[i]);
@@ -203,8 +202,9 @@ static void begin(struct control_request *request, struct region_process *region
     ask(&forgetting->timer);
 }
 
-void forget_api(struct control_request *request, struct region_process *region)
+void forget_api(struct control_request *request)
 {
+    struct region_process *region = request->region;
     struct buf error cleanup(buf_deinit) = {0};
     uint64_t wait_ms = FORGET_WAIT_MS_DEFAULT;
     if (!control_query_whole(request, "wait_ms", 0, FORGET_WAIT_MS_MAX, &wait_ms))
@@ -216,8 +216,7 @@ void forget_api(struct control_request *request, struct region_process *region)
     else if (!region_is_forgotten(region) && region_forget(region, &error))
         control_note(request, "forget", region, "%s is forgotten.", region->name);
     if (error.len > 0)
-        control_fail(request->control, request->exchange, 409, "%.*s", (int)error.len,
-                     (const char *)error.at);
+        control_refuse(request, 409, "%s", buf_text(&error));
     else
         begin(request, region, wait_ms);
 }

@@ -6,8 +6,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/live/cluster/positions_wait.h"
-#include "chaos/live/control/control.h"
-#include "chaos/live/control/request_command.h"
+#include "chaos/live/control/routes.h"
 #include "chaos/live/render/render_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -23,9 +22,8 @@ struct refusals {
 
 struct mover {
     struct cluster *cluster;
-    struct control *control;
-    struct exchange *exchange; /* NULL: it has been answered */
-    char *table, *command;
+    struct control_request *request; /* NULL: it has been answered */
+    char *table;
     json_t *move;  /* also in homes.under_way, until the switch */
     json_t *after; /* the table's moves after the switch, but for this one */
     bool refuses;  /* the fence refuses writes */
@@ -41,7 +39,6 @@ static void mover_free(struct mover *mover)
     json_decref(mover->move);
     json_decref(mover->after);
     free(mover->table);
-    free(mover->command);
     free(mover);
 }
 
@@ -88,9 +85,8 @@ static void answer(struct mover *mover, const char *state, json_t *more)
     json_object_set_new(result, "state", json_string(state));
     json_object_update_new(result, more);
     render_move_result(result, &words);
-    events_add(mover->cluster, "move", NULL, mover->command, "%.*s", (int)words.len - 1,
-               (const char *)words.at);
-    control_answer(mover->control, steal(&mover->exchange), 200, result);
+    control_note(mover->request, "move", NULL, "%.*s", (int)words.len - 1, (const char *)words.at);
+    control_reply(steal(&mover->request), result);
 }
 
 /* If the file cannot be written, this is tried again until it can. A start drops the fence too. */
@@ -240,7 +236,7 @@ static enum handover_action decide(struct mover *mover, const struct positions *
 static const char *find_interruption(const struct mover *mover)
 {
     json_t *table = json_object_get(mover->cluster->homes.tables, mover->table);
-    if (exchange_abandoned(mover->exchange))
+    if (exchange_abandoned(mover->request->exchange))
         return "the client has hung up";
     if (home_json_in_force(table) == NULL ||
         json_get_integer(table, "version") + 1 != json_get_integer(mover->move, "version"))
@@ -339,8 +335,9 @@ static bool check_members(json_t *body, json_int_t *wait_ms, int *now, struct bu
     return false;
 }
 
-void moves_begin(struct control_request *request, const char *table)
+void moves_begin(struct control_request *request)
 {
+    const char *table = request->table;
     struct cluster *cluster = request->control->cluster;
     struct buf error cleanup(buf_deinit) = {0};
     struct home_move move cleanup(home_move_deinit) = {0};
@@ -349,17 +346,14 @@ void moves_begin(struct control_request *request, const char *table)
     bool good = check_members(request->body, &wait_ms, &now, &error) &&
                 home_json_read_move(request->body, cluster_region_set(cluster), &error, &move);
     if (!good || !homes_at_rest(cluster, table, &error)) {
-        control_fail(request->control, request->exchange, good ? 409 : 400, "%.*s", (int)error.len,
-                     (const char *)error.at);
+        control_refuse(request, good ? 409 : 400, "%s", buf_text(&error));
         return;
     }
     move.at_ms = cluster->loop->wall_ms;
     struct mover *mover = xmalloc(sizeof(*mover));
     *mover = (struct mover){.cluster = cluster,
-                            .control = request->control,
-                            .exchange = request->exchange,
+                            .request = request,
                             .table = xstrdup(table),
-                            .command = request_command_write(request),
                             .move = home_json_of_move(&move),
                             .after = json_array(),
                             .began_ns = uv_hrtime(),
@@ -371,4 +365,26 @@ void moves_begin(struct control_request *request, const char *table)
         positions_ask(cluster, take_sample, mover);
     else
         give_up(mover, buf_view(&error));
+}
+
+/* Whether a shell and a terminal take the text between single quotes as it is. */
+static bool is_quotable(const char *text)
+{
+    for (; text != NULL && *text != 0; text++)
+        if (*text < ' ' || *text > '~' || *text == '\'')
+            return false;
+    return true;
+}
+
+bool moves_command(const struct control_request *request, struct buf *to)
+{
+    const char *only = json_get_text(request->body, "only");
+    const json_t *wait_ms = json_object_get(request->body, "wait_ms");
+    if (only != NULL)
+        buf_printf(to, " --only '%s'", only);
+    if (json_get_flag(request->body, "now"))
+        buf_append_text(to, " --now");
+    else if (wait_ms != NULL && json_integer_value(wait_ms) != MOVE_WAIT_MS_DEFAULT)
+        buf_printf(to, " --wait %lldms", json_integer_value(wait_ms));
+    return is_quotable(only) && request->table[0] != '-';
 }

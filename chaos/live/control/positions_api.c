@@ -1,26 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The routes /v1/converged and /v1/rpo. */
+/* Serves /v1/converged and /v1/rpo. */
 
 #include "chaos/live/cluster/forgotten_regions.h"
 #include "chaos/live/cluster/positions_wait.h"
-#include "chaos/live/control/control.h"
+#include "chaos/live/control/routes.h"
 #include "chaos/live/status/writes_at_risk.h"
 #include "conflict/base/alloc.h"
-#include "net/query.h"
 
 struct inquiry {
-    struct control *control;
-    struct exchange *exchange;
-    char table[TABLE_NAME_BYTES_MAX + 1]; /* empty: all */
+    struct control_request *request;
     uint64_t regions;
     bool regions_named; /* by the request; else they are all */
     json_t *(*tell)(const struct inquiry *inquiry, const struct positions_result *result);
 };
-
-static const char *table_of(const struct inquiry *inquiry)
-{
-    return inquiry->table[0] != 0 ? inquiry->table : NULL;
-}
 
 /* ---- Answers ---- */
 
@@ -65,7 +57,7 @@ static bool add_absent(const struct cluster *cluster, const struct positions *sa
 
 static json_t *tell_converged(const struct inquiry *inquiry, const struct positions_result *result)
 {
-    const struct cluster *cluster = inquiry->control->cluster;
+    const struct cluster *cluster = inquiry->request->control->cluster;
     const struct positions_gap *gap = &result->gap;
     json_t *silent = json_array();
     for (uint32_t i = 0; i < cluster->region_count; i++)
@@ -82,8 +74,9 @@ static json_t *tell_converged(const struct inquiry *inquiry, const struct positi
 
 static json_t *tell_rpo(const struct inquiry *inquiry, const struct positions_result *result)
 {
-    const struct cluster *cluster = inquiry->control->cluster;
-    struct risk_view view = {.sample = result->now, .table = table_of(inquiry), .intact = true};
+    const struct cluster *cluster = inquiry->request->control->cluster;
+    struct risk_view view = {
+        .sample = result->now, .table = control_table(inquiry->request), .intact = true};
     json_t *regions = json_array();
     for (uint32_t i = 0; i < cluster->region_count; i++) {
         const struct region_process *process = &cluster->regions[i];
@@ -106,32 +99,31 @@ static json_t *tell_rpo(const struct inquiry *inquiry, const struct positions_re
 static void on_done(void *context, const struct positions_result *result)
 {
     struct inquiry *inquiry = context;
-    inquiry->control->inquiry_count--;
+    inquiry->request->control->inquiry_count--;
     if (result == NULL)
-        control_fail(inquiry->control, inquiry->exchange, 503, "%s",
-                     cluster_interruption(inquiry->control->cluster));
+        control_refuse(inquiry->request, 503, "%s",
+                       cluster_interruption(inquiry->request->control->cluster));
     else
-        control_answer(inquiry->control, inquiry->exchange, 200, inquiry->tell(inquiry, result));
+        control_reply(inquiry->request, inquiry->tell(inquiry, result));
     free(inquiry);
 }
 
 /* ---- Requests ---- */
 
 /* NULL: the request has been refused. */
-static struct inquiry *inquiry_new(const struct control_request *request, const char *regions_name)
+static struct inquiry *inquiry_new(struct control_request *request, const char *regions_name)
 {
-    struct inquiry read = {.control = request->control, .exchange = request->exchange};
-    if (!control_query_table(request, read.table) ||
+    struct inquiry read = {.request = request};
+    if (!control_query_table(request) ||
         !control_query_regions(request, regions_name, 400, &read.regions))
         return NULL;
     if (request->control->inquiry_count == CONTROL_INQUIRIES_MAX) {
-        control_fail(request->control, request->exchange, 503,
-                     "%d requests are waiting for the regions already: ask again later",
-                     CONTROL_INQUIRIES_MAX);
+        control_refuse(request, 503,
+                       "%d requests are waiting for the regions already: ask again later",
+                       CONTROL_INQUIRIES_MAX);
         return NULL;
     }
-    read.regions_named =
-        query_value(exchange_request(request->exchange)->path, regions_name).at != NULL;
+    read.regions_named = control_query(request, regions_name).at != NULL;
     request->control->inquiry_count++;
     struct inquiry *inquiry = xmalloc(sizeof(*inquiry));
     *inquiry = read;
@@ -146,8 +138,9 @@ void positions_api_converged(struct control_request *request)
     struct inquiry *inquiry = inquiry_new(request, "regions");
     if (inquiry == NULL)
         return;
-    const struct positions_goal goal = {
-        .sources = inquiry->regions, .holders = inquiry->regions, .table = table_of(inquiry)};
+    const struct positions_goal goal = {.sources = inquiry->regions,
+                                        .holders = inquiry->regions,
+                                        .table = control_table(inquiry->request)};
     inquiry->tell = tell_converged;
     positions_wait(request->control->cluster, &goal, timeout_ms, request->exchange, on_done,
                    inquiry);

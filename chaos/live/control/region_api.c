@@ -1,47 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What only a Region itself can do: let its indexes lag, split a stream, hold its transactions,
- * fail requests. The control API checks what came, asks the Region at its own port, and answers
- * once the Region has. */
+/* Serves the faults that only a Region itself can carry out: let its indexes lag, split a stream,
+ * hold its transactions, fail requests. The control API checks what came, asks the Region at its
+ * own port, and answers once the Region has. */
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
-#include "chaos/live/control/control.h"
+#include "chaos/base/text/text.h"
 #include "chaos/live/control/region_ask.h"
+#include "chaos/live/control/routes.h"
 #include "chaos/live/render/render.h"
-#include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
-
-/* ---- Answers ---- */
-
-static json_t *on_split(const struct region_ask *ask, const json_t *response)
-{
-    const char *table = status_text(ask->body, "table");
-    json_t *json = cluster_api_region(ask->region);
-    json_object_set_new(json, "table", json_string(table));
-    json_object_set(json, "shards", json_object_get(response, "shards"));
-    events_add(ask->region->cluster, "stream", ask->region, ask->command,
-               "The stream of table %s in %s is split.", table, ask->region->name);
-    return json;
-}
-
-static json_t *on_set(const struct region_ask *ask, const json_t *response)
-{
-    (void)response;
-    struct region_process *region = ask->region;
-    uint64_t ms = json_get_whole(ask->body, "ms");
-    region->settings_ms[ask->setting] = ms;
-    events_add(region->cluster, "setting", region, ask->command, "%s %s %llu ms.", region->name,
-               ask->setting == SETTING_INDEX_DELAY ? "delays its global indexes by"
-                                                   : "holds its transactions for",
-               (unsigned long long)ms);
-    json_t *json = cluster_api_region(region); /* which leaves out what is 0 */
-    json_object_set_new(json, setting_info(ask->setting)->field, json_integer((json_int_t)ms));
-    return json;
-}
-
-/* ---- Requests ---- */
 
 /* The body's only member is `name`; NULL: it is not. */
 static json_t *only_member(const struct control_request *request, const char *name)
@@ -49,42 +19,70 @@ static json_t *only_member(const struct control_request *request, const char *na
     return json_object_size(request->body) == 1 ? json_object_get(request->body, name) : NULL;
 }
 
-static bool check_ms(struct control_request *request)
+/* ---- Streams ---- */
+
+static json_t *on_split(struct control_request *request, const json_t *response)
 {
-    const json_t *ms = only_member(request, "ms");
-    json_int_t value = json_is_integer(ms) ? json_integer_value(ms) : -1;
-    if (value < 0 || value > SETTING_MS_MAX) {
-        control_fail(request->control, request->exchange, 400,
-                     "expected {\"ms\": N} with a whole number from 0 to %lld",
-                     (long long)SETTING_MS_MAX);
-        return false;
-    }
-    return true;
+    const char *table = json_get_text(request->body, "table");
+    json_t *json = cluster_api_region(request->region);
+    json_object_set_new(json, "table", json_string(table));
+    json_object_set(json, "shards", json_object_get(response, "shards"));
+    control_note(request, "stream", request->region, "The stream of table %s in %s is split.",
+                 table, request->region->name);
+    return json;
 }
 
-static bool check_table(struct control_request *request)
+void region_api_split(struct control_request *request)
 {
     const char *table = json_string_value(only_member(request, "table"));
-    if (table == NULL || !table_name_allowed(table)) {
-        control_fail(request->control, request->exchange, 400,
-                     "expected {\"table\": T} with " TABLE_NAME_EXPECTED);
-        return false;
-    }
-    return true;
+    if (table == NULL || !table_name_allowed(table))
+        control_refuse(request, 400, "expected {\"table\": T} with " TABLE_NAME_EXPECTED);
+    else
+        region_ask(request, (struct region_ask){"/tidemark/stream-split", request->body, on_split,
+                                                .once = true});
+}
+
+/* ---- Settings ---- */
+
+static json_t *on_set(struct control_request *request, const json_t *response)
+{
+    (void)response;
+    struct region_process *region = request->region;
+    enum setting setting = (enum setting)request->route->variant;
+    uint64_t ms = json_get_whole(request->body, "ms");
+    region->settings_ms[setting] = ms;
+    control_note(request, "setting", region, "%s %s %llu ms.", region->name,
+                 setting == SETTING_INDEX_DELAY ? "delays its global indexes by"
+                                                : "holds its transactions for",
+                 (unsigned long long)ms);
+    json_t *json = cluster_api_region(region); /* which leaves out what is 0 */
+    json_object_set_new(json, setting_info(setting)->field, json_integer((json_int_t)ms));
+    return json;
+}
+
+void region_api_setting(struct control_request *request)
+{
+    const char *path = setting_info((enum setting)request->route->variant)->route;
+    const json_t *ms = only_member(request, "ms");
+    json_int_t value = json_is_integer(ms) ? json_integer_value(ms) : -1;
+    if (value < 0 || value > SETTING_MS_MAX)
+        control_refuse(request, 400, "expected {\"ms\": N} with a whole number from 0 to %lld",
+                       (long long)SETTING_MS_MAX);
+    else
+        region_ask(request, (struct region_ask){path, request->body, .done = on_set});
 }
 
 /* ---- Errors of the API ---- */
 
-static void on_told(struct cluster_wait *wait, bool json)
+static void on_faults_sent(struct cluster_wait *wait, bool answered)
 {
-    struct region_answer *answer = container_of(wait, struct region_answer, wait);
-    if (json)
-        control_answer(answer->control, answer->exchange, 200, cluster_api_region(answer->region));
+    struct control_request *request = container_of(wait, struct control_request, region_wait);
+    if (answered)
+        control_reply(request, cluster_api_region(request->region));
     else
-        control_fail(answer->control, answer->exchange, 503,
-                     "region %s gave no answer, so the change may not hold yet: ask again",
-                     answer->region->name);
-    free(answer);
+        control_refuse(request, 503,
+                       "region %s gave no answer, so the change may not hold yet: ask again",
+                       request->region->name);
 }
 
 static bool read_fault(struct control_request *request, enum api_fault_verb verb,
@@ -93,11 +91,8 @@ static bool read_fault(struct control_request *request, enum api_fault_verb verb
     struct buf error cleanup(buf_deinit) = {0};
     if (exchange_request(request->exchange)->body.len == 0)
         request->body = json_object();
-    if (api_fault_read(verb, request->body, &error, ret))
-        return true;
-    control_fail(request->control, request->exchange, 400, "%.*s", (int)error.len,
-                 (const char *)error.at);
-    return false;
+    return api_fault_read(verb, request->body, &error, ret) ||
+           control_refuse(request, 400, "%s", buf_text(&error));
 }
 
 /* The newest fault is the first line of what the command prints. */
@@ -117,50 +112,53 @@ static void note_faults(const struct control_request *request, const struct regi
     control_note(request, "api", region, "%.*s.", (int)strcspn(text, "\n"), text);
 }
 
-static void change_faults(struct control_request *request, struct region_process *region,
-                          enum api_fault_verb verb)
+void region_api_faults(struct control_request *request)
 {
+    struct region_process *region = request->region;
+    enum api_fault_verb verb = (enum api_fault_verb)request->route->variant;
     struct api_fault fault;
     bool at_next_start = region->state == REGION_DEAD && !region->witness;
-    if (!read_fault(request, verb, &fault) ||
-        (!at_next_start && !region_ask_possible(request, region)))
+    if (!read_fault(request, verb, &fault) || (!at_next_start && !region_ask_possible(request)))
         return;
     if (verb == API_FAULT_HEAL) {
         api_fault_heal(&region->api.faults, &fault);
     } else if (!api_fault_add(&region->api.faults, &fault)) {
-        control_fail(
-            request->control, request->exchange, 409,
+        control_refuse(
+            request, 409,
             "region %s has %d such faults, which is the limit: `tidemark api heal %s` ends them",
             region->name, FAULTS_STANDING_MAX, region->name);
         return;
     }
     region->api.untold = true;
     note_faults(request, region, verb);
-    region_api_tell(region, cluster_api_wait(request, region, REGION_RUNNING, on_told));
+    request->region_wait = (struct cluster_wait){.done = on_faults_sent};
+    region_api_tell(region, &request->region_wait);
 }
 
-bool region_api(struct control_request *request, struct region_process *region)
+bool region_api_faults_command(const struct control_request *request, struct buf *to)
 {
-    const char *verb = request->path[3];
-    enum api_fault_verb change;
-    if (strncmp(verb, "api-", 4) == 0 && api_fault_find_verb(verb + 4, &change)) {
-        change_faults(request, region, change);
-        return true;
+    static const char *const aimed[] = {"index", "key", "reason"};
+    struct api_fault fault;
+    const char *before = " --operations ";
+    check(api_fault_read((enum api_fault_verb)request->route->variant, request->body, to, &fault));
+    if (json_object_get(request->body, "error") != NULL)
+        buf_printf(to, " --error %s", api_error_name(fault.error));
+    for (enum op_kind kind = 0; kind < OP_KIND_COUNT; kind++) {
+        if (op_set_has(&fault.operations, kind)) {
+            buf_printf(to, "%s%s", before, op_name(kind));
+            before = ",";
+        }
     }
-    if (strcmp(verb, "stream-split") == 0) {
-        const struct region_ask split = {.region = region, .done = on_split, .once = true};
-        if (check_table(request) && region_ask_possible(request, region))
-            region_ask_send(request, &split, "/tidemark/stream-split", request->body);
-        return true;
+    if (fault.table[0] != 0)
+        buf_printf(to, " --table %s", fault.table);
+    for (size_t i = 0; i < array_len(aimed); i++) {
+        const char *value = json_get_text(request->body, aimed[i]);
+        if (value == NULL)
+            continue;
+        buf_printf(to, " --%s ", aimed[i]);
+        text_append_shell_word(to, value);
     }
-    struct region_ask ask = {.region = region, .done = on_set};
-    if (strcmp(verb, "index-delay") == 0)
-        ask.setting = SETTING_INDEX_DELAY;
-    else if (strcmp(verb, "transaction-hold") == 0)
-        ask.setting = SETTING_TRANSACTION_HOLD;
-    else
-        return time_api(request, region);
-    if (check_ms(request) && region_ask_possible(request, region))
-        region_ask_send(request, &ask, setting_info(ask.setting)->route, request->body);
+    if (fault.percent < 100)
+        buf_printf(to, " --percent %g", fault.percent);
     return true;
 }

@@ -2,30 +2,33 @@
 #ifndef LIVE_CONTROL_REGION_ASK_H
 #define LIVE_CONTROL_REGION_ASK_H
 
-/* Passes a request of the control API on to one Region, and answers once the Region has. */
+/* Passes a request of the control API on to its Region, or to all Regions, and answers once they
+ * have. */
 
 #include "chaos/live/control/control.h"
 
 enum { REGION_SWEEP_MS_MAX = 600000 };
 
 struct region_ask {
-    struct region_process *region;
+    const char *path;   /* of the Region, which takes PUT */
+    const json_t *body; /* NULL: none */
     /* The Region has done it. Notes the change and its event, and returns the client's answer. */
-    json_t *(*done)(const struct region_ask *ask, const json_t *response);
+    json_t *(*done)(struct control_request *request, const json_t *response);
     uint64_t timeout_ms; /* 0: five seconds */
     bool once;           /* as in client_call */
-    enum setting setting;
-    /* Set by region_ask_send. */
-    struct control *control;
-    struct exchange *exchange;
-    json_t *body;  /* of the client's request; may be NULL */
-    char *command; /* request_command.h */
 };
 
-/* Whether the Region runs and is no witness. False: the request has been refused. */
-bool region_ask_possible(struct control_request *request, const struct region_process *region);
-/* PUT to the Region's route. `from` and `body`, which may be NULL, are copied. */
-void region_ask_send(const struct control_request *request, const struct region_ask *from,
-                     const char *route, const json_t *body);
+/* Whether the request's Region runs and is no witness. False: the request has been refused. */
+bool region_ask_possible(struct control_request *request);
+/* Refuses the request unless that is so. */
+void region_ask(struct control_request *request, struct region_ask ask);
+
+/* Makes the answer. `response` is by Region; it is NULL where a Region gave no answer. `table` is
+ * the request's, or NULL. */
+typedef json_t *region_ask_sum(const struct cluster *cluster, json_t *const *response,
+                               const char *table);
+/* Sends a GET to each running Region that has data. */
+void region_ask_all(struct control_request *request, const char *path, region_ask_sum *sum,
+                    uint32_t timeout_ms);
 
 #endif

@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "chaos/live/control/request_command.h"
+/* Writes a request as the command that a user would type for it: a `tidemark` command where its
+ * route has one, else `curl`. The result is safe to paste into a shell. */
 
-#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
-#include "chaos/live/control/control.h"
+#include "chaos/live/control/routes.h"
 #include "conflict/base/alloc.h"
 
-static void spell_curl(const struct control_request *request, struct buf *to)
+enum { BODY_MAX = 512 }; /* a longer body is written as @body.json */
+
+static void write_curl(const struct control_request *request, struct buf *to)
 {
     struct address address = request->control->address;
     char host[ADDRESS_MAX];
     address_make_dialled(&address);
     address_print(&address, host);
-    buf_printf(to, "curl -X %.*s 'http://%s", (int)request->method.len,
-               (const char *)request->method.at, host);
+    buf_printf(to, "curl -X %s 'http://%s", request->route->method, host);
     for (uint32_t i = 0; i < request->path_len; i++) {
         buf_append_u8(to, '/');
         text_percent_encode(request->path[i], to);
@@ -24,134 +25,71 @@ static void spell_curl(const struct control_request *request, struct buf *to)
     if (body == NULL)
         return;
     buf_append_text(to, " -d '");
-    for (const char *at = strlen(body) <= REQUEST_COMMAND_BODY_MAX ? body : "@body.json"; *at != 0;
-         at++)
+    for (const char *at = strlen(body) <= BODY_MAX ? body : "@body.json"; *at != 0; at++)
         buf_printf(to, *at == '\'' ? "\\u%04x" : "%c", *at);
     buf_append_u8(to, '\'');
     free(body);
 }
 
-static long long whole(const struct control_request *request, const char *member)
+static void write_value(const json_t *value, struct buf *to)
 {
-    return json_get_integer(request->body, member);
+    buf_append_u8(to, ' ');
+    if (json_is_string(value))
+        text_append_shell_word(to, json_string_value(value));
+    else
+        buf_printf(to, "%lld", json_integer_value(value));
 }
 
-static void spell_api_options(const struct control_request *request, enum api_fault_verb verb,
-                              struct buf *to)
+/* `word` is {x}. */
+static void write_argument(const struct control_request *request, struct bytes word, struct buf *to)
 {
-    struct api_fault fault;
-    const char *before = " --operations ";
-    check(api_fault_read(verb, request->body, to, &fault));
-    if (json_object_get(request->body, "error") != NULL)
-        buf_printf(to, " --error %s", api_error_name(fault.error));
-    for (enum op_kind kind = 0; kind < OP_KIND_COUNT; kind++) {
-        if (op_set_has(&fault.operations, kind)) {
-            buf_printf(to, "%s%s", before, op_name(kind));
-            before = ",";
+    for (uint32_t i = 0; i < request->path_len; i++) {
+        if (bytes_equal(router_segment(request->route, i), word)) {
+            buf_append_u8(to, ' ');
+            text_append_shell_word(to, request->path[i]);
+            return;
         }
     }
-    if (fault.table[0] != 0)
-        buf_printf(to, " --table %s", fault.table);
-    static const char *const aimed[] = {"index", "key", "reason"};
-    for (size_t i = 0; i < array_len(aimed); i++) {
-        const char *value = json_get_text(request->body, aimed[i]);
-        if (value == NULL)
-            continue;
-        buf_printf(to, " --%s ", aimed[i]);
-        text_append_shell_word(to, value);
-    }
-    if (fault.percent < 100)
-        buf_printf(to, " --percent %g", fault.percent);
+    write_value(json_object_getn(request->body, (const char *)word.at + 1, word.len - 2), to);
 }
 
-/* The route's verb is the command's verb, or its noun and verb with a hyphen between them. */
-static void spell_region(const struct control_request *request, struct buf *to)
+/* `word` is [--x]. The member has underscores where the option has hyphens. */
+static void write_option(const json_t *body, struct bytes word, struct buf *to)
 {
-    const char *region = request->path[2], *verb = request->path[3], *hyphen = strchr(verb, '-');
-    const char *table = json_get_text(request->body, "table");
-    enum api_fault_verb change;
-    if (hyphen == NULL) {
-        buf_printf(to, "tidemark region %s %s", verb, region);
-        if (strcmp(verb, "restart") == 0 && json_get_flag(request->body, "discard_damaged_store"))
-            buf_append_text(to, " --discard-damaged-store");
-        if (strcmp(verb, "restart") == 0 && json_get_flag(request->body, "empty"))
-            buf_append_text(to, " --empty");
+    struct buf member cleanup(buf_deinit) = {0};
+    for (size_t i = strlen("[--"); i + 1 < word.len; i++)
+        buf_append_u8(&member, word.at[i] == '-' ? '_' : word.at[i]);
+    const json_t *value = json_object_get(body, buf_text(&member));
+    if (value == NULL || json_is_false(value) || json_is_null(value))
         return;
+    buf_printf(to, " %.*s", (int)word.len - 2, (const char *)word.at + 1);
+    if (!json_is_true(value))
+        write_value(value, to);
+}
+
+static bool write_form(const struct control_request *request, struct buf *to)
+{
+    const struct route *route = request->route;
+    buf_append_text(to, "tidemark");
+    for (const char *form = route->command; *form != 0;) {
+        struct bytes word = router_next_word(&form);
+        if (word.at[0] == '{')
+            write_argument(request, word, to);
+        else if (word.at[0] == '[')
+            write_option(request->body, word, to);
+        else
+            buf_printf(to, " %.*s", (int)word.len, (const char *)word.at);
     }
-    buf_printf(to, "tidemark %.*s %s %s", (int)(hyphen - verb), verb, hyphen + 1, region);
-    if (api_fault_find_verb(hyphen + 1, &change))
-        spell_api_options(request, change, to);
-    else if (table != NULL)
-        buf_printf(to, " %s%s", strcmp(verb, "ttl-sweep") == 0 ? "--table " : "", table);
-    else if (json_object_get(request->body, "ms") != NULL)
-        buf_printf(to, " %lld", whole(request, "ms"));
-}
-
-static void spell_clock(const struct control_request *request, struct buf *to)
-{
-    const char *region = request->path[2];
-    long long offset_ms = whole(request, "offset_ms"), rate_ppm = whole(request, "rate_ppm");
-    if (json_object_get(request->body, "rate_ppm") == NULL)
-        buf_printf(to, "tidemark clock offset %s %lld", region, offset_ms);
-    else if (json_object_get(request->body, "offset_ms") == NULL)
-        buf_printf(to, "tidemark clock rate %s %lld", region, rate_ppm);
-    else if (offset_ms == 0 && rate_ppm == 0)
-        buf_printf(to, "tidemark clock reset %s", region);
-    else
-        spell_curl(request, to);
-}
-
-static void spell_link(const struct control_request *request, struct buf *to)
-{
-    buf_printf(to, "tidemark link %s %s %s", request->path[4], request->path[2], request->path[3]);
-    if (strcmp(request->path[4], "delay") == 0)
-        buf_printf(to, " %lld", whole(request, "delay_ms"));
-}
-
-/* Whether a shell and a terminal take the text between single quotes as it is. */
-static bool is_quotable(const char *text)
-{
-    for (; text != NULL && *text != 0; text++)
-        if (*text < ' ' || *text > '~' || *text == '\'')
-            return false;
-    return true;
-}
-
-static void spell_move(const struct control_request *request, struct buf *to)
-{
-    const char *from = json_get_text(request->body, "from");
-    const char *only = json_get_text(request->body, "only");
-    if (!is_quotable(only) || request->path[2][0] == '-') {
-        spell_curl(request, to);
-        return;
-    }
-    buf_printf(to, "tidemark home move %s --to %s", request->path[2],
-               json_get_text(request->body, "to"));
-    if (from != NULL)
-        buf_printf(to, " --from %s", from);
-    if (only != NULL)
-        buf_printf(to, " --only '%s'", only);
-    if (json_get_flag(request->body, "now"))
-        buf_append_text(to, " --now");
-    else if (json_object_get(request->body, "wait_ms") != NULL &&
-             whole(request, "wait_ms") != MOVE_WAIT_MS_DEFAULT)
-        buf_printf(to, " --wait %lldms", whole(request, "wait_ms"));
+    return route->command_end == NULL || route->command_end(request, to);
 }
 
 char *request_command_write(const struct control_request *request)
 {
     struct buf to = {0};
-    const char *noun = strcmp(request->path[0], "v1") == 0 ? request->path[1] : "";
-    if (strcmp(noun, "regions") == 0 && strcmp(request->path[3], "clock") == 0)
-        spell_clock(request, &to);
-    else if (strcmp(noun, "regions") == 0)
-        spell_region(request, &to);
-    else if (strcmp(noun, "links") == 0 && whole(request, "jitter_ms") == 0)
-        spell_link(request, &to);
-    else if (strcmp(noun, "homes") == 0 && request->path_len == 4)
-        spell_move(request, &to);
-    else
-        spell_curl(request, &to);
+    if (request->route->command == NULL || !write_form(request, &to)) {
+        to.len = 0;
+        write_curl(request, &to);
+    }
     buf_append_u8(&to, 0);
     return (char *)to.at;
 }

@@ -8,12 +8,14 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/region_json.h"
 #include "chaos/base/text/text.h"
+#include "chaos/base/text/value.h"
 #include "chaos/live/cluster/absent.h"
-#include "chaos/live/control/control.h"
+#include "chaos/live/control/routes.h"
 #include "chaos/live/status/missing.h"
 #include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "net/query.h"
 
 enum { STATUS_MS = 1000, PAGE_MS = 10000, PAGE_ROWS = 1000, ROWS_MAX = 1000000 };
 #define PAGES_BYTES_MAX (UINT64_C(256) * 1024 * 1024)
@@ -30,8 +32,7 @@ struct ask {
 };
 
 struct report {
-    struct control *control;
-    struct exchange *exchange;
+    struct control_request *request;
     enum report_kind kind;
     uint32_t newest;     /* so many of the last conflicts; 0: all */
     uint32_t waiting;    /* asks without their last answer */
@@ -118,8 +119,7 @@ static void on_answer(void *context, const struct http_answer *answer)
 
 static void ask_next(struct ask *ask)
 {
-    struct buf path;
-    buf_init(&path);
+    struct buf path cleanup(buf_deinit) = {0};
     bool conflicts = ask->report->kind == REPORT_CONFLICTS;
     if (conflicts) {
         buf_printf(&path, "/tidemark/conflicts?%s=%u", ask->report->newest > 0 ? "newest" : "limit",
@@ -142,17 +142,14 @@ static void ask_next(struct ask *ask)
                                      .header_count = array_len(headers),
                                      .timeout_ms = conflicts ? PAGE_MS : STATUS_MS};
     client_send(ask->region->admin, &call, on_answer, ask);
-    buf_deinit(&path);
 }
 
-static void start(struct control *control, struct exchange *exchange, enum report_kind kind,
-                  uint32_t newest)
+static void start(struct control_request *request, enum report_kind kind, uint32_t newest)
 {
-    struct cluster *cluster = control->cluster;
+    struct cluster *cluster = request->control->cluster;
     struct report *report =
         xcalloc(1, sizeof(*report) + cluster->region_count * sizeof(report->asks[0]));
-    report->control = control;
-    report->exchange = exchange;
+    report->request = request;
     report->kind = kind;
     report->newest = newest;
     report->waiting = 1;
@@ -173,20 +170,24 @@ static void start(struct control *control, struct exchange *exchange, enum repor
     ask_done(&report->asks[0]);
 }
 
-void status_api_status(struct control *control, struct exchange *exchange)
+void status_api_status(struct control_request *request)
 {
-    start(control, exchange, REPORT_STATUS, 0);
+    start(request, request->route->variant ? REPORT_CONSOLE : REPORT_STATUS, 0);
 }
 
-void status_api_console(struct control *control, struct exchange *exchange)
+/* `newest` counts only at the start of the query, and nothing may follow it. */
+void status_api_conflicts(struct control_request *request)
 {
-    start(control, exchange, REPORT_CONSOLE, 0);
-}
-
-void status_api_conflicts(struct control *control, struct exchange *exchange, uint32_t newest)
-{
-    check(newest <= PAGE_ROWS);
-    start(control, exchange, REPORT_CONFLICTS, newest);
+    struct bytes path = exchange_request(request->exchange)->path, name = bytes_literal("?newest=");
+    size_t route_len = query_strip(path).len;
+    struct bytes query = bytes_make(path.at + route_len, path.len - route_len);
+    uint64_t newest = 0;
+    if (!bytes_starts_with(query, name) ||
+        (value_whole(bytes_make(query.at + name.len, query.len - name.len), &newest) &&
+         newest > 0 && newest <= PAGE_ROWS))
+        start(request, REPORT_CONFLICTS, (uint32_t)newest);
+    else
+        control_refuse(request, 400, "newest: expected a number from 1 to %d", PAGE_ROWS);
 }
 
 /* ---- Status ---- */
@@ -258,7 +259,7 @@ static void add_tables(json_t *all, const struct ask *ask)
 /* What the console shows beside the status. */
 static void add_console(json_t *all, const struct report *report)
 {
-    const struct control_run *run = report->control->run;
+    const struct control_run *run = report->request->control->run;
     json_t *tables = json_array();
     for (uint32_t i = 0; i < report->ask_count; i++)
         add_tables(tables, &report->asks[i]);
@@ -268,7 +269,7 @@ static void add_console(json_t *all, const struct report *report)
 
 static json_t *status_of(struct report *report)
 {
-    struct cluster *cluster = report->control->cluster;
+    struct cluster *cluster = report->request->control->cluster;
     bool console = report->kind == REPORT_CONSOLE;
     json_t *regions = json_array(), *links = json_array(), *replication = json_array();
     json_t *groups = json_array();
@@ -306,8 +307,7 @@ struct loss {
 
 static const char *text_of(json_t *row, const char *part, const char *field)
 {
-    const char *text = json_get_text(part == NULL ? row : json_object_get(row, part), field);
-    return text == NULL ? "" : text;
+    return json_get_text_or(part == NULL ? row : json_object_get(row, part), field, "");
 }
 
 static int64_t detected_ms(json_t *row)
@@ -484,11 +484,11 @@ static void finish(struct report *report)
         tell_silent(report, &silent);
     }
     if (report->failure != NULL)
-        control_fail(report->control, report->exchange, 503, "%s", report->failure);
+        control_refuse(report->request, 503, "%s", report->failure);
     else
-        control_answer_noted(report->control, report->exchange, 200,
-                             (struct control_notes){buf_view(&note), buf_view(&silent)},
-                             conflicts ? conflicts_of(report) : status_of(report));
+        control_reply_as(report->request,
+                         (struct control_head){200, buf_view(&note), buf_view(&silent)},
+                         conflicts ? conflicts_of(report) : status_of(report));
     json_decref(report->pairs);
     json_decref(report->items);
     for (uint32_t i = 0; i < report->ask_count; i++) {

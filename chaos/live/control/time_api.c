@@ -1,37 +1,31 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A Region's clock, and when its items expire. The harness remembers the clock and the hold, and
- * gives them to each new process of the Region. So both can also be set while it is dead. */
+/* Sets a Region's clock, and when its items expire. The harness remembers the clock and the hold,
+ * and gives them to each new process of the Region. So both can also be set while it is dead. */
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/control/region_ask.h"
-#include "chaos/live/control/request_command.h"
+#include "chaos/live/control/routes.h"
 #include "chaos/live/render/render.h"
-#include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
 
-/* Notes the line that the command prints as an event, and returns `told`. */
-static json_t *note(const struct region_ask *ask, const char *kind, json_t *json,
+/* Notes the line that the command prints as an event, and returns `json`. */
+static json_t *note(const struct control_request *request, const char *kind, json_t *json,
                     void (*render)(json_t *json, struct buf *to))
 {
     struct buf line cleanup(buf_deinit) = {0};
     render(json, &line);
-    events_add(ask->region->cluster, kind, ask->region, ask->command, "%.*s.", (int)line.len - 1,
-               (const char *)line.at);
+    control_note(request, kind, request->region, "%.*s.", (int)line.len - 1, (const char *)line.at);
     return json;
 }
 
-static void tell_or_keep(struct control_request *request, struct region_ask ask, const char *route,
-                         const json_t *body)
+static void ask_or_keep(struct control_request *request, struct region_ask ask)
 {
-    if (ask.region->state == REGION_DEAD && !ask.region->witness) {
-        ask.command = request_command_write(request);
-        control_answer(request->control, request->exchange, 200, ask.done(&ask, body));
-        free(ask.command);
-    } else if (region_ask_possible(request, ask.region)) {
-        region_ask_send(request, &ask, route, body);
-    }
+    if (request->region->state == REGION_DEAD && !request->region->witness)
+        control_reply(request, ask.done(request, ask.body));
+    else
+        region_ask(request, ask);
 }
 
 /* ---- The clock ---- */
@@ -43,9 +37,9 @@ json_t *time_api_clock(const struct region_process *region)
                      "rate_ppm", (json_int_t)region->clock.rate_ppm);
 }
 
-static json_t *on_clock(const struct region_ask *ask, const json_t *response)
+static json_t *on_clock(struct control_request *request, const json_t *response)
 {
-    struct region_process *region = ask->region;
+    struct region_process *region = request->region;
     json_t *json = cluster_api_region(region),
            *setting cleanup(json_release) = json_deep_copy(response);
     if (json_object_del(setting, "versions_ahead_ms") == 0)
@@ -54,49 +48,53 @@ static json_t *on_clock(const struct region_ask *ask, const json_t *response)
             json_integer((json_int_t)json_get_whole(response, "versions_ahead_ms")));
     (void)clock_set_json(&region->clock, region->cluster->loop->mono_ns, setting);
     json_object_set_new(json, "clock", time_api_clock(region));
-    return note(ask, "clock", json, render_clock);
+    return note(request, "clock", json, render_clock);
 }
 
-static void set_clock(struct control_request *request, struct region_process *region)
+void time_api_set_clock(struct control_request *request)
 {
     struct clock trial = {0};
     if (json_object_size(request->body) == 0 || !clock_set_json(&trial, 0, request->body))
-        control_fail(request->control, request->exchange, 400,
-                     "expected " CLOCK_JSON_EXPECTED ", or one of them");
+        control_refuse(request, 400, "expected " CLOCK_JSON_EXPECTED ", or one of them");
     else if (request->control->run != NULL)
-        control_fail(request->control, request->exchange, 409,
-                     "the scenario of a chaos run sets its clocks: use `do: clock.offset` there");
+        control_refuse(request, 409,
+                       "the scenario of a chaos run sets its clocks: use `do: clock.offset` there");
     else
-        tell_or_keep(request, (struct region_ask){.region = region, .done = on_clock},
-                     "/tidemark/clock", request->body);
+        ask_or_keep(request,
+                    (struct region_ask){"/tidemark/clock", request->body, .done = on_clock});
+}
+
+bool time_api_clock_command(const struct control_request *request, struct buf *to)
+{
+    const char *region = request->region->name;
+    json_int_t offset_ms = json_get_integer(request->body, "offset_ms");
+    json_int_t rate_ppm = json_get_integer(request->body, "rate_ppm");
+    if (json_object_get(request->body, "rate_ppm") == NULL)
+        buf_printf(to, " offset %s %lld", region, offset_ms);
+    else if (json_object_get(request->body, "offset_ms") == NULL)
+        buf_printf(to, " rate %s %lld", region, rate_ppm);
+    else if (offset_ms == 0 && rate_ppm == 0)
+        buf_printf(to, " reset %s", region);
+    else
+        return false;
+    return true;
 }
 
 /* ---- Time to Live ---- */
 
-static json_t *keep_hold(const struct region_ask *ask, bool held)
-{
-    ask->region->ttl_held = held;
-    json_t *json = cluster_api_region(ask->region);
-    json_object_set_new(json, "ttl_held", json_boolean(held));
-    return note(ask, "ttl", json, render_ttl_hold);
-}
-
-static json_t *on_held(const struct region_ask *ask, const json_t *response)
+static json_t *on_held(struct control_request *request, const json_t *response)
 {
     (void)response;
-    return keep_hold(ask, true);
+    request->region->ttl_held = request->route->variant;
+    json_t *json = cluster_api_region(request->region);
+    json_object_set_new(json, "ttl_held", json_boolean(request->region->ttl_held));
+    return note(request, "ttl", json, render_ttl_hold);
 }
 
-static json_t *on_released(const struct region_ask *ask, const json_t *response)
+static json_t *on_swept(struct control_request *request, const json_t *response)
 {
-    (void)response;
-    return keep_hold(ask, false);
-}
-
-static json_t *on_swept(const struct region_ask *ask, const json_t *response)
-{
-    json_t *json = cluster_api_region(ask->region), *tables = json_object_get(response, "tables"),
-           *table;
+    json_t *json = cluster_api_region(request->region),
+           *tables = json_object_get(response, "tables"), *table;
     uint64_t deleted = 0;
     bool complete = true;
     size_t i;
@@ -107,54 +105,30 @@ static json_t *on_swept(const struct region_ask *ask, const json_t *response)
     }
     json_object_update_new(json, json_pack("{s:I, s:b, s:O?}", "deleted", (json_int_t)deleted,
                                            "complete", complete, "tables", tables));
-    return note(ask, "ttl", json, render_ttl_sweep);
+    return note(request, "ttl", json, render_ttl_sweep);
 }
 
-/* The body is absent, or an object with so many members. */
-static bool has_members(const struct control_request *request, size_t count)
+void time_api_sweep(struct control_request *request)
 {
-    return exchange_request(request->exchange)->body.len == 0 ||
-           (json_is_object(request->body) && json_object_size(request->body) == count);
+    struct buf path cleanup(buf_deinit) = {0};
+    const char *table = json_get_text_or(request->body, "table", "");
+    buf_printf(&path, "/tidemark/ttl-sweep?table=%s", table);
+    const struct region_ask ask = {buf_text(&path), NULL, on_swept, REGION_SWEEP_MS_MAX,
+                                   .once = true};
+    if (control_body_has(request, table_name_allowed(table) ? 1 : 0))
+        region_ask(request, ask);
+    else
+        control_refuse(request, 400,
+                       "expected no body, or {\"table\": T} with " TABLE_NAME_EXPECTED);
 }
 
-static void sweep(struct control_request *request, struct region_process *region)
+void time_api_hold(struct control_request *request)
 {
-    const char *table = status_text(request->body, "table");
-    if (!has_members(request, table_name_allowed(table) ? 1 : 0)) {
-        control_fail(request->control, request->exchange, 400,
-                     "expected no body, or {\"table\": T} with " TABLE_NAME_EXPECTED);
-        return;
-    }
-    const struct region_ask ask = {
-        .region = region, .done = on_swept, .timeout_ms = REGION_SWEEP_MS_MAX, .once = true};
-    char *route = text_new("/tidemark/ttl-sweep?table=%s", table);
-    if (region_ask_possible(request, region))
-        region_ask_send(request, &ask, route, NULL);
-    free(route);
-}
-
-static void hold(struct control_request *request, struct region_process *region, bool held)
-{
+    const char *path = request->route->variant ? "/tidemark/ttl-hold" : "/tidemark/ttl-release";
     /* The Region finishes a sweep that was asked for earlier. */
-    const struct region_ask ask = {
-        .region = region, .done = held ? on_held : on_released, .timeout_ms = REGION_SWEEP_MS_MAX};
-    if (has_members(request, 0))
-        tell_or_keep(request, ask, held ? "/tidemark/ttl-hold" : "/tidemark/ttl-release", NULL);
+    const struct region_ask ask = {path, .done = on_held, .timeout_ms = REGION_SWEEP_MS_MAX};
+    if (control_body_has(request, 0))
+        ask_or_keep(request, ask);
     else
-        control_fail(request->control, request->exchange, 400,
-                     "expected no body: a hold is for all tables of the region");
-}
-
-bool time_api(struct control_request *request, struct region_process *region)
-{
-    struct bytes verb = bytes_text(request->path[3]);
-    if (bytes_is(verb, "clock"))
-        set_clock(request, region);
-    else if (bytes_is(verb, "ttl-sweep"))
-        sweep(request, region);
-    else if (bytes_is(verb, "ttl-hold") || bytes_is(verb, "ttl-release"))
-        hold(request, region, bytes_is(verb, "ttl-hold"));
-    else
-        return false;
-    return true;
+        control_refuse(request, 400, "expected no body: a hold is for all tables of the region");
 }

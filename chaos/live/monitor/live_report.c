@@ -88,11 +88,10 @@ static void free_if_done(struct live_report *report)
     free(report);
 }
 
-static void refuse(struct live_report *report, struct live_report_job *job, int status,
-                   const char *why)
+static void refuse(struct live_report_job *job, int status, const char *why)
 {
-    if (job != NULL && job->exchange != NULL)
-        control_fail(report->config.control, steal(&job->exchange), status, "%s", why);
+    if (job != NULL && job->request != NULL)
+        control_refuse(steal(&job->request), status, "%s", why);
 }
 
 static void end_job(struct live_report *report)
@@ -123,7 +122,7 @@ static void say_unknown(struct live_report *report, const struct outcome_loss *l
 /* For a job that was waiting when live_report_give_up was called. */
 static void turn_down(struct live_report *report, struct live_report_job *job)
 {
-    refuse(report, job, 409, report->config.refusal);
+    refuse(job, 409, report->config.refusal);
     for (uint32_t i = 0; i < job->loss_count; i++)
         say_unknown(report, &job->losses[i], report->config.refusal);
 }
@@ -215,9 +214,9 @@ static void on_judged(uv_work_t *work, int status)
     for (uint32_t i = 0; i < job->loss_count; i++, text += strlen(text) + 1)
         say(report, job->losses[i].region, text);
     if (job->kind == LIVE_REPORT_HTML)
-        console_serve_report(buf_view(&job->answer), job->exchange);
+        console_serve_report(buf_view(&job->answer), control_take_exchange(job->request));
     else if (job->kind != LIVE_REPORT_LOSSES)
-        control_answer_text(report->config.control, job->exchange, buf_view(&job->answer));
+        control_reply_text(job->request, buf_view(&job->answer));
     end_job(report);
 }
 
@@ -289,7 +288,7 @@ static void on_heard(struct watch_wait *wait, bool heard)
         return;
     }
     if (job->table[0] != 0 && !knows_table(report, job->table)) {
-        refuse(report, job, 404, "table: no table of this name is judged in this cluster");
+        refuse(job, 404, "table: no table of this name is judged in this cluster");
         end_job(report);
         return;
     }
@@ -308,8 +307,8 @@ static void begin_job(struct live_report *report)
             report->untold = NULL;
         else
             report->waiting_count--;
-        if (job->exchange != NULL && exchange_gone(job->exchange)) {
-            exchange_abort(job->exchange);
+        if (job->request != NULL && exchange_gone(job->request->exchange)) {
+            exchange_abort(control_take_exchange(job->request));
             free_job(job);
             continue;
         }
@@ -323,7 +322,7 @@ static void begin_job(struct live_report *report)
 void live_report_enqueue(struct live_report *report, struct live_report_job *job)
 {
     if (report->waiting_count == LIVE_REPORT_WAITING_MAX) {
-        refuse(report, job, 503, "too many reports are waiting to be made: ask again later");
+        refuse(job, 503, "too many reports are waiting to be made: ask again later");
         free_job(job);
         return;
     }
@@ -405,7 +404,7 @@ struct live_report *live_report_new(const struct live_report_config *config)
     report->wait.done = on_heard;
     list_init(&report->waiting);
     check(uv_timer_init(&report->cluster->loop->uv, &report->timer) == 0);
-    config->control->hook = (struct control_hook){live_report_api, report};
+    config->control->monitor = (struct control_monitor){live_report_api, live_report_hold, report};
     return report;
 }
 
@@ -421,14 +420,14 @@ void live_report_close(struct live_report *report)
     if (report == NULL)
         return;
     report->closing = true;
-    report->config.control->hook = (struct control_hook){0};
+    report->config.control->monitor = (struct control_monitor){0};
     ledger_free(report->ledger);
     if (report->job != NULL && !report->working)
         item_reads_free(steal(&report->job->look));
-    refuse(report, report->job, 503, live_report_end_reason(report->cluster));
+    refuse(report->job, 503, live_report_end_reason(report->cluster));
     for (struct list *link; (link = list_take(&report->waiting)) != NULL;) {
         struct live_report_job *job = container_of(link, struct live_report_job, link);
-        refuse(report, job, 503, live_report_end_reason(report->cluster));
+        refuse(job, 503, live_report_end_reason(report->cluster));
         free_job(job);
     }
     uv_close((uv_handle_t *)&report->timer, on_timer_closed);

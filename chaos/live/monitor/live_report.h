@@ -22,7 +22,7 @@ struct live_report_config {
     const char *refusal; /* why this cluster can't be judged; NULL: it can */
 };
 
-/* Becomes the control API's hook. */
+/* Becomes the control API's monitor. */
 struct live_report *live_report_new(const struct live_report_config *config);
 /* From now on config.refusal is this static text, also for the jobs that wait. */
 void live_report_give_up(struct live_report *report, const char *refusal);

@@ -32,10 +32,10 @@ enum live_report_kind {
 struct live_report_job {
     struct list link;
     enum live_report_kind kind;
-    struct exchange *exchange;      /* NULL for LIVE_REPORT_LOSSES */
-    uint64_t since_ns;              /* 0: from the start */
-    char table[TABLE_NAME_MAX + 1]; /* empty: all */
-    uint64_t from;                  /* the bit of the only Region whose writes count; 0: all */
+    struct control_request *request; /* NULL for LIVE_REPORT_LOSSES */
+    uint64_t since_ns;               /* 0: from the start */
+    char table[TABLE_NAME_MAX + 1];  /* empty: all */
+    uint64_t from;                   /* the bit of the only Region whose writes count; 0: all */
     struct outcome_loss losses[LIVE_REPORT_LOSSES_MAX];
     uint32_t loss_count;
     /* The requests that hung at the front door when the Regions were asked, and later those under
@@ -53,7 +53,7 @@ struct live_report_job {
     struct buf answer;       /* for LIVE_REPORT_LOSSES: one C string for each loss */
 };
 
-/* Takes the job, and answers its exchange. */
+/* Takes the job, and answers its request. */
 void live_report_enqueue(struct live_report *report, struct live_report_job *job);
 const struct live_report_config *live_report_config(const struct live_report *report);
 
@@ -65,8 +65,9 @@ const char *live_report_end_reason(const struct cluster *cluster);
 bool live_report_is_settled(const struct live_report_config *config, uint64_t asked_ns,
                             uint64_t *inherited);
 
-/* The control API's hook. */
-bool live_report_api(void *context, struct control_request *request);
+/* The functions of struct control_monitor. */
+void live_report_api(void *context, struct control_request *request, bool lost);
+bool live_report_hold(void *context, struct control_request *request);
 
 /* Fills scenario and outcome, but for the ledger and the journal. */
 void live_report_outcome(const struct live_report_config *config, uint64_t whole_ns,

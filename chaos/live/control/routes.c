@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Lists every route of the control API. Refusals name routes and methods in the order of these
+ * rows. docs/openapi.json and docs/control-api.md follow the table, and a test compares them. */
+
+#include "chaos/live/control/routes.h"
+
+#include "conflict/base/check.h"
+
+static void ask_monitor(struct control_request *request)
+{
+    const struct control_monitor *monitor = &request->control->monitor;
+    if (monitor->judge == NULL)
+        router_refuse_path(request);
+    else
+        monitor->judge(monitor->context, request, request->route->variant);
+}
+
+#define NEW_PROXY "name! listen upstream! enabled:boolean"
+#define PROXY_CHANGE "listen upstream enabled:boolean"
+#define TOXIC_CHANGE "toxicity:number attributes:object"
+#define API_FAULT "operations:array table percent:number"
+#define STRAYS_PAGE "table since_ms:integer after"
+
+/* clang-format off */
+const struct route routes[] = {
+    /* Reading */
+    {"GET", "/v1/status", status_api_status,
+     .summary = "Shows the Regions, the links and the state of replication."},
+    {"GET", "/v1/regions", cluster_api_regions, .summary = "Lists the Regions."},
+    {"GET", "/v1/links", cluster_api_links, .summary = "Lists the links."},
+    {"GET", "/v1/console", status_api_status, .variant = true,
+     .summary = "Shows the status with clocks, tables and a chaos run's faults."},
+    {"GET", "/v1/conflicts", status_api_conflicts, .query = "newest:integer",
+     .summary = "Lists the writes that lost a conflict."},
+    {"GET", "/v1/events", cluster_api_events, .query = "after:integer newest:integer",
+     .summary = "Lists what has happened to the cluster."},
+    {"GET", "/v1/traffic", cluster_api_traffic, .query = "seconds:integer",
+     .summary = "Counts good and bad requests by second and Region."},
+    {"GET", "/v1/converged", positions_api_converged, .query = "table regions timeout_ms:integer",
+     .summary = "Waits until the Regions have each other's writes."},
+    {"GET", "/v1/rpo", positions_api_rpo, .query = "from table",
+     .summary = "Counts the writes that only one Region has."},
+    {"GET", "/v1/diff", diff_api, .query = "table! a! b! limit:integer timeout_ms:integer",
+     .summary = "Compares a table's items in two Regions."},
+    {"GET", "/v1/lost", ask_monitor, .variant = true, .query = "from table since since_ms:integer",
+     .summary = "Lists the acknowledged writes that are missing."},
+    {"GET", "/v1/live-report", ask_monitor, .query = "format since since_ms:integer",
+     .flags = ROUTE_HTML, .summary = "Judges the running cluster, as a page or as JSON."},
+    {"GET", "/v1/runs", cluster_api_runs, .summary = "Lists the newest finished chaos runs."},
+    {"GET", "/v1/runs/{name}/{time}", cluster_api_run, .flags = ROUTE_HTML,
+     .summary = "Shows the page of a chaos run."},
+    {"GET", "/v1/report", cluster_api_newest_run, .flags = ROUTE_HTML,
+     .summary = "Shows the page of the newest chaos run."},
+    {"GET", "/v1/openapi.json", openapi_serve, .flags = ROUTE_DURING_RESET,
+     .summary = "Describes this API in OpenAPI 3.1."},
+
+    /* Faults of links */
+    {"POST", "/v1/links/{from}/{to}/cut", cluster_api_cut, .variant = true,
+     .command = "link cut {from} {to}", .summary = "Cuts a link in one direction."},
+    {"POST", "/v1/links/{from}/{to}/heal", cluster_api_cut,
+     .command = "link heal {from} {to}", .summary = "Ends the cut of a link."},
+    {"POST", "/v1/links/{from}/{to}/delay", cluster_api_delay,
+     .body = "delay_ms:integer! jitter_ms:integer", .command = "link delay {from} {to} {delay_ms}",
+     .command_end = cluster_api_delay_command, .summary = "Sets the delay of a link."},
+    {"POST", "/v1/links/{from}/{to}/{verb}", router_refuse_verb, .flags = ROUTE_UNLISTED},
+
+    /* Faults of Regions */
+    {"POST", "/v1/regions/{region}/kill", cluster_api_act, .variant = REGION_ACT_KILL,
+     .flags = ROUTE_SILENCES, .command = "region kill {region}",
+     .summary = "Kills a Region's process."},
+    {"POST", "/v1/regions/{region}/pause", cluster_api_act, .variant = REGION_ACT_PAUSE,
+     .flags = ROUTE_SILENCES, .command = "region pause {region}",
+     .summary = "Pauses a Region's process."},
+    {"POST", "/v1/regions/{region}/resume", cluster_api_act, .variant = REGION_ACT_RESUME,
+     .command = "region resume {region}", .summary = "Lets a paused Region run on."},
+    {"POST", "/v1/regions/{region}/restart", cluster_api_act, .variant = REGION_ACT_RESTART,
+     .flags = ROUTE_SILENCES, .body = "discard_damaged_store:boolean empty:boolean",
+     .command = "region restart {region} [--discard-damaged-store] [--empty]",
+     .summary = "Starts a new process of a Region."},
+    {"POST", "/v1/regions/{region}/isolate", cluster_api_isolate, .variant = true,
+     .command = "region isolate {region}", .summary = "Cuts all links of a Region."},
+    {"POST", "/v1/regions/{region}/rejoin", cluster_api_isolate,
+     .command = "region rejoin {region}", .summary = "Ends the isolation of a Region."},
+    {"POST", "/v1/regions/{region}/wipe", cluster_api_wipe, .flags = ROUTE_SILENCES,
+     .command = "region wipe {region}", .summary = "Kills a Region and deletes its data."},
+    {"POST", "/v1/regions/{region}/forget", forget_api, .query = "wait_ms:integer",
+     .command = "region forget {region}",
+     .summary = "Gives up a lost Region, and reports the writes that went with it."},
+    {"POST", "/v1/regions/{region}/api-fail", region_api_faults, .variant = API_FAULT_FAIL,
+     .body = "error " API_FAULT, .command = "api fail {region}",
+     .command_end = region_api_faults_command, .summary = "Makes a Region fail requests."},
+    {"POST", "/v1/regions/{region}/api-throttle", region_api_faults, .variant = API_FAULT_THROTTLE,
+     .body = API_FAULT " reason index key", .command = "api throttle {region}",
+     .command_end = region_api_faults_command, .summary = "Makes a Region throttle requests."},
+    {"POST", "/v1/regions/{region}/api-heal", region_api_faults, .variant = API_FAULT_HEAL,
+     .body = "error operations:array table", .command = "api heal {region}",
+     .command_end = region_api_faults_command, .summary = "Ends the API faults that match."},
+    {"POST", "/v1/regions/{region}/clock", time_api_set_clock,
+     .body = "offset_ms:integer rate_ppm:integer", .command = "clock",
+     .command_end = time_api_clock_command, .summary = "Sets a Region's wall clock."},
+    {"POST", "/v1/regions/{region}/ttl-sweep", time_api_sweep, .body = "table",
+     .command = "ttl sweep {region} [--table]", .summary = "Deletes a Region's expired items now."},
+    {"POST", "/v1/regions/{region}/ttl-hold", time_api_hold, .variant = true,
+     .command = "ttl hold {region}", .summary = "Keeps a Region from deleting expired items."},
+    {"POST", "/v1/regions/{region}/ttl-release", time_api_hold,
+     .command = "ttl release {region}", .summary = "Lets a Region delete expired items again."},
+    {"POST", "/v1/regions/{region}/index-delay", region_api_setting, .variant = SETTING_INDEX_DELAY,
+     .body = "ms:integer!", .command = "index delay {region} {ms}",
+     .summary = "Makes a Region's global indexes lag."},
+    {"POST", "/v1/regions/{region}/stream-split", region_api_split, .body = "table!",
+     .command = "stream split {region} {table}",
+     .summary = "Closes the shards of a table's stream, and opens new ones."},
+    {"POST", "/v1/regions/{region}/transaction-hold", region_api_setting,
+     .variant = SETTING_TRANSACTION_HOLD, .body = "ms:integer!",
+     .command = "transaction hold {region} {ms}",
+     .summary = "Makes a Region's transactions keep their items for longer."},
+    {"POST", "/v1/regions/{region}/{verb}", router_refuse_verb, .flags = ROUTE_UNLISTED},
+
+    /* Home Regions */
+    {"GET", "/v1/homes", homes_api_rules, .summary = "Shows the home rules of all tables."},
+    {"GET", "/v1/homes/{table}", homes_api_rules, .summary = "Shows a table's home rules."},
+    {"PUT", "/v1/homes/{table}", homes_api_change, .body = "rules:array! mode settle_ms:integer",
+     .summary = "Replaces a table's home rules."},
+    {"DELETE", "/v1/homes/{table}", homes_api_change, .variant = true,
+     .summary = "Turns a table's home rules off."},
+    {"POST", "/v1/homes/{table}/move", moves_begin,
+     .body = "to! from only wait_ms:integer now:boolean",
+     .command = "home move {table} --to {to} [--from]", .command_end = moves_command,
+     .summary = "Moves the home of items to another Region."},
+    {"GET", "/v1/strays", homes_api_strays, .query = STRAYS_PAGE, .flags = ROUTE_TABLE_IN_QUERY,
+     .summary = "Lists the writes outside their item's home."},
+    {"GET", "/v1/strays/late", homes_api_strays, .variant = true, .query = STRAYS_PAGE,
+     .flags = ROUTE_TABLE_IN_QUERY, .summary = "Lists the late writes of a former home."},
+    {"POST", "/v1/strays/reset", homes_api_reset, .query = "table", .flags = ROUTE_TABLE_IN_QUERY,
+     .summary = "Counts and lists strays from now on."},
+    {"GET", "/v1/console/homes", homes_api_console, .flags = ROUTE_NO_405,
+     .summary = "Shows the home rules and the newest strays for the console."},
+
+    /* Keys and access patterns */
+    {"GET", "/v1/keys", access_api_keys, .query = "table limit:integer",
+     .summary = "Lists the most used keys of each Region."},
+    {"GET", "/v1/schemas", access_api_schemas,
+     .summary = "Lists the keys of all tables and indexes."},
+    {"POST", "/v1/watch", access_api_begin_watch,
+     .summary = "Begins a watch of access patterns, and ends any other."},
+    {"PUT", "/v1/watch", access_api_keep_watch, .query = "watch:integer!",
+     .summary = "Keeps a watch going for another minute."},
+    {"DELETE", "/v1/watch", access_api_keep_watch, .variant = true, .query = "watch:integer!",
+     .summary = "Ends a watch, and answers with its report."},
+
+    /* The cluster as a whole */
+    {"GET", "/v1/health", life_api_health, .flags = ROUTE_DURING_RESET,
+     .summary = "Says whether the cluster is ready."},
+    {"POST", "/v1/stop", life_api_stop, .flags = ROUTE_DURING_RESET,
+     .summary = "Stops the cluster."},
+    {"GET", "/v1/endpoint", life_api_endpoint, .flags = ROUTE_DURING_RESET | ROUTE_AFTER_START,
+     .summary = "Says where the front door listens."},
+    {"POST", "/v1/baseline", life_api_baseline, .flags = ROUTE_DURING_RESET | ROUTE_AFTER_START,
+     .query = "resets:integer", .summary = "Makes the present data the target of a reset."},
+    {"POST", "/v1/reset", life_api_reset, .summary = "Puts the cluster back to its baseline."},
+
+    /* Toxiproxy's */
+    {"GET", "/proxies", toxiproxy_api_list, .summary = "Lists the proxies, the links among them."},
+    {"POST", "/proxies", toxiproxy_api_create, .status = 201, .body = NEW_PROXY,
+     .summary = "Creates a proxy."},
+    {"GET", "/proxies/{proxy}", toxiproxy_api_show, .summary = "Shows a proxy."},
+    {"PATCH", "/proxies/{proxy}", toxiproxy_api_update, .body = PROXY_CHANGE,
+     .summary = "Changes a proxy."},
+    {"POST", "/proxies/{proxy}", toxiproxy_api_update, .body = PROXY_CHANGE,
+     .summary = "Changes a proxy, as PATCH does."},
+    {"DELETE", "/proxies/{proxy}", toxiproxy_api_delete, .status = 204,
+     .summary = "Deletes a proxy."},
+    {"GET", "/proxies/{proxy}/toxics", toxiproxy_api_list_toxics,
+     .summary = "Lists a proxy's toxics."},
+    {"POST", "/proxies/{proxy}/toxics", toxiproxy_api_create_toxic,
+     .body = "name type! stream " TOXIC_CHANGE, .summary = "Adds a toxic to a proxy."},
+    {"GET", "/proxies/{proxy}/toxics/{toxic}", toxiproxy_api_show_toxic,
+     .summary = "Shows a toxic."},
+    {"PATCH", "/proxies/{proxy}/toxics/{toxic}", toxiproxy_api_update_toxic, .body = TOXIC_CHANGE,
+     .summary = "Changes a toxic."},
+    {"POST", "/proxies/{proxy}/toxics/{toxic}", toxiproxy_api_update_toxic, .body = TOXIC_CHANGE,
+     .summary = "Changes a toxic, as PATCH does."},
+    {"DELETE", "/proxies/{proxy}/toxics/{toxic}", toxiproxy_api_delete_toxic, .status = 204,
+     .summary = "Removes a toxic."},
+    {"POST", "/populate", toxiproxy_api_populate, .status = 201, .body = "[] " NEW_PROXY,
+     .summary = "Creates or replaces several proxies."},
+    {"POST", "/reset", toxiproxy_api_reset, .status = 204,
+     .summary = "Enables all proxies, removes all toxics, and rejoins isolated Regions."},
+    {"GET", "/version", toxiproxy_api_version, .flags = ROUTE_NO_405,
+     .summary = "Gives the version of Toxiproxy's API, and that of Tidemark."},
+};
+/* clang-format on */
+
+const size_t route_count = array_len(routes);

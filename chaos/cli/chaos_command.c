@@ -220,7 +220,7 @@ static void name_shipped(struct buf *to)
 static bool find_text(const char *name, struct buf *to, struct buf *error)
 {
     struct stat status;
-    const struct shipped_scenario *shipped = shipped_find(name);
+    const struct embedded_file *shipped = shipped_find(name);
     if (shipped != NULL && (stat(name, &status) != 0 || S_ISDIR(status.st_mode))) {
         buf_append(to, shipped->text, shipped->len);
         return true;
@@ -264,7 +264,7 @@ static int check_all(const struct arguments *arguments)
 static int list_shipped(void)
 {
     for (uint32_t i = 0; i < shipped_scenario_count; i++) {
-        const struct shipped_scenario *shipped = &shipped_scenarios[i];
+        const struct embedded_file *shipped = &shipped_scenarios[i];
         struct scenario scenario;
         struct buf error cleanup(buf_deinit) = {0};
         scenario_init(&scenario);
@@ -282,7 +282,7 @@ static int list_shipped(void)
 
 static int show_shipped(const char *name)
 {
-    const struct shipped_scenario *shipped = shipped_find(name);
+    const struct embedded_file *shipped = shipped_find(name);
     struct buf error = {0};
     if (shipped != NULL) {
         fwrite(shipped->text, 1, shipped->len, stdout);

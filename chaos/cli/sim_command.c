@@ -193,7 +193,7 @@ static int run_worlds(const struct arguments *arguments, json_t *to)
 
 static bool load(const char *name, struct scenario *scenario, struct buf *error)
 {
-    const struct shipped_scenario *shipped = shipped_find(name);
+    const struct embedded_file *shipped = shipped_find(name);
     if (shipped)
         return scenario_read(scenario, name, bytes_make(shipped->text, shipped->len), error);
     return scenario_load(scenario, name, error);

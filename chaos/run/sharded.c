@@ -135,7 +135,7 @@ static bool run_seed(void *context, struct worker_turn *turn)
 /* Neither an option nor, for `sim`, the built-in scenario of the same name. */
 static char *name_file(const struct sharded_options *options)
 {
-    const struct shipped_scenario *shipped = shipped_find(options->file);
+    const struct embedded_file *shipped = shipped_find(options->file);
     bool shadows =
         shipped != NULL && !bytes_equal(options->text, bytes_make(shipped->text, shipped->len));
     return text_new("%s%s", *options->file == '-' || shadows ? "./" : "", options->file);

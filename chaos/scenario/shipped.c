@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-const struct shipped_scenario *shipped_find(const char *name)
+const struct embedded_file *shipped_find(const char *name)
 {
     for (uint32_t i = 0; i < shipped_scenario_count; i++)
         if (strcmp(shipped_scenarios[i].name, name) == 0)

@@ -2,23 +2,16 @@
 #ifndef SCENARIO_SHIPPED_H
 #define SCENARIO_SHIPPED_H
 
-/* The scenarios of chaos/scenarios, which are built into the program (embed.cmake), so that they
+/* The scenarios of chaos/scenarios, which are built into the program, so that they
  * can be named without a path wherever it is installed. */
 
-#include <stdint.h>
-
+#include "chaos/base/text/embedded.h"
 #include "conflict/base/bytes.h"
 
-struct shipped_scenario {
-    const char *name; /* of its file, without .yaml */
-    const char *text;
-    size_t len;
-};
-
-extern const struct shipped_scenario shipped_scenarios[]; /* by name */
+extern const struct embedded_file shipped_scenarios[]; /* by name */
 extern const uint32_t shipped_scenario_count;
 
 /* NULL: there is none of that name. */
-const struct shipped_scenario *shipped_find(const char *name);
+const struct embedded_file *shipped_find(const char *name);
 
 #endif

@@ -191,9 +191,11 @@ static void files_come_whole(void **state)
     struct fixture *fixture = *state;
     assert_true(console_file_count >= 4);
     for (uint32_t i = 0; i < console_file_count; i++) {
-        const struct console_file *file = &console_files[i];
-        assert_int_equal(ask(fixture, file->path), 200);
-        assert_true(bytes_equal(buf_view(&fixture->body), file->content));
+        const struct embedded_file *file = &console_files[i];
+        char path[64];
+        snprintf(path, sizeof(path), "/%s%s", file->name, file->extension);
+        assert_int_equal(ask(fixture, strcmp(path, "/index.html") == 0 ? "/" : path), 200);
+        assert_true(bytes_equal(buf_view(&fixture->body), bytes_make(file->text, file->len)));
         assert_non_null(strstr(fixture->policy, "default-src 'none'"));
         assert_null(strstr(fixture->policy, "unsafe"));
     }

@@ -229,10 +229,8 @@ static void a_program_has_its_items_named(void **state)
 static void the_script_is_xml_as_well(void **state)
 {
     (void)state;
-    for (const char *const *part = page_script; *part != NULL; part++)
-        assert_null(strpbrk(*part, "<&"));
-    for (const char *const *part = page_style; *part != NULL; part++)
-        assert_null(strpbrk(*part, "<&"));
+    assert_null(strpbrk(page_scripts->text, "<&"));
+    assert_null(strpbrk(page_styles->text, "<&"));
 }
 
 int main(void)

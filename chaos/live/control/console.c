@@ -4,6 +4,7 @@
 
 #include "chaos/live/control/console.h"
 
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
 #define POLICY                                                                                     \
@@ -16,7 +17,7 @@
     "style-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'; "              \
     "frame-ancestors 'none'"
 
-const struct console_file *console_find(const struct http_request *request)
+const struct embedded_file *console_find(const struct http_request *request)
 {
     if (!bytes_is(request->method, "GET") && !bytes_is(request->method, "HEAD"))
         return NULL;
@@ -24,16 +25,33 @@ const struct console_file *console_find(const struct http_request *request)
     const uint8_t *query = path.len == 0 ? NULL : memchr(path.at, '?', path.len);
     if (query != NULL)
         path.len = (size_t)(query - path.at);
-    for (uint32_t i = 0; i < console_file_count; i++)
-        if (bytes_is(path, console_files[i].path))
-            return &console_files[i];
+    struct buf name cleanup(buf_deinit) = {0};
+    for (uint32_t i = 0; i < console_file_count; i++) {
+        const struct embedded_file *file = &console_files[i];
+        buf_reset(&name);
+        buf_printf(&name, "/%s%s", file->name, file->extension);
+        if (bytes_is(path, strcmp(file->name, "index") == 0 ? "/" : buf_text(&name)))
+            return file;
+    }
     return NULL;
 }
 
-void console_serve(const struct console_file *file, struct exchange *exchange)
+static const char *type_of(const struct embedded_file *file)
+{
+    static const char *const types[][2] = {{".html", "text/html; charset=utf-8"},
+                                           {".css", "text/css; charset=utf-8"},
+                                           {".mjs", "text/javascript; charset=utf-8"},
+                                           {".svg", "image/svg+xml"}};
+    for (size_t i = 0; i < array_len(types); i++)
+        if (strcmp(file->extension, types[i][0]) == 0)
+            return types[i][1];
+    unreachable();
+}
+
+void console_serve(const struct embedded_file *file, struct exchange *exchange)
 {
     const struct http_header headers[] = {
-        {bytes_literal("content-type"), bytes_text(file->type)},
+        {bytes_literal("content-type"), bytes_text(type_of(file))},
         {bytes_literal("content-security-policy"), bytes_literal(POLICY)},
         {bytes_literal("cross-origin-resource-policy"), bytes_literal("same-origin")},
         {bytes_literal("cross-origin-opener-policy"), bytes_literal("same-origin")},
@@ -45,7 +63,8 @@ void console_serve(const struct console_file *file, struct exchange *exchange)
     struct bytes known = http_request_header(exchange_request(exchange), "if-none-match");
     bool fresh = bytes_is(known, file->etag);
     /* Of a 304, only the length is told. */
-    exchange_respond(exchange, fresh ? 304 : 200, headers, array_len(headers), file->content);
+    exchange_respond(exchange, fresh ? 304 : 200, headers, array_len(headers),
+                     bytes_make(file->text, file->len));
 }
 
 void console_serve_report(struct bytes content, struct exchange *exchange)

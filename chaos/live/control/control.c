@@ -315,7 +315,7 @@ static void on_request(void *context, struct exchange *exchange)
     struct control *control = context;
     const struct http_request *http = exchange_request(exchange);
     const char *suspicion = control_suspicion(control, http);
-    const struct console_file *file = console_find(http);
+    const struct embedded_file *file = console_find(http);
     if (suspicion != NULL)
         control_refuse(request_new(control, exchange), 403, "%s", suspicion);
     else if (file != NULL)

@@ -178,12 +178,6 @@ static const char patterns[] =
     "<rect width=\"5\" height=\"5\" fill=\"var(--bg)\"/><circle cx=\"2\" cy=\"2\" r=\"1.2\" "
     "fill=\"var(--info)\"/></pattern></defs></svg>\n";
 
-static void put_all(struct page *page, const char *const *parts)
-{
-    for (; *parts != NULL; parts++)
-        page_put(page, *parts);
-}
-
 void page_begin(struct page *page, const char *kind, const char *name)
 {
     page_put(page, "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\"/>\n"
@@ -191,12 +185,12 @@ void page_begin(struct page *page, const char *kind, const char *name)
                    "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; "
                    "style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; "
                    "script-src 'sha256-");
-    page_put(page, page_script_hash);
+    page_put(page, page_scripts->sha256);
     page_put(page, "'\"/>\n<title>");
     page_printf(page, "%s: ", kind);
     page_text(page, name);
-    page_put(page, "</title>\n<style>\n");
-    put_all(page, page_style);
+    page_put(page, "</title>\n<style>");
+    page_put(page, page_styles->text);
     page_put(page, "</style>\n</head>\n<body>\n");
     page_put(page, patterns);
 }
@@ -204,7 +198,7 @@ void page_begin(struct page *page, const char *kind, const char *name)
 void page_end(struct page *page)
 {
     page_put(page, "</main>\n<p id=\"readout\" aria-hidden=\"true\"></p>\n<script>");
-    put_all(page, page_script);
+    page_put(page, page_scripts->text);
     page_put(page, "</script>\n</body>\n</html>\n");
 }
 

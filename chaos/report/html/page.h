@@ -10,6 +10,7 @@
  * as well as a desk without its letters growing or shrinking. Curves, which SVG has no percent for,
  * lie in an inner drawing that is stretched (page_curves). */
 
+#include "chaos/base/text/embedded.h"
 #include "chaos/judge/outcome.h"
 #include "chaos/report/measures.h"
 #include "conflict/base/bytes.h"
@@ -75,8 +76,7 @@ void page_lost_updates(struct page *page); /* html_losses.c: of a built-in workl
 void page_staleness(struct page *page);    /* html_staleness.c */
 void page_causes(struct page *page);       /* html_causes.c: phases, faults, events, checkers */
 
-extern const char *const page_style[]; /* html_style.c; ends with NULL, as does: */
-extern const char *const page_script[];
-extern const char page_script_hash[]; /* SHA-256 of all of it, base64: no other script may run */
+/* page.css and page.js. The page lets no other script run. */
+extern const struct embedded_file page_styles[], page_scripts[];
 
 #endif

@@ -14,7 +14,7 @@
 /* It has been read once, so it can be; if it is gone by now, the page does without. */
 static void add_text(struct outcome *outcome, const char *name)
 {
-    const struct shipped_scenario *shipped = shipped_find(name);
+    const struct embedded_file *shipped = shipped_find(name);
     struct buf text cleanup(buf_deinit) = {0};
     FILE *file = shipped == NULL ? fopen(name, "re") : NULL;
     if (shipped != NULL)

@@ -148,7 +148,7 @@ static bool run_seed(void *context, struct worker_turn *turn)
 static bool plan_scenario(struct seeds *seeds, struct share_plan *plan, struct arena *arena)
 {
     const char *file = seeds->options->scenario;
-    const struct shipped_scenario *shipped = shipped_find(file);
+    const struct embedded_file *shipped = shipped_find(file);
     struct scenario scenario cleanup(scenario_deinit);
     struct buf error cleanup(buf_deinit) = {0};
     scenario_init(&scenario);

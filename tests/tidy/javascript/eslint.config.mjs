@@ -3,13 +3,13 @@
 import js from '@eslint/js';
 import globals from 'globals';
 
-const CONSOLE = 'chaos/live/console/*';
+const BROWSER = ['chaos/live/console/*', 'chaos/report/html/*'];
 
 export default [
   js.configs.recommended,
   { rules: { eqeqeq: ['error', 'smart'], 'no-unused-vars': ['error', { ignoreRestSiblings: true }] } },
-  { files: [CONSOLE], languageOptions: { globals: globals.browser } },
-  { ignores: [CONSOLE], languageOptions: { globals: globals.nodeBuiltin } },
-  { files: ['**/*.js'], languageOptions: { sourceType: 'commonjs', globals: globals.node } },
+  { files: BROWSER, languageOptions: { globals: globals.browser } },
+  { ignores: BROWSER, languageOptions: { globals: globals.nodeBuiltin } },
+  { files: ['**/*.js'], ignores: BROWSER, languageOptions: { sourceType: 'commonjs', globals: globals.node } },
   { files: ['**/jest.test.js'], languageOptions: { globals: globals.jest } },
 ];

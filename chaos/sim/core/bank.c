@@ -4,8 +4,6 @@
 
 #include "chaos/sim/core/bank.h"
 
-#include <stdio.h>
-
 #include "chaos/sim/core/workload.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -14,8 +12,7 @@
 
 static void give_token(struct op *op, uint64_t transaction, uint32_t items)
 {
-    struct buf digest cleanup(buf_deinit);
-    buf_init(&digest);
+    struct buf digest cleanup(buf_deinit) = {0};
     buf_append_be64(&digest, transaction);
     buf_append_be32(&digest, items);
     op->transaction->token_given = true;
@@ -33,30 +30,15 @@ struct bank_token bank_token_decode(const uint8_t digest[TRANSACT_DIGEST_LEN])
 
 /* ---- Operations ---- */
 
-static struct value account_name(struct arena *arena, uint32_t home, uint32_t account)
+static struct attribute account_name(struct arena *arena, uint32_t home, uint32_t account)
 {
-    char name[32];
-    int len = snprintf(name, sizeof(name), "account%u of %u", account, home);
-    return workload_value(arena, VALUE_S, bytes_copy(arena, bytes_make(name, (size_t)len)));
+    return workload_text(arena, "pk", "account%u of %u", account, home);
 }
 
 static struct bytes account_key(struct arena *arena, uint32_t home, uint32_t account)
 {
-    struct attribute pk = {bytes_literal("pk"), account_name(arena, home, account)};
+    struct attribute pk = account_name(arena, home, account);
     return workload_item(arena, &pk, 1);
-}
-
-static void add_condition(struct op *op, const char *text)
-{
-    const char *problem =
-        expr_parse_condition(&op->scope, "ConditionExpression", bytes_text(text), &op->condition);
-    check(problem == NULL);
-}
-
-static void add_update(struct op *op, const char *text)
-{
-    const char *problem = expr_parse_update(&op->scope, bytes_text(text), &op->update);
-    check(problem == NULL);
 }
 
 static struct op *open_accounts(const struct bank_call *call, struct arena *arena)
@@ -66,13 +48,13 @@ static struct op *open_accounts(const struct bank_call *call, struct arena *aren
     for (uint32_t i = 0; i < BANK_ACCOUNTS; i++) {
         struct op *put = &transact_add(op, OP_PUT_ITEM, op->table_name)->op;
         struct attribute attributes[] = {
-            {bytes_literal("pk"), account_name(arena, call->home, i)},
+            account_name(arena, call->home, i),
             {bytes_literal("n"), workload_number(arena, BANK_BALANCE)},
             {bytes_literal("t"), workload_number(arena, call->number)},
             {bytes_literal("w"), workload_number(arena, call->number + i)},
         };
         put->keys->attributes = workload_item(arena, attributes, array_len(attributes));
-        add_condition(put, "attribute_not_exists(pk)");
+        workload_give_condition(put, "attribute_not_exists(pk)");
     }
     give_token(op, call->number, BANK_ACCOUNTS);
     return op;
@@ -86,8 +68,8 @@ static void add_change(struct op *op, const struct bank_call *call, uint32_t acc
     workload_give_value(action, ":x", workload_number(op->arena, call->amount));
     workload_give_value(action, ":t", workload_number(op->arena, call->number));
     workload_give_value(action, ":w", workload_number(op->arena, writer));
-    add_update(action, update);
-    add_condition(action, condition);
+    workload_give_update(action, update);
+    workload_give_condition(action, condition);
 }
 
 static struct op *transfer(const struct bank_call *call, struct arena *arena)
@@ -119,8 +101,8 @@ static struct op *touch(const struct bank_call *call, struct arena *arena)
     op->keys->table_name = op->table_name;
     op->keys->attributes = account_key(arena, call->home, call->from);
     workload_give_value(op, ":w", workload_number(arena, call->number));
-    add_update(op, "SET w = :w");
-    add_condition(op, "attribute_exists(n)");
+    workload_give_update(op, "SET w = :w");
+    workload_give_condition(op, "attribute_exists(n)");
     return op;
 }
 

@@ -62,7 +62,7 @@ struct sim_node {
     bool epoch_repeated; /* the next store began no later than that */
     struct sim_clock clock;
     uint64_t generation; /* counts starts: events of an earlier life are void */
-    bool ready;
+    bool ready;          /* implies a core */
     bool disk_full;
     bool witness_only;                      /* for its whole life */
     uint64_t resume_ns;                     /* it stands still until then */
@@ -147,6 +147,11 @@ void sim_cluster_input(struct sim_cluster *cluster, uint32_t node, struct region
 void sim_cluster_reset(struct sim_cluster *cluster, uint32_t from, uint32_t to);
 /* Runs until the time, or until stop() says so after an event. */
 void sim_cluster_run(struct sim_cluster *cluster, uint64_t until_ns, bool (*stop)(void *context));
+static inline void sim_cluster_run_for(struct sim_cluster *cluster, uint64_t ns,
+                                       bool (*stop)(void *context))
+{
+    sim_cluster_run(cluster, cluster->sim.now_ns + ns, stop);
+}
 /* Draws how late a read's answer may be: in half of the runs it never is, in some by half a second.
  */
 uint64_t sim_draw_read_ns_max(struct rng *rng);

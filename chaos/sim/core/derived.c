@@ -5,9 +5,9 @@
 
 #include <stdlib.h>
 
+#include "chaos/sim/core/sim_store.h"
 #include "conflict/base/check.h"
 #include "conflict/record.h"
-#include "region/store/keyspace.h"
 
 typedef const char *derived_rules(struct derived_batch *batch);
 
@@ -27,11 +27,7 @@ struct bytes derived_before(struct derived_batch *batch, struct bytes key)
 
 struct store_rows derived_range(struct derived_batch *batch, struct bytes begin, struct bytes end)
 {
-    struct store_read read = {
-        .range = true, .begin = begin, .end = end, .rows_max = UINT32_MAX, .bytes_max = UINT64_MAX};
-    struct store_rows rows;
-    enum store_outcome outcome = batch->store->ops->read(batch->store, &read, &rows);
-    check(outcome == STORE_OK);
+    struct store_rows rows = sim_store_range(batch->store, begin, end);
     /* The store's own are valid until its next read. */
     struct store_row *kept = arena_array(&batch->memory, struct store_row, rows.count);
     for (uint32_t i = 0; i < rows.count; i++)

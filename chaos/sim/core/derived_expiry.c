@@ -23,8 +23,7 @@ static const char *check_record(struct derived_batch *batch, const struct derive
     uint32_t table;
     uint64_t second;
     cleanup(description_deinit) struct description d = {0};
-    struct buf at cleanup(buf_deinit);
-    buf_init(&at);
+    struct buf at cleanup(buf_deinit) = {0};
     if (!bytes_take_u8(&key, &tag) || !bytes_take_be32(&key, &table) ||
         !description_decode(derived_before(batch, keyspace_table(&at, table)), true, &d))
         return "an item of no table expired";
@@ -56,9 +55,7 @@ enum { SLACK_MS = 3000 };
 static const char *table_unrest(struct derived_batch *batch, const struct description *d,
                                 uint64_t due_s)
 {
-    struct buf begin cleanup(buf_deinit), end cleanup(buf_deinit);
-    buf_init(&begin);
-    buf_init(&end);
+    struct buf begin cleanup(buf_deinit) = {0}, end cleanup(buf_deinit) = {0};
     struct store_rows items =
         derived_range(batch, keyspace_item(&begin, d->table.number, BYTES_NONE),
                       keyspace_item(&end, d->table.number + 1, BYTES_NONE));

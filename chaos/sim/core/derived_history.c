@@ -10,10 +10,10 @@
  */
 
 #include "chaos/sim/core/derived.h"
+#include "chaos/sim/core/sim_store.h"
 #include "conflict/base/check.h"
 #include "region/data/history.h"
 #include "region/item/key.h"
-#include "region/store/keyspace.h"
 #include "region/table/description_wire.h"
 
 /* What the store says of a table before the batch. */
@@ -67,8 +67,7 @@ static bool has_begun(const struct place *place)
 /* A transaction comes back to a partition: what it has done there so far. */
 static void count_seen(struct judge *judge)
 {
-    struct buf prefix cleanup(buf_deinit);
-    buf_init(&prefix);
+    struct buf prefix cleanup(buf_deinit) = {0};
     keyspace_history(&prefix, judge->place.table, judge->place.partition, 0);
     prefix.len -= sizeof(uint64_t);
     for (uint32_t i = 0; i < judge->at; i++) {
@@ -83,8 +82,7 @@ static void count_seen(struct judge *judge)
 static void read_meta(struct judge *judge)
 {
     struct place *place = &judge->place;
-    struct buf key cleanup(buf_deinit);
-    buf_init(&key);
+    struct buf key cleanup(buf_deinit) = {0};
     struct bytes value =
         derived_before(judge->batch, keyspace_partition(&key, place->table, place->partition));
     place->meta = (struct partition_meta){0};
@@ -106,9 +104,8 @@ static void read_meta(struct judge *judge)
 
 static bool read_table(struct judge *judge, uint32_t table)
 {
-    struct buf key cleanup(buf_deinit);
+    struct buf key cleanup(buf_deinit) = {0};
     cleanup(description_deinit) struct description d = {0};
-    buf_init(&key);
     struct bytes value = derived_before(judge->batch, keyspace_table(&key, table));
     if (value.len == 0 || !description_decode(value, true, &d))
         return false;
@@ -158,14 +155,7 @@ struct twin {
 /* The number of the group's table in another node's store; 0: it has none. */
 static uint32_t find_table(struct judge *judge, struct store *store)
 {
-    struct buf begin cleanup(buf_deinit), end cleanup(buf_deinit);
-    buf_init(&begin);
-    buf_init(&end);
-    struct store_read read = {.range = true, .rows_max = 1000, .bytes_max = UINT32_MAX};
-    read.begin = keyspace_table(&begin, 0);
-    read.end = keyspace_table(&end, UINT32_MAX);
-    struct store_rows rows;
-    check(store->ops->read(store, &read, &rows) == STORE_OK);
+    struct store_rows rows = sim_store_rows(store, KEYSPACE_TABLE);
     for (uint32_t i = 0; i < rows.count; i++) {
         cleanup(description_deinit) struct description d = {0};
         if (description_decode(rows.at[i].value, true, &d) && !d.dropped &&
@@ -181,9 +171,7 @@ static struct twin find_twin(struct judge *judge, struct store *store, uint32_t 
                              uint64_t log_index)
 {
     enum { PAGE_ROWS = 32 };
-    struct buf begin cleanup(buf_deinit), end cleanup(buf_deinit);
-    buf_init(&begin);
-    buf_init(&end);
+    struct buf begin cleanup(buf_deinit) = {0}, end cleanup(buf_deinit) = {0};
     struct twin twin = {0};
     struct store_read read = {
         .range = true, .reverse = true, .rows_max = PAGE_ROWS, .bytes_max = UINT32_MAX};
@@ -218,8 +206,7 @@ static const char *judge_order(struct judge *judge, uint64_t number)
 {
     const struct history_record *record = &judge->record;
     struct sim_cluster *cluster = judge->batch->cluster;
-    struct buf key cleanup(buf_deinit);
-    buf_init(&key);
+    struct buf key cleanup(buf_deinit) = {0};
     struct bytes value =
         derived_after(judge->batch, keyspace_history(&key, judge->place.table,
                                                      judge->place.partition, number - 1));

@@ -24,8 +24,7 @@ static const char *check_once(struct derived_batch *batch, const struct derived_
     uint32_t window;
     if (!bytes_take_be32(&rest, &window) || rest.len != TOKEN_DIGEST_LEN)
         return "the key of a token is malformed";
-    struct buf key cleanup(buf_deinit);
-    buf_init(&key);
+    struct buf key cleanup(buf_deinit) = {0};
     uint64_t finished = finished_ms(row->new);
     uint64_t earlier[2] = {finished_ms(row->old), 0};
     if (window > 0)

@@ -57,8 +57,7 @@ static void ask(struct expiry_load *load)
     struct sim_cluster *cluster = load->cluster;
     load->node = (uint32_t)rng_below(&load->rng, cluster->node_count);
     const struct sim_node *node = &cluster->nodes[load->node];
-    const struct table *table =
-        node->ready ? region_table_find(node->core, bytes_text(WORKLOAD_TABLE)) : NULL;
+    const struct table *table = workload_table(node);
     if (!table || sim_cluster_paused(cluster, load->node))
         return;
     bool on = table->schema->expiry.len > 0;
@@ -66,7 +65,6 @@ static void ask(struct expiry_load *load)
         return;
     arena_reset(&load->arena);
     struct op *op = workload_op_new(&load->arena, OP_UPDATE_EXPIRY);
-    op->control = arena_new(&load->arena, struct op_control);
     op->control->expiry = bytes_literal(ATTRIBUTE);
     op->control->expiry_enabled = !on;
     load->busy = true;
@@ -79,8 +77,7 @@ void expiry_load_run(struct expiry_load *load, int kind, bool over)
     if (!load->on || over)
         return;
     struct sim *sim = &load->cluster->sim;
-    struct sim_event event = {.kind = kind};
-    sim_schedule(sim, sim->now_ns + rng_between(&load->rng, 50, 1000) * MS, &event);
+    sim_schedule_in(sim, rng_between(&load->rng, 50, 1000) * MS, kind, 0);
     /* A Region that died does not answer. */
     if (!load->busy || load->cluster->nodes[load->node].generation != load->generation)
         ask(load);

@@ -7,9 +7,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "chaos/sim/core/sim_store.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/store/keyspace.h"
 
 static const uint64_t ms = 1000000;
 
@@ -96,22 +96,13 @@ void sim_plan_keep(struct sim_plan *plan, uint64_t numbers)
 /* One row of some group's log, where there is one, changes in one bit. */
 static void damage_log(struct sim_cluster *cluster, uint32_t node)
 {
-    static const uint8_t begin = KEYSPACE_STRONG_LOG, end = KEYSPACE_STRONG_LOG + 1;
-    struct store_read read = {.range = true,
-                              .begin = bytes_make(&begin, 1),
-                              .end = bytes_make(&end, 1),
-                              .rows_max = UINT32_MAX,
-                              .bytes_max = UINT64_MAX};
     struct store *store = cluster->nodes[node].store;
-    struct store_rows rows;
-    check(store->ops->read(store, &read, &rows) == STORE_OK);
+    struct store_rows rows = sim_store_rows(store, KEYSPACE_STRONG_LOG);
     if (rows.count == 0)
         return;
     const struct store_row *row = &rows.at[rng_below(&cluster->sim.rng, rows.count)];
-    cleanup(buf_deinit) struct buf value;
-    cleanup(buf_deinit) struct buf batch;
-    buf_init(&value);
-    buf_init(&batch);
+    cleanup(buf_deinit) struct buf value = {0};
+    cleanup(buf_deinit) struct buf batch = {0};
     buf_append_bytes(&value, row->value);
     uint64_t bit = rng_below(&cluster->sim.rng, value.len * 8);
     value.at[bit / 8] ^= (uint8_t)(1 << bit % 8);

@@ -111,7 +111,6 @@ static struct op *make_change(struct index_load *load, const struct table *table
     arena_reset(&load->arena);
     struct op *op = workload_op_new(&load->arena, OP_UPDATE_TABLE);
     struct op_index_update *update = arena_new(&load->arena, struct op_index_update);
-    op->control = arena_new(&load->arena, struct op_control);
     op->control->index_updates_given = true;
     op->control->index_updates = update;
     op->control->index_update_count = 1;
@@ -136,8 +135,7 @@ static void ask(struct index_load *load, struct sim_cluster *cluster)
 {
     load->node = (uint32_t)rng_below(&load->rng, cluster->node_count);
     const struct sim_node *node = &cluster->nodes[load->node];
-    const struct table *table =
-        node->ready ? region_table_find(node->core, bytes_text(WORKLOAD_TABLE)) : NULL;
+    const struct table *table = workload_table(node);
     if (!table || sim_cluster_paused(cluster, load->node))
         return;
     if (rng_one_in(&load->rng, 3)) {
@@ -154,9 +152,7 @@ void index_load_run(struct index_load *load, struct sim_cluster *cluster, int ki
 {
     if (!load->on || over)
         return;
-    struct sim_event event = {.kind = kind};
-    sim_schedule(&cluster->sim, cluster->sim.now_ns + rng_between(&load->rng, 50, 2000) * MS,
-                 &event);
+    sim_schedule_in(&cluster->sim, rng_between(&load->rng, 50, 2000) * MS, kind, 0);
     /* A Region that died does not answer. */
     if (!load->busy || cluster->nodes[load->node].generation != load->generation)
         ask(load, cluster);

@@ -78,6 +78,11 @@ void sim_schedule(struct sim *sim, uint64_t at_ns, const struct sim_event *event
     sift_up(sim, sim->heap_len - 1);
 }
 
+void sim_schedule_in(struct sim *sim, uint64_t delay_ns, int kind, uint64_t id)
+{
+    sim_schedule(sim, sim->now_ns + delay_ns, &(struct sim_event){.kind = kind, .id = id});
+}
+
 bool sim_next(struct sim *sim, uint64_t until_ns, struct sim_event *ret)
 {
     if (sim->heap_len == 0 || sim->heap[0].at_ns > until_ns) {

@@ -40,6 +40,8 @@ void sim_init(struct sim *sim, uint64_t seed);
 void sim_deinit(struct sim *sim);
 /* at_ns is not before now; event->at_ns and sequence are set here; event->bytes is copied. */
 void sim_schedule(struct sim *sim, uint64_t at_ns, const struct sim_event *event);
+/* Schedules an event that has only a kind and an id. */
+void sim_schedule_in(struct sim *sim, uint64_t delay_ns, int kind, uint64_t id);
 /* Takes the next event and moves time to it. False when there is none at or before until_ns; time
  * is then until_ns. The event's bytes are the caller's: free with sim_event_free. */
 bool sim_next(struct sim *sim, uint64_t until_ns, struct sim_event *ret);

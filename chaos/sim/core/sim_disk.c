@@ -125,7 +125,6 @@ void sim_read_take(struct sim_cluster *cluster, uint32_t index, const struct reg
     }
     struct sim_read *read = &node->reads[node->reads_len++];
     *read = (struct sim_read){.id = effect->id};
-    arena_init(&read->memory);
     struct store_rows rows = {0};
     read->outcome = node->store->ops->read(node->store, &effect->read, &rows);
     keep_rows(read, &rows);

@@ -79,9 +79,8 @@ void sim_log_name_stream(struct bytes message, char ret[SIM_LOG_TEXT_MAX])
         [WIRE_SNAPSHOT_CHUNK] = "SnapshotChunk",
         [WIRE_FEED_PAGE] = "FeedPage",
     };
-    struct arena arena;
+    struct arena arena = {0};
     struct wire_message m;
-    arena_init(&arena);
     if (!wire_decode(message, DECODE_BYTES_MAX, &arena, &m) || (unsigned)m.kind >= array_len(names))
         snprintf(ret, SIM_LOG_TEXT_MAX, "?");
     else if (m.kind == WIRE_BATCH)
@@ -128,9 +127,8 @@ static void name_consensus(const struct consensus_message *m, char ret[SIM_LOG_T
 
 void sim_log_name_envelope(struct bytes envelope, char ret[SIM_LOG_TEXT_MAX])
 {
-    struct arena arena;
+    struct arena arena = {0};
     struct consensus_message m;
-    arena_init(&arena);
     if (envelope.len < RELAY_HEADER_LEN ||
         !consensus_decode(
             bytes_make(envelope.at + RELAY_HEADER_LEN, envelope.len - RELAY_HEADER_LEN),

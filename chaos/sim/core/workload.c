@@ -4,12 +4,15 @@
 #include "chaos/sim/core/workload.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
 #include "region/item/number.h"
+
+enum { TEXT_MAX = 48 };
 
 void workload_init(struct workload *workload, struct rng *rng, const struct index_load *indexes)
 {
@@ -20,16 +23,21 @@ void workload_init(struct workload *workload, struct rng *rng, const struct inde
     workload->weights[WORKLOAD_PUT]++; /* so that there is something to do */
 }
 
-static enum workload_kind draw_kind(const struct workload *workload, struct rng *rng)
+const struct table *workload_table(const struct sim_node *node)
+{
+    return node->ready ? region_table_find(node->core, bytes_text(WORKLOAD_TABLE)) : NULL;
+}
+
+uint32_t workload_draw_weighted(struct rng *rng, const uint32_t *weights, uint32_t count)
 {
     uint32_t total = 0;
-    for (uint32_t i = 0; i < WORKLOAD_KIND_COUNT; i++)
-        total += workload->weights[i];
+    for (uint32_t i = 0; i < count; i++)
+        total += weights[i];
     uint64_t left = rng_below(rng, total);
-    enum workload_kind kind = 0;
-    while (left >= workload->weights[kind])
-        left -= workload->weights[kind++];
-    return kind;
+    uint32_t index = 0;
+    while (left >= weights[index])
+        left -= weights[index++];
+    return index;
 }
 
 struct value workload_value(struct arena *arena, enum value_type type, struct bytes payload)
@@ -62,8 +70,7 @@ struct bytes workload_item(struct arena *arena, struct attribute *attributes, si
     item_begin(&to);
     bool distinct = attributes_write_sorted(&to, attributes, count);
     check(distinct);
-    struct bytes item = bytes_copy(arena, buf_view(&to));
-    return item;
+    return bytes_copy(arena, buf_view(&to));
 }
 
 struct op *workload_op_new(struct arena *arena, enum op_kind kind)
@@ -73,6 +80,8 @@ struct op *workload_op_new(struct arena *arena, enum op_kind kind)
     op->arena = arena;
     op->table_name = bytes_literal(WORKLOAD_TABLE);
     op->scope.arena = arena;
+    if (op_shape(kind) == OP_SHAPE_CONTROL)
+        op->control = arena_new(arena, struct op_control);
     return op;
 }
 
@@ -89,6 +98,51 @@ void workload_give_value(struct op *op, const char *placeholder, struct value va
     op->scope.values_given = true;
 }
 
+struct attribute workload_text(struct arena *arena, const char *name, const char *format, ...)
+{
+    char text[TEXT_MAX];
+    va_list arguments;
+    va_start(arguments, format);
+    int len = vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    check(len < TEXT_MAX);
+    return (struct attribute){bytes_text(name), workload_value(arena, VALUE_S, bytes_text(text))};
+}
+
+struct op_key *workload_give_keys(struct op *op, uint32_t count)
+{
+    op->keys = arena_array(op->arena, struct op_key, count);
+    op->key_count = count;
+    for (uint32_t i = 0; i < count; i++)
+        op->keys[i].table_name = op->table_name;
+    if (op->kind == OP_BATCH_WRITE_ITEM) {
+        op->groups = arena_new(op->arena, struct op_group);
+        op->groups[op->group_count++] =
+            (struct op_group){.table_name = op->table_name, .count = count};
+    }
+    return op->keys;
+}
+
+void workload_give_item(struct op *op, struct attribute *attributes, size_t count)
+{
+    struct op_key *key = workload_give_keys(op, 1);
+    key->put = op->kind == OP_PUT_ITEM;
+    key->attributes = workload_item(op->arena, attributes, count);
+}
+
+void workload_give_condition(struct op *op, const char *text)
+{
+    const char *problem =
+        expr_parse_condition(&op->scope, "ConditionExpression", bytes_text(text), &op->condition);
+    check(problem == NULL);
+}
+
+void workload_give_update(struct op *op, const char *text)
+{
+    const char *problem = expr_parse_update(&op->scope, bytes_text(text), &op->update);
+    check(problem == NULL);
+}
+
 void workload_draw(struct workload *workload, struct rng *rng, struct arena *arena, uint64_t writer,
                    struct workload_op *ret)
 {
@@ -97,39 +151,28 @@ void workload_draw(struct workload *workload, struct rng *rng, struct arena *are
         [WORKLOAD_ADD] = OP_UPDATE_ITEM, [WORKLOAD_DELETE] = OP_DELETE_ITEM,
         [WORKLOAD_GET] = OP_GET_ITEM,
     };
-    enum workload_kind kind = draw_kind(workload, rng);
+    enum workload_kind kind = workload_draw_weighted(rng, workload->weights, WORKLOAD_KIND_COUNT);
     uint32_t key_index = (uint32_t)rng_below(rng, workload->key_count);
-    char name[16];
-    int name_len = snprintf(name, sizeof(name), "key%u", key_index);
-    struct bytes key_text = bytes_copy(arena, bytes_make(name, (size_t)name_len));
     struct op *op = workload_op_new(arena, kinds[kind]);
     struct value writer_value = workload_number(arena, writer);
     bool put = kind == WORKLOAD_PUT || kind == WORKLOAD_PUT_NEW;
     struct attribute attributes[3 + INDEX_LOAD_ATTRIBUTES] = {
-        {bytes_literal("pk"), workload_value(arena, VALUE_S, key_text)}};
+        workload_text(arena, "pk", "key%u", key_index)};
     size_t count = 1;
     if (put) {
         attributes[count++] = (struct attribute){bytes_literal("w"), writer_value};
         count += index_load_attributes(workload->indexes, arena, writer, attributes + count);
         count += expiry_load_attribute(workload->expiry, arena, writer, attributes + count);
     }
-    op->keys = arena_new(arena, struct op_key);
-    op->key_count = 1;
-    op->keys[0].table_name = op->table_name;
-    op->keys[0].put = put;
-    op->keys[0].attributes = workload_item(arena, attributes, count);
+    workload_give_item(op, attributes, count);
     op->consistent_read = true;
-    const char *problem = NULL;
     if (kind == WORKLOAD_PUT_NEW) {
-        problem = expr_parse_condition(&op->scope, "ConditionExpression",
-                                       bytes_literal("attribute_not_exists(pk)"), &op->condition);
+        workload_give_condition(op, "attribute_not_exists(pk)");
     } else if (kind == WORKLOAD_ADD) {
         workload_give_value(op, ":w", writer_value);
         workload_give_value(op, ":one", workload_number(arena, 1));
-        problem =
-            expr_parse_update(&op->scope, bytes_literal("SET w = :w ADD n :one"), &op->update);
+        workload_give_update(op, "SET w = :w ADD n :one");
     }
-    check(problem == NULL);
     *ret = (struct workload_op){.kind = kind, .key_index = key_index, .writer = writer, .op = op};
 }
 
@@ -152,7 +195,6 @@ uint64_t workload_writer(struct bytes item)
 struct op *workload_create_table(struct arena *arena, const struct index_load *indexes)
 {
     struct op *op = workload_op_new(arena, OP_CREATE_TABLE);
-    op->control = arena_new(arena, struct op_control);
     op->control->key = (struct key_schema){.hash_name = "pk", .hash_type = VALUE_S};
     op->control->billing_given = true;
     op->control->billing = BILLING_PAY_PER_REQUEST;
@@ -164,7 +206,6 @@ struct op *workload_create_table(struct arena *arena, const struct index_load *i
 struct op *workload_add_replica(struct arena *arena, uint16_t region)
 {
     struct op *op = workload_op_new(arena, OP_UPDATE_TABLE);
-    op->control = arena_new(arena, struct op_control);
     op->control->replicas_given = true;
     op->control->replica_count = 1;
     op->control->replicas = arena_new(arena, struct op_replica_update);

@@ -7,6 +7,7 @@
 
 #include <stdint.h>
 
+#include "chaos/sim/core/cluster.h"
 #include "chaos/sim/core/expiry_load.h"
 #include "chaos/sim/core/index_load.h"
 #include "conflict/base/rng.h"
@@ -52,11 +53,27 @@ uint64_t workload_writer(struct bytes item);
 struct op *workload_create_table(struct arena *arena, const struct index_load *indexes);
 struct op *workload_add_replica(struct arena *arena, uint16_t region);
 
-/* What operations are made of. */
+/* NULL: the node is not ready, or has no table. */
+const struct table *workload_table(const struct sim_node *node);
+/* Draws an index below `count`, each in proportion to its weight. */
+uint32_t workload_draw_weighted(struct rng *rng, const uint32_t *weights, uint32_t count);
+
+/* ---- The parts of operations ---- */
+
+/* An operation of the control plane has an empty op->control. */
 struct op *workload_op_new(struct arena *arena, enum op_kind kind);
 struct value workload_value(struct arena *arena, enum value_type type, struct bytes payload);
 struct value workload_number(struct arena *arena, uint64_t value);
 struct bytes workload_item(struct arena *arena, struct attribute *attributes, size_t count);
 void workload_give_value(struct op *op, const char *placeholder, struct value value);
+/* An attribute of the type S. */
+struct attribute workload_text(struct arena *arena, const char *name, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Keys of the op's table without attributes. Those of a BatchWriteItem form one group. */
+struct op_key *workload_give_keys(struct op *op, uint32_t count);
+/* The item of a PutItem, or the key of another operation on one item. */
+void workload_give_item(struct op *op, struct attribute *attributes, size_t count);
+void workload_give_condition(struct op *op, const char *text);
+void workload_give_update(struct op *op, const char *text);
 
 #endif

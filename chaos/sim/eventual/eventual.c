@@ -25,8 +25,7 @@ static bool violated(void *context)
 
 static void pending_later(struct run *run)
 {
-    struct sim_event event = {.kind = EVENT_PENDING};
-    sim_schedule(&run->cluster.sim, run->cluster.sim.now_ns + 97 * ms, &event);
+    sim_schedule_in(&run->cluster.sim, 97 * ms, EVENT_PENDING, 0);
 }
 
 /* ---- Clients ---- */
@@ -34,8 +33,7 @@ static void pending_later(struct run *run)
 void eventual_client_later(struct run *run, uint32_t index)
 {
     struct sim *sim = &run->cluster.sim;
-    struct sim_event event = {.kind = EVENT_CLIENT, .id = index};
-    sim_schedule(sim, sim->now_ns + rng_between(&sim->rng, 1, run->think_ns_max), &event);
+    sim_schedule_in(sim, rng_between(&sim->rng, 1, run->think_ns_max), EVENT_CLIENT, index);
 }
 
 static void client_call(struct run *run, uint32_t index)
@@ -45,7 +43,7 @@ static void client_call(struct run *run, uint32_t index)
     if (run->clients_stopped || run->next_writer >= run->replay->operations_max)
         return;
     check(!client->busy);
-    if (!node->core || !node->ready || client->node >= run->joined) {
+    if (!node->ready || client->node >= run->joined) {
         eventual_client_later(run, index);
         return;
     }
@@ -133,8 +131,7 @@ static void client_replied(struct run *run, uint32_t index, struct op *op)
 
 static void control_later(struct run *run, uint64_t after_ns)
 {
-    struct sim_event event = {.kind = EVENT_CONTROL};
-    sim_schedule(&run->cluster.sim, run->cluster.sim.now_ns + after_ns, &event);
+    sim_schedule_in(&run->cluster.sim, after_ns, EVENT_CONTROL, 0);
 }
 
 static void control_request(struct run *run, struct op *op)
@@ -154,7 +151,7 @@ static void control_run(struct run *run)
         return;
     if (run->joined == run->cluster.node_count)
         return;
-    if (!node->core || !node->ready) {
+    if (!node->ready) {
         control_later(run, 200 * ms);
         return;
     }
@@ -303,7 +300,7 @@ void eventual_settle(struct run *run, uint64_t bound, bool tombstones_gone)
     run->collectable_ms = sim_cluster_wall_ms(&run->cluster, 0);
     const char *difference = "";
     while (!run->verdict->violation && run->cluster.sim.now_ns < until) {
-        sim_cluster_run(&run->cluster, run->cluster.sim.now_ns + second / 2, violated);
+        sim_cluster_run_for(&run->cluster, second / 2, violated);
         difference = run->joined == run->cluster.node_count
                          ? eventual_difference(run, tombstones_gone)
                          : "a replica that was asked for never becomes active";
@@ -384,10 +381,8 @@ static void run_init(struct run *run, const struct sim_replay *replay, struct si
     run->client_count = (uint32_t)rng_between(rng, nodes, CLIENTS_MAX);
     run->think_ns_max = rng_between(rng, 5 * ms, 300 * ms);
     run->late_join_ns = !run->exact && rng_one_in(rng, 3) ? rng_between(rng, 1, 6) * second : 0;
-    for (uint32_t i = 0; i < run->client_count; i++) {
+    for (uint32_t i = 0; i < run->client_count; i++)
         run->clients[i].node = i % nodes;
-        arena_init(&run->clients[i].arena);
-    }
     eventual_bank_init(run, seed);
 }
 

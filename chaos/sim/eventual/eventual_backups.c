@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 
+#include "chaos/sim/core/sim_store.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/op/op_backup.h"
@@ -58,10 +59,8 @@ static struct op *op_new(struct backup_phase *phase, enum op_kind kind)
 {
     struct op *op = workload_op_new(&phase->run->control_arena, kind);
     op->table_name = bytes_literal(SOURCE);
-    if (op_shape(kind) == OP_SHAPE_CONTROL) {
-        op->control = arena_new(op->arena, struct op_control);
+    if (op_shape(kind) == OP_SHAPE_CONTROL)
         op->control->backup = arena_new(op->arena, struct op_backup);
-    }
     return op;
 }
 
@@ -70,18 +69,12 @@ static void draw_write(struct backup_phase *phase, uint32_t tick, struct step_re
     static const uint8_t pad[PAD_BYTES];
     bool put = !rng_one_in(&phase->rng, 8);
     struct op *op = to->op = op_new(phase, put ? OP_PUT_ITEM : OP_DELETE_ITEM);
-    char name[TEXT_MAX];
     to->key = tick <= KEYS ? tick - 1 : (uint32_t)rng_below(&phase->rng, KEYS);
-    snprintf(name, sizeof(name), "%u", to->key);
     struct attribute attributes[] = {
-        {bytes_literal("pk"), workload_value(op->arena, VALUE_S, bytes_text(name))},
+        workload_text(op->arena, "pk", "%u", to->key),
         {bytes_literal("w"), workload_number(op->arena, tick)},
         {bytes_literal("x"), workload_value(op->arena, VALUE_B, bytes_make(pad, sizeof(pad)))}};
-    op->keys = arena_new(op->arena, struct op_key);
-    op->key_count = 1;
-    op->keys[0] = (struct op_key){.table_name = op->table_name,
-                                  .put = put,
-                                  .attributes = workload_item(op->arena, attributes, put ? 3 : 1)};
+    workload_give_item(op, attributes, put ? 3 : 1);
 }
 
 static void draw_restore(struct backup_phase *phase, uint32_t tick, struct step_request *to)
@@ -108,7 +101,7 @@ static void send_request(struct backup_phase *phase, uint32_t tick)
 {
     struct sim_cluster *cluster = &phase->run->cluster;
     const struct step_request *request = &phase->requests[tick];
-    if (cluster->nodes[request->node].core && cluster->nodes[request->node].ready)
+    if (cluster->nodes[request->node].ready)
         sim_cluster_request(cluster, request->node, FIRST + tick, request->op);
 }
 
@@ -133,7 +126,7 @@ static bool prepare(struct backup_phase *phase, struct op *op)
     phase->requests[0] = (struct step_request){.op = op, .node = phase->node};
     send_request(phase, 0);
     for (uint32_t i = 0; i < SETTLE_TICKS_MAX && phase->requests[0].done_ms == 0; i++)
-        sim_cluster_run(cluster, cluster->sim.now_ns + TICK_NS, NULL);
+        sim_cluster_run_for(cluster, TICK_NS, NULL);
     return phase->requests[0].done_ms > 0;
 }
 
@@ -160,16 +153,8 @@ static bool is_allowed(const struct backup_phase *phase, uint32_t key, uint64_t 
 static bool is_exact(const struct backup_phase *phase, const struct step_request *restore,
                      const struct table *table)
 {
-    cleanup(buf_deinit) struct buf begin = {0};
-    cleanup(buf_deinit) struct buf end = {0};
-    struct store_read read = {.range = true,
-                              .begin = keyspace_item(&begin, table->number, BYTES_NONE),
-                              .end = keyspace_item(&end, table->number + 1, BYTES_NONE),
-                              .rows_max = UINT32_MAX,
-                              .bytes_max = UINT64_MAX};
     struct store *store = phase->run->cluster.nodes[restore->node].store;
-    struct store_rows rows;
-    check(store->ops->read(store, &read, &rows) == STORE_OK);
+    struct store_rows rows = sim_store_table_rows(store, KEYSPACE_ITEM, table->number);
     uint64_t held[KEYS] = {0};
     for (uint32_t i = 0; i < rows.count; i++) {
         struct record record;
@@ -193,7 +178,7 @@ static void judge(struct backup_phase *phase, const struct step_request *restore
         const struct table *table =
             node->ready ? region_table_find(node->core, restore->op->table_name) : NULL;
         if (!table || table->status != TABLE_ACTIVE) {
-            sim_cluster_run(cluster, cluster->sim.now_ns + TICK_NS, NULL);
+            sim_cluster_run_for(cluster, TICK_NS, NULL);
             continue;
         }
         SOMETIMES_IF(&cluster->sim, RESTORED_ELSEWHERE, restore->node != phase->node);
@@ -225,7 +210,7 @@ void eventual_backups(struct run *run)
         if (tick > KEYS)
             eventual_disturb(cluster, &phase.rng, 12);
         draw(&phase, tick);
-        sim_cluster_run(cluster, cluster->sim.now_ns + rng_between(&phase.rng, 1, TICK_NS), NULL);
+        sim_cluster_run_for(cluster, rng_between(&phase.rng, 1, TICK_NS), NULL);
     }
     sim_heal(cluster);
     for (uint32_t tick = 1; tick <= TICKS && !run->verdict->violation; tick++) {

@@ -4,15 +4,15 @@
 
 #include <inttypes.h>
 
+#include "chaos/sim/core/sim_store.h"
 #include "chaos/sim/eventual/eventual_internal.h"
 #include "conflict/base/check.h"
-#include "region/store/keyspace.h"
 
 static void call_later(struct run *run, uint32_t index)
 {
     struct sim *sim = &run->cluster.sim;
-    struct sim_event event = {.kind = EVENT_BANKER, .id = index};
-    sim_schedule(sim, sim->now_ns + rng_between(&run->bank_rng, 1, run->bank_think_ns_max), &event);
+    sim_schedule_in(sim, rng_between(&run->bank_rng, 1, run->bank_think_ns_max), EVENT_BANKER,
+                    index);
 }
 
 /* Chosen so that the runs in tests/sim/seeds.txt have no bank, and are what they were. */
@@ -28,10 +28,8 @@ void eventual_bank_init(struct run *run, uint64_t seed)
     run->bank_think_ns_max = rng_between(&run->bank_rng, 2000000, 200000000);
     if (rng_one_in(&run->bank_rng, 3))
         run->cluster.config.transaction_hold_ms = rng_between(&run->bank_rng, 1, 50);
-    for (uint32_t i = 0; i < run->banker_count; i++) {
+    for (uint32_t i = 0; i < run->banker_count; i++)
         run->bankers[i].node = i % run->cluster.node_count;
-        arena_init(&run->bankers[i].arena);
-    }
 }
 
 void eventual_bank_deinit(struct run *run)
@@ -53,7 +51,7 @@ void eventual_bank_call(struct run *run, uint32_t index)
     if (run->clients_stopped || run->next_writer >= run->replay->operations_max)
         return;
     check(!banker->busy);
-    if (!node->core || !node->ready || banker->node >= run->joined) {
+    if (!node->ready || banker->node >= run->joined) {
         call_later(run, index);
         return;
     }
@@ -74,15 +72,7 @@ void eventual_bank_call(struct run *run, uint32_t index)
 /* What was acknowledged lies on the disk, with its token. */
 static bool has_token(const struct run *run, uint32_t node, const struct op *op)
 {
-    static const uint8_t begin = KEYSPACE_TOKEN, end = KEYSPACE_TOKEN + 1;
-    struct store_read read = {.range = true,
-                              .begin = bytes_make(&begin, 1),
-                              .end = bytes_make(&end, 1),
-                              .rows_max = UINT32_MAX,
-                              .bytes_max = UINT64_MAX};
-    struct store *store = run->cluster.nodes[node].store;
-    struct store_rows rows;
-    check(store->ops->read(store, &read, &rows) == STORE_OK);
+    struct store_rows rows = sim_store_rows(run->cluster.nodes[node].store, KEYSPACE_TOKEN);
     for (uint32_t i = 0; i < rows.count; i++) {
         struct bytes key = rows.at[i].key;
         if (memcmp(key.at + key.len - TRANSACT_DIGEST_LEN, op->transaction->token,

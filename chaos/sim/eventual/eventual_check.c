@@ -7,10 +7,10 @@
 
 #include <inttypes.h>
 
+#include "chaos/sim/core/sim_store.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
 #include "region/item/key.h"
-#include "region/store/keyspace.h"
 
 void eventual_violate(struct run *run, const char *violation)
 {
@@ -54,15 +54,7 @@ bool eventual_row_record(struct bytes key, struct bytes value, struct record *re
 /* What a node's disk says of one partition; all zero when it has none. There is one table. */
 static struct partition_meta node_partition(struct run *run, uint32_t node, uint32_t partition)
 {
-    static const uint8_t begin = KEYSPACE_PARTITION, end = KEYSPACE_PARTITION + 1;
-    struct store_read read = {.range = true,
-                              .begin = bytes_make(&begin, 1),
-                              .end = bytes_make(&end, 1),
-                              .rows_max = UINT32_MAX,
-                              .bytes_max = UINT64_MAX};
-    struct store *store = run->cluster.nodes[node].store;
-    struct store_rows rows;
-    check(store->ops->read(store, &read, &rows) == STORE_OK);
+    struct store_rows rows = sim_store_rows(run->cluster.nodes[node].store, KEYSPACE_PARTITION);
     struct partition_meta meta = {0};
     for (uint32_t i = 0; i < rows.count; i++)
         if (rows.at[i].key.at[5] == partition >> 8 && rows.at[i].key.at[6] == (partition & 0xff))
@@ -180,7 +172,7 @@ void eventual_check_pending(struct run *run)
 {
     for (uint32_t i = 0; i < run->joined; i++)
         for (uint32_t j = 0; j < run->joined; j++)
-            if (i != j && run->cluster.nodes[i].core && run->cluster.nodes[i].ready)
+            if (i != j && run->cluster.nodes[i].ready)
                 check_pending(run, i, j);
 }
 
@@ -188,16 +180,7 @@ void eventual_check_pending(struct run *run)
 
 struct store_rows eventual_items(struct run *run, uint32_t node)
 {
-    static const uint8_t begin = KEYSPACE_ITEM, end = KEYSPACE_ITEM + 1;
-    struct store_read read = {.range = true,
-                              .begin = bytes_make(&begin, 1),
-                              .end = bytes_make(&end, 1),
-                              .rows_max = UINT32_MAX,
-                              .bytes_max = UINT64_MAX};
-    struct store *store = run->cluster.nodes[node].store;
-    struct store_rows rows;
-    check(store->ops->read(store, &read, &rows) == STORE_OK);
-    return rows;
+    return sim_store_rows(run->cluster.nodes[node].store, KEYSPACE_ITEM);
 }
 
 /* Rows of a snapshot that ended with its sender's disk are in no vector, so that nobody can ever

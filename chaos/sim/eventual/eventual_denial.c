@@ -62,9 +62,8 @@ static struct attached_policy deny_all(struct arena *arena)
 
 static void call_later(struct run *run)
 {
-    struct sim *sim = &run->cluster.sim;
-    sim_schedule(sim, sim->now_ns + rng_between(&run->denial->rng, 1, 600 * ms),
-                 &(struct sim_event){.kind = EVENT_DENIAL});
+    sim_schedule_in(&run->cluster.sim, rng_between(&run->denial->rng, 1, 600 * ms), EVENT_DENIAL,
+                    0);
 }
 
 static void call(struct run *run)
@@ -79,7 +78,7 @@ static void call(struct run *run)
     client->node = client->ending ? client->cleared
                                   : (uint32_t)rng_below(&client->rng, run->cluster.node_count);
     node = &run->cluster.nodes[client->node];
-    client->busy = node->core && node->ready;
+    client->busy = node->ready;
     if (!client->busy)
         return;
     client->generation = node->generation;
@@ -87,7 +86,6 @@ static void call(struct run *run)
     arena_reset(&client->arena);
     struct op *op =
         workload_op_new(&client->arena, client->attaches ? OP_PUT_POLICY : OP_DELETE_POLICY);
-    op->control = arena_new(&client->arena, struct op_control);
     op->control->policy = arena_new(&client->arena, struct op_policy);
     if (client->attaches)
         op->control->policy->attached = deny_all(&client->arena);
@@ -187,7 +185,7 @@ void eventual_denial_end(struct run *run)
     if (!run->denial)
         return;
     run->denial->ending = true;
-    sim_cluster_run(&run->cluster, run->cluster.sim.now_ns + 60000 * ms, is_over);
+    sim_cluster_run_for(&run->cluster, 60000 * ms, is_over);
     if (!is_over(run))
         eventual_violate(run, "a replica is shown as denied although no policy is left");
 }

@@ -22,7 +22,7 @@ struct loss {
 static void tick(struct run *run)
 {
     if (!run->verdict->violation)
-        sim_cluster_run(&run->cluster, run->cluster.sim.now_ns + TICK_NS, NULL);
+        sim_cluster_run_for(&run->cluster, TICK_NS, NULL);
 }
 
 static void tell(struct loss *loss, uint32_t node)
@@ -117,8 +117,7 @@ static void tell_amid_faults(struct loss *loss)
 
 static bool has_replicas(const struct sim_node *node, uint32_t count)
 {
-    const struct table *table =
-        node->ready ? region_table_find(node->core, bytes_text(WORKLOAD_TABLE)) : NULL;
+    const struct table *table = workload_table(node);
     return table && table->status == TABLE_ACTIVE && table->replica_count == count;
 }
 

@@ -54,18 +54,16 @@ static void fill_key(struct guard_phase *phase, struct op *op, struct op_key *ke
     phase->requests[phase->count].homes[index] = home;
     key->table_name = op->table_name;
     key->put = op->kind == OP_BATCH_WRITE_ITEM;
-    snprintf(text, TEXT_MAX, "%s/%u/%u", region_id_name(cluster->nodes[home].region), index,
-             key->put ? phase->count : REQUESTS);
     struct attribute attributes[] = {
-        {bytes_literal("pk"), workload_value(op->arena, VALUE_S, bytes_text(text))},
+        workload_text(op->arena, "pk", "%s/%u/%u", region_id_name(cluster->nodes[home].region),
+                      index, key->put ? phase->count : REQUESTS),
         {bytes_text(attribute_of(phase->count, index, name)), workload_number(op->arena, 1)}};
     key->attributes = workload_item(op->arena, attributes, key->put ? 2 : 1);
     if (key->put)
         return;
     workload_give_value(op, ":one", workload_number(op->arena, 1));
     snprintf(text, 2 * (size_t)TEXT_MAX, "ADD %s :one", name);
-    const char *problem = expr_parse_update(&op->scope, bytes_text(text), &op->update);
-    check(problem == NULL);
+    workload_give_update(op, text);
 }
 
 static struct op *draw_request(struct guard_phase *phase)
@@ -80,13 +78,7 @@ static struct op *draw_request(struct guard_phase *phase)
             fill_key(phase, &transact_add(op, OP_UPDATE_ITEM, op->table_name)->op, &op->keys[i], i);
         return op;
     }
-    op->key_count = op->kind == OP_UPDATE_ITEM ? 1 : KEYS_MAX;
-    op->keys = arena_array(arena, struct op_key, op->key_count);
-    if (op->kind == OP_BATCH_WRITE_ITEM) {
-        op->groups = arena_new(arena, struct op_group);
-        op->groups[op->group_count++] =
-            (struct op_group){.table_name = op->table_name, .count = KEYS_MAX};
-    }
+    workload_give_keys(op, op->kind == OP_UPDATE_ITEM ? 1 : KEYS_MAX);
     for (uint32_t i = 0; i < op->key_count; i++)
         fill_key(phase, op, &op->keys[i], i);
     return op;
@@ -222,13 +214,13 @@ void eventual_guard(struct run *run)
     for (uint32_t tick = 0; tick < REQUESTS; tick++) {
         disturb(phase);
         send_request(phase);
-        sim_cluster_run(cluster, cluster->sim.now_ns + TICK_NS, NULL);
+        sim_cluster_run_for(cluster, TICK_NS, NULL);
     }
     sim_heal(cluster);
     tell_policy(phase);
     for (uint32_t node = 0, tick = 0; node < cluster->node_count && !problem; node++)
         while ((problem = find_difference(phase, node)) && tick++ < SETTLE_TICKS_MAX)
-            sim_cluster_run(cluster, cluster->sim.now_ns + SETTLE_TICK_NS, NULL);
+            sim_cluster_run_for(cluster, SETTLE_TICK_NS, NULL);
     if (problem)
         eventual_violate(run, problem);
     home_rules_free(phase->policy.rules);

@@ -99,21 +99,16 @@ static void replied(void *context, uint32_t node, uint64_t token, struct op *op)
 static void fill_write(struct home_phase *phase, struct op *op, uint64_t key)
 {
     const struct sim_cluster *cluster = &phase->run->cluster;
-    const char name[] = {'h', 'o', 'm', 'e', (char)('0' + key % HOME_ORACLE_KEYS), 0};
     uint16_t owner = cluster->nodes[rng_below(&phase->rng, cluster->node_count)].region;
     struct attribute attributes[] = {
-        {bytes_literal("pk"), workload_value(op->arena, VALUE_S, bytes_text(name))},
-        {bytes_literal("owner"),
-         workload_value(op->arena, VALUE_S, bytes_text(region_id_name(owner)))}};
+        workload_text(op->arena, "pk", "home%u", (unsigned)(key % HOME_ORACLE_KEYS)),
+        workload_text(op->arena, "owner", "%s", region_id_name(owner))};
     op->keys->table_name = op->table_name;
     op->keys->put = op->kind == OP_PUT_ITEM;
     op->keys->attributes =
         workload_item(op->arena, attributes, op->keys->put && !rng_one_in(&phase->rng, 5) ? 2 : 1);
-    if (!rng_one_in(&phase->rng, 5))
-        return;
-    const char *problem = expr_parse_condition(
-        &op->scope, "ConditionExpression", bytes_literal("attribute_exists(pk)"), &op->condition);
-    check(problem == NULL);
+    if (rng_one_in(&phase->rng, 5))
+        workload_give_condition(op, "attribute_exists(pk)");
 }
 
 static enum op_kind draw_kind(struct home_phase *phase)
@@ -132,8 +127,7 @@ static struct op *draw_write(struct home_phase *phase, struct arena *arena)
         return op;
     }
     struct op *op = workload_op_new(arena, draw_kind(phase));
-    op->keys = arena_new(arena, struct op_key);
-    op->key_count = 1;
+    workload_give_keys(op, 1);
     fill_write(phase, op, key);
     return op;
 }
@@ -217,7 +211,7 @@ static void settle(struct home_phase *phase)
     sim_heal(cluster);
     tell_view(phase);
     for (uint32_t tick = 0; difference && tick < SETTLE_TICKS_MAX; tick++) {
-        sim_cluster_run(cluster, cluster->sim.now_ns + SETTLE_TICK_NS, NULL);
+        sim_cluster_run_for(cluster, SETTLE_TICK_NS, NULL);
         difference = NULL;
         for (uint32_t i = 0; !difference && i < cluster->node_count; i++)
             difference = phase->clients[i].op ? "a write under home rules is never answered"
@@ -256,10 +250,10 @@ void eventual_homes(struct run *run)
     for (uint32_t tick = 0; tick < FAULT_TICKS; tick++) {
         send_writes(phase);
         disturb(phase);
-        sim_cluster_run(cluster, cluster->sim.now_ns + MOVE_AFTER_NS, NULL);
+        sim_cluster_run_for(cluster, MOVE_AFTER_NS, NULL);
         if (moves)
             move_homes(phase);
-        sim_cluster_run(cluster, cluster->sim.now_ns + TICK_NS - MOVE_AFTER_NS, NULL);
+        sim_cluster_run_for(cluster, TICK_NS - MOVE_AFTER_NS, NULL);
     }
     settle(phase);
     for (uint32_t i = 0; i < cluster->node_count; i++)

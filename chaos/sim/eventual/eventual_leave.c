@@ -6,8 +6,6 @@
 
 #include "chaos/sim/eventual/eventual_internal.h"
 
-#include <stdio.h>
-
 #include "conflict/base/check.h"
 
 enum { WRITES_MAX = 256, FAULT_TICKS = 100, TICKS_MAX = 2000, ASK_TICKS = 8, TIMEOUT_MS = 3000 };
@@ -53,27 +51,17 @@ void eventual_begin_last(struct sim_cluster *cluster, void *context)
 
 const struct table *eventual_table_at(const struct run *run, uint32_t index)
 {
-    const struct sim_node *node = &run->cluster.nodes[index];
-    return node->core && node->ready ? region_table_find(node->core, bytes_text(WORKLOAD_TABLE))
-                                     : NULL;
+    return workload_table(&run->cluster.nodes[index]);
 }
 
 void eventual_put_last(struct run *run, uint32_t node, uint32_t number)
 {
     struct arena *arena = &run->control_arena;
-    char name[24];
-    snprintf(name, sizeof(name), "last%u", number);
     uint64_t writer = FIRST + number;
-    struct attribute attributes[] = {
-        {bytes_literal("pk"), workload_value(arena, VALUE_S, bytes_text(name))},
-        {bytes_literal("w"), workload_number(arena, writer)}};
+    struct attribute attributes[] = {workload_text(arena, "pk", "last%u", number),
+                                     {bytes_literal("w"), workload_number(arena, writer)}};
     struct op *op = workload_op_new(arena, OP_PUT_ITEM);
-    op->keys = arena_new(arena, struct op_key);
-    op->key_count = 1;
-    op->keys[0] =
-        (struct op_key){.table_name = op->table_name,
-                        .put = true,
-                        .attributes = workload_item(arena, attributes, array_len(attributes))};
+    workload_give_item(op, attributes, array_len(attributes));
     sim_cluster_request(&run->cluster, node, writer, op);
 }
 
@@ -89,7 +77,6 @@ static void ask(struct departure *departure)
     if (leaver->deletion_protection) {
         node = departure->node;
         op = workload_op_new(&departure->run->control_arena, OP_UPDATE_TABLE);
-        op->control = arena_new(op->arena, struct op_control);
         op->control->protection_given = true;
     } else if (node == departure->node) {
         op = workload_op_new(&departure->run->control_arena, OP_DELETE_TABLE);
@@ -119,7 +106,7 @@ static bool has_ended(const struct departure *departure)
         if (!table || table->status != TABLE_ACTIVE || table->replica_count != departure->node - 1)
             return false;
     }
-    return leaver->core && leaver->ready && !eventual_table_at(departure->run, departure->node);
+    return leaver->ready && !eventual_table_at(departure->run, departure->node);
 }
 
 static void isolate(struct departure *departure)
@@ -219,7 +206,7 @@ void eventual_leave(struct run *run)
             eventual_put_last(run, departure.node, departure.writes++);
         if (tick % ASK_TICKS == 0)
             ask(&departure);
-        sim_cluster_run(cluster, cluster->sim.now_ns + TICK_NS, NULL);
+        sim_cluster_run_for(cluster, TICK_NS, NULL);
     }
     judge(&departure);
     cluster->context = NULL;

@@ -6,8 +6,8 @@
 
 #include "chaos/sim/eventual/eventual_internal.h"
 
+#include "chaos/sim/core/sim_store.h"
 #include "conflict/base/check.h"
-#include "region/store/keyspace.h"
 
 static const uint64_t ms = 1000000;
 
@@ -45,15 +45,7 @@ void eventual_losses_draw(struct run *run, struct rng *rng, uint64_t from_ns, ui
 
 bool eventual_disk_has_table(const struct sim_node *node)
 {
-    static const uint8_t begin = KEYSPACE_TABLE, end = KEYSPACE_TABLE + 1;
-    struct store_read read = {.range = true,
-                              .begin = bytes_make(&begin, 1),
-                              .end = bytes_make(&end, 1),
-                              .rows_max = 1,
-                              .bytes_max = UINT64_MAX};
-    struct store_rows rows;
-    check(node->store->ops->read(node->store, &read, &rows) == STORE_OK);
-    return rows.count > 0;
+    return sim_store_rows(node->store, KEYSPACE_TABLE).count > 0;
 }
 
 bool eventual_loss_survivable(struct run *run, uint32_t node)

@@ -11,10 +11,10 @@
 #include <inttypes.h>
 
 #include "chaos/sim/core/low_capacity.h"
+#include "chaos/sim/core/sim_store.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
-#include "region/store/keyspace.h"
 #include "region/table/description_wire.h"
 
 static const uint64_t ms = 1000000;
@@ -24,15 +24,7 @@ static const uint64_t ms = 1000000;
 /* The caller owns it. False: the node has no table. */
 static bool node_description(struct run *run, uint32_t node, struct description *ret)
 {
-    static const uint8_t begin = KEYSPACE_TABLE, end = KEYSPACE_TABLE + 1;
-    struct store_read read = {.range = true,
-                              .begin = bytes_make(&begin, 1),
-                              .end = bytes_make(&end, 1),
-                              .rows_max = 1,
-                              .bytes_max = UINT64_MAX};
-    struct store *store = run->cluster.nodes[node].store;
-    struct store_rows rows;
-    check(store->ops->read(store, &read, &rows) == STORE_OK);
+    struct store_rows rows = sim_store_rows(run->cluster.nodes[node].store, KEYSPACE_TABLE);
     return rows.count > 0 && description_decode(rows.at[0].value, true, ret);
 }
 
@@ -59,9 +51,7 @@ static uint64_t value_of(const struct description *d, enum setting setting)
 void eventual_settings_later(struct run *run)
 {
     struct settings_client *client = &run->settings;
-    struct sim_event event = {.kind = EVENT_SETTINGS};
-    sim_schedule(&run->cluster.sim,
-                 run->cluster.sim.now_ns + rng_between(&client->rng, 1, 400 * ms), &event);
+    sim_schedule_in(&run->cluster.sim, rng_between(&client->rng, 1, 400 * ms), EVENT_SETTINGS, 0);
 }
 
 void eventual_settings_begin(struct run *run)
@@ -76,7 +66,7 @@ static struct op *build(struct run *run)
 {
     struct settings_client *client = &run->settings;
     struct op *op = workload_op_new(&client->arena, OP_UPDATE_TABLE);
-    struct op_control *control = op->control = arena_new(&client->arena, struct op_control);
+    struct op_control *control = op->control;
     client->value = ++client->calls;
     if (eventual_registers_ask(run, op))
         return op;
@@ -112,7 +102,7 @@ void eventual_settings_call(struct run *run)
         return;
     client->node = (uint32_t)rng_below(&client->rng, run->cluster.node_count);
     const struct sim_node *node = &run->cluster.nodes[client->node];
-    if (!node->core || !node->ready || client->node >= run->joined) {
+    if (!node->ready || client->node >= run->joined) {
         eventual_settings_later(run);
         return;
     }

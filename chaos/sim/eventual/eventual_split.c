@@ -52,7 +52,7 @@ static void write_and_run(struct split_phase *phase)
             (struct split_write){.node = node, .after = phase->moment == AFTER};
         eventual_put_last(phase->run, node, phase->write_count++);
     }
-    sim_cluster_run(cluster, cluster->sim.now_ns + TICK_NS, NULL);
+    sim_cluster_run_for(cluster, TICK_NS, NULL);
 }
 
 /* Switches the protection off, then asks for the split. A refused request is sent again. */
@@ -157,7 +157,7 @@ static const char *play(struct split_phase *phase)
     for (uint32_t tick = 0; tick < AFTER_TICKS; tick++)
         write_and_run(phase);
     for (uint32_t tick = 0;; tick += SETTLE_TICKS) {
-        sim_cluster_run(cluster, cluster->sim.now_ns + SETTLE_TICKS * TICK_NS, NULL);
+        sim_cluster_run_for(cluster, SETTLE_TICKS * TICK_NS, NULL);
         const char *fault = find_fault(phase);
         if (!fault || tick > TICKS_MAX)
             return fault;

@@ -39,8 +39,7 @@ static enum handover_action ask_regions(struct home_mover *mover)
 {
     const struct sim_cluster *cluster = mover->oracle->cluster;
     struct handover_sample sample = {.mono_ns = cluster->sim.now_ns};
-    struct arena arena cleanup(arena_deinit);
-    arena_init(&arena);
+    struct arena arena cleanup(arena_deinit) = {0};
     for (uint32_t i = 0; i < cluster->node_count; i++) {
         const struct sim_node *node = &cluster->nodes[i];
         sample.members |= home_region_bit(node->region);

@@ -193,11 +193,10 @@ static uint64_t digest_rows(const struct sim_node *node)
 {
     const struct ledger_query query = {
         .kind = LEDGER_STRAY, .region = node->region, .rows_max = HOME_ORACLE_VERSIONS_MAX};
-    struct arena arena cleanup(arena_deinit);
+    struct arena arena cleanup(arena_deinit) = {0};
     struct ledger_page page;
     struct stray stray;
     uint64_t digest = 0;
-    arena_init(&arena);
     bool listed = ledger_list(node->store, &query, &arena, &page);
     check(listed);
     for (uint32_t i = 0; i < page.count; i++)

@@ -98,8 +98,7 @@ static void fault_begin(struct strong_run *run, struct sim_fault *fault)
 
 static void watch_later(struct strong_run *run)
 {
-    struct sim_event event = {.kind = EVENT_WATCH};
-    sim_schedule(&run->cluster.sim, run->cluster.sim.now_ns + WATCH_NS, &event);
+    sim_schedule_in(&run->cluster.sim, WATCH_NS, EVENT_WATCH, 0);
 }
 
 static void note_groups(struct strong_run *run)
@@ -223,10 +222,8 @@ static void run_init(struct strong_run *run, const struct sim_replay *replay,
     sim_strong_workload_init(&run->workload, rng);
     run->client_count = (uint32_t)rng_between(rng, run->data_count, CLIENTS_MAX);
     run->think_ns_max = rng_between(rng, 5 * ms, 200 * ms);
-    for (uint32_t i = 0; i < run->client_count; i++) {
+    for (uint32_t i = 0; i < run->client_count; i++)
         run->clients[i].node = i % run->data_count;
-        arena_init(&run->clients[i].arena);
-    }
 }
 
 static void run_deinit(struct strong_run *run)
@@ -252,7 +249,7 @@ static void run_until(struct strong_run *run, uint64_t bound, bool (*so)(struct 
             strong_control_print(run, &run->verdict->detail);
             return;
         }
-        sim_cluster_run(&run->cluster, run->cluster.sim.now_ns + 50 * ms, violated);
+        sim_cluster_run_for(&run->cluster, 50 * ms, violated);
     }
 }
 
@@ -314,7 +311,7 @@ static void ask(struct strong_run *run, uint32_t node, enum sim_strong_kind kind
             continue;
         }
         if (api_error_throttles(result->error) && run->cluster.config.capacity_declared)
-            sim_cluster_run(&run->cluster, run->cluster.sim.now_ns + second, violated);
+            sim_cluster_run_for(&run->cluster, second, violated);
         /* A snapshot with one record in each piece may take longer than all attempts. */
         if (attempt == ATTEMPTS_MAX - 1 && is_strong(run))
             run_until(run, 30 * second, is_equal, "a member does not catch up", "in peace");
@@ -400,7 +397,7 @@ static void make_again(struct strong_run *run)
     SOMETIMES(&run->cluster.sim, MADE_AGAIN);
     run->operation_count /= 2;
     clients_go(run);
-    sim_cluster_run(&run->cluster, run->cluster.sim.now_ns + second, violated);
+    sim_cluster_run_for(&run->cluster, second, violated);
     clients_stop(run);
 }
 

@@ -5,13 +5,13 @@
 #include <inttypes.h>
 
 #include "chaos/sim/core/derived.h"
+#include "chaos/sim/core/sim_store.h"
 #include "chaos/sim/strong/strong_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"
 #include "conflict/record.h"
 #include "region/item/key.h"
-#include "region/store/keyspace.h"
 #include "region/strong/strong_rows.h"
 
 /* ---- Books ---- */
@@ -278,23 +278,8 @@ void strong_check_done(struct strong_run *run, const struct sim_strong_part *par
 
 static struct store_rows rows_of(struct strong_run *run, uint32_t node, enum keyspace_tag tag)
 {
-    cleanup(buf_deinit) struct buf begin;
-    cleanup(buf_deinit) struct buf end;
-    buf_init(&begin);
-    buf_init(&end);
-    buf_append_u8(&begin, (uint8_t)tag);
-    buf_append_u8(&end, (uint8_t)tag);
-    buf_append_be32(&begin, strong_table(run, node)->number);
-    buf_append_be32(&end, strong_table(run, node)->number + 1);
-    struct store_read read = {.range = true,
-                              .begin = buf_view(&begin),
-                              .end = buf_view(&end),
-                              .rows_max = UINT32_MAX,
-                              .bytes_max = UINT64_MAX};
-    struct store *store = run->cluster.nodes[node].store;
-    struct store_rows rows;
-    check(store->ops->read(store, &read, &rows) == STORE_OK);
-    return rows;
+    return sim_store_table_rows(run->cluster.nodes[node].store, tag,
+                                strong_table(run, node)->number);
 }
 
 static bool same_rows(const struct store_rows *a, const struct store_rows *b)

@@ -15,8 +15,7 @@ enum { STEPS_MAX = 300000 };
 void strong_client_later(struct strong_run *run, uint32_t index)
 {
     struct sim *sim = &run->cluster.sim;
-    struct sim_event event = {.kind = EVENT_CLIENT, .id = index};
-    sim_schedule(sim, sim->now_ns + rng_between(&sim->rng, 1, run->think_ns_max), &event);
+    sim_schedule_in(sim, rng_between(&sim->rng, 1, run->think_ns_max), EVENT_CLIENT, index);
 }
 
 /* Whether a client of this node may speak to the table: strong, or what is left of a strong one. */

@@ -17,8 +17,7 @@ const struct table *strong_table(const struct strong_run *run, uint32_t node)
 
 void strong_control_later(struct strong_run *run, uint64_t after_ns)
 {
-    struct sim_event event = {.kind = EVENT_CONTROL};
-    sim_schedule(&run->cluster.sim, run->cluster.sim.now_ns + after_ns, &event);
+    sim_schedule_in(&run->cluster.sim, after_ns, EVENT_CONTROL, 0);
 }
 
 static void request(struct strong_run *run, uint32_t node, struct op *op)
@@ -43,8 +42,7 @@ static void update(struct strong_run *run, uint32_t node, bool create)
 
 static bool up(const struct strong_run *run, uint32_t node)
 {
-    return run->cluster.nodes[node].core && run->cluster.nodes[node].ready &&
-           !sim_cluster_paused(&run->cluster, node);
+    return run->cluster.nodes[node].ready && !sim_cluster_paused(&run->cluster, node);
 }
 
 /* ---- Streams ---- */
@@ -79,7 +77,6 @@ static void switch_a_stream_on(struct strong_run *run)
             table->status != TABLE_ACTIVE || table->stream != STREAM_NONE)
             continue;
         struct op *op = workload_op_new(&run->control_arena, OP_UPDATE_TABLE);
-        op->control = arena_new(&run->control_arena, struct op_control);
         request(run, node, with_stream(op));
         return;
     }

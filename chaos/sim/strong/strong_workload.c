@@ -4,8 +4,6 @@
 
 #include "chaos/sim/strong/strong_workload.h"
 
-#include <stdio.h>
-
 #include "chaos/sim/core/workload.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
@@ -36,18 +34,6 @@ void sim_strong_workload_init(struct sim_strong_workload *workload, struct rng *
     workload->weights[SIM_STRONG_GET]++;
 }
 
-static enum sim_strong_kind draw_kind(const struct sim_strong_workload *workload, struct rng *rng)
-{
-    uint32_t total = 0;
-    for (uint32_t i = 0; i < SIM_STRONG_KIND_COUNT; i++)
-        total += workload->weights[i];
-    uint64_t left = rng_below(rng, total);
-    enum sim_strong_kind kind = 0;
-    while (left >= workload->weights[kind])
-        left -= workload->weights[kind++];
-    return kind;
-}
-
 static uint32_t draw_key(const struct sim_strong_workload *workload, struct rng *rng)
 {
     return (uint32_t)rng_below(rng, rng_one_in(rng, 5) ? workload->hashes * STRONG_SORTS
@@ -56,22 +42,13 @@ static uint32_t draw_key(const struct sim_strong_workload *workload, struct rng 
 
 /* ---- Items ---- */
 
-static struct bytes name_copy(struct arena *arena, char letter, uint32_t number)
-{
-    char name[16];
-    int len = snprintf(name, sizeof(name), "%c%u", letter, number);
-    return bytes_copy(arena, bytes_make(name, (size_t)len));
-}
-
 /* The attributes of a key; and, with a writer, of an item. */
 static struct bytes make_item(const struct sim_strong_workload *workload, struct arena *arena,
                               uint32_t key, uint64_t writer, int64_t number)
 {
     struct attribute attributes[4 + INDEX_LOAD_ATTRIBUTES] = {
-        {bytes_literal("pk"),
-         workload_value(arena, VALUE_S, name_copy(arena, 'p', key / STRONG_SORTS))},
-        {bytes_literal("sk"),
-         workload_value(arena, VALUE_S, name_copy(arena, 's', key % STRONG_SORTS))},
+        workload_text(arena, "pk", "p%u", key / STRONG_SORTS),
+        workload_text(arena, "sk", "s%u", key % STRONG_SORTS),
     };
     if (!writer)
         return workload_item(arena, attributes, 2);
@@ -132,21 +109,12 @@ static struct sim_strong_part *add_part(struct sim_strong_workload *workload,
     return part;
 }
 
-static struct op_key *give_keys(struct op *op, uint32_t count)
-{
-    op->keys = arena_array(op->arena, struct op_key, count);
-    op->key_count = count;
-    for (uint32_t i = 0; i < count; i++)
-        op->keys[i].table_name = op->table_name;
-    return op->keys;
-}
-
 /* An operation on the key of the one part; a put if it has a number to write. */
 static void give_key(const struct sim_strong_workload *workload, struct op *op,
                      const struct sim_strong_part *part)
 {
     bool put = op->kind == OP_PUT_ITEM;
-    struct op_key *key = give_keys(op, 1);
+    struct op_key *key = workload_give_keys(op, 1);
     key->put = put;
     key->attributes =
         make_item(workload, op->arena, part->key, put ? part->writer : 0, part->linear.argument);
@@ -182,9 +150,7 @@ static void make_put_if(struct sim_strong_workload *workload, struct rng *rng, u
         workload_give_value(op, ":e", workload_number(op->arena, (uint64_t)part->linear.expected));
         condition = "n = :e";
     }
-    const char *problem = expr_parse_condition(&op->scope, "ConditionExpression",
-                                               bytes_text(condition), &op->condition);
-    check(problem == NULL);
+    workload_give_condition(op, condition);
 }
 
 static void make_add(struct sim_strong_workload *workload, struct rng *rng, uint32_t key,
@@ -199,9 +165,7 @@ static void make_add(struct sim_strong_workload *workload, struct rng *rng, uint
     op->return_values = values[rng_below(rng, array_len(values))];
     workload_give_value(op, ":w", workload_number(op->arena, part->writer));
     workload_give_value(op, ":a", workload_number(op->arena, (uint64_t)part->linear.argument));
-    const char *problem =
-        expr_parse_update(&op->scope, bytes_literal("SET w = :w ADD n :a"), &op->update);
-    check(problem == NULL);
+    workload_give_update(op, "SET w = :w ADD n :a");
 }
 
 static void make_batch(struct sim_strong_workload *workload, struct rng *rng, uint32_t key,
@@ -210,7 +174,7 @@ static void make_batch(struct sim_strong_workload *workload, struct rng *rng, ui
     struct op *op = ret->op;
     uint32_t all = workload->hashes * STRONG_SORTS;
     uint32_t count = (uint32_t)rng_between(rng, 1, STRONG_SORTS);
-    struct op_key *keys = give_keys(op, count);
+    struct op_key *keys = workload_give_keys(op, count);
     for (uint32_t i = 0; i < count; i++) { /* no key twice, and of more than one partition */
         bool put = !rng_one_in(rng, 3);
         struct sim_strong_part *part = add_part(workload, ret, (key + i * (all / count)) % all,
@@ -220,10 +184,6 @@ static void make_batch(struct sim_strong_workload *workload, struct rng *rng, ui
         keys[i].attributes = make_item(workload, op->arena, part->key, put ? part->writer : 0,
                                        part->linear.argument);
     }
-    op->groups = arena_new(op->arena, struct op_group);
-    op->group_count = 1;
-    op->groups->table_name = op->table_name;
-    op->groups->count = count;
 }
 
 static void make_query(struct sim_strong_workload *workload, uint32_t key,
@@ -234,8 +194,7 @@ static void make_query(struct sim_strong_workload *workload, uint32_t key,
     for (uint32_t i = 0; i < STRONG_SORTS; i++)
         add_part(workload, ret, hash * STRONG_SORTS + i, LINEAR_READ);
     op->consistent_read = op->scan_forward = true;
-    workload_give_value(op, ":p",
-                        workload_value(op->arena, VALUE_S, name_copy(op->arena, 'p', hash)));
+    workload_give_value(op, ":p", workload_text(op->arena, "pk", "p%u", hash).value);
     const char *problem =
         expr_parse_key_condition(&op->scope, bytes_literal("pk = :p"), &op->key_condition);
     check(problem == NULL);
@@ -284,7 +243,8 @@ void sim_strong_make(struct sim_strong_workload *workload, struct rng *rng, stru
 void sim_strong_draw(struct sim_strong_workload *workload, struct rng *rng, struct arena *arena,
                      struct sim_strong_request *ret)
 {
-    enum sim_strong_kind kind = draw_kind(workload, rng);
+    enum sim_strong_kind kind =
+        workload_draw_weighted(rng, workload->weights, SIM_STRONG_KIND_COUNT);
     sim_strong_make(workload, rng, arena, kind, draw_key(workload, rng), ret);
 }
 
@@ -304,7 +264,7 @@ struct op *sim_strong_update(struct arena *arena, bool create, const uint16_t ot
                              bool witness)
 {
     struct op *op = workload_op_new(arena, OP_UPDATE_TABLE);
-    struct op_control *control = op->control = arena_new(arena, struct op_control);
+    struct op_control *control = op->control;
     struct op_replica_update *updates = arena_array(arena, struct op_replica_update, 2);
     for (int i = 0; i < 2; i++) {
         updates[i].kind = create ? REPLICA_UPDATE_CREATE : REPLICA_UPDATE_DELETE;

@@ -161,7 +161,8 @@ tm_embed(control console_file FILES chaos/live/console/*.html chaos/live/console
          chaos/live/console/*.svg)
 tm_library(shares DIRS chaos/campaign LINKS report os)
 tm_library(run DIRS chaos/run LINKS control shares)
-tm_library(sim DIRS chaos/sim/core chaos/sim/eventual chaos/sim/strong chaos/sim/consensus LINKS region_core check)
+tm_library(sim DIRS chaos/sim/core chaos/sim/eventual chaos/sim/strong chaos/sim/consensus chaos/sim
+           LINKS region_core check)
 tm_library(simulate DIRS chaos/sim/scenario chaos/sim/search LINKS sim run)
 tm_library(cli DIRS chaos/cli LINKS simulate)
 

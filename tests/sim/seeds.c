@@ -12,6 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "chaos/sim/world.h"
 #include "conflict/base/plant.h"
 
 enum {
@@ -23,6 +24,8 @@ enum {
 };
 
 struct options {
+    const char *program;
+    const struct sim_world *world;
     uint64_t first, seeds;
     bool trace, once;
     const char *plant;
@@ -31,6 +34,7 @@ struct options {
 
 struct tally {
     uint64_t ran, failed, events;
+    uint64_t figures[SIM_FIGURES_MAX];
 };
 
 static _Noreturn void usage(const char *program)
@@ -50,7 +54,7 @@ static struct options parse(int argc, char **argv, const char *program)
                                           {"trace", no_argument, NULL, 't'},
                                           {"plant", required_argument, NULL, 'p'},
                                           {0}};
-    struct options options = {.first = 1, .seeds = 100};
+    struct options options = {.program = program, .first = 1, .seeds = 100};
     for (int option; (option = getopt_long(argc, argv, "", known, NULL)) != -1;) {
         switch (option) {
         case 'f':
@@ -111,21 +115,23 @@ static void aborted(int signal)
 }
 
 /* True when the seed ran clean. */
-static bool run_seed(const struct seed_suite *suite, const struct options *options, uint64_t seed,
-                     struct tally *tally)
+static bool run_seed(const struct options *options, uint64_t seed, struct tally *tally)
 {
-    struct seed_result result = {0};
-    suite->run(seed, options->trace, true, &result);
+    struct sim_replay replay = sim_replay_whole(seed, options->trace);
+    struct sim_verdict result;
+    options->world->run(&replay, &result);
+    sim_world_add_figures(options->world, &result, tally->figures);
     bool clean = result.violation == NULL;
     tally->events += result.events;
     if (!clean)
         printf("seed %" PRIu64 ": %s\n%.*sreplay: %s --first %" PRIu64 " --seeds 1 --trace\n", seed,
                result.violation, (int)result.detail.len, (const char *)result.detail.at,
-               suite->program, seed);
+               options->program, seed);
     bool repeated = tally->ran <= REPEATED_FIRST || tally->ran % REPEATED_STRIDE == 0;
     if (clean && repeated && !options->trace && !options->plant && !options->once) {
-        struct seed_result again = {0};
-        suite->run(seed, false, false, &again);
+        struct sim_verdict again;
+        replay.unjudged = true;
+        options->world->run(&replay, &again);
         if (again.hash != result.hash || again.events != result.events) {
             printf("seed %" PRIu64 ": two runs of one seed differ\n", seed);
             clean = false;
@@ -136,15 +142,13 @@ static bool run_seed(const struct seed_suite *suite, const struct options *optio
     return clean;
 }
 
-static void run_one(const struct seed_suite *suite, const struct options *options, uint64_t seed,
-                    struct tally *tally)
+static void run_one(const struct options *options, uint64_t seed, struct tally *tally)
 {
     note_running(++tally->ran);
-    tally->failed += !run_seed(suite, options, seed, tally);
+    tally->failed += !run_seed(options, seed, tally);
 }
 
-static void run_file(const struct seed_suite *suite, const struct options *options,
-                     struct tally *tally)
+static void run_file(const struct options *options, struct tally *tally)
 {
     FILE *file = fopen(options->file, "r");
     if (!file) {
@@ -156,7 +160,7 @@ static void run_file(const struct seed_suite *suite, const struct options *optio
         char *end;
         uint64_t seed = strtoull(line, &end, 10);
         if (end != line)
-            run_one(suite, options, seed, tally);
+            run_one(options, seed, tally);
     }
     fclose(file);
 }
@@ -169,10 +173,11 @@ static double seconds_now(void)
     return (double)now.tv_sec + (double)now.tv_nsec * 1e-9;
 }
 
-int seeds_main(int argc, char **argv, const struct seed_suite *suite)
+int seeds_main(int argc, char **argv, const char *program, const char *mode)
 {
     setvbuf(stdout, NULL, _IOLBF, 0);
-    struct options options = parse(argc, argv, suite->program);
+    struct options options = parse(argc, argv, program);
+    options.world = sim_world_find(mode);
     if (options.plant) {
         plant(options.plant);
         signal(SIGABRT, aborted);
@@ -180,15 +185,17 @@ int seeds_main(int argc, char **argv, const struct seed_suite *suite)
     struct tally tally = {0};
     double begin = seconds_now();
     if (options.file)
-        run_file(suite, &options, &tally);
+        run_file(&options, &tally);
     else
         while (tally.ran < options.seeds && tally.failed < (options.plant ? 1 : FAILURES_MAX))
-            run_one(suite, &options, options.first + tally.ran, &tally);
+            run_one(&options, options.first + tally.ran, &tally);
     double took = seconds_now() - begin;
     printf("%" PRIu64 " seeds, %" PRIu64 " failed, %" PRIu64
            " events, %.1f s of processor time, %.0f seeds/s\n",
            tally.ran, tally.failed, tally.events, took, (double)tally.ran / took);
-    suite->print_totals();
+    for (uint32_t i = 0; i < options.world->figure_count; i++)
+        printf("%s%" PRIu64 " %s", i ? ", " : "", tally.figures[i], options.world->figures[i].name);
+    printf("\n");
     if (options.plant) {
         printf("planted %s: %s after %" PRIu64 " seeds\n", options.plant,
                tally.failed ? "caught" : "NOT CAUGHT", tally.ran);

@@ -12,25 +12,7 @@
  * leaves out the second run. With --plant (in a build that has the bugs) the run must find a
  * violation, or be stopped by a core's own check, and prints after how many seeds. */
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "conflict/base/bytes.h"
-
-struct seed_result {
-    const char *violation; /* NULL: ok */
-    struct buf detail;     /* the caller's of run() */
-    uint64_t hash, events;
-};
-
-struct seed_suite {
-    const char *program;
-    /* `count`: what happened is added to the suite's totals. */
-    void (*run)(uint64_t seed, bool trace, bool count, struct seed_result *ret);
-    void (*print_totals)(void);
-};
-
 /* The program's exit status. */
-int seeds_main(int argc, char **argv, const struct seed_suite *suite);
+int seeds_main(int argc, char **argv, const char *program, const char *mode);
 
 #endif

@@ -137,14 +137,14 @@ static void acknowledge(struct world *world, struct operation *operation)
 
 void client_reply(struct world *world, struct member *member, const struct consensus_effect *effect)
 {
-    struct sim_consensus_verdict *verdict = world->verdict;
+    struct sim_verdict *verdict = world->verdict;
     struct operation *operation;
     switch (effect->outcome) {
     case CONSENSUS_COMMITTED:
         operation = returned(world, effect->token, OP_OK);
         operation->version = effect->index;
         acknowledge(world, operation);
-        verdict->committed++;
+        verdict->writes++;
         break;
     case CONSENSUS_FAILED: {
         operation = returned(world, effect->token, OP_FAILED);

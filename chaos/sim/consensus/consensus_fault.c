@@ -5,8 +5,6 @@
 #include "chaos/sim/consensus/consensus_world.h"
 #include "conflict/base/alloc.h"
 
-#include <stdio.h>
-
 static const char *fault_name(enum sim_consensus_fault_kind kind)
 {
     static const char *const names[] = {
@@ -231,29 +229,15 @@ static void describe(const struct consensus_fault *fault, struct buf *to)
         buf_printf(to, "  %llu times", (unsigned long long)fault->amount);
 }
 
-void faults_print(const struct world *world, struct buf *to)
+void faults_record(const struct world *world, struct sim_record *record)
 {
+    record->nodes = MEMBERS;
     for (uint32_t i = 0; i < world->fault_count; i++) {
         const struct consensus_fault *fault = &world->faults[i];
-        buf_printf(to, "  %6.3fs to %6.3fs  ", (double)fault->at_ns / 1e9,
-                   (double)fault->until_ns / 1e9);
-        describe(fault, to);
-        buf_append_text(to, "\n");
-    }
-}
-
-void faults_tell(const struct world *world, struct sim_record *record)
-{
-    struct buf text cleanup(buf_deinit) = {0};
-    for (uint32_t i = 0; i < world->fault_count; i++) {
-        const struct consensus_fault *fault = &world->faults[i];
-        struct sim_record_fault *to = &record->faults[record->fault_count++];
-        *to = (struct sim_record_fault){.from_ns = fault->at_ns,
-                                        .to_ns = fault->until_ns,
-                                        .number = fault->number,
+        struct sim_record_fault head = {fault->at_ns, fault->until_ns, fault->number,
                                         .node = fault->a};
-        buf_reset(&text);
+        struct buf text cleanup(buf_deinit) = {0};
         describe(fault, &text);
-        snprintf(to->text, sizeof(to->text), "%.*s", (int)text.len, (const char *)text.at);
+        sim_record_add(record, head, buf_view(&text));
     }
 }

@@ -14,15 +14,13 @@ static const uint64_t faults_from_ns = 500000000, faults_to_ns = 6000000000;
 
 void violate(struct world *world, const char *violation, const char *format, ...)
 {
-    if (world->verdict->violation)
+    if (!sim_verdict_violate(world->verdict, &world->sim, violation))
         return;
     char line[256];
     va_list args;
     va_start(args, format);
     vsnprintf(line, sizeof(line), format, args);
     va_end(args);
-    world->verdict->violation = violation;
-    world->verdict->record.violated_ns = world->sim.now_ns;
     buf_printf(&world->verdict->detail, "  at %.4f s: %s\n", (double)world->sim.now_ns / 1e9, line);
 }
 
@@ -268,10 +266,8 @@ static void set_up(struct world *world)
     }
     faults_draw(world, faults_from_ns, faults_to_ns);
     faults_schedule(world);
-    if (world->replay->drawn) {
-        faults_tell(world, world->replay->drawn);
-        world->replay->drawn->nodes = MEMBERS;
-    }
+    if (world->replay->drawn)
+        faults_record(world, world->replay->drawn);
     if (world->replay->luck)
         rng_init(&world->sim.rng, world->replay->luck);
 }
@@ -305,12 +301,12 @@ static void report(struct world *world)
                (double)options->delay_ns_max / 1e6, options->loss_one_in, options->repeat_one_in,
                (double)options->sync_ns_max / 1e6, options->clients);
     if (!world->replay->drawn) /* else the caller has them */
-        faults_print(world, detail);
+        sim_record_print(&world->verdict->record, detail);
 }
 
-static void tell(struct world *world)
+static void finish(struct world *world)
 {
-    struct sim_consensus_verdict *verdict = world->verdict;
+    struct sim_verdict *verdict = world->verdict;
     struct sim *sim = &world->sim;
     SOMETIMES_IF(sim, CRASHED, verdict->crashes > 0);
     SOMETIMES_IF(sim, UNKNOWN, verdict->unknown > 0);
@@ -319,21 +315,13 @@ static void tell(struct world *world)
     SOMETIMES_IF(sim, QUIET, verdict->quiet > 0);
     SOMETIMES_IF(sim, CONFLICT, verdict->conflicts > 0);
     SOMETIMES_IF(sim, CONDITION, verdict->failed > 0);
-    faults_tell(world, &verdict->record);
-    verdict->record.sometimes = sim->sometimes;
-    verdict->record.operations = world->operation_count;
-    verdict->record.nodes = MEMBERS;
+    faults_record(world, &verdict->record);
+    sim_verdict_finish(verdict, sim, world->operation_count);
 }
 
-void sim_consensus_run(uint64_t seed, bool trace, struct sim_consensus_verdict *ret)
+void sim_consensus_replay(const struct sim_replay *replay, struct sim_verdict *ret)
 {
-    struct sim_replay replay = sim_replay_whole(seed, trace);
-    sim_consensus_replay(&replay, ret);
-}
-
-void sim_consensus_replay(const struct sim_replay *replay, struct sim_consensus_verdict *ret)
-{
-    *ret = (struct sim_consensus_verdict){0};
+    *ret = (struct sim_verdict){0};
     struct world world = {.verdict = ret, .trace = replay->trace, .replay = replay};
     sim_init(&world.sim, replay->seed);
     world.sim.log = replay->log;
@@ -355,13 +343,10 @@ void sim_consensus_replay(const struct sim_replay *replay, struct sim_consensus_
         clients_judge(&world);
     if (!violated(&world) && !less && chance(&world, 8))
         catch_up_from_afar(&world);
+    finish(&world);
     if (violated(&world))
         report(&world);
-    tell(&world);
-    ret->hash = world.sim.hash;
-    ret->events = world.sim.event_count;
-    ret->virtual_ns = world.sim.now_ns;
-    struct sim_consensus_verdict kept = *ret; /* taking down counts nothing */
+    struct sim_verdict kept = *ret; /* taking down counts nothing */
     tear_down(&world);
     *ret = kept;
 }

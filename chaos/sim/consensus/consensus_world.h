@@ -251,7 +251,7 @@ struct world {
     uint64_t acknowledged[KEYS];
     bool clients_stopped;
     struct arena arena;
-    struct sim_consensus_verdict *verdict;
+    struct sim_verdict *verdict;
     bool trace;
 };
 
@@ -322,8 +322,7 @@ void faults_schedule(struct world *world);
 void consensus_fault_begin(struct world *world, struct consensus_fault *fault);
 void consensus_fault_end(struct world *world, struct consensus_fault *fault);
 void faults_heal(struct world *world);
-void faults_tell(const struct world *world, struct sim_record *record);
-void faults_print(const struct world *world, struct buf *to);
+void faults_record(const struct world *world, struct sim_record *record);
 
 static inline uint64_t draw(struct world *world, uint64_t low, uint64_t high)
 {

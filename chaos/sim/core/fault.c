@@ -5,7 +5,6 @@
 #include "chaos/sim/core/fault.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "chaos/sim/core/sim_store.h"
 #include "conflict/base/alloc.h"
@@ -82,15 +81,6 @@ void sim_plan_add(struct sim_plan *plan, struct sim_fault fault)
     check(plan->count < array_len(plan->faults));
     fault.number = (uint8_t)plan->count;
     plan->faults[plan->count++] = fault;
-}
-
-void sim_plan_keep(struct sim_plan *plan, uint64_t numbers)
-{
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < plan->count; i++)
-        if (numbers >> plan->faults[i].number & 1)
-            plan->faults[count++] = plan->faults[i];
-    plan->count = count;
 }
 
 /* One row of some group's log, where there is one, changes in one bit. */
@@ -247,16 +237,6 @@ void sim_fault_end(struct sim_cluster *cluster, const struct sim_plan *plan,
     }
 }
 
-static void describe(const struct sim_fault *fault, struct buf *to)
-{
-    buf_printf(to, "%-12s node %u", sim_fault_name(fault->kind), fault->a);
-    if (fault->kind == SIM_FAULT_CUT || fault->kind == SIM_FAULT_PARTITION ||
-        fault->kind == SIM_FAULT_DELAY)
-        buf_printf(to, " and %u", fault->b);
-    if (fault->amount)
-        buf_printf(to, "  %+" PRId64, fault->amount);
-}
-
 void sim_heal(struct sim_cluster *cluster)
 {
     cluster->conditions.loss_one_in = cluster->conditions.repeat_one_in = 0;
@@ -276,29 +256,53 @@ void sim_heal(struct sim_cluster *cluster)
     }
 }
 
-void sim_plan_print(const struct sim_plan *plan, struct buf *to)
+static void describe(const struct sim_fault *fault, struct buf *to)
 {
+    buf_printf(to, "%-12s node %u", sim_fault_name(fault->kind), fault->a);
+    if (fault->kind == SIM_FAULT_CUT || fault->kind == SIM_FAULT_PARTITION ||
+        fault->kind == SIM_FAULT_DELAY)
+        buf_printf(to, " and %u", fault->b);
+    if (fault->amount)
+        buf_printf(to, "  %+" PRId64, fault->amount);
+}
+
+static void record_plan(const struct sim_plan *plan, uint32_t nodes, struct sim_record *record)
+{
+    record->nodes = nodes;
     for (uint32_t i = 0; i < plan->count; i++) {
         const struct sim_fault *fault = &plan->faults[i];
-        buf_printf(to, "  %6.3fs to %6.3fs  ", (double)fault->at_ns / 1e9,
-                   (double)fault->until_ns / 1e9);
-        describe(fault, to);
-        buf_append_text(to, "\n");
+        struct sim_record_fault head = {fault->at_ns, fault->until_ns, fault->number,
+                                        .node = (uint8_t)fault->a};
+        struct buf text cleanup(buf_deinit) = {0};
+        describe(fault, &text);
+        sim_record_add(record, head, buf_view(&text));
     }
 }
 
-void sim_plan_tell(const struct sim_plan *plan, struct sim_record *record)
+void sim_plan_start(struct sim_plan *plan, struct sim_cluster *cluster,
+                    const struct sim_replay *replay, int begin_kind, int end_kind)
 {
-    struct buf text cleanup(buf_deinit) = {0};
+    struct sim *sim = &cluster->sim;
+    uint32_t count = 0;
     for (uint32_t i = 0; i < plan->count; i++) {
-        const struct sim_fault *fault = &plan->faults[i];
-        struct sim_record_fault *to = &record->faults[record->fault_count++];
-        *to = (struct sim_record_fault){.from_ns = fault->at_ns,
-                                        .to_ns = fault->until_ns,
-                                        .number = fault->number,
-                                        .node = (uint8_t)fault->a};
-        buf_reset(&text);
-        describe(fault, &text);
-        snprintf(to->text, sizeof(to->text), "%.*s", (int)text.len, (const char *)text.at);
+        struct sim_fault fault = plan->faults[i];
+        if (!(replay->faults >> fault.number & 1))
+            continue;
+        sim_schedule(sim, fault.at_ns, &(struct sim_event){.kind = begin_kind, .id = count});
+        sim_schedule(sim, fault.until_ns, &(struct sim_event){.kind = end_kind, .id = count});
+        plan->faults[count++] = fault;
     }
+    plan->count = count;
+    if (replay->drawn)
+        record_plan(plan, cluster->node_count, replay->drawn);
+    if (replay->luck)
+        rng_init(&sim->rng, replay->luck);
+}
+
+void sim_plan_report(const struct sim_plan *plan, const struct sim_cluster *cluster,
+                     const struct sim_replay *replay, struct sim_verdict *verdict)
+{
+    record_plan(plan, cluster->node_count, &verdict->record);
+    if (!replay->drawn)
+        sim_record_print(&verdict->record, &verdict->detail);
 }

@@ -57,16 +57,18 @@ void sim_plan_draw(struct sim_plan *plan, struct rng *rng, uint32_t nodes, uint6
                    uint64_t to_ns, uint32_t allowed);
 /* `number` is set here. */
 void sim_plan_add(struct sim_plan *plan, struct sim_fault fault);
-/* Leaves out what is not in the set of numbers. */
-void sim_plan_keep(struct sim_plan *plan, uint64_t numbers);
-void sim_plan_tell(const struct sim_plan *plan, struct sim_record *record);
+/* Keeps the faults that the replay names, and schedules two events for each, with its index as
+ * their id. From here on the replay's luck holds. */
+void sim_plan_start(struct sim_plan *plan, struct sim_cluster *cluster,
+                    const struct sim_replay *replay, int begin_kind, int end_kind);
+/* Puts the faults into the verdict's record, and into its detail unless the caller has them. */
+void sim_plan_report(const struct sim_plan *plan, const struct sim_cluster *cluster,
+                     const struct sim_replay *replay, struct sim_verdict *verdict);
 void sim_fault_begin(struct sim_cluster *cluster, const struct sim_fault *fault);
 /* Undoes this fault; what another fault still holds down stays down (the plan is asked). */
 void sim_fault_end(struct sim_cluster *cluster, const struct sim_plan *plan,
                    const struct sim_fault *fault);
 /* Undoes all faults, starts who is dead, and lets messages arrive as they are sent. */
 void sim_heal(struct sim_cluster *cluster);
-/* One line a fault. */
-void sim_plan_print(const struct sim_plan *plan, struct buf *to);
 
 #endif

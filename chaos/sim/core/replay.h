@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "chaos/sim/core/coverage.h"
+#include "chaos/sim/core/sim.h"
 #include "chaos/sim/core/sim_log.h"
 #include "conflict/base/bytes.h"
 
@@ -53,5 +53,28 @@ struct sim_record {
     struct sim_record_fault faults[SIM_RECORD_FAULTS_MAX]; /* those that happened */
     uint32_t fault_count;
 };
+
+/* Adds a fault with this text, cut to SIM_RECORD_TEXT_MAX. */
+void sim_record_add(struct sim_record *record, struct sim_record_fault fault, struct bytes text);
+/* One line a fault. */
+void sim_record_print(const struct sim_record *record, struct buf *to);
+
+struct sim_verdict {
+    const char *violation; /* NULL: ok. Static text */
+    struct buf detail;     /* the caller's: what was expected and found; the plan; the options */
+    uint64_t hash;         /* of everything that happened */
+    uint64_t events, virtual_ns;
+    struct sim_record record;
+    /* Each world counts some of these; world.c says which. */
+    uint64_t writes, reads, failed, conflicts, refused, unknown;
+    uint64_t crashes, disks_lost, writes_lost, logs_damaged, snapshots;
+    uint64_t dissolved, made_again, elections, recoveries, rebuilds, quiet;
+    uint64_t checker_unknown; /* keys whose history the search could not judge within its bound */
+};
+
+/* Only the first violation of a run counts. False: this is a later one. */
+bool sim_verdict_violate(struct sim_verdict *verdict, const struct sim *sim, const char *violation);
+/* Takes the hash, the time and the rare states from a run that has ended. */
+void sim_verdict_finish(struct sim_verdict *verdict, const struct sim *sim, uint64_t operations);
 
 #endif

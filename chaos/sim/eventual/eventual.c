@@ -84,7 +84,7 @@ static void check_read(struct run *run, const struct sim_client *client, const s
 static void check_write(struct run *run, struct sim_client *client)
 {
     const struct workload_op *call = &client->call;
-    run->verdict->writes_acknowledged++;
+    run->verdict->writes++;
     if (call->kind == WORKLOAD_DELETE)
         return; /* a tombstone names no writer; convergence judges it */
     const struct oracle_record *written = oracle_find_writer(run->oracle, call->writer);
@@ -110,7 +110,7 @@ static void client_replied(struct run *run, uint32_t index, struct op *op)
         else
             check_write(run, client);
     } else if (op->result.error == API_INTERNAL) {
-        run->verdict->writes_unknown++;
+        run->verdict->unknown++;
         SOMETIMES(&run->cluster.sim, UNKNOWN);
     } else if (op->result.error != API_CONDITION_FAILED && !api_error_throttles(op->result.error) &&
                op->result.error != API_RESOURCE_NOT_FOUND && op->result.error != API_UNAVAILABLE &&
@@ -224,7 +224,7 @@ void eventual_node_died(struct run *run, uint32_t node)
         if (client->node != node || !client->busy)
             continue;
         client->busy = false;
-        run->verdict->writes_unknown++;
+        run->verdict->unknown++;
         SOMETIMES(&run->cluster.sim, UNKNOWN);
         eventual_client_later(run, i);
     }
@@ -411,20 +411,8 @@ static void run_faults(struct run *run)
         eventual_losses_draw(run, &run->loss_rng, begin, end);
     if (run->rewinds)
         eventual_rewinds_draw(run);
-    sim_plan_keep(&run->plan, run->replay->faults);
-    if (run->replay->drawn) {
-        sim_plan_tell(&run->plan, run->replay->drawn);
-        run->replay->drawn->nodes = run->cluster.node_count;
-    }
-    if (run->replay->luck)
-        rng_init(&sim->rng, run->replay->luck);
+    sim_plan_start(&run->plan, &run->cluster, run->replay, EVENT_FAULT_BEGIN, EVENT_FAULT_END);
     SOMETIMES_IF(sim, JOINED_LATE, run->late_join_ns > begin);
-    for (uint32_t i = 0; i < run->plan.count; i++) {
-        struct sim_event fault = {.kind = EVENT_FAULT_BEGIN, .id = i};
-        sim_schedule(sim, run->plan.faults[i].at_ns, &fault);
-        fault.kind = EVENT_FAULT_END;
-        sim_schedule(sim, run->plan.faults[i].until_ns, &fault);
-    }
     for (uint32_t i = 0; i < run->client_count; i++)
         eventual_client_later(run, i);
     index_load_run(&run->indexes, &run->cluster, EVENT_INDEX, false);
@@ -479,15 +467,8 @@ void sim_eventual_replay(const struct sim_replay *replay, struct sim_verdict *re
         eventual_guard(run);
     if (!ret->violation)
         eventual_backups(run);
-    if (!replay->drawn) /* else the caller has them */
-        sim_plan_print(&run->plan, &ret->detail);
-    sim_plan_tell(&run->plan, &ret->record);
-    ret->record.sometimes = run->cluster.sim.sometimes;
-    ret->record.operations = run->next_writer;
-    ret->record.nodes = run->cluster.node_count;
-    ret->hash = run->cluster.sim.hash;
-    ret->events = run->cluster.sim.event_count;
-    ret->virtual_ns = run->cluster.sim.now_ns;
+    sim_plan_report(&run->plan, &run->cluster, replay, ret);
+    sim_verdict_finish(ret, &run->cluster.sim, run->next_writer);
     run_deinit(run);
     free(run);
 }

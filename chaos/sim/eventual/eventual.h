@@ -22,24 +22,8 @@
  *   reject and forward       only the home writes, at most once, and as the answer says
  *   progress                 all of this within a bounded time after healing */
 
-#include <stdbool.h>
-#include <stdint.h>
-
 #include "chaos/sim/core/replay.h"
-#include "conflict/base/bytes.h"
 
-struct sim_verdict {
-    const char *violation; /* NULL: ok. Static text */
-    struct buf
-        detail;    /* the caller's: what was expected and what was found; the plan; the options */
-    uint64_t hash; /* of everything that happened */
-    uint64_t events, writes_acknowledged, writes_unknown, reads, conflicts, crashes, snapshots;
-    uint64_t disks_lost, writes_lost; /* writes: of those disks, and on no other */
-    uint64_t virtual_ns;
-    struct sim_record record;
-};
-
-/* trace: every core's trace lines go to stderr. */
 void sim_eventual_replay(const struct sim_replay *replay, struct sim_verdict *ret);
 
 #endif

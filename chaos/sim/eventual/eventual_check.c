@@ -14,10 +14,7 @@
 
 void eventual_violate(struct run *run, const char *violation)
 {
-    if (run->verdict->violation)
-        return;
-    run->verdict->violation = violation;
-    run->verdict->record.violated_ns = run->cluster.sim.now_ns;
+    sim_verdict_violate(run->verdict, &run->cluster.sim, violation);
 }
 
 void eventual_underived(void *context, uint32_t node, const char *violation)

@@ -292,7 +292,7 @@ static void print_totals(const struct batch *batch)
     if (!world)
         return;
     for (uint32_t i = 0; i < world->figure_count; i++)
-        printf("%s%" PRIu64 " %s", i ? ", " : "  ", batch->figures[i], world->figure_names[i]);
+        printf("%s%" PRIu64 " %s", i ? ", " : "  ", batch->figures[i], world->figures[i].name);
     printf("\n");
     print_coverage(batch);
 }
@@ -302,7 +302,7 @@ static json_t *totals_json(const struct batch *batch)
     const struct sim_world *world = batch->subject->world;
     json_t *figures = json_object(), *came_by = json_object(), *missed = json_array();
     for (uint32_t i = 0; world && i < world->figure_count; i++)
-        json_object_set_new(figures, world->figure_names[i],
+        json_object_set_new(figures, world->figures[i].name,
                             json_integer((json_int_t)batch->figures[i]));
     for (enum sometimes point = 0; world && point < SOMETIMES_COUNT; point++) {
         if (sometimes_is_of(point, world->bit))

@@ -44,7 +44,7 @@ struct trial *trial_free(struct trial *trial)
 static void run_world(const struct sim_world *world, const struct sim_replay *replay,
                       struct trial *to)
 {
-    struct sim_result result;
+    struct sim_verdict result;
     world->run(replay, &result);
     to->violated = result.violation != NULL;
     snprintf(to->violation, sizeof(to->violation), "%s", result.violation ? result.violation : "");
@@ -55,7 +55,7 @@ static void run_world(const struct sim_world *world, const struct sim_replay *re
     to->hash = result.hash;
     to->events = result.events;
     to->virtual_ns = result.virtual_ns;
-    memcpy(to->figures, result.figures, sizeof(to->figures));
+    sim_world_add_figures(world, &result, to->figures);
     to->record = result.record;
     buf_deinit(&result.detail);
 }

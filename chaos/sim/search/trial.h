@@ -10,7 +10,7 @@
 
 #include "chaos/campaign/share.h"
 #include "chaos/scenario/scenario.h"
-#include "chaos/sim/search/world.h"
+#include "chaos/sim/world.h"
 
 enum { TRIAL_TEXT_MAX = 512, TRIAL_DETAIL_MAX = 1 << 16 };
 

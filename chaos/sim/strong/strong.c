@@ -18,10 +18,8 @@ enum { ATTEMPTS_MAX = 4, EAGER_SEEDS_APART = 8, EAGER_SEED_FIRST = 1 };
 
 void strong_violate(struct strong_run *run, const char *violation, const char *format, ...)
 {
-    if (run->verdict->violation)
+    if (!sim_verdict_violate(run->verdict, &run->cluster.sim, violation))
         return;
-    run->verdict->violation = violation;
-    run->verdict->record.violated_ns = run->cluster.sim.now_ns;
     char text[512];
     va_list arguments;
     va_start(arguments, format);
@@ -179,7 +177,7 @@ static void count_snapshots(void *context, enum trace_level level, const char *l
 }
 
 static void run_init(struct strong_run *run, const struct sim_replay *replay,
-                     struct sim_strong_verdict *verdict)
+                     struct sim_verdict *verdict)
 {
     bool trace = replay->trace;
     static const uint16_t regions[MEMBERS] = {1, 9, 17};
@@ -345,19 +343,7 @@ static void faults(struct strong_run *run)
     uint64_t end = begin + rng_between(&sim->rng, 4, 10) * second;
     uint32_t kinds = ~(UINT32_C(1) << SIM_FAULT_REWIND); /* consensus needs disks that sync */
     sim_plan_draw(&run->plan, &sim->rng, run->cluster.node_count, begin, end, kinds);
-    sim_plan_keep(&run->plan, run->replay->faults);
-    if (run->replay->drawn) {
-        sim_plan_tell(&run->plan, run->replay->drawn);
-        run->replay->drawn->nodes = MEMBERS;
-    }
-    if (run->replay->luck)
-        rng_init(&sim->rng, run->replay->luck);
-    for (uint32_t i = 0; i < run->plan.count; i++) {
-        struct sim_event fault = {.kind = EVENT_FAULT_BEGIN, .id = i};
-        sim_schedule(sim, run->plan.faults[i].at_ns, &fault);
-        fault.kind = EVENT_FAULT_END;
-        sim_schedule(sim, run->plan.faults[i].until_ns, &fault);
-    }
+    sim_plan_start(&run->plan, &run->cluster, run->replay, EVENT_FAULT_BEGIN, EVENT_FAULT_END);
     if (run->dissolves_early) {
         struct sim_event dissolve = {.kind = EVENT_CONTROL, .id = 1};
         sim_schedule(sim, rng_between(&sim->rng, begin, end), &dissolve);
@@ -437,9 +423,9 @@ static void course(struct strong_run *run)
     strong_clients_judge(run);
 }
 
-void sim_strong_replay(const struct sim_replay *replay, struct sim_strong_verdict *ret)
+void sim_strong_replay(const struct sim_replay *replay, struct sim_verdict *ret)
 {
-    *ret = (struct sim_strong_verdict){0};
+    *ret = (struct sim_verdict){0};
     struct strong_run *run = xcalloc(1, sizeof(*run));
     run_init(run, replay, ret);
     course(run);
@@ -449,19 +435,12 @@ void sim_strong_replay(const struct sim_replay *replay, struct sim_strong_verdic
                                                     : "a witness in a Region",
                run->maker, run->dissolves_early ? ", dissolved amid faults" : "",
                run->dissolves ? ", dissolved" : "", run->cluster.config.partitions_per_table);
-    if (!replay->drawn) /* else the caller has them */
-        sim_plan_print(&run->plan, &ret->detail);
-    sim_plan_tell(&run->plan, &ret->record);
+    sim_plan_report(&run->plan, &run->cluster, replay, ret);
     SOMETIMES_IF(&run->cluster.sim, SNAPSHOT, ret->snapshots > 0);
     SOMETIMES_IF(&run->cluster.sim, CONFLICT, ret->conflicts > 0);
     SOMETIMES_IF(&run->cluster.sim, CONDITION, ret->failed > 0);
     SOMETIMES_IF(&run->cluster.sim, UNKNOWN, ret->unknown > 0);
-    ret->record.sometimes = run->cluster.sim.sometimes;
-    ret->record.operations = run->operation_count;
-    ret->record.nodes = run->cluster.node_count;
-    ret->hash = run->cluster.sim.hash;
-    ret->events = run->cluster.sim.event_count;
-    ret->virtual_ns = run->cluster.sim.now_ns;
+    sim_verdict_finish(ret, &run->cluster.sim, run->operation_count);
     run_deinit(run);
     free(run);
 }

@@ -20,23 +20,8 @@
  *   one history           members begin it behind the same entry, before any of them has a stream
  *   progress              requests are answered, groups serve, the control plane finishes */
 
-#include <stdbool.h>
-#include <stdint.h>
-
 #include "chaos/sim/core/replay.h"
-#include "conflict/base/bytes.h"
 
-struct sim_strong_verdict {
-    const char *violation; /* NULL: ok. Static text */
-    struct buf detail;     /* the caller's */
-    uint64_t hash;
-    uint64_t events, writes, reads, failed, conflicts, refused, unknown;
-    uint64_t crashes, disks_lost, logs_damaged, snapshots, dissolved, made_again;
-    uint64_t checker_unknown; /* keys whose history the search could not judge within its bound */
-    uint64_t virtual_ns;
-    struct sim_record record;
-};
-
-void sim_strong_replay(const struct sim_replay *replay, struct sim_strong_verdict *ret);
+void sim_strong_replay(const struct sim_replay *replay, struct sim_verdict *ret);
 
 #endif

@@ -81,7 +81,7 @@ struct strong_run {
     struct sim_strong_workload workload;
     struct index_load indexes;
     struct sim_plan plan;
-    struct sim_strong_verdict *verdict;
+    struct sim_verdict *verdict;
 
     bool witness;           /* node 2 holds the witness */
     uint32_t data[MEMBERS]; /* nodes with items */

@@ -90,6 +90,8 @@ struct sim_stream { /* from the region that opened it to the other */
     uint64_t clear_ns[2];    /* when the last message sent each way arrives: keeps order */
 };
 
+typedef void sim_replied(void *context, uint32_t node, uint64_t token, struct op *op);
+
 struct sim_cluster {
     struct sim sim;
     struct sim_conditions conditions;
@@ -104,7 +106,7 @@ struct sim_cluster {
     struct sim_stream group_streams[SIM_NODES_MAX][SIM_NODES_MAX];
     /* An operation has its result; it is the caller's again. Called within a step: schedule, don't
      * step. */
-    void (*replied)(void *context, uint32_t node, uint64_t token, struct op *op);
+    sim_replied *replied;
     /* A batch became durable at a node; or, with durable false, was handed to its disk. */
     void (*persisted)(void *context, uint32_t node, struct bytes batch, bool durable);
     /* A batch is about to become durable that breaks a rule of derived.h. The run should end. NULL:

@@ -456,17 +456,7 @@ void sim_eventual_replay(const struct sim_replay *replay, struct sim_verdict *re
     if (!ret->violation)
         eventual_check_ledgers(run);
     if (!ret->violation)
-        eventual_forget(run);
-    if (!ret->violation)
-        eventual_leave(run);
-    if (!ret->violation)
-        eventual_split(run);
-    if (!ret->violation)
-        eventual_homes(run);
-    if (!ret->violation)
-        eventual_guard(run);
-    if (!ret->violation)
-        eventual_backups(run);
+        eventual_last_phase(run);
     sim_plan_report(&run->plan, &run->cluster, replay, ret);
     sim_verdict_finish(ret, &run->cluster.sim, run->next_writer);
     run_deinit(run);

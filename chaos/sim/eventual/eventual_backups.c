@@ -119,15 +119,18 @@ static void draw(struct backup_phase *phase, uint32_t tick)
     send_request(phase, tick);
 }
 
-/* Before the faults. False: it was not carried out. */
-static bool prepare(struct backup_phase *phase, struct op *op)
+static const char *is_prepared(void *context)
 {
-    struct sim_cluster *cluster = &phase->run->cluster;
+    const struct step_request *request = context;
+    return request->done_ms > 0 ? NULL : "point-in-time recovery cannot be switched on";
+}
+
+/* Carries out an operation before the faults. */
+static void prepare(struct backup_phase *phase, struct op *op)
+{
     phase->requests[0] = (struct step_request){.op = op, .node = phase->node};
     send_request(phase, 0);
-    for (uint32_t i = 0; i < SETTLE_TICKS_MAX && phase->requests[0].done_ms == 0; i++)
-        sim_cluster_run_for(cluster, TICK_NS, NULL);
-    return phase->requests[0].done_ms > 0;
+    eventual_demand(phase->run, TICK_NS, SETTLE_TICKS_MAX, is_prepared, &phase->requests[0]);
 }
 
 /* ---- The verdict ---- */
@@ -192,19 +195,16 @@ static void judge(struct backup_phase *phase, const struct step_request *restore
 void eventual_backups(struct run *run)
 {
     struct sim_cluster *cluster = &run->cluster;
-    if (run->replay->seed % 16 != 11)
-        return;
     struct backup_phase phase = {.run = run};
     rng_init(&phase.rng, run->replay->seed);
     phase.node = (uint32_t)rng_below(&phase.rng, cluster->node_count);
-    eventual_begin_last(cluster, &phase);
-    cluster->replied = replied;
+    eventual_begin_last(cluster, &phase, replied);
     struct op *create = workload_create_table(&run->control_arena, NULL);
     struct op *enable = op_new(&phase, OP_UPDATE_RECOVERY);
     create->table_name = enable->table_name;
     enable->control->backup->recovery_days = 1;
-    if (!prepare(&phase, create) || !prepare(&phase, enable))
-        eventual_violate(run, "point-in-time recovery cannot be switched on");
+    prepare(&phase, create);
+    prepare(&phase, enable);
     phase.begun_ms = now_ms(&phase);
     for (uint32_t tick = 1; tick <= TICKS; tick++) {
         if (tick > KEYS)
@@ -217,5 +217,4 @@ void eventual_backups(struct run *run)
         if (phase.requests[tick].moment_ms > 0 && phase.requests[tick].done_ms > 0)
             judge(&phase, &phase.requests[tick]);
     }
-    cluster->context = NULL;
 }

@@ -30,7 +30,7 @@ struct denial_client {
         struct version hidden[HIDDEN_MAX]; /* of the first writes since */
         uint32_t hidden_count;
     } nodes[SIM_NODES_MAX];
-    void (*replied)(void *context, uint32_t node, uint64_t token, struct op *op);
+    sim_replied *replied;
     void (*event)(void *context, const struct sim_event *event);
 };
 

@@ -9,7 +9,7 @@
 #include "conflict/base/check.h"
 #include "region/catalog/forgotten.h"
 
-enum { RUNS_ONE_IN = 8, FAULT_TICKS = 25, TICKS_MAX = 1500 };
+enum { FAULT_TICKS = 25, TICKS_MAX = 1500 };
 static const uint64_t TICK_NS = 40000000;
 
 struct loss {
@@ -121,8 +121,9 @@ static bool has_replicas(const struct sim_node *node, uint32_t count)
     return table && table->status == TABLE_ACTIVE && table->replica_count == count;
 }
 
-static const char *survivors_differ(struct loss *loss)
+static const char *survivors_differ(void *context)
 {
+    struct loss *loss = context;
     struct sim_cluster *cluster = &loss->run->cluster;
     const char *difference = NULL;
     for (uint32_t i = 0; i < cluster->node_count && !difference; i++) {
@@ -136,8 +137,9 @@ static const char *survivors_differ(struct loss *loss)
     return difference;
 }
 
-static const char *ask_to_join(struct loss *loss)
+static const char *ask_to_join(void *context)
 {
+    struct loss *loss = context;
     struct run *run = loss->run;
     const struct sim_node *node = &run->cluster.nodes[loss->node];
     uint32_t asked = (loss->node + 1) % run->cluster.node_count;
@@ -153,26 +155,18 @@ static const char *ask_to_join(struct loss *loss)
     return "a forgotten Region with a new store never joins again";
 }
 
-static const char *is_let_in(struct loss *loss)
+static const char *is_let_in(void *context)
 {
+    struct loss *loss = context;
     uint64_t since_ms;
     return forgotten_is_own(loss->run->cluster.nodes[loss->node].core, &since_ms)
                ? NULL
                : "a forgotten store is let in";
 }
 
-/* Runs until `lacking` gives NULL. */
-static void demand(struct loss *loss, const char *(*lacking)(struct loss *loss))
+static void demand(struct loss *loss, const char *(*lacking)(void *context))
 {
-    const char *lack = lacking(loss);
-    for (uint32_t i = 0; lack && i < TICKS_MAX && !loss->run->verdict->violation; i++) {
-        tick(loss->run);
-        lack = lacking(loss);
-    }
-    if (lack && !loss->run->verdict->violation) {
-        eventual_tell_vectors(loss->run);
-        eventual_violate(loss->run, lack);
-    }
+    eventual_demand(loss->run, TICK_NS, TICKS_MAX, lacking, loss);
 }
 
 /* ---- The return ---- */
@@ -217,8 +211,7 @@ void eventual_forget(struct run *run)
         region_table_find(run->cluster.nodes[0].core, bytes_text(WORKLOAD_TABLE));
     rng_init(&loss.rng, run->replay->seed ^ UINT64_C(0x666f72676574));
     /* A table with provisioned capacity gets no more replicas. */
-    if (run->replay->seed % RUNS_ONE_IN != 6 || run->cluster.node_count < 3 ||
-        table->billing == BILLING_PROVISIONED)
+    if (run->cluster.node_count < 3 || table->billing == BILLING_PROVISIONED)
         return;
     loss.node = (uint32_t)rng_below(&loss.rng, run->cluster.node_count);
     write_until_lost(&loss);

@@ -35,6 +35,7 @@ struct guard_phase {
     struct home_view view;
     struct guarded_request requests[REQUESTS];
     uint32_t count;
+    uint32_t judged; /* the node that must agree with the answers next */
 };
 
 static const char *attribute_of(uint32_t request, uint32_t key, char *text)
@@ -165,8 +166,10 @@ static bool answer_allows(const struct guarded_request *request, uint32_t key, u
     return times == (op->result.outcome == OP_OUTCOME_DONE && !op->keys[key].unprocessed);
 }
 
-static const char *find_difference(struct guard_phase *phase, uint32_t node)
+static const char *find_difference(void *context)
 {
+    struct guard_phase *phase = context;
+    uint32_t node = phase->judged;
     const struct sim_node *shown = &phase->run->cluster.nodes[node];
     if (!shown->ready)
         return "a Region does not start under home rules";
@@ -196,8 +199,6 @@ static const char *find_difference(struct guard_phase *phase, uint32_t node)
 void eventual_guard(struct run *run)
 {
     struct sim_cluster *cluster = &run->cluster;
-    if (run->replay->seed % 16 != 3)
-        return;
     struct guard_phase *phase = xcalloc(1, sizeof(*phase));
     uint64_t regions = 0;
     for (uint32_t i = 0; i < cluster->node_count; i++)
@@ -209,8 +210,7 @@ void eventual_guard(struct run *run)
     const char *problem = home_rules_add(phase->policy.rules, bytes_literal("pk={region}/*"));
     check(problem == NULL);
     rng_init(&phase->rng, run->replay->seed ^ 0x6775617264U);
-    eventual_begin_last(cluster, phase);
-    cluster->replied = replied;
+    eventual_begin_last(cluster, phase, replied);
     for (uint32_t tick = 0; tick < REQUESTS; tick++) {
         disturb(phase);
         send_request(phase);
@@ -218,11 +218,8 @@ void eventual_guard(struct run *run)
     }
     sim_heal(cluster);
     tell_policy(phase);
-    for (uint32_t node = 0, tick = 0; node < cluster->node_count && !problem; node++)
-        while ((problem = find_difference(phase, node)) && tick++ < SETTLE_TICKS_MAX)
-            sim_cluster_run_for(cluster, SETTLE_TICK_NS, NULL);
-    if (problem)
-        eventual_violate(run, problem);
+    for (; phase->judged < cluster->node_count; phase->judged++)
+        eventual_demand(run, SETTLE_TICK_NS, SETTLE_TICKS_MAX, find_difference, phase);
     home_rules_free(phase->policy.rules);
-    free(steal(&cluster->context));
+    free(phase);
 }

@@ -203,29 +203,19 @@ static void move_homes(struct home_phase *phase)
     }
 }
 
-static void settle(struct home_phase *phase)
+static const char *find_difference(void *context)
 {
-    struct sim_cluster *cluster = &phase->run->cluster;
-    const char *difference = "";
-    home_mover_stop(&phase->mover);
-    sim_heal(cluster);
-    tell_view(phase);
-    for (uint32_t tick = 0; difference && tick < SETTLE_TICKS_MAX; tick++) {
-        sim_cluster_run_for(cluster, SETTLE_TICK_NS, NULL);
-        difference = NULL;
-        for (uint32_t i = 0; !difference && i < cluster->node_count; i++)
-            difference = phase->clients[i].op ? "a write under home rules is never answered"
-                                              : home_oracle_difference(&phase->oracle, i);
-    }
-    if (difference)
-        eventual_violate(phase->run, difference);
+    struct home_phase *phase = context;
+    const char *difference = NULL;
+    for (uint32_t i = 0; !difference && i < phase->run->cluster.node_count; i++)
+        difference = phase->clients[i].op ? "a write under home rules is never answered"
+                                          : home_oracle_difference(&phase->oracle, i);
+    return difference;
 }
 
 void eventual_homes(struct run *run)
 {
     struct sim_cluster *cluster = &run->cluster;
-    if (run->replay->seed % 8 != 1)
-        return;
     struct home_phase *phase = xcalloc(1, sizeof(*phase));
     struct home_oracle *oracle = &phase->oracle;
     phase->run = run;
@@ -241,11 +231,8 @@ void eventual_homes(struct run *run)
         oracle->outages[i] = (struct home_outage){
             .region = cluster->nodes[i].region, .down_ms = ++phase->outage_count, .back_ns = 1};
     home_oracle_draw_rules(oracle, &phase->rng);
-    cluster->context = phase;
-    cluster->replied = replied;
+    eventual_begin_last(cluster, phase, replied);
     cluster->persisted = persisted;
-    cluster->event = eventual_skip_event;
-    cluster->underived = NULL;
     tell_view(phase);
     for (uint32_t tick = 0; tick < FAULT_TICKS; tick++) {
         send_writes(phase);
@@ -255,10 +242,14 @@ void eventual_homes(struct run *run)
             move_homes(phase);
         sim_cluster_run_for(cluster, TICK_NS - MOVE_AFTER_NS, NULL);
     }
-    settle(phase);
+    home_mover_stop(&phase->mover);
+    sim_heal(cluster);
+    tell_view(phase);
+    sim_cluster_run_for(cluster, SETTLE_TICK_NS, NULL);
+    eventual_demand(run, SETTLE_TICK_NS, SETTLE_TICKS_MAX, find_difference, phase);
     for (uint32_t i = 0; i < cluster->node_count; i++)
         arena_deinit(&phase->clients[i].arena);
     home_oracle_forget_moves(oracle);
     home_rules_free(oracle->policy.rules);
-    free(steal(&cluster->context));
+    free(phase);
 }

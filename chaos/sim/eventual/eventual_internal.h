@@ -139,9 +139,9 @@ bool eventual_row_record(struct bytes key, struct bytes value, struct record *re
 void eventual_underived(void *context, uint32_t node, const char *violation);
 /* What every region tells of its pending writes, against what its peers lack. */
 void eventual_check_pending(struct run *run);
-/* NULL when all replicas hold what they must. */
-/* How far each is with each, for who wants to know why. */
+/* Adds to the verdict's detail how much each node has of each other's log. */
 void eventual_tell_vectors(struct run *run);
+/* NULL when all replicas hold what they must. */
 const char *eventual_difference(struct run *run, bool tombstones_gone);
 /* NULL if a node holds for each key exactly the greatest version; a tombstone may have gone. */
 const char *eventual_node_differs(struct run *run, uint32_t node, bool tombstones_gone);
@@ -156,42 +156,32 @@ const char *eventual_ledger_difference(struct run *run, uint32_t node);
 void eventual_check_ledger(struct run *run, uint32_t node);
 void eventual_check_ledgers(struct run *run);
 
-/* ---- eventual_forget.c ---- */
-/* In some runs: a Region is forgotten and joins again. The table is settled before and after. */
-void eventual_forget(struct run *run);
-
-/* ---- eventual_leave.c ---- */
-uint64_t eventual_leave_timeout_ms(uint64_t seed);
-/* In one run of four: deletes a replica of a settled table. The cluster cannot run afterwards. */
-void eventual_leave(struct run *run);
-/* The cluster's `event` in a last phase: the clients of the earlier ones have stopped. */
-void eventual_skip_event(void *context, const struct sim_event *event);
+/* ---- eventual_phase.c: the last phase of some runs ---- */
+/* The table has settled before. The cluster cannot run afterwards. */
+void eventual_last_phase(struct run *run);
 /* Tokens and writers of a last phase begin above those of earlier phases. */
 #define EVENTUAL_LAST_WRITERS (UINT64_C(1) << 48)
-/* Ends the checks of the earlier phases. The caller sets `replied`. */
-void eventual_begin_last(struct sim_cluster *cluster, void *context);
+/* Ends the checks of the earlier phases. The hooks get `context`. */
+void eventual_begin_last(struct sim_cluster *cluster, void *context, sim_replied *replied);
 /* NULL: the node is down, or has no table. */
 const struct table *eventual_table_at(const struct run *run, uint32_t index);
 /* Puts a new item. Its writer and its token are EVENTUAL_LAST_WRITERS + number. */
 void eventual_put_last(struct run *run, uint32_t node, uint32_t number);
 /* Begins or ends faults of one node. Returns the node's bit if it has crashed, else 0. */
 uint32_t eventual_disturb(struct sim_cluster *cluster, struct rng *rng, uint64_t rarity);
+/* Runs until `lacking` gives NULL. After `ticks_max`, its text is the violation. False: the run has
+ * a violation. */
+bool eventual_demand(struct run *run, uint64_t tick_ns, uint32_t ticks_max,
+                     const char *(*lacking)(void *context), void *context);
 
-/* ---- eventual_split.c ---- */
-/* In one run of eight: disassociates replicas. The cluster cannot run afterwards. */
+/* ---- The last phases, each in the file of its name ---- */
+void eventual_forget(struct run *run);
+void eventual_leave(struct run *run);
+uint64_t eventual_leave_timeout_ms(uint64_t seed);
 void eventual_split(struct run *run);
-
-/* ---- eventual_homes.c ---- */
-/* In one run of eight, none of those above: writes under home rules. It is a last phase too. */
 void eventual_homes(struct run *run);
 void eventual_tell_homes(struct run *run, const struct home_view *view);
-
-/* ---- eventual_guard.c ---- */
-/* In one run of sixteen, as its last phase: writes in the modes reject and forward. */
 void eventual_guard(struct run *run);
-
-/* ---- eventual_backups.c ---- */
-/* In another run of sixteen, as its last phase: backups and restores. */
 void eventual_backups(struct run *run);
 
 /* ---- eventual_denial.c ---- */

@@ -30,41 +30,6 @@ static void replied(void *context, uint32_t node, uint64_t token, struct op *op)
         departure->acknowledged[token - FIRST] = op->result.error == API_OK;
 }
 
-/* The books of the earlier phases are closed, and their clients have stopped. */
-static void skip_batch(void *context, uint32_t node, struct bytes batch, bool durable)
-{
-    (void)context, (void)node, (void)batch, (void)durable;
-}
-
-void eventual_skip_event(void *context, const struct sim_event *event)
-{
-    (void)context, (void)event;
-}
-
-void eventual_begin_last(struct sim_cluster *cluster, void *context)
-{
-    cluster->context = context;
-    cluster->persisted = skip_batch;
-    cluster->event = eventual_skip_event;
-    cluster->underived = NULL;
-}
-
-const struct table *eventual_table_at(const struct run *run, uint32_t index)
-{
-    return workload_table(&run->cluster.nodes[index]);
-}
-
-void eventual_put_last(struct run *run, uint32_t node, uint32_t number)
-{
-    struct arena *arena = &run->control_arena;
-    uint64_t writer = FIRST + number;
-    struct attribute attributes[] = {workload_text(arena, "pk", "last%u", number),
-                                     {bytes_literal("w"), workload_number(arena, writer)}};
-    struct op *op = workload_op_new(arena, OP_PUT_ITEM);
-    workload_give_item(op, attributes, array_len(attributes));
-    sim_cluster_request(&run->cluster, node, writer, op);
-}
-
 /* Switches deletion protection off, then asks for the removal. A refused request is sent again. */
 static void ask(struct departure *departure)
 {
@@ -118,22 +83,6 @@ static void isolate(struct departure *departure)
     }
 }
 
-uint32_t eventual_disturb(struct sim_cluster *cluster, struct rng *rng, uint64_t rarity)
-{
-    uint32_t a = (uint32_t)rng_below(rng, cluster->node_count);
-    uint32_t b = (uint32_t)rng_below(rng, cluster->node_count);
-    cluster->nodes[a].disk_full = rng_one_in(rng, rarity);
-    if (a != b && (cluster->streams[a][b].cut || rng_one_in(rng, rarity)))
-        sim_cluster_cut(cluster, a, b, !cluster->streams[a][b].cut);
-    if (!cluster->nodes[a].core) {
-        sim_cluster_start(cluster, a);
-    } else if (rng_one_in(rng, rarity)) {
-        sim_cluster_crash(cluster, a);
-        return 1U << a;
-    }
-    return 0;
-}
-
 static void disturb(struct departure *departure)
 {
     struct sim_cluster *cluster = &departure->run->cluster;
@@ -184,15 +133,12 @@ void eventual_leave(struct run *run)
 {
     struct sim_cluster *cluster = &run->cluster;
     struct rng *rng = &cluster->sim.rng;
-    if (run->replay->seed % 4 != 0)
-        return;
     /* The last node has been the source of no replica, so it may be deleted. */
     struct departure departure = {.run = run,
                                   .node = cluster->node_count - 1,
                                   .asked = (uint32_t)rng_below(rng, cluster->node_count),
                                   .isolated = cluster->config.leave_timeout_ms > 0};
-    eventual_begin_last(cluster, &departure);
-    cluster->replied = replied;
+    eventual_begin_last(cluster, &departure, replied);
     for (uint32_t i = 0; i < departure.node; i++)
         cluster->streams[departure.node][i].extra_delay_ns = rng_below(rng, 10 * TICK_NS);
     for (uint32_t tick = 1; tick <= TICKS_MAX && !has_ended(&departure); tick++) {
@@ -209,5 +155,4 @@ void eventual_leave(struct run *run)
         sim_cluster_run_for(cluster, TICK_NS, NULL);
     }
     judge(&departure);
-    cluster->context = NULL;
 }

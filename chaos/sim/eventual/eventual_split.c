@@ -118,8 +118,9 @@ static void read_disks(struct split_phase *phase)
 }
 
 /* NULL: all writes are where they belong. */
-static const char *find_fault(struct split_phase *phase)
+static const char *find_fault(void *context)
 {
+    struct split_phase *phase = context;
     uint32_t all = (1U << phase->run->cluster.node_count) - 1, stayers = all & ~phase->leavers;
     for (uint32_t i = 0; i < phase->write_count; i++)
         phase->writes[i].holders = 0;
@@ -137,12 +138,14 @@ static const char *find_fault(struct split_phase *phase)
     return NULL;
 }
 
-static const char *play(struct split_phase *phase)
+static void play(struct split_phase *phase)
 {
     struct sim_cluster *cluster = &phase->run->cluster;
     for (uint32_t tick = 1; !has_ended(phase); tick++) {
-        if (tick > TICKS_MAX)
-            return "the disassociation of a replica never ends";
+        if (tick > TICKS_MAX) {
+            eventual_violate(phase->run, "the disassociation of a replica never ends");
+            return;
+        }
         if (tick < FAULT_TICKS)
             disturb(phase);
         if (tick == FAULT_TICKS)
@@ -156,31 +159,23 @@ static const char *play(struct split_phase *phase)
     phase->moment = AFTER;
     for (uint32_t tick = 0; tick < AFTER_TICKS; tick++)
         write_and_run(phase);
-    for (uint32_t tick = 0;; tick += SETTLE_TICKS) {
-        sim_cluster_run_for(cluster, SETTLE_TICKS * TICK_NS, NULL);
-        const char *fault = find_fault(phase);
-        if (!fault || tick > TICKS_MAX)
-            return fault;
-    }
+    sim_cluster_run_for(cluster, SETTLE_TICKS * TICK_NS, NULL);
+    eventual_demand(phase->run, SETTLE_TICKS * TICK_NS, TICKS_MAX / SETTLE_TICKS + 1, find_fault,
+                    phase);
 }
 
 void eventual_split(struct run *run)
 {
     struct sim_cluster *cluster = &run->cluster;
-    if (run->replay->seed % 8 != 7)
-        return;
     struct split_phase *phase = xcalloc(1, sizeof(*phase));
     phase->run = run;
     rng_init(&phase->rng, run->replay->seed ^ 0x73706c6974U);
     for (uint32_t i = 0; i < 2; i++)
         phase->leavers |= 1U << rng_below(&phase->rng, cluster->node_count);
-    eventual_begin_last(cluster, phase);
-    cluster->replied = replied;
+    eventual_begin_last(cluster, phase, replied);
     for (uint32_t from = 0; from < cluster->node_count; from++)
         for (uint32_t to = 0; to < cluster->node_count; to++)
             cluster->streams[from][to].extra_delay_ns = rng_below(&phase->rng, 10 * TICK_NS);
-    const char *fault = play(phase);
-    if (fault)
-        eventual_violate(run, fault);
-    free(steal(&cluster->context));
+    play(phase);
+    free(phase);
 }

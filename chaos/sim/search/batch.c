@@ -72,14 +72,12 @@ static void write_replay(const struct batch *batch, const struct sim_replay *rep
         buf_printf(to, " --luck %" PRIu64, replay->luck);
     if (replay->operations_max != UINT64_MAX)
         buf_printf(to, " --operations %" PRIu64, replay->operations_max);
-    buf_append_u8(to, 0);
-    to->len--;
 }
 
 static void draw(struct batch *batch, uint64_t seed, const char *violation)
 {
     const char *path = batch->options->diagram;
-    struct buf svg = {0};
+    struct buf svg cleanup(buf_deinit) = {0};
     char title[128];
     snprintf(title, sizeof(title), "%s, seed %" PRIu64, subject_name(batch->subject), seed);
     const struct sim_diagram diagram = {.title = title,
@@ -99,7 +97,6 @@ static void draw(struct batch *batch, uint64_t seed, const char *violation)
     } else if (!batch->options->quiet) {
         printf("diagram: %s\n", path);
     }
-    buf_deinit(&svg);
 }
 
 /* Of a scenario. The run is the one that the command repeats, to the last event. */
@@ -179,12 +176,12 @@ static void fail(struct batch *batch, struct sim_replay *replay)
                "same way.\nsmaller run: %s\n%s",
                batch->trial->violation, batch->trial->detail);
     if (!options->quiet)
-        print_faults(batch, (const char *)command.at, smaller);
-    json_t *failure = failure_json(batch, replay, (const char *)command.at);
+        print_faults(batch, buf_text(&command), smaller);
+    json_t *failure = failure_json(batch, replay, buf_text(&command));
     json_object_set_new(failure, "whole_violation", whole);
     json_array_append_new(batch->failures, failure);
     if (options->report && batch->failed == 1)
-        write_page(batch, replay, (const char *)command.at);
+        write_page(batch, replay, buf_text(&command));
     if (options->diagram && batch->failed == 1) {
         minimise_log(batch->subject, replay, batch->trial);
         draw(batch, replay->seed, batch->trial->violation);
@@ -242,7 +239,7 @@ static void run_seed(struct batch *batch, uint64_t seed)
         if (options->report && options->seeds == 1) {
             struct buf command cleanup(buf_deinit) = {0};
             write_replay(batch, &replay, &command);
-            write_page(batch, &replay, (const char *)command.at);
+            write_page(batch, &replay, buf_text(&command));
         }
         if (options->diagram && options->seeds == 1) {
             minimise_log(batch->subject, &replay, batch->trial);

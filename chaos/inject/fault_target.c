@@ -56,6 +56,17 @@ bool fault_target_dead(const struct place *target)
     return target->region->state == REGION_DEAD && target->region->process == NULL;
 }
 
+bool fault_target_killed(const struct place *target)
+{
+    return active_faults_dead(&target->inject->faults, target->index);
+}
+
+bool fault_target_held(const struct place *target)
+{
+    return fault_target_killed(target) ||
+           active_faults_paused(&target->inject->faults, target->index);
+}
+
 static bool settings_told(const struct place *target)
 {
     for (uint32_t i = 0; i < SETTING_COUNT; i++)
@@ -79,19 +90,20 @@ void fault_target_changed(struct place *target)
     inject_wake(target->inject);
 }
 
-/* For the Region's next process. */
-static void keep_clock(struct place *target, uint64_t now_ns)
+static struct clock wanted_clock(const struct place *target, uint64_t now_ns)
 {
-    struct clock *clock = &target->region->clock;
-    place_clock(target, now_ns, &clock->offset_ms, &clock->rate_ppm);
-    clock->since_ns = now_ns;
+    struct wanted_clock wanted = active_faults_clock(&target->inject->faults, target->index);
+    double gain_ns = (double)(now_ns - wanted.rate_since_ns) * (double)wanted.rate_ppm / 1e6;
+    return (struct clock){.offset_ms = round_ms(wanted.offset_ns + (int64_t)gain_ns),
+                          .rate_ppm = wanted.rate_ppm,
+                          .since_ns = now_ns};
 }
 
 void fault_target_clock_changed(struct place *target)
 {
     target->clock_version++;
     target->retry_ns = 0;
-    keep_clock(target, inject_now(target->inject));
+    target->region->clock = wanted_clock(target, inject_now(target->inject)); /* for a restart */
     inject_wake(target->inject);
 }
 
@@ -99,17 +111,17 @@ void fault_target_setting_changed(struct place *target, enum setting setting)
 {
     target->setting_version[setting]++;
     target->retry_ns = 0;
-    target->region->settings_ms[setting] = place_setting_ms(target, setting);
+    target->region->settings_ms[setting] = fault_target_setting_ms(target, setting);
     inject_wake(target->inject);
 }
 
 void fault_target_start(struct place *target)
 {
     struct inject *inject = target->inject;
-    struct buf error;
-    if (target->downs + target->pauses == 0 && !inject->leaving)
+    struct buf error cleanup(buf_deinit) = {0};
+    if (!fault_target_held(target) && !inject->leaving)
         spare_release(target->region);
-    if (target->downs > 0 || !fault_target_dead(target) || inject->leaving ||
+    if (fault_target_killed(target) || !fault_target_dead(target) || inject->leaving ||
         inject->config.cluster->stopping)
         return;
     uint64_t now_ns = inject_now(inject);
@@ -117,14 +129,12 @@ void fault_target_start(struct place *target)
     if (failed && now_ns < target->start_ns)
         return;
     target->start_ns = now_ns + START_AGAIN_MS * NS_PER_MS;
-    buf_init(&error);
-    keep_clock(target, now_ns);
+    target->region->clock = wanted_clock(target, now_ns);
     /* One that has not come up, or broke down by itself, may have met what is damaged: then it
      * begins empty, as its owner would have it do, and the others fill it. What that loses is told.
      */
     target->region->discard_damaged = target->flipped && (failed || !target->region->end_expected);
     (void)region_restart(target->region, &error); /* what fails is tried again at the next tick */
-    buf_deinit(&error);
 }
 
 /* ---- What a Region comes back with ---- */
@@ -176,11 +186,9 @@ static void take_hits(struct place *target, const json_t *list)
         const char *id = json_get_text(entry, "id");
         json_int_t hits = json_get_integer(entry, "hits");
         json_int_t closed = json_get_integer(entry, "closed");
-        list_each(link, spare, &target->inject->faults)
-        {
-            struct fault *fault = container_of(link, struct fault, link);
+        for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
             if (fault->verb != &verb_rule || id == NULL || hits <= 0 ||
-                strcmp(fault->spec->id, id) != 0)
+                strcmp(fault->active.spec->id, id) != 0)
                 continue;
             fault->hits[target->index].now = (uint64_t)hits;
             fault->hits[target->index].closed_now = closed > 0 ? (uint64_t)closed : 0;
@@ -195,10 +203,8 @@ static void take_clock(struct place *target, const json_t *body)
     if (json_integer_value(offset) != target->asked_offset_ms ||
         json_integer_value(rate) != target->asked_rate_ppm)
         return;
-    uint8_t bit = (uint8_t)(1u << target->index);
-    list_each(link, spare, &target->inject->faults)
-    {
-        struct fault *fault = container_of(link, struct fault, link);
+    uint8_t bit = bit_of(target);
+    for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
         if ((fault->asked & bit) == 0)
             continue;
         if (!fault->seen) {
@@ -215,13 +221,11 @@ static void take_clock(struct place *target, const json_t *body)
 
 static void take_setting(struct place *target, const json_t *body)
 {
-    uint8_t bit = (uint8_t)(1u << target->index);
+    uint8_t bit = bit_of(target);
     const json_t *ms = json_object_get(body, "ms");
     if (!json_is_integer(ms) || (uint64_t)json_integer_value(ms) != target->asked_ms)
         return;
-    list_each(link, spare, &target->inject->faults)
-    {
-        struct fault *fault = container_of(link, struct fault, link);
+    for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
         fault->seen |= (fault->asked & bit) != 0;
         fault->asked &= (uint8_t)~bit;
     }
@@ -235,7 +239,7 @@ static void take_split(struct place *target, int status, const json_t *body)
     const char *error = json_get_text(body, "error");
     if (fault == NULL)
         return;
-    fault->answered |= (uint8_t)(1u << target->index);
+    fault->answered |= bit_of(target);
     if (status == 200)
         fault->hits[target->index].now = (uint64_t)json_get_integer(body, "shards");
     else
@@ -272,7 +276,7 @@ static void on_answer(void *context, const struct http_answer *answer)
         if (groups > fault->hits[target->index].now)
             fault->hits[target->index].now = groups;
         if (groups == 0)
-            fault->seen_down |= (uint8_t)(1u << target->index);
+            fault->seen_down |= bit_of(target);
     }
     inject_wake(target->inject);
 }
@@ -303,13 +307,13 @@ static void ask(struct place *target, enum asked asked, const char *method, cons
 
 static void ask_clock(struct place *target, uint64_t now_ns)
 {
-    uint8_t bit = (uint8_t)(1u << target->index);
-    place_clock(target, now_ns, &target->asked_offset_ms, &target->asked_rate_ppm);
-    list_each(link, spare, &target->inject->faults)
-    {
-        struct fault *fault = container_of(link, struct fault, link);
+    uint8_t bit = bit_of(target);
+    struct clock clock = wanted_clock(target, now_ns);
+    target->asked_offset_ms = clock.offset_ms;
+    target->asked_rate_ppm = clock.rate_ppm;
+    for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
         fault->asked &= (uint8_t)~bit;
-        if (place_clock_shares(target, fault))
+        if (active_faults_moves_clock(&target->inject->faults, &fault->active, target->index))
             fault->asked |= bit;
     }
     ask(target, ASKED_CLOCK, "PUT", "/tidemark/clock",
@@ -319,17 +323,15 @@ static void ask_clock(struct place *target, uint64_t now_ns)
 
 static void ask_setting(struct place *target, enum setting setting)
 {
-    uint8_t bit = (uint8_t)(1u << target->index);
-    const struct fault *by = place_setting_fault(target, setting);
-    list_each(link, spare, &target->inject->faults)
-    {
-        struct fault *fault = container_of(link, struct fault, link);
+    uint8_t bit = bit_of(target);
+    const struct active_fault *by = fault_target_setting_fault(target, setting);
+    for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
         fault->asked &= (uint8_t)~bit;
-        if (fault == by)
+        if (&fault->active == by)
             fault->asked |= bit;
     }
     target->asked_setting = setting;
-    target->asked_ms = place_setting_ms(target, setting);
+    target->asked_ms = fault_target_setting_ms(target, setting);
     ask(target, ASKED_SETTING, "PUT", setting_info(setting)->route,
         json_pack("{s:I}", "ms", (json_int_t)target->asked_ms));
 }
@@ -340,7 +342,7 @@ void fault_target_ask_split(struct place *target, struct fault *fault)
         return;
     target->asking = fault;
     ask(target, ASKED_SPLIT, "PUT", "/tidemark/stream-split",
-        json_pack("{s:s}", "table", fault->spec->table));
+        json_pack("{s:s}", "table", fault->active.spec->table));
 }
 
 void fault_target_ask_transfer(struct place *target, struct fault *fault)
@@ -348,8 +350,8 @@ void fault_target_ask_transfer(struct place *target, struct fault *fault)
     if (target->request != NULL || !fault_target_running(target))
         return;
     json_t *body = json_pack("{s:s}", "to", inject_name(target->inject, fault->to));
-    if (fault->spec->table != NULL)
-        json_object_set_new(body, "table", json_string(fault->spec->table));
+    if (fault->active.spec->table != NULL)
+        json_object_set_new(body, "table", json_string(fault->active.spec->table));
     target->asking = fault;
     ask(target, ASKED_TRANSFER, "PUT", "/tidemark/transfer", body);
 }
@@ -364,9 +366,7 @@ static void meet_process(struct place *target)
     target->clock_told = target->clock_version == 0 ? 0 : UINT64_MAX;
     for (uint32_t i = 0; i < SETTING_COUNT; i++)
         target->setting_told[i] = target->setting_version[i] == 0 ? 0 : UINT64_MAX;
-    list_each(link, spare, &target->inject->faults)
-    {
-        struct fault *fault = container_of(link, struct fault, link);
+    for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
         fault->hits[target->index].before += fault->hits[target->index].now;
         fault->hits[target->index].now = 0;
         fault->hits[target->index].closed_before += fault->hits[target->index].closed_now;

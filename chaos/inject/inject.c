@@ -1,21 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The life of faults, and of the whole. One timer carries everything: it comes at the next time
- * that any fault has named, and every 50 ms while there is something to watch. Undoing never waits
- * for anybody: what a Region must still be told is left to its place. */
+/* Begins, steps and ends faults. One timer does it all: it fires at the next time that any fault
+ * has named, and at least every 50 ms. Ending never waits for a Region: fault_target.c sends later
+ * what the Region has not heard yet. */
 
 #include "chaos/inject/inject.h"
 
-#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <unistd.h>
 
-#include "chaos/base/text/text.h"
 #include "chaos/inject/inject_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-
-#define SHIM_NAME "tidemark-disk.so"
 
 static const struct verb *const verbs[SCENARIO_VERB_COUNT] = {
     [VERB_LINK_CUT] = &verb_cut,
@@ -24,7 +19,7 @@ static const struct verb *const verbs[SCENARIO_VERB_COUNT] = {
     [VERB_LINK_DELAY] = &verb_delay,
     [VERB_LINK_JITTER] = &verb_delay,
     [VERB_LINK_BANDWIDTH] = &verb_bandwidth,
-    [VERB_LINK_FLAP] = &verb_flap,
+    [VERB_LINK_FLAP] = &verb_cut,
     [VERB_LINK_LOSS] = &verb_rule,
     [VERB_LINK_DUPLICATE] = &verb_rule,
     [VERB_LINK_CORRUPT] = &verb_rule,
@@ -37,7 +32,7 @@ static const struct verb *const verbs[SCENARIO_VERB_COUNT] = {
     [VERB_PROCESS_RESTART] = &verb_restart,
     [VERB_PROCESS_RESTART_LOOP] = &verb_restart_loop,
     [VERB_PROCESS_PAUSE] = &verb_pause,
-    [VERB_PROCESS_HICCUP] = &verb_hiccup,
+    [VERB_PROCESS_HICCUP] = &verb_pause,
     [VERB_PROCESS_RESUME] = &verb_resume,
     [VERB_CLOCK_OFFSET] = &verb_clock,
     [VERB_CLOCK_RATE] = &verb_clock,
@@ -51,7 +46,7 @@ static const struct verb *const verbs[SCENARIO_VERB_COUNT] = {
     [VERB_DISK_BITFLIP] = &verb_bitflip,
     [VERB_DISK_TRUNCATE] = &verb_truncate,
     [VERB_DISK_TORN_WRITE] = &verb_disk,
-    [VERB_DISK_WIPE] = &verb_wipe,
+    [VERB_DISK_WIPE] = &verb_kill,
     [VERB_LEADER_KILL] = &verb_kill,
     [VERB_LEADER_TRANSFER] = &verb_transfer,
     [VERB_API_ERROR] = &verb_rule,
@@ -94,6 +89,22 @@ struct cluster_link *inject_link(struct inject *inject, uint32_t from, uint32_t 
     return link;
 }
 
+bool inject_next_fault(const struct inject *inject, struct fault **fault)
+{
+    struct active_fault *next =
+        active_faults_next(&inject->faults, *fault == NULL ? NULL : &(*fault)->active);
+    *fault = next == NULL ? NULL : container_of(next, struct fault, active);
+    return next != NULL;
+}
+
+bool fault_next_target(const struct fault *fault, struct place **target)
+{
+    unsigned first = *target == NULL ? 0 : (*target)->index + 1u;
+    unsigned rest = (unsigned)fault->active.regions >> first << first;
+    *target = rest == 0 ? NULL : fault_target(fault->inject, (uint8_t)__builtin_ctz(rest));
+    return rest != 0;
+}
+
 bool fault_refuse(struct fault *fault, const char *format, ...)
 {
     char text[256];
@@ -116,6 +127,11 @@ void fault_note(struct fault *fault, const char *format, ...)
     buf_printf(&fault->note, "%s%s", fault->note.len == 0 ? "" : ", ", text);
 }
 
+void fault_note_state(struct fault *fault, const struct place *target)
+{
+    fault_note(fault, "%s is %s", target->region->name, region_state_name(target->region->state));
+}
+
 static const char *keep(struct inject *inject, const struct buf *text)
 {
     return bytes_copy_text(&inject->config.outcome->arena, buf_view(text));
@@ -123,25 +139,63 @@ static const char *keep(struct inject *inject, const struct buf *text)
 
 /* ---- The life of a fault ---- */
 
-static struct outcome_fault *tell(struct fault *fault)
+/* `leader` is the Region that leads most groups now, and stays that one. */
+static bool aim(struct fault *fault)
+{
+    const struct inject_config *config = &fault->inject->config;
+    const struct scenario_fault *spec = fault->active.spec;
+    bool of_table = scenario_verb_target(spec->verb) == TARGET_LEADER;
+    bool named = spec->region == SCENARIO_REGION_LEADER || spec->from == SCENARIO_REGION_LEADER ||
+                 spec->to == SCENARIO_REGION_LEADER;
+    uint8_t leader = SCENARIO_REGION_NONE, leader_set = 0;
+    if (config->leader_of != NULL && (of_table || named))
+        leader = config->leader_of(config->context, of_table ? spec->table : NULL);
+    if (config->leaders != NULL)
+        leader_set = (uint8_t)config->leaders(config->context);
+    return active_faults_aim(&fault->inject->faults, &fault->active, leader, leader_set,
+                             &fault->note);
+}
+
+/* "us-east-1, eu-west-1"; "us-east-1 -> eu-west-1, eu-west-1 -> us-east-1". */
+static void print_targets(const struct fault *fault, struct buf *to)
+{
+    const struct inject *inject = fault->inject;
+    const char *comma = "";
+    bool pairs = false;
+    for (uint8_t i = 0; i < inject->target_count; i++) {
+        for (uint8_t j = 0; j < inject->target_count; j++) {
+            if ((fault->active.pairs[i] >> j & 1) == 0)
+                continue;
+            pairs = true;
+            buf_printf(to, "%s%s -> %s", comma, inject_name(inject, i), inject_name(inject, j));
+            comma = ", ";
+        }
+    }
+    for (uint8_t i = 0; i < inject->target_count && !pairs; i++) {
+        if ((fault->active.regions >> i & 1) == 0)
+            continue;
+        buf_printf(to, "%s%s", comma, inject_name(inject, i));
+        comma = ", ";
+    }
+}
+
+static struct outcome_fault *record_fault(struct fault *fault)
 {
     struct inject *inject = fault->inject;
     struct outcome *outcome = inject->config.outcome;
     if (outcome->faults == NULL)
         outcome->faults = arena_array(&outcome->arena, struct outcome_fault, SCENARIO_FAULTS_MAX);
     struct outcome_fault *record = &outcome->faults[outcome->fault_count++];
-    struct buf target;
-    buf_init(&target);
-    target_print(fault, &target);
-    *record = (struct outcome_fault){.id = fault->spec->id,
-                                     .verb = fault->spec->verb,
+    struct buf target cleanup(buf_deinit) = {0};
+    print_targets(fault, &target);
+    *record = (struct outcome_fault){.id = fault->active.spec->id,
+                                     .verb = fault->active.spec->verb,
                                      .target = keep(inject, &target),
-                                     .regions = fault->regions,
-                                     .from_ns = fault->began_ns,
+                                     .regions = fault->active.regions,
+                                     .from_ns = fault->active.began_ns,
                                      .evidence = ""};
-    buf_deinit(&target);
     if (record->verb == VERB_API_THROTTLE || record->verb == VERB_API_ERROR) {
-        const struct scenario_fault *spec = fault->spec;
+        const struct scenario_fault *spec = fault->active.spec;
         const struct throttle_aim aim = throttle_aim_make(spec->reason, spec->index, spec->key);
         struct buf scope cleanup(buf_deinit) = {0};
         api_fault_print_scope(spec->table == NULL ? "" : spec->table, &aim, &scope);
@@ -153,7 +207,7 @@ static struct outcome_fault *tell(struct fault *fault)
 static void free_fault(struct fault *fault)
 {
     fault_set_outage(fault, false);
-    list_remove(&fault->link);
+    active_fault_remove(&fault->active);
     for (uint32_t i = 0; i < fault->inject->target_count; i++)
         if (fault->inject->targets[i].asking == fault)
             fault->inject->targets[i].asking = NULL;
@@ -164,7 +218,7 @@ static void free_fault(struct fault *fault)
 static void refuse(struct fault *fault)
 {
     fault->record->refused = true;
-    fault->record->to_ns = fault->began_ns;
+    fault->record->to_ns = fault->active.began_ns;
     fault->record->evidence = keep(fault->inject, &fault->note);
     free_fault(fault);
 }
@@ -175,27 +229,24 @@ void inject_begin(struct inject *inject, const struct scenario_fault *spec)
     if (inject->config.outcome->fault_count == SCENARIO_FAULTS_MAX)
         return;
     struct fault *fault = xcalloc(1, sizeof(*fault));
-    list_init(&fault->link);
-    buf_init(&fault->note);
     fault->inject = inject;
-    fault->spec = spec;
+    fault->active.spec = spec;
     fault->verb = verbs[spec->verb];
-    fault->began_ns = inject_now(inject);
     fault->ends_ns = fault->next_ns = NEVER;
     for (uint32_t i = 0; i < PLACES_MAX; i++)
         fault->rule[i] = -1;
-    bool good = target_resolve(fault);
-    list_append(&inject->faults, &fault->link);
+    bool good = aim(fault);
+    active_faults_begin(&inject->faults, &fault->active, inject_now(inject));
     fault_set_outage(fault, good);
     good = good && fault->verb->begin(fault);
-    fault->record = tell(fault);
+    fault->record = record_fault(fault);
     if (!good) {
         refuse(fault);
         return;
     }
     enum scenario_lasting lasting = scenario_verb_info(spec->verb)->lasting;
     if (spec->for_ns > 0)
-        fault->ends_ns = fault->began_ns + spec->for_ns;
+        fault->ends_ns = fault->active.began_ns + spec->for_ns;
     else if (lasting != VERB_HOLDS)
         fault_end(fault);
     inject_wake(inject);
@@ -203,11 +254,10 @@ void inject_begin(struct inject *inject, const struct scenario_fault *spec)
 
 void fault_end(struct fault *fault)
 {
-    if (fault->state != FAULT_HOLDS)
+    if (!fault->active.lasts)
         return;
-    uint64_t now_ns = inject_now(fault->inject);
-    fault->state = FAULT_ENDING;
-    fault->ended_ns = now_ns;
+    active_fault_end(&fault->active);
+    fault->ended_ns = inject_now(fault->inject);
     if (fault->patience_ns == 0)
         fault->patience_ns = ENDING_MS_MAX * NS_PER_MS;
     if (fault->verb->end != NULL)
@@ -215,20 +265,30 @@ void fault_end(struct fault *fault)
     inject_wake(fault->inject);
 }
 
-void fault_alternate(struct fault *fault, uint64_t now_ns)
+void fault_end_others(struct fault *fault)
 {
-    const struct scenario_fault *spec = fault->spec;
-    uint64_t held_ns = fault->phase ? spec->period_ns - spec->down_ns : spec->down_ns;
-    /* From when it was due, so that late ticks do not add up; from now if it is far behind. */
-    uint64_t from_ns = fault->next_ns + spec->period_ns < now_ns ? now_ns : fault->next_ns;
-    fault->next_ns = from_ns + held_ns;
-    fault->times += !fault->phase;
-    fault->phase = !fault->phase;
+    for (struct fault *other = NULL; inject_next_fault(fault->inject, &other);) {
+        if (!active_fault_ends(&fault->active, &other->active))
+            continue;
+        if (fault->active.spec->verb == VERB_UNDO)
+            fault->active.regions = other->active.regions;
+        fault_end(other);
+        fault->times++;
+    }
+}
+
+void fault_schedule_step(struct fault *fault, uint64_t now_ns)
+{
+    uint64_t step_ns = active_faults_step_ns(&fault->inject->faults, &fault->active);
+    uint64_t due_ns = fault->active.steps == 1 ? fault->active.began_ns : fault->next_ns;
+    /* From when it was due, so that late ticks do not add up; from now if it is a period behind. */
+    if (fault->active.spec->period_ns > 0 && due_ns + fault->active.spec->period_ns < now_ns)
+        due_ns = now_ns;
+    fault->next_ns = step_ns == 0 ? NEVER : due_ns + step_ns;
 }
 
 static void finish(struct fault *fault)
 {
-    fault->state = FAULT_OVER;
     fault->verb->evidence(fault);
     /* What was over at once by the scenario took until now in truth. */
     if (fault->verb == &verb_restart || fault->verb == &verb_start ||
@@ -244,9 +304,9 @@ static void step_fault(struct fault *fault, uint64_t now_ns)
 {
     if (fault->next_ns <= now_ns && fault->verb->step != NULL)
         fault->verb->step(fault, now_ns);
-    if (fault->state == FAULT_HOLDS && fault->ends_ns <= now_ns)
+    if (fault->active.lasts && fault->ends_ns <= now_ns)
         fault_end(fault);
-    if (fault->state != FAULT_ENDING)
+    if (fault->active.lasts)
         return;
     bool late = now_ns >= fault->ended_ns + fault->patience_ns;
     if (fault->verb->settled == NULL || fault->verb->settled(fault) || late)
@@ -256,21 +316,16 @@ static void step_fault(struct fault *fault, uint64_t now_ns)
 uint32_t inject_active(struct inject *inject)
 {
     uint32_t count = manual_faults_count(inject);
-    list_each(link, spare, &inject->faults)
-    {
-        count += container_of(link, struct fault, link)->state == FAULT_HOLDS;
-    }
+    for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)
+        count += fault->active.lasts;
     return count;
 }
 
 void inject_undo(struct inject *inject, const char *id)
 {
-    list_each(link, spare, &inject->faults)
-    {
-        struct fault *fault = container_of(link, struct fault, link);
-        if (strcmp(fault->spec->id, id) == 0)
+    for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)
+        if (strcmp(fault->active.spec->id, id) == 0)
             fault_end(fault);
-    }
 }
 
 void inject_serves(struct inject *inject, uint8_t region)
@@ -282,9 +337,8 @@ void inject_serves(struct inject *inject, uint8_t region)
 
 static void heal_step(struct inject *inject, uint64_t now_ns)
 {
-    bool whole = list_empty(&inject->faults);
-    struct buf waits;
-    buf_init(&waits);
+    bool whole = list_empty(&inject->faults.list);
+    struct buf waits cleanup(buf_deinit) = {0};
     for (uint32_t i = 0; i < inject->target_count; i++) {
         struct place *target = &inject->targets[i];
         if (fault_target_running(target) && fault_target_settled(target))
@@ -299,10 +353,8 @@ static void heal_step(struct inject *inject, uint64_t now_ns)
         inject->healing = false;
         if (!whole && waits.len == 0)
             buf_append_text(&waits, "faults are still being undone");
-        buf_append_u8(&waits, 0);
-        inject->healed(inject->heal_context, whole, whole ? NULL : (const char *)waits.at);
+        inject->healed(inject->heal_context, whole, whole ? NULL : buf_text(&waits));
     }
-    buf_deinit(&waits);
 }
 
 static void tick(struct inject *inject)
@@ -310,11 +362,11 @@ static void tick(struct inject *inject)
     uint64_t now_ns = inject_now(inject);
     for (uint32_t i = 0; i < inject->target_count; i++)
         fault_target_tick(&inject->targets[i], now_ns);
-    list_each(link, spare, &inject->faults)
+    list_each(link, spare, &inject->faults.list)
     {
-        step_fault(container_of(link, struct fault, link), now_ns);
+        step_fault(container_of(link, struct fault, active.link), now_ns);
     }
-    if (inject->healing && list_empty(&inject->faults))
+    if (inject->healing && list_empty(&inject->faults.list))
         manual_faults_heal(inject);
     if (inject->healing)
         heal_step(inject, now_ns);
@@ -324,11 +376,9 @@ static void tick(struct inject *inject)
 static uint64_t next_tick_ms(struct inject *inject)
 {
     uint64_t now_ns = inject_now(inject), next_ns = now_ns + TICK_MS * NS_PER_MS;
-    list_each(link, spare, &inject->faults)
-    {
-        const struct fault *fault = container_of(link, struct fault, link);
+    for (struct fault *fault = NULL; inject_next_fault(inject, &fault);) {
         next_ns = fault->next_ns < next_ns ? fault->next_ns : next_ns;
-        if (fault->state == FAULT_HOLDS && fault->ends_ns < next_ns)
+        if (fault->active.lasts && fault->ends_ns < next_ns)
             next_ns = fault->ends_ns;
     }
     return next_ns <= now_ns ? 0 : (next_ns - now_ns + NS_PER_MS - 1) / NS_PER_MS;
@@ -355,10 +405,8 @@ void inject_heal(struct inject *inject, uint64_t timeout_ns,
                  void (*done)(void *context, bool good, const char *error), void *context)
 {
     check(!inject->healing);
-    list_each(link, spare, &inject->faults)
-    {
-        fault_end(container_of(link, struct fault, link));
-    }
+    for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)
+        fault_end(fault);
     inject->healing = true;
     inject->heal_until_ns = inject_now(inject) + timeout_ns;
     inject->healed = done;
@@ -367,65 +415,6 @@ void inject_heal(struct inject *inject, uint64_t timeout_ns,
 }
 
 /* ---- The whole ---- */
-
-static bool needs_shim(const struct scenario_fault *fault)
-{
-    bool of_files = fault->verb == VERB_DISK_BITFLIP || fault->verb == VERB_DISK_TRUNCATE;
-    return (scenario_verb_target(fault->verb) == TARGET_DISK && !of_files) || fault->lose_unsynced;
-}
-
-bool inject_needs_disk(const struct scenario *scenario)
-{
-    for (uint32_t i = 0; i < scenario->phase_count; i++) {
-        const struct scenario_phase *phase = &scenario->phases[i];
-        for (uint32_t j = 0; j < phase->fault_count; j++)
-            if (needs_shim(&phase->faults[j]))
-                return true;
-        for (int verb = VERB_DISK_FULL; phase->random.count > 0 && verb <= VERB_DISK_WIPE; verb++)
-            if (phase->random.weight[verb] > 0)
-                return true;
-    }
-    return false;
-}
-
-/* Each Region on LevelDB gets a control file, and its next process the shim. */
-static void arm_disks(struct inject *inject)
-{
-    const struct cluster *cluster = inject->config.cluster;
-    char *shim = text_new("%s%s", cluster->programs, SHIM_NAME);
-    if (access(shim, R_OK) != 0)
-        snprintf(inject->disk_trouble, sizeof(inject->disk_trouble),
-                 "%s, which belongs beside the program tidemark, cannot be read", SHIM_NAME);
-    /* The loader splits LD_PRELOAD at spaces and colons, and nothing escapes them. Afterwards it
-     * expands names that begin with $: $ORIGIN is the directory of the Region's program. */
-    const char *preload = strpbrk(shim, " :$") == NULL ? shim : "$ORIGIN/" SHIM_NAME;
-    for (uint32_t i = 0; i < inject->target_count && inject->disk_trouble[0] == 0; i++) {
-        struct place *target = &inject->targets[i];
-        if (target->store != NULL)
-            continue;
-        const char *loaded = getenv("LD_PRELOAD"), *asan = getenv("ASAN_OPTIONS");
-        char *path = text_new("%s/%s.disk", cluster->data, target->region->name);
-        char *directory = text_new("%s/%s", cluster->data, target->region->name);
-        undo_add_file(inject->undo, path);
-        target->disk = disk_new(path, directory, rng_next(&inject->rng));
-        if (target->disk == NULL)
-            snprintf(inject->disk_trouble, sizeof(inject->disk_trouble),
-                     "a control file cannot be made: %s", strerror(errno));
-        target->variables[0] = text_new("LD_PRELOAD=%s%s%s", preload, loaded == NULL ? "" : ":",
-                                        loaded == NULL ? "" : loaded);
-        target->variables[1] = text_new("%s=%s", DISK_VARIABLE, path);
-        /* AddressSanitizer insists on being first, and need not be. */
-        target->variables[2] = text_new("ASAN_OPTIONS=%s%sverify_asan_link_order=0",
-                                        asan == NULL ? "" : asan, asan == NULL ? "" : ":");
-        for (int j = 0; j < 3; j++)
-            target->environment[j] = target->variables[j];
-        if (target->disk != NULL)
-            target->region->environment = target->environment;
-        free(path);
-        free(directory);
-    }
-    free(shim);
-}
 
 /* The links as the scenario has them, before any fault. */
 static void shape_links(struct inject *inject)
@@ -450,17 +439,12 @@ struct inject *inject_new(const struct inject_config *config)
     inject->config = *config;
     inject->target_count = config->scenario->cluster.region_count;
     check(inject->target_count == config->cluster->region_count);
-    list_init(&inject->faults);
+    active_faults_init(&inject->faults, &config->scenario->cluster);
     rng_init(&inject->rng, config->seed);
     inject->undo = config->undo == NULL ? NULL : undo_open(config->undo);
     for (uint8_t i = 0; i < inject->target_count; i++)
         fault_target_init(&inject->targets[i], inject, i);
-    if (inject_needs_disk(config->scenario))
-        arm_disks(inject);
-    else
-        snprintf(
-            inject->disk_trouble, sizeof(inject->disk_trouble),
-            "the cluster was started without the disk shim, as the scenario has no disk fault");
+    inject_arm_disks(inject);
     shape_links(inject);
     inject->timer = xcalloc(1, sizeof(*inject->timer));
     check(uv_timer_init(&config->loop->uv, inject->timer) == 0);
@@ -478,12 +462,11 @@ void inject_free(struct inject *inject)
     if (inject == NULL)
         return;
     inject->ticking = inject->leaving = true; /* what ends now wakes and starts nobody */
-    list_each(link, spare, &inject->faults)
+    list_each(link, spare, &inject->faults.list)
     {
-        struct fault *fault = container_of(link, struct fault, link);
+        struct fault *fault = container_of(link, struct fault, active.link);
         fault_end(fault);
-        if (fault->state == FAULT_ENDING)
-            finish(fault);
+        finish(fault);
     }
     inject->timer->data = NULL;
     uv_timer_stop(inject->timer);

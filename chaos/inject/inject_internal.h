@@ -2,22 +2,22 @@
 #ifndef INJECT_INJECT_INTERNAL_H
 #define INJECT_INJECT_INTERNAL_H
 
-/* What the files of this directory share. A fault goes through the table of its verb:
+/* Declares what the files of this directory share. A fault goes through the functions of its verb:
  *
- *     begin -> HOLDS -(its time, undo, heal)-> end -> ENDING -(settled, or patience)-> OVER
+ *     begin -> it lasts -(its time, undo, heal)-> end -(settled, or patience)-> evidence
  *
  * with a step whenever next_ns has come.
  *
- * Evidence is gathered while it holds and told when it is over. What Regions must be told (clocks,
- * faults at message boundaries) is not sent by the faults: each place computes from all that hold
- * what its Region should be in, and sees to it, again after each restart (place.c). */
+ * chaos/scenario/active_faults.h says what the faults want together. A fault sends no clock,
+ * setting or rule to a Region itself: fault_target.c does that, and again after each restart. */
 
 #include <jansson.h>
 
 #include "chaos/inject/disk.h"
 #include "chaos/inject/inject.h"
 #include "chaos/inject/undo.h"
-#include "conflict/base/list.h"
+#include "chaos/scenario/active_faults.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/rng.h"
 #include "net/client.h"
 
@@ -31,28 +31,22 @@ enum {
 #define NS_PER_MS UINT64_C(1000000)
 #define NEVER UINT64_MAX
 
-enum fault_state { FAULT_HOLDS, FAULT_ENDING, FAULT_OVER };
-
 struct traffic { /* of some links, since each was made */
     uint64_t resets, blocked, passed;
 };
 
 struct fault {
-    struct list link;
+    struct active_fault active;
     struct inject *inject;
-    const struct scenario_fault *spec;
     const struct verb *verb;
     struct outcome_fault *record;
-    enum fault_state state;
-    uint64_t began_ns, ends_ns, next_ns;
-    uint64_t ended_ns;         /* it was undone; told when the evidence is whole */
-    uint64_t patience_ns;      /* ENDING: so long */
-    uint8_t regions;           /* bits */
-    uint8_t pairs[PLACES_MAX]; /* [from]: bits of to */
-    bool seen;                 /* it has taken effect */
-    bool is_outage;            /* it counts in region_service.faults of its Regions */
-    bool phase;                /* of what comes and goes: it is there now */
-    uint64_t times;            /* that it came */
+    uint64_t ends_ns, next_ns;
+    uint64_t ended_ns;    /* it was undone; told when the evidence is whole */
+    uint64_t patience_ns; /* so long it may take to settle after its end */
+    bool seen;            /* it has taken effect */
+    bool is_outage;       /* it counts in region_service.faults of its Regions */
+    bool phase;           /* of a restart: all its Regions are dead */
+    uint64_t times;       /* that it came */
     struct traffic before;
     uint64_t held_most;
     struct { /* hits that the Region's process has counted; those of processes that are gone */
@@ -63,8 +57,6 @@ struct fault {
     int8_t rule[PLACES_MAX]; /* of the disk; -1: none */
     uint8_t asked; /* bits: Regions whose clock was told with its share in it, not read back */
     int64_t clock_ms[2];         /* the clock's offset, as it was read back before it and with it */
-    uint64_t luck;               /* of a swizzle */
-    uint8_t apart;               /* of a swizzle: Regions that are cut off */
     uint8_t down;                /* bits: Regions that it has ended */
     uint8_t seen_down;           /* and that were seen dead */
     uint8_t to;                  /* leader.transfer */
@@ -91,7 +83,6 @@ struct place {
     struct region_process *region;
     struct disk *disk;            /* NULL: without the shim */
     const struct pg_store *store; /* NULL: it uses LevelDB */
-    uint32_t store_cuts;          /* faults that cut it off from its servers */
     char *variables[3];
     const char *environment[4];
     uint64_t starts;                    /* of the process that was told */
@@ -107,7 +98,6 @@ struct place {
     uint64_t asked_ms;      /* of it */
     int64_t read_offset_ms; /* as the process that runs has last told it */
     struct fault *asking;   /* leader.transfer, stream.split */
-    uint32_t downs, pauses; /* faults that want it dead, or stopped */
     bool flipped;           /* its files were damaged: it may refuse them, and must start anew */
     bool damaged;           /* and since it last began to serve */
     bool kept;              /* what it had before that damage is kept (DISK_ASIDE) */
@@ -118,10 +108,10 @@ struct place {
 
 struct inject {
     struct inject_config config;
-    struct list faults;
+    struct active_faults faults;
     uint32_t target_count;
     struct place targets[PLACES_MAX];
-    uint32_t cuts[PLACES_MAX][PLACES_MAX], refusals[PLACES_MAX][PLACES_MAX]; /* [from][to] */
+    bool cut[PLACES_MAX][PLACES_MAX]; /* [from][to]: by the faults */
     struct undo_list *undo;
     struct rng rng;
     uv_timer_t *timer;
@@ -134,6 +124,17 @@ struct inject {
     void *heal_context;
 };
 
+static inline int64_t round_ms(int64_t ns)
+{
+    int64_t half = (int64_t)NS_PER_MS / 2;
+    return (ns + (ns < 0 ? -half : half)) / (int64_t)NS_PER_MS;
+}
+
+static inline uint8_t bit_of(const struct place *target)
+{
+    return (uint8_t)(1u << target->index);
+}
+
 uint64_t inject_now(struct inject *inject);
 /* Something is to be done before the next tick. */
 void inject_wake(struct inject *inject);
@@ -142,28 +143,23 @@ const char *inject_name(const struct inject *inject, uint8_t region);
 struct cluster_link *inject_link(struct inject *inject, uint32_t from, uint32_t to);
 /* Ends it now, if it holds. */
 void fault_end(struct fault *fault);
-/* Of what comes and goes in each period: it has come, or gone, just now. */
-void fault_alternate(struct fault *fault, uint64_t now_ns);
+/* Ends the faults that this one undoes, and counts them in `times`. */
+void fault_end_others(struct fault *fault);
+/* Sets next_ns for the step after the present one. */
+void fault_schedule_step(struct fault *fault, uint64_t now_ns);
 bool fault_refuse(struct fault *fault, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* "ms", "s", for evidence. */
 void fault_note(struct fault *fault, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* Calls it for every Region of the fault. */
-void fault_each_place(struct fault *fault, void (*act)(struct fault *fault, struct place *target));
-/* Ends the other faults of that kind on its Regions. */
-void fault_end_those(struct fault *fault, bool (*of)(const struct fault *fault));
+/* For loops that begin with NULL: over all faults, and over the Regions of one. */
+bool inject_next_fault(const struct inject *inject, struct fault **fault);
+bool fault_next_target(const struct fault *fault, struct place **target);
 
 /* outage.c: true before the fault takes effect, false once it has none any more. */
 void fault_set_outage(struct fault *fault, bool holds);
 
-/* target.c: whom a fault is on. Pure but for leaders. */
-bool target_resolve(struct fault *fault);
-/* What `from`, `to` and `direction` mean; NONE is nobody. */
-void target_pairs(uint32_t count, uint8_t from, uint8_t to, bool both, uint8_t ret[PLACES_MAX]);
-void target_print(const struct fault *fault, struct buf *to);
-
-/* place.c */
+/* fault_target.c */
 void fault_target_init(struct place *target, struct inject *inject, uint8_t index);
 void fault_target_deinit(struct place *target);
 /* What the faults that hold ask of it has changed: at its boundaries, of its clock. */
@@ -176,15 +172,13 @@ void fault_target_tick(struct place *target, uint64_t now_ns);
 bool fault_target_settled(const struct place *target);
 bool fault_target_running(const struct place *target);
 bool fault_target_dead(const struct place *target);
-/* Clock, as all that hold together want it. */
-void place_clock(const struct place *target, uint64_t now_ns, int64_t *ret_offset_ms,
-                 int64_t *ret_rate_ppm);
-/* Whether some of what place_clock tells is by this fault. */
-bool place_clock_shares(const struct place *target, const struct fault *fault);
-/* The fault that decides on a setting, the latest of those that hold; NULL: none does, and it is 0.
- */
-const struct fault *place_setting_fault(const struct place *target, enum setting setting);
-uint64_t place_setting_ms(const struct place *target, enum setting setting);
+/* Whether a fault keeps it dead; dead or paused. */
+bool fault_target_killed(const struct place *target);
+bool fault_target_held(const struct place *target);
+/* The fault that decides on a setting; NULL: none does, and the setting is 0. */
+const struct active_fault *fault_target_setting_fault(const struct place *target,
+                                                      enum setting setting);
+uint64_t fault_target_setting_ms(const struct place *target, enum setting setting);
 /* Starts it if nobody wants it dead any more. Call it again and again: a start may fail. */
 void fault_target_start(struct place *target);
 /* Its files, in this directory, are about to be damaged. */
@@ -204,22 +198,26 @@ void fault_target_ask_split(struct place *target, struct fault *fault);
 uint32_t manual_faults_count(struct inject *inject);
 void manual_faults_heal(struct inject *inject);
 
+/* verbs_disk.c: gives the Regions the shim if the scenario needs it, or sets disk_trouble. */
+void inject_arm_disks(struct inject *inject);
+
 /* The verbs, by file. */
 extern const struct verb verb_cut, verb_blackhole, verb_reset, verb_delay, verb_bandwidth,
-    verb_flap, verb_partition, verb_pause_replication;         /* verbs_link.c */
+    verb_partition, verb_pause_replication;                    /* verbs_link.c */
 extern const struct verb verb_rule, verb_clock, verb_transfer; /* verbs_region.c */
 extern const struct verb verb_setting, verb_split;             /* verbs_setting.c */
-extern const struct verb verb_kill, verb_start, verb_restart, verb_restart_loop,
-    verb_wipe;                                                               /* verbs_process.c */
-extern const struct verb verb_pause, verb_hiccup, verb_resume;               /* verbs_pause.c */
+extern const struct verb verb_kill, verb_start, verb_restart,
+    verb_restart_loop;                                                       /* verbs_process.c */
+extern const struct verb verb_pause, verb_resume;                            /* verbs_pause.c */
 extern const struct verb verb_disk, verb_bitflip, verb_truncate;             /* verbs_disk.c */
 extern const struct verb verb_store_cut, verb_store_slow, verb_store_strike; /* verbs_store.c */
 extern const struct verb verb_clock_reset, verb_undo, verb_heal;             /* verbs_end.c */
 
-/* For verbs of Regions: tells the fault's places of a change; whether all of them know of theirs.
- */
-void fault_change_places(struct fault *fault, void (*changed)(struct place *target));
+/* Whether all Regions of the fault know what the faults want of them. */
 bool fault_places_settled(struct fault *fault);
+
+/* Adds "us-east-1 is running" to the evidence. */
+void fault_note_state(struct fault *fault, const struct place *target);
 
 /* A Region's faults at its own boundaries, as PUT /tidemark/faults takes them (verbs_region.c). */
 json_t *region_faults(const struct place *target);

@@ -24,7 +24,7 @@ static void note(struct inject *inject, uint8_t region, const char *format, cons
 /* The scenario's own toxics of a link are its shape, by these names. */
 static struct toxic *foreign_toxic(const struct inject *inject, const struct cluster_link *link)
 {
-    for (int i = 0; i < 2 && list_empty(&inject->faults); i++)
+    for (int i = 0; i < 2 && list_empty(&inject->faults.list); i++)
         list_each(at, spare, &link->proxy->toxics[i])
         {
             struct toxic *toxic = container_of(at, struct toxic, link);
@@ -37,17 +37,18 @@ static struct toxic *foreign_toxic(const struct inject *inject, const struct clu
 
 static bool is_cut(struct inject *inject, uint32_t from, uint32_t to)
 {
-    return inject_link(inject, from, to)->cut && inject->cuts[from][to] == 0;
+    return inject_link(inject, from, to)->cut && !inject->cut[from][to];
 }
 
 static bool is_stopped(const struct place *target)
 {
-    return target->region->state == REGION_PAUSED && target->pauses == 0;
+    return target->region->state == REGION_PAUSED &&
+           !active_faults_paused(&target->inject->faults, target->index);
 }
 
 static bool is_set(const struct place *target, enum setting setting)
 {
-    return target->region->settings_ms[setting] != place_setting_ms(target, setting);
+    return target->region->settings_ms[setting] != fault_target_setting_ms(target, setting);
 }
 
 uint32_t manual_faults_count(struct inject *inject)

@@ -43,16 +43,13 @@ static bool stops_writes(const struct scenario_fault *spec)
     }
 }
 
-static void count_fault(struct fault *fault, struct place *target)
-{
-    target->region->service.faults += fault->is_outage ? 1 : -1;
-    outages_update(target->region);
-}
-
 void fault_set_outage(struct fault *fault, bool holds)
 {
-    if (fault->is_outage == holds || !stops_writes(fault->spec))
+    if (fault->is_outage == holds || !stops_writes(fault->active.spec))
         return;
     fault->is_outage = holds;
-    fault_each_place(fault, count_fault);
+    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+        target->region->service.faults += holds ? 1 : -1;
+        outages_update(target->region);
+    }
 }

@@ -3,11 +3,85 @@
  * whether it runs or not. A rule outlives the process: what comes up on a full disk finds it full.
  */
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <unistd.h>
 
+#include "chaos/base/text/text.h"
 #include "chaos/inject/inject_internal.h"
 #include "conflict/base/check.h"
+
+#define SHIM_NAME "tidemark-disk.so"
+
+/* ---- The shim ---- */
+
+static bool needs_shim(const struct scenario_fault *fault)
+{
+    bool of_files = fault->verb == VERB_DISK_BITFLIP || fault->verb == VERB_DISK_TRUNCATE;
+    return (scenario_verb_target(fault->verb) == TARGET_DISK && !of_files) || fault->lose_unsynced;
+}
+
+bool inject_needs_disk(const struct scenario *scenario)
+{
+    for (uint32_t i = 0; i < scenario->phase_count; i++) {
+        const struct scenario_phase *phase = &scenario->phases[i];
+        for (uint32_t j = 0; j < phase->fault_count; j++)
+            if (needs_shim(&phase->faults[j]))
+                return true;
+        for (uint32_t verb = 0; phase->random.count > 0 && verb < SCENARIO_VERB_COUNT; verb++)
+            if (scenario_verb_target(verb) == TARGET_DISK && phase->random.weight[verb] > 0)
+                return true;
+    }
+    return false;
+}
+
+/* Each Region on LevelDB gets a control file, and its next process the shim. */
+void inject_arm_disks(struct inject *inject)
+{
+    if (!inject_needs_disk(inject->config.scenario)) {
+        snprintf(
+            inject->disk_trouble, sizeof(inject->disk_trouble),
+            "the cluster was started without the disk shim, as the scenario has no disk fault");
+        return;
+    }
+    const struct cluster *cluster = inject->config.cluster;
+    char *shim = text_new("%s%s", cluster->programs, SHIM_NAME);
+    if (access(shim, R_OK) != 0)
+        snprintf(inject->disk_trouble, sizeof(inject->disk_trouble),
+                 "%s, which belongs beside the program tidemark, cannot be read", SHIM_NAME);
+    /* The loader splits LD_PRELOAD at spaces and colons, and nothing escapes them. Afterwards it
+     * expands names that begin with $: $ORIGIN is the directory of the Region's program. */
+    const char *preload = strpbrk(shim, " :$") == NULL ? shim : "$ORIGIN/" SHIM_NAME;
+    for (uint32_t i = 0; i < inject->target_count && inject->disk_trouble[0] == 0; i++) {
+        struct place *target = &inject->targets[i];
+        if (target->store != NULL)
+            continue;
+        const char *loaded = getenv("LD_PRELOAD"), *asan = getenv("ASAN_OPTIONS");
+        char *path = text_new("%s/%s.disk", cluster->data, target->region->name);
+        char *directory = text_new("%s/%s", cluster->data, target->region->name);
+        undo_add_file(inject->undo, path);
+        target->disk = disk_new(path, directory, rng_next(&inject->rng));
+        if (target->disk == NULL)
+            snprintf(inject->disk_trouble, sizeof(inject->disk_trouble),
+                     "a control file cannot be made: %s", strerror(errno));
+        target->variables[0] = text_new("LD_PRELOAD=%s%s%s", preload, loaded == NULL ? "" : ":",
+                                        loaded == NULL ? "" : loaded);
+        target->variables[1] = text_new("%s=%s", DISK_VARIABLE, path);
+        /* AddressSanitizer insists on being first, and need not be. */
+        target->variables[2] = text_new("ASAN_OPTIONS=%s%sverify_asan_link_order=0",
+                                        asan == NULL ? "" : asan, asan == NULL ? "" : ":");
+        for (int j = 0; j < 3; j++)
+            target->environment[j] = target->variables[j];
+        if (target->disk != NULL)
+            target->region->environment = target->environment;
+        free(path);
+        free(directory);
+    }
+    free(shim);
+}
+
+/* ---- Rules for the shim ---- */
 
 static uint32_t files_of(uint8_t files)
 {
@@ -62,12 +136,12 @@ static struct disk_wish wish_of(const struct scenario_fault *spec)
 static bool disk_fault_begin(struct fault *fault)
 {
     struct inject *inject = fault->inject;
-    struct disk_wish wish = wish_of(fault->spec);
+    struct disk_wish wish = wish_of(fault->active.spec);
     if (inject->disk_trouble[0] != 0)
         return fault_refuse(fault, "%s", inject->disk_trouble);
     for (uint8_t i = 0; i < inject->target_count; i++) {
         struct place *target = fault_target(inject, i);
-        if ((fault->regions >> i & 1) == 0)
+        if ((fault->active.regions >> i & 1) == 0)
             continue;
         fault->rule[i] = (int8_t)disk_begin(target->disk, &wish);
         if (fault->rule[i] < 0) {
@@ -77,10 +151,10 @@ static bool disk_fault_begin(struct fault *fault)
             return fault_refuse(fault, "too many faults hold on the disk of %s",
                                 inject_name(inject, i));
         }
-        if (fault->spec->verb == VERB_DISK_TORN_WRITE && target->region->process != NULL)
+        if (fault->active.spec->verb == VERB_DISK_TORN_WRITE && target->region->process != NULL)
             target->region->end_expected = true;
     }
-    fault->next_ns = fault->began_ns;
+    fault->next_ns = fault->active.began_ns;
     return true;
 }
 
@@ -101,14 +175,14 @@ static void disk_fault_step(struct fault *fault, uint64_t now_ns)
     for (uint8_t i = 0; i < inject->target_count; i++) {
         struct place *target = fault_target(inject, i);
         uint8_t bit = (uint8_t)(1u << i);
-        if (fault->spec->verb != VERB_DISK_TORN_WRITE || fault->rule[i] < 0 ||
+        if (fault->active.spec->verb != VERB_DISK_TORN_WRITE || fault->rule[i] < 0 ||
             (fault->seen_down & bit) != 0 || !fault_target_dead(target))
             continue;
         fault->held_most += disk_hits(target->disk, fault->rule[i]);
         disk_end(target->disk, fault->rule[i]);
         fault->rule[i] = -1;
         fault->seen_down |= bit;
-        target->downs++;
+        active_faults_hold(&inject->faults, &fault->active, i);
     }
 }
 
@@ -121,19 +195,17 @@ static void disk_fault_end(struct fault *fault)
         struct place *target = fault_target(inject, i);
         if (fault->rule[i] >= 0)
             disk_end(target->disk, fault->rule[i]);
-        if ((fault->seen_down >> i & 1) != 0) {
-            target->downs--;
+        if (active_fault_release(&fault->active, i))
             fault_target_start(target);
-        }
     }
 }
 
 static void disk_fault_evidence(struct fault *fault)
 {
     fault_note(fault, "%" PRIu64 " call%s %s", fault->times, plural(fault->times),
-               fault->spec->verb == VERB_DISK_SLOW         ? "slowed"
-               : fault->spec->verb == VERB_DISK_TORN_WRITE ? "cut in half"
-                                                           : "failed");
+               fault->active.spec->verb == VERB_DISK_SLOW         ? "slowed"
+               : fault->active.spec->verb == VERB_DISK_TORN_WRITE ? "cut in half"
+                                                                  : "failed");
     fault->seen = fault->times > 0;
 }
 
@@ -149,15 +221,15 @@ static bool damage_begin(struct fault *fault)
     struct inject *inject = fault->inject;
     for (uint8_t i = 0; i < inject->target_count; i++) {
         char directory[DISK_PATH_MAX];
-        if ((fault->regions >> i & 1) == 0)
+        if ((fault->active.regions >> i & 1) == 0)
             continue;
         snprintf(directory, sizeof(directory), "%s/%s", inject->config.cluster->data,
                  inject_name(inject, i));
         fault_target_damage(fault_target(inject, i), directory);
-        uint32_t files = files_of(fault->spec->files);
-        fault->times += fault->spec->verb == VERB_DISK_TRUNCATE
-                            ? disk_truncate(directory, files, fault->spec->size)
-                            : disk_flip(directory, files, fault->spec->bits, &inject->rng);
+        uint32_t files = files_of(fault->active.spec->files);
+        fault->times += fault->active.spec->verb == VERB_DISK_TRUNCATE
+                            ? disk_truncate(directory, files, fault->active.spec->size)
+                            : disk_flip(directory, files, fault->active.spec->bits, &inject->rng);
     }
     return fault->times > 0 || fault_refuse(fault, "there is no such file that holds anything yet");
 }

@@ -1,49 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verbs that only end others: undo, heal-all, clock.reset. */
 
-#include <string.h>
-
 #include "chaos/inject/inject_internal.h"
 
-static bool undo_begin(struct fault *fault)
+static bool end_others(struct fault *fault)
 {
-    list_each(link, spare, &fault->inject->faults)
-    {
-        struct fault *other = container_of(link, struct fault, link);
-        if (other == fault || other->state != FAULT_HOLDS ||
-            strcmp(other->spec->id, fault->spec->fault) != 0)
-            continue;
-        fault->regions = other->regions;
-        fault_end(other);
-        fault->times++;
-    }
+    fault_end_others(fault);
     return true;
 }
 
 static bool heal_begin(struct fault *fault)
 {
-    list_each(link, spare, &fault->inject->faults)
-    {
-        struct fault *other = container_of(link, struct fault, link);
-        fault->times += other != fault && other->state == FAULT_HOLDS;
-        if (other != fault)
-            fault_end(other);
-    }
+    fault_end_others(fault);
     for (uint8_t i = 0; i < fault->inject->target_count; i++) /* also what has died by itself */
         fault_target_start(fault_target(fault->inject, i));
-    return true;
-}
-
-static bool clock_reset_begin(struct fault *fault)
-{
-    list_each(link, spare, &fault->inject->faults)
-    {
-        struct fault *other = container_of(link, struct fault, link);
-        if (other->verb != &verb_clock || (other->regions & fault->regions) == 0)
-            continue;
-        fault->times += other->state == FAULT_HOLDS;
-        fault_end(other);
-    }
     return true;
 }
 
@@ -65,15 +35,7 @@ static void healed_evidence(struct fault *fault)
     fault_note(fault, "%llu fault%s ended", (unsigned long long)fault->times, plural(fault->times));
 }
 
-static bool regions_settled(struct fault *fault)
-{
-    for (uint8_t i = 0; i < fault->inject->target_count; i++)
-        if ((fault->regions >> i & 1) != 0 && !fault_target_settled(&fault->inject->targets[i]))
-            return false;
-    return true;
-}
-
-const struct verb verb_undo = {.begin = undo_begin, .evidence = ended_evidence};
+const struct verb verb_undo = {.begin = end_others, .evidence = ended_evidence};
 const struct verb verb_heal = {.begin = heal_begin, .evidence = healed_evidence};
 const struct verb verb_clock_reset = {
-    .begin = clock_reset_begin, .settled = regions_settled, .evidence = ended_evidence};
+    .begin = end_others, .settled = fault_places_settled, .evidence = ended_evidence};

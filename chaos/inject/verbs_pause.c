@@ -8,11 +8,6 @@
 
 #include "chaos/inject/inject_internal.h"
 
-static uint8_t bit_of(const struct place *target)
-{
-    return (uint8_t)(1u << target->index);
-}
-
 /* What the kernel says: T is stopped. */
 static bool is_stopped(const struct place *target)
 {
@@ -30,126 +25,86 @@ static bool is_stopped(const struct place *target)
     return name_end != NULL && strncmp(name_end, ") T", 3) == 0;
 }
 
-static void pause_place(struct fault *fault, struct place *target)
+/* False: none of its Regions runs. */
+static bool pause_all(struct fault *fault)
 {
-    struct buf error;
-    buf_init(&error);
-    if (target->region->process != NULL)
-        undo_add_process(fault->inject->undo, process_pid(target->region->process));
-    if (target->region->state == REGION_PAUSED || region_pause(target->region, &error)) {
-        target->pauses++;
-        fault->down |= bit_of(target);
+    struct buf error cleanup(buf_deinit) = {0};
+    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+        if (target->region->process != NULL)
+            undo_add_process(fault->inject->undo, process_pid(target->region->process));
+        if (target->region->state != REGION_PAUSED && !region_pause(target->region, &error))
+            continue;
+        active_faults_hold(&fault->inject->faults, &fault->active, target->index);
         fault->seen = fault->seen || is_stopped(target);
     }
-    buf_deinit(&error);
+    fault->times++;
+    return fault->active.held != 0;
+}
+
+static void resume_all(struct fault *fault)
+{
+    struct buf error cleanup(buf_deinit) = {0};
+    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+        if (!active_fault_release(&fault->active, target->index) ||
+            active_faults_paused(&fault->inject->faults, target->index))
+            continue;
+        if (target->region->state == REGION_PAUSED)
+            (void)region_resume(target->region, &error);
+        if (!fault_target_killed(target))
+            spare_release(target->region);
+    }
 }
 
 static bool pause_begin(struct fault *fault)
 {
-    fault_each_place(fault, pause_place);
-    return fault->down != 0 || fault_refuse(fault, "it does not run");
+    fault_schedule_step(fault, fault->active.began_ns);
+    return pause_all(fault) || fault_refuse(fault, "it does not run");
 }
 
-static void resume_place(struct fault *fault, struct place *target)
+static void hiccup_step(struct fault *fault, uint64_t now_ns)
 {
-    struct buf error;
-    if ((fault->down & bit_of(target)) == 0 || --target->pauses > 0)
-        return;
-    buf_init(&error);
-    if (target->region->state == REGION_PAUSED)
-        (void)region_resume(target->region, &error);
-    if (target->downs == 0)
-        spare_release(target->region);
-    buf_deinit(&error);
+    active_fault_step(&fault->active);
+    fault_schedule_step(fault, now_ns);
+    if (active_fault_is_on(&fault->active))
+        pause_all(fault);
+    else
+        resume_all(fault);
 }
 
 static void pause_end(struct fault *fault)
 {
-    fault_each_place(fault, resume_place);
+    fault->next_ns = NEVER;
+    resume_all(fault);
 }
 
 static void pause_evidence(struct fault *fault)
 {
-    fault_note(fault,
-               fault->seen ? "the process was seen frozen" : "the process was not seen frozen");
+    if (fault->active.spec->verb == VERB_PROCESS_HICCUP)
+        buf_printf(&fault->note, "stopped %" PRIu64 " time%s; ", fault->times,
+                   plural(fault->times));
+    buf_printf(&fault->note, "the process was %sseen frozen", fault->seen ? "" : "not ");
 }
 
-const struct verb verb_pause = {.begin = pause_begin, .end = pause_end, .evidence = pause_evidence};
-
-/* ---- hiccup: pauses that come and go ---- */
-
-static void hiccup_step(struct fault *fault, uint64_t now_ns)
-{
-    fault_each_place(fault, fault->phase ? resume_place : pause_place);
-    if (fault->phase)
-        fault->down = 0;
-    fault_alternate(fault, now_ns);
-}
-
-static bool hiccup_begin(struct fault *fault)
-{
-    fault->next_ns = fault->began_ns;
-    hiccup_step(fault, fault->began_ns);
-    return fault->down != 0 || fault_refuse(fault, "it does not run");
-}
-
-static void hiccup_end(struct fault *fault)
-{
-    fault->next_ns = NEVER;
-    if (fault->phase)
-        fault_each_place(fault, resume_place);
-}
-
-static void hiccup_evidence(struct fault *fault)
-{
-    fault_note(fault, "stopped %" PRIu64 " time%s%s", fault->times, plural(fault->times),
-               fault->seen ? "; the process was seen frozen" : "; the process was not seen frozen");
-}
-
-const struct verb verb_hiccup = {
-    .begin = hiccup_begin, .step = hiccup_step, .end = hiccup_end, .evidence = hiccup_evidence};
+const struct verb verb_pause = {
+    .begin = pause_begin, .step = hiccup_step, .end = pause_end, .evidence = pause_evidence};
 
 /* ---- resume ---- */
 
-static bool is_pause(const struct fault *fault)
-{
-    return fault->verb == &verb_pause || fault->verb == &verb_hiccup;
-}
-
-static bool any_pause(const struct fault *fault)
-{
-    list_each(link, spare, &fault->inject->faults)
-    {
-        const struct fault *other = container_of(link, struct fault, link);
-        if (is_pause(other) && other->state == FAULT_HOLDS &&
-            (other->regions & fault->regions) != 0)
-            return true;
-    }
-    return false;
-}
-
 static bool resume_begin(struct fault *fault)
 {
-    bool any_paused = any_pause(fault);
-    for (uint8_t i = 0; i < fault->inject->target_count; i++)
-        any_paused = any_paused || ((fault->regions >> i & 1) != 0 &&
-                                    fault_target(fault->inject, i)->region->state == REGION_PAUSED);
-    if (!any_paused)
-        return fault_refuse(fault, "it is not paused");
-    fault_end_those(fault, is_pause);
-    return true;
+    fault_end_others(fault);
+    bool any_paused = fault->times > 0;
+    for (struct place *target = NULL; fault_next_target(fault, &target);)
+        any_paused = any_paused || target->region->state == REGION_PAUSED;
+    return any_paused || fault_refuse(fault, "it is not paused");
 }
 
 static void resume_evidence(struct fault *fault)
 {
     fault->seen = true;
-    for (uint8_t i = 0; i < fault->inject->target_count; i++) {
-        const struct place *target = fault_target(fault->inject, i);
-        if ((fault->regions >> i & 1) == 0)
-            continue;
+    for (struct place *target = NULL; fault_next_target(fault, &target);) {
         fault->seen = fault->seen && target->region->state != REGION_PAUSED;
-        fault_note(fault, "%s is %s", target->region->name,
-                   region_state_name(target->region->state));
+        fault_note_state(fault, target);
     }
 }
 

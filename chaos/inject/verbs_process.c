@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Faults of processes. A Region is dead as long as any fault wants it dead, and stopped as long as
- * any wants it stopped; the last that ends lets it go on. */
+/* Kills Regions' processes, and starts them again once no fault holds them. */
 
 #include <errno.h>
 #include <inttypes.h>
@@ -12,35 +11,20 @@
 
 enum { WATCH_MS = 5 };
 
-void fault_each_place(struct fault *fault, void (*act)(struct fault *fault, struct place *target))
-{
-    for (uint8_t i = 0; i < fault->inject->target_count; i++)
-        if ((fault->regions >> i & 1) != 0)
-            act(fault, fault_target(fault->inject, i));
-}
-
-static uint8_t bit_of(const struct place *target)
-{
-    return (uint8_t)(1u << target->index);
-}
-
 /* ---- Ending processes: kill, leader.kill, restart, wipe ---- */
 
 /* It runs or is about to, and no other fault is about to end it. */
 static bool is_alive(const struct place *target)
 {
     return (target->region->process != NULL || restart_is_due(target->region)) &&
-           target->downs == 0;
+           !fault_target_killed(target);
 }
 
 /* Of what a verb ends, at least one must be there. */
 static bool any_alive(struct fault *fault)
 {
     bool ending = false;
-    for (uint8_t i = 0; i < fault->inject->target_count; i++) {
-        const struct place *target = fault_target(fault->inject, i);
-        if ((fault->regions >> i & 1) == 0)
-            continue;
+    for (struct place *target = NULL; fault_next_target(fault, &target);) {
         if (is_alive(target))
             return true;
         ending = ending || target->region->process != NULL;
@@ -51,28 +35,27 @@ static bool any_alive(struct fault *fault)
 
 static void kill_place(struct fault *fault, struct place *target)
 {
-    struct buf error;
-    bool wiped = fault->spec->verb == VERB_DISK_WIPE;
-    int signal = wiped || fault->spec->signal == 0 ? SIGKILL : fault->spec->signal;
+    struct buf error cleanup(buf_deinit) = {0};
+    bool wiped = fault->active.spec->verb == VERB_DISK_WIPE;
+    int signal = wiped || fault->active.spec->signal == 0 ? SIGKILL : fault->active.spec->signal;
     if (!is_alive(target))
         return;
-    buf_init(&error);
     (void)region_signal(target->region, signal, &error);
     if (signal != SIGKILL && target->region->state == REGION_PAUSED)
         (void)region_resume(target->region, &error); /* else it cannot heed it */
-    buf_deinit(&error);
-    target->downs++;
+    active_faults_hold(&fault->inject->faults, &fault->active, target->index);
     fault->down |= bit_of(target);
 }
 
 static bool kill_begin(struct fault *fault)
 {
-    if (fault->spec->lose_unsynced && fault->inject->disk_trouble[0] != 0)
+    if (fault->active.spec->lose_unsynced && fault->inject->disk_trouble[0] != 0)
         return fault_refuse(fault, "%s", fault->inject->disk_trouble);
     if (!any_alive(fault))
         return false;
-    fault_each_place(fault, kill_place);
-    fault->next_ns = fault->began_ns;
+    for (struct place *target = NULL; fault_next_target(fault, &target);)
+        kill_place(fault, target);
+    fault->next_ns = fault->active.began_ns;
     return true;
 }
 
@@ -129,50 +112,51 @@ static void meet_death(struct fault *fault, struct place *target)
     fault->seen = true;
     if (fault->times == 0) /* of a loop, the first round is told */
         fault_note(fault, "the process of %s has ended", target->region->name);
-    if (fault->spec->lose_unsynced && target->disk != NULL)
+    if (fault->active.spec->lose_unsynced && target->disk != NULL)
         lose_unsynced(fault, target);
-    if (fault->spec->verb == VERB_DISK_WIPE)
+    if (fault->active.spec->verb == VERB_DISK_WIPE)
         wipe(fault, target);
+}
+
+static bool all_dead(struct fault *fault)
+{
+    for (struct place *target = NULL; fault_next_target(fault, &target);)
+        meet_death(fault, target);
+    return fault->seen_down == fault->down;
 }
 
 static void kill_step(struct fault *fault, uint64_t now_ns)
 {
-    fault_each_place(fault, meet_death);
-    bool all = fault->seen_down == fault->down;
-    fault->next_ns = all ? NEVER : now_ns + WATCH_MS * NS_PER_MS;
+    fault->next_ns = all_dead(fault) ? NEVER : now_ns + WATCH_MS * NS_PER_MS;
 }
 
-/* What ends before its process has is not started before that either. */
-static void let_start(struct fault *fault, struct place *target)
+/* A Region whose process has not ended yet is started later, by all_up. */
+static void release_all(struct fault *fault)
 {
-    if ((fault->down & bit_of(target)) == 0)
-        return;
-    meet_death(fault, target);
-    target->downs--;
-    fault_target_start(target);
+    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+        meet_death(fault, target);
+        if (active_fault_release(&fault->active, target->index))
+            fault_target_start(target);
+    }
 }
 
 static void kill_end(struct fault *fault)
 {
     fault->patience_ns = STARTING_MS_MAX * NS_PER_MS;
-    fault_each_place(fault, let_start);
+    release_all(fault);
 }
 
 static bool all_up(struct fault *fault)
 {
     bool up = true;
-    for (uint8_t i = 0; i < fault->inject->target_count; i++) {
-        struct place *target = fault_target(fault->inject, i);
-        if ((fault->regions >> i & 1) == 0)
-            continue;
-        if (fault->down != 0) /* it had not died yet when the fault ended */
-            meet_death(fault, target);
+    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+        meet_death(fault, target); /* it may not have died yet when the fault ended */
         fault_target_start(target);
         /* A killed process counts as running until it has been reaped. */
         bool dying =
             (fault->down & ~fault->seen_down & bit_of(target)) && target->region->end_expected;
         bool serves = fault_target_running(target) && !dying;
-        up = up && (serves || target->downs > 0 || target->pauses > 0);
+        up = up && (serves || fault_target_held(target));
     }
     return up;
 }
@@ -188,25 +172,19 @@ const struct verb verb_kill = {.begin = kill_begin,
                                .end = kill_end,
                                .settled = all_up,
                                .evidence = kill_evidence};
-const struct verb verb_wipe = {.begin = kill_begin,
-                               .step = kill_step,
-                               .end = kill_end,
-                               .settled = all_up,
-                               .evidence = kill_evidence};
 
 /* ---- restart: over as soon as it has begun; what is left is done while it ends ---- */
 
 static void restart_step(struct fault *fault, uint64_t now_ns)
 {
-    fault_each_place(fault, meet_death);
-    if (fault->seen_down != fault->down)
+    if (!all_dead(fault))
         fault->next_ns = now_ns + WATCH_MS * NS_PER_MS;
     else if (!fault->phase) {
         fault->phase = true; /* all are dead: so long they stay so */
-        fault->next_ns = now_ns + fault->spec->down_ns;
+        fault->next_ns = now_ns + fault->active.spec->down_ns;
     } else {
         fault->next_ns = NEVER;
-        fault_each_place(fault, let_start);
+        release_all(fault);
         fault->times = 1;
     }
 }
@@ -218,24 +196,21 @@ static bool restart_settled(struct fault *fault)
 
 static void restart_end(struct fault *fault)
 {
-    fault->patience_ns = fault->spec->down_ns + STARTING_MS_MAX * NS_PER_MS;
+    fault->patience_ns = fault->active.spec->down_ns + STARTING_MS_MAX * NS_PER_MS;
 }
 
 static void restart_evidence(struct fault *fault)
 {
     kill_evidence(fault);
     if (fault->times == 0) { /* given up: nobody is kept dead by it */
-        fault_each_place(fault, let_start);
+        release_all(fault);
         fault->seen = false;
     }
-    for (uint8_t i = 0; i < fault->inject->target_count; i++) {
-        const struct place *target = fault_target(fault->inject, i);
-        if ((fault->down >> i & 1) == 0)
+    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+        if ((fault->down & bit_of(target)) == 0)
             continue;
-        fault->seen =
-            fault->seen && (fault_target_running(target) || target->downs + target->pauses > 0);
-        fault_note(fault, "%s is %s", target->region->name,
-                   region_state_name(target->region->state));
+        fault->seen = fault->seen && (fault_target_running(target) || fault_target_held(target));
+        fault_note_state(fault, target);
     }
 }
 
@@ -247,42 +222,36 @@ const struct verb verb_restart = {.begin = kill_begin,
 
 /* ---- restart-loop: rounds of it, for as long as it holds ---- */
 
-static void start_place(struct fault *fault, struct place *target)
-{
-    (void)fault;
-    fault_target_start(target);
-}
-
 /* A round: all that run are ended, are seen dead, stay so, are started; then the next is waited
  * for. phase: they are dead. */
 static void loop_step(struct fault *fault, uint64_t now_ns)
 {
     if (fault->down == 0) {
-        fault_each_place(fault, start_place); /* what has not come up from the last round */
-        fault_each_place(fault, kill_place);
+        for (struct place *target = NULL; fault_next_target(fault, &target);) {
+            fault_target_start(target); /* it may not have come up from the last round */
+            kill_place(fault, target);
+        }
         fault->next_ns = now_ns + (fault->down == 0 ? TICK_MS : WATCH_MS) * NS_PER_MS;
         return;
     }
-    fault_each_place(fault, meet_death);
-    if (fault->seen_down != fault->down) {
+    if (!all_dead(fault)) {
         fault->next_ns = now_ns + WATCH_MS * NS_PER_MS;
     } else if (!fault->phase) {
         fault->phase = true;
-        fault->next_ns = now_ns + fault->spec->down_ns;
+        fault->next_ns = now_ns + fault->active.spec->down_ns;
     } else {
-        fault_each_place(fault, let_start);
+        release_all(fault);
         fault->phase = false;
         fault->down = fault->seen_down = 0;
         fault->times++;
-        fault->next_ns = fault->began_ns + fault->times * fault->spec->period_ns;
+        fault->next_ns = fault->active.began_ns + fault->times * fault->active.spec->period_ns;
     }
 }
 
 static void loop_end(struct fault *fault)
 {
-    fault->patience_ns = STARTING_MS_MAX * NS_PER_MS;
     fault->next_ns = NEVER;
-    fault_each_place(fault, let_start);
+    kill_end(fault);
 }
 
 static void loop_evidence(struct fault *fault)
@@ -300,33 +269,16 @@ const struct verb verb_restart_loop = {.begin = kill_begin,
 
 /* ---- start: ends the faults that keep it dead ---- */
 
-static bool keeps_dead(const struct fault *fault)
-{
-    return fault->verb == &verb_kill || fault->verb == &verb_wipe ||
-           fault->verb == &verb_restart_loop ||
-           (fault->verb == &verb_disk && fault->spec->verb == VERB_DISK_TORN_WRITE);
-}
-
-void fault_end_those(struct fault *fault, bool (*of)(const struct fault *fault))
-{
-    list_each(link, spare, &fault->inject->faults)
-    {
-        struct fault *other = container_of(link, struct fault, link);
-        if (other != fault && of(other) && (other->regions & fault->regions) != 0)
-            fault_end(other);
-    }
-}
-
 static bool start_begin(struct fault *fault)
 {
     bool all_run = true;
-    for (uint8_t i = 0; i < fault->inject->target_count; i++)
-        all_run = all_run && ((fault->regions >> i & 1) == 0 ||
-                              fault_target(fault->inject, i)->region->process != NULL);
+    for (struct place *target = NULL; fault_next_target(fault, &target);)
+        all_run = all_run && target->region->process != NULL;
     if (all_run)
         return fault_refuse(fault, "it runs already");
-    fault_end_those(fault, keeps_dead);
-    fault_each_place(fault, start_place);
+    fault_end_others(fault);
+    for (struct place *target = NULL; fault_next_target(fault, &target);)
+        fault_target_start(target);
     return true;
 }
 
@@ -338,13 +290,9 @@ static void start_end(struct fault *fault)
 static void start_evidence(struct fault *fault)
 {
     fault->seen = true;
-    for (uint8_t i = 0; i < fault->inject->target_count; i++) {
-        const struct place *target = fault_target(fault->inject, i);
-        if ((fault->regions >> i & 1) == 0)
-            continue;
+    for (struct place *target = NULL; fault_next_target(fault, &target);) {
         fault->seen = fault->seen && fault_target_running(target);
-        fault_note(fault, "%s is %s", target->region->name,
-                   region_state_name(target->region->state));
+        fault_note_state(fault, target);
     }
 }
 

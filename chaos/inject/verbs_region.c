@@ -11,43 +11,37 @@
 
 /* ---- At the boundaries of messages and requests ---- */
 
-static bool holds_on(const struct fault *fault, const struct verb *verb, uint8_t target)
-{
-    return fault->verb == verb && fault->state == FAULT_HOLDS &&
-           (fault->regions >> target & 1) != 0;
-}
-
 static json_t *message_rule(const struct fault *fault, const char *kind, uint8_t from)
 {
     const struct inject *inject = fault->inject;
-    uint8_t to = fault->pairs[from], peer = 0;
-    json_t *rule = json_pack("{s:s, s:f, s:f}", "kind", kind, "share", fault->spec->share,
-                             "correlation", fault->spec->correlation);
+    uint8_t to = fault->active.pairs[from], peer = 0;
+    json_t *rule = json_pack("{s:s, s:f, s:f}", "kind", kind, "share", fault->active.spec->share,
+                             "correlation", fault->active.spec->correlation);
     while (peer + 1u < inject->target_count && (to >> peer & 1) == 0)
         peer++;
     if (to == 1u << peer) /* else it is all of them: nobody can name two */
         json_object_set_new(rule, "peer", json_string(inject_name(inject, peer)));
-    if (fault->spec->verb == VERB_LINK_REORDER)
+    if (fault->active.spec->verb == VERB_LINK_REORDER)
         json_object_set_new(
             rule, "delay_ms",
-            json_integer((json_int_t)((fault->spec->delay_ns + NS_PER_MS - 1) / NS_PER_MS)));
+            json_integer((json_int_t)((fault->active.spec->delay_ns + NS_PER_MS - 1) / NS_PER_MS)));
     return rule;
 }
 
 /* A rule of kind throttle has no error: its reason decides that. */
 static json_t *request_rule(const struct fault *fault, const char *error)
 {
-    const struct scenario_fault *spec = fault->spec;
+    const struct scenario_fault *spec = fault->active.spec;
     bool aimed = (spec->given & THROTTLE_AIM) != 0;
     json_t *rule =
         json_pack("{s:s, s:s*, s:f, s:s*, s:s*, s:s*, s:s*}", "kind", aimed ? "throttle" : "error",
                   "error", aimed ? NULL : error, "share", spec->share, "table", spec->table,
                   "reason", spec->reason, "index", spec->index, "key", spec->key);
-    if (fault->spec->operations.count == 0)
+    if (fault->active.spec->operations.count == 0)
         return rule;
     json_t *operations = json_array();
-    for (uint32_t i = 0; i < fault->spec->operations.count; i++)
-        json_array_append_new(operations, json_string(fault->spec->operations.at[i]));
+    for (uint32_t i = 0; i < fault->active.spec->operations.count; i++)
+        json_array_append_new(operations, json_string(fault->active.spec->operations.at[i]));
     json_object_set_new(rule, "operations", operations);
     return rule;
 }
@@ -69,15 +63,15 @@ static const char *how_name(uint8_t how)
 
 static json_t *rule_of(const struct fault *fault, uint8_t target)
 {
-    enum scenario_verb verb = fault->spec->verb;
+    enum scenario_verb verb = fault->active.spec->verb;
     if (verb == VERB_CLIENT_BLOCK)
-        return json_pack("{s:s, s:s, s:b}", "kind", "clients", "how", how_name(fault->spec->how),
-                         "direct", true);
+        return json_pack("{s:s, s:s, s:b}", "kind", "clients", "how",
+                         how_name(fault->active.spec->how), "direct", true);
     if (verb == VERB_API_THROTTLE)
         return request_rule(fault, "ProvisionedThroughputExceededException");
     if (verb == VERB_API_ERROR)
-        return request_rule(fault, fault->spec->error);
-    if (fault->pairs[target] == 0)
+        return request_rule(fault, fault->active.spec->error);
+    if (fault->active.pairs[target] == 0)
         return NULL; /* it only receives */
     return message_rule(fault,
                         verb == VERB_LINK_LOSS        ? "loss"
@@ -90,30 +84,22 @@ static json_t *rule_of(const struct fault *fault, uint8_t target)
 json_t *region_faults(const struct place *target)
 {
     json_t *list = json_array();
-    list_each(link, spare, &target->inject->faults)
-    {
-        const struct fault *fault = container_of(link, struct fault, link);
-        json_t *rule =
-            holds_on(fault, &verb_rule, target->index) ? rule_of(fault, target->index) : NULL;
+    for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
+        bool applies =
+            fault->verb == &verb_rule && active_fault_on_region(&fault->active, target->index);
+        json_t *rule = applies ? rule_of(fault, target->index) : NULL;
         if (rule == NULL)
             continue;
-        json_object_set_new(rule, "id", json_string(fault->spec->id));
+        json_object_set_new(rule, "id", json_string(fault->active.spec->id));
         json_array_append_new(list, rule);
     }
     return json_pack("{s:o}", "faults", list);
 }
 
-void fault_change_places(struct fault *fault, void (*changed)(struct place *target))
-{
-    for (uint8_t i = 0; i < fault->inject->target_count; i++)
-        if ((fault->regions >> i & 1) != 0)
-            changed(fault_target(fault->inject, i));
-}
-
 bool fault_places_settled(struct fault *fault)
 {
-    for (uint8_t i = 0; i < fault->inject->target_count; i++)
-        if ((fault->regions >> i & 1) != 0 && !fault_target_settled(fault_target(fault->inject, i)))
+    for (struct place *target = NULL; fault_next_target(fault, &target);)
+        if (!fault_target_settled(target))
             return false;
     return true;
 }
@@ -121,7 +107,8 @@ bool fault_places_settled(struct fault *fault)
 static void take_door_hits(struct fault *fault, struct place *target)
 {
     const struct door *door = fault->inject->config.door;
-    uint64_t hits = door == NULL ? 0 : door_block_hits(door, target->region, fault->spec->id);
+    uint64_t hits =
+        door == NULL ? 0 : door_block_hits(door, target->region, fault->active.spec->id);
     if (hits > 0)
         fault->hits[target->index].door = hits;
 }
@@ -140,9 +127,11 @@ static void tell_door(struct fault *fault, struct place *target)
 
 static void rule_changed(struct fault *fault)
 {
-    if (fault->spec->verb == VERB_CLIENT_BLOCK)
-        fault_each_place(fault, tell_door);
-    fault_change_places(fault, fault_target_changed);
+    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+        if (fault->active.spec->verb == VERB_CLIENT_BLOCK)
+            tell_door(fault, target);
+        fault_target_changed(target);
+    }
 }
 
 static bool rule_begin(struct fault *fault)
@@ -153,10 +142,11 @@ static bool rule_begin(struct fault *fault)
 
 static void rule_evidence(struct fault *fault)
 {
-    enum scenario_verb verb = fault->spec->verb;
+    enum scenario_verb verb = fault->active.spec->verb;
     uint64_t hits = 0, closed = 0;
-    fault_each_place(fault, take_door_hits);
-    for (uint8_t i = 0; i < fault->inject->target_count; i++) {
+    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+        uint8_t i = target->index;
+        take_door_hits(fault, target);
         hits += fault->hits[i].now + fault->hits[i].before + fault->hits[i].door;
         closed += fault->hits[i].closed_now + fault->hits[i].closed_before;
     }
@@ -166,12 +156,12 @@ static void rule_evidence(struct fault *fault)
                : of_api || verb == VERB_CLIENT_BLOCK ? "request"
                                                      : "message",
                plural(hits),
-               verb == VERB_LINK_LOSS                     ? "lost"
-               : verb == VERB_LINK_DUPLICATE              ? "doubled"
-               : verb == VERB_LINK_CORRUPT                ? "corrupted"
-               : (fault->spec->given & THROTTLE_AIM) != 0 ? "throttled"
-               : of_api                                   ? "answered with the error"
-                                                          : "kept back");
+               verb == VERB_LINK_LOSS                            ? "lost"
+               : verb == VERB_LINK_DUPLICATE                     ? "doubled"
+               : verb == VERB_LINK_CORRUPT                       ? "corrupted"
+               : (fault->active.spec->given & THROTTLE_AIM) != 0 ? "throttled"
+               : of_api                                          ? "answered with the error"
+                                                                 : "kept back");
     fault->seen = hits > 0;
     if (verb != VERB_LINK_CORRUPT)
         return;
@@ -186,89 +176,35 @@ const struct verb verb_rule = {.begin = rule_begin,
 
 /* ---- Clocks ---- */
 
-static int64_t round_ms(int64_t ns)
+static void clock_changed(struct fault *fault)
 {
-    int64_t half = (int64_t)NS_PER_MS / 2;
-    return (ns + (ns < 0 ? -half : half)) / (int64_t)NS_PER_MS;
-}
-
-/* The last offset, plus all steps, plus what strobes add now, plus what the last rate has gained.
- */
-void place_clock(const struct place *target, uint64_t now_ns, int64_t *ret_offset_ms,
-                 int64_t *ret_rate_ppm)
-{
-    int64_t offset_ns = 0, moved_ns = 0, drift_ns = 0, rate_ppm = 0;
-    list_each(link, spare, &target->inject->faults)
-    {
-        const struct fault *fault = container_of(link, struct fault, link);
-        const struct scenario_fault *spec = fault->spec;
-        if (!holds_on(fault, &verb_clock, target->index))
-            continue;
-        if (spec->verb == VERB_CLOCK_OFFSET) {
-            offset_ns = spec->offset_ns;
-        } else if (spec->verb == VERB_CLOCK_STEP || fault->phase) {
-            moved_ns += spec->offset_ns;
-        } else if (spec->verb == VERB_CLOCK_RATE) {
-            rate_ppm = spec->ppm;
-            drift_ns = (int64_t)((double)(now_ns - fault->began_ns) * (double)spec->ppm / 1e6);
-        }
-    }
-    *ret_offset_ms = round_ms(offset_ns + moved_ns + drift_ns);
-    *ret_rate_ppm = rate_ppm;
-}
-
-/* Of two offsets, or rates, the later one holds. */
-static bool is_latest(const struct place *target, const struct fault *fault)
-{
-    bool latest = false;
-    list_each(link, spare, &target->inject->faults)
-    {
-        const struct fault *other = container_of(link, struct fault, link);
-        if (holds_on(other, &verb_clock, target->index) && other->spec->verb == fault->spec->verb)
-            latest = other == fault;
-    }
-    return latest;
-}
-
-bool place_clock_shares(const struct place *target, const struct fault *fault)
-{
-    if (!holds_on(fault, &verb_clock, target->index))
-        return false;
-    if (fault->spec->verb == VERB_CLOCK_STROBE)
-        return fault->phase;
-    return fault->spec->verb == VERB_CLOCK_STEP || is_latest(target, fault);
-}
-
-static void clock_step(struct fault *fault, uint64_t now_ns)
-{
-    uint64_t half_ns = fault->spec->period_ns / 2;
-    fault->phase = !fault->phase;
-    fault->next_ns =
-        fault->next_ns + half_ns < now_ns ? now_ns + half_ns : fault->next_ns + half_ns;
-    fault_change_places(fault, fault_target_clock_changed);
+    for (struct place *target = NULL; fault_next_target(fault, &target);)
+        fault_target_clock_changed(target);
 }
 
 static bool clock_begin(struct fault *fault)
 {
-    fault->next_ns = fault->began_ns;
-    if (fault->spec->verb == VERB_CLOCK_STROBE)
-        clock_step(fault, fault->began_ns);
-    else
-        fault->next_ns = NEVER;
-    fault_change_places(fault, fault_target_clock_changed);
+    fault_schedule_step(fault, fault->active.began_ns);
+    clock_changed(fault);
     return true;
+}
+
+static void clock_step(struct fault *fault, uint64_t now_ns)
+{
+    active_fault_step(&fault->active);
+    fault_schedule_step(fault, now_ns);
+    clock_changed(fault);
 }
 
 static void clock_end(struct fault *fault)
 {
     fault->next_ns = NEVER;
-    fault->phase = false;
-    fault_change_places(fault, fault_target_clock_changed);
+    clock_changed(fault);
 }
 
 static void clock_evidence(struct fault *fault)
 {
-    const struct scenario_fault *spec = fault->spec;
+    const struct scenario_fault *spec = fault->active.spec;
     if (!fault->seen)
         fault_note(fault, "no Region has said that its clock was moved");
     else if (spec->verb == VERB_CLOCK_RATE)
@@ -298,37 +234,36 @@ static bool transfer_begin(struct fault *fault)
 {
     struct inject *inject = fault->inject;
     uint8_t count = inject->config.scenario->cluster.data_count, leader = 0;
-    while ((fault->regions >> leader & 1) == 0)
+    while ((fault->active.regions >> leader & 1) == 0)
         leader++;
-    fault->to = fault->spec->to;
+    fault->to = fault->active.spec->to;
     if (fault->to == SCENARIO_REGION_NONE) { /* the next with data that runs */
         for (uint8_t i = 1; i < count && fault->to == SCENARIO_REGION_NONE; i++)
             if (fault_target_running(fault_target(inject, (uint8_t)((leader + i) % count))))
                 fault->to = (uint8_t)((leader + i) % count);
     } else {
-        fault->regions = (uint8_t)(((1u << count) - 1) & ~(1u << fault->to));
+        fault->active.regions = (uint8_t)(((1u << count) - 1) & ~(1u << fault->to));
     }
     if (fault->to >= count)
         return fault_refuse(fault, "no Region with data is there to lead");
     fault->patience_ns = TRANSFER_MS_MAX * NS_PER_MS;
-    fault->next_ns = fault->began_ns;
+    fault->next_ns = fault->active.began_ns;
     return true;
 }
 
 static void transfer_step(struct fault *fault, uint64_t now_ns)
 {
-    for (uint8_t i = 0; i < fault->inject->target_count; i++)
-        if (((fault->regions & ~fault->seen_down) >> i & 1) != 0)
-            fault_target_ask_transfer(fault_target(fault->inject, i), fault);
+    for (struct place *target = NULL; fault_next_target(fault, &target);)
+        if ((fault->seen_down & bit_of(target)) == 0)
+            fault_target_ask_transfer(target, fault);
     fault->next_ns = now_ns + TRANSFER_AGAIN_MS * NS_PER_MS;
 }
 
 /* Who does not run leads nothing. */
 static bool transfer_settled(struct fault *fault)
 {
-    for (uint8_t i = 0; i < fault->inject->target_count; i++)
-        if (((fault->regions & ~fault->seen_down) >> i & 1) != 0 &&
-            fault_target_running(fault_target(fault->inject, i)))
+    for (struct place *target = NULL; fault_next_target(fault, &target);)
+        if ((fault->seen_down & bit_of(target)) == 0 && fault_target_running(target))
             return false;
     return true;
 }

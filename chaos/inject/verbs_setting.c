@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Faults that an application meets with indexes, transactions and streams. The first two are
- * settings of a Region (chaos/live/config/setting.h), which its place sees to; of several on one
+ * settings of a Region (chaos/live/config/setting.h), which fault_target.c sends; of several on one
  * Region the latest holds. A split is done once, by each Region that the fault names. */
 
 #include <inttypes.h>
@@ -12,33 +12,28 @@
 
 static enum setting setting_of(const struct fault *fault)
 {
-    return fault->spec->verb == VERB_INDEX_DELAY ? SETTING_INDEX_DELAY : SETTING_TRANSACTION_HOLD;
+    return fault->active.spec->verb == VERB_INDEX_DELAY ? SETTING_INDEX_DELAY
+                                                        : SETTING_TRANSACTION_HOLD;
 }
 
-const struct fault *place_setting_fault(const struct place *target, enum setting setting)
+const struct active_fault *fault_target_setting_fault(const struct place *target,
+                                                      enum setting setting)
 {
-    const struct fault *latest = NULL;
-    list_each(link, spare, &target->inject->faults)
-    {
-        const struct fault *fault = container_of(link, struct fault, link);
-        if (fault->verb == &verb_setting && fault->state == FAULT_HOLDS &&
-            (fault->regions >> target->index & 1) != 0 && setting_of(fault) == setting)
-            latest = fault;
-    }
-    return latest;
+    enum scenario_verb verb =
+        setting == SETTING_INDEX_DELAY ? VERB_INDEX_DELAY : VERB_TRANSACTION_HOLD;
+    return active_faults_latest(&target->inject->faults, verb, target->index);
 }
 
-uint64_t place_setting_ms(const struct place *target, enum setting setting)
+uint64_t fault_target_setting_ms(const struct place *target, enum setting setting)
 {
-    const struct fault *fault = place_setting_fault(target, setting);
-    return fault == NULL ? 0 : fault->spec->delay_ns / NS_PER_MS;
+    const struct active_fault *by = fault_target_setting_fault(target, setting);
+    return by == NULL ? 0 : by->spec->delay_ns / NS_PER_MS;
 }
 
 static void change(struct fault *fault)
 {
-    for (uint8_t i = 0; i < fault->inject->target_count; i++)
-        if ((fault->regions >> i & 1) != 0)
-            fault_target_setting_changed(fault_target(fault->inject, i), setting_of(fault));
+    for (struct place *target = NULL; fault_next_target(fault, &target);)
+        fault_target_setting_changed(target, setting_of(fault));
 }
 
 static bool setting_begin(struct fault *fault)
@@ -53,7 +48,7 @@ static void setting_evidence(struct fault *fault)
         fault_note(fault, "%s read back: %" PRIu64 " ms",
                    setting_of(fault) == SETTING_INDEX_DELAY ? "delay of indexes"
                                                             : "hold of transactions",
-                   fault->spec->delay_ns / NS_PER_MS);
+                   fault->active.spec->delay_ns / NS_PER_MS);
     else
         fault_note(fault, "no Region has said that it does so");
 }
@@ -71,11 +66,10 @@ enum { SPLIT_MS_MAX = 10000, SPLIT_AGAIN_MS = 200 };
 static uint8_t split_waits(const struct fault *fault)
 {
     uint8_t waits = 0;
-    for (uint8_t i = 0; i < fault->inject->target_count; i++)
-        if (((fault->regions & ~fault->answered) >> i & 1) != 0 &&
-            fault_target_running(fault_target(fault->inject, i)))
-            waits |= (uint8_t)(1u << i);
-    return waits;
+    for (struct place *target = NULL; fault_next_target(fault, &target);)
+        if (fault_target_running(target))
+            waits |= bit_of(target);
+    return waits & (uint8_t)~fault->answered;
 }
 
 static bool split_begin(struct fault *fault)
@@ -83,16 +77,15 @@ static bool split_begin(struct fault *fault)
     if (split_waits(fault) == 0)
         return fault_refuse(fault, "no Region that could split the stream is running");
     fault->patience_ns = SPLIT_MS_MAX * NS_PER_MS;
-    fault->next_ns = fault->began_ns;
+    fault->next_ns = fault->active.began_ns;
     return true;
 }
 
 static void split_step(struct fault *fault, uint64_t now_ns)
 {
-    uint8_t waits = split_waits(fault);
-    for (uint8_t i = 0; i < fault->inject->target_count; i++)
-        if ((waits >> i & 1) != 0)
-            fault_target_ask_split(fault_target(fault->inject, i), fault);
+    for (struct place *target = NULL; fault_next_target(fault, &target);)
+        if ((fault->answered & bit_of(target)) == 0)
+            fault_target_ask_split(target, fault);
     fault->next_ns = now_ns + SPLIT_AGAIN_MS * NS_PER_MS;
 }
 

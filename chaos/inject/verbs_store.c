@@ -9,28 +9,13 @@
 #include "chaos/inject/inject_internal.h"
 #include "conflict/base/alloc.h"
 
-static uint8_t bit_of(const struct place *target)
-{
-    return (uint8_t)(1u << target->index);
-}
-
-static void each_proxy(struct fault *fault, void (*act)(struct fault *fault, struct proxy *proxy))
-{
-    for (uint8_t i = 0; i < fault->inject->target_count; i++) {
-        const struct pg_store *store = fault_target(fault->inject, i)->store;
-        for (uint8_t j = 0; (fault->regions >> i & 1) != 0 && j < store->count; j++)
-            act(fault, store->proxies[j]);
-    }
-}
-
 static struct traffic measure(struct fault *fault)
 {
     struct traffic sum = {0};
-    for (uint8_t i = 0; i < fault->inject->target_count; i++) {
-        const struct pg_store *store = fault_target(fault->inject, i)->store;
-        for (uint8_t j = 0; (fault->regions >> i & 1) != 0 && j < store->count; j++) {
-            sum.resets += store->proxies[j]->counts.blocked_connections;
-            sum.passed += store->proxies[j]->counts.passed_bytes[TOXIC_UPSTREAM];
+    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+        for (uint8_t i = 0; i < target->store->count; i++) {
+            sum.resets += target->store->proxies[i]->counts.blocked_connections;
+            sum.passed += target->store->proxies[i]->counts.passed_bytes[TOXIC_UPSTREAM];
         }
     }
     return sum;
@@ -38,32 +23,23 @@ static struct traffic measure(struct fault *fault)
 
 /* ---- store.cut ---- */
 
-static void cut_place(struct fault *fault, struct place *target)
-{
-    (void)fault;
-    target->store_cuts++;
-    for (uint8_t i = 0; i < target->store->count; i++)
-        proxy_disable(target->store->proxies[i]);
-}
-
-static void join_place(struct fault *fault, struct place *target)
-{
-    (void)fault;
-    target->store_cuts--;
-    for (uint8_t i = 0; i < target->store->count && target->store_cuts == 0; i++)
-        (void)proxy_enable(target->store->proxies[i]); /* it still listens, so this cannot fail */
-}
-
 static bool cut_begin(struct fault *fault)
 {
     fault->before = measure(fault);
-    fault_each_place(fault, cut_place);
+    for (struct place *target = NULL; fault_next_target(fault, &target);)
+        for (uint8_t i = 0; i < target->store->count; i++)
+            proxy_disable(target->store->proxies[i]);
     return true;
 }
 
 static void cut_end(struct fault *fault)
 {
-    fault_each_place(fault, join_place);
+    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+        if (active_faults_latest(&fault->inject->faults, VERB_STORE_CUT, target->index) != NULL)
+            continue;
+        for (uint8_t i = 0; i < target->store->count; i++)
+            (void)proxy_enable(target->store->proxies[i]); /* it still listens, so it cannot fail */
+    }
 }
 
 static void cut_evidence(struct fault *fault)
@@ -79,27 +55,31 @@ const struct verb verb_store_cut = {.begin = cut_begin, .end = cut_end, .evidenc
 
 static void add_delay(struct fault *fault, struct proxy *proxy)
 {
-    struct toxic *toxic = toxic_new(TOXIC_LATENCY, TOXIC_UPSTREAM, fault->spec->id);
-    toxic->distribution = (enum delay_distribution)fault->spec->distribution;
-    toxic_set_latency(toxic, fault->spec->delay_ns, fault->spec->jitter_ns);
+    struct toxic *toxic = toxic_new(TOXIC_LATENCY, TOXIC_UPSTREAM, fault->active.spec->id);
+    toxic->distribution = (enum delay_distribution)fault->active.spec->distribution;
+    toxic_set_latency(toxic, fault->active.spec->delay_ns, fault->active.spec->jitter_ns);
     proxy_add_toxic(proxy, toxic);
 }
 
 static void remove_delay(struct fault *fault, struct proxy *proxy)
 {
-    proxy_remove_toxic(proxy, proxy_find_toxic(proxy, fault->spec->id));
+    proxy_remove_toxic(proxy, proxy_find_toxic(proxy, fault->active.spec->id));
 }
 
 static bool slow_begin(struct fault *fault)
 {
     fault->before = measure(fault);
-    each_proxy(fault, add_delay);
+    for (struct place *target = NULL; fault_next_target(fault, &target);)
+        for (uint8_t i = 0; i < target->store->count; i++)
+            add_delay(fault, target->store->proxies[i]);
     return true;
 }
 
 static void slow_end(struct fault *fault)
 {
-    each_proxy(fault, remove_delay);
+    for (struct place *target = NULL; fault_next_target(fault, &target);)
+        for (uint8_t i = 0; i < target->store->count; i++)
+            remove_delay(fault, target->store->proxies[i]);
 }
 
 static void slow_evidence(struct fault *fault)
@@ -116,20 +96,17 @@ const struct verb verb_store_slow = {
 
 static bool kills(const struct fault *fault)
 {
-    return fault->spec->verb == VERB_STORE_KILL_PRIMARY;
-}
-
-static void order_strike(struct fault *fault, struct place *target)
-{
-    fault->starts[target->index] = target->region->starts;
-    pg_store_order(target->store, kills(fault) ? PG_KILL : PG_HANG, fault->ticket);
+    return fault->active.spec->verb == VERB_STORE_KILL_PRIMARY;
 }
 
 static bool strike_begin(struct fault *fault)
 {
     fault->ticket = fault->inject->config.outcome->fault_count;
-    fault_each_place(fault, order_strike);
-    fault->next_ns = fault->began_ns;
+    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+        fault->starts[target->index] = target->region->starts;
+        pg_store_order(target->store, kills(fault) ? PG_KILL : PG_HANG, fault->ticket);
+    }
+    fault->next_ns = fault->active.began_ns;
     return true;
 }
 
@@ -137,33 +114,28 @@ static bool strike_begin(struct fault *fault)
 static void strike_step(struct fault *fault, uint64_t now_ns)
 {
     bool any_old = false;
-    for (uint8_t i = 0; i < fault->inject->target_count; i++)
-        any_old = any_old || ((fault->regions >> i & 1) != 0 &&
-                              fault_target(fault->inject, i)->region->starts == fault->starts[i]);
+    for (struct place *target = NULL; fault_next_target(fault, &target);)
+        any_old = any_old || target->region->starts == fault->starts[target->index];
     fault->next_ns = any_old ? now_ns + TICK_MS * NS_PER_MS : NEVER;
     if (!any_old)
         fault_set_outage(fault, false);
 }
 
-static void order_return(struct fault *fault, struct place *target)
-{
-    pg_store_order(target->store, PG_RETURN, fault->ticket);
-}
-
 static void strike_end(struct fault *fault)
 {
     fault->patience_ns = STARTING_MS_MAX * NS_PER_MS;
-    fault_each_place(fault, order_return);
+    for (struct place *target = NULL; fault_next_target(fault, &target);)
+        pg_store_order(target->store, PG_RETURN, fault->ticket);
 }
 
 static bool strike_settled(struct fault *fault)
 {
-    return fault->answered == fault->regions;
+    return fault->answered == fault->active.regions;
 }
 
 static void strike_evidence(struct fault *fault)
 {
-    fault->seen = fault->seen_down == fault->regions;
+    fault->seen = fault->seen_down == fault->active.regions;
     if (fault->note.len == 0)
         fault_note(fault, "the servers' manager has not answered");
 }
@@ -211,27 +183,21 @@ static void take_report(struct fault *fault, struct place *target, const struct 
             return;
         print_return(report, &text);
     }
-    buf_append_u8(&text, 0);
     outcome_event(fault->inject->config.outcome, inject_now(fault->inject), target->index, "store",
-                  "%s", (const char *)text.at);
-    text.len--;
+                  "%s", buf_text(&text));
     if (report->kind != PG_STRUCK) /* the evidence is told with the time of the fault's end */
         buf_printf(&text, " %" PRIu64 " ms after the fault's end",
                    (inject_now(fault->inject) - fault->ended_ns) / NS_PER_MS);
-    buf_append_u8(&text, 0);
-    if (fault->regions == bit_of(target))
-        fault_note(fault, "%s", (const char *)text.at);
+    if (fault->active.regions == bit_of(target))
+        fault_note(fault, "%s", buf_text(&text));
     else
-        fault_note(fault, "%s: %s", target->region->name, (const char *)text.at);
+        fault_note(fault, "%s: %s", target->region->name, buf_text(&text));
 }
 
 void inject_hear_store(struct inject *inject, uint8_t region, const struct pg_report *report)
 {
-    list_each(link, spare, &inject->faults)
-    {
-        struct fault *fault = container_of(link, struct fault, link);
+    for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)
         if (fault->verb == &verb_store_strike && fault->ticket == report->ticket)
             take_report(fault, fault_target(inject, region), report);
-    }
     inject_wake(inject);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What needs no cluster: which links a fault means, what is done to files, what an undo list
+/* What needs no cluster: what is done to files, what an undo list
  * undoes. */
 
 #include <errno.h>
@@ -58,37 +58,6 @@ static uint64_t size_of(const char *name)
     struct stat status;
     path_of(name, path);
     return stat(path, &status) == 0 ? (uint64_t)status.st_size : UINT64_MAX;
-}
-
-/* ---- Pairs ---- */
-
-/* Against the plain definition, over all there is. */
-static void pairs_are_what_from_and_to_mean(void **state)
-{
-    (void)state;
-    static const uint8_t others[] = {SCENARIO_REGION_ALL, SCENARIO_REGION_NONE};
-    for (uint8_t count = 1; count <= PLACES_MAX; count++) {
-        for (unsigned from = 0; from < count + 2u; from++) {
-            for (unsigned to = 0; to < count + 2u; to++) {
-                for (int both = 0; both < 2; both++) {
-                    uint8_t pairs[PLACES_MAX];
-                    uint8_t a = from < count ? (uint8_t)from : others[from - count];
-                    uint8_t b = to < count ? (uint8_t)to : others[to - count];
-                    target_pairs(count, a, b, both, pairs);
-                    for (unsigned i = 0; i < PLACES_MAX; i++) {
-                        for (unsigned j = 0; j < PLACES_MAX; j++) {
-                            bool there = (a == i || a == SCENARIO_REGION_ALL) &&
-                                         (b == j || b == SCENARIO_REGION_ALL);
-                            bool back = both && (a == j || a == SCENARIO_REGION_ALL) &&
-                                        (b == i || b == SCENARIO_REGION_ALL);
-                            bool wanted = i < count && j < count && i != j && (there || back);
-                            assert_int_equal(pairs[i] >> j & 1, wanted);
-                        }
-                    }
-                }
-            }
-        }
-    }
 }
 
 /* ---- Files ---- */
@@ -315,7 +284,6 @@ static void what_is_no_undo_list_is_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(pairs_are_what_from_and_to_mean),
         cmocka_unit_test(kinds_of_files),
         cmocka_unit_test_setup_teardown(bits_flip_each_in_its_place, make_directory,
                                         remove_directory),

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef SCENARIO_ACTIVE_FAULTS_H
+#define SCENARIO_ACTIVE_FAULTS_H
+
+/* Works out the state that overlapping faults ask of each Region and link. The two back ends,
+ * chaos/inject and chaos/sim/scenario, make their cluster match that state. This module is pure:
+ * a back end owns the faults and the timers, and says which processes run.
+ *
+ *     aim -> begin -> step, step, ... -> end -> remove
+ *
+ * A kill or a pause strikes a process, so it holds only the Regions where it found one. A Region
+ * stays dead, or paused, until the last fault that holds it has released it. */
+
+#include "chaos/scenario/scenario.h"
+#include "conflict/base/list.h"
+
+struct active_fault {
+    struct list link;
+    const struct scenario_fault *spec;
+    uint8_t regions;                     /* set of indexes, as are the next two */
+    uint8_t pairs[SCENARIO_REGIONS_MAX]; /* [from]: the receivers of its links */
+    uint8_t held;                        /* it keeps them dead or paused; a restart, past its end */
+    bool lasts;                          /* it has begun and not ended */
+    uint32_t steps;                      /* its beginning is the first */
+    uint64_t began_ns;
+    uint64_t luck; /* of a swizzle; the back end draws it */
+};
+
+struct active_faults {
+    const struct scenario_cluster *cluster;
+    struct list list; /* in the order of their beginnings */
+};
+
+struct wanted_clock {
+    int64_t offset_ns; /* without the gain of the rate */
+    int64_t rate_ppm;
+    uint64_t rate_since_ns;
+};
+
+struct wanted_link {
+    bool cut, silent;
+    uint64_t rate_bytes; /* 0: without bound */
+};
+
+void active_faults_init(struct active_faults *faults, const struct scenario_cluster *cluster);
+/* NULL gives the first fault, and follows the last. */
+struct active_fault *active_faults_next(const struct active_faults *faults,
+                                        const struct active_fault *fault);
+
+/* Sets `regions` and `pairs` from `spec`. `leader` leads most groups, or is SCENARIO_REGION_NONE;
+ * `leader_set` has all that lead any. False: it has no target, and `refusal` says why. */
+bool active_faults_aim(const struct active_faults *faults, struct active_fault *fault,
+                       uint8_t leader, uint8_t leader_set, struct buf *refusal);
+void active_faults_begin(struct active_faults *faults, struct active_fault *fault, uint64_t now_ns);
+/* The time from the fault's present step to its next; 0: there is none. */
+uint64_t active_faults_step_ns(const struct active_faults *faults,
+                               const struct active_fault *fault);
+/* The fault has killed or paused the Region's process. A kill ends that process's pauses. */
+void active_faults_hold(struct active_faults *faults, struct active_fault *fault, uint32_t index);
+/* False: the fault did not hold the Region. */
+bool active_fault_release(struct active_fault *fault, uint32_t index);
+/* Whether `ender`, which is beginning, ends `other`. */
+bool active_fault_ends(const struct active_fault *ender, const struct active_fault *other);
+
+static inline void active_fault_step(struct active_fault *fault)
+{
+    fault->steps++;
+}
+static inline void active_fault_end(struct active_fault *fault)
+{
+    fault->lasts = false;
+}
+static inline void active_fault_remove(struct active_fault *fault)
+{
+    list_remove(&fault->link);
+}
+
+/* A fault that comes and goes is on in its first step, and off in its second. */
+static inline bool active_fault_is_on(const struct active_fault *fault)
+{
+    return fault->steps % 2 == 1;
+}
+static inline bool active_fault_on_region(const struct active_fault *fault, uint32_t index)
+{
+    return fault->lasts && (fault->regions >> index & 1) != 0;
+}
+static inline bool active_fault_on_link(const struct active_fault *fault, uint32_t from,
+                                        uint32_t to)
+{
+    return fault->lasts && (fault->pairs[from] >> to & 1) != 0;
+}
+
+bool active_faults_dead(const struct active_faults *faults, uint32_t index);
+bool active_faults_paused(const struct active_faults *faults, uint32_t index);
+/* Of several offsets, rates or settings on a Region, the latest counts. NULL: there is none. */
+const struct active_fault *active_faults_latest(const struct active_faults *faults,
+                                                enum scenario_verb verb, uint32_t index);
+/* Whether the fault has a part in the Region's wanted clock. */
+bool active_faults_moves_clock(const struct active_faults *faults, const struct active_fault *fault,
+                               uint32_t index);
+struct wanted_clock active_faults_clock(const struct active_faults *faults, uint32_t index);
+/* Delays and losses are not in it, since each fault draws its own for each message. */
+struct wanted_link active_faults_link(const struct active_faults *faults, uint32_t from,
+                                      uint32_t to);
+
+#endif

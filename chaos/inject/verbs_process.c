@@ -222,19 +222,37 @@ const struct verb verb_restart = {.begin = kill_begin,
 
 /* ---- restart-loop: rounds of it, for as long as it holds ---- */
 
-/* A round: all that run are ended, are seen dead, stay so, are started; then the next is waited
- * for. phase: they are dead. */
+static void await_round(struct fault *fault)
+{
+    fault->next_ns = fault->active.began_ns + fault->active.steps * fault->active.spec->period_ns;
+}
+
+/* A round is left out if other faults keep all its Regions dead. */
+static void begin_round(struct fault *fault, uint64_t now_ns)
+{
+    bool all_killed = true;
+    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+        fault_target_start(target); /* it may not have come up from the last round */
+        kill_place(fault, target);
+        all_killed = all_killed && fault_target_killed(target);
+    }
+    if (fault->down == 0 && !all_killed) {
+        fault->next_ns = now_ns + TICK_MS * NS_PER_MS;
+        return;
+    }
+    active_fault_step(&fault->active);
+    if (fault->down == 0)
+        await_round(fault);
+    else
+        fault->next_ns = now_ns + WATCH_MS * NS_PER_MS;
+}
+
+/* In a round, all that run are killed, are seen dead, stay dead for `down`, and are started. */
 static void loop_step(struct fault *fault, uint64_t now_ns)
 {
     if (fault->down == 0) {
-        for (struct place *target = NULL; fault_next_target(fault, &target);) {
-            fault_target_start(target); /* it may not have come up from the last round */
-            kill_place(fault, target);
-        }
-        fault->next_ns = now_ns + (fault->down == 0 ? TICK_MS : WATCH_MS) * NS_PER_MS;
-        return;
-    }
-    if (!all_dead(fault)) {
+        begin_round(fault, now_ns);
+    } else if (!all_dead(fault)) {
         fault->next_ns = now_ns + WATCH_MS * NS_PER_MS;
     } else if (!fault->phase) {
         fault->phase = true;
@@ -244,7 +262,7 @@ static void loop_step(struct fault *fault, uint64_t now_ns)
         fault->phase = false;
         fault->down = fault->seen_down = 0;
         fault->times++;
-        fault->next_ns = fault->active.began_ns + fault->times * fault->active.spec->period_ns;
+        await_round(fault);
     }
 }
 

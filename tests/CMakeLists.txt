@@ -162,6 +162,7 @@ endfunction()
 add_live_helper(report_pages_main testlib_report) # reports of made-up runs, for live_report.py
 add_live_helper(linear_main check) # judges the histories of strong tables
 add_live_helper(opinion_main workload) # the built-in workloads as clients of a front door, for live_opinions.py
+add_live_helper(played_main simulate) # the answers of a simulated scenario, for live_overlap.py
 add_live_helper(store_twin_main region_node) # the PostgreSQL engine beside the store in memory
 
 # A Region as it is built without PostgreSQL, for live_store_engine.py. The linker takes absent.c's functions, and

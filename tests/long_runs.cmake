@@ -4,7 +4,7 @@
 
 # long_run(TARGET [VARIABLE=VALUE...] COMMAND...)
 function(long_run target)
-  add_custom_target(${target} USES_TERMINAL DEPENDS ${programs} linear_main opinion_main
+  add_custom_target(${target} USES_TERMINAL DEPENDS ${programs} linear_main opinion_main played_main
     COMMAND ${CMAKE_COMMAND} -E env TIDEMARK_BUILD=${CMAKE_BINARY_DIR} PYTHONDONTWRITEBYTECODE=1 ${ARGN})
 endfunction()
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
@@ -21,6 +21,7 @@ long_run(bank TIDEMARK_BANK_ROUNDS=20 TIDEMARK_BANK_TRANSFERS=1000 ${live}/live_
 long_run(machines TIDEMARK_MACHINE_ROUNDS=20 ${live}/live_machines.py Losses)
 long_run(forget TIDEMARK_FORGET_SEEDS=100 ${live}/live_forget.py Seeded)
 long_run(losses ${live}/live_losses.py --runs 50) # of each mode
+long_run(overlap ${live}/live_overlap.py --runs 50) # the same outages in the simulator
 long_run(soak ${live}/soak.py) # ten minutes of random faults on both modes
 
 # Features with more data.

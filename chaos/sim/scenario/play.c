@@ -83,17 +83,16 @@ static void event_run(void *context, const struct sim_event *event)
         play_request_timeout(play, id, event->generation);
         break;
     case EVENT_FAULT:
-        play_fault_begin(play, id);
+        play_fault_begin(play, &play->faults[id]);
         break;
     case EVENT_FAULT_STEP:
-        play_fault_step(play, id, event->generation);
+        play_fault_step(play, &play->faults[id]);
         break;
     case EVENT_FAULT_END:
-        play_fault_end(play, id, event->generation);
+        play_fault_end(play, &play->faults[id]);
         break;
-    case EVENT_START:
-        if (!play->cluster.nodes[id].core)
-            sim_cluster_start(&play->cluster, id);
+    case EVENT_RELEASE:
+        play_fault_release(play, &play->faults[id], (uint32_t)event->generation);
         break;
     case EVENT_SAMPLE:
         play_sample(play);
@@ -327,7 +326,7 @@ static void tell(const struct play *play, struct play_figures *ret)
             .from_ns = fault->record->from_ns,
             .to_ns = fault->record->to_ns ? fault->record->to_ns : sim->now_ns,
             .number = fault->number,
-            .node = fault->regions ? (uint8_t)__builtin_ctz(fault->regions) : 0};
+            .node = fault->active.regions ? (uint8_t)__builtin_ctz(fault->active.regions) : 0};
         snprintf(to->text, sizeof(to->text), "%s", fault->record->target);
     }
 }

@@ -7,13 +7,13 @@
 
 bool play_client_blocked(struct play *play, uint8_t place, enum scenario_how *ret)
 {
-    for (uint32_t i = 0; i < play->fault_count; i++) {
-        struct play_fault *fault = &play->faults[i];
-        if (!fault->active || fault->spec->verb != VERB_CLIENT_BLOCK ||
-            !(fault->regions >> place & 1) || fault->spec->how == SCENARIO_RESET)
+    for (struct play_fault *fault = NULL; play_next_fault(play, &fault);) {
+        if (fault->active.spec->verb != VERB_CLIENT_BLOCK ||
+            !active_fault_on_region(&fault->active, place) ||
+            fault->active.spec->how == SCENARIO_RESET)
             continue;
         fault->hits++;
-        *ret = (enum scenario_how)fault->spec->how;
+        *ret = (enum scenario_how)fault->active.spec->how;
         return true;
     }
     return false;
@@ -47,11 +47,10 @@ static void send_with(const struct scenario_fault *spec, struct op *op)
 /* The simulator's one table stands for whichever table the fault names. */
 enum api_error play_api_fault(struct play *play, uint8_t place, struct op *op)
 {
-    for (uint32_t i = 0; i < play->fault_count; i++) {
-        struct play_fault *fault = &play->faults[i];
-        const struct scenario_fault *spec = fault->spec;
+    for (struct play_fault *fault = NULL; play_next_fault(play, &fault);) {
+        const struct scenario_fault *spec = fault->active.spec;
         bool api = spec->verb == VERB_API_ERROR || spec->verb == VERB_API_THROTTLE;
-        if (!fault->active || !api || !(fault->regions >> place & 1) ||
+        if (!api || !active_fault_on_region(&fault->active, place) ||
             !names(&spec->operations, op->kind))
             continue;
         if ((spec->given & THROTTLE_AIM) != 0) {
@@ -69,6 +68,6 @@ void play_api_count_throttled(struct play *play, const struct op *op)
     for (uint32_t i = 0; op->throttle && i < op->throttle->fault_count; i++) {
         const struct throttle_fault *sent = &op->throttle->faults[i];
         for (uint32_t j = 0; sent->hit && j < play->fault_count; j++)
-            play->faults[j].hits += strcmp(play->faults[j].spec->id, sent->id) == 0;
+            play->faults[j].hits += strcmp(play->faults[j].active.spec->id, sent->id) == 0;
     }
 }

@@ -7,6 +7,7 @@
  * what they do to messages; play_end.c what is looked at when all is over. */
 
 #include "chaos/judge/outcome.h"
+#include "chaos/scenario/active_faults.h"
 #include "chaos/sim/core/cluster.h"
 #include "chaos/sim/core/workload.h"
 #include "chaos/sim/scenario/play.h"
@@ -18,9 +19,9 @@ enum {
     EVENT_SUBMIT,         /* id: a request reaches its Region, if that runs */
     EVENT_TIMEOUT,        /* id: a request's time is over; generation: its serial number */
     EVENT_FAULT,          /* id begins */
-    EVENT_FAULT_STEP,     /* id has something to do again; generation: of its beginning */
-    EVENT_FAULT_END,      /* id; generation likewise */
-    EVENT_START,          /* node is started */
+    EVENT_FAULT_STEP,     /* id has something to do again */
+    EVENT_FAULT_END,      /* id ends */
+    EVENT_RELEASE,        /* the `down` of fault id is over; generation: the node */
     EVENT_SAMPLE
 };
 
@@ -59,24 +60,17 @@ struct play_queue { /* of due operations that wait for a client: a ring */
 };
 
 struct play_fault {
-    const struct scenario_fault *spec;
+    struct active_fault active;
     struct outcome_fault *record;
     uint8_t number; /* of the replay; 64: it always happens */
-    bool active, odd;
-    uint64_t generation;                 /* counts its beginnings */
-    uint32_t steps;                      /* of this one, the first included */
-    uint64_t hits;                       /* of this one: what it was seen to strike */
-    uint64_t luck;                       /* of a swizzle */
-    uint8_t pairs[SCENARIO_REGIONS_MAX]; /* [from]: set of receivers */
-    uint8_t regions;
+    uint64_t hits;  /* what it was seen to strike */
     struct { /* with a correlation, a message's fate hangs on the last one's; sets of receivers */
         uint8_t begun, struck;
     } last[SCENARIO_REGIONS_MAX]; /* [from] */
 };
 
 struct play_way { /* what faults do to what one Region sends to another */
-    bool cut, hole;
-    uint64_t rate_bytes;
+    struct wanted_link wanted;
     uint64_t free_ns; /* when the last byte is through */
 };
 
@@ -109,6 +103,7 @@ struct play {
     /* Faults. */
     struct play_fault *faults;
     uint32_t fault_count;
+    struct active_faults active;
     struct play_way ways[SCENARIO_REGIONS_MAX][SCENARIO_REGIONS_MAX];
 
     /* The course. */
@@ -178,9 +173,12 @@ uint64_t play_item_value(struct bytes item);
 
 /* play_verbs.c */
 void play_faults_init(struct play *play);
-void play_fault_begin(struct play *play, uint32_t index);
-void play_fault_step(struct play *play, uint32_t index, uint64_t generation);
-void play_fault_end(struct play *play, uint32_t index, uint64_t generation);
+/* For a loop that begins with NULL: over the faults that have begun and are not over. */
+bool play_next_fault(const struct play *play, struct play_fault **fault);
+void play_fault_begin(struct play *play, struct play_fault *fault);
+void play_fault_step(struct play *play, struct play_fault *fault);
+void play_fault_release(struct play *play, struct play_fault *fault, uint32_t node);
+void play_fault_end(struct play *play, struct play_fault *fault);
 void play_heal(struct play *play);
 bool play_sync_failed(struct play *play, uint32_t node);
 /* The answer that a fault of the API gives instead of the Region; API_OK: none does. */
@@ -191,25 +189,13 @@ void play_api_count_throttled(struct play *play, const struct op *op);
 bool play_client_blocked(struct play *play, uint8_t place, enum scenario_how *ret);
 /* Why a fault can't be simulated; NULL: it can. */
 const char *play_verb_refusal(const struct scenario_fault *fault);
-
-/* play_hits.c */
-/* What proves itself by what it strikes while it holds; of the others it is known at once. */
-bool play_fault_counts(const struct scenario_fault *spec);
-/* Counts what is so all the while: connections that are down, clocks that somebody reads. */
-void play_fault_strike(struct play *play, struct play_fault *fault);
 /* A batch has come to the disk of a node, or is durable there. */
 void play_disk_used(struct play *play, uint32_t node, bool durable);
-
-/* play_clock.c */
-void play_clocks_apply(struct play *play);
 
 /* play_links.c */
 struct sim_travel play_travel(void *context, uint32_t from, uint32_t to, size_t len);
 /* What the active faults come to: cuts and holes are made and undone. */
 void play_links_apply(struct play *play);
-/* Of a verb of links: whom it is on. False: nobody. */
-bool play_links_resolve(const struct play *play, struct play_fault *fault);
-
 /* Counts the connections that this one, which is active, keeps down. */
 void play_links_strike(struct play *play, struct play_fault *fault);
 

@@ -4,7 +4,6 @@
 
 #include <stdio.h>
 
-#include "chaos/base/os/option.h"
 #include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
@@ -15,51 +14,15 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
-enum { KEY_OUT = 'o', KEY_JSON = 'j', KEY_SIMULATE = 256, SIMULATE_DEFAULT = 100 };
-
-struct arguments {
-    const char *out;
-    uint64_t simulate;
-    bool json;
-    enum merge_play (*play)(struct bytes, uint64_t, struct buf *, enum outcome_exit *);
-};
-
-static const struct argp_option options[] = {
-    {"out", KEY_OUT, "DIR", 0, "Write the reports here (default: the campaign's folder)", 0},
-    {"simulate", KEY_SIMULATE, "N", 0,
-     "Play at most N failed seeds of `chaos run` in the simulator, too (default: 100)", 0},
-    {"json", KEY_JSON, NULL, 0, "Print JSON", 0},
-    {0},
-};
-
-static const struct option_slot slots[] = {
-    {KEY_OUT, OPTION_TEXT, .offset = offsetof(struct arguments, out)},
-    {KEY_SIMULATE, OPTION_NUMBER, offsetof(struct arguments, simulate), 0, SHARE_SEEDS_MAX, NULL},
-    {KEY_JSON, OPTION_TRUTH, .offset = offsetof(struct arguments, json)},
-};
-
-static const struct option_command merge = {
-    "tidemark merge",
-    options,
-    slots,
-    array_len(slots),
-    "DIR",
-    "Gives one verdict on a campaign: the shares that `chaos run --shard` or `sim --shard` has "
-    "written, at any depth below DIR.\v"
-    "It prints the distributions of RPO, failover and RTO, and each failure with the command that "
-    "repeats it. It writes report.html, junit.xml and, for a program's runs, lost.ndjson.\n\n"
-    "Exit code: 0 pass, 1 wrong data, 3 unknown, 4 too slow; 2 if the harness failed in a run, or "
-    "a share is missing, unfinished, doubled or of another campaign."};
-
 /* ---- The simulator ---- */
 
-static enum merge_play play_one(struct campaign *campaign, const struct arguments *arguments,
+static enum merge_play play_one(struct campaign *campaign, const struct merge_options *options,
                                 struct campaign_failure *failure, struct buf *why)
 {
     const struct share_plan *plan = &campaign->plan;
     struct buf text cleanup(buf_deinit) = {0};
     enum outcome_exit result;
-    enum merge_play played = arguments->play(bytes_text(plan->text), failure->seed, &text, &result);
+    enum merge_play played = options->play(bytes_text(plan->text), failure->seed, &text, &result);
     if (played == MERGE_PROGRAM)
         return played;
     if (played != MERGE_PLAYED) {
@@ -79,7 +42,7 @@ static enum merge_play play_one(struct campaign *campaign, const struct argument
 }
 
 /* A run that the harness failed says nothing of the seed, so it is not played. */
-static void play_failures(struct campaign *campaign, const struct arguments *arguments)
+static void play_failures(struct campaign *campaign, const struct merge_options *options)
 {
     struct buf why cleanup(buf_deinit) = {0}, note cleanup(buf_deinit) = {0};
     uint64_t tried = 0, left = 0;
@@ -92,13 +55,13 @@ static void play_failures(struct campaign *campaign, const struct arguments *arg
         struct campaign_failure *failure = &campaign->failures[i];
         if (failure->result == OUTCOME_HARNESS)
             continue;
-        if (possible && tried++ == arguments->simulate) {
+        if (possible && tried++ == options->simulate) {
             buf_reset(&why);
             buf_append_text(&why, "--simulate N plays more");
             possible = false;
         }
         enum merge_play played =
-            possible ? play_one(campaign, arguments, failure, &why) : MERGE_SCENARIO_REFUSED;
+            possible ? play_one(campaign, options, failure, &why) : MERGE_SCENARIO_REFUSED;
         if (played == MERGE_PROGRAM)
             return;
         possible = played != MERGE_SCENARIO_REFUSED;
@@ -144,7 +107,7 @@ static void print_result(const struct campaign *campaign, const char *out, bool 
     fwrite(text.at, 1, text.len, stdout);
 }
 
-static int run_merge(const struct arguments *arguments, const char *directory, const char *out,
+static int run_merge(const struct merge_options *options, const char *directory, const char *out,
                      struct buf *error)
 {
     struct campaign campaign cleanup(campaign_deinit);
@@ -158,10 +121,10 @@ static int run_merge(const struct arguments *arguments, const char *directory, c
         return OUTCOME_HARNESS;
     }
     folder_find_runs(&campaign);
-    if (!campaign.plan.simulated && arguments->simulate > 0)
-        play_failures(&campaign, arguments);
+    if (!campaign.plan.simulated && options->simulate > 0)
+        play_failures(&campaign, options);
     bool written = clear && folder_write(&campaign, out, error);
-    print_result(&campaign, written ? out : NULL, arguments->json);
+    print_result(&campaign, written ? out : NULL, options->json);
     return written ? (int)campaign_gravest(campaign.results) : OUTCOME_HARNESS;
 }
 
@@ -173,21 +136,12 @@ static char *without_last_slashes(const char *path)
     return xstrndup(path, len);
 }
 
-int merge_command(int argc, char **argv,
-                  enum merge_play (*play)(struct bytes scenario, uint64_t seed, struct buf *text,
-                                          enum outcome_exit *ret_result))
+int merge_run(const char *folder, const struct merge_options *options)
 {
-    struct arguments arguments = {.simulate = SIMULATE_DEFAULT, .play = play};
-    struct option_words words;
     struct buf error cleanup(buf_deinit) = {0};
-    option_parse(&merge, argc, argv, &arguments, &words);
-    if (words.count != 2 || *words.at[1] == 0)
-        return terminal_refuse("merge takes one folder, which holds the shares at any depth");
-    if (arguments.out != NULL && *arguments.out == 0)
-        return terminal_refuse("--out: expected a folder");
-    char *directory = without_last_slashes(words.at[1]);
-    char *out = without_last_slashes(arguments.out != NULL ? arguments.out : directory);
-    int exit_code = run_merge(&arguments, directory, out, &error);
+    char *directory = without_last_slashes(folder);
+    char *out = without_last_slashes(options->out != NULL ? options->out : directory);
+    int exit_code = run_merge(options, directory, out, &error);
     fflush(stdout);
     terminal_print_lines(buf_view(&error));
     free(directory);

@@ -13,10 +13,17 @@ enum merge_play {
     MERGE_SCENARIO_REFUSED /* nor will any other seed do */
 };
 
-/* `play` runs a scenario's seed in the simulator, which lies above this room. It appends the
- * verdict, or the reason for a refusal, to `text`. argv is the program's. Returns the exit code. */
-int merge_command(int argc, char **argv,
-                  enum merge_play (*play)(struct bytes scenario, uint64_t seed, struct buf *text,
-                                          enum outcome_exit *ret_result));
+struct merge_options {
+    const char *out;   /* NULL: the campaign's folder */
+    uint64_t simulate; /* so many failed seeds are played, at most */
+    bool json;
+    /* Runs a scenario's seed in the simulator, which lies above this room. It appends the verdict,
+     * or the reason for a refusal, to `text`. */
+    enum merge_play (*play)(struct bytes scenario, uint64_t seed, struct buf *text,
+                            enum outcome_exit *ret_result);
+};
+
+/* Returns the exit code. */
+int merge_run(const char *folder, const struct merge_options *options);
 
 #endif

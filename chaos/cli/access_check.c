@@ -4,10 +4,8 @@
 #include <errno.h>
 
 #include "chaos/access/verdict.h"
-#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/json_get.h"
-#include "chaos/cli/access_command.h"
-#include "chaos/cli/verb.h"
+#include "chaos/cli/command_table.h"
 #include "chaos/live/render/render_internal.h"
 #include "chaos/tables/sources/sources.h"
 #include "chaos/tables/text_file.h"
@@ -16,67 +14,24 @@
 #include "conflict/region_id.h"
 #include "region/cloudwatch/key_report.h"
 
-enum { KEY_TABLES = 256, KEY_PARAMETERS, KEY_NO_CLUSTER };
 enum { CLUSTER_ANSWER_MS_MAX = 15000 };
 
-struct arguments {
-    struct command_options common;
-    struct table_sources sources;
-    bool no_cluster;
-};
-
-static const struct argp_option options[] = {
-    {"tables", KEY_TABLES, "PATH", 0,
-     "Take the keys from this file or folder, as `tidemark up --tables` reads it; repeatable", 0},
-    {"parameters", KEY_PARAMETERS, "NAME=VALUE", 0, "A parameter of the templates; repeatable", 0},
-    {"no-cluster", KEY_NO_CLUSTER, NULL, 0, "Do not ask a running cluster for its keys", 0},
-    VERB_OPTIONS,
-    {0}};
-static const struct option_slot slots[] = {
-    VERB_SLOTS(struct arguments),
-    {KEY_TABLES, OPTION_ARRAY, .offset = offsetof(struct arguments, sources.tables)},
-    {KEY_PARAMETERS, OPTION_ARRAY, .offset = offsetof(struct arguments, sources.parameters)},
-    {KEY_NO_CLUSTER, OPTION_TRUTH, .offset = offsetof(struct arguments, no_cluster)}};
-static const struct option_command command = {
-    "tidemark access check",
-    options,
-    slots,
-    array_len(slots),
-    "FILE",
-    "Reads a table of access patterns in Markdown, CSV or JSON, and lists those that are served by "
-    "a "
-    "Scan, by a filter, or by nothing. With a running cluster or --tables, it also checks each key "
-    "condition against the keys of the tables and indexes.\v"
-    "Exit code: 0 no finding, 1 findings, 2 not understood or a mistake in a file, 3 a key "
-    "condition could not be checked."};
-
-int access_command(int argc, char **argv)
+/* `access` without one of its two words. */
+int access_command(struct invocation *invocation)
 {
-    static const struct argp_option common[] = {VERB_OPTIONS, {0}};
-    static const struct option_slot common_slots[] = {VERB_SLOTS(struct arguments)};
-    static const struct option_command both = {
-        "tidemark access",
-        common,
-        common_slots,
-        array_len(common_slots),
-        "check FILE\nwatch [-- COMMAND...]",
-        "Checks a table of access patterns, or makes one from an application's requests.\v"
-        "`tidemark help access check` and `tidemark help access watch` list their options."};
-    struct arguments arguments = {0};
-    struct option_words words;
-    option_parse(&both, argc, argv, &arguments, &words);
+    (void)invocation;
     return terminal_refuse("expected tidemark access check FILE, or tidemark access watch");
 }
 
 /* ---- The key schemas ---- */
 
 /* *ret_keys is NULL if they are not known. False: a message has said why the check cannot go on. */
-static bool keys_of_files(const struct arguments *arguments, json_t **ret_keys)
+static bool keys_of_files(const struct invocation *invocation, json_t **ret_keys)
 {
     struct table_plans plans;
     struct buf error cleanup(buf_deinit) = {0};
     plans_init(&plans, region_id_find(bytes_literal("us-east-1")));
-    bool good = sources_read(&arguments->sources, &plans, &error);
+    bool good = sources_read(&invocation->sources, &plans, &error);
     *ret_keys = json_array();
     for (const struct table_plan *plan = plans.first; good && plan != NULL; plan = plan->next) {
         json_t *own cleanup(json_release) =
@@ -89,9 +44,9 @@ static bool keys_of_files(const struct arguments *arguments, json_t **ret_keys)
 }
 
 /* A cluster that the user has named must answer. One at the default address need not be there. */
-static bool keys_of_cluster(const struct arguments *arguments, json_t **ret_keys)
+static bool keys_of_cluster(const struct invocation *invocation, json_t **ret_keys)
 {
-    struct command_options asking = arguments->common;
+    struct command_request asking = invocation->request;
     const char *variable = getenv("TIDEMARK_CONTROL");
     asking.quiet = asking.control == NULL && (variable == NULL || *variable == 0);
     asking.timeout_ms = CLUSTER_ANSWER_MS_MAX;
@@ -149,34 +104,30 @@ static void render_verdicts(json_t *answer, struct buf *to)
                    text(answer, "keys_from"));
 }
 
-static int check_file(const struct arguments *arguments, const char *path)
+static int check_file(const struct invocation *invocation, const char *path)
 {
     struct buf content cleanup(buf_deinit) = {0}, error cleanup(buf_deinit) = {0};
     struct access_patterns patterns cleanup(patterns_deinit) = {0};
     json_t *keys cleanup(json_release) = NULL;
-    bool of_files = arguments->sources.tables != NULL;
+    bool of_files = invocation->sources.tables != NULL;
     if (!read_file(path, &content, &error) ||
         !patterns_read(path, buf_view(&content), &patterns, &error)) {
         terminal_print_lines(buf_view(&error));
         return EXIT_USAGE;
     }
-    if (of_files ? !keys_of_files(arguments, &keys)
-                 : !arguments->no_cluster && !keys_of_cluster(arguments, &keys))
+    if (of_files ? !keys_of_files(invocation, &keys)
+                 : !invocation->no_cluster && !keys_of_cluster(invocation, &keys))
         return EXIT_USAGE;
     bool known = json_array_size(keys) > 0;
     json_t *answer = verdict_of_patterns(&patterns, known ? keys : NULL);
     json_object_set_new(answer, "keys_from",
                         known ? json_string(of_files ? "files" : "cluster") : json_null());
-    return verb_conclude(&arguments->common, answer, "passes", render_verdicts);
+    return command_conclude(invocation, answer, "passes", render_verdicts);
 }
 
-int access_command_check(int argc, char **argv)
+int access_check_command(struct invocation *invocation)
 {
-    struct arguments arguments = {0};
-    struct option_words words = {0};
-    option_parse(&command, argc, argv, &arguments, &words);
-    int exit_code = words.count == 3 ? check_file(&arguments, words.at[2])
-                                     : terminal_refuse("expected tidemark access check FILE");
-    sources_deinit(&arguments.sources);
-    return exit_code;
+    if (invocation->words.count != 3)
+        return terminal_refuse("expected tidemark access check FILE");
+    return check_file(invocation, invocation->words.at[2]);
 }

@@ -11,43 +11,16 @@
 #include "chaos/access/survey.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/value.h"
-#include "chaos/cli/access_command.h"
-#include "chaos/cli/verb.h"
+#include "chaos/cli/command_table.h"
 #include "chaos/live/control/access_api.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
 
-enum { KEY_FOR = 256 };
 static const uint64_t SECOND_NS = 1000000000, RENEW_NS = (uint64_t)WATCH_LEASE_MS / 12 * 1000000;
 
-struct arguments {
-    struct command_options common;
-    const char *duration;
-};
-
-static const struct argp_option options[] = {
-    {"for", KEY_FOR, "TIME", 0, "Watch for so long, such as 90s (default: until Ctrl-C)", 0},
-    VERB_OPTIONS,
-    {0}};
-static const struct option_slot slots[] = {
-    VERB_SLOTS(struct arguments),
-    {KEY_FOR, OPTION_TEXT, .offset = offsetof(struct arguments, duration)}};
-static const struct option_command command = {
-    "tidemark access watch",
-    options,
-    slots,
-    array_len(slots),
-    "[-- COMMAND...]",
-    "Prints the access patterns of the requests that the cluster gets, as a table for `tidemark "
-    "access check`. It finds Scans, filters that drop more than nine in ten items, hot keys, and "
-    "indexes that nobody reads.\v"
-    "With a COMMAND, the watch lasts as long as the command. Its output goes to standard error.\n\n"
-    "Exit code: 0 no finding, 1 findings, 2 not understood or no cluster, 3 no finding, but no "
-    "request was seen or the command failed."};
-
 struct watch {
-    const struct command_options *options;
+    const struct invocation *invocation;
     char route[64];
     sigset_t signals, signals_before;
     uint64_t end_ns;
@@ -109,7 +82,8 @@ static void await_end(struct watch *watch)
             continue;
         renew_ns = uv_hrtime() + RENEW_NS;
         json_t *renewed cleanup(json_release) =
-            watch->lost ? NULL : command_fetch(watch->options, "PUT", watch->route, "");
+            watch->lost ? NULL
+                        : command_fetch(&watch->invocation->request, "PUT", watch->route, "");
         watch->lost = renewed == NULL;
         if (watch->lost && watch->child == 0)
             return;
@@ -118,7 +92,8 @@ static void await_end(struct watch *watch)
 
 static int run(struct watch *watch, char **program)
 {
-    json_t *begun cleanup(json_release) = command_fetch(watch->options, "POST", "/v1/watch", "");
+    json_t *begun cleanup(json_release) =
+        command_fetch(&watch->invocation->request, "POST", "/v1/watch", "");
     if (begun == NULL)
         return EXIT_USAGE;
     snprintf(watch->route, sizeof(watch->route), "/v1/watch?watch=%lld",
@@ -134,7 +109,8 @@ static int run(struct watch *watch, char **program)
         fputs("tidemark: watching; Ctrl-C prints the table\n", stderr);
     if (started)
         await_end(watch);
-    json_t *report = watch->lost ? NULL : command_fetch(watch->options, "DELETE", watch->route, "");
+    json_t *report =
+        watch->lost ? NULL : command_fetch(&watch->invocation->request, "DELETE", watch->route, "");
     if (!started)
         json_release(&report);
     if (report != NULL && watch->child_failed) {
@@ -142,26 +118,20 @@ static int run(struct watch *watch, char **program)
         if (json_get_flag(report, "passes"))
             json_object_set_new(report, "passes", json_null());
     }
-    return verb_conclude(watch->options, report, "passes", survey_write_markdown);
+    return command_conclude(watch->invocation, report, "passes", survey_write_markdown);
 }
 
-int access_command_watch(int argc, char **argv)
+int access_watch_command(struct invocation *invocation)
 {
-    struct arguments arguments = {0};
-    struct option_words words = {0};
-    struct watch watch = {.options = &arguments.common, .end_ns = UINT64_MAX};
+    struct watch watch = {.invocation = invocation, .end_ns = UINT64_MAX};
+    char **program = invocation->program;
     uint64_t duration_ns;
-    int own = 1;
-    while (own < argc && strcmp(argv[own], "--") != 0)
-        own++;
-    char **program = own + 1 < argc ? argv + own + 1 : NULL;
-    option_parse(&command, own, argv, &arguments, &words);
-    if (words.count != 2 || (own < argc && (program == NULL || arguments.duration != NULL)))
+    if (invocation->words.count != 2 ||
+        (program != NULL && (*program == NULL || invocation->wait != NULL)))
         return terminal_refuse(
             "expected tidemark access watch, with either --for TIME or -- COMMAND");
-    if (arguments.duration != NULL) {
-        if (!value_time(bytes_text(arguments.duration), &duration_ns) ||
-            duration_ns > UINT64_MAX / 2)
+    if (invocation->wait != NULL) {
+        if (!value_time(bytes_text(invocation->wait), &duration_ns) || duration_ns > UINT64_MAX / 2)
             return terminal_refuse("--for: expected a time such as 90s or 10m");
         watch.end_ns = uv_hrtime() + duration_ns;
     }

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The words and options of `tidemark chaos`. A scenario is named by its file or, if it is one of
- * those that are built in, by its name alone. */
-
-#include "chaos/cli/chaos_command.h"
+/* `tidemark chaos` runs, checks and lists scenarios, judges runs again, and imports experiments. A
+ * scenario is named by its file or, if it is one of those that are built in, by its name alone. */
 
 #include <errno.h>
 #include <stdio.h>
@@ -12,13 +10,11 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "chaos/base/os/option.h"
 #include "chaos/base/os/signals.h"
-#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/campaign/campaign.h"
 #include "chaos/campaign/worker.h"
-#include "chaos/cli/command.h"
+#include "chaos/cli/command_table.h"
 #include "chaos/report/report.h"
 #include "chaos/run/output_guard.h"
 #include "chaos/run/run.h"
@@ -30,22 +26,7 @@
 #include "conflict/base/check.h"
 
 enum { REPEAT_MAX = 10000, RUNS_KEPT_DEFAULT = 20, IMPORT_BYTES_MAX = SCENARIO_FILE_MAX };
-
-enum option_key {
-    KEY_OUT = 'o',
-    KEY_SEED = 's',
-    KEY_REPEAT = 'n',
-    KEY_KEEP = 'k',
-    KEY_QUIET = 'q',
-    KEY_REGIONS = 'r',
-    KEY_REGION = 256,
-    KEY_STRONG,
-    KEY_STOP_IF,
-    KEY_MAP,
-    KEY_MAX_RUNS,
-    KEY_SHARD,
-    KEY_SEEDS
-};
+enum { GROUP_RUN = 1, GROUP_IMPORT };
 
 #define NOT_GIVEN UINT64_MAX
 
@@ -57,82 +38,6 @@ struct arguments {
     bool has_repeat, keep_data, quiet;
     struct import_options import;
     char *regions; /* the names that import points into */
-};
-
-static const struct argp_option options[] = {
-    {NULL, 0, NULL, 0, "For run:", 1},
-    {"out", KEY_OUT, "DIR", 0,
-     "Write the reports here (default: runs/NAME/TIME); with --repeat, into DIR/1, DIR/2, ...", 1},
-    {"seed", KEY_SEED, "N", 0, "Use this seed instead of the scenario's", 1},
-    {"repeat", KEY_REPEAT, "N", 0, "Run it N times, each time with the next seed", 1},
-    {"shard", KEY_SHARD, "I/N", 0, WORKER_SHARD_HELP, 1},
-    {"keep-data", KEY_KEEP, NULL, 0, "Keep the data of the Regions, in DIR/data", 1},
-    {"max-runs", KEY_MAX_RUNS, "N", 0,
-     "Keep the newest N runs in runs/NAME, and delete older ones (default: 20); 0 keeps all", 1},
-    {"quiet", KEY_QUIET, NULL, 0, "Print nothing but the verdict", 1},
-    {NULL, 0, NULL, 0, "For import:", 2},
-    {"regions", KEY_REGIONS, "A,B,C", 0,
-     "The cluster's Regions (default: us-east-1,eu-west-1,ap-northeast-1)", 2},
-    {"region", KEY_REGION, "R", 0, "The Region of the experiment (default: the first)", 2},
-    {"strong", KEY_STRONG, NULL, 0, "Use a strong table", 2},
-    {"map", KEY_MAP, "NAME=R", 0,
-     "The Region that the selector or target NAME stands for; may be repeated", 2},
-    {"stop-if", KEY_STOP_IF, "LIMIT", 0,
-     "The limit that replaces the experiment's alarms, such as \"error_rate: '>0.5 for 30s'\"", 2},
-    /* Release 0.1.0 took these abbreviations, which would also fit --max-runs. */
-    {"m", KEY_MAP, "X", OPTION_HIDDEN, NULL, 0},
-    {"ma", KEY_MAP, "X", OPTION_HIDDEN, NULL, 0},
-    /* The option of `tidemark sim` is refused with advice. Its abbreviations stay --seed. */
-    {"seeds", KEY_SEEDS, "X", OPTION_HIDDEN | OPTION_ARG_OPTIONAL, NULL, 0},
-    {"se", KEY_SEED, "X", OPTION_HIDDEN, NULL, 0},
-    {"see", KEY_SEED, "X", OPTION_HIDDEN, NULL, 0},
-    {0},
-};
-
-#define VERDICT_CODES                                                                              \
-    "0 pass, 1 wrong data, 2 the harness failed, 3 unknown (a checker ran out of its budget, or "  \
-    "could not tell), 4 too slow."
-#define OTHER_CODES "0 done, 1 refused, 2 not understood."
-static const char doc[] =
-    "Runs scenarios: breaks a cluster on purpose, and tells what was lost.\v"
-    "Commands:\n"
-    "  run FILE|NAME             run a scenario; NAME is a built-in one\n"
-    "  check FILE...             name every mistake, by file, line and field\n"
-    "  list                      list the built-in scenarios\n"
-    "  show NAME                 print a built-in scenario\n"
-    "  recheck DIR               judge a run again, from its files\n"
-    "  import fis|chaos-mesh FILE\n"
-    "                            turn an experiment into a scenario\n"
-    "  schema                    print the JSON Schema of scenario files\n"
-    "\n"
-    "Exit code of run and recheck: " VERDICT_CODES " Of the others: " OTHER_CODES;
-
-static const struct option_topic topics[] = {
-    {"run",
-     "FILE|NAME",
-     1,
-     {0},
-     "Runs a scenario on a cluster of its own, and judges it.\vExit code: " VERDICT_CODES},
-    {"check",
-     "FILE...",
-     0,
-     {0},
-     "Names every mistake in the scenarios, by file, line and field.\vExit code: " OTHER_CODES},
-    {"list", NULL, 0, {0}, "Lists the built-in scenarios."},
-    {"show", "NAME", 0, {0}, "Prints a built-in scenario.\vExit code: " OTHER_CODES},
-    {"recheck",
-     "DIR",
-     0,
-     {0},
-     "Judges a run again from its files. With --out DIR it writes new reports there.\vExit "
-     "code: " VERDICT_CODES},
-    {"import",
-     "fis|chaos-mesh FILE",
-     2,
-     {0},
-     "Prints an experiment of AWS FIS or Chaos Mesh as a scenario.\vExit code: " OTHER_CODES},
-    {"schema", NULL, 0, {0}, "Prints the JSON Schema of scenario files."},
-    {0},
 };
 
 static void take_regions(void *into, char *text, struct argp_state *state)
@@ -166,31 +71,39 @@ static void take_shard(void *arguments, char *text, struct argp_state *state)
     ((struct arguments *)arguments)->shard = worker_take_place(text, state);
 }
 
-static void refuse_seeds(void *arguments, char *text, struct argp_state *state)
-{
-    (void)arguments, (void)text;
-    argp_error(state, "--seeds is an option of `tidemark sim`; here it is --repeat N");
-}
-
-#define AT(member) offsetof(struct arguments, member)
-static const struct option_slot slots[] = {
-    {KEY_OUT, OPTION_TEXT, AT(out), 0, 0, NULL},
-    {KEY_SEED, OPTION_NUMBER, AT(seed), 0, INT64_MAX, NULL},
-    {KEY_REPEAT, OPTION_NUMBER, AT(repeat), 1, REPEAT_MAX, NULL},
-    {KEY_MAX_RUNS, OPTION_NUMBER, AT(runs_max), 0, UINT32_MAX, NULL},
-    {KEY_SHARD, OPTION_CALL, 0, 0, 0, take_shard},
-    {KEY_SEEDS, OPTION_CALL, 0, 0, 0, refuse_seeds},
-    {KEY_KEEP, OPTION_TRUTH, AT(keep_data), 0, 0, NULL},
-    {KEY_QUIET, OPTION_TRUTH, AT(quiet), 0, 0, NULL},
-    {KEY_REGIONS, OPTION_CALL, 0, 0, 0, take_regions},
-    {KEY_REGION, OPTION_TEXT, AT(import.region), 0, 0, NULL},
-    {KEY_STRONG, OPTION_TRUTH, AT(import.strong), 0, 0, NULL},
-    {KEY_MAP, OPTION_CALL, 0, 0, 0, take_map},
-    {KEY_STOP_IF, OPTION_TEXT, AT(import.stop_if), 0, 0, NULL},
+#define MEMBER(member) OPTION_MEMBER(struct arguments, member)
+// clang-format off
+static const struct option_row options[] = {
+    {.help = "For run:", .group = GROUP_RUN},
+    {"out", "DIR",
+     "Write the reports here (default: runs/NAME/TIME); with --repeat, into DIR/1, DIR/2, ...",
+     MEMBER(out), .letter = 'o'},
+    {"seed", "N", "Use this seed instead of the scenario's", MEMBER(seed), .high = INT64_MAX,
+     .initial = NOT_GIVEN, .letter = 's', .abbreviations = {"se", "see"}},
+    {"repeat", "N", "Run it N times, each time with the next seed", MEMBER(repeat), .low = 1,
+     .high = REPEAT_MAX, .letter = 'n'},
+    {"shard", "I/N", WORKER_SHARD_HELP, .take = take_shard},
+    {"keep-data", NULL, "Keep the data of the Regions, in DIR/data", MEMBER(keep_data),
+     .letter = 'k'},
+    {"max-runs", "N",
+     "Keep the newest N runs in runs/NAME, and delete older ones (default: 20); 0 keeps all",
+     MEMBER(runs_max), .high = UINT32_MAX, .initial = RUNS_KEPT_DEFAULT},
+    {"quiet", NULL, "Print nothing but the verdict", MEMBER(quiet), .letter = 'q'},
+    {.help = "For import:", .group = GROUP_IMPORT},
+    {"regions", "A,B,C", "The cluster's Regions (default: us-east-1,eu-west-1,ap-northeast-1)",
+     .take = take_regions, .letter = 'r'},
+    {"region", "R", "The Region of the experiment (default: the first)", MEMBER(import.region)},
+    {"strong", NULL, "Use a strong table", MEMBER(import.strong)},
+    {"map", "NAME=R", "The Region that the selector or target NAME stands for; may be repeated",
+     .take = take_map, .abbreviations = {"m", "ma"}},
+    {"stop-if", "LIMIT",
+     "The limit that replaces the experiment's alarms, such as \"error_rate: '>0.5 for 30s'\"",
+     MEMBER(import.stop_if)},
+    {"seeds", "X", "--seeds is an option of `tidemark sim`; here it is --repeat N",
+     .kind = OPTION_REFUSED},
+    {0},
 };
-
-static const struct option_command chaos = {"tidemark chaos", options,   slots,
-                                            array_len(slots), "COMMAND", doc};
+// clang-format on
 
 /* ---- Scenarios ---- */
 
@@ -261,8 +174,9 @@ static int check_all(const struct arguments *arguments)
     return exit_code;
 }
 
-static int list_shipped(void)
+static int list_shipped(const struct arguments *arguments)
 {
+    (void)arguments;
     for (uint32_t i = 0; i < shipped_scenario_count; i++) {
         const struct embedded_file *shipped = &shipped_scenarios[i];
         struct scenario scenario;
@@ -280,10 +194,11 @@ static int list_shipped(void)
     return EXIT_DONE;
 }
 
-static int show_shipped(const char *name)
+static int show_shipped(const struct arguments *arguments)
 {
+    const char *name = arguments->words.at[1];
     const struct embedded_file *shipped = shipped_find(name);
-    struct buf error = {0};
+    struct buf error cleanup(buf_deinit) = {0};
     if (shipped != NULL) {
         fwrite(shipped->text, 1, shipped->len, stdout);
         return EXIT_DONE;
@@ -291,7 +206,6 @@ static int show_shipped(const char *name)
     buf_printf(&error, "there is no scenario '%s' built in; there are ", name);
     name_shipped(&error);
     terminal_print_lines(buf_view(&error));
-    buf_deinit(&error);
     return EXIT_FAILED;
 }
 
@@ -381,6 +295,11 @@ static int run_share(const struct arguments *arguments)
         .quiet = arguments->quiet});
 }
 
+static int run_or_share(const struct arguments *arguments)
+{
+    return arguments->shard.count > 0 ? run_share(arguments) : run_all(arguments);
+}
+
 static bool write_again(const struct outcome *outcome, const char *from, const char *directory,
                         struct buf *error)
 {
@@ -431,17 +350,91 @@ static int import(const struct arguments *arguments)
                    : scenario_import_chaos_mesh(path, buf_view(&text), &arguments->import, &to,
                                                 &error);
     if (good)
-        fwrite(to.at, 1, to.len, stdout);
+        command_print_text(&to);
     terminal_print_lines(buf_view(&error));
     return good ? EXIT_DONE : EXIT_FAILED;
 }
 
-static int print_schema(void)
+static int print_schema(const struct arguments *arguments)
 {
+    (void)arguments;
     struct buf schema cleanup(buf_deinit) = {0};
     scenario_schema_write(&schema);
-    fwrite(schema.at, 1, schema.len, stdout);
+    command_print_text(&schema);
     return EXIT_DONE;
+}
+
+/* ---- The commands ---- */
+
+#define VERDICT_CODES                                                                              \
+    "0 pass, 1 wrong data, 2 the harness failed, 3 unknown (a checker ran out of its budget, or "  \
+    "could not tell), 4 too slow."
+#define OTHER_CODES "0 done, 1 refused, 2 not understood."
+#define IMPORT_KINDS "fis|chaos-mesh"
+
+// clang-format off
+static const struct subcommand {
+    const char *name, *usage, *summary, *help;
+    int (*run)(const struct arguments *arguments);
+    int words_min, words_max; /* after the name */
+    int group;                /* of its options; 0: it has none */
+} subcommands[] = {
+    {"run", "FILE|NAME", "run a scenario; NAME is a built-in one",
+     "Runs a scenario on a cluster of its own, and judges it.\vExit code: " VERDICT_CODES,
+     run_or_share, 1, 1, GROUP_RUN},
+    {"check", "FILE...", "name every mistake, by file, line and field",
+     "Names every mistake in the scenarios, by file, line and field.\vExit code: " OTHER_CODES,
+     check_all, 1, OPTION_WORDS_MAX, 0},
+    {"list", NULL, "list the built-in scenarios", "Lists the built-in scenarios.",
+     list_shipped, 0, 0, 0},
+    {"show", "NAME", "print a built-in scenario",
+     "Prints a built-in scenario.\vExit code: " OTHER_CODES, show_shipped, 1, 1, 0},
+    {"recheck", "DIR", "judge a run again, from its files",
+     "Judges a run again from its files. With --out DIR it writes new reports there.\v"
+     "Exit code: " VERDICT_CODES, recheck, 1, 1, 0},
+    {"import", IMPORT_KINDS " FILE", "turn an experiment into a scenario",
+     "Prints an experiment of AWS FIS or Chaos Mesh as a scenario.\vExit code: " OTHER_CODES,
+     import, 2, 2, GROUP_IMPORT},
+    {"schema", NULL, "print the JSON Schema of scenario files",
+     "Prints the JSON Schema of scenario files.", print_schema, 0, 0, 0},
+    {0},
+};
+// clang-format on
+
+static const struct subcommand *find_subcommand(const char *name)
+{
+    for (const struct subcommand *row = subcommands; row->name != NULL; row++)
+        if (strcmp(row->name, name) == 0)
+            return row;
+    return NULL;
+}
+
+static bool print_topic(const char *word)
+{
+    struct buf name cleanup(buf_deinit) = {0};
+    struct option_row own[OPTION_ROWS_MAX];
+    const struct subcommand *row = find_subcommand(word);
+    if (row == NULL)
+        return false;
+    buf_printf(&name, "tidemark chaos %s", word);
+    option_select(options, row->group, "", own);
+    option_help(&(struct option_command){buf_text(&name), own, row->usage, row->help, NULL},
+                stdout);
+    return true;
+}
+
+static const char *write_help(struct buf *to)
+{
+    buf_append_text(
+        to, "Runs scenarios: breaks a cluster on purpose, and tells what was lost.\vCommands:\n");
+    for (const struct subcommand *row = subcommands; row->name != NULL; row++) {
+        char *form = text_new("%s %s", row->name, row->usage != NULL ? row->usage : "");
+        option_list_command(form, row->summary, to);
+        free(form);
+    }
+    buf_append_text(to, "\nExit code of run and recheck: " VERDICT_CODES
+                        " Of the others: " OTHER_CODES);
+    return buf_text(to);
 }
 
 static int misunderstood(const char *format, const char *word)
@@ -454,38 +447,25 @@ static int misunderstood(const char *format, const char *word)
 
 static int obey(const struct arguments *arguments)
 {
-    const char *command = arguments->words.count == 0 ? "" : arguments->words.at[0];
-    const char *second = arguments->words.count > 1 ? arguments->words.at[1] : "";
-    int more = arguments->words.count - 1;
-    if (strcmp(command, "run") == 0 && more == 1)
-        return arguments->shard.count > 0 ? run_share(arguments) : run_all(arguments);
-    if (strcmp(command, "check") == 0 && more > 0)
-        return check_all(arguments);
-    if (strcmp(command, "list") == 0 && more == 0)
-        return list_shipped();
-    if (strcmp(command, "show") == 0 && more == 1)
-        return show_shipped(second);
-    if (strcmp(command, "recheck") == 0 && more == 1)
-        return recheck(arguments);
-    if (strcmp(command, "schema") == 0 && more == 0)
-        return print_schema();
-    if (strcmp(command, "import") == 0 && more == 2 &&
-        (strcmp(second, "fis") == 0 || strcmp(second, "chaos-mesh") == 0))
-        return import(arguments);
-    static const char *const known[] = {"run",     "check",  "list",  "show",
-                                        "recheck", "import", "schema"};
-    for (size_t i = 0; i < array_len(known); i++)
-        if (strcmp(command, known[i]) == 0)
-            return misunderstood("chaos %s: too few words, or too many", command);
-    return misunderstood(*command == 0 ? "chaos: a command is missing%s"
-                                       : "chaos: '%s' is no command of it",
-                         command);
+    const struct option_words *words = &arguments->words;
+    const char *name = words->count == 0 ? "" : words->at[0];
+    const struct subcommand *row = find_subcommand(name);
+    if (row == NULL)
+        return misunderstood(
+            *name == 0 ? "chaos: a command is missing%s" : "chaos: '%s' is no command of it", name);
+    if (words->count - 1 < row->words_min || words->count - 1 > row->words_max ||
+        (row->run == import && !option_is_among(words->at[1], bytes_literal(IMPORT_KINDS))))
+        return misunderstood("chaos %s: too few words, or too many", name);
+    return row->run(arguments);
 }
 
 int chaos_command(int argc, char **argv)
 {
-    struct arguments arguments = {.runs_max = RUNS_KEPT_DEFAULT, .seed = NOT_GIVEN};
-    option_parse_topics(&chaos, topics, argc, argv, &arguments, &arguments.words);
+    struct buf help cleanup(buf_deinit) = {0};
+    struct arguments arguments = {0};
+    const struct option_command chaos = {"tidemark chaos", options, "COMMAND", write_help(&help),
+                                         print_topic};
+    option_parse(&chaos, argc, argv, &arguments, &arguments.words);
     arguments.has_repeat = arguments.repeat > 0;
     arguments.repeat += !arguments.has_repeat;
     int exit_code = obey(&arguments);

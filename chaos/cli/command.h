@@ -2,50 +2,113 @@
 #ifndef CLI_COMMAND_H
 #define CLI_COMMAND_H
 
-/* The commands that ask a running cluster for something, over its control API. */
-
-#include <jansson.h>
-#include <stdbool.h>
-#include <stdint.h>
+/* Gives commands their arguments, sends their requests to the control API, and prints the answers.
+ * Only the cluster knows its Regions and links, so its refusals are passed on in its own words. */
 
 #include "chaos/base/os/address.h"
+#include "chaos/base/os/option.h"
 #include "chaos/base/os/terminal.h"
+#include "chaos/live/config/config_table.h"
 
 #define COMMAND_REPORT_FILE "tidemark-report.html"
 #define COMMAND_FOREIGN_ANSWER "the answer is not one of Tidemark's: is this its control address?"
 
-/* What command_fetch learns beside the answer's body. */
+/* ---- Requests ---- */
+
 struct command_reply {
-    unsigned status;   /* of an answer that was returned; else 0 */
-    struct buf silent; /* the header x-tidemark-silent; the caller frees it */
-    int exit_code;     /* of a command that ends with this request */
+    unsigned status; /* 0: no answer came */
+    int exit_code;   /* of a command that ends with this request */
 };
 
-struct command_options {
-    const char
-        *control; /* "host:port" or "http://host:port"; NULL: TIDEMARK_CONTROL, or the default */
-    bool json;
-    const char *since, *out;                  /* report only; NULL: not given */
-    bool missing;                             /* conflicts only */
-    bool discard_damaged_store, empty;        /* region restart only */
-    const char *table;                        /* conflicts and api only; NULL: all tables */
-    const char *error, *operations, *percent; /* api only; NULL: not given */
-    const char *reason, *index, *key;         /* likewise */
+struct command_request {
+    const char *control; /* "host:port" or "http://host:port"; NULL: a variable's, or the default */
     uint64_t wait_ms;    /* how long the cluster is asked to wait before it answers */
     uint64_t timeout_ms; /* for the answer, beyond wait_ms; 0: two minutes */
-    bool quiet;          /* command_fetch only: no message, and an error's body is an answer too */
-    json_t **kept;       /* set by command_fetch: the answer goes here, and is not printed */
-    struct command_reply *reply; /* command_fetch only; may be NULL */
+    bool quiet;          /* no message is printed, and an error's body is an answer too */
+    struct command_reply *reply; /* may be NULL */
+    struct buf *silent;          /* gets the header x-tidemark-silent; may be NULL */
 };
 
-/* words[0] is the command. Returns the exit code; messages go to standard error. */
-int command_run(const struct command_options *options, const char *const *words, int word_count);
 /* The control address as the user has named it, by option or variable, or else the default. */
-const char *command_control(const struct command_options *options);
+const char *command_control(const struct command_request *request);
 /* "http://host:port/", "host:port" or a name that needs a resolver, to numbers. */
 bool command_find_address(const char *text, char ret[ADDRESS_MAX]);
 /* One request. NULL: a message on standard error has said why there is no answer. */
-json_t *command_fetch(const struct command_options *options, const char *method, const char *path,
+json_t *command_fetch(const struct command_request *request, const char *method, const char *path,
                       const char *body);
+
+/* ---- Commands ---- */
+
+struct invocation;
+typedef void (*command_render_fn)(json_t *answer, struct buf *to);
+
+/* A row of command_table.c, and a line of `tidemark help`.
+ *
+ * The first row with a word, such as `link`, has the help and the options of all rows that begin
+ * with it. A later row that has a help of its own is a command of two words, as `home move` is. */
+struct command {
+    const char *form;    /* "link cut|heal A B": a name, perhaps verbs, and words in capitals */
+    const char *summary; /* NULL: the row is not listed */
+    const char *help;
+    const char *usage;                /* for the help; NULL: the forms */
+    const struct option_row *options; /* besides --control and --json; may be NULL */
+    /* In place of `options`: the names of those in shared_options.c that the help lists. */
+    const char *shared;
+    bool offline;     /* it has no --control */
+    bool has_program; /* the arguments after -- are a program's */
+
+    /* A row with a route has its words checked by their types (command_line.c). Without `run`, its
+     * request is sent and the answer printed. $VERB, $R and so on stand for the words. */
+    const char *method, *route, *body;
+    const char *expected; /* the form that a refusal of its words names; NULL: the forms */
+    command_render_fn render;
+    const char *sentence; /* in place of `render`; $name is also a member of the answer */
+
+    int (*run)(struct invocation *invocation); /* returns the exit code */
+    /* In place of all else, for a command that parses its arguments. argv[0] is its name. */
+    int (*main)(int argc, char **argv);
+};
+
+/* A command line, taken apart. An option that was not given is zero. */
+struct invocation {
+    const struct command *command;
+    struct option_words words; /* the first is the command's name */
+    json_t *values;            /* of a row with a route: the checked words, by their names */
+    char **program;            /* the arguments after --; NULL: there is no -- */
+    struct command_request request;
+    bool json;
+
+    const char *table, *index, *region, *regions, *endpoint, *since, *wait, *out;
+    const char *error, *operations, *percent, *reason, *key; /* api */
+    const char *mode, *settle, *to, *from, *only;            /* home */
+    json_t *maps;
+    uint64_t limit;
+    bool missing, discard_damaged_store, empty, off, now, follow, reset, enable, disable,
+        no_cluster;
+    struct table_sources sources;
+
+    struct config_options settings; /* up */
+    const char *config;
+    json_t *stores;
+    bool detach, with_parent;
+};
+
+/* Sends the request of the command's row, prints the answer, and returns the exit code. `body` and
+ * `render` take the place of the row's, unless they are NULL. */
+int command_send(const struct invocation *invocation, const char *body, command_render_fn render);
+/* Prints the answer as JSON or in words, as the options say. NULL: with the row's words. */
+void command_print(const struct invocation *invocation, json_t *answer, command_render_fn render);
+/* Prints and frees the answer. The exit code follows its member `verdict`: 0 for true, 1 for false,
+ * 3 for null, and 2 if there is no answer. */
+int command_conclude(const struct invocation *invocation, json_t *answer, const char *verdict,
+                     command_render_fn render);
+void command_print_json(const json_t *json, size_t flags);
+void command_print_text(const struct buf *text);
+
+/* Reads the member `wait` into the request's wait_ms. False: it is no time of at most max_ms. */
+bool command_read_wait(struct invocation *invocation, uint64_t default_ms, uint64_t max_ms);
+#define COMMAND_TIMEOUT_REFUSAL "--timeout: expected a time such as 500ms or 30s, at most 1h"
+/* Says what was expected in place of a word, and returns EXIT_USAGE. */
+int command_refuse_word(const char *expected, const char *came);
 
 #endif

@@ -4,13 +4,11 @@
  * are on their way, and which overwritten writes the journal has. It asks for the ledger last,
  * because a conflict that is noted between two questions must not escape both. */
 
-#include "chaos/cli/conflicts_command.h"
-
 #include <unistd.h>
 
-#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
+#include "chaos/cli/command_table.h"
 #include "chaos/live/render/render.h"
 #include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
@@ -27,30 +25,29 @@ struct doubts {
 
 /* ---- Asking ---- */
 
-static json_t *ask_aside(const struct command_options *options, const char *route,
+static json_t *ask_aside(const struct invocation *invocation, const char *route,
                          unsigned *ret_status)
 {
-    struct command_reply reply = {0};
-    const struct command_options asking = {.control = options->control,
-                                           .quiet = true,
-                                           .timeout_ms = OTHER_ANSWER_MS_MAX,
-                                           .reply = &reply};
+    struct command_reply reply;
+    const struct command_request request = {.control = invocation->request.control,
+                                            .quiet = true,
+                                            .timeout_ms = OTHER_ANSWER_MS_MAX,
+                                            .reply = &reply};
     struct buf path cleanup(buf_deinit) = {0};
     buf_append_text(&path, route);
-    text_add_parameter(&path, "table", options->table);
-    json_t *answer = command_fetch(&asking, "GET", buf_text(&path), "");
-    buf_deinit(&reply.silent);
+    text_add_parameter(&path, "table", invocation->table);
+    json_t *answer = command_fetch(&request, "GET", buf_text(&path), "");
     *ret_status = reply.status;
     return answer;
 }
 
 /* A strong table lacks entries, and has no conflicts. /v1/conflicts names the silent Regions. */
-static const char *find_unheard(const struct command_options *options)
+static const char *find_unheard(const struct invocation *invocation)
 {
     unsigned status;
     json_t *answer cleanup(json_release) =
-        ask_aside(options, "/v1/converged?timeout_ms=0", &status),
-                   *lack;
+        ask_aside(invocation, "/v1/converged?timeout_ms=0", &status);
+    json_t *lack;
     bool lacks = false;
     size_t i;
     json_array_foreach(json_object_get(answer, "lacking"), i, lack)
@@ -62,10 +59,10 @@ static const char *find_unheard(const struct command_options *options)
     return lacks ? "some writes have not reached all Regions" : NULL;
 }
 
-static void ask_journal(const struct command_options *options, struct doubts *doubts)
+static void ask_journal(const struct invocation *invocation, struct doubts *doubts)
 {
     unsigned status;
-    doubts->judged = ask_aside(options, "/v1/lost", &status);
+    doubts->judged = ask_aside(invocation, "/v1/lost", &status);
     bool nothing_to_judge = status == 404 || status == 409; /* no such table, or no journal */
     doubts->unjudged = status != 200 && !nothing_to_judge;
 }
@@ -73,15 +70,15 @@ static void ask_journal(const struct command_options *options, struct doubts *do
 /* ---- Comparing ---- */
 
 /* --missing keeps a write of which that is not known. */
-static json_t *select_rows(json_t *ledger, const struct command_options *options)
+static json_t *select_rows(json_t *ledger, const struct invocation *invocation)
 {
     size_t i;
     json_t *row, *kept = json_array();
     json_array_foreach(ledger, i, row)
     {
-        if (options->missing && json_is_false(json_object_get(row, "missing")))
+        if (invocation->missing && json_is_false(json_object_get(row, "missing")))
             continue;
-        if (options->table == NULL || json_has_text(row, "table", options->table))
+        if (invocation->table == NULL || json_has_text(row, "table", invocation->table))
             json_array_append(kept, row);
     }
     return kept;
@@ -128,13 +125,13 @@ static void say_doubts(const struct doubts *doubts, struct buf *to)
                             "tells the overwritten writes that the ledger lacks\n");
 }
 
-static void say_rows(const struct command_options *options, json_t *rows, struct bytes silent,
+static void say_rows(const struct invocation *invocation, json_t *rows, struct bytes silent,
                      const struct doubts *doubts, struct buf *to)
 {
     json_t *unlisted cleanup(json_release) = select_unlisted(doubts->judged, rows);
     bool sure = doubts->unheard == NULL && !doubts->unjudged && json_array_size(unlisted) == 0;
     if (json_array_size(rows) == 0)
-        render_no_conflicts(options->table, options->missing, sure, silent, to);
+        render_no_conflicts(invocation->table, invocation->missing, sure, silent, to);
     else if (isatty(STDOUT_FILENO))
         render_conflicts_brief(rows, to);
     else
@@ -146,27 +143,26 @@ static void say_rows(const struct command_options *options, json_t *rows, struct
 
 /* With --json the journal is not judged: programs poll that form, and its array has no place for
  * the answer. */
-int conflicts_command(const struct command_options *options)
+int conflicts_command(struct invocation *invocation)
 {
-    struct doubts doubts = {.unheard = find_unheard(options)};
-    if (!options->json)
-        ask_journal(options, &doubts);
-    struct command_reply reply = {0};
-    struct command_options asking = *options;
-    asking.reply = &reply;
-    json_t *ledger cleanup(json_release) = command_fetch(&asking, "GET", "/v1/conflicts", "");
-    json_t *rows cleanup(json_release) = select_rows(ledger, options);
-    struct buf text cleanup(buf_deinit) = {0};
-    if (ledger != NULL && options->json) {
+    struct doubts doubts = {.unheard = find_unheard(invocation)};
+    if (!invocation->json)
+        ask_journal(invocation, &doubts);
+    struct buf silent cleanup(buf_deinit) = {0}, text cleanup(buf_deinit) = {0};
+    struct command_reply reply;
+    const struct command_request request = {
+        .control = invocation->request.control, .reply = &reply, .silent = &silent};
+    json_t *ledger cleanup(json_release) =
+        command_fetch(&request, "GET", invocation->command->route, "");
+    json_t *rows cleanup(json_release) = select_rows(ledger, invocation);
+    if (ledger != NULL && invocation->json) {
         say_doubts(&doubts, &text);
         terminal_print_lines(buf_view(&text));
-        json_dumpf(rows, stdout, JSON_INDENT(2));
-        fputc('\n', stdout);
+        command_print_json(rows, JSON_INDENT(2));
     } else if (ledger != NULL) {
-        say_rows(options, rows, buf_view(&reply.silent), &doubts, &text);
-        fwrite(text.at, 1, text.len, stdout);
+        say_rows(invocation, rows, buf_view(&silent), &doubts, &text);
+        command_print_text(&text);
     }
     json_decref(doubts.judged);
-    buf_deinit(&reply.silent);
     return reply.exit_code;
 }

@@ -9,8 +9,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text.h"
-#include "chaos/cli/command.h"
 #include "conflict/base/check.h"
 
 static int await_child(pid_t child, int ready_fd)

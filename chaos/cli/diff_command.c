@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "chaos/cli/diff_command.h"
+/* `tidemark diff` lists the keys whose items differ between two Regions. */
 
 #include <inttypes.h>
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
-#include "chaos/cli/verb.h"
+#include "chaos/cli/command_table.h"
+#include "chaos/live/control/control.h"
 #include "chaos/live/render/render_internal.h"
 #include "chaos/live/status/diff.h"
 #include "conflict/base/alloc.h"
@@ -60,53 +61,20 @@ static void render_diff(json_t *answer, struct buf *to)
 
 /* ---- The command ---- */
 
-struct arguments {
-    struct command_options common;
-    uint64_t limit;
-    const char *timeout;
-};
-
-enum { KEY_LIMIT = 256, KEY_TIMEOUT };
-static const struct argp_option options[] = {
-    {"limit", KEY_LIMIT, "N", 0, "List at most N keys (default: 100); all are counted", 0},
-    {"timeout", KEY_TIMEOUT, "TIME", 0, "Give up after it (default: 10m)", 0},
-    VERB_OPTIONS,
-    {0},
-};
-static const struct option_slot slots[] = {
-    VERB_SLOTS(struct arguments),
-    {KEY_LIMIT, OPTION_NUMBER, .offset = offsetof(struct arguments, limit), .high = DIFF_KEYS_MAX},
-    {KEY_TIMEOUT, OPTION_TEXT, .offset = offsetof(struct arguments, timeout)},
-};
-static const struct option_command command = {
-    "tidemark diff",
-    options,
-    slots,
-    array_len(slots),
-    "TABLE A B",
-    "Lists the keys whose items differ between Regions A and B. A key is `late` if a write on its "
-    "way can explain the difference, else `different`.\v"
-    "Exit code: 0 equal, 1 a key is late or different, 2 not understood or no\n"
-    "cluster, 3 a Region lacks the table or did not answer, or the time is over."};
-
-int diff_command(int argc, char **argv)
+int diff_command(struct invocation *invocation)
 {
     static const char *const names[] = {"table", "a", "b"};
-    struct arguments arguments = {.common.wait_ms = DIFF_TIME_MS_DEFAULT,
-                                  .limit = DIFF_KEYS_DEFAULT};
-    struct option_words words = {0};
-    option_parse(&command, argc, argv, &arguments, &words);
-    if (words.count != 4)
+    if (invocation->words.count != 4)
         return terminal_refuse("expected tidemark diff TABLE A B, where A and B are Regions");
-    if (!verb_read_timeout(arguments.timeout, &arguments.common))
-        return EXIT_USAGE;
+    if (!command_read_wait(invocation, DIFF_TIME_MS_DEFAULT, CONTROL_WAIT_MS_MAX))
+        return terminal_refuse(COMMAND_TIMEOUT_REFUSAL);
     struct buf path cleanup(buf_deinit) = {0};
-    buf_printf(&path, "/v1/diff?limit=%" PRIu64 "&timeout_ms=%" PRIu64, arguments.limit,
-               arguments.common.wait_ms);
+    buf_printf(&path, "/v1/diff?limit=%" PRIu64 "&timeout_ms=%" PRIu64, invocation->limit,
+               invocation->request.wait_ms);
     for (size_t i = 0; i < array_len(names); i++) {
         buf_printf(&path, "&%s=", names[i]);
-        text_percent_encode(words.at[i + 1], &path);
+        text_percent_encode(invocation->words.at[i + 1], &path);
     }
-    json_t *answer = command_fetch(&arguments.common, "GET", buf_text(&path), "");
-    return verb_conclude(&arguments.common, answer, "equal", render_diff);
+    json_t *answer = command_fetch(&invocation->request, "GET", buf_text(&path), "");
+    return command_conclude(invocation, answer, "equal", render_diff);
 }

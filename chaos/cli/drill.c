@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The options of `tidemark drill`, the source of its rules, and its run. */
+/* `tidemark drill` reads its options, takes its rules from a file or a cluster, and runs. */
 
 #include "chaos/cli/drill.h"
 
-#include "chaos/base/os/option.h"
-#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
-#include "chaos/cli/command.h"
+#include "chaos/cli/command_table.h"
 #include "chaos/judge/measure.h"
 #include "chaos/live/render/render_internal.h"
 #include "chaos/report/homes.h"
@@ -21,94 +19,61 @@
 
 struct arguments {
     struct drill_plan plan;
-    struct command_options cluster;
+    struct command_request cluster;
     const char *homes, *out;
     bool print, quiet;
 };
 
-enum {
-    KEY_LOSE = 256,
-    KEY_DISK,
-    KEY_FOR,
-    KEY_BEFORE,
-    KEY_AFTER,
-    KEY_HOMES,
-    KEY_MODE,
-    KEY_STRAYS,
-    KEY_RPO,
-    KEY_MISSING,
-    KEY_FAILOVER,
-    KEY_TAKEOVER,
-    KEY_FAILBACK,
-    KEY_PRINT
-};
-
-static const struct argp_option options[] = {
-    {NULL, 0, NULL, 0, "The outage:", 1},
-    {"lose", KEY_LOSE, "REGION", 0, "The home Region to take away", 1},
-    {"disk", KEY_DISK, NULL, 0, "The Region loses its disk too, and comes back empty", 1},
-    {"for", KEY_FOR, "TIME", 0, "How long the Region is down", 1},
-    {"before", KEY_BEFORE, "TIME", 0,
-     "The time from the first write of the Region's items to the loss (default: 5s)", 1},
-    {"after", KEY_AFTER, "TIME", 0, "How long the program may go on afterwards (default: 15s)", 1},
-    {NULL, 0, NULL, 0, "Rules, Regions and link delays:", 2},
-    {"homes", KEY_HOMES, "FILE", 0, "Take them from a file of `tidemark up --config`", 2},
-    {"mode", KEY_MODE, "MODE", 0, "Use this mode for all tables: " HOME_MODES_EXPECTED, 2},
-    {"m", KEY_MODE, "MODE", OPTION_HIDDEN, NULL, 2}, /* it was short for --mode alone */
-    {"control", 'c', "URL", 0,
-     "Without --homes, take them from this cluster (default: $TIDEMARK_CONTROL, else "
-     "127.0.0.1:8474)",
-     2},
-    {NULL, 0, NULL, 0, "Upper limits:", 3},
-    {"strays", KEY_STRAYS, "N", 0, "Writes outside a home that serves (default: 0)", 3},
-    {"rpo", KEY_RPO, "N", 0, "Acknowledged writes that are lost with the Region", 3},
-    {"missing", KEY_MISSING, "N", 0, "Acknowledged writes that are lost or overwritten", 3},
-    {"failover", KEY_FAILOVER, "TIME", 0, "The longest wait for a successful write", 3},
-    {"takeover", KEY_TAKEOVER, "TIME", 0, "From the loss to the first write elsewhere", 3},
-    {"failback", KEY_FAILBACK, "TIME", 0, "From the return to the last write elsewhere", 3},
-    {NULL, 0, NULL, 0, "The run:", 4},
-    {"print", KEY_PRINT, NULL, 0, "Only print the scenario, for `tidemark chaos run`", 4},
-    {"seed", 's', "N", 0, "The seed of jitter, and the program's TIDEMARK_SEED (default: 1)", 4},
-    {"out", 'o', "DIR", 0, "Write the reports here (default: runs/drill/TIME)", 4},
-    {"quiet", 'q', NULL, 0, "Print no progress", 4},
+#define MEMBER(member) OPTION_MEMBER(struct arguments, member)
+// clang-format off
+static const struct option_row options[] = {
+    {.help = "The outage:", .group = 1},
+    {"lose", "REGION", "The home Region to take away", MEMBER(plan.region)},
+    {"disk", NULL, "The Region loses its disk too, and comes back empty", MEMBER(plan.disk)},
+    {"for", "TIME", "How long the Region is down", MEMBER(plan.down)},
+    {"before", "TIME",
+     "The time from the first write of the Region's items to the loss (default: 5s)",
+     MEMBER(plan.before)},
+    {"after", "TIME", "How long the program may go on afterwards (default: 15s)",
+     MEMBER(plan.after)},
+    {.help = "Rules, Regions and link delays:", .group = 2},
+    {"homes", "FILE", "Take them from a file of `tidemark up --config`", MEMBER(homes)},
+    {"mode", "MODE", "Use this mode for all tables: " HOME_MODES_EXPECTED, MEMBER(plan.mode),
+     .abbreviations = {"m"}},
+    {"control", "URL", "Without --homes, take them from this cluster (default: $TIDEMARK_CONTROL, "
+     "else 127.0.0.1:8474)", MEMBER(cluster.control), .letter = 'c'},
+    {.help = "Upper limits:", .group = 3},
+    {"strays", "N", "Writes outside a home that serves (default: 0)", MEMBER(plan.strays),
+     .high = UINT32_MAX},
+    {"rpo", "N", "Acknowledged writes that are lost with the Region", MEMBER(plan.rpo),
+     .high = UINT32_MAX, .initial = UINT64_MAX},
+    {"missing", "N", "Acknowledged writes that are lost or overwritten", MEMBER(plan.missing),
+     .high = UINT32_MAX, .initial = UINT64_MAX},
+    {"failover", "TIME", "The longest wait for a successful write", MEMBER(plan.failover)},
+    {"takeover", "TIME", "From the loss to the first write elsewhere", MEMBER(plan.takeover)},
+    {"failback", "TIME", "From the return to the last write elsewhere", MEMBER(plan.failback)},
+    {.help = "The run:", .group = 4},
+    {"print", NULL, "Only print the scenario, for `tidemark chaos run`", MEMBER(print)},
+    {"seed", "N", "The seed of jitter, and the program's TIDEMARK_SEED (default: 1)",
+     MEMBER(plan.seed), .high = INT64_MAX, .initial = 1, .letter = 's'},
+    {"out", "DIR", "Write the reports here (default: runs/drill/TIME)", MEMBER(out), .letter = 'o'},
+    {"quiet", NULL, "Print no progress", MEMBER(quiet), .letter = 'q'},
     {0},
 };
-
-#define AT(member) .offset = offsetof(struct arguments, member)
-static const struct option_slot slots[] = {
-    {KEY_LOSE, OPTION_TEXT, AT(plan.region)},
-    {KEY_DISK, OPTION_TRUTH, AT(plan.disk)},
-    {KEY_FOR, OPTION_TEXT, AT(plan.down)},
-    {KEY_BEFORE, OPTION_TEXT, AT(plan.before)},
-    {KEY_AFTER, OPTION_TEXT, AT(plan.after)},
-    {KEY_HOMES, OPTION_TEXT, AT(homes)},
-    {KEY_MODE, OPTION_TEXT, AT(plan.mode)},
-    {'c', OPTION_TEXT, AT(cluster.control)},
-    {KEY_STRAYS, OPTION_NUMBER, AT(plan.strays), .high = UINT32_MAX},
-    {KEY_RPO, OPTION_NUMBER, AT(plan.rpo), .high = UINT32_MAX},
-    {KEY_MISSING, OPTION_NUMBER, AT(plan.missing), .high = UINT32_MAX},
-    {KEY_FAILOVER, OPTION_TEXT, AT(plan.failover)},
-    {KEY_TAKEOVER, OPTION_TEXT, AT(plan.takeover)},
-    {KEY_FAILBACK, OPTION_TEXT, AT(plan.failback)},
-    {KEY_PRINT, OPTION_TRUTH, AT(print)},
-    {'s', OPTION_NUMBER, AT(plan.seed), .high = INT64_MAX},
-    {'o', OPTION_TEXT, AT(out)},
-    {'q', OPTION_TRUTH, AT(quiet)},
-};
+// clang-format on
 
 #define USAGE "--lose REGION --for TIME -- PROGRAM..."
 static const struct option_command command = {
-    "tidemark drill",
-    options,
-    slots,
-    array_len(slots),
-    USAGE,
-    "Runs your program on a cluster of its own, takes a home Region away, and tells the takeover "
-    "time, the lost writes and the strays.\v"
-    "The program makes its own tables. It finds the cluster at AWS_ENDPOINT_URL_DYNAMODB. An older "
-    "SDK ignores that variable: pass it the value as its endpoint.\n\n"
-    "Exit code: 0 pass, 1 strays or wrong data, 2 not understood or the harness failed, 3 unknown, "
-    "4 too slow."};
+    "tidemark drill", options, USAGE,
+    .help = "Runs your program on a cluster of its own, takes a home Region away, and tells the "
+            "takeover "
+            "time, the lost writes and the strays.\v"
+            "The program makes its own tables. It finds the cluster at AWS_ENDPOINT_URL_DYNAMODB. "
+            "An older "
+            "SDK ignores that variable: pass it the value as its endpoint.\n\n"
+            "Exit code: 0 pass, 1 strays or wrong data, 2 not understood or the harness failed, 3 "
+            "unknown, "
+            "4 too slow."};
 
 /* ---- Options ---- */
 
@@ -307,8 +272,7 @@ static void print_timeline(const struct outcome *outcome)
         buf_append_text(
             &lines,
             "no --missing limit was set, so the overwritten writes do not fail the drill\n");
-    if (lines.len > 0)
-        fwrite(lines.at, 1, lines.len, stdout);
+    command_print_text(&lines);
 }
 
 static enum outcome_exit play(const struct arguments *arguments, struct scenario *scenario,
@@ -361,18 +325,14 @@ static enum outcome_exit drill(const struct arguments *arguments, struct buf *er
         note_short_after(&arguments->plan, &config, lost);
         return play(arguments, &scenario, buf_view(&written), error);
     }
-    fwrite(written.at, 1, written.len, stdout);
+    command_print_text(&written);
     return OUTCOME_PASS;
 }
 
 int drill_command(int argc, char **argv)
 {
-    struct arguments arguments = {.plan = {.before = "5s",
-                                           .after = "15s",
-                                           .rpo = UINT64_MAX,
-                                           .missing = UINT64_MAX,
-                                           .seed = 1,
-                                           .program = json_array()}};
+    struct arguments arguments = {
+        .plan = {.before = "5s", .after = "15s", .program = json_array()}};
     struct buf error cleanup(buf_deinit) = {0};
     int code = read_arguments(argc, argv, &arguments, &error) ? (int)drill(&arguments, &error)
                                                               : EXIT_USAGE;

@@ -7,9 +7,6 @@
 
 #include "chaos/live/config/config.h"
 
-/* argv[0] is "drill". Returns an exit code of enum outcome_exit. */
-int drill_command(int argc, char **argv);
-
 /* Times are checked texts, such as "5s". A limit that is NULL or UINT64_MAX is not set. */
 struct drill_plan {
     const char *region;

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `tidemark region forget`: its options, and its report in words. */
-
-#include "chaos/live/control/forget.h"
+/* `tidemark region forget` gives a dead Region up, and puts the report on its writes into words. */
 
 #include "chaos/base/text/json_get.h"
-#include "chaos/base/text/value.h"
-#include "chaos/cli/verb.h"
+#include "chaos/cli/command_table.h"
+#include "chaos/live/control/forget.h"
 #include "chaos/live/render/render_internal.h"
 #include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
@@ -156,73 +154,34 @@ static void render_report(json_t *report, struct buf *to)
 
 /* ---- The command ---- */
 
-struct arguments {
-    struct command_options common;
-    const char *wait;
-};
-
-enum { KEY_WAIT = 256 };
-
-static const struct argp_option options[] = {
-    {"wait", KEY_WAIT, "TIME", 0,
-     "How long to wait for the survivors' exchange (default: 30s; at most 1h)", 0},
-    VERB_OPTIONS,
-    {0},
-};
-
-static const struct option_slot slots[] = {
-    VERB_SLOTS(struct arguments),
-    {KEY_WAIT, OPTION_TEXT, .offset = offsetof(struct arguments, wait)},
-};
-
-static const struct option_command forget = {
-    "tidemark region forget",
-    options,
-    slots,
-    array_len(slots),
-    "REGION",
-    "Gives a dead Region up for good, and tells what was lost with it.\v"
-    "The survivors remove it from their eventual tables and exchange its writes.\n"
-    "Its store is refused from then on. `tidemark region restart REGION --empty`\n"
-    "starts it anew. The command can be repeated.\n\n"
-    "Exit code: 0 the survivors hold the same, 1 it is forgotten but a survivor\n"
-    "is down or lacks something, 2 not understood, refused or no cluster."};
-
 /* The disk tells what was stored. Only the journal tells what clients were told. */
-static void add_summary(const struct command_options *common, json_t *report)
+static void add_summary(const struct command_request *request, json_t *report)
 {
-    const struct command_options quiet = {.control = common->control, .quiet = true};
-    json_t *told cleanup(json_release) = command_fetch(&quiet, "GET", "/v1/lost", "");
-    const char *summary = json_get_text(told, "summary");
-    const char *why = json_get_text(told, "error");
+    const struct command_request quiet = {.control = request->control, .quiet = true};
+    json_t *lost cleanup(json_release) = command_fetch(&quiet, "GET", "/v1/lost", "");
+    const char *summary = json_get_text(lost, "summary");
+    const char *why = json_get_text(lost, "error");
     if (summary == NULL && why == NULL)
         why = "the cluster gave no list";
     json_object_update_new(report,
                            json_pack("{s:s?, s:s?}", "summary", summary, "why_no_summary", why));
 }
 
-int forget_command(int argc, char **argv)
+int forget_command(struct invocation *invocation)
 {
-    struct arguments arguments = {0};
-    struct option_words words;
-    uint64_t wait_ns = FORGET_WAIT_MS_DEFAULT * UINT64_C(1000000);
     char path[128];
-    option_parse(&forget, argc, argv, &arguments, &words);
-    if (words.count != 3 || region_id_find(bytes_text(words.at[2])) == REGION_ID_NONE)
+    if (invocation->words.count != 3 ||
+        region_id_find(bytes_text(invocation->words.at[2])) == REGION_ID_NONE)
         return terminal_refuse(
             "expected tidemark region forget REGION, with a name such as eu-west-1");
-    if (arguments.wait != NULL && (!value_time(bytes_text(arguments.wait), &wait_ns) ||
-                                   wait_ns / 1000000 > FORGET_WAIT_MS_MAX))
+    if (!command_read_wait(invocation, FORGET_WAIT_MS_DEFAULT, FORGET_WAIT_MS_MAX))
         return terminal_refuse("--wait: expected a time such as 30s, at most 1h");
-    arguments.common.wait_ms = wait_ns / 1000000;
-    snprintf(path, sizeof(path), "/v1/regions/%s/forget?wait_ms=%u", words.at[2],
-             (unsigned)arguments.common.wait_ms);
-    json_t *report = command_fetch(&arguments.common, "POST", path, "");
+    snprintf(path, sizeof(path), "/v1/regions/%s/forget?wait_ms=%u", invocation->words.at[2],
+             (unsigned)invocation->request.wait_ms);
+    json_t *report cleanup(json_release) = command_fetch(&invocation->request, "POST", path, "");
     if (report == NULL)
         return EXIT_USAGE;
-    bool complete = json_get_flag(report, "complete");
-    add_summary(&arguments.common, report);
-    verb_print(&arguments.common, report, render_report);
-    json_decref(report);
-    return complete ? EXIT_DONE : EXIT_FAILED;
+    add_summary(&invocation->request, report);
+    command_print(invocation, report, render_report);
+    return json_get_flag(report, "complete") ? EXIT_DONE : EXIT_FAILED;
 }

@@ -1,60 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `tidemark keys`: the counts of Contributor Insights in all Regions, and a switch for it. */
+/* `tidemark keys` prints the counts of Contributor Insights in all Regions, and switches it. */
 
 #include <inttypes.h>
 
 #include "chaos/access/condition.h"
-#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/json_get.h"
-#include "chaos/cli/access_command.h"
+#include "chaos/base/text/table_name.h"
+#include "chaos/cli/command_table.h"
 #include "chaos/cli/tables_command.h"
-#include "chaos/cli/verb.h"
-#include "chaos/live/control/access_api.h"
 #include "chaos/live/render/render_internal.h"
 #include "chaos/tables/caller.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
-#include "region/monitor/key_tally.h"
-
-enum { KEY_REGION = 256, KEY_INDEX, KEY_LIMIT, KEY_ENABLE, KEY_DISABLE, KEY_ENDPOINT };
-
-struct arguments {
-    struct command_options common;
-    const char *region, *index, *endpoint;
-    uint64_t limit;
-    bool enable, disable;
-};
-
-static const struct argp_option options[] = {
-    {"region", KEY_REGION, "R", 0, "Only this Region", 0},
-    {"index", KEY_INDEX, "NAME", 0, "Only this global index", 0},
-    {"limit", KEY_LIMIT, "N", 0, "List at most N keys of each kind (default: 10)", 0},
-    {"enable", KEY_ENABLE, NULL, 0,
-     "Switch Contributor Insights on, for the table and its global indexes", 0},
-    {"disable", KEY_DISABLE, NULL, 0, "Switch it off, and forget the counts", 0},
-    {"endpoint", KEY_ENDPOINT, "URL", 0,
-     "For these two: the front door, if a container maps it to another port", 0},
-    VERB_OPTIONS,
-    {0}};
-static const struct option_slot slots[] = {
-    VERB_SLOTS(struct arguments),
-    {KEY_REGION, OPTION_TEXT, .offset = offsetof(struct arguments, region)},
-    {KEY_INDEX, OPTION_TEXT, .offset = offsetof(struct arguments, index)},
-    {KEY_LIMIT, OPTION_NUMBER, .offset = offsetof(struct arguments, limit), .high = KEY_TALLY_MAX},
-    {KEY_ENABLE, OPTION_TRUTH, .offset = offsetof(struct arguments, enable)},
-    {KEY_DISABLE, OPTION_TRUTH, .offset = offsetof(struct arguments, disable)},
-    {KEY_ENDPOINT, OPTION_TEXT, .offset = offsetof(struct arguments, endpoint)}};
-static const struct option_command command = {
-    "tidemark keys",
-    options,
-    slots,
-    array_len(slots),
-    "TABLE",
-    "Lists the most used and the most throttled keys of a table and its global indexes, in each "
-    "Region. Keys are counted while Contributor Insights is on, since the Region was started.\v"
-    "Exit code: 0 done, 1 failed, 2 not understood, or no such cluster or table, 3 Contributor "
-    "Insights is off everywhere."};
 
 /* ---- The answer in words ---- */
 
@@ -124,27 +82,27 @@ static bool matches(const char *wanted, json_t *text_or_null)
 }
 
 /* The answer, with only the counts that the options select. NULL: a message has said why not. */
-static json_t *fetch(const struct arguments *arguments, const char *table, uint64_t limit)
+static json_t *fetch(const struct invocation *invocation, const char *table, uint64_t limit)
 {
     char route[TABLE_NAME_BYTES_MAX + 64];
     snprintf(route, sizeof(route), "/v1/keys?table=%s&limit=%" PRIu64, table, limit);
-    json_t *answer cleanup(json_release) = command_fetch(&arguments->common, "GET", route, "");
+    json_t *answer cleanup(json_release) = command_fetch(&invocation->request, "GET", route, "");
     json_t *counts = json_object_get(answer, "counts"), *silent = json_object_get(answer, "silent");
     for (size_t i = json_array_size(counts); i-- > 0;) {
-        if (!matches(arguments->region, json_object_get(json_array_get(counts, i), "region")) ||
-            !matches(arguments->index, json_object_get(json_array_get(counts, i), "index")))
+        if (!matches(invocation->region, json_object_get(json_array_get(counts, i), "region")) ||
+            !matches(invocation->index, json_object_get(json_array_get(counts, i), "index")))
             json_array_remove(counts, i);
     }
     for (size_t i = json_array_size(silent); i-- > 0;) {
-        if (!matches(arguments->region, json_array_get(silent, i)))
+        if (!matches(invocation->region, json_array_get(silent, i)))
             json_array_remove(silent, i);
     }
     if (answer == NULL || json_array_size(counts) + json_array_size(silent) > 0)
         return steal(&answer);
     fprintf(stderr, "tidemark: there is no table %s%s%s%s%s\n", table,
-            arguments->index ? " with the global index " : "",
-            arguments->index ? arguments->index : "", arguments->region ? " in " : "",
-            arguments->region ? arguments->region : "");
+            invocation->index ? " with the global index " : "",
+            invocation->index ? invocation->index : "", invocation->region ? " in " : "",
+            invocation->region ? invocation->region : "");
     return NULL;
 }
 
@@ -163,13 +121,13 @@ static void on_switched(void *context, const struct caller_reply *reply)
 }
 
 /* Returns an exit code. */
-static int switch_all(const struct arguments *arguments, const char *table)
+static int switch_all(const struct invocation *invocation, const char *table)
 {
     struct tables_target target;
     struct switching switching = {0};
-    json_t *answer cleanup(json_release) = fetch(arguments, table, 0);
+    json_t *answer cleanup(json_release) = fetch(invocation, table, 0);
     const json_t *counts = json_object_get(answer, "counts");
-    if (answer == NULL || !tables_find_target(&arguments->common, arguments->endpoint, &target))
+    if (answer == NULL || !tables_find_target(&invocation->request, invocation->endpoint, &target))
         return EXIT_USAGE;
     loop_init(&switching.loop);
     struct caller *caller =
@@ -183,7 +141,7 @@ static int switch_all(const struct arguments *arguments, const char *table)
         caller_send_json(caller, request,
                          json_pack("{s:s, s:s*, s:s}", "TableName", table, "IndexName",
                                    json_get_text(entry, "index"), "ContributorInsightsAction",
-                                   arguments->enable ? "ENABLE" : "DISABLE"),
+                                   invocation->enable ? "ENABLE" : "DISABLE"),
                          on_switched, &switching);
         loop_run(&switching.loop);
     }
@@ -203,23 +161,20 @@ static bool counts_anywhere(const json_t *answer)
     return false;
 }
 
-int keys_command(int argc, char **argv)
+int keys_command(struct invocation *invocation)
 {
-    struct arguments arguments = {.limit = KEYS_LIMIT_DEFAULT};
-    struct option_words words = {0};
-    option_parse(&command, argc, argv, &arguments, &words);
-    if (words.count != 2 || !table_name_allowed(words.at[1]))
+    if (invocation->words.count != 2 || !table_name_allowed(invocation->words.at[1]))
         return terminal_refuse("expected tidemark keys TABLE, with " TABLE_NAME_EXPECTED);
-    if (arguments.enable && arguments.disable)
+    if (invocation->enable && invocation->disable)
         return terminal_refuse("--enable and --disable exclude each other");
-    const char *table = words.at[1];
-    bool switches = arguments.enable || arguments.disable;
-    int exit_code = switches ? switch_all(&arguments, table) : EXIT_DONE;
+    const char *table = invocation->words.at[1];
+    bool switches = invocation->enable || invocation->disable;
+    int exit_code = switches ? switch_all(invocation, table) : EXIT_DONE;
     json_t *answer cleanup(json_release) =
-        exit_code != EXIT_USAGE ? fetch(&arguments, table, arguments.limit) : NULL;
+        exit_code != EXIT_USAGE ? fetch(invocation, table, invocation->limit) : NULL;
     if (answer == NULL)
         return EXIT_USAGE;
-    verb_print(&arguments.common, answer, render_keys);
+    command_print(invocation, answer, render_keys);
     if (switches || counts_anywhere(answer))
         return exit_code;
     fprintf(stderr, "tidemark: no keys are counted; begin with `tidemark keys %s --enable`\n",

@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The options of `tidemark sim`. */
-
-#include "chaos/cli/sim_command.h"
+/* `tidemark sim` runs the real cores in virtual time, by seeds or by a scenario. `tidemark merge`
+ * is here because it plays failed seeds in the simulator. */
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "chaos/base/os/option.h"
-#include "chaos/base/os/terminal.h"
 #include "chaos/campaign/worker.h"
-#include "chaos/cli/command.h"
+#include "chaos/cli/command_table.h"
 #include "chaos/scenario/random.h"
 #include "chaos/scenario/shipped.h"
 #include "chaos/sim/scenario/play.h"
@@ -21,25 +18,6 @@
 #include "conflict/base/plant.h"
 #include "region/api/json/json.h"
 
-enum option_key {
-    KEY_MODE = 'm',
-    KEY_SEEDS = 'n',
-    KEY_FIRST = 'f',
-    KEY_SCENARIO = 's',
-    KEY_TRACE = 't',
-    KEY_DIAGRAM = 'd',
-    KEY_REPORT = 'r',
-    KEY_JSON = 'j',
-    KEY_TWICE = 256,
-    KEY_FAULTS,
-    KEY_LUCK,
-    KEY_OPERATIONS,
-    KEY_SHARD,
-    KEY_OUT,
-    KEY_REPEAT,
-    KEY_PLANT
-};
-
 #define NOT_GIVEN UINT64_MAX
 #define SEEDS_MAX UINT64_C(1000000000000) /* with any first one they stay below 2^64 */
 
@@ -48,39 +26,6 @@ struct arguments {
     struct share_place shard;   /* count 0: not given */
     struct batch_options batch; /* its numbers: NOT_GIVEN */
     bool has_faults, json;
-};
-
-static const struct argp_option options[] = {
-    {"mode", KEY_MODE, "mrec|mrsc|consensus", 0,
-     "Eventual tables, strong tables, or their consensus protocol alone (default: all three)", 1},
-    {"scenario", KEY_SCENARIO, "FILE|NAME", 0,
-     "Play a scenario of `tidemark chaos` in virtual time", 1},
-    {"seeds", KEY_SEEDS, "N", 0, "The number of seeds (default: 100; 1 with a scenario)", 1},
-    {"first", KEY_FIRST, "N", 0, "The first seed (default: 1, or the scenario's)", 1},
-    {"shard", KEY_SHARD, "I/N", 0, WORKER_SHARD_HELP, 1},
-    {"out", KEY_OUT, "DIR", 0, "With --shard: the folder of the campaign", 1},
-    {"twice", KEY_TWICE, NULL, 0, "Run each seed twice, and require the same end", 1},
-    {"diagram", KEY_DIAGRAM, "FILE.svg", 0,
-     "Draw the messages before the first violation; a single seed is always drawn", 1},
-    {"report", KEY_REPORT, "FILE.html", 0,
-     "With a scenario: write the report of the seed that fails, else of the last", 1},
-    {"trace", KEY_TRACE, NULL, 0, "Print the Regions' trace on standard error", 1},
-    {"json", KEY_JSON, NULL, 0, "Print JSON", 1},
-    {NULL, 0, NULL, 0, "To repeat a failure in its reduced form:", 2},
-    {"faults", KEY_FAULTS, "N,N,...", 0, "Keep only these of the drawn faults, or none", 2},
-    {"luck", KEY_LUCK, "N", 0, "Vary the random choices that follow the drawing of faults", 2},
-    {"operations", KEY_OPERATIONS, "N", 0, "Clients send at most N operations", 2},
-#ifdef TIDEMARK_PLANTED
-    {"plant", KEY_PLANT, "BUG", 0, "With a deliberate bug (conflict/base/plant.h)", 3},
-#endif
-    /* Release 0.1.0 took this abbreviation, which would also fit --out. */
-    {"o", KEY_OPERATIONS, "X", OPTION_HIDDEN, NULL, 0},
-    /* The option of `chaos run` is refused with advice. Its abbreviations stay --report. */
-    {"repeat", KEY_REPEAT, "X", OPTION_HIDDEN | OPTION_ARG_OPTIONAL, NULL, 0},
-    {"r", KEY_REPORT, "X", OPTION_HIDDEN, NULL, 0},
-    {"re", KEY_REPORT, "X", OPTION_HIDDEN, NULL, 0},
-    {"rep", KEY_REPORT, "X", OPTION_HIDDEN, NULL, 0},
-    {0},
 };
 
 static const char doc[] =
@@ -122,12 +67,6 @@ static void take_shard(void *arguments, char *text, struct argp_state *state)
     ((struct arguments *)arguments)->shard = worker_take_place(text, state);
 }
 
-static void refuse_repeat(void *arguments, char *text, struct argp_state *state)
-{
-    (void)arguments, (void)text;
-    argp_error(state, "--repeat is an option of `tidemark chaos run`; here it is --seeds N");
-}
-
 #ifdef TIDEMARK_PLANTED
 static void take_plant(void *arguments, char *name, struct argp_state *state)
 {
@@ -142,30 +81,47 @@ static void take_plant(void *arguments, char *name, struct argp_state *state)
 }
 #endif
 
-#define AT(member) offsetof(struct arguments, member)
-static const struct option_slot slots[] = {
-    {KEY_MODE, OPTION_CALL, 0, 0, 0, take_mode},
-    {KEY_SCENARIO, OPTION_TEXT, AT(scenario), 0, 0, NULL},
-    {KEY_SEEDS, OPTION_NUMBER, AT(batch.seeds), 1, SEEDS_MAX, NULL},
-    {KEY_FIRST, OPTION_NUMBER, AT(batch.first), 0, INT64_MAX, NULL},
-    {KEY_SHARD, OPTION_CALL, 0, 0, 0, take_shard},
-    {KEY_OUT, OPTION_TEXT, AT(out), 0, 0, NULL},
-    {KEY_REPEAT, OPTION_CALL, 0, 0, 0, refuse_repeat},
-    {KEY_TWICE, OPTION_TRUTH, AT(batch.twice), 0, 0, NULL},
-    {KEY_DIAGRAM, OPTION_TEXT, AT(batch.diagram), 0, 0, NULL},
-    {KEY_REPORT, OPTION_TEXT, AT(batch.report), 0, 0, NULL},
-    {KEY_TRACE, OPTION_TRUTH, AT(batch.trace), 0, 0, NULL},
-    {KEY_JSON, OPTION_TRUTH, AT(json), 0, 0, NULL},
-    {KEY_FAULTS, OPTION_CALL, 0, 0, 0, take_faults},
-    {KEY_LUCK, OPTION_NUMBER, AT(batch.luck), 0, INT64_MAX, NULL},
-    {KEY_OPERATIONS, OPTION_NUMBER, AT(batch.operations_max), 0, INT64_MAX, NULL},
+#define MEMBER(member) OPTION_MEMBER(struct arguments, member)
+// clang-format off
+static const struct option_row options[] = {
+    {"mode", "mrec|mrsc|consensus",
+     "Eventual tables, strong tables, or their consensus protocol alone (default: all three)",
+     .group = 1, .take = take_mode, .letter = 'm'},
+    {"scenario", "FILE|NAME", "Play a scenario of `tidemark chaos` in virtual time",
+     MEMBER(scenario), .letter = 's'},
+    {"seeds", "N", "The number of seeds (default: 100; 1 with a scenario)", MEMBER(batch.seeds),
+     .low = 1, .high = SEEDS_MAX, .initial = NOT_GIVEN, .letter = 'n'},
+    {"first", "N", "The first seed (default: 1, or the scenario's)", MEMBER(batch.first),
+     .high = INT64_MAX, .initial = NOT_GIVEN, .letter = 'f'},
+    {"shard", "I/N", WORKER_SHARD_HELP, .take = take_shard},
+    {"out", "DIR", "With --shard: the folder of the campaign", MEMBER(out)},
+    {"twice", NULL, "Run each seed twice, and require the same end", MEMBER(batch.twice)},
+    {"diagram", "FILE.svg",
+     "Draw the messages before the first violation; a single seed is always drawn",
+     MEMBER(batch.diagram), .letter = 'd'},
+    {"report", "FILE.html",
+     "With a scenario: write the report of the seed that fails, else of the last",
+     MEMBER(batch.report), .letter = 'r', .abbreviations = {"r", "re", "rep"}},
+    {"trace", NULL, "Print the Regions' trace on standard error", MEMBER(batch.trace),
+     .letter = 't'},
+    {"json", NULL, "Print JSON", MEMBER(json), .letter = 'j'},
+    {.help = "To repeat a failure in its reduced form:", .group = 2},
+    {"faults", "N,N,...", "Keep only these of the drawn faults, or none", .take = take_faults},
+    {"luck", "N", "Vary the random choices that follow the drawing of faults", MEMBER(batch.luck),
+     .high = INT64_MAX, .initial = NOT_GIVEN},
+    {"operations", "N", "Clients send at most N operations", MEMBER(batch.operations_max),
+     .high = INT64_MAX, .initial = NOT_GIVEN, .abbreviations = {"o"}},
+    {"repeat", "X", "--repeat is an option of `tidemark chaos run`; here it is --seeds N",
+     .kind = OPTION_REFUSED},
 #ifdef TIDEMARK_PLANTED
-    {KEY_PLANT, OPTION_CALL, 0, 0, 0, take_plant},
+    {"plant", "BUG", "With a deliberate bug (conflict/base/plant.h)", .group = 3,
+     .take = take_plant},
 #endif
+    {0},
 };
+// clang-format on
 
-static const struct option_command sim = {"tidemark sim",   options, slots,
-                                          array_len(slots), NULL,    doc};
+static const struct option_command sim = {"tidemark sim", options, .help = doc};
 
 /* ---- Worlds ---- */
 
@@ -235,17 +191,13 @@ static int run_scenario(const struct arguments *arguments, json_t *to)
 
 static int run_share(const struct arguments *arguments)
 {
-    if (arguments->shard.count == 0) {
-        fputs("tidemark: --out is for a campaign; add --shard I/N, or --shard 1/1 for all seeds\n",
-              stderr);
-        return EXIT_USAGE;
-    }
-    if (arguments->batch.diagram || arguments->batch.report) {
-        fputs("tidemark: --diagram and --report are not for --shard; add them to a command that "
-              "`tidemark merge` prints\n",
-              stderr);
-        return EXIT_USAGE;
-    }
+    if (arguments->shard.count == 0)
+        return terminal_refuse(
+            "--out is for a campaign; add --shard I/N, or --shard 1/1 for all seeds");
+    if (arguments->batch.diagram || arguments->batch.report)
+        return terminal_refuse(
+            "--diagram and --report are not for --shard; add them to a command that "
+            "`tidemark merge` prints");
     if (worker_refuses_seeds(arguments->shard, arguments->batch.seeds != NOT_GIVEN, "--seeds"))
         return EXIT_USAGE;
     return seeds_run_share(&(struct seeds_options){.mode = arguments->mode,
@@ -256,13 +208,9 @@ static int run_share(const struct arguments *arguments)
                                                    .batch = arguments->batch});
 }
 
-int simulate_command(int argc, char **argv)
+int sim_command(int argc, char **argv)
 {
-    struct arguments arguments = {.batch = {.first = NOT_GIVEN,
-                                            .seeds = NOT_GIVEN,
-                                            .faults = UINT64_MAX,
-                                            .luck = NOT_GIVEN,
-                                            .operations_max = NOT_GIVEN}};
+    struct arguments arguments = {.batch.faults = UINT64_MAX};
     struct option_words words;
     option_parse(&sim, argc, argv, &arguments, &words);
     struct batch_options *batch = &arguments.batch;
@@ -270,16 +218,12 @@ int simulate_command(int argc, char **argv)
         !arguments.has_faults && batch->luck == NOT_GIVEN && batch->operations_max == NOT_GIVEN;
     batch->luck = batch->luck == NOT_GIVEN ? 0 : batch->luck;
     batch->quiet = arguments.json;
-    if (arguments.mode && arguments.scenario) {
-        fprintf(stderr, "tidemark: --scenario has its own mode; leave out --mode\n");
-        return EXIT_USAGE;
-    }
+    if (arguments.mode && arguments.scenario)
+        return terminal_refuse("--scenario has its own mode; leave out --mode");
     if (arguments.shard.count > 0 || arguments.out)
         return run_share(&arguments);
-    if (batch->report && !arguments.scenario) {
-        fprintf(stderr, "tidemark: --report is of a scenario; add --scenario FILE|NAME\n");
-        return EXIT_USAGE;
-    }
+    if (batch->report && !arguments.scenario)
+        return terminal_refuse("--report is of a scenario; add --scenario FILE|NAME");
     setvbuf(stdout, NULL, _IOLBF, 0);
     json_t *found cleanup(json_release) = json_array();
     int exit_code =
@@ -291,7 +235,15 @@ int simulate_command(int argc, char **argv)
     return exit_code;
 }
 
-int simulate_merge_command(int argc, char **argv)
+int merge_command(struct invocation *invocation)
 {
-    return merge_command(argc, argv, seeds_play);
+    if (invocation->words.count != 2 || *invocation->words.at[1] == 0)
+        return terminal_refuse("merge takes one folder, which holds the shares at any depth");
+    if (invocation->out != NULL && *invocation->out == 0)
+        return terminal_refuse("--out: expected a folder");
+    const struct merge_options merge = {.out = invocation->out,
+                                        .simulate = invocation->limit,
+                                        .json = invocation->json,
+                                        .play = seeds_play};
+    return merge_run(invocation->words.at[1], &merge);
 }

@@ -7,9 +7,8 @@
 #include <unistd.h>
 
 #include "chaos/base/os/paths.h"
-#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/json_get.h"
-#include "chaos/cli/verb.h"
+#include "chaos/cli/command_table.h"
 #include "chaos/tables/load.h"
 #include "chaos/tables/save.h"
 #include "chaos/tables/sources/sources.h"
@@ -18,55 +17,17 @@
 #include "conflict/region_id.h"
 #include "region/api/client_proof.h"
 
-enum { KEY_ITEMS = 256, KEY_PARAMETERS, KEY_ENDPOINT };
 enum { DOOR_ANSWER_MS_MAX = 5000 };
-
-struct arguments {
-    struct command_options common;
-    struct option_words words;
-    struct table_sources sources;
-    const char *endpoint;
-};
-
-static const struct argp_option options[] = {
-    VERB_OPTIONS,
-    {"items", KEY_ITEMS, "TABLE=PATH", 0,
-     "For load: the table's items, in a file or the folder of an export; repeatable", 0},
-    {"parameters", KEY_PARAMETERS, "NAME=VALUE", 0,
-     "For load: a parameter of the templates; repeatable", 0},
-    {"endpoint", KEY_ENDPOINT, "URL", 0,
-     "The front door, if a container maps it to another port (default: as the cluster tells)", 0},
-    {0}};
-static const struct option_slot slots[] = {
-    VERB_SLOTS(struct arguments),
-    {KEY_ITEMS, OPTION_ARRAY, .offset = offsetof(struct arguments, sources.items)},
-    {KEY_PARAMETERS, OPTION_ARRAY, .offset = offsetof(struct arguments, sources.parameters)},
-    {KEY_ENDPOINT, OPTION_TEXT, .offset = offsetof(struct arguments, endpoint)}};
-static const struct option_command command = {
-    "tidemark tables",
-    options,
-    slots,
-    array_len(slots),
-    "load PATH...\nsave DIR [TABLE...]",
-    "Makes tables from files, or writes the cluster's tables and items into a folder.\v"
-    "A file has the output of `aws dynamodb describe-table`, a CreateTable request, a "
-    "CloudFormation template, a serverless.yml, a model of NoSQL Workbench or `terraform show "
-    "-json`. A PATH may also be a "
-    "folder, such as one that "
-    "`save` has written. "
-    "A table that exists is kept as it is. After a load, `tidemark reset` returns to the data of "
-    "that moment.\n\n"
-    "Exit code: 0 done, 1 failed, 2 not understood, a mistake in a file, or no cluster."};
 
 /* ---- Finding the cluster ---- */
 
 /* Another server may have the door's port on this side of a container's boundary. */
-static bool is_its_door(const char *door, const json_t *told)
+static bool is_its_door(const char *door, const json_t *cluster)
 {
-    const struct command_options quiet = {
+    const struct command_request quiet = {
         .control = door, .timeout_ms = DOOR_ANSWER_MS_MAX, .quiet = true};
     json_t *answer cleanup(json_release) = command_fetch(&quiet, "GET", "/tidemark/cluster", "");
-    if (json_equal(json_object_get(answer, "cluster"), json_object_get(told, "cluster")))
+    if (json_equal(json_object_get(answer, "cluster"), json_object_get(cluster, "cluster")))
         return true;
     fprintf(stderr,
             "tidemark: the cluster's front door does not answer at %s: name it with --endpoint\n",
@@ -74,25 +35,25 @@ static bool is_its_door(const char *door, const json_t *told)
     return false;
 }
 
-bool tables_find_target(const struct command_options *common, const char *endpoint,
+bool tables_find_target(const struct command_request *request, const char *endpoint,
                         struct tables_target *ret)
 {
     struct address door;
     const char *region;
     int port;
-    json_t *told cleanup(json_release) = command_fetch(common, "GET", "/v1/endpoint", "");
-    if (told == NULL)
+    json_t *cluster cleanup(json_release) = command_fetch(request, "GET", "/v1/endpoint", "");
+    if (cluster == NULL)
         return false;
-    const char *host = json_get_text(told, "host");
-    if (json_unpack(told, "{s:i, s:s, s:I}", "port", &port, "first_region", &region, "resets",
+    const char *host = json_get_text(cluster, "host");
+    if (json_unpack(cluster, "{s:i, s:s, s:I}", "port", &port, "first_region", &region, "resets",
                     &ret->resets) != 0 ||
         (ret->first_region = region_id_find(bytes_text(region))) == REGION_ID_NONE ||
-        !command_find_address(command_control(common), ret->control) ||
+        !command_find_address(command_control(request), ret->control) ||
         !address_parse(bytes_text(ret->control), &door)) {
         fputs("tidemark: " COMMAND_FOREIGN_ANSWER "\n", stderr);
         return false;
     }
-    const char *key = json_get_text(told, "cluster_key");
+    const char *key = json_get_text(cluster, "cluster_key");
     snprintf(ret->cluster_key, sizeof(ret->cluster_key), "%s", key != NULL ? key : "");
     if (host != NULL)
         snprintf(door.host, sizeof(door.host), "%s", host);
@@ -102,7 +63,7 @@ bool tables_find_target(const struct command_options *common, const char *endpoi
         terminal_refuse("--endpoint: expected HOST:PORT or http://HOST:PORT");
         return false;
     }
-    return is_its_door(ret->door, told);
+    return is_its_door(ret->door, cluster);
 }
 
 static void render_tables(json_t *answer, struct buf *to)
@@ -116,10 +77,10 @@ static void render_tables(json_t *answer, struct buf *to)
     }
 }
 
-static void print_report(const struct arguments *arguments, json_t *rows)
+static void print_report(const struct invocation *invocation, json_t *rows)
 {
     json_t *answer cleanup(json_release) = json_pack("{s:o}", "tables", rows);
-    verb_print(&arguments->common, answer, render_tables);
+    command_print(invocation, answer, render_tables);
 }
 
 /* ---- load ---- */
@@ -140,7 +101,7 @@ static void on_loaded(void *context, const char *error)
     loop_stop(&wait->loop);
 }
 
-static int carry_out(const struct arguments *arguments, const struct tables_target *target,
+static int carry_out(const struct invocation *invocation, const struct tables_target *target,
                      struct load_wait *wait)
 {
     loop_init(&wait->loop);
@@ -155,26 +116,26 @@ static int carry_out(const struct arguments *arguments, const struct tables_targ
         return EXIT_FAILED;
     char route[64];
     snprintf(route, sizeof(route), "/v1/baseline?resets=%lld", (long long)target->resets);
-    json_t *taken cleanup(json_release) = command_fetch(&arguments->common, "POST", route, "");
-    print_report(arguments, rows);
+    json_t *taken cleanup(json_release) = command_fetch(&invocation->request, "POST", route, "");
+    print_report(invocation, rows);
     return taken != NULL ? EXIT_DONE : EXIT_FAILED;
 }
 
-static int run_load(struct arguments *arguments)
+static int run_load(struct invocation *invocation)
 {
     struct tables_target target;
     struct load_wait wait;
     struct buf error cleanup(buf_deinit) = {0};
-    if (!tables_find_target(&arguments->common, arguments->endpoint, &target))
+    if (!tables_find_target(&invocation->request, invocation->endpoint, &target))
         return EXIT_USAGE;
-    arguments->sources.tables = json_array();
-    for (int i = 2; i < arguments->words.count; i++)
-        json_array_append_new(arguments->sources.tables,
-                              json_string_nocheck(arguments->words.at[i]));
+    invocation->sources.tables = json_array();
+    for (int i = 2; i < invocation->words.count; i++)
+        json_array_append_new(invocation->sources.tables,
+                              json_string_nocheck(invocation->words.at[i]));
     plans_init(&wait.plans, target.first_region);
     int exit_code = EXIT_USAGE;
-    if (sources_read(&arguments->sources, &wait.plans, &error))
-        exit_code = carry_out(arguments, &target, &wait);
+    if (sources_read(&invocation->sources, &wait.plans, &error))
+        exit_code = carry_out(invocation, &target, &wait);
     else
         terminal_print_lines(buf_view(&error));
     plans_deinit(&wait.plans);
@@ -197,14 +158,14 @@ static bool is_empty_folder(const char *path)
     return empty;
 }
 
-static int run_save(const struct arguments *arguments)
+static int run_save(const struct invocation *invocation)
 {
-    const char *folder = arguments->words.at[2];
+    const char *folder = invocation->words.at[2];
     struct tables_target target;
     struct buf error cleanup(buf_deinit) = {0};
-    if (arguments->sources.items != NULL || arguments->sources.parameters != NULL)
+    if (invocation->sources.items != NULL || invocation->sources.parameters != NULL)
         return terminal_refuse("--items and --parameters are for `tidemark tables load` only");
-    if (!tables_find_target(&arguments->common, arguments->endpoint, &target))
+    if (!tables_find_target(&invocation->request, invocation->endpoint, &target))
         return EXIT_USAGE;
     bool is_new = access(folder, F_OK) != 0;
     if (!paths_make(folder, 0777) || !is_empty_folder(folder)) {
@@ -213,12 +174,12 @@ static int run_save(const struct arguments *arguments)
     }
     const struct save_order order = {{target.door, target.control, target.cluster_key},
                                      folder,
-                                     arguments->words.at + 3,
-                                     (uint32_t)arguments->words.count - 3};
+                                     invocation->words.at + 3,
+                                     (uint32_t)invocation->words.count - 3};
     json_t *rows = save_tables(&order, &error);
     terminal_print_lines(buf_view(&error));
     if (rows != NULL) {
-        print_report(arguments, rows);
+        print_report(invocation, rows);
         return EXIT_DONE;
     }
     if (paths_empty(folder) < 0 || (is_new && rmdir(folder) != 0))
@@ -226,17 +187,12 @@ static int run_save(const struct arguments *arguments)
     return EXIT_FAILED;
 }
 
-int tables_command(int argc, char **argv)
+int tables_command(struct invocation *invocation)
 {
-    struct arguments arguments = {0};
-    option_parse(&command, argc, argv, &arguments, &arguments.words);
-    bool has_path = arguments.words.count > 2 && *arguments.words.at[2] != 0;
-    const char *verb = has_path ? arguments.words.at[1] : "";
-    int exit_code = strcmp(verb, "load") == 0 ? run_load(&arguments)
-                    : strcmp(verb, "save") == 0
-                        ? run_save(&arguments)
-                        : terminal_refuse("expected tidemark tables load "
-                                          "PATH..., or tidemark tables save DIR");
-    sources_deinit(&arguments.sources);
-    return exit_code;
+    bool has_path = invocation->words.count > 2 && *invocation->words.at[2] != 0;
+    if (has_path && strcmp(invocation->words.at[1], "load") == 0)
+        return run_load(invocation);
+    if (has_path && strcmp(invocation->words.at[1], "save") == 0)
+        return run_save(invocation);
+    return terminal_refuse("expected tidemark tables load PATH..., or tidemark tables save DIR");
 }

@@ -8,8 +8,6 @@
 #include "chaos/cli/command.h"
 #include "region/api/client_proof.h"
 
-int tables_command(int argc, char **argv);
-
 struct tables_target {
     char door[ADDRESS_MAX], control[ADDRESS_MAX];
     char cluster_key[CLUSTER_KEY_LEN + 1];
@@ -17,7 +15,7 @@ struct tables_target {
     json_int_t resets; /* of the cluster, so far */
 };
 /* Finds the cluster's front door, unless `endpoint` names it. False: a message has said why. */
-bool tables_find_target(const struct command_options *common, const char *endpoint,
+bool tables_find_target(const struct command_request *request, const char *endpoint,
                         struct tables_target *ret);
 
 #endif

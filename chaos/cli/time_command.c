@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-
-#include "chaos/cli/time_command.h"
+/* `tidemark clock` shows and moves the Regions' clocks, and `tidemark ttl` decides when items
+ * expire. Their words are the command, a verb, a Region and perhaps a value. */
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
-#include "chaos/cli/verb.h"
+#include "chaos/cli/command_table.h"
 #include "chaos/live/control/region_ask.h"
 #include "chaos/live/render/render_internal.h"
 #include "chaos/live/status/status.h"
@@ -13,55 +13,31 @@
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
 
-struct arguments {
-    struct command_options common;
-    struct option_words words; /* the command, a verb, a Region, a value */
-};
-
-enum { KEY_TABLE = 256 };
-static const struct option_slot slots[] = {
-    VERB_SLOTS(struct arguments),
-    {KEY_TABLE, OPTION_TEXT, .offset = offsetof(struct arguments, common.table)},
-};
-
 /* Takes the body, and prints the answer. NULL: a message has said why there is none. */
-static json_t *post(const struct arguments *arguments, const char *verb, json_t *body,
-                    void (*render)(json_t *answer, struct buf *to))
+static json_t *post(const struct invocation *invocation, const char *verb, json_t *body,
+                    command_render_fn render)
 {
-    const char *region = arguments->words.at[2];
+    const char *region = invocation->words.at[2];
     char *path = text_new("/v1/regions/%s/%s", region, verb), *dumped = json_dumps(body, 0);
     json_t *answer = NULL;
     if (region_id_find(bytes_text(region)) == REGION_ID_NONE)
         terminal_refuse("expected the name of a region, such as us-east-1");
     else
-        answer = command_fetch(&arguments->common, "POST", path, dumped);
+        answer = command_fetch(&invocation->request, "POST", path, dumped);
     if (answer != NULL)
-        verb_print(&arguments->common, answer, render);
+        command_print(invocation, answer, render);
     json_decref(body);
     free(dumped);
     free(path);
     return answer;
 }
 
-static bool has_form(const struct arguments *arguments, const char *verb, int word_count)
+static bool has_form(const struct invocation *invocation, const char *verb, int word_count)
 {
-    return arguments->words.count == word_count && strcmp(arguments->words.at[1], verb) == 0;
+    return invocation->words.count == word_count && strcmp(invocation->words.at[1], verb) == 0;
 }
 
 /* ---- tidemark clock ---- */
-
-static const struct argp_option clock_options[] = {VERB_OPTIONS, {0}};
-static const struct option_command clock_command = {
-    "tidemark clock",
-    clock_options,
-    slots,
-    array_len(slots),
-    "[offset REGION MS | rate REGION PPM | reset REGION]",
-    "Shows or moves the Regions' wall clocks. A clock stays moved when its Region restarts.\v"
-    "  offset R MS    MS ahead of this machine's clock: 5000, -90s, 2h, P8D\n"
-    "  rate R PPM     gains PPM ms in a million; -1000000 stops the clock\n"
-    "  reset R        no offset and no rate\n\n"
-    "Exit code: 0 done, 2 not understood, refused or no cluster."};
 
 /* A running Region tells its clock itself, since a program may have set it at the Region's port. */
 static json_t *clock_of(json_t *region)
@@ -82,9 +58,10 @@ static void render_clocks(json_t *regions, struct buf *to)
         render_clock(json_array_get(regions, i), to);
 }
 
-static int show_clocks(const struct command_options *options)
+static int show_clocks(const struct invocation *invocation)
 {
-    json_t *console = command_fetch(options, "GET", "/v1/console", "");
+    json_t *console cleanup(json_release) =
+        command_fetch(&invocation->request, "GET", "/v1/console", "");
     if (console == NULL)
         return EXIT_USAGE;
     size_t i;
@@ -95,8 +72,7 @@ static int show_clocks(const struct command_options *options)
             json_array_append_new(clocks, json_pack("{s:s, s:o}", "name", text(region, "name"),
                                                     "clock", clock_of(region)));
     }
-    verb_print(options, clocks, render_clocks);
-    json_decref(console);
+    command_print(invocation, clocks, render_clocks);
     return EXIT_DONE;
 }
 
@@ -111,55 +87,38 @@ static void render_change(json_t *region, struct buf *to)
 }
 
 /* NULL: the words are not understood. */
-static json_t *read_change(const struct arguments *arguments)
+static json_t *read_change(const struct invocation *invocation)
 {
-    struct bytes word = bytes_text(arguments->words.at[arguments->words.count - 1]);
+    struct bytes word = bytes_text(invocation->words.at[invocation->words.count - 1]);
     int64_t value;
-    if (has_form(arguments, "reset", 3))
+    if (has_form(invocation, "reset", 3))
         return json_pack("{s:i, s:i}", "offset_ms", 0, "rate_ppm", 0);
-    if (has_form(arguments, "rate", 4) && value_signed(word, &value))
+    if (has_form(invocation, "rate", 4) && value_signed(word, &value))
         return json_pack("{s:I}", "rate_ppm", (json_int_t)value);
-    if (has_form(arguments, "offset", 4) && value_signed(word, &value))
+    if (has_form(invocation, "offset", 4) && value_signed(word, &value))
         return json_pack("{s:I}", "offset_ms", (json_int_t)value);
-    if (has_form(arguments, "offset", 4) && value_offset(word, &value))
+    if (has_form(invocation, "offset", 4) && value_offset(word, &value))
         return json_pack("{s:I}", "offset_ms", (json_int_t)value / 1000000);
     return NULL;
 }
 
-int time_command_clock(int argc, char **argv)
+int clock_command(struct invocation *invocation)
 {
-    struct arguments arguments = {0};
-    option_parse(&clock_command, argc, argv, &arguments, &arguments.words);
-    if (arguments.words.count == 1)
-        return show_clocks(&arguments.common);
-    json_t *change = read_change(&arguments);
-    if (change == NULL && has_form(&arguments, "offset", 4))
+    if (invocation->words.count == 1)
+        return show_clocks(invocation);
+    json_t *change = read_change(invocation);
+    if (change == NULL && has_form(invocation, "offset", 4))
         return terminal_refuse(
             "expected an offset in ms, s, m or h, such as -90s or 1h30m; eight days "
             "are 192h or P8D");
     if (change == NULL)
         return terminal_refuse(
             "expected tidemark clock [offset REGION MS | rate REGION PPM | reset REGION]");
-    json_t *answer cleanup(json_release) = post(&arguments, "clock", change, render_change);
+    json_t *answer cleanup(json_release) = post(invocation, "clock", change, render_change);
     return answer != NULL ? EXIT_DONE : EXIT_USAGE;
 }
 
 /* ---- tidemark ttl ---- */
-
-static const struct argp_option ttl_options[] = {
-    {"table", KEY_TABLE, "NAME", 0, "Sweep only this table", 0}, VERB_OPTIONS, {0}};
-static const struct option_command ttl_command = {
-    "tidemark ttl",
-    ttl_options,
-    slots,
-    array_len(slots),
-    "sweep|hold|release REGION",
-    "Decides when Time to Live deletes items in a Region.\v"
-    "  sweep R      delete now what has expired by R's clock, also during a hold\n"
-    "  hold R       R deletes no expired item by itself, also after a restart\n"
-    "  release R    end the hold\n\n"
-    "Exit code: 0 done, 1 the sweep could not finish, 2 not understood, refused or\n"
-    "no cluster, 3 no selected table has Time to Live."};
 
 static int judge_sweep(const json_t *answer)
 {
@@ -168,22 +127,21 @@ static int judge_sweep(const json_t *answer)
     return json_get_flag(answer, "complete") ? EXIT_DONE : EXIT_FAILED;
 }
 
-int time_command_ttl(int argc, char **argv)
+int ttl_command(struct invocation *invocation)
 {
-    struct arguments arguments = {.common.wait_ms = REGION_SWEEP_MS_MAX};
-    option_parse(&ttl_command, argc, argv, &arguments, &arguments.words);
-    const char *table = arguments.common.table;
-    bool sweep = has_form(&arguments, "sweep", 3);
-    if (!sweep && !has_form(&arguments, "hold", 3) && !has_form(&arguments, "release", 3))
+    invocation->request.wait_ms = REGION_SWEEP_MS_MAX;
+    const char *table = invocation->table;
+    bool sweep = has_form(invocation, "sweep", 3);
+    if (!sweep && !has_form(invocation, "hold", 3) && !has_form(invocation, "release", 3))
         return terminal_refuse("expected tidemark ttl sweep|hold|release REGION");
     if (table != NULL && !sweep)
         return terminal_refuse(
             "--table goes with sweep only: a hold is for all tables of the region");
     if (table != NULL && !table_name_allowed(table))
         return terminal_refuse("--table: expected " TABLE_NAME_EXPECTED);
-    char *verb = text_new("ttl-%s", arguments.words.at[1]);
+    char *verb = text_new("ttl-%s", invocation->words.at[1]);
     json_t *answer cleanup(json_release) =
-        post(&arguments, verb, json_pack("{s:s*}", "table", table),
+        post(invocation, verb, json_pack("{s:s*}", "table", table),
              sweep ? render_ttl_sweep : render_ttl_hold);
     int code = answer == NULL ? EXIT_USAGE : sweep ? judge_sweep(answer) : EXIT_DONE;
     free(verb);

@@ -20,7 +20,6 @@
 #include "chaos/base/os/terminal.h"
 #include "chaos/base/os/tmp_cleaner.h"
 #include "chaos/base/text/text.h"
-#include "chaos/cli/command.h"
 #include "chaos/cli/detach.h"
 #include "chaos/cli/first_screen.h"
 #include "chaos/journal/writer.h"

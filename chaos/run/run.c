@@ -149,8 +149,8 @@ static bool configure(struct run *run, struct buf *error)
     to->durability = from->durability == SCENARIO_FSYNC ? DURABILITY_FSYNC : DURABILITY_OS;
     to->capacity_declared = from->capacity == SCENARIO_CAPACITY_DECLARED;
     to->clock = from->clock == SCENARIO_HYBRID ? CLOCK_HYBRID : CLOCK_WALL;
-    return config_set_port(to, "0", error) && config_set_control(to, "127.0.0.1:0", error) &&
-           (from->auth == NULL || config_set_auth(to, from->auth, error)) &&
+    return config_set(to, "port", "0", error) && config_set(to, "control", "127.0.0.1:0", error) &&
+           (from->auth == NULL || config_set(to, "auth", from->auth, error)) &&
            config_check(to, error) && config_load_users(to, error);
 }
 

@@ -82,12 +82,13 @@ class Installed:
 
 class Chart(unittest.TestCase):
     def test_config_knows_the_keys_of_up(self):
-        source = Path(ROOT, "chaos/live/config/config_file.c").read_text()
-        source = source.partition("} settings[] = {")[2].partition("};")[0]
+        refusal = subprocess.run([Path(BUILD, "tidemark"), "up", "--config", "/dev/stdin"], input="no key is near: 1",
+                                 capture_output=True, text=True, timeout=DEADLINE, check=False).stderr
+        keys = refusal.partition("there is no such key: expected ")[2].strip().split(", ")
         template = Path(ROOT, "chaos/chart/templates/_helpers.tpl").read_text()
         refused = re.findall(r'^ +"(\w+)" ', re.search(r"\$refusals := dict(.*?)-}}", template, re.S)[1], re.M)
         allowed = re.findall(r'"(\w+)"', re.search(r"\$allowed := list(.*?)-}}", template, re.S)[1])
-        self.assertCountEqual(refused + allowed, re.findall(r'{"(\w+)"', source))
+        self.assertCountEqual(refused + allowed, keys)
 
 
 class Moved(Installed, unittest.TestCase):

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `tidemark sim` alone, for the build that has the planted bugs. */
 
-#include "chaos/cli/sim_command.h"
+#include "chaos/cli/command_table.h"
 
 int main(int argc, char **argv)
 {
-    return simulate_command(argc, argv);
+    return sim_command(argc, argv);
 }

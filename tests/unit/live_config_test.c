@@ -127,9 +127,9 @@ static void witnesses_and_strong_tables(void **state)
     }
     assert_int_equal(set, 2);
     buf_reset(&error);
-    assert_true(config_set_witness(&config, "us-west-1", &error));
+    assert_true(config_set(&config, "witness", "us-west-1", &error));
     assert_int_equal(config.witness_count, 1);
-    assert_true(config_set_mrsc_conflict(&config, "aws", &error));
+    assert_true(config_set(&config, "mrsc-conflict", "aws", &error));
     assert_false(config.mrsc_serialize);
     config_deinit(&config);
     buf_deinit(&error);
@@ -218,8 +218,8 @@ static void limits_are_kept_as_they_are(void **state)
         buf_append_text(&many, i == 0 ? "a=1" : ",a=1");
     buf_append_u8(&many, 0);
     const char *text = (const char *)many.at;
-    assert_false(config_set_limits(&config, text, &error));
-    assert_true(config_set_limits(&config, text + 4, &error)); /* one less */
+    assert_false(config_set(&config, "limits", text, &error));
+    assert_true(config_set(&config, "limits", text + 4, &error)); /* one less */
     config_deinit(&config);
     buf_deinit(&error);
 }

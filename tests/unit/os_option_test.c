@@ -57,17 +57,14 @@ struct asked {
     uint64_t count;
 };
 
-static const struct argp_option options[] = {{"name", 'n', "NAME", 0, "A name", 1},
-                                             {"loud", 'l', NULL, 0, "Loudly", 1},
-                                             {"count", 'c', "N", 0, "So often", 1},
-                                             {0}};
-static const struct option_slot slots[] = {
-    {'n', OPTION_TEXT, offsetof(struct asked, name), 0, 0, NULL},
-    {'l', OPTION_TRUTH, offsetof(struct asked, loud), 0, 0, NULL},
-    {'c', OPTION_NUMBER, offsetof(struct asked, count), 2, 9, NULL},
+static const struct option_row options[] = {
+    {"name", "NAME", "A name", OPTION_MEMBER(struct asked, name), .letter = 'n'},
+    {"loud", NULL, "Loudly", OPTION_MEMBER(struct asked, loud), .letter = 'l'},
+    {"count", "N", "So often", OPTION_MEMBER(struct asked, count), .low = 2, .high = 9,
+     .letter = 'c'},
+    {0},
 };
-static const struct option_command command = {"tidemark try",   options, slots,
-                                              array_len(slots), "WORD",  "Tries."};
+static const struct option_command command = {"tidemark try", options, "WORD", "Tries.", NULL};
 
 static void parse(char *const *words, int count, struct asked *asked, struct option_words *rest)
 {
@@ -76,7 +73,7 @@ static void parse(char *const *words, int count, struct asked *asked, struct opt
     option_parse(&command, count + 1, argv, asked, rest);
 }
 
-static void test_slots(void **state)
+static void test_members(void **state)
 {
     struct asked asked = {.count = 5};
     struct option_words words;
@@ -357,7 +354,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_numbers),
-        cmocka_unit_test(test_slots),
+        cmocka_unit_test(test_members),
         cmocka_unit_test(test_negative_numbers_are_words),
         cmocka_unit_test(test_refusal),
         cmocka_unit_test(test_output_that_is_lost),

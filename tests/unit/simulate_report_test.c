@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "chaos/cli/command.h"
+#include "chaos/base/os/terminal.h"
 #include "chaos/judge/outcome.h"
 #include "chaos/sim/search/batch.h"
 

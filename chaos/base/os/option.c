@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* argp takes the words apart, the slots say what becomes of them. */
 
 #include "chaos/base/os/option.h"
 
@@ -10,9 +9,10 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
+enum { KEY_FIRST = 256, FORM_COLUMNS = 25 }; /* a key below KEY_FIRST is a letter */
+
 struct parsing {
     const struct option_command *command;
-    const struct option_topic *topics; /* may be NULL */
     void *arguments;
     struct option_words *words;
 };
@@ -27,64 +27,77 @@ bool option_number(const char *text, uint64_t low, uint64_t high, uint64_t *ret)
     return true;
 }
 
-static bool is_end(const struct argp_option *option)
+bool option_is_among(const char *word, struct bytes alternatives)
 {
-    return option->key == 0 && option->doc == NULL;
-}
-
-const struct option_topic *option_find_topic(const struct option_topic *topics, const char *word)
-{
-    for (; topics != NULL && topics->word != NULL; topics++)
-        if (strcmp(topics->word, word) == 0)
-            return topics;
-    return NULL;
-}
-
-static bool belongs(const struct argp_option *option, const struct option_topic *topic)
-{
-    for (size_t i = 0; i < OPTION_NAMED_MAX && topic->options[i] != NULL; i++)
-        if (strcmp(topic->options[i], option->name) == 0)
+    for (size_t begin = 0, at = 0; at <= alternatives.len; at++) {
+        if (at < alternatives.len && alternatives.at[at] != '|')
+            continue;
+        if (bytes_is(bytes_make(alternatives.at + begin, at - begin), word))
             return true;
-    return topic->group != 0 && option->group == topic->group;
+        begin = at + 1;
+    }
+    return false;
 }
 
-struct option_command option_narrow(const struct option_command *command,
-                                    const struct option_topic *topic,
-                                    struct argp_option ret_options[OPTION_ROWS_MAX])
+/* ---- Tables ---- */
+
+static size_t count_rows(const struct option_row *rows)
 {
-    struct option_command narrow = *command;
     size_t count = 0;
-    for (const struct argp_option *option = command->options; !is_end(option); option++)
-        if (option->key != 0 && belongs(option, topic)) {
-            check(count + 1 < OPTION_ROWS_MAX);
-            ret_options[count++] = *option;
+    while (rows != NULL && rows[count].help != NULL)
+        count++;
+    return count;
+}
+
+void option_add_rows(struct option_row table[OPTION_ROWS_MAX], const struct option_row *rows)
+{
+    size_t had = count_rows(table), count = count_rows(rows);
+    check(had + count < OPTION_ROWS_MAX);
+    for (size_t i = 0; i < count; i++)
+        table[had + i] = rows[i];
+}
+
+void option_select(const struct option_row *rows, int group, const char *names,
+                   struct option_row ret[OPTION_ROWS_MAX])
+{
+    size_t count = 0;
+    for (int current = 0; rows->help != NULL; rows++) {
+        current = rows->group != 0 ? rows->group : current;
+        if (rows->name == NULL ||
+            (current != group && !option_is_among(rows->name, bytes_text(names))))
+            continue;
+        check(count + 1 < OPTION_ROWS_MAX);
+        ret[count] = *rows;
+        ret[count++].group = current;
+    }
+    ret[count] = (struct option_row){0};
+}
+
+static int key_of(const struct option_row *rows, size_t index)
+{
+    return rows[index].letter != 0 ? rows[index].letter : KEY_FIRST + (int)index;
+}
+
+/* argp's form of the table. An abbreviation is a hidden option with the key of its row. */
+static void translate(const struct option_row *rows, struct argp_option ret[OPTION_ROWS_MAX])
+{
+    size_t count = count_rows(rows), end = count;
+    check(count < OPTION_ROWS_MAX);
+    for (size_t i = 0; i < count; i++) {
+        const struct option_row *row = &rows[i];
+        int key = row->name != NULL ? key_of(rows, i) : 0;
+        int flags = row->kind == OPTION_REFUSED ? OPTION_HIDDEN | OPTION_ARG_OPTIONAL : 0;
+        ret[i] = (struct argp_option){row->name, key, row->value, flags, row->help, row->group};
+        for (size_t j = 0; j < OPTION_ABBREVIATIONS_MAX && row->abbreviations[j] != NULL; j++) {
+            check(end + 1 < OPTION_ROWS_MAX);
+            ret[end++] = (struct argp_option){row->abbreviations[j], key,  row->value,
+                                              OPTION_HIDDEN,         NULL, 0};
         }
-    ret_options[count] = (struct argp_option){0};
-    narrow.options = ret_options;
-    narrow.words = topic->words;
-    narrow.doc = topic->doc;
-    return narrow;
+    }
+    ret[end] = (struct argp_option){0};
 }
 
-const char *option_find_name(const struct option_command *command, int key)
-{
-    const struct argp_option *option = command->options;
-    while (!is_end(option) && option->key != key)
-        option++;
-    return option->name;
-}
-
-static void take_number(const struct parsing *parsing, const struct option_slot *slot,
-                        const char *value, struct argp_state *state)
-{
-    uint64_t number;
-    if (option_number(value, slot->low, slot->high, &number))
-        memcpy((char *)parsing->arguments + slot->offset, &number, sizeof(number));
-    else
-        argp_error(state, "--%s: expected a whole number from %llu to %llu, came '%s'",
-                   option_find_name(parsing->command, slot->key), (unsigned long long)slot->low,
-                   (unsigned long long)slot->high, value);
-}
+/* ---- Values ---- */
 
 static void append(char **list, const char *value)
 {
@@ -100,29 +113,30 @@ void option_append(json_t **array, const char *value, size_t len)
     json_array_append_new(*array, json_stringn_nocheck(value, len)); /* a path need not be UTF-8 */
 }
 
-static void take(const struct parsing *parsing, const struct option_slot *slot, char *value,
-                 struct argp_state *state)
+static void take(const struct option_row *row, void *member, char *value, struct argp_state *state)
 {
-    char *place = (char *)parsing->arguments + slot->offset;
-    switch (slot->kind) {
+    switch (row->kind) {
     case OPTION_TEXT:
-        memcpy(place, &value, sizeof(value));
+        *(const char **)member = value;
         return;
     case OPTION_TRUTH:
-        memcpy(place, &(bool){true}, sizeof(bool));
+        *(bool *)member = true;
         return;
     case OPTION_NUMBER:
-        take_number(parsing, slot, value, state);
+        if (!option_number(value, row->low, row->high, member))
+            argp_error(state, "--%s: expected a whole number from %llu to %llu, came '%s'",
+                       row->name, (unsigned long long)row->low, (unsigned long long)row->high,
+                       value);
         return;
     case OPTION_LIST:
-        append((void *)place, value);
+        append(member, value);
         return;
     case OPTION_ARRAY:
     case OPTION_URLS:
-        option_append((void *)place, value, strlen(value));
+        option_append(member, value, strlen(value));
         return;
-    case OPTION_CALL:
-        slot->take(parsing->arguments, value, state);
+    case OPTION_REFUSED:
+        argp_error(state, "%s", row->help);
         return;
     }
     unreachable();
@@ -131,7 +145,7 @@ static void take(const struct parsing *parsing, const struct option_slot *slot, 
 static void take_word(const struct parsing *parsing, const char *value, struct argp_state *state)
 {
     struct option_words *words = parsing->words;
-    if (parsing->command->words == NULL)
+    if (parsing->command->usage == NULL)
         argp_error(state, "this command takes options only; came '%s'", value);
     else if (words->count == OPTION_WORDS_MAX)
         argp_error(state, "too many words, from '%s' on", value);
@@ -150,11 +164,16 @@ static error_t parse(int key, char *value, struct argp_state *state)
         take_word(parsing, value, state);
         return 0;
     }
-    for (size_t i = 0; i < parsing->command->slot_count; i++)
-        if (parsing->command->slots[i].key == key) {
-            take(parsing, &parsing->command->slots[i], value, state);
-            return 0;
-        }
+    const struct option_row *rows = parsing->command->options;
+    for (size_t i = 0; rows[i].help != NULL; i++) {
+        if (key_of(rows, i) != key)
+            continue;
+        if (rows[i].take != NULL)
+            rows[i].take(parsing->arguments, value, state);
+        else
+            take(&rows[i], (char *)parsing->arguments + rows[i].offset, value, state);
+        return 0;
+    }
     return ARGP_ERR_UNKNOWN;
 }
 
@@ -192,18 +211,9 @@ static error_t parse_help(int key, char *value, struct argp_state *state)
     if (key != 'h')
         return ARGP_ERR_UNKNOWN;
     const struct parsing *parsing = state->input;
-    const struct option_topic *topic =
-        option_find_topic(parsing->topics, parsing->words->count > 0 ? parsing->words->at[0] : "");
-    if (topic == NULL) {
+    bool (*print_topic)(const char *) = parsing->command->print_topic;
+    if (print_topic == NULL || parsing->words->count == 0 || !print_topic(parsing->words->at[0]))
         argp_state_help(state, stdout, ARGP_HELP_STD_HELP);
-    } else {
-        struct argp_option own[OPTION_ROWS_MAX];
-        struct option_command narrow = option_narrow(parsing->command, topic, own);
-        char *name = text_new("%s %s", narrow.name, topic->word);
-        narrow.name = name;
-        option_help(&narrow, stdout);
-        free(name);
-    }
     exit(EXIT_DONE);
 }
 
@@ -212,23 +222,24 @@ static const struct argp argp_helps = {helps, parse_help, NULL, NULL, NULL, NULL
 static const struct argp_child children[] = {
     {&argp_helps, 0, NULL, 0}, {&argp_digits, 0, NULL, 0}, {0}};
 
-static struct argp argp_of(const struct option_command *command)
+static struct argp argp_of(const struct option_command *command,
+                           struct argp_option ret_options[OPTION_ROWS_MAX])
 {
-    return (struct argp){
-        command->options, parse, command->words, command->doc, children, NULL, NULL};
+    translate(command->options, ret_options);
+    bool empty = count_rows(command->options) == 0; /* glibc leaks memory over an empty table */
+    return (struct argp){empty ? NULL : ret_options, parse, command->usage, command->help,
+                         .children = children};
 }
 
 void option_parse(const struct option_command *command, int argc, char **argv, void *arguments,
                   struct option_words *ret_words)
 {
-    option_parse_topics(command, NULL, argc, argv, arguments, ret_words);
-}
-
-void option_parse_topics(const struct option_command *command, const struct option_topic *topics,
-                         int argc, char **argv, void *arguments, struct option_words *ret_words)
-{
-    struct parsing parsing = {command, topics, arguments, ret_words};
-    const struct argp argp = argp_of(command);
+    struct parsing parsing = {command, arguments, ret_words};
+    struct argp_option options[OPTION_ROWS_MAX];
+    const struct argp argp = argp_of(command, options);
+    for (const struct option_row *row = command->options; row->help != NULL; row++)
+        if (row->initial != 0)
+            memcpy((char *)arguments + row->offset, &row->initial, sizeof(row->initial));
     ret_words->count = 0;
     argp_err_exit_status = EXIT_USAGE;
     argv[0] = (char *)(uintptr_t)command->name; /* it is only printed */
@@ -237,10 +248,15 @@ void option_parse_topics(const struct option_command *command, const struct opti
 
 void option_help(const struct option_command *command, FILE *to)
 {
-    struct argp argp = argp_of(command);
-    if (is_end(argp.options))
-        argp.options = NULL; /* glibc leaks memory over an empty table */
-    char *name = xstrdup(command->name);
-    argp_help(&argp, to, ARGP_HELP_STD_HELP, name);
-    free(name);
+    struct argp_option options[OPTION_ROWS_MAX];
+    const struct argp argp = argp_of(command, options);
+    argp_help(&argp, to, ARGP_HELP_STD_HELP, (char *)(uintptr_t)command->name);
+}
+
+void option_list_command(const char *form, const char *summary, struct buf *to)
+{
+    bool fits = strlen(form) <= FORM_COLUMNS;
+    if (!fits)
+        buf_printf(to, "  %s\n", form);
+    buf_printf(to, "  %-*s %s\n", FORM_COLUMNS, fits ? form : "", summary);
 }

@@ -2,8 +2,8 @@
 #ifndef BASE_OS_OPTION_H
 #define BASE_OS_OPTION_H
 
-/* The options of a command as a table: argp knows their names and helps, a slot says where each
- * goes. Numbers are read in one way only, and refused with the range that they must lie in. */
+/* Reads a command line by a table of options. One row has an option's name, its help and the member
+ * that takes its value; argp does the parsing. Options may stand anywhere among the words. */
 
 #include <argp.h>
 #include <jansson.h>
@@ -12,7 +12,9 @@
 #include <stdint.h>
 #include <stdio.h>
 
-enum { OPTION_WORDS_MAX = 64, OPTION_ROWS_MAX = 96, OPTION_NAMED_MAX = 12 };
+#include "conflict/base/bytes.h"
+
+enum { OPTION_WORDS_MAX = 64, OPTION_ROWS_MAX = 96, OPTION_ABBREVIATIONS_MAX = 3 };
 
 enum option_kind {
     OPTION_TEXT,   /* const char *, borrowed of argv */
@@ -21,53 +23,61 @@ enum option_kind {
     OPTION_LIST,   /* char *, owned: the values of a repeated option, with commas between them */
     OPTION_ARRAY,  /* json_t *, owned: an array of the values of a repeated option */
     OPTION_URLS,   /* the same, for values that are URLs and may hold commas */
-    OPTION_CALL
+    OPTION_REFUSED /* an option of another command; `help` is the refusal */
 };
 
-struct option_slot {
-    int key; /* of struct argp_option */
+/* A row without a name is the heading of a group. A table ends with {0}. */
+struct option_row {
+    const char *name;
+    const char *value; /* as the help calls it; NULL: it takes none */
+    const char *help;
     enum option_kind kind;
-    size_t offset; /* into the command's arguments */
-    uint64_t low, high;
+    int group;     /* the help is sorted by it; 0: that of the row before */
+    size_t offset; /* of the member, in the command's arguments */
+    /* Takes the value in place of a member. It refuses by argp_error. */
     void (*take)(void *arguments, char *value, struct argp_state *state);
+    uint64_t low, high, initial; /* of a number */
+    /* Abbreviations that a release took, and that later options would make ambiguous. */
+    const char *abbreviations[OPTION_ABBREVIATIONS_MAX];
+    char letter;
 };
 
-struct option_words { /* what is no option */
+/* The kind and the offset of a row. The member's type decides the kind. */
+// clang-format off
+#define OPTION_MEMBER(type, member)                                                                \
+    .kind = _Generic(((type *)NULL)->member, const char *: OPTION_TEXT, bool: OPTION_TRUTH,        \
+                     uint64_t: OPTION_NUMBER, char *: OPTION_LIST, json_t *: OPTION_ARRAY),        \
+    .offset = offsetof(type, member)
+// clang-format on
+
+struct option_words { /* the arguments that are no options */
     const char *at[OPTION_WORDS_MAX];
     int count;
 };
 
 struct option_command {
     const char *name; /* "tidemark sim" */
-    const struct argp_option *options;
-    const struct option_slot *slots;
-    size_t slot_count;
-    const char *words; /* for help, what it takes beside options; NULL: nothing */
-    const char *doc;
-};
-
-/* One of several commands that share a table of options. A list of them ends with {0}. */
-struct option_topic {
-    const char *word;  /* "link" */
-    const char *words; /* its forms, one a line; NULL: it takes no words */
-    int group;         /* it has all options of this group of argp's; 0: of none */
-    const char *options[OPTION_NAMED_MAX]; /* and these */
-    const char *doc;
+    const struct option_row *options;
+    const char *usage; /* its words, one form a line; NULL: it takes none */
+    const char *help;  /* the part after \v follows the options */
+    /* For --help after a word: prints the help of that word, or returns false. May be NULL. */
+    bool (*print_topic)(const char *word);
 };
 
 /* Fills arguments and words, or ends the process: after help, or with EXIT_USAGE. */
 void option_parse(const struct option_command *command, int argc, char **argv, void *arguments,
                   struct option_words *ret_words);
-/* The same, but --help after a topic's word tells of that topic alone. */
-void option_parse_topics(const struct option_command *command, const struct option_topic *topics,
-                         int argc, char **argv, void *arguments, struct option_words *ret_words);
 void option_help(const struct option_command *command, FILE *to);
-/* The command with only the words, options and text of the topic. It borrows ret_options. */
-struct option_command option_narrow(const struct option_command *command,
-                                    const struct option_topic *topic,
-                                    struct argp_option ret_options[OPTION_ROWS_MAX]);
-const struct option_topic *option_find_topic(const struct option_topic *topics, const char *word);
-const char *option_find_name(const struct option_command *command, int key);
+/* Appends one line of a help's list of commands. */
+void option_list_command(const char *form, const char *summary, struct buf *to);
+
+/* Appends `rows`, which may be NULL, to a table that is zero beyond its end. */
+void option_add_rows(struct option_row table[OPTION_ROWS_MAX], const struct option_row *rows);
+/* Copies the options of a group (0: of none), and those in `names`, such as "control|json". */
+void option_select(const struct option_row *rows, int group, const char *names,
+                   struct option_row ret[OPTION_ROWS_MAX]);
+/* Whether the word is one of alternatives such as "cut|heal". */
+bool option_is_among(const char *word, struct bytes alternatives);
 /* Appends to the value of an OPTION_ARRAY, which may be NULL. */
 void option_append(json_t **array, const char *value, size_t len);
 /* A whole number of digits only, from low to high. */

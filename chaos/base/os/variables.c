@@ -12,26 +12,21 @@
 
 enum { NAME_BYTES_MAX = 64 };
 
-/* False: the command has no option with this key. */
-static bool name_variable(const struct option_command *command, const char *prefix, int key,
-                          char ret[NAME_BYTES_MAX])
+static const char *name_variable(const char *prefix, const char *option, char ret[NAME_BYTES_MAX])
 {
-    const char *option = option_find_name(command, key);
-    if (option == NULL)
-        return false;
     check(snprintf(ret, NAME_BYTES_MAX, "%s%s", prefix, option) < NAME_BYTES_MAX);
     for (char *at = ret; *at != 0; at++)
         *at = (char)(*at == '-' ? '_' : toupper((unsigned char)*at));
-    return true;
+    return ret;
 }
 
-static const struct option_slot *find_slot(const struct option_command *command, const char *prefix,
-                                           struct bytes variable)
+static const struct option_row *find_row(const struct option_row *rows, const char *prefix,
+                                         struct bytes variable)
 {
     char name[NAME_BYTES_MAX];
-    for (size_t i = 0; i < command->slot_count; i++)
-        if (name_variable(command, prefix, command->slots[i].key, name) && bytes_is(variable, name))
-            return &command->slots[i];
+    for (; rows->name != NULL; rows++)
+        if (bytes_is(variable, name_variable(prefix, rows->name, name)))
+            return rows;
     return NULL;
 }
 
@@ -53,26 +48,26 @@ static void split(json_t **array, const char *list, bool urls)
 }
 
 /* False: a truth was expected. */
-static bool fill(enum option_kind kind, void *place, char *value)
+static bool fill(enum option_kind kind, void *member, char *value)
 {
     if (kind == OPTION_TRUTH) {
-        bool *given = place;
+        bool *given = member;
         *given = *given || strcmp(value, "1") == 0 || strcasecmp(value, "true") == 0;
         return *given || strcmp(value, "0") == 0 || strcasecmp(value, "false") == 0;
     }
     if (kind == OPTION_ARRAY || kind == OPTION_URLS) {
-        if (*(json_t **)place == NULL)
-            split(place, value, kind == OPTION_URLS);
+        if (*(json_t **)member == NULL)
+            split(member, value, kind == OPTION_URLS);
         return true;
     }
     check(kind == OPTION_TEXT || kind == OPTION_LIST);
-    char **text = place;
+    char **text = member;
     if (*text == NULL)
         *text = kind == OPTION_LIST ? xstrdup(value) : value;
     return true;
 }
 
-bool variables_take(const struct option_command *command, const char *prefix, void *arguments,
+bool variables_take(const struct option_row *rows, const char *prefix, void *arguments,
                     struct buf *error)
 {
     bool good = true;
@@ -81,11 +76,10 @@ bool variables_take(const struct option_command *command, const char *prefix, vo
         if (strncmp(*entry, prefix, strlen(prefix)) != 0 || equals == NULL || equals[1] == 0)
             continue;
         int len = (int)(equals - *entry);
-        const struct option_slot *slot =
-            find_slot(command, prefix, bytes_make(*entry, (size_t)len));
-        if (slot == NULL) {
+        const struct option_row *row = find_row(rows, prefix, bytes_make(*entry, (size_t)len));
+        if (row == NULL) {
             fprintf(stderr, "tidemark: %.*s is ignored: there is no such option\n", len, *entry);
-        } else if (!fill(slot->kind, (char *)arguments + slot->offset, equals + 1)) {
+        } else if (!fill(row->kind, (char *)arguments + row->offset, equals + 1)) {
             buf_printf(error, "%.*s: expected true, false, 1 or 0; came '%.64s'\n", len, *entry,
                        equals + 1);
             good = false;
@@ -94,11 +88,10 @@ bool variables_take(const struct option_command *command, const char *prefix, vo
     return good;
 }
 
-void variables_blame(const struct option_command *command, const char *prefix, int key,
-                     const char *value, struct buf *error)
+void variables_blame(const char *prefix, const char *option, const char *value, struct buf *error)
 {
     char name[NAME_BYTES_MAX];
-    const char *held = name_variable(command, prefix, key, name) ? getenv(name) : NULL;
+    const char *held = getenv(name_variable(prefix, option, name));
     if (held != NULL && strcmp(held, value) == 0)
         buf_printf(error, "%s: ", name);
 }

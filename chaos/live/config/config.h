@@ -2,7 +2,8 @@
 #ifndef LIVE_CONFIG_CONFIG_H
 #define LIVE_CONFIG_CONFIG_H
 
-/* What `tidemark up` is told: by a YAML file, then by variables, then by options; the last wins. */
+/* Holds the settings of a cluster. `tidemark up` takes them from a YAML file, then from variables,
+ * then from options; the last wins. config_table.c has a row for each setting. */
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -75,30 +76,9 @@ struct config {
 void config_init(struct config *config);
 void config_deinit(struct config *config);
 
-/* Each sets one value from its text. False: `error` says what was expected, what came, and what to
- * do. */
-bool config_set_regions(struct config *config, const char *text, struct buf *error);
-bool config_set_port(struct config *config, const char *text, struct buf *error);
-bool config_set_control(struct config *config, const char *text, struct buf *error);
-bool config_set_allow_host(struct config *config, const char *text, struct buf *error);
-bool config_set_s3(struct config *config, const char *text, struct buf *error);
-bool config_set_listen(struct config *config, const char *text, struct buf *error);
-bool config_set_durability(struct config *config, const char *text, struct buf *error);
-bool config_set_clock(struct config *config, const char *text, struct buf *error);
-bool config_set_capacity(struct config *config, const char *text, struct buf *error);
-bool config_set_log_level(struct config *config, const char *text, struct buf *error);
-bool config_set_transitions(struct config *config, const char *text, struct buf *error);
-bool config_set_seed(struct config *config, const char *text, struct buf *error);
-bool config_set_journal(struct config *config, const char *text, struct buf *error);
-bool config_set_auth(struct config *config, const char *path, struct buf *error);
-bool config_set_witness(struct config *config, const char *text, struct buf *error);
-bool config_set_limits(struct config *config, const char *text, struct buf *error);
-bool config_set_mrsc_conflict(struct config *config, const char *text, struct buf *error);
-bool config_set_only_regions(struct config *config, const char *text, struct buf *error);
-bool config_set_restart_crashed(struct config *config, const char *text, struct buf *error);
-bool config_set_tls(struct config *config, const char *text, struct buf *error);
-bool config_set_peer_tls(struct config *config, const char *text, struct buf *error);
-void config_set_data(struct config *config, const char *text);
+/* Sets the value of an option of `up`, such as "log-level". False: `error` says what was expected,
+ * what came, and what to do. */
+bool config_set(struct config *config, const char *option, const char *text, struct buf *error);
 
 /* Reads a file over what is there. False: `error` names file, line and field. */
 bool config_load(struct config *config, const char *path, struct buf *error);

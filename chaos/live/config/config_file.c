@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A cluster's settings from a YAML file. The file is read as scenarios are, so each mistake is told
- * with file, line and key. Values are set by the functions that the options use. */
+/* Reads a cluster's settings from a YAML file. The file is read as scenarios are, so each mistake
+ * is told with file, line and key. config_table.c has the keys, and sets the single values. */
 
-#include "chaos/live/config/config.h"
+#include "chaos/live/config/config_table.h"
 
 #include <stdlib.h>
 
-#include "chaos/base/os/option.h"
 #include "chaos/scenario/fields.h"
 #include "chaos/scenario/homes_file.h"
 #include "conflict/base/alloc.h"
@@ -46,6 +45,12 @@ static bool wants_text(struct config_reader *file, const struct node *node)
         return true;
     reader_fail(&file->reader, node, "expected a value of 1 to %d characters", TEXT_LEN_MAX);
     return false;
+}
+
+static void read_value(struct config_reader *file, const struct node *node, const char *option)
+{
+    if (wants_text(file, node) && !config_set(file->config, option, node->text, &file->reason))
+        tell_reason(file, node);
 }
 
 /* The value of a key that ends in _ms may repeat that unit. */
@@ -90,12 +95,6 @@ static void read_regions(struct config_reader *file, const struct node *list)
 static void read_witnesses(struct config_reader *file, const struct node *list)
 {
     read_names(file, list, file->config->witnesses, &file->config->witness_count);
-}
-
-static void read_data(struct config_reader *file, const struct node *node)
-{
-    if (wants_text(file, node))
-        config_set_data(file->config, node->text);
 }
 
 static void read_link(struct config_reader *file, const struct node *map, struct link_config *link)
@@ -147,9 +146,8 @@ static void read_mrsc(struct config_reader *file, const struct node *map)
         if (key < STRONG_LIMIT_COUNT && read_number(file, at, NUMBER_MAX, &value) &&
             !config_set_mrsc(file->config, key, value, &file->reason))
             tell_reason(file, at);
-        if (key == STRONG_LIMIT_COUNT && wants_text(file, at) &&
-            !config_set_mrsc_conflict(file->config, at->text, &file->reason))
-            tell_reason(file, at);
+        if (key == STRONG_LIMIT_COUNT)
+            read_value(file, at, "mrsc-conflict");
     }
 }
 
@@ -160,11 +158,8 @@ static void read_allowed_hosts(struct config_reader *file, const struct node *li
         return;
     for (const struct node *at = list->first; at != NULL; at = at->next)
         if (wants_text(file, at))
-            buf_printf(&names, "%s,", at->text);
-    if (names.len == 0)
-        return;
-    names.at[names.len - 1] = 0;
-    if (!config_set_allow_host(file->config, (const char *)names.at, &file->reason))
+            buf_printf(&names, "%s%s", names.len > 0 ? "," : "", at->text);
+    if (names.len > 0 && !config_set(file->config, "allow-host", buf_text(&names), &file->reason))
         tell_reason(file, list);
 }
 
@@ -235,57 +230,43 @@ static void read_store(struct config_reader *file, const struct node *node)
     }
 }
 
-static void read_settings(struct config_reader *file, const struct node *map)
+static void read_setting(struct config_reader *file, const struct node *node, const char *option)
 {
     static const struct {
         const char *key;
-        bool (*set)(struct config *, const char *, struct buf *);
-        void (*read)(struct config_reader *, const struct node *); /* if there is no `set` */
-    } settings[] = {
-        {"regions", NULL, read_regions},
-        {"witness", NULL, read_witnesses},
-        {"port", config_set_port, NULL},
-        {"control", config_set_control, NULL},
-        {"listen", config_set_listen, NULL},
-        {"data", NULL, read_data},
-        {"store", NULL, read_store},
-        {"store_name", config_set_store_name, NULL},
-        {"baseline", config_set_baseline, NULL},
-        {"s3", config_set_s3, NULL},
-        {"durability", config_set_durability, NULL},
-        {"clock", config_set_clock, NULL},
-        {"capacity", config_set_capacity, NULL},
-        {"transitions", config_set_transitions, NULL},
-        {"log_level", config_set_log_level, NULL},
-        {"seed", config_set_seed, NULL},
-        {"limits", config_set_limits, NULL},
-        {"journal", config_set_journal, NULL},
-        {"auth", config_set_auth, NULL},
-        {"links", NULL, read_links},
-        {"mrsc", NULL, read_mrsc},
-        {"homes", NULL, read_homes},
-        {"allow_host", NULL, read_allowed_hosts},
-        {"only_regions", config_set_only_regions, NULL},
-        {"restart_crashed", config_set_restart_crashed, NULL},
-        {"tls", config_set_tls, NULL},
-        {"peer_tls", config_set_peer_tls, NULL},
-        {"tables", NULL, read_tables},
-        {"items", NULL, read_items},
-        {"parameters", NULL, read_parameters},
+        void (*read)(struct config_reader *, const struct node *);
+    } readers[] = {
+        {"regions", read_regions},
+        {"witness", read_witnesses},
+        {"store", read_store},
+        {"links", read_links},
+        {"mrsc", read_mrsc},
+        {"homes", read_homes},
+        {"allow_host", read_allowed_hosts},
+        {"tables", read_tables},
+        {"items", read_items},
+        {"parameters", read_parameters},
     };
-    const char *keys[array_len(settings)];
-    for (size_t i = 0; i < array_len(settings); i++)
-        keys[i] = settings[i].key;
+    for (size_t i = 0; i < array_len(readers); i++) {
+        if (strcmp(node->key, readers[i].key) == 0) {
+            readers[i].read(file, node);
+            return;
+        }
+    }
+    read_value(file, node, option);
+}
+
+static void read_settings(struct config_reader *file, const struct node *map)
+{
+    const char *keys[CONFIG_SETTINGS_MAX];
+    for (uint32_t i = 0; i < config_table_count; i++)
+        keys[i] = config_table[i].key;
     if (!reader_wants(&file->reader, map, NODE_MAP, "lines such as 'port: 8000'"))
         return;
     for (const struct node *at = map->first; at != NULL; at = at->next) {
-        uint32_t i = find_key(file, at, keys, array_len(keys));
-        if (i == array_len(keys))
-            continue;
-        if (settings[i].set == NULL)
-            settings[i].read(file, at);
-        else if (wants_text(file, at) && !settings[i].set(file->config, at->text, &file->reason))
-            tell_reason(file, at);
+        uint32_t i = find_key(file, at, keys, config_table_count);
+        if (i < config_table_count)
+            read_setting(file, at, config_table[i].option.name);
     }
 }
 

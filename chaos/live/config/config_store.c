@@ -44,24 +44,6 @@ bool config_add_store(struct config *config, const char *text, struct buf *error
            config_add_store_url(config, region, equals + 1, error);
 }
 
-bool config_set_store_name(struct config *config, const char *text, struct buf *error)
-{
-    if (!store_name_check(text, error))
-        return false;
-    free(config->store.name);
-    config->store.name = xstrdup(text);
-    return true;
-}
-
-bool config_set_baseline(struct config *config, const char *text, struct buf *error)
-{
-    config->baseline_off = strcmp(text, "off") == 0;
-    if (config->baseline_off || strcmp(text, "on") == 0)
-        return true;
-    buf_printf(error, "baseline '%.64s' is unknown: expected on or off", text);
-    return false;
-}
-
 void config_clear_store_urls(struct config *config)
 {
     for (size_t i = 0; i < array_len(config->store.urls); i++)

@@ -26,9 +26,6 @@ bool config_add_store_url(struct config *config, uint16_t region, const char *ur
                           struct buf *error);
 /* As config_find_region, for a name that may be a misplaced URL. */
 bool config_find_store_region(struct bytes name, uint16_t *ret, struct buf *error);
-bool config_set_store_name(struct config *config, const char *text, struct buf *error);
-/* A baseline of rows in PostgreSQL is a copy of them all, so it can be switched off. */
-bool config_set_baseline(struct config *config, const char *text, struct buf *error);
 void config_clear_store_urls(struct config *config);
 /* A part of config_check. */
 bool config_check_store(const struct config *config, struct buf *error);

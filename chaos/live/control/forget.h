@@ -31,8 +31,4 @@ void forget_report_take_sums(json_t *report, const json_t *sums, const char *fil
 /* Sets `homes`: the tables whose rules still give items a home in the Region. */
 void forget_report_set_homes(json_t *report, const struct region_process *region);
 
-/* ---- forget_command.c ---- */
-
-int forget_command(int argc, char **argv);
-
 #endif

@@ -1,0 +1,350 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the row of command_table.c that a command line names, checks the words against its form,
+ * and runs it. The help and the refusals are made of the same rows. */
+
+#include <ctype.h>
+
+#include "chaos/base/text/table_name.h"
+#include "chaos/base/text/text.h"
+#include "chaos/cli/command_table.h"
+#include "chaos/live/config/setting.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+/* ---- Forms ---- */
+
+/* The word of the form at this index; empty beyond the last. */
+static struct bytes form_word(const struct command *row, int index)
+{
+    const char *at = row->form;
+    for (; index > 0; index--) {
+        at += strcspn(at, " ");
+        at += *at == ' ';
+    }
+    return bytes_make(at, strcspn(at, " "));
+}
+
+static bool has_verb(const struct command *row)
+{
+    return form_word(row, 1).len > 0 && islower(form_word(row, 1).at[0]);
+}
+
+/* The first row of a name. NULL: there is none. */
+static const struct command *find_name(struct bytes name)
+{
+    for (const struct command *row = command_table; row->form != NULL; row++)
+        if (bytes_equal(form_word(row, 0), name))
+            return row;
+    return NULL;
+}
+
+/* The row that has the help and the options of this one. */
+static const struct command *head_of(const struct command *row)
+{
+    return row->help != NULL ? row : find_name(form_word(row, 0));
+}
+
+/* The row of this name that has the verb. NULL: there is none. */
+static const struct command *find_verb(const struct command *first, const char *verb)
+{
+    for (const struct command *row = first; row->form != NULL; row++)
+        if (bytes_equal(form_word(row, 0), form_word(first, 0)) && has_verb(row) &&
+            option_is_among(verb, form_word(row, 1)))
+            return row;
+    return NULL;
+}
+
+/* Appends the words from `first` on. `verb` takes the place of the row's verbs, unless it is NULL.
+ */
+static void write_form(const struct command *row, int first, const char *verb, struct buf *to)
+{
+    for (int i = first; form_word(row, i).len > 0; i++) {
+        struct bytes word = i == 1 && verb != NULL ? bytes_text(verb) : form_word(row, i);
+        buf_append_text(to, i > first ? " " : "");
+        buf_append_bytes(to, bytes_is(word, "R") ? bytes_literal("REGION") : word);
+    }
+}
+
+/* Appends the forms of all rows that have this head. */
+static void write_forms(const struct command *head, int first, const char *between, struct buf *to)
+{
+    for (const struct command *row = head; row->form != NULL; row++) {
+        if (head_of(row) != head)
+            continue;
+        buf_append_text(to, row != head ? between : "");
+        write_form(row, first, NULL, to);
+    }
+}
+
+/* ---- Words ---- */
+
+static bool is_region_name(const char *word)
+{
+    return *word != 0 && strlen(word) < 64 &&
+           strspn(word, "abcdefghijklmnopqrstuvwxyz0123456789-") == strlen(word);
+}
+
+/* The types of the words in capitals. Their values go into a path or into JSON without escapes. */
+static const struct word_type {
+    const char *names;
+    const char *expected;
+    bool (*allowed)(const char *word); /* NULL: a whole number up to `high` */
+    uint64_t high;
+    const char *only_in; /* the name of a command; NULL: in all */
+} word_types[] = {
+    {"R|A|B", "the name of a region, such as us-east-1", .allowed = is_region_name},
+    {"TABLE", TABLE_NAME_EXPECTED, .allowed = table_name_allowed},
+    {"MS", "a delay in whole milliseconds, at most 3600000", .high = 3600000, .only_in = "link"},
+    {"MS", "a time in whole milliseconds, at most 3600000", .high = SETTING_MS_MAX},
+};
+
+static const struct word_type *get_type(const char *command, const char *name)
+{
+    for (const struct word_type *type = word_types; type < word_types + array_len(word_types);
+         type++)
+        if (option_is_among(name, bytes_text(type->names)) &&
+            (type->only_in == NULL || strcmp(type->only_in, command) == 0))
+            return type;
+    unreachable();
+}
+
+static int take_word(struct invocation *invocation, int index)
+{
+    struct buf name cleanup(buf_deinit) = {0};
+    buf_append_bytes(&name, form_word(invocation->command, index));
+    const struct word_type *type = get_type(invocation->words.at[0], buf_text(&name));
+    const char *word = invocation->words.at[index];
+    uint64_t number = 0;
+    if (type->allowed != NULL ? !type->allowed(word) : !text_parse_whole(word, type->high, &number))
+        return command_refuse_word(type->expected, word);
+    json_object_set_new(invocation->values, buf_text(&name),
+                        type->allowed != NULL ? json_string(word)
+                                              : json_integer((json_int_t)number));
+    return EXIT_DONE;
+}
+
+/* Refuses the word at this index, or its absence. `verb` is NULL unless the row has it. */
+static int refuse_form(const struct invocation *invocation, const char *verb, int index)
+{
+    const struct command *head = head_of(invocation->command);
+    const struct option_words *words = &invocation->words;
+    struct buf form cleanup(buf_deinit) = {0};
+    buf_append_text(&form, "tidemark ");
+    if (head->expected != NULL)
+        buf_append_text(&form, head->expected);
+    else if (verb != NULL)
+        write_form(invocation->command, 0, verb, &form);
+    else
+        write_forms(head, 0, ", or tidemark ", &form);
+    if (index < words->count)
+        return command_refuse_word(buf_text(&form), words->at[index]);
+    fprintf(stderr, "tidemark: an argument is missing: expected %s, came tidemark",
+            buf_text(&form));
+    for (int i = 0; i < words->count; i++)
+        fprintf(stderr, " %s", words->at[i]);
+    fputs(". `tidemark help` tells more.\n", stderr);
+    return EXIT_USAGE;
+}
+
+/* Checks the words against the row's form, and fills `values`. Returns an exit code. */
+static int take_words(struct invocation *invocation)
+{
+    const struct command *row = invocation->command;
+    const struct option_words *words = &invocation->words;
+    const char *verb = has_verb(row) && words->count > 1 ? words->at[1] : NULL;
+    if (has_verb(row) && (verb == NULL || !option_is_among(verb, form_word(row, 1))))
+        return refuse_form(invocation, NULL, 1);
+    int wanted = 1, code = EXIT_DONE;
+    while (form_word(row, wanted).len > 0)
+        wanted++;
+    if (words->count != wanted)
+        return refuse_form(invocation, verb, wanted);
+    invocation->values = json_pack("{s:s*}", "VERB", verb);
+    for (int i = verb != NULL ? 2 : 1; i < wanted && code == EXIT_DONE; i++)
+        code = take_word(invocation, i);
+    return code;
+}
+
+/* ---- Help ---- */
+
+/* A command as option.h knows it, with the memory for that. */
+struct syntax {
+    struct option_command command;
+    struct option_row options[OPTION_ROWS_MAX];
+    struct buf name, usage, help;
+};
+
+static void syntax_deinit(struct syntax *syntax)
+{
+    buf_deinit(&syntax->name);
+    buf_deinit(&syntax->usage);
+    buf_deinit(&syntax->help);
+}
+
+static void describe_command(const struct command *head, struct syntax *ret)
+{
+    static const struct option_row common[] = {
+        {"control", "URL",
+         "The cluster's control API (default: $TIDEMARK_CONTROL, else 127.0.0.1:8474)",
+         OPTION_MEMBER(struct invocation, request.control), .letter = 'c'},
+        {"json", NULL, "Print JSON", OPTION_MEMBER(struct invocation, json), .letter = 'j'},
+        {0}};
+    int name_words = head == find_name(form_word(head, 0)) ? 1 : 2;
+    buf_append_text(&ret->name, "tidemark");
+    for (int i = 0; i < name_words; i++) {
+        buf_append_u8(&ret->name, ' ');
+        buf_append_bytes(&ret->name, form_word(head, i));
+    }
+    write_forms(head, name_words, "\n", &ret->usage);
+    const char *usage = head->usage != NULL ? head->usage : buf_text(&ret->usage);
+    if (head->shared != NULL) {
+        shared_options_select(head, ret->options);
+        usage = *usage != 0 ? usage : NULL;
+    } else {
+        option_add_rows(ret->options, head->options);
+        option_add_rows(ret->options, head->offline ? common + 1 : common);
+    }
+    ret->command =
+        (struct option_command){buf_text(&ret->name), ret->options, usage, head->help, NULL};
+}
+
+static bool print_topic(const char *word)
+{
+    struct syntax syntax cleanup(syntax_deinit) = {0};
+    const struct command *head = find_name(bytes_text(word));
+    if (head == NULL || head->shared == NULL)
+        return false;
+    describe_command(head, &syntax);
+    option_help(&syntax.command, stdout);
+    return true;
+}
+
+static void describe_program(struct syntax *ret)
+{
+    buf_append_text(&ret->help,
+                    "DynamoDB global tables on your own machine. Each region is a process, and you "
+                    "can break the regions and the links between them.\vCommands:\n");
+    for (const struct command *row = command_table; row->form != NULL; row++)
+        if (row->summary != NULL)
+            option_list_command(row->form, row->summary, &ret->help);
+    buf_append_text(&ret->help,
+                    "\n`tidemark help COMMAND` or `tidemark COMMAND -h` describes one command.\n\n"
+                    "Exit code: 0 done, 1 failed, 2 not understood.\n"
+                    "For report: 0 done, 2 not understood or no cluster, 3 nothing to judge by.");
+    shared_options_list(ret->options);
+    ret->command = (struct option_command){"tidemark", ret->options, "COMMAND",
+                                           buf_text(&ret->help), print_topic};
+}
+
+/* `help link` becomes `link --help`. The word `help` may be at argv[at]. */
+static void take_help(int argc, char **argv, int at)
+{
+    static char option[] = "--help";
+    if (argc < 3 || strcmp(argv[at], "help") != 0)
+        return;
+    /* Only past words: an option could take --help as its value, and the command would run. */
+    for (; at + 1 < argc && argv[at + 1][0] != '-'; at++)
+        argv[at] = argv[at + 1];
+    argv[at] = option;
+}
+
+static int refuse_unknown(const char *word)
+{
+    struct buf names cleanup(buf_deinit) = {0};
+    buf_append_text(&names, "one of ");
+    for (const struct command *row = command_table; row->form != NULL; row++)
+        if (row == find_name(form_word(row, 0)))
+            buf_printf(&names, "%.*s, ", (int)form_word(row, 0).len, row->form);
+    buf_append_text(&names, "help");
+    return command_refuse_word(buf_text(&names), word);
+}
+
+/* ---- Dispatch ---- */
+
+static void invocation_deinit(struct invocation *invocation)
+{
+    json_decref(invocation->values);
+    json_decref(invocation->maps);
+    json_decref(invocation->stores);
+    sources_deinit(&invocation->sources);
+    config_options_deinit(&invocation->settings);
+}
+
+static int run(const struct command *head, struct invocation *invocation)
+{
+    const struct option_words *words = &invocation->words;
+    const struct command *row = words->count > 1 ? find_verb(head, words->at[1]) : NULL;
+    invocation->command = row = row != NULL && head_of(row) == head ? row : head;
+    int code = row->route != NULL ? take_words(invocation) : EXIT_DONE;
+    if (code != EXIT_DONE)
+        return code;
+    return row->run != NULL ? row->run(invocation) : command_send(invocation, NULL, NULL);
+}
+
+static int run_with_own_options(const struct command *head, int argc, char **argv)
+{
+    struct syntax syntax cleanup(syntax_deinit) = {0};
+    struct invocation invocation cleanup(invocation_deinit) = {0};
+    int own = 1;
+    while (own < argc && !(head->has_program && strcmp(argv[own], "--") == 0))
+        own++;
+    invocation.program = own < argc ? argv + own + 1 : NULL;
+    describe_command(head, &syntax);
+    option_parse(&syntax.command, own, argv, &invocation, &invocation.words);
+    return run(head, &invocation);
+}
+
+/* Any of the shared options may come before the name, so the name is known only after parsing. */
+static int run_with_shared_options(int argc, char **argv)
+{
+    struct syntax syntax cleanup(syntax_deinit) = {0};
+    struct invocation invocation cleanup(invocation_deinit) = {0};
+    describe_program(&syntax);
+    option_parse(&syntax.command, argc, argv, &invocation, &invocation.words);
+    const char *name = invocation.words.count > 0 ? invocation.words.at[0] : "";
+    if (*name == 0 || strcmp(name, "help") == 0) {
+        option_help(&syntax.command, *name != 0 ? stdout : stderr);
+        return *name != 0 ? EXIT_DONE : EXIT_USAGE;
+    }
+    int code = shared_options_check(&invocation);
+    if (code != EXIT_DONE)
+        return code;
+    const struct command *head = find_name(bytes_text(name));
+    return head != NULL && head->shared != NULL ? run(head, &invocation) : refuse_unknown(name);
+}
+
+/* The index of the next word from `at` on, after any --control and --json. */
+static int skip_common_options(int argc, char **argv, int at)
+{
+    for (; at < argc; at++) {
+        if (option_is_among(argv[at], bytes_literal("--control|-c")))
+            at++;
+        else if (!option_is_among(argv[at], bytes_literal("--json|-j")) &&
+                 !bytes_starts_with(bytes_text(argv[at]), bytes_literal("--control=")))
+            break;
+    }
+    return at;
+}
+
+/* NULL: the first word names no command. */
+static const struct command *find_head(int argc, char **argv)
+{
+    int name = skip_common_options(argc, argv, 1), verb = skip_common_options(argc, argv, name + 1);
+    const struct command *first = name < argc ? find_name(bytes_text(argv[name])) : NULL;
+    if (first != NULL && first->main != NULL && name > 1)
+        return NULL; /* it knows neither option */
+    const struct command *row = first != NULL && verb < argc ? find_verb(first, argv[verb]) : NULL;
+    return row != NULL ? head_of(row) : first;
+}
+
+int command_line_run(int argc, char **argv)
+{
+    const struct command *head = find_head(argc, argv);
+    take_help(argc, argv, head != NULL && head->main != NULL ? 2 : 1);
+    head = find_head(argc, argv);
+    if (head != NULL && head->main != NULL)
+        return head->main(argc - 1, argv + 1);
+    if (head != NULL && head->shared == NULL)
+        return run_with_own_options(head, argc, argv);
+    return run_with_shared_options(argc, argv);
+}

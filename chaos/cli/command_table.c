@@ -1,0 +1,338 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "chaos/cli/command_table.h"
+
+#include "chaos/campaign/share.h"
+#include "chaos/live/control/access_api.h"
+#include "chaos/live/render/render.h"
+#include "chaos/live/status/diff.h"
+#include "conflict/home.h"
+#include "region/monitor/key_tally.h"
+
+static int version_command(struct invocation *invocation)
+{
+    printf(invocation->json ? "{\"version\": \"%s\"}\n" : "tidemark %s\n", TIDEMARK_VERSION);
+    return EXIT_DONE;
+}
+
+static void render_emptied(json_t *region, struct buf *to)
+{
+    render_region(region, to);
+    buf_append_text(
+        to, "its store is new: add its replica to each eventual table again, with UpdateTable\n");
+}
+
+static int restart_command(struct invocation *invocation)
+{
+    if (invocation->empty)
+        return command_send(invocation, "{\"empty\":true}", render_emptied);
+    const char *body = invocation->discard_damaged_store ? "{\"discard_damaged_store\":true}" : "";
+    return command_send(invocation, body, NULL);
+}
+
+static void take_map(void *arguments, char *value, struct argp_state *state)
+{
+    struct invocation *invocation = arguments;
+    if (json_array_size(invocation->maps) == HOME_ATTRIBUTES_MAX)
+        argp_error(state, "--map: too many files, from '%s' on", value);
+    option_append(&invocation->maps, value, strlen(value));
+}
+
+// clang-format off
+#define OPTIONS(...) .options = (const struct option_row[]){__VA_ARGS__, {0}}
+#define MEMBER(member) OPTION_MEMBER(struct invocation, member)
+#define GET(path) .method = "GET", .route = (path)
+#define POST(path) .method = "POST", .route = (path)
+#define EXIT_CODES "Exit code: 0 done, 1 failed, 2 not understood."
+#define SEE_HELP(name) ";\n                            `tidemark " name " --help`"
+
+const struct command command_table[] = {
+    {"up", "start a cluster, in the foreground; Ctrl-C ends it",
+     "Starts a cluster. Ctrl-C or `tidemark stop` ends it.\v"
+     "Each option is also a variable: --log-level is TIDEMARK_UP_LOG_LEVEL. An option wins over "
+     "its variable, and a variable over the file.\n\n" EXIT_CODES,
+     .shared = "control|json|discard-damaged-store", .run = up_command},
+
+    {"stop", "end a cluster, and wait until it is gone",
+     "Stops a cluster of `tidemark up`, and waits until its processes have ended and its ports are "
+     "free.\v"
+     "Exit code: 0 stopped, 1 it still runs after a minute, 2 not understood or no cluster of "
+     "`up`.",
+     .sentence = "$state\n", .run = stop_command},
+
+    {"reset", "return to the initial data, and end all faults",
+     "Brings a cluster of `tidemark up` back to its baseline, and ends all faults. The baseline is "
+     "the data that the cluster held when it became ready, or when the last `tidemark tables load` "
+     "ended. All later writes are deleted.\v" EXIT_CODES,
+     .sentence = "the cluster is reset to its baseline ($took_ms ms): it holds what it held after "
+                 "`up` or the last `tables load`\n",
+     .run = reset_command},
+
+    {"health", "tell whether a cluster is ready",
+     "Tells whether the cluster has started and is not stopping. Faults, such as a killed Region, "
+     "do not change the answer.\v"
+     "Exit code: 0 ready, 1 not ready or no cluster, 2 not understood.",
+     .sentence = "$state\n", .run = health_command},
+
+    {"tables load PATH...", "make tables from files, with their items",
+     "Makes tables from files, or writes the cluster's tables and items into a folder.\v"
+     "A file has the output of `aws dynamodb describe-table`, a CreateTable request, a "
+     "CloudFormation template, a serverless.yml, a model of NoSQL Workbench or `terraform show "
+     "-json`. A PATH may also be a folder, such as one that `save` has written. A table that "
+     "exists is kept as it is. After a load, `tidemark reset` returns to the data of that moment."
+     "\n\nExit code: 0 done, 1 failed, 2 not understood, a mistake in a file, or no cluster.",
+     .usage = "load PATH...\nsave DIR [TABLE...]",
+     OPTIONS({"items", "TABLE=PATH",
+              "For load: the table's items, in a file or the folder of an export; repeatable",
+              MEMBER(sources.items)},
+             {"parameters", "NAME=VALUE", "For load: a parameter of the templates; repeatable",
+              MEMBER(sources.parameters)},
+             {"endpoint", "URL", "The front door, if a container maps it to another port (default: "
+              "as the cluster tells)", MEMBER(endpoint)}),
+     .run = tables_command},
+    {"tables save DIR", "write all tables and items into a folder", .run = tables_command},
+
+    {"status", "show regions, links, lag and conflicts",
+     "Shows the Regions, their links, the lag of replication and the conflicts.\v" EXIT_CODES,
+     .shared = "control|json", GET("/v1/status"), .render = render_status},
+
+    {"conflicts", "list the writes that another region overwrote",
+     "Lists every write that a write of another Region has overwritten.\v" EXIT_CODES,
+     .shared = "control|json|table|missing", GET("/v1/conflicts"), .run = conflicts_command},
+
+    {"report", "tell the faults, the outages and the lost writes",
+     "Judges the running cluster: its faults, what clients noticed, and the lost writes.\v"
+     "Exit code: 0 done, 2 not understood or no cluster, 3 nothing to judge by.",
+     .shared = "control|json|since|out", .expected = "report [--since TIME] [--json] [--out FILE]",
+     GET("/v1/live-report"), .run = report_command},
+
+    {"link cut|heal A B", "cut or heal the link from A to B",
+     "Cuts, heals or delays the link from Region A to Region B.\v"
+     "The link from B to A is not changed. A delay of 0 ends the delay.\n\n" EXIT_CODES,
+     .shared = "control|json", POST("/v1/links/$A/$B/$VERB"), .render = render_link},
+    {"link delay A B MS", "delay the link from A to B; 0 ends it",
+     POST("/v1/links/$A/$B/delay"), .body = "{\"delay_ms\":$MS}", .render = render_link},
+
+    {"region kill|restart R", "end the process of R; start it again",
+     "Breaks or restores one Region.\v"
+     "Verbs:\n"
+     "  kill, restart     end its process; start it again\n"
+     "  pause, resume     freeze its process; let it run on\n"
+     "  isolate, rejoin   cut its links, but not its clients; heal the links\n"
+     "  wipe              end its process and delete its data\n"
+     "  forget            give a dead Region up: `tidemark help region forget`\n\n" EXIT_CODES,
+     .usage = "VERB REGION", .shared = "control|json|discard-damaged-store|empty",
+     .expected = "region kill|pause|resume|restart|isolate|rejoin|wipe|forget REGION",
+     POST("/v1/regions/$R/$VERB"), .render = render_region, .run = restart_command},
+    {"region pause|resume R", "freeze it; let it run on",
+     POST("/v1/regions/$R/$VERB"), .render = render_region},
+    {"region isolate|rejoin R", "cut all its links, not its clients; heal them",
+     POST("/v1/regions/$R/$VERB"), .render = render_region},
+    {"region wipe R", "end the process of R and delete its data",
+     POST("/v1/regions/$R/wipe"), .render = render_region},
+
+    {"region forget R", "give a dead R up, and list the lost writes",
+     "Gives a dead Region up for good, and tells what was lost with it.\v"
+     "The survivors remove it from their eventual tables and exchange its writes.\n"
+     "Its store is refused from then on. `tidemark region restart REGION --empty`\n"
+     "starts it anew. The command can be repeated.\n\n"
+     "Exit code: 0 the survivors hold the same, 1 it is forgotten but a survivor\n"
+     "is down or lacks something, 2 not understood, refused or no cluster.",
+     OPTIONS({"wait", "TIME",
+              "How long to wait for the survivors' exchange (default: 30s; at most 1h)",
+              MEMBER(wait)}),
+     .run = forget_command},
+
+    {"api fail|throttle R", "make R answer requests with an error",
+     "Makes a Region answer requests with an error.\v"
+     "throttle with --reason, --index or --key throttles only what these match, and gives AWS's "
+     "reasons. heal ends all such faults of the Region, or those that match the options.\n\n"
+     EXIT_CODES,
+     .usage = "fail|throttle|heal REGION", .expected = "api fail|throttle|heal REGION",
+     .shared = "control|json|error|operations|percent|table|reason|index|key",
+     POST("/v1/regions/$R/api-$VERB"), .render = render_api_faults, .run = api_command},
+    {"api heal R", "end these errors, or those that match the options",
+     POST("/v1/regions/$R/api-heal"), .render = render_api_faults, .run = api_command},
+
+    {"index delay R MS", "make the global indexes of R lag; 0 ends it",
+     "Makes a Region's global secondary indexes follow their tables MS milliseconds late. 0 ends "
+     "the delay.\v" EXIT_CODES,
+     .shared = "control|json",
+     POST("/v1/regions/$R/index-delay"), .body = "{\"ms\":$MS}", .render = render_index_delay},
+
+    {"stream split R TABLE", "close the open shards of the table's stream in R",
+     "Closes the open shards of a table's stream that have records. Each gets a child shard.\v"
+     EXIT_CODES,
+     .shared = "control|json", POST("/v1/regions/$R/stream-split"),
+     .body = "{\"table\":\"$TABLE\"}", .render = render_stream_split},
+
+    {"transaction hold R MS", "make transactions in R last MS; 0 ends it",
+     "Makes a Region's transactions hold their items for at least MS milliseconds, so that other "
+     "writes conflict with them. 0 ends the hold.\v" EXIT_CODES,
+     .shared = "control|json", POST("/v1/regions/$R/transaction-hold"),
+     .body = "{\"ms\":$MS}", .render = render_transaction_hold},
+
+    {"wait converged", "wait until every replica has the writes so far",
+     "Waits until every replica has the writes that were made before the call.\v"
+     "Exit code: 0 converged, 1 a replica still lacks something, 2 not understood or\n"
+     "no cluster, 3 there is no such table, or a Region did not answer.",
+     OPTIONS({"table", "NAME", "Only this table", MEMBER(table)},
+             {"regions", "A,B", "Only among these Regions, such as the survivors", MEMBER(regions)},
+             {"timeout", "TIME", "Give up after it (default: 30s); 0s looks once", MEMBER(wait)}),
+     .run = wait_command},
+
+    {"rpo", "tell what a region's loss would cost, or has cost",
+     "Tells what the loss of each Region would cost now, and which acknowledged writes are "
+     "lost or overwritten.\v"
+     "Exit code: 0 no write is lost or in one Region only, 1 some are, or a table is\n"
+     "lost, 2 not understood or no cluster, 3 not known, or there is no such table.\n"
+     "Overwritten writes do not change the exit code.",
+     OPTIONS({"from", "REGION", "Only this Region, and the missing writes made in it",
+              MEMBER(from)},
+             {"table", "NAME", "Only this table", MEMBER(table)},
+             {"since", "TIME", "Only the missing writes of the last 90s, 10m, 2h", MEMBER(since)}),
+     .run = rpo_command},
+
+    {"clock [offset R MS | ...]", "show or move the regions' clocks",
+     "Shows or moves the Regions' wall clocks. A clock stays moved when its Region restarts.\v"
+     "  offset R MS    MS ahead of this machine's clock: 5000, -90s, 2h, P8D\n"
+     "  rate R PPM     gains PPM ms in a million; -1000000 stops the clock\n"
+     "  reset R        no offset and no rate\n\n"
+     "Exit code: 0 done, 2 not understood, refused or no cluster.",
+     .usage = "[offset REGION MS | rate REGION PPM | reset REGION]", .run = clock_command},
+
+    {"ttl sweep|hold|release R", "decide when items expire",
+     "Decides when Time to Live deletes items in a Region.\v"
+     "  sweep R      delete now what has expired by R's clock, also during a hold\n"
+     "  hold R       R deletes no expired item by itself, also after a restart\n"
+     "  release R    end the hold\n\n"
+     "Exit code: 0 done, 1 the sweep could not finish, 2 not understood, refused or\n"
+     "no cluster, 3 no selected table has Time to Live.",
+     OPTIONS({"table", "NAME", "Sweep only this table", MEMBER(table)}), .run = ttl_command},
+
+    {"diff TABLE A B", "list the keys whose items differ in A and B",
+     "Lists the keys whose items differ between Regions A and B. A key is `late` if a write on its "
+     "way can explain the difference, else `different`.\v"
+     "Exit code: 0 equal, 1 a key is late or different, 2 not understood or no\n"
+     "cluster, 3 a Region lacks the table or did not answer, or the time is over.",
+     OPTIONS({"limit", "N", "List at most N keys (default: 100); all are counted", MEMBER(limit),
+              .high = DIFF_KEYS_MAX, .initial = DIFF_KEYS_DEFAULT},
+             {"timeout", "TIME", "Give up after it (default: 10m)", MEMBER(wait)}),
+     .run = diff_command},
+
+    {"home [TABLE [RULE...]]", "show or set where items have their home Region",
+     "Shows or replaces the rules that give each item of a table its home Region.\v"
+     "The first rule that fits decides:\n"
+     "  'PK=CUST#eu-*:eu-west-1'  the attribute PK fits the pattern; * is any text\n"
+     "  'PK=USER#{region}#*'      the value holds the name of its home\n"
+     "  us-east-1                 all other items; only as the last rule\n\n"
+     "`tidemark home move --help` tells how to give items another home.\n\n"
+     "Exit code: 0 done, 2 not understood or no cluster, 3 there are no rules.",
+     OPTIONS({"map", "ATTR=FILE", "Rules from CSV with lines VALUE,REGION or PREFIX*,REGION; they "
+              "come before the others", .take = take_map},
+             {"settle", "TIME",
+              "How long clients may stay away from a home that is back (default: 10s)",
+              MEMBER(settle)},
+             {"mode", "MODE", "What a Region does with a stray: observe takes and lists it "
+              "(default), reject refuses and lists it, forward sends it to its home", MEMBER(mode)},
+             {"off", NULL, "Stop judging the table, and drop its counts", MEMBER(off)}),
+     .run = home_command},
+
+    {"home move TABLE --to R", "give items another home Region",
+     "Gives items a new home Region, once the writes of their old home have arrived.\v"
+     "In the modes reject and forward, writes of these items get a retryable error meanwhile.\n\n"
+     "Exit code: 0 moved, 1 not moved, 2 not understood, no cluster, or another move of the table "
+     "is under way.",
+     OPTIONS({"to", "REGION", "The new home", MEMBER(to)},
+             {"from", "REGION", "Only the items whose home is this Region now", MEMBER(from)},
+             {"only", "ATTR=PATTERN", "Only the items that fit, such as 'PK=CUST#eu-7*'",
+              MEMBER(only)},
+             {"wait", "TIME", "How long to wait for the old home's writes (default: 30s)",
+              MEMBER(wait)},
+             {"now", NULL, "Do not wait for the old home's writes. They arrive late, and `tidemark "
+              "strays` lists them", MEMBER(now)}),
+     .run = home_move_command},
+
+    {"strays [TABLE]", "list the writes outside their home",
+     "Lists the writes that were made or refused outside their item's home while it served, and "
+     "those that came late from an old home.\v"
+     "Exit code: 0 no strays, 1 strays, 2 not understood or no cluster,\n"
+     "3 no write was judged, or the counts of a Region are missing.",
+     OPTIONS({"since", "TIME", "List only the strays of the last 90s, 10m, 2h", MEMBER(since)},
+             {"follow", NULL, "Print each stray as it comes, until Ctrl-C", MEMBER(follow)},
+             {"reset", NULL, "Count and list from now on", MEMBER(reset)}),
+     .run = strays_command},
+
+    {"keys TABLE", "list the most used and the most throttled keys",
+     "Lists the most used and the most throttled keys of a table and its global indexes, in each "
+     "Region. Keys are counted while Contributor Insights is on, since the Region was started.\v"
+     "Exit code: 0 done, 1 failed, 2 not understood, or no such cluster or table, 3 Contributor "
+     "Insights is off everywhere.",
+     OPTIONS({"region", "R", "Only this Region", MEMBER(region)},
+             {"index", "NAME", "Only this global index", MEMBER(index)},
+             {"limit", "N", "List at most N keys of each kind (default: 10)", MEMBER(limit),
+              .high = KEY_TALLY_MAX, .initial = KEYS_LIMIT_DEFAULT},
+             {"enable", NULL,
+              "Switch Contributor Insights on, for the table and its global indexes",
+              MEMBER(enable)},
+             {"disable", NULL, "Switch it off, and forget the counts", MEMBER(disable)},
+             {"endpoint", "URL",
+              "For these two: the front door, if a container maps it to another port",
+              MEMBER(endpoint)}),
+     .run = keys_command},
+
+    {"access", NULL,
+     "Checks a table of access patterns, or makes one from an application's requests.\v"
+     "`tidemark help access check` and `tidemark help access watch` list their options.",
+     .usage = "check FILE\nwatch [-- COMMAND...]", .run = access_command},
+
+    {"access check FILE", "find Scans and filters among access patterns",
+     "Reads a table of access patterns in Markdown, CSV or JSON, and lists those that are served "
+     "by a Scan, by a filter, or by nothing. With a running cluster or --tables, it also checks "
+     "each key condition against the keys of the tables and indexes.\v"
+     "Exit code: 0 no finding, 1 findings, 2 not understood or a mistake in a file, 3 a key "
+     "condition could not be checked.",
+     OPTIONS({"tables", "PATH", "Take the keys from this file or folder, as `tidemark up --tables` "
+              "reads it; repeatable", MEMBER(sources.tables)},
+             {"parameters", "NAME=VALUE", "A parameter of the templates; repeatable",
+              MEMBER(sources.parameters)},
+             {"no-cluster", NULL, "Do not ask a running cluster for its keys", MEMBER(no_cluster)}),
+     .run = access_check_command},
+
+    {"access watch", "list the patterns of an application's requests",
+     "Prints the access patterns of the requests that the cluster gets, as a table for `tidemark "
+     "access check`. It finds Scans, filters that drop more than nine in ten items, hot keys, and "
+     "indexes that nobody reads.\v"
+     "With a COMMAND, the watch lasts as long as the command. Its output goes to standard error."
+     "\n\nExit code: 0 no finding, 1 findings, 2 not understood or no cluster, 3 no finding, but "
+     "no request was seen or the command failed.",
+     .usage = "[-- COMMAND...]", .has_program = true,
+     OPTIONS({"for", "TIME", "Watch for so long, such as 90s (default: until Ctrl-C)",
+              MEMBER(wait)}),
+     .run = access_watch_command},
+
+    {"drill ... -- PROGRAM", "take a home Region away from your program" SEE_HELP("drill"),
+     .main = drill_command},
+    {"chaos ...", "run scenarios of faults, and judge them" SEE_HELP("chaos"),
+     .main = chaos_command},
+    {"sim ...", "run the regions' code in virtual time" SEE_HELP("sim"), .main = sim_command},
+
+    {"merge DIR", "give one verdict on runs made with --shard",
+     "Gives one verdict on a campaign: the shares that `chaos run --shard` or `sim --shard` has "
+     "written, at any depth below DIR.\v"
+     "It prints the distributions of RPO, failover and RTO, and each failure with the command that "
+     "repeats it. It writes report.html, junit.xml and, for a program's runs, lost.ndjson.\n\n"
+     "Exit code: 0 pass, 1 wrong data, 3 unknown, 4 too slow; 2 if the harness failed in a run, or "
+     "a share is missing, unfinished, doubled or of another campaign.",
+     OPTIONS({"out", "DIR", "Write the reports here (default: the campaign's folder)", MEMBER(out),
+              .letter = 'o'},
+             {"simulate", "N",
+              "Play at most N failed seeds of `chaos run` in the simulator, too (default: 100)",
+              MEMBER(limit), .high = SHARE_SEEDS_MAX, .initial = 100}),
+     .offline = true, .run = merge_command},
+
+    {"version", "print the version of Tidemark", "Prints the version of Tidemark.",
+     .shared = "json", .run = version_command},
+    {0},
+};
+// clang-format on

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef CLI_COMMAND_TABLE_H
+#define CLI_COMMAND_TABLE_H
+
+/* Lists the commands of `tidemark`. Dispatch, help and the refusal of an unknown command all come
+ * from this table. */
+
+#include "chaos/cli/command.h"
+
+extern const struct command command_table[]; /* in the order of the help; it ends with {0} */
+
+/* ---- command_line.c ---- */
+
+/* Runs the command that the program's arguments name, and returns its exit code. */
+int command_line_run(int argc, char **argv);
+
+/* ---- shared_options.c ---- */
+
+/* The options that the oldest commands share. `ret` is zero. */
+void shared_options_list(struct option_row ret[OPTION_ROWS_MAX]);
+/* Those that belong to one of these commands. */
+void shared_options_select(const struct command *command, struct option_row ret[OPTION_ROWS_MAX]);
+/* Refuses an option that belongs to another command. EXIT_DONE: there is none. */
+int shared_options_check(const struct invocation *invocation);
+
+/* ---- The functions of the rows ---- */
+
+int access_command(struct invocation *invocation);
+int access_check_command(struct invocation *invocation);
+int access_watch_command(struct invocation *invocation);
+int api_command(struct invocation *invocation);
+int clock_command(struct invocation *invocation);
+int conflicts_command(struct invocation *invocation);
+int diff_command(struct invocation *invocation);
+int forget_command(struct invocation *invocation);
+int health_command(struct invocation *invocation);
+int home_command(struct invocation *invocation);
+int home_move_command(struct invocation *invocation);
+int keys_command(struct invocation *invocation);
+int merge_command(struct invocation *invocation);
+int report_command(struct invocation *invocation);
+int reset_command(struct invocation *invocation);
+int rpo_command(struct invocation *invocation);
+int stop_command(struct invocation *invocation);
+int strays_command(struct invocation *invocation);
+int tables_command(struct invocation *invocation);
+int ttl_command(struct invocation *invocation);
+int up_command(struct invocation *invocation);
+int wait_command(struct invocation *invocation);
+
+int chaos_command(int argc, char **argv);
+int drill_command(int argc, char **argv);
+int sim_command(int argc, char **argv);
+
+#endif

@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Lists the options that the oldest commands share, and gives `up` its settings. These commands
+ * have been released with one table, so each takes the others' options and abbreviations. A new
+ * command has options of its own instead. */
+
+#include "chaos/base/os/variables.h"
+#include "chaos/base/text/table_name.h"
+#include "chaos/cli/command_table.h"
+#include "chaos/cli/up.h"
+#include "conflict/base/alloc.h"
+
+enum { GROUP_ALL = 1, GROUP_UP, GROUP_RESTART, GROUP_CONFLICTS, GROUP_API, GROUP_REPORT };
+
+#define MEMBER(member) OPTION_MEMBER(struct invocation, member)
+
+// clang-format off
+static const struct option_row before_settings[] = {
+    {.help = "For every command:", .group = GROUP_ALL},
+    {"control", "URL",
+     "The cluster's control API, HOST:PORT or http://HOST:PORT (default: $TIDEMARK_CONTROL, else "
+     "127.0.0.1:8474). up listens there, with the console; port 0 takes a free one",
+     MEMBER(request.control), .letter = 'c'},
+    {"json", NULL, "Print JSON", MEMBER(json), .letter = 'j', .abbreviations = {"j"}},
+    {.help = "For conflicts and api:", .group = GROUP_CONFLICTS},
+    {"table", "NAME", "Only this table", MEMBER(table)},
+    {"missing", NULL, "For conflicts: only the overwritten writes that are missing from their item",
+     MEMBER(missing)},
+    {.help = "For api:", .group = GROUP_API},
+    {"error", "NAME",
+     "The error to answer with (default: InternalServerError; for throttle, "
+     "ProvisionedThroughputExceededException)", MEMBER(error)},
+    {"operations", "A,B", "Only these operations, such as PutItem,Query", MEMBER(operations)},
+    {"percent", "N", "The share of the requests, or of a batch's keys (default: 100)",
+     MEMBER(percent)},
+    {"reason", "NAME",
+     "Throttle for one of AWS's sixteen reasons, such as TableWriteKeyRangeThroughputExceeded",
+     MEMBER(reason)},
+    {"index", "NAME", "Throttle only this global secondary index", MEMBER(index)},
+    {"key", "VALUE", "Throttle only this partition key of the table or the index; binary in base64",
+     MEMBER(key)},
+    {.help = "For up and region restart:", .group = GROUP_RESTART},
+    {"discard-damaged-store", NULL, "If a region's store is damaged, set it aside and start empty",
+     MEMBER(discard_damaged_store)},
+    {"empty", NULL,
+     "For region restart: set the data of a forgotten region aside and start it anew",
+     MEMBER(empty)},
+    {.help = "For report:", .group = GROUP_REPORT},
+    {"since", "TIME", "Judge only the last 90s, 10m, 2h (default: since up was started)",
+     MEMBER(since)},
+    {"out", "FILE", "Where the page goes (default: " COMMAND_REPORT_FILE "; with --json: nowhere)",
+     MEMBER(out)},
+    {.help = "For up:", .group = GROUP_UP},
+    {"store", "[REGION=]URL",
+     "Keep the rows of all regions, or of this one, in PostgreSQL: postgresql://USER@HOST/DATABASE "
+     "without a password; repeatable (default: LevelDB in --data)",
+     OPTION_URLS, .offset = offsetof(struct invocation, stores)},
+    {0},
+};
+
+/* The order shows in the refusal of an ambiguous abbreviation. */
+static const struct option_row after_settings[] = {
+    {"tables", "PATH",
+     "Make the tables of this file or folder; repeatable; `tidemark help tables` tells the forms",
+     MEMBER(sources.tables)},
+    {"items", "TABLE=PATH",
+     "The items of such a table, in a file or the folder of an export; repeatable",
+     MEMBER(sources.items)},
+    {"parameters", "NAME=VALUE", "A parameter of the CloudFormation templates; repeatable",
+     MEMBER(sources.parameters)},
+    {"detach", NULL, "Return when the cluster is ready; `tidemark stop` ends it", MEMBER(detach)},
+    {"with-parent", NULL, "End when the process that started this one ends", MEMBER(with_parent)},
+    {"config", "FILE", "Read settings and link delays from this YAML file; options win",
+     MEMBER(config)},
+    {0},
+};
+// clang-format on
+
+void shared_options_list(struct option_row ret[OPTION_ROWS_MAX])
+{
+    option_add_rows(ret, before_settings);
+    config_options_add_rows(ret, offsetof(struct invocation, settings));
+    option_add_rows(ret, after_settings);
+}
+
+void shared_options_select(const struct command *command, struct option_row ret[OPTION_ROWS_MAX])
+{
+    struct option_row all[OPTION_ROWS_MAX] = {0};
+    shared_options_list(all);
+    option_select(all, command->run == up_command ? GROUP_UP : 0, command->shared, ret);
+}
+
+static bool is_named(const struct invocation *invocation, const char *names)
+{
+    return option_is_among(invocation->words.at[0], bytes_text(names));
+}
+
+int shared_options_check(const struct invocation *given)
+{
+    const char *name = given->words.at[0];
+    bool restart = is_named(given, "region") && given->words.count > 1 &&
+                   strcmp(given->words.at[1], "restart") == 0;
+    if (is_named(given, "version"))
+        return EXIT_DONE;
+    if ((given->error || given->operations || given->percent) && !is_named(given, "api"))
+        return terminal_refuse("--error, --operations and --percent are for `tidemark api` only");
+    if ((given->reason || given->index || given->key) && !is_named(given, "api"))
+        return terminal_refuse("--reason, --index and --key are for `tidemark api` only");
+    if ((given->since || given->out) && !is_named(given, "report"))
+        return terminal_refuse("--since and --out are for `tidemark report` only");
+    if (given->missing && !is_named(given, "conflicts"))
+        return terminal_refuse("--missing is for `tidemark conflicts` only");
+    if (is_named(given, "up")) /* it has refusals of its own for the others */
+        return EXIT_DONE;
+    if (given->sources.tables || given->sources.items || given->sources.parameters)
+        return terminal_refuse(
+            "--tables, --items and --parameters are for `tidemark up` only; for a "
+            "running cluster there is `tidemark tables load`");
+    if (given->discard_damaged_store && !restart)
+        return command_refuse_word(
+            "--discard-damaged-store with tidemark up or tidemark region restart REGION only",
+            name);
+    if (given->empty && !restart)
+        return command_refuse_word("--empty with tidemark region restart REGION only", name);
+    if (given->table && !is_named(given, "conflicts|api"))
+        return command_refuse_word(
+            "--table with tidemark conflicts, api, rpo, wait converged or ttl sweep only", name);
+    if (given->table && is_named(given, "conflicts") && !table_name_allowed(given->table))
+        return command_refuse_word(TABLE_NAME_EXPECTED, given->table);
+    return EXIT_DONE;
+}
+
+/* ---- up ---- */
+
+/* The file is read first, whatever the order of the options. */
+static bool configure(struct invocation *invocation, struct config *config, struct buf *error)
+{
+    struct option_row options[OPTION_ROWS_MAX];
+    shared_options_select(invocation->command, options);
+    if (!variables_take(options, CONFIG_VARIABLE_PREFIX, invocation, error) ||
+        (invocation->config != NULL && !config_load(config, invocation->config, error)))
+        return false;
+    config_options_give(&invocation->settings, "control", invocation->request.control);
+    sources_override(&config->sources, &invocation->sources);
+    config->discard_damaged_store = invocation->discard_damaged_store;
+    return config_options_apply(&invocation->settings, config, error) &&
+           config_set_stores(config, invocation->stores, error) && config_check(config, error) &&
+           config_load_users(config, error);
+}
+
+int up_command(struct invocation *invocation)
+{
+    struct config config cleanup(config_deinit);
+    struct buf error cleanup(buf_deinit) = {0};
+    config_init(&config);
+    if (invocation->words.count > 1)
+        buf_printf(&error, "up takes options only; came '%s'. `tidemark help` lists them.",
+                   invocation->words.at[1]);
+    else if (invocation->table != NULL)
+        buf_append_text(&error, "up has no option --table: did you mean --tables?");
+    else if (invocation->empty)
+        buf_append_text(&error, "--empty is for `tidemark region restart` only");
+    else if (configure(invocation, &config, &error))
+        return up_run(&config, (struct up_options){invocation->json, invocation->detach,
+                                                   invocation->with_parent});
+    terminal_print_lines(buf_view(&error));
+    return EXIT_USAGE;
+}

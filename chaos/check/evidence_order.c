@@ -65,6 +65,8 @@ static enum harm harm_of_action(const struct versions *versions, struct versions
     }
     if (same == NULL || (same->method == action.method && action.method != VERSIONS_REPLACES))
         return HARMLESS;
+    if (same->method == VERSIONS_BUILDS && same->change == VERSIONS_UNCHANGED)
+        return PERHAPS_HARMFUL; /* if_not_exists has kept what it found */
     bool overlaps = !action.partial && !same->partial && action.inner == same->inner;
     return overlaps && (created || action.method == VERSIONS_REPLACES) ? HARMFUL : PERHAPS_HARMFUL;
 }

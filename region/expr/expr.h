@@ -104,7 +104,7 @@ enum expr_method {
 enum expr_change { EXPR_CHANGE_UNKNOWN, EXPR_UNCHANGED, EXPR_CREATED, EXPR_CHANGED };
 struct expr_target {
     struct bytes name, inner; /* the first two steps of its path; `inner` may be empty */
-    bool partial;             /* the path has more steps, or the index of a list */
+    bool partial; /* the path has more steps or an index, or some of its value may stay */
     enum expr_method method;
 };
 /* False: the update has no action of this index. */

@@ -140,16 +140,48 @@ const struct value *expr_update_given(const struct expr_update *update, struct b
     return given ? &action->operand->value : NULL;
 }
 
+/* Whether the operand's value always contains the old value at the path, if there is one. */
+static bool builds_on(const struct expr_node *operand, const struct expr_path *path)
+{
+    if (operand->kind == EXPR_PATH)
+        return expr_path_compare(&operand->path, path) == 0;
+    if (operand->kind == EXPR_FUNCTION && operand->function == FUNCTION_IF_NOT_EXISTS)
+        return builds_on(operand->args, path);
+    for (const struct expr_node *arg = operand->args; arg; arg = arg->next)
+        if (builds_on(arg, path))
+            return true;
+    return false;
+}
+
+/* Whether the operand reads the path, a part of it, or what holds it. */
+static bool reads_near(const struct expr_node *operand, const struct expr_path *path)
+{
+    uint32_t depth = 0;
+    for (const struct expr_node *arg = operand->args; arg; arg = arg->next)
+        if (reads_near(arg, path))
+            return true;
+    if (operand->kind != EXPR_PATH)
+        return false;
+    while (expr_path_shares(&operand->path, path, depth))
+        depth++;
+    return depth == path->count || depth == operand->path.count;
+}
+
+/* A SET that may keep some of the old value, or none, as SET m = m.inner does. */
+static bool may_keep_part(const struct expr_action *action)
+{
+    return action->kind == ACTION_SET && !builds_on(action->operand, &action->path) &&
+           reads_near(action->operand, &action->path);
+}
+
 static enum expr_method method_of(const struct expr_action *action)
 {
     if (action->kind == ACTION_DELETE)
         return EXPR_DELETES_MEMBERS;
     if (action->kind == ACTION_ADD)
         return action->operand->value.type == VALUE_N ? EXPR_BUILDS : EXPR_ADDS_MEMBERS;
-    return action->kind == ACTION_SET &&
-                   expr_node_reads(action->operand, action->path.steps[0].name)
-               ? EXPR_BUILDS
-               : EXPR_REPLACES;
+    return action->kind == ACTION_SET && builds_on(action->operand, &action->path) ? EXPR_BUILDS
+                                                                                   : EXPR_REPLACES;
 }
 
 bool expr_update_target(const struct expr_update *update, uint32_t index, struct expr_target *ret)
@@ -161,7 +193,8 @@ bool expr_update_target(const struct expr_update *update, uint32_t index, struct
     bool has_member = action->path.count > 1 && !steps[1].is_index;
     *ret = (struct expr_target){.name = steps[0].name,
                                 .inner = has_member ? steps[1].name : BYTES_NONE,
-                                .partial = action->path.count > 1U + has_member,
+                                .partial =
+                                    action->path.count > 1U + has_member || may_keep_part(action),
                                 .method = method_of(action)};
     return true;
 }
@@ -176,9 +209,10 @@ struct bytes expr_update_changes(const struct expr_update *update, struct bytes 
         bool has = expr_path_find(&update->actions[i].path, item_attributes(new), &after);
         if (!had)
             changes[i] = has ? EXPR_CREATED : EXPR_UNCHANGED;
+        else if (has && bytes_equal(before.whole, after.whole))
+            changes[i] = EXPR_UNCHANGED;
         else
-            changes[i] =
-                has && bytes_equal(before.whole, after.whole) ? EXPR_UNCHANGED : EXPR_CHANGED;
+            changes[i] = may_keep_part(&update->actions[i]) ? EXPR_CHANGE_UNKNOWN : EXPR_CHANGED;
     }
     return bytes_make(changes, update->count);
 }

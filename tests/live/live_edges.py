@@ -3,115 +3,15 @@
 """Verdicts on a running cluster at the edges: retries, requests that were given up, torn transactions, several Regions
 down, and items that must be read. Each case checks the items themselves, and then what Tidemark says of them."""
 
-import json
 import os
 import tempfile
 import time
-import unittest
 
-from cluster import EUROPE, JAPAN, REGIONS, USA, Client, Cluster, Unknown, item, main, wait_until
-
-TABLE = "orders"
-ALL_CLEAR = "No acknowledged write is missing."
+from cluster import EUROPE, JAPAN, REGIONS, USA, item, main, wait_until
+from edges import TABLE, EdgeTest, address, members, names, put, transaction, update
 
 
-def put(key, **attributes):
-    return {"TableName": TABLE, "Item": item(pk=key, **attributes)}
-
-
-def address(key):
-    return {"TableName": TABLE, "Key": item(pk=key)}
-
-
-def update(key, expression, value=1):
-    return {**address(key), "UpdateExpression": expression, "ExpressionAttributeValues": item(**{":v": value})}
-
-
-def members(key, verb):
-    return {**address(key), "UpdateExpression": verb + " tags :v", "ExpressionAttributeValues": {":v": {"SS": ["a"]}}}
-
-
-def transaction(*actions, **members):
-    return {"TransactItems": [{"Put" if "Item" in action else "Update": action} for action in actions], **members}
-
-
-def names(lines):
-    return [line["key"]["pk"]["S"] for line in lines]
-
-
-class Edges(unittest.TestCase):
-    maxDiff = None
-
-    def start(self, regions=(USA, EUROPE), strong=False, options=()):
-        self.cluster = Cluster(regions, options=options).start()
-        self.addCleanup(self.cluster.stop)
-        self.control = Client(None, self.cluster.control_port)
-        (self.cluster.make_strong if strong else self.cluster.make_global)(TABLE)
-
-    def ask(self, path, **body):
-        method = "POST" if path.startswith(("regions/", "links/")) else "GET"
-        status, _, content = self.control.http(method, "/v1/" + path, json.dumps(body) if body else b"")
-        self.assertEqual(status, 200, content)
-        return json.loads(content)
-
-    def do(self, *verbs, region=USA):
-        for verb in verbs:
-            self.ask(f"regions/{region}/{verb}")
-
-    def call(self, region, operation, body, call=None):
-        return self.cluster.client(region, through_door=True).call(operation, {"amz-sdk-invocation-id": call}, **body)
-
-    def give_up(self, operation, body, call=None):
-        """The Region is paused, or holds the transaction."""
-        with self.assertRaises(Unknown):
-            self.cluster.client(USA, through_door=True, timeout=0.1).call(
-                operation, {"amz-sdk-invocation-id": call}, **body)
-
-    def held(self, body):
-        """A transaction that us-east-1 carries out in `release`, after its client has given it up."""
-        self.ask(f"regions/{USA}/transaction-hold", ms=60000)
-        self.give_up("TransactWriteItems", body)
-
-    def release(self):
-        self.settle()
-        before = self.items(USA)
-        self.ask(f"regions/{USA}/transaction-hold", ms=0)
-        wait_until("the transaction is carried out", lambda: self.items(USA) != before)
-        self.settle()
-
-    def items(self, region=EUROPE):
-        return {row.pop("pk")["S"]: {name: next(iter(value.values())) for name, value in row.items()}
-                for row in self.cluster.client(region).scan(TABLE)}
-
-    def settle(self, regions=None):
-        among = "&regions=" + ",".join(regions) if regions else ""
-        self.assertTrue(self.ask("converged?timeout_ms=60000" + among)["converged"])
-
-    def judged(self, lost, **figures):
-        """`lost` has the key and the reason of each missing write. Gives /v1/lost with the report's headline."""
-        answer, report = self.ask("lost"), self.ask("live-report?format=json")
-        self.assertTrue(answer["complete"], answer)
-        self.assertEqual([(line["key"]["pk"]["S"], line["why"]) for line in answer["lost"]], lost)
-        wanted = {"missing": len(lost), "resurrected": 0, "torn_transactions": 0, "granted_twice": 0,
-                  "repeated_writes": 0, **figures}
-        self.assertEqual({name: report["figures"][name] for name in wanted}, wanted)
-        self.assertEqual(answer["summary"], report["summary"][2])
-        found = [name for name, entries in report["findings"].items() if entries]
-        self.assertEqual(ALL_CLEAR in answer["summary"], not lost and not found, answer["summary"])
-        return {**answer, "headline": report["headline"]}
-
-    def doubted(self):
-        answer = self.ask("lost")
-        self.assertNotIn(ALL_CLEAR, answer["summary"])
-        self.assertTrue(all(line["doubtful"] for line in answer["lost"]), answer)
-        return names(answer["lost"])
-
-    def loss_events(self, count):
-        def texts():
-            told = [event["text"] for event in self.ask("events")["events"] if " acknowledged write" in event["text"]]
-            return len(told) >= count and told
-        return wait_until("the losses are counted", texts)
-
+class Edges(EdgeTest):
     # ---- Calls ----
 
     def test_a_retry_that_changes_nothing_acknowledges_the_first_try(self):
@@ -176,6 +76,23 @@ class Edges(unittest.TestCase):
         self.assertEqual(self.items(), {"new": {"stage": "paid", "seen": "1"}, "equal": {"stage": "paid"},
                                         "changed": {"stage": "new"}})
         self.judged([("changed", "overwritten")])
+
+    def test_a_late_set_builds_only_on_its_own_path(self):
+        self.start()
+        late = {"sibling": "SET m.x = m.y + :v", "own": "SET m.x = m.x + :v",
+                "either": "SET v = if_not_exists(w, v) + :v", "kept": "SET v = :v"}
+        for key in late:
+            self.call(USA, "PutItem", {"TableName": TABLE, "Item": {**item(pk=key, v=5), "m": {"M": item(x=5, y=5)}}})
+        self.held(transaction(*(update(key, expression) for key, expression in late.items())))
+        self.settle()
+        for key, expression in zip(late, ("m.x = :v", "m.x = :v", "v = :v", "v = if_not_exists(v, :v), w = :v")):
+            self.call(EUROPE, "UpdateItem", update(key, "SET " + expression, 50))
+        self.release()
+        found = self.items()
+        self.assertEqual([found["sibling"]["m"]["x"], found["own"]["m"]["x"]], [{"N": "6"}, {"N": "51"}])
+        lines = self.ask("lost")["lost"]
+        self.assertEqual(dict(zip(names(lines), (line["doubtful"] for line in lines))),
+                         {"sibling": False, "either": True, "kept": True})
 
     def test_a_late_update_may_bring_back_what_a_put_has_removed(self):
         self.start()
@@ -485,7 +402,7 @@ class Edges(unittest.TestCase):
         for query, scope in ((f"since_ms={since_ms}", "of the last"),
                              (f"from={EUROPE}", "that were made in eu-west-1")):
             answer = self.ask("lost?" + query)
-            self.assertEqual(answer["lost"], [])
+            self.assertEqual((answer["lost"], answer["judged_writes"]), ([], 1))
             self.assertRegex(answer["summary"], f"^None of the judged writes is missing. Only the writes {scope}")
         self.assertEqual(len(self.ask(f"lost?from={EUROPE}%2C{USA}")["lost"]), 1)
 

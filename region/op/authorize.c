@@ -53,7 +53,7 @@ static enum policy_verdict decide(const struct authorizer *authorizer,
     struct op_caller *caller = op->caller;
     struct bytes secure = bytes_text(caller->secure ? "true" : "false");
     request.principal = caller->principal;
-    request.region = op->region;
+    request.region = need->region != REGION_ID_NONE ? need->region : op->region;
     request.wall_ms = authorizer->wall_ms;
     request.action = need->action;
     request.resource = need->resource;

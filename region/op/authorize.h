@@ -21,6 +21,7 @@ struct permission {
     /* The table whose tags and policy apply, or whose stream's policy does; empty: none. */
     struct bytes table;
     uint64_t stream_ms;
+    uint16_t region; /* where DynamoDB acts for the caller; REGION_ID_NONE: in this Region */
 };
 
 struct op_caller {

@@ -252,6 +252,9 @@ static void requests_need_their_actions(void **state)
                     cases[i][2]),
             cases[i][0], cases[i][1],
             text_of(&arena, "not authorized to perform: dynamodb:%s%s", cases[i][2], cases[i][3]));
+    call_as(ALLOW_ALL ",{'Effect':'Deny'," ANY
+                      ",'Condition':{'StringEquals':{'aws:RequestedRegion':'eu-west-1'}}}",
+            "UpdateTable", REPLICA("Create"), "dynamodb:CreateTable" IN_EUROPE);
     call_as(NOTHING, "GetItem", "{" KEY "}",
             "User: " USER_ARN " is not authorized to perform: dynamodb:GetItem" ON_TABLE
             "because no identity-based policy allows the dynamodb:GetItem action'");

@@ -116,6 +116,7 @@ static void add_member_updates(const struct op *op, const struct op_replica_upda
             continue; /* the request will be refused */
         struct permission there = on_table(op, op->table_name, 0, region);
         bool creates = updates[i].kind == REPLICA_UPDATE_CREATE;
+        there.region = region;
         if (witnesses) {
             add_action(op, there,
                        creates ? "dynamodb:CreateGlobalTableWitness"

@@ -20,6 +20,10 @@
     " on of by with and or for the a an in using via then query name only global local "           \
     "secondary operation pk sk key read write dynamodb keyconditionexpression scanindexforward "   \
     "consistentread projectionexpression exclusivestartkey lastevaluatedkey indexname "
+/* Tests that DynamoDB lacks. */
+#define FOREIGN_TESTS                                                                              \
+    " like ilike is exists matches matching regex includes including containing except "           \
+    "excluding before after since until greater less newer older "
 #define BATCHES " batchget batchgetitem batchwrite batchwriteitem batchexecutestatement "
 #define TRANSACTIONS                                                                               \
     " transactget transactgetitems transactwrite transactwriteitems transaction "                  \
@@ -135,22 +139,21 @@ static bool selects(const char *cell, struct arena *arena)
                               "everything anykey notspecified unspecified notused unused "));
 }
 
-/* Whether the cell tests its key in words that DynamoDB lacks, as in "SK like a%", or has a
- * wildcard where no key can use one. Words in quotes or brackets are values. */
-static bool has_foreign_test(const char *cell)
+/* Whether the cell has one of the words beside others. Words in quotes or brackets are values. */
+static bool has_word(const char *cell, const char *words)
 {
-    size_t len = strlen(cell);
-    if (len > 1 && (strchr("*%", *cell) || cell[len - 1] == '%'))
-        return true;
-    for (const char *at = cell; *at != 0 && !strchr("\"'<{(=", *at); at += len + (at[len] == ' ')) {
+    static const char opening[] = "\"'<{(", closing[] = "\"'>})";
+    for (const char *at = cell; at != NULL; at = *at == 0 ? NULL : at + 1) {
         char word[PATTERN_WORD_MAX];
-        len = strcspn(at, " \"'<{(=");
+        size_t len = strcspn(at, " \"'<{(");
+        bool alone = at == cell && at[len] == 0;
         pattern_fold(bytes_make(at, len), word);
-        if ((at > cell || at[len] == ' ') && memchr(at, '#', len) == NULL &&
-            pattern_among(word, " like ilike is exists matches matching regex includes including "
-                                "containing except excluding before after since until greater "
-                                "less newer older "))
+        if (!alone && strcspn(at, " #:=\"'<{(") == len && pattern_among(word, words))
             return true;
+        at += len;
+        bool opens = *at != 0 && *at != ' ' && (*at != '<' || isalpha((unsigned char)at[1]));
+        if (opens)
+            at = strchrnul(at + 1, closing[strchr(opening, *at) - opening]);
     }
     return false;
 }
@@ -160,10 +163,11 @@ static void read_key(const char *cell, const char *role, struct arena *arena,
 {
     if (!selects(cell, arena))
         return;
-    if (has_foreign_test(cell))
-        to->has_foreign_test = true;
-    else
-        condition_read_key(cell, role, arena, to);
+    size_t len = strlen(cell);
+    bool wildcard = len > 1 && (strchr("*%", *cell) || cell[len - 1] == '%');
+    to->has_foreign_test |= wildcard || has_word(cell, FOREIGN_TESTS);
+    to->has_or |= has_word(cell, " or ");
+    condition_read_key(cell, role, arena, to);
 }
 
 /* The conditions of a write drop no items. */
@@ -203,6 +207,8 @@ struct claim claim_read(const struct access_pattern *pattern, struct arena *aren
         read_words(table, arena, &claim);
     if (!pattern_is_blank(cells[COLUMN_KEY_CONDITION]))
         condition_read(cells[COLUMN_KEY_CONDITION], arena, &claim.condition);
+    if (claim.condition.count > 0 && claim.condition.has_prose && !claim.condition.of_select)
+        claim.condition.has_foreign_test = has_word(cells[COLUMN_KEY_CONDITION], FOREIGN_TESTS);
     read_key(cells[COLUMN_PARTITION_KEY], "PK", arena, &claim.condition);
     read_key(cells[COLUMN_SORT_KEY], "SK", arena, &claim.condition);
     if (claim.search && is_filled(cells[COLUMN_FILTER], arena))

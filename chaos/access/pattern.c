@@ -39,7 +39,8 @@ bool pattern_is_blank(const char *cell)
     pattern_fold(bytes_text(cell ? cell : ""), folded);
     if (*folded != 0)
         return pattern_among(folded, " none no na nil null false nothing tbd tbc todo unknown open "
-                                     "notyet missing unsupported notsupported notserved ");
+                                     "notyet missing unsupported notsupported notserved nofilter "
+                                     "nofilters notneeded notapplicable notrequired notused ");
     /* Dashes and crosses begin with 0xe2 in UTF-8. The letters of other scripts do not. */
     for (; cell && *cell != 0; cell++) {
         if ((uint8_t)*cell >= 0xc3 && (uint8_t)*cell < 0xef && (uint8_t)*cell != 0xe2)

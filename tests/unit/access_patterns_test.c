@@ -246,6 +246,8 @@ static const char *const rows_by_key[][2] = {
     {"Base table | Query | a | after <date>", "unknown"},
     {"Base table | GetItem | a | SK is not null", "unknown"},
     {"Base table | GetItem | POST#<id> | LIKE", "key"},
+    {"Base table | Query | OPEN or CLOSED", "nothing!"},
+    {"Base table | Query | <cat or dog> | \"this is it\"", "key"},
     {"GSI-1 | DeleteItem | a | b", "unknown"},
     {"Base table | Query | a | | Select=COUNT, PageSize=20, Order = DESC", "key"},
     {"Base table | Query | a | | Select: ALL_ATTRIBUTES", "key"},
@@ -275,8 +277,9 @@ static void test_a_column_for_each_key(void **state)
             fail_msg("%s: %s", rows_by_key[i][0], (const char *)said.at);
     }
     struct bytes filters = bytes_literal("|Pattern|Key|Filter|\n|-|-|-|\n|a|PK = 1|- (backwards)|\n"
-                                         "|b|PK = 1|(age > 3)|\n|c|PK = 1|size(name) > 3|");
-    assert_string_equal(verdicts(filters, keys, &said), "key filter! filter!");
+                                         "|b|PK = 1|(age > 3)|\n|c|PK = 1|size(name) > 3|\n"
+                                         "|d|PK = 1|No filter|\n|e|PK = 1 where dog is old||");
+    assert_string_equal(verdicts(filters, keys, &said), "key filter! filter! key unknown");
     struct bytes plain = bytes_literal(
         "|Operation|Partition key value|Sort key condition|\n|-|-|-|\n|GetItem|a|PROFILE|");
     assert_string_equal(verdicts(plain, keys, &said), "key");

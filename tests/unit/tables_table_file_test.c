@@ -334,6 +334,7 @@ static void misspellings_are_refused(void **state)
         {REQUEST("GlobalSecondaryIndices: []"), "mean 'GlobalSecondaryIndexes'?"},
         {REQUEST("SSESpecification: {Enabeld: true}"), "mean 'Enabled'?"},
         {RESOURCE("Table", "TabelName: orders"), "mean 'TableName'?"},
+        {NAMED("orders") "    StreamSpecification: {}\n", "belongs under Properties"},
         {NAMED("orders") "    Conditon: Prod\n", "mean 'Condition'?"},
         {"{Table: " REQUEST("") ", ItemPath: i}", "mean 'ItemsPath'?"},
         {RESOURCE("Globaltabel", ""), "f:3: Resources.Orders.Type: there is no type "

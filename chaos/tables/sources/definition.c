@@ -64,6 +64,10 @@ static void check_keys(struct definition *definition)
     definition_check_keys(definition, definition->table, known, array_len(known));
     definition_check_spelling(definition, definition->resource, of_resource,
                               array_len(of_resource));
+    for (size_t i = 0; i < array_len(known) && definition->resource != NULL; i++)
+        if (node_find(definition->resource, known[i]) != NULL)
+            reader_fail(definition->reader, node_find(definition->resource, known[i]),
+                        "this belongs under Properties: indent it further");
     definition_check_spelling(definition, definition->beside, beside, array_len(beside));
 }
 

@@ -106,9 +106,15 @@ static void read_resource(struct reader *reader, struct template_scope *scope,
 }
 
 /* A resource that is no table is ignored, unless it was meant to be one. */
-static void check_other_resource(struct reader *reader, const struct node *resource)
+static void check_other_resource(struct reader *reader, struct table_plans *plans,
+                                 const struct node *resource)
 {
     const struct node *type = node_find(resource, "Type");
+    if ((node_has_text(type, "AWS::CloudFormation::Stack") ||
+         node_has_text(type, "AWS::Serverless::Application")) &&
+        node_find(node_find(resource, "Properties"), "Parameters") != NULL)
+        plans_note_at(plans, reader->file, resource->line, resource->key,
+                      "a nested stack's Parameters are not passed on: give them with --parameters");
     const char *meant =
         type != NULL && type->text != NULL ? template_nearest_type(type->text) : NULL;
     if (meant != NULL)
@@ -145,7 +151,7 @@ static void read_template(struct reader *reader, struct template_scope *scope,
                         "Tidemark does not evaluate Fn::ForEach: give the output of `aws "
                         "cloudformation get-template --template-stage Processed`");
         else
-            check_other_resource(reader, at);
+            check_other_resource(reader, plans, at);
     }
 }
 

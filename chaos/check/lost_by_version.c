@@ -268,6 +268,7 @@ static void find_losses(const struct evidence *evidence, struct missing_writes *
                       history_kind_writes((enum history_kind)history->ops[i].kind);
     verdict_figure(verdict, "acked", acknowledged);
     verdict_figure(verdict, "info", unanswered);
+    to->acknowledged = acknowledged;
     to->at = (struct missing_write *)(void *)found.at;
     to->count = (uint32_t)(found.len / sizeof(loss));
     if (to->count > 0)

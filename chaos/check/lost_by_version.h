@@ -92,6 +92,7 @@ struct missing_writes {
     /* Missing writes that were never acknowledged, because the retry failed its condition on the
      * version of the first try. A program may take that for success. The first is such a retry. */
     uint32_t self_refused, first_self_refused;
+    uint32_t acknowledged;      /* the writes that were judged */
     uint32_t replaced_by_twins; /* versions that are gone, though their call stands */
     uint32_t deleted_items; /* items that rpo_items leaves out because they were deleted later */
 };

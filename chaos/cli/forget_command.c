@@ -35,7 +35,7 @@ static void render_exchange(json_t *report, struct buf *to)
         return;
     }
     put_names("not confirmed by ", report, "unconfirmed",
-              "; a Region that has not answered may have writes that are told as lost", to);
+              ", where writes that are counted as lost may still lie", to);
     json_array_foreach(json_object_get(report, "lacks"), i, lack)
     {
         buf_printf(to, "%s still lacks ", text(lack, "region"));
@@ -79,9 +79,8 @@ static void render_bounds(json_t *lost, bool gone, bool confirmed, struct buf *t
     size_t i;
     buf_printf(to, "lost: unknown, because its disk %s\n",
                gone ? "is gone" : "could not be read; the log of `tidemark up` says why");
-    buf_append_text(to,
-                    "  that is about all its writes; those that the front door acknowledged are "
-                    "judged in the last line, and `tidemark rpo` lists them\n");
+    buf_append_text(to, "  the last line judges the writes that the front door acknowledged, and "
+                        "`tidemark rpo` lists them\n");
     json_array_foreach(json_object_get(lost, "tables"), i, row)
     {
         buf_printf(to, "  %s: at least ", text(row, "table"));

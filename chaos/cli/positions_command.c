@@ -44,9 +44,9 @@ int wait_command(struct invocation *invocation)
 /* Adds the answer of /v1/lost. An overwritten write is no part of the RPO, so it is kept apart. */
 static void add_missing(const struct invocation *invocation, json_t *answer)
 {
-    static const char *const copied[] = {"judged_writes", "since_ms",          "summary",
-                                         "resurrected",   "torn_transactions", "granted_twice",
-                                         "lost_tables"};
+    static const char *const copied[] = {"judged_writes", "all_writes",  "since_ms",
+                                         "summary",       "resurrected", "torn_transactions",
+                                         "granted_twice", "lost_tables"};
     json_t *missing cleanup(json_release) = fetch(invocation, "/v1/lost", "from", invocation->from);
     json_t *lost cleanup(json_release) = json_array(), *overwritten = json_array(), *write;
     size_t i;
@@ -85,8 +85,7 @@ static int judge_rpo(const json_t *answer)
         const json_t *tables = json_object_get(region, "tables");
         bool dead = json_has_text(region, "state", "dead"); /* the list of lost writes covers it */
         known &= dead || json_is_array(tables);
-        judged |=
-            json_array_size(tables) > 0 || (dead && json_get_whole(answer, "judged_writes") > 0);
+        judged |= json_array_size(tables) > 0 || (dead && json_get_whole(answer, "all_writes") > 0);
         json_array_foreach(tables, j, table)
         {
             bool exact = json_get_flag(table, "exact");

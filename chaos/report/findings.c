@@ -233,7 +233,7 @@ void findings_say(const struct outcome *outcome, bool brief, struct buf *to)
     } words[MISSING_FINDING_COUNT] = {
         [MISSING_RESURRECTED] =
             {"deleted item", "came back", "came back", "may have come back",
-             "The delete found nothing, so it did not end the item that an earlier request wrote."},
+             "The delete came before the item had reached its Region, so it deleted nothing."},
         [MISSING_TORN] = {"transaction", "is torn", "are torn", "may be torn",
                           "A transaction is atomic only in its own Region."},
         [MISSING_GRANTED_TWICE] =

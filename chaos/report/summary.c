@@ -209,8 +209,8 @@ static void say_retries(const struct outcome *outcome, struct buf *to)
     if (failover->given_up + failover->untraced + failover->rejected + failover->waiting == 0 &&
         failover->refused == 0 && failover->bad_tries > 0 && failover->slowest_ns != RTO_NEVER &&
         failover->surely_ns == failover->slowest_ns)
-        buf_append_text(
-            to, "The item of each failed write was written later, by a retry or by a new write. ");
+        buf_append_text(to,
+                        "After each failed write, a retry or a new write of its item succeeded. ");
     if (failover->rejected > 0) {
         buf_append_text(to, "The retries of ");
         text_counted(failover->rejected, "failed write", to);

@@ -102,9 +102,8 @@ static void service_is_told(void **state)
     failover->stall =
         (struct failover_stall){run.outcome.began_ns + 5000 * MS, 12 * MS, 12 * MS, 0};
     says(&run, REPORT_SERVICE,
-         COUNTED
-         "The slowest write took 14 ms, retries included. The item of each failed write was "
-         "written later, by a retry or by a new write.");
+         COUNTED "The slowest write took 14 ms, retries included. After each failed write, a "
+                 "retry or a new write of its item succeeded.");
     failover->rejected = 1;
     failover->stall.from_ns = ops[3].intended_ns;
     says(&run, REPORT_SERVICE,

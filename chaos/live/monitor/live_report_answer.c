@@ -79,9 +79,12 @@ static json_t *counts_of(const struct missing_writes *missing, bool complete)
 static json_t *head_of(const struct outcome *outcome, const struct buf *why, bool judged)
 {
     json_t *reason = why->len == 0 ? NULL : json_stringn((const char *)why->at, why->len);
-    return json_pack("{s:b, s:o?, s:I, s:I, s:I, s:o}", "complete", why->len == 0, "why_incomplete",
-                     reason, "since_ms", (json_int_t)outcome->began_wall_ms, "until_ms",
-                     (json_int_t)facts_wall_ms(outcome, outcome->ended_ns), "judged_writes",
+    uint64_t writes =
+        outcome->left_out_regions != 0 ? outcome->missing.acknowledged : outcome->tally.promised;
+    return json_pack("{s:b, s:o?, s:I, s:I, s:I, s:I, s:o}", "complete", why->len == 0,
+                     "why_incomplete", reason, "since_ms", (json_int_t)outcome->began_wall_ms,
+                     "until_ms", (json_int_t)facts_wall_ms(outcome, outcome->ended_ns),
+                     "judged_writes", (json_int_t)writes, "all_writes",
                      (json_int_t)outcome->tally.promised, "counts",
                      counts_of(&outcome->missing, judged));
 }

@@ -9,7 +9,8 @@
 
 /* How `merge` knows its own files of an earlier time: each has this near its beginning. */
 #define PRESENT_PAGE_TITLE "Tidemark campaign"
-#define PRESENT_JUNIT_MARK "<testsuites name=\"tidemark campaign\""
+#define PRESENT_JUNIT_TITLE "tidemark campaign"
+#define PRESENT_JUNIT_MARK "<testsuites name=\"" PRESENT_JUNIT_TITLE "\""
 #define PRESENT_LOST_MARK "{\"seed\":"
 
 void present_summary(const struct campaign *campaign, struct buf *to);

@@ -7,7 +7,6 @@
 
 #include <math.h>
 
-#include "chaos/base/text/text_output.h"
 #include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 
@@ -36,23 +35,29 @@ static double top_of(const struct chart *chart, uint64_t runs)
     return GROUND - fmax(BAR_MIN, (GROUND - TOP) * (double)runs / (double)chart->tallest);
 }
 
-/* Leaves the bar's title open, after the number of runs. */
-static void open_bar(struct chart *chart, const char *class, double x, double width, uint64_t runs)
+static const char *value_text(const struct chart *chart, uint64_t value)
 {
-    double top = top_of(chart, runs);
-    page_printf(
-        chart->page,
-        "<rect class=\"%s\" x=\"%.2f%%\" width=\"%.2f%%\" y=\"%.1f\" height=\"%.1f\"><title>",
-        class, x, width, top, GROUND - top);
-    text_counted(runs, "run", &chart->page->to);
+    struct buf text cleanup(buf_deinit) = {0};
+    present_value(chart->figure, value, &text);
+    return page_keep(chart->page, &text);
 }
 
-/* Leaves the text open. */
-static void open_label(struct chart *chart, const char *class, double x, double y,
-                       const char *anchor)
+static void put_bar(struct chart *chart, const char *class, double x, double width, uint64_t runs,
+                    const char *name)
 {
-    page_printf(chart->page, "<text class=\"%s\" x=\"%.2f%%\" y=\"%.1f\" text-anchor=\"%s\">",
-                class, x, y, anchor);
+    double top = top_of(chart, runs);
+    page_put(chart->page,
+             "<rect class=\"%s\" x=\"%.2f%%\" width=\"%.2f%%\" y=\"%.1f\" height=\"%.1f\">"
+             "<title>%s: %s</title></rect>",
+             class, x, width, top, GROUND - top, page_counted(chart->page, runs, "run"), name);
+}
+
+/* A text that is centred on x. */
+static void put_label(struct chart *chart, const char *class, double x, double y, const char *text)
+{
+    page_put(chart->page,
+             "<text class=\"%s\" x=\"%.2f%%\" y=\"%.1f\" text-anchor=\"middle\">%s</text>", class,
+             x, y, text);
 }
 
 static bool has_single_values(const struct chart *chart)
@@ -63,16 +68,13 @@ static bool has_single_values(const struct chart *chart)
 static void put_bin(struct chart *chart, uint32_t i)
 {
     const struct distribution_bins *bins = &chart->bins;
-    struct buf *to = &chart->page->to;
-    open_bar(chart, "answered", chart->left + i * chart->bin_width, chart->bin_width,
-             bins->counts[i]);
-    buf_append_text(to, ": ");
-    present_value(chart->figure, bins->edges[i], to);
-    if (bins->edges[i + 1] - bins->edges[i] > 1) {
-        buf_append_text(to, " to below ");
-        present_value(chart->figure, bins->edges[i + 1], to);
-    }
-    buf_append_text(to, "</title></rect>\n");
+    struct buf name cleanup(buf_deinit) = {0};
+    present_value(chart->figure, bins->edges[i], &name);
+    if (bins->edges[i + 1] - bins->edges[i] > 1)
+        buf_printf(&name, " to below %s", value_text(chart, bins->edges[i + 1]));
+    put_bar(chart, "answered", chart->left + i * chart->bin_width, chart->bin_width,
+            bins->counts[i], buf_text(&name));
+    page_put(chart->page, "\n");
 }
 
 /* A bin of a single value has its label in the middle, others have labels at their edges. */
@@ -83,12 +85,11 @@ static void put_axis(struct chart *chart)
     uint32_t places = bins->count + !single, step = (places + LABELS_MAX - 1) / LABELS_MAX;
     for (uint32_t i = 0; i < places; i += step) {
         double x = chart->left + (i + (single ? 0.5 : 0)) * chart->bin_width;
-        page_printf(chart->page,
-                    "<line class=\"cursor\" x1=\"%.2f%%\" x2=\"%.2f%%\" y1=\"%d\" y2=\"%d\"/>", x,
-                    x, GROUND, GROUND + 4);
-        open_label(chart, "quiet", x, GROUND + 16, "middle");
-        present_value(chart->figure, bins->edges[i], &chart->page->to);
-        page_put(chart->page, "</text>\n");
+        page_put(chart->page,
+                 "<line class=\"cursor\" x1=\"%.2f%%\" x2=\"%.2f%%\" y1=\"%d\" y2=\"%d\"/>", x, x,
+                 GROUND, GROUND + 4);
+        put_label(chart, "quiet", x, GROUND + 16, value_text(chart, bins->edges[i]));
+        page_put(chart->page, "\n");
     }
 }
 
@@ -102,13 +103,13 @@ static void put_marker(struct chart *chart, const char *name, uint32_t percent, 
     uint64_t width = bins->edges[i + 1] - bins->edges[i];
     double within = width == 1 ? 0.5 : (double)(value - bins->edges[i]) / (double)width;
     double x = chart->left + ((double)i + within) * chart->bin_width;
-    page_printf(chart->page,
-                "<line class=\"line c1\" x1=\"%.2f%%\" x2=\"%.2f%%\" y1=\"%d\" y2=\"%d\"/>", x, x,
-                y + 3, GROUND);
-    open_label(chart, "halo", x, y, x < 15 ? "start" : x > 85 ? "end" : "middle");
-    page_printf(chart->page, "%s: ", name);
-    present_value(chart->figure, value, &chart->page->to);
-    page_put(chart->page, "</text>\n");
+    page_put(chart->page,
+             "<line class=\"line c1\" x1=\"%.2f%%\" x2=\"%.2f%%\" y1=\"%d\" y2=\"%d\"/>", x, x,
+             y + 3, GROUND);
+    const char *anchor = x < 15 ? "start" : x > 85 ? "end" : "middle";
+    page_put(chart->page,
+             "<text class=\"halo\" x=\"%.2f%%\" y=\"%.1f\" text-anchor=\"%s\">%s: %s</text>\n", x,
+             (double)y, anchor, name, value_text(chart, value));
 }
 
 static void put_side_bar(struct chart *chart, const char *class, const char *name, uint64_t runs,
@@ -116,13 +117,11 @@ static void put_side_bar(struct chart *chart, const char *class, const char *nam
 {
     if (runs == 0)
         return;
-    open_bar(chart, class, x + SIDE_WIDTH / 3, SIDE_WIDTH / 3, runs);
-    page_printf(chart->page, ": %s</title></rect>", name);
-    open_label(chart, "halo", x + SIDE_WIDTH / 2, top_of(chart, runs) - 4, "middle");
-    page_count(chart->page, runs);
-    page_put(chart->page, "</text>");
-    open_label(chart, "quiet", x + SIDE_WIDTH / 2, GROUND + 16, "middle");
-    page_printf(chart->page, "%s</text>\n", name);
+    put_bar(chart, class, x + SIDE_WIDTH / 3, SIDE_WIDTH / 3, runs, name);
+    put_label(chart, "halo", x + SIDE_WIDTH / 2, top_of(chart, runs) - 4,
+              page_count(chart->page, runs));
+    put_label(chart, "quiet", x + SIDE_WIDTH / 2, GROUND + 16, name);
+    page_put(chart->page, "\n");
 }
 
 static void lay_out(struct chart *chart)
@@ -142,10 +141,10 @@ static void lay_out(struct chart *chart)
 static void put_plot(struct chart *chart)
 {
     const struct distribution *distribution = chart->distribution;
-    page_printf(chart->page,
-                "<line class=\"grid\" x1=\"0\" x2=\"100%%\" y1=\"%d\" y2=\"%d\"/>"
-                "<line class=\"grid\" x1=\"0\" x2=\"100%%\" y1=\"%d\" y2=\"%d\"/>\n",
-                TOP, TOP, GROUND, GROUND);
+    page_put(chart->page,
+             "<line class=\"grid\" x1=\"0\" x2=\"100%%\" y1=\"%d\" y2=\"%d\"/>"
+             "<line class=\"grid\" x1=\"0\" x2=\"100%%\" y1=\"%d\" y2=\"%d\"/>\n",
+             TOP, TOP, GROUND, GROUND);
     for (uint32_t i = 0; i < chart->bins.count; i++)
         if (chart->bins.counts[i] > 0)
             put_bin(chart, i);
@@ -158,9 +157,8 @@ static void put_plot(struct chart *chart)
     put_side_bar(chart, "bar info", "unknown", distribution->unknown, x);
     put_side_bar(chart, "bar failed", "never", distribution->never,
                  distribution->unknown > 0 ? x - SIDE_WIDTH : x);
-    page_printf(chart->page, "<text class=\"quiet halo\" x=\"4\" y=\"%d\">", TOP + 12);
-    text_counted(chart->tallest, "run", &chart->page->to);
-    page_put(chart->page, "</text>");
+    page_put(chart->page, "<text class=\"quiet halo\" x=\"4\" y=\"%d\">%s</text>", TOP + 12,
+             page_counted(chart->page, chart->tallest, "run"));
 }
 
 void present_chart(struct page *page, const struct campaign *campaign, enum share_figure figure)
@@ -175,11 +173,9 @@ void present_chart(struct page *page, const struct campaign *campaign, enum shar
     struct buf description cleanup(buf_deinit) = {0};
     lay_out(&chart);
     present_figure(campaign, figure, &description);
-    buf_append_u8(&description, 0);
-    page_printf(page, "<figure><figcaption><b>%s</b> %s%s</figcaption>\n",
-                present_figure_name(figure), captions[figure],
-                chart.bins.logarithmic ? "; logarithmic scale" : "");
-    page_svg(page, "plot", HEIGHT, present_figure_name(figure), (const char *)description.at);
+    page_put(page, "<figure><figcaption><b>%s</b> %s%s</figcaption>\n", present_figure_name(figure),
+             captions[figure], chart.bins.logarithmic ? "; logarithmic scale" : "");
+    page_svg(page, "plot", HEIGHT, present_figure_name(figure), buf_text(&description));
     put_plot(&chart);
     page_put(page, "</svg></figure>\n");
 }

@@ -7,43 +7,31 @@
 #include <inttypes.h>
 
 #include "chaos/base/text/text.h"
-#include "chaos/base/text/text_output.h"
 #include "chaos/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
 enum { FAILURES_SHOWN_MAX = 1000 };
 
-static void put_fact_take(struct page *page, const char *name, struct buf *text)
-{
-    buf_append_u8(text, 0);
-    page_fact(page, name, (const char *)text->at);
-    buf_reset(text);
-}
-
 static void put_header(struct page *page, const struct campaign *campaign)
 {
     const struct share_plan *plan = &campaign->plan;
     struct buf text cleanup(buf_deinit) = {0};
-    page_printf(page, "<header>\n<p class=\"muted\">" PRESENT_PAGE_TITLE " of %s runs</p>\n<h1>",
-                plan->simulated ? "simulated" : "chaos");
-    page_text(page, plan->name);
-    page_put(page, "</h1>\n");
+    page_put(page,
+             "<header>\n<p class=\"muted\">" PRESENT_PAGE_TITLE " of %s runs</p>\n<h1>%s</h1>\n",
+             plan->simulated ? "simulated" : "chaos", plan->name);
     if (plan->mode_count == 0) {
         page_put(page, "<dl id=\"summary\">\n");
         for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT; figure++) {
             present_figure(campaign, figure, &text);
-            put_fact_take(page, present_figure_name(figure), &text);
+            page_fact(page, present_figure_name(figure), page_keep(page, &text));
         }
         page_put(page, "</dl>\n");
     }
     present_results(campaign->results, &text);
-    page_verdict(page, campaign_gravest(campaign->results), buf_view(&text));
-    for (uint32_t i = 0; i < campaign->note_count; i++) {
-        page_put(page, "<p class=\"doubt\">");
-        page_text(page, campaign->notes[i]);
-        page_put(page, "</p>\n");
-    }
+    page_verdict(page, campaign_gravest(campaign->results), buf_text(&text));
+    for (uint32_t i = 0; i < campaign->note_count; i++)
+        page_put(page, "<p class=\"doubt\">%s</p>\n", campaign->notes[i]);
     page_put(page, "</header>\n<main>\n");
 }
 
@@ -52,18 +40,15 @@ static void put_figure_row(struct page *page, const struct campaign *campaign,
 {
     static const uint32_t percents[] = {0, 50, 90, 99, 100};
     const struct distribution *distribution = &campaign->figures[figure];
-    page_printf(page, "<tr><th scope=\"row\">%s</th>",
-                scenario_metric_name(share_figure_metric(figure)));
+    page_put(page, "<tr><th scope=\"row\">%s</th>",
+             scenario_metric_name(share_figure_metric(figure)));
     for (size_t i = 0; i < array_len(percents); i++) {
-        page_put(page, "<td class=\"n\">");
-        present_value(figure, distribution_percentile(distribution, percents[i]), &page->to);
-        page_put(page, "</td>");
+        struct buf text cleanup(buf_deinit) = {0};
+        present_value(figure, distribution_percentile(distribution, percents[i]), &text);
+        page_number(page, buf_text(&text));
     }
-    page_put(page, "<td class=\"n\">");
-    page_count(page, distribution->known);
-    page_put(page, "</td><td class=\"n\">");
-    page_count(page, distribution->unknown);
-    page_put(page, "</td></tr>\n");
+    page_numbers(page, page_count(page, distribution->known),
+                 page_count(page, distribution->unknown), NULL);
 }
 
 static void put_distributions(struct page *page, const struct campaign *campaign)
@@ -86,12 +71,12 @@ static void put_link(struct page *page, const char *link)
     if (link == NULL)
         return;
     char *path = xstrdup(link);
-    page_put(page, " <a href=\"./");
+    struct buf folder cleanup(buf_deinit) = {0};
     for (char *rest = path, *part; (part = strsep(&rest, "/")) != NULL;) {
-        text_percent_encode(part, &page->to);
-        page_put(page, "/");
+        text_percent_encode(part, &folder);
+        buf_append_u8(&folder, '/');
     }
-    page_put(page, REPORT_PAGE_NAME "\">Report</a>");
+    page_put(page, " <a href=\"./%s" REPORT_PAGE_NAME "\">Report</a>", buf_text(&folder));
     free(path);
 }
 
@@ -100,10 +85,8 @@ static void put_command(struct page *page, const char *label, const char *comman
     if (command == NULL)
         return;
     if (label != NULL)
-        page_printf(page, "<p class=\"muted\">%s</p>", label);
-    page_put(page, "<pre><code>");
-    page_text(page, command);
-    page_put(page, "</code></pre>");
+        page_put(page, "<p class=\"muted\">%s</p>", label);
+    page_put(page, "<pre><code>%s</code></pre>", command);
 }
 
 static void put_failure(struct page *page, const struct campaign *campaign,
@@ -111,18 +94,14 @@ static void put_failure(struct page *page, const struct campaign *campaign,
 {
     struct buf name cleanup(buf_deinit) = {0};
     present_run_name(campaign, failure, &name);
-    page_printf(page, "<li><span class=\"badge %s\">",
-                failure->result == OUTCOME_WRONG ? "bad" : "doubt");
-    page_bytes(page, buf_view(&name));
-    page_put(page, "</span>");
-    page_text(page, failure->verdict);
+    page_put(page, "<li><span class=\"badge %s\">%s</span>%s",
+             failure->result == OUTCOME_WRONG ? "bad" : "doubt", page_keep(page, &name),
+             failure->verdict);
     put_link(page, failure->link);
     put_command(page, NULL, failure->again);
     put_command(page, "With the fewest faults and operations:", failure->smaller);
     if (failure->simulator.verdict != NULL) {
-        page_put(page, "<p class=\"muted\">In the simulator: ");
-        page_text(page, failure->simulator.verdict);
-        page_put(page, "</p>");
+        page_put(page, "<p class=\"muted\">In the simulator: %s</p>", failure->simulator.verdict);
         put_command(page, NULL, failure->simulator.again);
     }
     page_put(page, "</li>\n");
@@ -130,11 +109,11 @@ static void put_failure(struct page *page, const struct campaign *campaign,
 
 static void put_failures(struct page *page, const struct campaign *campaign)
 {
-    page_printf(page, "<h2 id=\"failures\">Failed runs</h2>\n<p>%s</p>\n<ol class=\"ops\">\n",
-                campaign->plan.simulated
-                    ? "Each command repeats its run exactly."
-                    : "A seed repeats the choices of a run on processes, but not its timing. The "
-                      "simulator repeats its own runs exactly.");
+    page_put(page, "<h2 id=\"failures\">Failed runs</h2>\n<p>%s</p>\n<ol class=\"ops\">\n",
+             campaign->plan.simulated
+                 ? "Each command repeats its run exactly."
+                 : "A seed repeats the choices of a run on processes, but not its timing. The "
+                   "simulator repeats its own runs exactly.");
     for (uint32_t i = 0; i < campaign->failure_count && i < FAILURES_SHOWN_MAX; i++)
         put_failure(page, campaign, &campaign->failures[i]);
     page_put(page, "</ol>\n");
@@ -148,9 +127,8 @@ static void put_about(struct page *page, const struct campaign *campaign)
     page_fold(page, "about", "About this report", false);
     page_put(page, "<dl class=\"facts\">\n");
     buf_printf(&text, "%" PRIu64 " to %" PRIu64, plan->first, plan->first + plan->seeds - 1);
-    put_fact_take(page, "Seeds", &text);
-    text_count(plan->place.count, &text);
-    put_fact_take(page, "Shares", &text);
+    page_fact(page, "Seeds", page_keep(page, &text));
+    page_fact(page, "Shares", page_count(page, plan->place.count));
     if (*plan->options != 0)
         page_fact(page, "Options", plan->options);
     page_fact(page, "Tidemark", plan->release);
@@ -165,7 +143,7 @@ static void put_about(struct page *page, const struct campaign *campaign)
 
 void present_page(const struct campaign *campaign, struct buf *to)
 {
-    struct page page = {0};
+    struct page page cleanup(page_deinit) = {0};
     page_begin(&page, PRESENT_PAGE_TITLE, campaign->plan.name);
     put_header(&page, campaign);
     if (campaign->plan.mode_count == 0)
@@ -175,6 +153,4 @@ void present_page(const struct campaign *campaign, struct buf *to)
     put_about(&page, campaign);
     page_end(&page);
     buf_append_bytes(to, buf_view(&page.to));
-    buf_deinit(&page.to);
-    buf_deinit(&page.left_out);
 }

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "chaos/base/text/markup.h"
 #include "chaos/base/text/text_output.h"
 #include "conflict/base/check.h"
 #include "conflict/base/rng.h"
@@ -31,6 +32,19 @@ static void markup_is_taken_apart(void **state)
     expect(&got, "Größe 日本 🙂");
     text_xml(BYTES_NONE, &got);
     expect(&got, "");
+    buf_deinit(&got);
+}
+
+static void markup_escapes_each_argument(void **state)
+{
+    (void)state;
+    struct buf got = {0};
+    markup_put(&got, "<a title=\"%s\">%.*s</a>", "\"><%d", MARKUP_BYTES(bytes_literal("&\0<")));
+    expect(&got, "<a title=\"&quot;&gt;&lt;%d\">&amp;\uFFFD&lt;</a>");
+    markup_put(&got, "%d %ld %.3u %llu", -1, -2L, 7u, 1ULL << 63);
+    expect(&got, "-1 -2 007 9223372036854775808");
+    markup_put(&got, "%.2f%% %.*f %g %.6g %.2s!", 0.5, 0, 3.0, 1e-5, 1234567.0, "abc");
+    expect(&got, "0.50% 3 1e-05 1.23457e+06 ab!");
     buf_deinit(&got);
 }
 
@@ -147,6 +161,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(markup_is_taken_apart),
+        cmocka_unit_test(markup_escapes_each_argument),
         cmocka_unit_test(what_is_not_text_becomes_a_mark),
         cmocka_unit_test(any_bytes_are_json_afterwards),
         cmocka_unit_test(figures_read_well),

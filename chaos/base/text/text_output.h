@@ -11,7 +11,7 @@
 
 #include "conflict/base/bytes.h"
 
-/* As content or as the value of a quoted attribute, in XML and HTML alike. */
+/* As content or as the value of a quoted attribute, in XML and HTML alike. See markup.h. */
 void text_xml(struct bytes text, struct buf *to);
 /* With its quotes. */
 void text_json(const char *text, struct buf *to);

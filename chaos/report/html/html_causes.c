@@ -2,14 +2,10 @@
 /* All that was done to the cluster and what it is judged by: phases, faults with the evidence that
  * they took effect, what happened besides, and each checker's word with its figures. */
 
-#include <inttypes.h>
-
-#include "chaos/base/text/text_output.h"
+#include "chaos/base/text/markup.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/html/page.h"
 #include "chaos/report/summary.h"
-#include "conflict/base/alloc.h"
-#include "conflict/base/check.h"
 
 static void put_phases(struct page *page)
 {
@@ -20,48 +16,32 @@ static void put_phases(struct page *page)
     page_table(page, "Phases", columns);
     for (uint32_t i = 0; i < outcome->phase_count; i++) {
         const struct outcome_phase *phase = &outcome->phases[i];
-        page_put(page, "<tr><th scope=\"row\">");
-        page_text(page, phase->name);
-        page_put(page, "</th><td class=\"n\">");
-        page_moment(page, phase->from_ns);
-        page_put(page, "</td><td class=\"n\">");
-        page_duration(page, phase->to_ns - phase->from_ns);
-        page_put(page, phase->timed_out ? "</td><td class=\"doubt\">timed out</td></tr>\n"
-                                        : "</td><td>done</td></tr>\n");
+        page_put(page, "<tr><th scope=\"row\">%s</th>", phase->name);
+        page_number(page, page_moment(page, phase->from_ns));
+        page_number(page, page_duration(page, phase->to_ns - phase->from_ns));
+        page_put(page, phase->timed_out ? "<td class=\"doubt\">timed out</td></tr>\n"
+                                        : "<td>done</td></tr>\n");
     }
     page_table_end(page);
 }
 
-void page_fault_target(struct page *page, const struct outcome_fault *fault)
-{
-    struct buf text cleanup(buf_deinit) = {0};
-    outcome_fault_print(fault, &text);
-    page_text(page, buf_text(&text));
-}
-
 static void put_fault(struct page *page, uint32_t number, const struct outcome_fault *fault)
 {
-    page_printf(page, "<tr><th scope=\"row\" class=\"nowrap\">F%" PRIu32 " ", number);
-    page_text(page, fault->id);
-    page_put(page, "</th><td class=\"nowrap\">");
-    page_text(page, scenario_verb_info((enum scenario_verb)fault->verb)->name);
-    page_put(page, "</td><td>");
-    page_fault_target(page, fault);
-    page_put(page, "</td><td class=\"n\">");
-    page_moment(page, fault->from_ns);
-    page_put(page, "</td><td class=\"n\">");
-    if (fault->to_ns == 0)
-        page_put(page, "to the end");
-    else if (fault->to_ns == fault->from_ns)
-        page_put(page, "once");
-    else
-        page_duration(page, fault->to_ns - fault->from_ns);
-    page_put(page, fault->refused     ? "</td><td class=\"nowrap doubt\">! refused"
-                   : fault->effective ? "</td><td class=\"nowrap good\">✓ took effect"
-                                      : "</td><td class=\"nowrap doubt\">! no effect");
-    page_put(page, "</td><td class=\"long\">");
-    page_text(page, fault->evidence == NULL ? "" : fault->evidence);
-    page_put(page, "</td></tr>\n");
+    page_put(
+        page,
+        "<tr><th scope=\"row\" class=\"nowrap\">F%u %s</th><td class=\"nowrap\">%s</td><td>%s</td>",
+        number, fault->id, scenario_verb_info((enum scenario_verb)fault->verb)->name,
+        page_fault_target(page, fault));
+    page_number(page, page_moment(page, fault->from_ns));
+    page_number(page, fault->to_ns == 0 ? "to the end"
+                      : fault->to_ns == fault->from_ns
+                          ? "once"
+                          : page_duration(page, fault->to_ns - fault->from_ns));
+    page_put(page, fault->refused     ? "<td class=\"nowrap doubt\">! refused</td>"
+                   : fault->effective ? "<td class=\"nowrap good\">✓ took effect</td>"
+                                      : "<td class=\"nowrap doubt\">! no effect</td>");
+    page_put(page, "<td class=\"long\">%s</td></tr>\n",
+             fault->evidence == NULL ? "" : fault->evidence);
 }
 
 static void put_faults(struct page *page)
@@ -94,17 +74,13 @@ static void put_events(struct page *page)
     page_table(page, "Events", columns);
     for (uint32_t i = 0; i < shown; i++) {
         const struct outcome_event *event = &outcome->events[i];
-        page_put(page, "<tr><td class=\"n\">");
-        page_moment(page, event->at_ns);
-        page_put(page, "</td><td class=\"nowrap\">");
-        page_text(page, event->region < outcome->scenario->cluster.region_count
-                            ? facts_region(outcome, event->region)
-                            : "cluster");
-        page_put(page, "</td><td>");
-        page_text(page, event->kind);
-        page_put(page, "</td><td class=\"long\">");
-        page_text(page, event->text);
-        page_put(page, "</td></tr>\n");
+        bool of_region = event->region < outcome->scenario->cluster.region_count;
+        page_put(page,
+                 "<tr><td class=\"n\">%s</td><td class=\"nowrap\">%s</td><td>%s</td>"
+                 "<td class=\"long\">%s</td></tr>\n",
+                 page_moment(page, event->at_ns),
+                 of_region ? page_region(page, event->region) : "cluster", event->kind,
+                 event->text);
     }
     page_table_end(page);
     page_cut(page, "events", shown, outcome->event_count);
@@ -115,40 +91,30 @@ static void put_figure(struct page *page, const struct verdict_figure *figure)
 {
     size_t len = strlen(figure->name);
     bool time = len > 3 && strcmp(figure->name + len - 3, "_ns") == 0;
-    page_put(page, "<span class=\"nowrap\">");
-    page_bytes(page, bytes_make(figure->name, time ? len - 3 : len));
-    page_put(page, " ");
-    if (time || figure->value == UINT64_MAX)
-        page_duration(page, figure->value);
-    else
-        page_count(page, figure->value);
-    page_put(page, "</span>");
+    page_put(page, "<span class=\"nowrap\">%.*s %s</span>", (int)(time ? len - 3 : len),
+             figure->name,
+             time || figure->value == UINT64_MAX ? page_duration(page, figure->value)
+                                                 : page_count(page, figure->value));
 }
 
 static void put_check(struct page *page, const struct outcome_check *check)
 {
-    static const char *const words[] = {
-        [VERDICT_OK] = "<td class=\"nowrap good\">✓ ok</td>",
-        [VERDICT_UNKNOWN] = "<td class=\"nowrap doubt\">? unknown</td>",
-        [VERDICT_WRONG] = "<td class=\"nowrap bad\">✗ wrong</td>",
-    };
-    page_put(page, "<tr><th scope=\"row\">");
-    page_text(page, check->name);
-    page_put(page, "</th>");
-    page_put(page, words[check->verdict.kind]);
-    page_put(page, "<td class=\"long\">");
-    page_bytes(page, facts_verdict(check));
-    page_put(page, "<br/><span class=\"muted\">");
+    static const struct {
+        const char *class, *words;
+    } cells[] = {[VERDICT_OK] = {"good", "✓ ok"},
+                 [VERDICT_UNKNOWN] = {"doubt", "? unknown"},
+                 [VERDICT_WRONG] = {"bad", "✗ wrong"}};
+    page_put(page,
+             "<tr><th scope=\"row\">%s</th><td class=\"nowrap %s\">%s</td>"
+             "<td class=\"long\">%.*s<br/><span class=\"muted\">",
+             check->name, cells[check->verdict.kind].class, cells[check->verdict.kind].words,
+             MARKUP_BYTES(facts_verdict(check)));
     for (uint32_t i = 0; i < check->verdict.figure_count; i++) {
-        page_put(page, i == 0 ? "" : " · ");
+        page_put(page, "%s", i == 0 ? "" : " · ");
         put_figure(page, &check->verdict.figures[i]);
     }
-    page_put(page, "</span></td><td class=\"n\">");
-    if (check->took_ns > 0)
-        page_duration(page, check->took_ns);
-    else
-        page_put(page, "–");
-    page_put(page, "</td></tr>\n");
+    page_put(page, "</span></td>");
+    page_numbers(page, check->took_ns > 0 ? page_duration(page, check->took_ns) : "–", NULL);
 }
 
 static void put_checks(struct page *page)

@@ -2,11 +2,9 @@
 /* The curves of a lane: rates, latencies, replication lag and clock. They are drawn in steps, one
  * for each bin, so that a lonely bin between two gaps is seen as well. */
 
-#include <inttypes.h>
 #include <math.h>
 
 #include "chaos/report/html/lane.h"
-#include "conflict/base/check.h"
 
 /* A clock that is nearer than this is right. */
 enum { OFFSET_SHOWN_NS = 2000000 };
@@ -35,10 +33,10 @@ static long y_at(double part) /* of the height; 0 is at the bottom */
 static void step(struct steps *steps, long x0, long x1, long y)
 {
     if (!steps->down || steps->x != x0)
-        page_printf(steps->page, "M%ld %ld", x0, y);
+        page_put(steps->page, "M%ld %ld", x0, y);
     else if (steps->y != y)
-        page_printf(steps->page, "V%ld", y);
-    page_printf(steps->page, "H%ld", x1);
+        page_put(steps->page, "V%ld", y);
+    page_put(steps->page, "H%ld", x1);
     *steps = (struct steps){steps->page, true, x1, y};
 }
 
@@ -55,10 +53,9 @@ static long bin_x(const struct page *page, uint32_t bin)
 static void path_open(struct page *page, const char *class, const char *name, double low,
                       double high, bool log, const char *unit)
 {
-    page_printf(page,
-                "<path class=\"%s\" data-name=\"%s\" data-low=\"%.6g\" data-high=\"%.6g\" %s"
-                "data-unit=\"%s\" d=\"",
-                class, name, low, high, log ? "data-log=\"1\" " : "", unit);
+    page_put(page, "<path class=\"%s\" data-name=\"%s\" data-low=\"%.6g\" data-high=\"%.6g\" ",
+             class, name, low, high);
+    page_put(page, log ? "data-log=\"1\" data-unit=\"%s\" d=\"" : "data-unit=\"%s\" d=\"", unit);
 }
 
 /* ---- Rates ---- */
@@ -73,26 +70,25 @@ static void put_rate(struct page *page, uint8_t region, const struct scales *sca
     double seconds = (double)measures->bin_ns / 1e9;
     struct steps steps = {page, true, 0, PAGE_Y_MAX}; /* from the corner, for the area */
     path_open(page, classes[pile], names[pile], 0, scales->rate, false, "/s");
-    page_printf(page, "M0 %d", PAGE_Y_MAX);
+    page_put(page, "M0 %d", PAGE_Y_MAX);
     for (uint32_t i = 0; i < measures->bin_count; i++) {
         const struct measures_bin *bin = &measures->bins[region][i];
         double count = (double)bin->answered + (pile >= PILE_INFO ? bin->info : 0) +
                        (pile >= PILE_FAILED ? bin->failed : 0);
         step(&steps, bin_x(page, i), bin_x(page, i + 1), y_at(count / seconds / scales->rate));
     }
-    page_printf(page, "V%d\" id=\"pile-%u-%u\"/>\n", PAGE_Y_MAX, region, pile);
+    page_put(page, "V%d\" id=\"pile-%u-%u\"/>\n", PAGE_Y_MAX, region, pile);
 }
 
 /* A pattern within a curve would be stretched with it, so it fills the outer drawing, cut out by
  * the curve. */
 static void put_fill(struct page *page, uint8_t region, enum pile pile, const char *class)
 {
-    page_printf(
-        page,
-        "<clipPath id=\"cut-%u-%u\" clipPathUnits=\"objectBoundingBox\"><use "
-        "href=\"#pile-%u-%u\" transform=\"scale(.0001 .001)\"/></clipPath><rect class=\"%s\" "
-        "width=\"100%%\" height=\"100%%\" clip-path=\"url(#cut-%u-%u)\"/>\n",
-        region, pile, region, pile, class, region, pile);
+    page_put(page,
+             "<clipPath id=\"cut-%u-%u\" clipPathUnits=\"objectBoundingBox\"><use "
+             "href=\"#pile-%u-%u\" transform=\"scale(.0001 .001)\"/></clipPath><rect class=\"%s\" "
+             "width=\"100%%\" height=\"100%%\" clip-path=\"url(#cut-%u-%u)\"/>\n",
+             region, pile, region, pile, class, region, pile);
 }
 
 static void put_rates(struct page *page, uint8_t region, const struct scales *scales)
@@ -111,8 +107,7 @@ static void put_rates(struct page *page, uint8_t region, const struct scales *sc
     page_curves(page);
     for (int pile = PILE_COUNT - 1; pile >= PILE_ANSWERED; pile--)
         put_rate(page, region, scales, (enum pile)pile);
-    page_printf(page, "</svg><text class=\"quiet halo\" x=\"4\" y=\"12\">%.0f/s</text>",
-                scales->rate);
+    page_put(page, "</svg><text class=\"quiet halo\" x=\"4\" y=\"12\">%.0f/s</text>", scales->rate);
     lane_end(page);
 }
 
@@ -152,8 +147,8 @@ static void put_latencies(struct page *page, uint8_t region, const struct scales
     lane_bands(page, region);
     for (double ms = scales->fastest; ms < scales->slowest * 1.5; ms *= 10) {
         double y = (1 - log10(ms / scales->fastest) / decades) * HEIGHT;
-        page_printf(page, "<line class=\"grid\" x1=\"0\" x2=\"100%%\" y1=\"%.1f\" y2=\"%.1f\"/>", y,
-                    y);
+        page_put(page, "<line class=\"grid\" x1=\"0\" x2=\"100%%\" y1=\"%.1f\" y2=\"%.1f\"/>", y,
+                 y);
     }
     page_curves(page);
     put_latency(page, region, scales, false);
@@ -161,8 +156,8 @@ static void put_latencies(struct page *page, uint8_t region, const struct scales
     page_put(page, "</svg>");
     for (double ms = scales->fastest; ms < scales->slowest * 1.5; ms *= 10) {
         double y = (1 - log10(ms / scales->fastest) / decades) * HEIGHT;
-        page_printf(page, "<text class=\"quiet halo\" x=\"4\" y=\"%.1f\">%g %s</text>",
-                    y < 6 ? 11 : y - 2, ms < 1000 ? ms : ms / 1000, ms < 1000 ? "ms" : "s");
+        page_put(page, "<text class=\"quiet halo\" x=\"4\" y=\"%.1f\">%g %s</text>",
+                 y < 6 ? 11 : y - 2, ms < 1000 ? ms : ms / 1000, ms < 1000 ? "ms" : "s");
     }
     lane_end(page);
 }
@@ -216,9 +211,8 @@ static void put_samples(struct page *page, uint8_t region, const struct scales *
 
 static void put_top(struct page *page, const char *sign, double ms, const char *y)
 {
-    page_printf(page, "<text class=\"quiet halo\" x=\"4\" y=\"%s\">%s", y, sign);
-    page_duration(page, (uint64_t)fmin(ms * 1e6, 9e18));
-    page_put(page, "</text>");
+    page_put(page, "<text class=\"quiet halo\" x=\"4\" y=\"%s\">%s%s</text>", y, sign,
+             page_duration(page, (uint64_t)fmin(ms * 1e6, 9e18)));
 }
 
 static void put_lag(struct page *page, uint8_t region, const struct scales *scales)
@@ -241,7 +235,7 @@ static void put_clock(struct page *page, uint8_t region, const struct scales *sc
     page_put(page, "difference from the true time");
     lane_plot(page, region, 56, "clock", "How far the Region's clock was off.");
     lane_bands(page, region);
-    page_put(page, "<line class=\"grid\" x1=\"0\" x2=\"100%\" y1=\"50%\" y2=\"50%\"/>");
+    page_put(page, "<line class=\"grid\" x1=\"0\" x2=\"100%%\" y1=\"50%%\" y2=\"50%%\"/>");
     page_curves(page);
     put_samples(page, region, scales, true);
     page_put(page, "</svg>");

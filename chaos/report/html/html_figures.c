@@ -2,40 +2,28 @@
 /* What was measured, against what was asked: first the lines of `expect`, then RPO, RTO and
  * staleness in full. */
 
-#include <inttypes.h>
 #include <math.h>
 
-#include "chaos/base/text/text_output.h"
 #include "chaos/judge/measure.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/html/page.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
-enum result { RESULT_KEPT, RESULT_BROKEN, RESULT_UNKNOWN };
-
-static void put_result(struct page *page, enum result result)
+static const char *range_text(struct page *page, enum scenario_metric metric,
+                              struct facts_range range)
 {
-    static const char *const cells[] = {
-        [RESULT_KEPT] = "<td class=\"nowrap good\">✓ kept</td>",
-        [RESULT_BROKEN] = "<td class=\"nowrap bad\">✗ broken</td>",
-        [RESULT_UNKNOWN] = "<td class=\"nowrap doubt\">? unknown</td>",
-    };
-    page_put(page, cells[result]);
+    struct buf text cleanup(buf_deinit) = {0};
+    facts_range_print(metric, range, &text);
+    return page_keep(page, &text);
+}
+
+static const char *time_text(struct page *page, bool measured, uint64_t ns)
+{
+    return measured && ns != RTO_UNKNOWN ? page_duration(page, ns) : "unknown";
 }
 
 /* ---- Expectations ---- */
-
-static enum result result_of(const struct outcome_expect *expect)
-{
-    return !expect->known ? RESULT_UNKNOWN : expect->holds ? RESULT_KEPT : RESULT_BROKEN;
-}
-
-static void put_range(struct page *page, enum scenario_metric metric, struct facts_range range)
-{
-    page_put(page, "<td class=\"n\">");
-    facts_range_print(metric, range, &page->to);
-    page_put(page, "</td>");
-}
 
 static struct facts_range range_of(const struct outcome *outcome,
                                    const struct outcome_expect *found)
@@ -60,37 +48,17 @@ static void put_expects(struct page *page)
     page_table(page, "What the scenario expects", columns);
     for (uint32_t i = 0; i < outcome->expect_count; i++) {
         const struct outcome_expect *expect = &outcome->expects[i];
-        page_put(page, "<tr><th scope=\"row\">");
-        page_text(page, expect->expect->text);
-        page_put(page, "</th>");
-        put_range(page, (enum scenario_metric)expect->expect->metric, range_of(outcome, expect));
-        put_result(page, result_of(expect));
-        page_put(page, "</tr>\n");
+        page_put(page, "<tr><th scope=\"row\">%s</th>", expect->expect->text);
+        page_number(page, range_text(page, expect->expect->metric, range_of(outcome, expect)));
+        page_put(page, !expect->known  ? "<td class=\"nowrap doubt\">? unknown</td></tr>\n"
+                       : expect->holds ? "<td class=\"nowrap good\">✓ kept</td></tr>\n"
+                                       : "<td class=\"nowrap bad\">✗ broken</td></tr>\n");
     }
     page_table_end(page);
     page_put(page, "<p class=\"muted\">Figures that are measured by Region, such as error_rate, "
                    "rto, latency and staleness, are those of the worst Region, unless the limit "
                    "names one. Throughput is the sum.</p>\n");
     page_fold_end(page);
-}
-
-/* ---- Cells ---- */
-
-static void put_time(struct page *page, uint64_t ns)
-{
-    page_put(page, "<td class=\"n\">");
-    if (ns == RTO_UNKNOWN)
-        page_put(page, "unknown");
-    else
-        page_duration(page, ns);
-    page_put(page, "</td>");
-}
-
-static void put_number(struct page *page, uint64_t count)
-{
-    page_put(page, "<td class=\"n\">");
-    page_count(page, count);
-    page_put(page, "</td>");
 }
 
 /* ---- Figures of the whole run ---- */
@@ -124,11 +92,10 @@ static const struct figure {
 
 static void put_figure(struct page *page, const struct figure *figure)
 {
-    page_printf(page, "<tr><th scope=\"row\">%s<br/><span class=\"muted\">%s</span></th>",
-                figure->name, figure->help);
-    put_range(page, figure->metric,
-              facts_figure(page->outcome, figure->metric, SCENARIO_REGION_ALL));
-    page_put(page, "</tr>\n");
+    page_put(page, "<tr><th scope=\"row\">%s<br/><span class=\"muted\">%s</span></th>",
+             figure->name, figure->help);
+    struct facts_range range = facts_figure(page->outcome, figure->metric, SCENARIO_REGION_ALL);
+    page_numbers(page, range_text(page, figure->metric, range), NULL);
 }
 
 static void put_totals(struct page *page)
@@ -142,32 +109,31 @@ static void put_totals(struct page *page)
             put_figure(page, &figures[i]);
     page_table_end(page);
     if (items->count > 0) {
-        page_put(page, "<p>A write failed for ");
-        text_counted(items->count, "item", &page->to);
-        page_put(page, " of a failed Region. Items for which no later try ended in a success or a "
-                       "failed condition: ");
-        page_count(page, items->never);
-        if (items->never < items->count) {
-            page_put(page, ". Median wait of the others: ");
-            page_duration(page, items->median_ns);
-        }
+        page_put(page,
+                 "<p>A write failed for %s of a failed Region. Items for which no later try "
+                 "ended in a success or a failed condition: %s",
+                 page_counted(page, items->count, "item"), page_count(page, items->never));
+        if (items->never < items->count)
+            page_put(page, ". Median wait of the others: %s",
+                     page_duration(page, items->median_ns));
         page_put(page, ".</p>\n");
     }
-    if (outcome->region_rpo_count != UINT64_MAX) {
-        page_put(page, "<p>The logs of the Regions show ");
-        text_counted(outcome->region_rpo_count, "lost write", &page->to);
-        page_put(page, ". This count may include writes that no client saw acknowledged.</p>\n");
-    }
+    if (outcome->region_rpo_count != UINT64_MAX)
+        page_put(page,
+                 "<p>The logs of the Regions show %s. This count may include writes that no "
+                 "client saw acknowledged.</p>\n",
+                 page_counted(page, outcome->region_rpo_count, "lost write"));
 }
 
 /* ---- RTO ---- */
 
-static const char *class_name(enum rto_class class)
+static void open_row(struct page *page, uint8_t region, const char *requests)
 {
-    static const char *const names[] = {"writes", "strong reads", "eventual reads"};
-    check(class < RTO_CLASS_COUNT);
-    return names[class];
+    page_put(page, "<tr><th scope=\"row\">%s %s</th>", page_region(page, region), requests);
 }
+
+static const char *const class_names[RTO_CLASS_COUNT] = {"writes", "strong reads",
+                                                         "eventual reads"};
 
 static void put_rto(struct page *page)
 {
@@ -183,19 +149,16 @@ static void put_rto(struct page *page)
     page_table(page, "Per Region and kind of request", columns);
     for (uint32_t i = 0; i < table->count; i++) {
         const struct rto_row *row = &table->rows[i];
-        page_put(page, "<tr><th scope=\"row\">");
-        page_region(page, row->region);
-        page_printf(page, " %s</th>", class_name(row->class));
-        put_time(page, row->baseline_count > 0 ? row->baseline_p50_ns : RTO_UNKNOWN);
-        put_time(page, row->baseline_count > 0 ? row->baseline_p99_ns : RTO_UNKNOWN);
-        put_range(page, METRIC_FIRST_SUCCESS,
-                  facts_times(row->first_success_least_ns, row->first_success_ns));
-        put_range(page, METRIC_RTO, facts_times(row->rto_least_ns, row->rto_ns));
-        put_time(page, row->unavailable_ns);
-        page_put(page, "</tr>\n");
+        struct facts_range first = facts_times(row->first_success_least_ns, row->first_success_ns);
+        open_row(page, row->region, class_names[row->class]);
+        page_numbers(page, time_text(page, row->baseline_count > 0, row->baseline_p50_ns),
+                     time_text(page, row->baseline_count > 0, row->baseline_p99_ns),
+                     range_text(page, METRIC_FIRST_SUCCESS, first),
+                     range_text(page, METRIC_RTO, facts_times(row->rto_least_ns, row->rto_ns)),
+                     time_text(page, true, row->unavailable_ns), NULL);
     }
     page_table_end(page);
-    page_put(page, "<p class=\"muted\">The RTO lasts from a fault until 99 % of the requests "
+    page_put(page, "<p class=\"muted\">The RTO lasts from a fault until 99 %% of the requests "
                    "succeed quickly again, and do so for two seconds. It is unknown if no client "
                    "came back to the Region.</p>\n");
 }
@@ -217,16 +180,10 @@ static void put_staleness(struct page *page)
     page_table(page, "Time since the newest write that the read should have seen", columns);
     for (uint32_t i = 0; i < table->count; i++) {
         const struct staleness_row *row = &table->rows[i];
-        page_put(page, "<tr><th scope=\"row\">");
-        page_region(page, row->region);
-        page_put(page, row->strong ? " strong</th>" : " eventual</th>");
-        put_number(page, row->reads);
-        put_number(page, row->stale);
-        put_time(page, row->p50_ns);
-        put_time(page, row->p99_ns);
-        put_time(page, row->max_ns);
-        put_number(page, row->max_k);
-        page_put(page, "</tr>\n");
+        open_row(page, row->region, row->strong ? "strong" : "eventual");
+        page_numbers(page, page_count(page, row->reads), page_count(page, row->stale),
+                     page_duration(page, row->p50_ns), page_duration(page, row->p99_ns),
+                     page_duration(page, row->max_ns), page_count(page, row->max_k), NULL);
     }
     page_table_end(page);
 }
@@ -247,16 +204,12 @@ static void put_latency(struct page *page)
             const struct measures_class *class = &page->measures->class[i][j];
             if (class->answered + class->failed + class->info == 0)
                 continue;
-            page_put(page, "<tr><th scope=\"row\">");
-            page_region(page, i);
-            page_printf(page, " %s</th>", class_name((enum rto_class)j));
-            put_number(page, class->answered);
-            put_number(page, class->failed);
-            put_number(page, class->info);
-            put_time(page, class->answered > 0 ? class->p50_ns : RTO_UNKNOWN);
-            put_time(page, class->answered > 0 ? class->p99_ns : RTO_UNKNOWN);
-            put_time(page, class->answered > 0 ? class->max_ns : RTO_UNKNOWN);
-            page_put(page, "</tr>\n");
+            open_row(page, i, class_names[j]);
+            page_numbers(page, page_count(page, class->answered), page_count(page, class->failed),
+                         page_count(page, class->info),
+                         time_text(page, class->answered > 0, class->p50_ns),
+                         time_text(page, class->answered > 0, class->p99_ns),
+                         time_text(page, class->answered > 0, class->max_ns), NULL);
         }
     page_table_end(page);
 }

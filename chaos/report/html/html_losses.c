@@ -4,24 +4,17 @@
 
 #include <inttypes.h>
 
-#include "chaos/base/text/text_output.h"
 #include "chaos/judge/measure.h"
 #include "chaos/report/html/page.h"
-#include "conflict/base/check.h"
 
-/* "W 4012 (us-east-1 client 3, +1.204 s)" */
-static void put_write(struct page *page, const struct history_op *op, bool moment)
+/* "write 4012 (us-east-1"; the caller closes the parenthesis. */
+static void open_write(struct page *page, const struct history_op *op)
 {
-    page_printf(page, "<code>%s", op->kind == HISTORY_DELETE ? "delete" : "write");
-    if (op->kind != HISTORY_DELETE)
-        page_printf(page, " %" PRIu64, op->written);
-    page_put(page, "</code> (");
-    page_region(page, op->region);
-    if (moment) {
-        page_put(page, ", ");
-        page_moment(page, op->invoke_ns);
-    }
-    page_put(page, ")");
+    if (op->kind == HISTORY_DELETE)
+        page_put(page, "<code>delete</code> (%s", page_region(page, op->region));
+    else
+        page_put(page, "<code>write %" PRIu64 "</code> (%s", op->written,
+                 page_region(page, op->region));
 }
 
 static void put_fork(struct page *page, const struct chain_fork *fork)
@@ -29,24 +22,20 @@ static void put_fork(struct page *page, const struct chain_fork *fork)
     const struct history_op *ops = page->outcome->history.ops;
     const struct history_op *loser = &ops[fork->loser], *rival = &ops[fork->rival];
     bool later = rival->invoke_ns >= loser->invoke_ns;
-    page_printf(page, "<li>Item %" PRIu32 ": ", loser->key);
-    put_write(page, loser, true);
-    page_put(page, fork->late ? " came too late for <code>" : " overwritten by <code>");
-    page_put(page, rival->kind == HISTORY_DELETE ? "delete" : "write");
-    if (rival->kind != HISTORY_DELETE)
-        page_printf(page, " %" PRIu64, rival->written);
-    page_put(page, "</code> (");
-    page_region(page, rival->region);
-    page_put(page, ", ");
-    page_duration(page, later ? rival->invoke_ns - loser->invoke_ns
-                              : loser->invoke_ns - rival->invoke_ns);
-    page_put(page, later ? " later)" : " earlier)");
+    uint64_t apart_ns =
+        later ? rival->invoke_ns - loser->invoke_ns : loser->invoke_ns - rival->invoke_ns;
+    page_put(page, "<li>Item %u: ", loser->key);
+    open_write(page, loser);
+    page_put(page, ", %s) %s ", page_moment(page, loser->invoke_ns),
+             fork->late ? "came too late for" : "overwritten by");
+    open_write(page, rival);
+    page_put(page, ", %s %s)", page_duration(page, apart_ns), later ? "later" : "earlier");
     if (fork->late)
         page_put(page, ", which it builds upon");
     else if (fork->base == CHAIN_ABSENT)
         page_put(page, "; both began from an absent item");
     else
-        page_printf(page, "; both began from value %" PRIu64, ops[fork->base].written);
+        page_put(page, "; both began from value %" PRIu64, ops[fork->base].written);
     if (fork->open)
         page_put(page, "; the count is certain, but the lost write may be another one");
     page_put(page, "</li>\n");
@@ -63,10 +52,10 @@ static void list_open(struct page *page)
 static void list_item(struct page *page, uint32_t index, uint32_t shown)
 {
     if (index == IN_SIGHT)
-        page_printf(page,
-                    "</ol>\n<details><summary>%" PRIu32 " more</summary><ol class=\"losses\" "
-                    "start=\"%d\">\n",
-                    shown - IN_SIGHT, IN_SIGHT + 1);
+        page_put(page,
+                 "</ol>\n<details><summary>%" PRIu32 " more</summary><ol class=\"losses\" "
+                 "start=\"%d\">\n",
+                 shown - IN_SIGHT, IN_SIGHT + 1);
 }
 
 static void list_close(struct page *page, uint32_t shown)
@@ -80,10 +69,10 @@ static void put_unjudged(struct page *page)
     const struct outcome_check *chain = measure_check(page->outcome, "chain");
     uint64_t count = chain == NULL ? UINT64_MAX : verdict_get(&chain->verdict, "unjudged");
     if (count != UINT64_MAX && count > 0)
-        page_printf(page,
-                    "<p>%" PRIu64 " more write%s could not be judged, because a later write of the "
-                    "item got no answer.</p>\n",
-                    count, plural(count));
+        page_put(page,
+                 "<p>%" PRIu64 " more write%s could not be judged, because a later write of the "
+                 "item got no answer.</p>\n",
+                 count, plural(count));
 }
 
 /* No checker follows the items from value to value, so none can name a lost update. */
@@ -93,10 +82,9 @@ static void put_uncounted(struct page *page)
     if (!measure_data(page->outcome, METRIC_LOST_UPDATES, &count))
         page_put(page, "<p>Unknown: lost updates were not counted.</p>\n");
     else if (count > 0)
-        page_printf(
-            page,
-            "<p>The final values show %.0f lost updates, but not which writes they are.</p>\n",
-            count);
+        page_put(page,
+                 "<p>The final values show %.0f lost updates, but not which writes they are.</p>\n",
+                 count);
     else
         page_put(page, "<p>None was found.</p>\n");
 }
@@ -130,15 +118,11 @@ static void put_forks(struct page *page)
 static void put_loss(struct page *page, const struct rpo_loss *loss)
 {
     const struct history_op *op = &page->outcome->history.ops[loss->op];
-    page_printf(page, "<li>Item %" PRIu32 ": ", op->key);
-    put_write(page, op, false);
-    page_put(page, ", acknowledged at ");
-    page_moment(page, op->return_ns);
-    if (loss->age_ns > 0) {
-        page_put(page, ", ");
-        page_duration(page, loss->age_ns);
-        page_put(page, " before the Region was lost");
-    }
+    page_put(page, "<li>Item %" PRIu32 ": ", op->key);
+    open_write(page, op);
+    page_put(page, "), acknowledged at %s", page_moment(page, op->return_ns));
+    if (loss->age_ns > 0)
+        page_put(page, ", %s before the Region was lost", page_duration(page, loss->age_ns));
     page_put(page, "</li>\n");
 }
 
@@ -152,7 +136,7 @@ static void put_losses(struct page *page, enum rpo_class class, const char *head
     if (count == 0)
         return;
     uint32_t most = count < page->rows_max ? count : page->rows_max;
-    page_printf(page, "<h2>%s</h2>\n<p>%s</p>\n", heading, help);
+    page_put(page, "<h2>%s</h2>\n<p>%s</p>\n", heading, help);
     list_open(page);
     for (uint32_t i = 0; i < losses->count && shown < most; i++)
         if (losses->at[i].class == class) {

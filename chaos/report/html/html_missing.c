@@ -16,27 +16,28 @@ enum { SHOWN_MAX = 100, IMAGE_SHOWN_MAX = 400 /* bytes */ };
 static void put_why(struct page *page, const struct missing_write *loss, const char *region)
 {
     const char *lost_in = facts_region(page->outcome, loss->lost_in);
-    page_printf(page, "<td>%s", loss->doubtful ? "<b>not certain:</b> " : "");
+    struct buf holders cleanup(buf_deinit) = {0};
+    page_put(page, loss->doubtful ? "<td><b>not certain:</b> " : "<td>");
     switch ((enum missing_reason)loss->reason) {
     case MISSING_DISK:
-        page_printf(page, "lost with the data of <span class=\"nowrap\">%s</span>", lost_in);
+        page_put(page, "lost with the data of <span class=\"nowrap\">%s</span>", lost_in);
         break;
     case MISSING_REMOVED:
-        page_printf(page, "lost when the replica in <span class=\"nowrap\">%s</span> was removed",
-                    lost_in);
+        page_put(page, "lost when the replica in <span class=\"nowrap\">%s</span> was removed",
+                 lost_in);
         break;
     case MISSING_DOWN:
-        page_put(page, "only in ");
-        lost_holders(page->outcome, loss->held_by, &page->to);
+        lost_holders(page->outcome, loss->held_by, &holders);
+        page_put(page, "only in %s", buf_text(&holders));
         break;
     case MISSING_OVERWRITTEN:
     case MISSING_UNEXPLAINED:
     case MISSING_REASON_COUNT:
-        page_printf(page, "written in <span class=\"nowrap\">%s</span>, %s", region,
-                    loss->reason != MISSING_OVERWRITTEN ? "missing because of a bug in Tidemark"
-                    : loss->held_by != 0 ? "will be overwritten by a write that had not seen it"
-                    : loss->late ? "overwritten by an earlier request that was carried out late"
-                                 : "overwritten by a write that had not seen it");
+        page_put(page, "written in <span class=\"nowrap\">%s</span>, %s", region,
+                 loss->reason != MISSING_OVERWRITTEN ? "missing because of a bug in Tidemark"
+                 : loss->held_by != 0 ? "will be overwritten by a write that had not seen it"
+                 : loss->late ? "overwritten by an earlier request that was carried out late"
+                              : "overwritten by a write that had not seen it");
     }
     page_put(page, "</td>");
 }
@@ -59,25 +60,18 @@ static const char *now_of(const struct missing_write *loss, bool ongoing)
 static void put_row(struct page *page, const struct missing_write *loss)
 {
     const struct history_op *op = &page->outcome->history.ops[loss->op];
-    struct buf key cleanup(buf_deinit) = {0};
-    lost_key(page->outcome, op->key, loss->key, &key);
-    page_put(page, "<tr><th scope=\"row\">");
-    page_bytes(page, buf_view(&key));
-    page_put(page,
-             loss->deletion ? " <span class=\"muted\">deletion in " : " <span class=\"muted\">in ");
-    page_text(page, loss->table);
-    page_put(page, "</span></th><td class=\"n\">");
-    page_moment(page, op->return_ns);
-    page_put(page, "</td>");
+    struct buf text cleanup(buf_deinit) = {0};
+    lost_key(page->outcome, op->key, loss->key, &text);
+    page_put(page, "<tr><th scope=\"row\">%s <span class=\"muted\">%s %s</span></th>",
+             page_keep(page, &text), loss->deletion ? "deletion in" : "in", loss->table);
+    page_number(page, page_moment(page, op->return_ns));
     put_why(page, loss, facts_region(page->outcome, history_writer(op)));
-    page_printf(page, "<td>%s%s", now_of(loss, page->outcome->ongoing),
-                loss->table_deleted ? "; then its table was deleted" : "");
+    page_put(page, "<td>%s%s", now_of(loss, page->outcome->ongoing),
+             loss->table_deleted ? "; then its table was deleted" : "");
     if (loss->image != NULL) {
-        buf_reset(&key);
-        text_line(bytes_text(loss->image), IMAGE_SHOWN_MAX, &key);
-        page_put(page, "<details><summary>What was written</summary><code>");
-        page_bytes(page, buf_view(&key));
-        page_put(page, "</code></details>");
+        text_line(bytes_text(loss->image), IMAGE_SHOWN_MAX, &text);
+        page_put(page, "<details><summary>What was written</summary><code>%s</code></details>",
+                 buf_text(&text));
     }
     page_put(page, "</td></tr>\n");
 }
@@ -90,9 +84,8 @@ void page_missing(struct page *page)
     uint32_t count = 0, most = page->rows_max < SHOWN_MAX ? page->rows_max : SHOWN_MAX;
     if (missing->count == 0)
         return;
-    page_put(page, "<h2 id=\"missing\">Missing writes (");
-    page_count(page, missing->count);
-    page_put(page, ")</h2>\n<div class=\"missing\">");
+    page_put(page, "<h2 id=\"missing\">Missing writes (%s)</h2>\n<div class=\"missing\">",
+             page_count(page, missing->count));
     page_table(page, "The program was told that each of these writes had succeeded", columns);
     uint32_t *list = xcalloc(missing->count, sizeof(*list));
     for (size_t group = 0; group < array_len(order); group++)
@@ -106,7 +99,8 @@ void page_missing(struct page *page)
     page_table_end(page);
     page_put(page, "</div>");
     page_cut(page, "missing writes", shown, missing->count);
-    page_printf(page, "<p class=\"muted\">%s lists the writes with their exact keys.</p>\n",
-                page->outcome->ongoing ? "<code>GET /v1/lost</code>"
-                                       : "The file <code>" REPORT_LOST_NAME "</code> of this run");
+    page_put(page, page->outcome->ongoing ? "<p class=\"muted\"><code>GET /v1/lost</code>"
+                                          : "<p class=\"muted\">The file <code>" REPORT_LOST_NAME
+                                            "</code> of this run");
+    page_put(page, " lists the writes with their exact keys.</p>\n");
 }

@@ -2,15 +2,21 @@
 /* The staleness curve: with which probability a read sees every write that was acknowledged a given
  * time before. Time runs on a logarithmic scale that begins at nought. */
 
-#include <inttypes.h>
 #include <math.h>
+#include <stdio.h>
 
-#include "chaos/base/text/text_output.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/html/page.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
 
 #define MS_NS 1e6
+
+static const struct {
+    double ms;
+    const char *name;
+} ticks[] = {{0, "0"},      {1, "1 ms"},     {10, "10 ms"},     {100, "100 ms"},
+             {1000, "1 s"}, {10000, "10 s"}, {100000, "100 s"}, {1000000, "1000 s"}};
 
 struct curve {
     double decades; /* on the time axis; log10(1 + ms) */
@@ -44,54 +50,47 @@ static struct curve curve_of(const struct staleness_table *table)
 
 static void put_row(struct page *page, const struct curve *curve, const struct staleness_row *row)
 {
-    page_printf(page, "<path class=\"line c%u%s\" d=\"", row->region % 8u,
-                row->strong ? " strong" : "");
+    page_put(page, "<path class=\"line c%u%s\" d=\"", row->region % 8u,
+             row->strong ? " strong" : "");
     for (uint32_t i = 0; i < row->point_count; i++) {
         double x = x_of(curve, (double)row->point_ns[i]);
         double y = y_of(curve, row->point_millionths[i] / 1e6);
         if (i == 0)
-            page_printf(page, "M%.0f %.0f", x, y);
+            page_put(page, "M%.0f %.0f", x, y);
         else
-            page_printf(page, "H%.0fV%.0f", x, y);
+            page_put(page, "H%.0fV%.0f", x, y);
     }
-    page_printf(page, "H%d\"/>\n", PAGE_X_MAX);
+    page_put(page, "H%d\"/>\n", PAGE_X_MAX);
 }
 
 static void put_axes(struct page *page, const struct curve *curve)
 {
-    static const double ticks_ms[] = {0, 1, 10, 100, 1000, 10000, 100000, 1000000};
     for (uint32_t i = 0; i <= 2; i++) {
         double share = curve->low + (1 - curve->low) * i / 2;
         double y = y_of(curve, share) / PAGE_Y_MAX * 100;
-        page_printf(
-            page, "<line class=\"grid\" x1=\"0\" x2=\"100%%\" y1=\"%.1f%%\" y2=\"%.1f%%\"/>", y, y);
-        page_printf(page,
-                    "<text class=\"quiet halo\" x=\"4\" y=\"%.1f%%\" dy=\"%s\">%.0f %%</text>", y,
-                    i == 2 ? "13" : "-4", share * 100);
+        page_put(page, "<line class=\"grid\" x1=\"0\" x2=\"100%%\" y1=\"%.1f%%\" y2=\"%.1f%%\"/>",
+                 y, y);
+        page_put(page, "<text class=\"quiet halo\" x=\"4\" y=\"%.1f%%\" dy=\"%s\">%.0f %%</text>",
+                 y, i == 2 ? "13" : "-4", share * 100);
     }
-    for (size_t i = 1; i < sizeof(ticks_ms) / sizeof(*ticks_ms); i++) {
-        double x = x_of(curve, ticks_ms[i] * MS_NS) / PAGE_X_MAX * 100;
+    for (size_t i = 1; i < array_len(ticks); i++) {
+        double x = x_of(curve, ticks[i].ms * MS_NS) / PAGE_X_MAX * 100;
         if (x < 100)
-            page_printf(page,
-                        "<line class=\"grid\" x1=\"%.2f%%\" x2=\"%.2f%%\" y1=\"0\" y2=\"100%%\"/>",
-                        x, x);
+            page_put(page,
+                     "<line class=\"grid\" x1=\"%.2f%%\" x2=\"%.2f%%\" y1=\"0\" y2=\"100%%\"/>", x,
+                     x);
     }
 }
 
 static void put_ticks(struct page *page, const struct curve *curve)
 {
-    static const struct {
-        double ms;
-        const char *name;
-    } ticks[] = {{0, "0"},      {1, "1 ms"},     {10, "10 ms"},     {100, "100 ms"},
-                 {1000, "1 s"}, {10000, "10 s"}, {100000, "100 s"}, {1000000, "1000 s"}};
     page_put(page, "<svg class=\"bare\" height=\"18\" aria-hidden=\"true\">");
-    for (size_t i = 0; i < sizeof(ticks) / sizeof(*ticks); i++) {
+    for (size_t i = 0; i < array_len(ticks); i++) {
         double x = x_of(curve, ticks[i].ms * MS_NS) / PAGE_X_MAX * 100;
         if (x <= 97)
-            page_printf(page,
-                        "<text class=\"quiet\" x=\"%.2f%%\" y=\"13\" text-anchor=\"%s\">%s</text>",
-                        x, i == 0 ? "start" : "middle", ticks[i].name);
+            page_put(page,
+                     "<text class=\"quiet\" x=\"%.2f%%\" y=\"13\" text-anchor=\"%s\">%s</text>", x,
+                     i == 0 ? "start" : "middle", ticks[i].name);
     }
     page_put(page, "</svg>\n");
 }

@@ -2,10 +2,9 @@
 /* The run over time: a lane for each Region, all on one scale, with its faults as labelled bands,
  * its state and leadership, and the curves of html_curves.c. */
 
-#include <inttypes.h>
 #include <math.h>
 
-#include "chaos/base/text/text_output.h"
+#include "chaos/base/text/markup.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/html/lane.h"
 #include "chaos/report/html/page.h"
@@ -17,6 +16,7 @@ enum { FAULT_ROWS_MAX = 12, ROW_HEIGHT = 20, MARKS_MAX = 200, NAMED_FAULTS_MAX =
 /* Of a run's length, in percent: what a fault's label takes on a phone, with its name or with its
  * number alone, and the least between two marks. */
 static const double name_percent = 34, number_percent = 11, mark_percent = 0.6;
+
 /* ---- What is behind every drawing ---- */
 
 static uint64_t fault_end(const struct page *page, const struct outcome_fault *fault)
@@ -47,34 +47,33 @@ static void put_bands(struct page *page, uint8_t region)
             bands[count++][1] = page_percent(page, fault_end(page, &outcome->faults[i]));
         }
     qsort(bands, count, sizeof(*bands), by_from);
-    page_printf(page, "<defs><g id=\"bands-%u\">", region);
+    page_put(page, "<defs><g id=\"bands-%u\">", region);
     for (uint32_t i = 0; i < count;) {
         double from = bands[i][0], to = bands[i][1];
         for (i++; i < count && bands[i][0] <= to + 0.1; i++)
             to = fmax(to, bands[i][1]);
         if (to > from)
-            page_printf(page,
-                        "<rect class=\"band\" x=\"%.2f%%\" y=\"0\" width=\"%.2f%%\" "
-                        "height=\"100%%\"/>",
-                        from, to - from);
+            page_put(page,
+                     "<rect class=\"band\" x=\"%.2f%%\" y=\"0\" width=\"%.2f%%\" "
+                     "height=\"100%%\"/>",
+                     from, to - from);
     }
     for (uint32_t i = 1; i < outcome->phase_count; i++)
-        page_printf(page,
-                    "<line class=\"phase\" x1=\"%.2f%%\" x2=\"%.2f%%\" y1=\"0\" y2=\"100%%\"/>",
-                    page_percent(page, outcome->phases[i].from_ns),
-                    page_percent(page, outcome->phases[i].from_ns));
+        page_put(page, "<line class=\"phase\" x1=\"%.2f%%\" x2=\"%.2f%%\" y1=\"0\" y2=\"100%%\"/>",
+                 page_percent(page, outcome->phases[i].from_ns),
+                 page_percent(page, outcome->phases[i].from_ns));
     page_put(page, "</g></defs>");
     free(bands);
 }
 
 void lane_bands(struct page *page, uint8_t region)
 {
-    page_printf(page, "<use href=\"#bands-%u\"/>", region);
+    page_put(page, "<use href=\"#bands-%u\"/>", region);
 }
 
 void lane_figure(struct page *page, const char *name)
 {
-    page_printf(page, "<figure><figcaption><b>%s</b> ", name);
+    page_put(page, "<figure><figcaption><b>%s</b> ", name);
 }
 
 /* Opens the drawing under a caption: "<Region>: <name>" is its title. */
@@ -83,9 +82,8 @@ void lane_plot(struct page *page, uint8_t region, uint32_t height, const char *n
 {
     struct buf title cleanup(buf_deinit) = {0};
     buf_printf(&title, "%s: %s", facts_region(page->outcome, region), name);
-    buf_append_u8(&title, 0);
     page_put(page, "</figcaption>\n");
-    page_svg(page, "plot", height, (const char *)title.at, description);
+    page_svg(page, "plot", height, buf_text(&title), description);
 }
 
 void lane_end(struct page *page)
@@ -123,9 +121,9 @@ static void put_time_axis(struct page *page)
         step = seconds / 6;
     page_put(page, "<svg class=\"bare\" height=\"16\" aria-hidden=\"true\">");
     for (double at = 0; at / seconds <= 0.96; at += step)
-        page_printf(page,
-                    "<text class=\"quiet\" x=\"%.2f%%\" y=\"12\" text-anchor=\"%s\">%.*f s</text>",
-                    at / seconds * 100, at > 0 ? "middle" : "start", step < 1 ? 1 : 0, at);
+        page_put(page,
+                 "<text class=\"quiet\" x=\"%.2f%%\" y=\"12\" text-anchor=\"%s\">%.*f s</text>",
+                 at / seconds * 100, at > 0 ? "middle" : "start", step < 1 ? 1 : 0, at);
     page_put(page, "</svg>\n");
 }
 
@@ -146,16 +144,15 @@ static void put_phases(struct page *page)
              "Where each phase begins; the table under Faults has the times.");
     for (uint32_t i = 0; i < outcome->phase_count; i++) {
         double from = page_percent(page, outcome->phases[i].from_ns);
-        page_printf(page,
-                    "<line class=\"phase\" x1=\"%.2f%%\" x2=\"%.2f%%\" y1=\"0\" y2=\"100%%\"/>",
-                    from, from);
+        page_put(page, "<line class=\"phase\" x1=\"%.2f%%\" x2=\"%.2f%%\" y1=\"0\" y2=\"100%%\"/>",
+                 from, from);
         if (row[i] == FAULT_ROWS_MAX)
             continue;
-        page_printf(
-            page, "<text class=\"halo\" x=\"%.2f%%\" y=\"%u\" dx=\"%d\" text-anchor=\"%s\">", from,
-            row[i] * ROW_HEIGHT + 14, from > 75 ? -4 : 4, from > 75 ? "end" : "start");
-        page_text(page, outcome->phases[i].name);
-        page_put(page, "</text>");
+        page_put(
+            page,
+            "<text class=\"halo\" x=\"%.2f%%\" y=\"%u\" dx=\"%d\" text-anchor=\"%s\">%s</text>",
+            from, row[i] * ROW_HEIGHT + 14, from > 75 ? -4 : 4, from > 75 ? "end" : "start",
+            outcome->phases[i].name);
     }
     lane_end(page);
     put_time_axis(page);
@@ -170,21 +167,18 @@ static void put_fault(struct page *page, uint32_t index, uint32_t row, double la
     double to = page_percent(page, fault_end(page, fault));
     uint32_t y = row * ROW_HEIGHT;
     bool left = from > 100 - label_percent;
-    page_put(page, "<g><title>");
-    page_text(page, fault->id);
-    page_printf(page, ": %s ", scenario_verb_info((enum scenario_verb)fault->verb)->name);
-    page_fault_target(page, fault);
-    page_put(page, "</title>");
+    const char *verb = scenario_verb_info((enum scenario_verb)fault->verb)->name;
+    page_put(page, "<g><title>%s: %s %s</title>", fault->id, verb, page_fault_target(page, fault));
     if (to > from)
-        page_printf(page,
-                    "<rect class=\"fault\" x=\"%.2f%%\" y=\"%u\" width=\"%.2f%%\" height=\"%d\"/>",
-                    from, y + 2, to - from, ROW_HEIGHT - 4);
-    page_printf(page, "<line class=\"point\" x1=\"%.2f%%\" x2=\"%.2f%%\" y1=\"%u\" y2=\"%u\"/>",
-                from, from, y + 2, y + ROW_HEIGHT - 2);
-    page_printf(page, "<text class=\"halo\" x=\"%.2f%%\" y=\"%u\" dx=\"%d\" text-anchor=\"%s\">F%u",
-                from, y + 14, left ? -6 : 6, left ? "end" : "start", index + 1);
+        page_put(page,
+                 "<rect class=\"fault\" x=\"%.2f%%\" y=\"%u\" width=\"%.2f%%\" height=\"%d\"/>",
+                 from, y + 2, to - from, ROW_HEIGHT - 4);
+    page_put(page, "<line class=\"point\" x1=\"%.2f%%\" x2=\"%.2f%%\" y1=\"%u\" y2=\"%u\"/>", from,
+             from, y + 2, y + ROW_HEIGHT - 2);
+    page_put(page, "<text class=\"halo\" x=\"%.2f%%\" y=\"%u\" dx=\"%d\" text-anchor=\"%s\">F%u",
+             from, y + 14, left ? -6 : 6, left ? "end" : "start", index + 1);
     if (label_percent > number_percent)
-        page_printf(page, " %s", scenario_verb_info((enum scenario_verb)fault->verb)->name);
+        page_put(page, " %s", verb);
     page_put(page, "</text></g>\n");
 }
 
@@ -223,7 +217,7 @@ static void put_faults(struct page *page, uint8_t region)
     if (rows.count == 0)
         page_put(page, "none");
     if (missed > 0)
-        page_printf(page, "and %u more, listed under Faults and events", missed);
+        page_put(page, "and %u more, listed under Faults and events", missed);
     lane_plot(
         page, region, rows.count == 0 ? 6 : rows.count * ROW_HEIGHT, "faults",
         "A band for each fault that concerns the Region; the table under Faults has them all.");
@@ -252,19 +246,17 @@ static enum state state_of(const struct outcome_sample *sample, uint8_t region)
 
 static void put_state(struct page *page, enum state state, double from, double to)
 {
-    static const struct {
-        const char *class, *name;
-    } states[] = {[STATE_DOWN] = {"down", "down"},
-                  [STATE_PAUSED] = {"paused", "paused"},
-                  [STATE_UP] = {"up", "up"},
-                  [STATE_LEADS] = {"leads", "leads"}};
+    static const char *const names[] = {[STATE_DOWN] = "down",
+                                        [STATE_PAUSED] = "paused",
+                                        [STATE_UP] = "up",
+                                        [STATE_LEADS] = "leads"};
     if (to <= from || state == STATE_ABSENT)
         return;
-    page_printf(page, "<rect class=\"%s\" x=\"%.2f%%\" y=\"15\" width=\"%.2f%%\" height=\"16\"/>",
-                states[state].class, from, to - from);
+    page_put(page, "<rect class=\"%s\" x=\"%.2f%%\" y=\"15\" width=\"%.2f%%\" height=\"16\"/>",
+             names[state], from, to - from);
     if (to - from >= 13)
-        page_printf(page, "<text class=\"%s\" x=\"%.2f%%\" y=\"27\" dx=\"4\">%s</text>",
-                    state == STATE_LEADS ? "on" : "halo", from, states[state].name);
+        page_put(page, "<text class=\"%s\" x=\"%.2f%%\" y=\"27\" dx=\"4\">%s</text>",
+                 state == STATE_LEADS ? "on" : "halo", from, names[state]);
 }
 
 static void put_states(struct page *page, uint8_t region)
@@ -296,25 +288,19 @@ static void put_marks(struct page *page, uint8_t region)
 {
     const struct outcome *outcome = page->outcome;
     double last = -mark_percent;
-    uint32_t shown = 0, count = 0;
+    uint32_t shown = 0;
     for (uint32_t i = 0; i < outcome->event_count; i++) {
         const struct outcome_event *event = &outcome->events[i];
         if (event->region != region)
             continue;
         double at = page_percent(page, event->at_ns);
-        count++;
         if (shown == MARKS_MAX || fabs(at - last) < mark_percent)
             continue;
-        page_printf(page, "<text class=\"halo\" x=\"%.2f%%\" y=\"11\" text-anchor=\"%s\">%s<title>",
-                    at,
-                    at < 1    ? "start"
-                    : at > 99 ? "end"
-                              : "middle",
-                    mark_of(event->kind));
-        page_text(page, event->kind);
-        page_put(page, " ");
-        page_text(page, event->text);
-        page_put(page, "</title></text>");
+        const char *anchor = at < 1 ? "start" : at > 99 ? "end" : "middle";
+        page_put(page,
+                 "<text class=\"halo\" x=\"%.2f%%\" y=\"11\" text-anchor=\"%s\">%s<title>%s "
+                 "%s</title></text>",
+                 at, anchor, mark_of(event->kind), event->kind, event->text);
         last = at;
         shown++;
     }
@@ -337,15 +323,12 @@ static void put_life(struct page *page, uint8_t region)
 static void put_lane(struct page *page, uint8_t region, const struct scales *scales)
 {
     const struct scenario_cluster *cluster = &page->outcome->scenario->cluster;
-    bool data = scenario_has_data(cluster, region);
-    page_printf(page,
-                "<section class=\"lane\" aria-labelledby=\"lane-%u\" data-seconds=\"%.9f\" "
-                "data-name=\"",
-                region, (double)page->measures->span_ns / 1e9);
-    page_region(page, region);
-    page_printf(page, "\">\n<h3 id=\"lane-%u\">", region);
-    page_region(page, region);
-    page_put(page, data ? "</h3>\n" : " (witness)</h3>\n");
+    const char *name = page_region(page, region);
+    page_put(page,
+             "<section class=\"lane\" aria-labelledby=\"lane-%u\" data-seconds=\"%.9f\" "
+             "data-name=\"%s\">\n<h3 id=\"lane-%u\">%s%s</h3>\n",
+             region, (double)page->measures->span_ns / 1e9, name, region, name,
+             scenario_has_data(cluster, region) ? "" : " (witness)");
     put_faults(page, region);
     if (page->outcome->sample_count > 0)
         put_life(page, region);
@@ -361,22 +344,19 @@ void page_timeline(struct page *page)
     page_put(page, "<h2 id=\"timeline\">Timeline</h2>\n");
     if (page->points_max == 0) {
         page_put(page, "<p>The timeline does not fit into <code>budgets.report_size</code>.</p>\n");
-        buf_append_text(&page->left_out, "<li>The timeline.</li>\n");
+        markup_put(&page->left_out, "<li>The timeline.</li>\n");
         return;
     }
     curves_scale(page, &scales);
-    page_put(page, "<p class=\"muted\">All Regions are drawn on the same scale. Hatching marks the "
-                   "time of a fault. Requests are counted in steps of ");
-    page_duration(page, page->measures->bin_ns);
-    page_put(page, ".");
-    if (outcome->ongoing) {
-        page_put(page, " The time axis begins at ");
-        page_moment(page, page->measures->from_ns);
-        page_put(page, ".");
-    }
+    page_put(page,
+             "<p class=\"muted\">All Regions are drawn on the same scale. Hatching marks the "
+             "time of a fault. Requests are counted in steps of %s.",
+             page_duration(page, page->measures->bin_ns));
+    if (outcome->ongoing)
+        page_put(page, " The time axis begins at %s.", page_moment(page, page->measures->from_ns));
     page_put(page, "</p>\n");
     if (scales.groups > 1)
-        buf_append_text(&page->left_out, "<li>Of lag and clocks, only the peaks are drawn.</li>\n");
+        markup_put(&page->left_out, "<li>Of lag and clocks, only the peaks are drawn.</li>\n");
     if (outcome->event_count > 0)
         page_put(page, "<p class=\"muted\">Marks: ▲ leads · ✕ down · ○ up · ● ready · "
                        "+ healed · ■ stopped · ∅ lost data.</p>\n");

@@ -12,11 +12,10 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "chaos/base/text/text_output.h"
+#include "chaos/base/text/markup.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/html/page.h"
 #include "conflict/base/alloc.h"
-#include "conflict/base/check.h"
 
 enum { ROWS_A_FINDING = 20 }; /* of the page's: a page that must be small shows fewer findings */
 
@@ -59,14 +58,12 @@ static void put_bar(struct page *page, struct window window, const struct histor
     double to = open ? 100 : place(window, op->return_ns);
     double width = to - from < 0.5 ? 0.5 : to - from;
     page_put(page, "<svg class=\"bare\" height=\"18\" aria-hidden=\"true\">"
-                   "<line class=\"grid\" x1=\"0\" x2=\"100%\" y1=\"9\" y2=\"9\"/>");
-    page_printf(page,
-                "<rect class=\"bar %s\" x=\"%.2f%%\" y=\"4\" width=\"%.2f%%\" height=\"10\"/>",
-                outcome, from, width);
+                   "<line class=\"grid\" x1=\"0\" x2=\"100%%\" y1=\"9\" y2=\"9\"/>");
+    page_put(page, "<rect class=\"bar %s\" x=\"%.2f%%\" y=\"4\" width=\"%.2f%%\" height=\"10\"/>",
+             outcome, from, width);
     if (culprit)
-        page_printf(page,
-                    "<rect class=\"ring\" x=\"%.2f%%\" y=\"2\" width=\"%.2f%%\" height=\"14\"/>",
-                    from, width);
+        page_put(page, "<rect class=\"ring\" x=\"%.2f%%\" y=\"2\" width=\"%.2f%%\" height=\"14\"/>",
+                 from, width);
     page_put(page, "</svg>");
 }
 
@@ -79,9 +76,7 @@ static void put_operation(struct page *page, struct window window, uint32_t inde
     facts_operation(page->outcome, index, &line);
     page_put(page, culprit ? "<li class=\"culprit\"><span class=\"badge bad\">does not fit</span>"
                            : "<li>");
-    page_put(page, "<span class=\"op\">");
-    page_bytes(page, buf_view(&line));
-    page_put(page, "</span>");
+    page_put(page, "<span class=\"op\">%s</span>", page_keep(page, &line));
     put_bar(page, window, op, culprit);
     page_put(page, "</li>\n");
 }
@@ -105,33 +100,19 @@ static void put_diagram(struct page *page, const struct finding *finding)
     /* The last are kept: they are what contradicts the others. */
     for (uint32_t i = count - shown; i < count; i++)
         put_operation(page, window, finding->ops[i], finding->culprit && i + 1 == count);
-    page_put(page, "</ol>\n<div class=\"axis muted\"><span>");
-    page_moment(page, window.from_ns);
-    page_put(page, "</span><span>");
-    page_duration(page, window.to_ns - window.from_ns);
-    page_put(page, " in all</span><span>");
-    page_moment(page, window.to_ns);
-    page_put(page, "</span></div></figure>\n");
+    page_put(page,
+             "</ol>\n<div class=\"axis muted\"><span>%s</span><span>%s in "
+             "all</span><span>%s</span></div></figure>\n",
+             page_moment(page, window.from_ns), page_duration(page, window.to_ns - window.from_ns),
+             page_moment(page, window.to_ns));
     page_cut(page, "operations of a counterexample", shown, count);
 }
 
 static void put_finding(struct page *page, const struct finding *finding)
 {
-    page_put(page, "<p>");
-    page_bytes(page, finding->text);
-    page_put(page, "</p>\n");
+    page_put(page, "<p>%.*s</p>\n", MARKUP_BYTES(finding->text));
     if (finding->op_count > 0)
         put_diagram(page, finding);
-}
-
-static void put_untold(struct page *page, uint64_t count)
-{
-    if (count == 0)
-        return;
-    page_put(page, "<p class=\"muted\">");
-    page_count(page, count);
-    page_put(page, count == 1 ? " more finding is not shown.</p>\n"
-                              : " more findings are not shown.</p>\n");
 }
 
 static void put_check(struct page *page, const struct outcome_check *check)
@@ -140,9 +121,7 @@ static void put_check(struct page *page, const struct outcome_check *check)
     uint32_t most = page->rows_max / ROWS_A_FINDING, count = verdict->more_count;
     uint32_t shown = count < most ? count : most;
     bool culprit = has_culprit(check);
-    page_put(page, "<h3>");
-    page_text(page, check->name);
-    page_put(page, "</h3>\n");
+    page_put(page, "<h3>%s</h3>\n", check->name);
     put_finding(page,
                 &(struct finding){facts_verdict(check), verdict->ops, verdict->op_count, culprit});
     for (uint32_t i = 0; i < shown; i++) {
@@ -150,7 +129,10 @@ static void put_check(struct page *page, const struct outcome_check *check)
         put_finding(page,
                     &(struct finding){buf_view(&more->text), more->ops, more->op_count, culprit});
     }
-    put_untold(page, verdict->untold);
+    if (verdict->untold > 0)
+        page_put(page, "<p class=\"muted\">%s more %s not shown.</p>\n",
+                 page_count(page, verdict->untold),
+                 verdict->untold == 1 ? "finding is" : "findings are");
     page_cut(page, "findings of a checker", shown + 1, count + 1);
 }
 

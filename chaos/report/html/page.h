@@ -2,9 +2,8 @@
 #ifndef REPORT_HTML_PAGE_H
 #define REPORT_HTML_PAGE_H
 
-/* The parts of report.html that its files share. Markup goes in through page_put and page_printf,
- * which write what this program says; whatever was read or measured as a text goes in through
- * page_text. All tags are closed and all values quoted, so the page is XML as well.
+/* Writes the parts that the pages of runs and campaigns share. All markup goes through page_put,
+ * which escapes its arguments. All tags are closed and all values quoted, so a page is XML as well.
  *
  * A drawing has no width of its own: places along the time are in percent, so that it fills a phone
  * as well as a desk without its letters growing or shrinking. Curves, which SVG has no percent for,
@@ -19,6 +18,7 @@ struct page {
     const struct outcome *outcome;
     const struct measures *measures;
     struct buf to;
+    struct arena texts;  /* those that page_keep has returned */
     struct buf left_out; /* sentences: what is not on the page, in markup */
     uint32_t points_max; /* of a curve; 0: no drawings of the whole run */
     uint32_t rows_max;   /* of a list that grows with the run */
@@ -27,19 +27,28 @@ struct page {
 
 enum { PAGE_X_MAX = 10000, PAGE_Y_MAX = 1000 }; /* of the inner drawing */
 
-void page_put(struct page *page, const char *markup);
-void page_printf(struct page *page, const char *format, ...) __attribute__((format(printf, 2, 3)));
-void page_text(struct page *page, const char *text);
-void page_bytes(struct page *page, struct bytes text);
-void page_region(struct page *page, uint8_t region);
-void page_duration(struct page *page, uint64_t ns);
+void page_deinit(struct page *page);
+/* As markup_put. */
+void page_put(struct page *page, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* ---- Arguments for page_put; each lasts as long as the page ---- */
+
+/* Empties `text`. */
+const char *page_keep(struct page *page, struct buf *text);
+const char *page_duration(struct page *page, uint64_t ns);
 /* Seconds since the beginning; the time of day if the cluster still runs. */
-void page_moment(struct page *page, uint64_t at_ns);
-void page_count(struct page *page, uint64_t count);
-/* These four need no outcome. The page's title is "KIND: NAME"; page_end closes <main>. */
+const char *page_moment(struct page *page, uint64_t at_ns);
+const char *page_count(struct page *page, uint64_t count);
+const char *page_counted(struct page *page, uint64_t count, const char *noun);
+const char *page_region(const struct page *page, uint8_t region);
+const char *page_fault_target(struct page *page, const struct outcome_fault *fault);
+
+/* ---- Parts; they need no outcome ---- */
+
+/* The page's title is "KIND: NAME"; page_end closes <main>. */
 void page_begin(struct page *page, const char *kind, const char *name);
 void page_end(struct page *page);
-void page_verdict(struct page *page, enum outcome_exit exit, struct bytes sentence);
+void page_verdict(struct page *page, enum outcome_exit exit, const char *sentence);
 /* An entry of a <dl>. */
 void page_fact(struct page *page, const char *name, const char *text);
 /* Opens a folded section. */
@@ -48,6 +57,10 @@ void page_fold_end(struct page *page);
 /* A table that may be wider than a phone: it scrolls within itself. Opens head and body; columns
  * end with NULL, one that begins with # is of numbers. */
 void page_table(struct page *page, const char *caption, const char *const *columns);
+/* A cell of a column of numbers. */
+void page_number(struct page *page, const char *text);
+/* Such a cell for each text up to NULL, and the end of the row. */
+void page_numbers(struct page *page, ...) __attribute__((sentinel));
 void page_table_end(struct page *page);
 /* Notes that of so many things only some are shown; nothing if all are. */
 void page_cut(struct page *page, const char *what, uint64_t shown, uint64_t count);
@@ -69,8 +82,7 @@ void page_lost_writes(struct page *page); /* html_losses.c: of a built-in worklo
 void page_homes(struct page *page);       /* html_homes.c */
 void page_timeline(struct page *page);    /* html_timeline.c */
 /* The sections below are folded. Each is open if it holds a reason why the run did not pass. */
-void page_windows(struct page *page); /* html_window.c: operations that show a violation */
-void page_fault_target(struct page *page, const struct outcome_fault *fault); /* html_causes.c */
+void page_windows(struct page *page);      /* html_window.c: operations that show a violation */
 void page_figures(struct page *page);      /* html_figures.c: limits, RPO, RTO, staleness */
 void page_lost_updates(struct page *page); /* html_losses.c: of a built-in workload */
 void page_staleness(struct page *page);    /* html_staleness.c */

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Turns a run into JUnit's cases: the run itself, each checker and each expectation. A wrong result
+ * is a failure, with the smallest counterexample in full. A fault of the harness is an error. An
+ * unknown result is skipped. */
+
+#include "chaos/report/report.h"
+
+#include <inttypes.h>
+
+#include "chaos/base/text/text_output.h"
+#include "chaos/judge/judge.h"
+#include "chaos/judge/measure.h"
+#include "chaos/report/facts.h"
+#include "chaos/report/junit.h"
+#include "chaos/report/lost.h"
+#include "conflict/base/alloc.h"
+
+enum { MS_NS = 1000000 };
+
+static void add_run(struct junit *junit, const struct outcome *outcome)
+{
+    const struct outcome_fault *dud = facts_dud(outcome);
+    struct buf message cleanup(buf_deinit) = {0}, output cleanup(buf_deinit) = {0};
+    struct junit_case run = {.kind = "run",
+                             .name = "run",
+                             .ms = junit->ms,
+                             .result = JUNIT_ERROR,
+                             .type = "harness",
+                             .output = &output};
+    if (outcome->harness != NULL) {
+        run.message = bytes_text(outcome->harness);
+    } else if (dud != NULL) {
+        buf_printf(&message, "fault %s (%s) %s", dud->id,
+                   scenario_verb_info((enum scenario_verb)dud->verb)->name,
+                   dud->refused ? "could not be begun" : "did not take effect");
+        run.message = buf_view(&message);
+        run.details = dud->evidence == NULL ? BYTES_NONE : bytes_text(dud->evidence);
+    } else if (outcome->exit == OUTCOME_SLOW && outcome->stopped != NULL) {
+        run.result = JUNIT_FAILURE;
+        run.type = "slow";
+        run.message = bytes_text(outcome->stopped);
+    } else {
+        run.result = JUNIT_PASSED;
+    }
+    buf_printf(&output, "%s\nagain: ", outcome->verdict);
+    facts_command(outcome, &output);
+    junit_add_case(junit, run);
+}
+
+/* A phase that did not reach what it waits for is judged as slow. */
+static void add_phase(struct junit *junit, const struct outcome_phase *phase)
+{
+    struct junit_case slow = {.kind = "phase",
+                              .name = phase->name,
+                              .ms = (phase->to_ns - phase->from_ns) / MS_NS,
+                              .result = JUNIT_FAILURE,
+                              .type = "slow",
+                              .message =
+                                  bytes_literal("it did not reach what it waits for in time")};
+    if (phase->timed_out)
+        junit_add_case(junit, slow);
+}
+
+static void add_check(struct junit *junit, const struct outcome *outcome,
+                      const struct outcome_check *check)
+{
+    static const enum junit_result results[] = {[VERDICT_OK] = JUNIT_PASSED,
+                                                [VERDICT_UNKNOWN] = JUNIT_SKIPPED,
+                                                [VERDICT_WRONG] = JUNIT_FAILURE};
+    const struct verdict *verdict = &check->verdict;
+    struct buf details cleanup(buf_deinit) = {0}, output cleanup(buf_deinit) = {0};
+    if (verdict->kind == VERDICT_WRONG) {
+        buf_append_bytes(&details, facts_verdict(check));
+        for (uint32_t i = 0; i < verdict->op_count; i++) {
+            buf_append_u8(&details, '\n');
+            facts_operation(outcome, verdict->ops[i], &details);
+        }
+    }
+    buf_append_bytes(&output, facts_verdict(check));
+    for (uint32_t i = 0; i < verdict->figure_count; i++) {
+        const struct verdict_figure *figure = &verdict->figures[i];
+        if (figure->value == UINT64_MAX)
+            buf_printf(&output, "\n%s never", figure->name);
+        else
+            buf_printf(&output, "\n%s %" PRIu64, figure->name, figure->value);
+    }
+    junit_add_case(junit, (struct junit_case){.kind = "check",
+                                              .name = check->name,
+                                              .ms = check->took_ns / MS_NS,
+                                              .result = results[verdict->kind],
+                                              .type = "wrong",
+                                              .message = facts_verdict(check),
+                                              .details = buf_view(&details),
+                                              .output = &output});
+}
+
+/* The missing writes that the metric counts. */
+static uint32_t reasons_of(uint8_t metric)
+{
+    if (metric == METRIC_RPO_ITEMS)
+        return LOST_RPO | LOST_ONLY_UNTOUCHED;
+    if (metric == METRIC_RPO_COUNT || metric == METRIC_RPO_TIME || metric == METRIC_RPO_BYTES)
+        return LOST_RPO;
+    if (metric == METRIC_LOST_UPDATES)
+        return LOST_OVERWRITTEN;
+    return metric == METRIC_LOST_OTHER ? LOST_UNEXPLAINED : 0;
+}
+
+static void put_lost_keys(const struct outcome *outcome, uint8_t metric, struct buf *to)
+{
+    struct lost_group group;
+    lost_group(outcome, reasons_of(metric), &group);
+    if (group.items == 0)
+        return;
+    if (group.table != NULL)
+        buf_printf(to, "Items with missing writes in table %s: ", group.table);
+    else
+        buf_append_text(to, "Missing writes: ");
+    lost_names(&group, LOST_NAMED_MAX, LOST_NAMED_MAX, to);
+    buf_append_text(to, ". ");
+    lost_states(&group, to);
+    to->len--; /* its last space */
+}
+
+static void add_expect(struct junit *junit, const struct outcome *outcome,
+                       const struct outcome_expect *found)
+{
+    const struct scenario_expect *expect = found->expect;
+    enum junit_result result = !found->known  ? JUNIT_SKIPPED
+                               : found->holds ? JUNIT_PASSED
+                                              : JUNIT_FAILURE;
+    struct buf text cleanup(buf_deinit) = {0}, details cleanup(buf_deinit) = {0};
+    buf_printf(&text, "%s: ", expect->text);
+    judge_say_measured(outcome, found, "", &text);
+    if (result == JUNIT_FAILURE)
+        put_lost_keys(outcome, expect->metric, &details);
+    const char *type = measure_is_timing(outcome, expect) ? "slow" : "wrong";
+    junit_add_case(junit, (struct junit_case){.kind = "expect",
+                                              .name = expect->text,
+                                              .result = result,
+                                              .type = type,
+                                              .message = buf_view(&text),
+                                              .details = buf_view(&details),
+                                              .output = &text});
+}
+
+static void add_path(struct junit *junit, const char *name, const char *directory, const char *file)
+{
+    struct buf path cleanup(buf_deinit) = {0};
+    buf_printf(&path, "%s/%s", directory, file);
+    junit_add_property(junit, name, buf_text(&path));
+}
+
+void report_junit(const struct outcome *outcome, const char *directory, struct buf *to)
+{
+    char seed[DECIMAL_LEN_MAX + 1] = {0};
+    struct buf date cleanup(buf_deinit) = {0};
+    decimal_encode(seed, outcome->seed);
+    text_date(outcome->began_wall_ms, &date);
+    struct junit junit = {.title = "tidemark",
+                          .suite = outcome->scenario->name,
+                          .ms = (outcome->ended_ns - outcome->began_ns) / MS_NS,
+                          .date = buf_text(&date)};
+    junit_add_property(&junit, "seed", seed);
+    junit_add_property(&junit, "file", outcome->scenario_file);
+    junit_add_property(&junit, "tidemark", outcome->version);
+    junit_add_property(&junit, "result", facts_exit(outcome->exit));
+    junit_add_property(&junit, "verdict", outcome->verdict);
+    add_path(&junit, "report", directory, REPORT_PAGE_NAME);
+    if (report_has_lost(outcome))
+        add_path(&junit, "lost", directory, REPORT_LOST_NAME);
+    add_run(&junit, outcome);
+    for (uint32_t i = 0; i < outcome->phase_count; i++)
+        add_phase(&junit, &outcome->phases[i]);
+    for (uint32_t i = 0; i < outcome->check_count; i++)
+        add_check(&junit, outcome, &outcome->checks[i]);
+    for (uint32_t i = 0; i < outcome->expect_count; i++)
+        add_expect(&junit, outcome, &outcome->expects[i]);
+    junit_finish(&junit, to);
+}

@@ -10,7 +10,6 @@
 #include <string.h>
 
 #include "chaos/history/items.h"
-#include "chaos/judge/judge.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -47,8 +46,8 @@ bool measure_selects(const struct scenario_expect *expect, uint8_t region, enum 
            is_of_class(class, expect->class);
 }
 
-/* region: a place, or ALL. latencies: room for those that were served, or NULL. */
-static struct tally count_up(const struct outcome *outcome, uint8_t class, uint8_t region,
+/* `latencies` has room for those that were served, or NULL. */
+static struct tally count_up(const struct outcome *outcome, const struct scenario_expect *expect,
                              struct measure_span span, uint64_t *latencies)
 {
     const struct history *history = &outcome->history;
@@ -58,8 +57,7 @@ static struct tally count_up(const struct outcome *outcome, uint8_t class, uint8
         if (op->return_ns + LATE_NS < span.from_ns)
             break;
         if (!history_is_request(op) || op->return_ns < span.from_ns ||
-            op->return_ns >= span.to_ns || !is_of_class(rto_class_of(op), class) ||
-            (region != SCENARIO_REGION_ALL && op->region != region))
+            op->return_ns >= span.to_ns || !measure_selects(expect, op->region, rto_class_of(op)))
             continue;
         if (history_is_good(op) && latencies != NULL)
             latencies[tally.served] = op->return_ns - op->intended_ns;
@@ -73,14 +71,14 @@ static struct tally count_up(const struct outcome *outcome, uint8_t class, uint8
     return tally;
 }
 
-static bool latency_of(const struct outcome *outcome, const struct scenario_expect *expect,
-                       uint8_t region, struct measure_span span, double *ret)
+bool measure_of_latency(const struct outcome *outcome, const struct scenario_expect *expect,
+                        struct measure_span span, double *ret)
 {
-    uint64_t count = count_up(outcome, expect->class, region, span, NULL).served;
+    uint64_t count = count_up(outcome, expect, span, NULL).served;
     if (count == 0)
         return false;
     uint64_t *latencies = xcalloc(count, sizeof(*latencies));
-    count_up(outcome, expect->class, region, span, latencies);
+    count_up(outcome, expect, span, latencies);
     numbers_sort(latencies, count);
     *ret = (double)numbers_quantile(latencies, count,
                                     expect->metric == METRIC_LATENCY_P50 ? 500000 : 990000);
@@ -88,10 +86,10 @@ static bool latency_of(const struct outcome *outcome, const struct scenario_expe
     return true;
 }
 
-static bool throughput(const struct outcome *outcome, const struct scenario_expect *expect,
-                       struct measure_span span, double *ret)
+bool measure_of_throughput(const struct outcome *outcome, const struct scenario_expect *expect,
+                           struct measure_span span, double *ret)
 {
-    struct tally tally = count_up(outcome, expect->class, expect->region, span, NULL);
+    struct tally tally = count_up(outcome, expect, span, NULL);
     bool live = span.to_ns != UINT64_MAX;
     if (!live && (tally.count == 0 || tally.to_ns <= tally.from_ns))
         return false;
@@ -100,8 +98,8 @@ static bool throughput(const struct outcome *outcome, const struct scenario_expe
     return true;
 }
 
-static bool lag_of(const struct outcome *outcome, uint8_t region, struct measure_span span,
-                   double *ret)
+bool measure_of_lag(const struct outcome *outcome, const struct scenario_expect *expect,
+                    struct measure_span span, double *ret)
 {
     bool known = false;
     *ret = 0;
@@ -109,22 +107,18 @@ static bool lag_of(const struct outcome *outcome, uint8_t region, struct measure
         const struct outcome_sample *sample = &outcome->samples[i - 1];
         if (sample->at_ns < span.from_ns)
             break;
-        if (sample->at_ns >= span.to_ns || !sample->region[region].up)
+        if (sample->at_ns >= span.to_ns || !sample->region[expect->region].up)
             continue;
         known = true;
-        *ret = fmax(*ret, (double)sample->region[region].lag_ns);
+        *ret = fmax(*ret, (double)sample->region[expect->region].lag_ns);
     }
     return known;
 }
 
-static bool live_of(const struct outcome *outcome, const struct scenario_expect *expect,
-                    uint8_t region, struct measure_span span, double *ret)
+bool measure_of_errors(const struct outcome *outcome, const struct scenario_expect *expect,
+                       struct measure_span span, double *ret)
 {
-    if (expect->metric == METRIC_LATENCY_P50 || expect->metric == METRIC_LATENCY_P99)
-        return latency_of(outcome, expect, region, span, ret);
-    if (expect->metric == METRIC_LAG)
-        return lag_of(outcome, region, span, ret);
-    struct tally tally = count_up(outcome, expect->class, region, span, NULL);
+    struct tally tally = count_up(outcome, expect, span, NULL);
     if (tally.count == 0)
         return false;
     if (expect->metric == METRIC_CONFLICTS)
@@ -136,48 +130,8 @@ static bool live_of(const struct outcome *outcome, const struct scenario_expect 
     return true;
 }
 
-bool measure_is_live(enum scenario_metric metric)
-{
-#define METRIC(enumerator, name, type, divided, timing, live, help) [METRIC_##enumerator] = live,
-    static const bool live[] = {SCENARIO_METRIC_MAP(METRIC)};
-#undef METRIC
-    return live[metric];
-}
-
-bool measure_live(const struct outcome *outcome, const struct scenario_expect *expect,
-                  struct measure_span span, double *ret)
-{
-    const struct scenario_cluster *cluster = &outcome->scenario->cluster;
-    check(measure_is_live((enum scenario_metric)expect->metric));
-    if (expect->metric == METRIC_THROUGHPUT)
-        return throughput(outcome, expect, span, ret);
-    if (expect->region != SCENARIO_REGION_ALL)
-        return live_of(outcome, expect, expect->region, span, ret);
-    bool known = false;
-    double worst = 0, one;
-    for (uint8_t i = 0; i < cluster->region_count; i = scenario_next_data(cluster, i)) {
-        if (!live_of(outcome, expect, i, span, &one))
-            continue;
-        worst = known ? fmax(worst, one) : one;
-        known = true;
-    }
-    if (known)
-        *ret = worst;
-    return known;
-}
-
-/* ---- Service ---- */
-
-static bool time_of(const struct outcome *outcome, const struct scenario_expect *expect,
-                    double *ret)
-{
-    const struct measure_bounds bounds = measure_bounds(outcome, expect);
-    *ret = measure_time(bounds.most_ns);
-    return bounds.measured && bounds.most_ns != RTO_UNKNOWN;
-}
-
-static bool staleness_of(const struct outcome *outcome, const struct scenario_expect *expect,
-                         double *ret)
+bool measure_of_staleness(const struct outcome *outcome, const struct scenario_expect *expect,
+                          double *ret)
 {
     bool known = false;
     double worst = 0;
@@ -194,89 +148,89 @@ static bool staleness_of(const struct outcome *outcome, const struct scenario_ex
     return known;
 }
 
-/* ---- All ---- */
+/* ---- The table ---- */
+
+static const struct functions { /* one of them is set */
+    measure_run_fn *run;
+    measure_keyed_fn *keyed;
+    measure_bounds_fn *bounds;
+    measure_live_fn *live;
+} functions[] = {
+#define METRIC(enumerator, name, unit, flags, form, function, ...) {.form = measure_of_##function},
+    SCENARIO_METRIC_MAP(METRIC)
+#undef METRIC
+};
+
+bool measure_live(const struct outcome *outcome, const struct scenario_expect *expect,
+                  struct measure_span span, double *ret)
+{
+    const struct scenario_cluster *cluster = &outcome->scenario->cluster;
+    measure_live_fn *live = functions[expect->metric].live;
+    check(live != NULL);
+    if (expect->region != SCENARIO_REGION_ALL || expect->metric == METRIC_THROUGHPUT)
+        return live(outcome, expect, span, ret);
+    struct scenario_expect one = *expect;
+    bool known = false;
+    for (one.region = 0; one.region < cluster->region_count;
+         one.region = scenario_next_data(cluster, one.region)) {
+        double value;
+        if (!live(outcome, &one, span, &value))
+            continue;
+        *ret = known ? fmax(*ret, value) : value;
+        known = true;
+    }
+    return known;
+}
+
+struct measure_bounds measure_bounds(const struct outcome *outcome,
+                                     const struct scenario_expect *expect)
+{
+    struct measure_bounds bounds = {0};
+    if (functions[expect->metric].bounds != NULL)
+        functions[expect->metric].bounds(outcome, expect, &bounds);
+    return bounds;
+}
 
 bool measure_expect(const struct outcome *outcome, const struct scenario_expect *expect,
                     double *ret)
 {
-    const struct measure_span whole = {0, UINT64_MAX};
-    switch ((enum scenario_metric)expect->metric) {
-    case METRIC_RTO:
-    case METRIC_FIRST_SUCCESS:
-    case METRIC_UNAVAILABLE:
-    case METRIC_CATCH_UP:
-    case METRIC_FAILOVER:
-    case METRIC_ITEM_FAILOVER:
-    case METRIC_TAKEOVER:
-    case METRIC_FAILBACK:
-        return time_of(outcome, expect, ret);
-    case METRIC_RPO_COUNT:
-    case METRIC_RPO_ITEMS:
-    case METRIC_REPEATED_WRITES:
-    case METRIC_RPO_TIME:
-    case METRIC_RPO_BYTES:
-    case METRIC_LINEARIZABLE:
-    case METRIC_LOST_UPDATES:
-    case METRIC_LOST_OTHER:
-    case METRIC_PHANTOMS:
-    case METRIC_ZOMBIES:
-    case METRIC_CONVERGED:
-    case METRIC_CONVERGE:
-    case METRIC_LEDGER_COMPLETE:
-    case METRIC_MISSING:
-    case METRIC_RESURRECTED:
-    case METRIC_TORN:
-    case METRIC_GRANTED_TWICE:
-        return measure_data(outcome, (enum scenario_metric)expect->metric, ret);
-    case METRIC_STALENESS_P50:
-    case METRIC_STALENESS_P99:
-    case METRIC_STALENESS_MAX:
-        return staleness_of(outcome, expect, ret);
-    case METRIC_LATENCY_P50:
-    case METRIC_LATENCY_P99:
-    case METRIC_THROUGHPUT:
-    case METRIC_ERROR_RATE:
-    case METRIC_UNKNOWN_RATE:
-    case METRIC_CONFLICTS:
-        return measure_has_all_requests(outcome) && measure_live(outcome, expect, whole, ret);
-    case METRIC_LAG:
-        return measure_live(outcome, expect, whole, ret);
-    case METRIC_WRITES:
-        *ret = (double)outcome->tally.promised;
-        return outcome->has_journal && !outcome->tally.has_gap && !judge_saw_no_write(outcome);
-    case METRIC_STRAYS:
-        *ret = (double)measure_home_writes(outcome, HOME_STRAY);
-        return measure_judged_homes(outcome);
-    case METRIC_EXIT_CODE:
-        *ret = outcome->exit_code;
-        return outcome->exited;
-    case SCENARIO_METRIC_COUNT:
-        break;
-    }
-    unreachable();
+    const struct functions *of = &functions[expect->metric];
+    if (of->run != NULL)
+        return of->run(outcome, ret);
+    if (of->keyed != NULL)
+        return of->keyed(outcome, expect, ret);
+    if (of->live != NULL) /* the lag comes from samples, which a gap in the journal leaves whole */
+        return (expect->metric == METRIC_LAG || measure_has_all_requests(outcome)) &&
+               measure_live(outcome, expect, (struct measure_span){0, UINT64_MAX}, ret);
+    const struct measure_bounds bounds = measure_bounds(outcome, expect);
+    *ret = measure_time(bounds.most_ns);
+    return bounds.measured && bounds.most_ns != RTO_UNKNOWN;
+}
+
+bool measure_data(const struct outcome *outcome, enum scenario_metric metric, double *ret)
+{
+    const struct scenario_expect all = {.metric = (uint8_t)metric, .region = SCENARIO_REGION_ALL};
+    return measure_expect(outcome, &all, ret);
 }
 
 bool measure_is_timing(const struct outcome *outcome, const struct scenario_expect *expect)
 {
-    return scenario_metric_is_timing((enum scenario_metric)expect->metric) ||
+    return scenario_metric_info(expect->metric)->timing ||
            (expect->metric == METRIC_EXIT_CODE && outcome->cut_off);
 }
 
 void measure_print(enum scenario_metric metric, double actual, struct buf *to)
 {
-    enum type { NUMBER, TIME, BYTES, BOOL };
-#define METRIC(enumerator, name, type, ...) [METRIC_##enumerator] = type,
-    static const enum type types[] = {SCENARIO_METRIC_MAP(METRIC)};
-#undef METRIC
+    enum metric_unit unit = scenario_metric_info(metric)->unit;
     if (isinf(actual))
         buf_append_text(to, "never");
-    else if (types[metric] == BOOL)
+    else if (unit == METRIC_UNIT_BOOL)
         buf_append_text(to, actual != 0 ? "true" : "false");
-    else if (types[metric] == TIME && actual < 1e9)
+    else if (unit == METRIC_UNIT_TIME && actual < 1e9)
         buf_printf(to, "%.4g ms", actual / 1e6);
-    else if (types[metric] == TIME)
+    else if (unit == METRIC_UNIT_TIME)
         buf_printf(to, "%.4g s", actual / 1e9);
-    else if (types[metric] == BYTES)
+    else if (unit == METRIC_UNIT_BYTES)
         buf_printf(to, "%.0f bytes", actual);
     else
         buf_printf(to, actual < 1e5 ? "%.6g" : "%.0f", actual);

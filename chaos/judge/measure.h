@@ -2,9 +2,9 @@
 #ifndef JUDGE_MEASURE_H
 #define JUDGE_MEASURE_H
 
-/* What an expectation is about, as a number: rates and latencies off the history and the samples
- * (also of the last seconds, while a run goes on), all else off what the checkers said. Times are
- * in ns, INFINITY is never, a truth is 0 or 1. */
+/* Measures the metrics of chaos/scenario/metric.h. Rates and latencies come from the history and
+ * the samples, also while a run goes on. The other figures come from the checkers. Times are in ns,
+ * INFINITY is never, and a truth is 0 or 1. */
 
 #include <stdbool.h>
 
@@ -14,8 +14,31 @@ struct measure_span {
     uint64_t from_ns, to_ns; /* of operations that were over, and samples taken, in [from, to) */
 };
 
-/* Whether the metric can be measured while a run goes on. */
-bool measure_is_live(enum scenario_metric metric);
+/* A time without service. Both bounds may be RTO_NEVER, the upper one also RTO_UNKNOWN. */
+struct measure_bounds {
+    bool measured; /* false also for a metric that is no such time */
+    uint64_t least_ns, most_ns;
+};
+
+/* The four forms of a metric's function. False: the figure is unknown. */
+/* One value for the whole run. */
+typedef bool measure_run_fn(const struct outcome *outcome, double *ret);
+/* The value depends on the limit's key, Region or class. */
+typedef bool measure_keyed_fn(const struct outcome *outcome, const struct scenario_expect *expect,
+                              double *ret);
+/* Widens `bounds`, which are zeroed at first. */
+typedef void measure_bounds_fn(const struct outcome *outcome, const struct scenario_expect *expect,
+                               struct measure_bounds *bounds);
+/* Over a span, in the limit's Region. Of several Regions the worst counts, but throughput adds up.
+ */
+typedef bool measure_live_fn(const struct outcome *outcome, const struct scenario_expect *expect,
+                             struct measure_span span, double *ret);
+
+#define METRIC(enumerator, name, unit, flags, form, function, ...)                                 \
+    measure_##form##_fn measure_of_##function;
+SCENARIO_METRIC_MAP(METRIC)
+#undef METRIC
+
 /* A live metric over a span. The end of the history is looked at first, and nothing before the span
  * but what happened to be noted late. False: there was nothing to measure. */
 bool measure_live(const struct outcome *outcome, const struct scenario_expect *expect,
@@ -24,10 +47,12 @@ bool measure_live(const struct outcome *outcome, const struct scenario_expect *e
  * judged it. */
 bool measure_expect(const struct outcome *outcome, const struct scenario_expect *expect,
                     double *ret);
-/* measure_data.c: one of what became of the data. */
+struct measure_bounds measure_bounds(const struct outcome *outcome,
+                                     const struct scenario_expect *expect);
+/* measure_expect for all Regions and requests. */
 bool measure_data(const struct outcome *outcome, enum scenario_metric metric, double *ret);
-/* The same of what became of the data, where it is exact: the one figure that the sentence, the
- * page and result.json all tell. False: it is unknown. */
+/* The same where it is exact: the one figure that the sentence, the page and result.json all give.
+ * False: it is unknown. */
 bool measure_known(const struct outcome *outcome, enum scenario_metric metric, double *ret);
 /* How much greater than measure_expect's answer the number may be in truth, as some of what it
  * counts nobody can tell; 0: it is exact. */
@@ -70,13 +95,6 @@ bool measure_may_hurt(const struct outcome_fault *fault);
 /* False: some of a program's requests are missing, so no figure of its service is known. */
 bool measure_has_all_requests(const struct outcome *outcome);
 
-/* A time without service. Both bounds may be RTO_NEVER, the upper one also RTO_UNKNOWN. */
-struct measure_bounds {
-    bool measured; /* false also for a metric that is no such time */
-    uint64_t least_ns, most_ns;
-};
-struct measure_bounds measure_bounds(const struct outcome *outcome,
-                                     const struct scenario_expect *expect);
 /* Whether the bounds decide the limit. ret is the upper bound if there is one, else the lower. */
 bool measure_decides(struct measure_bounds bounds, const struct scenario_expect *expect,
                      double *ret);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What became of the data, by what the checkers said of it. A number that was not measured is not
- * told as 0: where nobody has looked, or some cannot be judged, it is unknown or in doubt. */
+/* Measures what became of the data, from the checkers' figures. A number that was not measured is
+ * never 0: where nobody has looked, or some writes cannot be judged, it is unknown or in doubt. */
 
 #include <math.h>
 #include <stdlib.h>
@@ -104,7 +104,7 @@ struct rpo_death *measure_deaths(const struct outcome *outcome, uint32_t *ret_co
 
 /* ---- Order ---- */
 
-static bool linearizable(const struct outcome *outcome, double *ret)
+bool measure_of_linearizable(const struct outcome *outcome, double *ret)
 {
     const char *name = measure_order_check(outcome->scenario);
     const struct outcome_check *found = name == NULL ? NULL : measure_check(outcome, name);
@@ -123,7 +123,7 @@ static bool linearizable(const struct outcome *outcome, double *ret)
     return (!doubt || *ret == 0) && any_op(outcome, false);
 }
 
-static bool phantoms(const struct outcome *outcome, double *ret)
+bool measure_of_phantoms(const struct outcome *outcome, double *ret)
 {
     double of_items, all = 0;
     bool known = false;
@@ -184,9 +184,11 @@ static bool tables_known(const struct outcome *outcome)
     return outcome->tables_unmet == NULL;
 }
 
-static bool rpo(const struct outcome *outcome, enum scenario_metric metric, const char *name,
-                double *ret)
+bool measure_of_rpo(const struct outcome *outcome, const struct scenario_expect *expect,
+                    double *ret)
 {
+    enum scenario_metric metric = expect->metric;
+    const char *name = metric == METRIC_RPO_TIME ? "rpo_ns" : scenario_metric_name(metric);
     if (!measure_any_write(outcome) || !tables_known(outcome))
         return false;
     if (figure(outcome, "rpo", name, ret))
@@ -204,6 +206,26 @@ static bool rpo(const struct outcome *outcome, enum scenario_metric metric, cons
     return true;
 }
 
+/* The checker counts these in a program's journal, under the metric's name. */
+bool measure_of_journal(const struct outcome *outcome, const struct scenario_expect *expect,
+                        double *ret)
+{
+    return measure_any_write(outcome) && tables_known(outcome) &&
+           figure(outcome, "rpo", scenario_metric_name(expect->metric), ret);
+}
+
+bool measure_of_writes(const struct outcome *outcome, double *ret)
+{
+    *ret = (double)outcome->tally.promised;
+    return outcome->has_journal && !outcome->tally.has_gap && !judge_saw_no_write(outcome);
+}
+
+bool measure_of_exit_code(const struct outcome *outcome, double *ret)
+{
+    *ret = outcome->exit_code;
+    return outcome->exited;
+}
+
 /* ---- Lost updates ---- */
 
 /* Of sums the last look tells how many are missing, and the Regions how many went down with one. */
@@ -214,7 +236,7 @@ static bool lost_additions(const struct outcome *outcome, double *ret)
         return false;
     if (measure_lost(outcome) == 0 || outcome->scenario->cluster.mode == SCENARIO_STRONG)
         return true;
-    if (!rpo(outcome, METRIC_RPO_COUNT, "rpo_count", &gone))
+    if (!measure_data(outcome, METRIC_RPO_COUNT, &gone))
         return false;
     *ret = fmax(0, *ret - gone);
     return true;
@@ -233,7 +255,7 @@ static bool missing_outside_rpo(const struct outcome *outcome, double *ret)
  * RPO's); of sums, lists and sets, the last look tells how many are missing. Where deletions keep
  * chains from telling in strong mode, the search does: in an order in which all is right, nothing
  * is lost. */
-static bool lost_updates(const struct outcome *outcome, double *ret)
+bool measure_of_lost_updates(const struct outcome *outcome, double *ret)
 {
     double right;
     if (!measure_any_write(outcome))
@@ -244,8 +266,8 @@ static bool lost_updates(const struct outcome *outcome, double *ret)
         *ret = outcome->forks.count;
         return true;
     }
-    if (outcome->scenario->cluster.mode == SCENARIO_STRONG && linearizable(outcome, &right) &&
-        right != 0) {
+    if (outcome->scenario->cluster.mode == SCENARIO_STRONG &&
+        measure_of_linearizable(outcome, &right) && right != 0) {
         *ret = 0;
         return true;
     }
@@ -255,10 +277,11 @@ static bool lost_updates(const struct outcome *outcome, double *ret)
            missing_outside_rpo(outcome, ret);
 }
 
-static bool missing(const struct outcome *outcome, double *ret)
+bool measure_of_missing(const struct outcome *outcome, double *ret)
 {
     double overwritten;
-    if (!rpo(outcome, METRIC_RPO_COUNT, "rpo_count", ret) || !lost_updates(outcome, &overwritten))
+    if (!measure_data(outcome, METRIC_RPO_COUNT, ret) ||
+        !measure_of_lost_updates(outcome, &overwritten))
         return false;
     *ret += overwritten;
     return true;
@@ -293,8 +316,10 @@ uint32_t measure_findings(const struct outcome *outcome, enum missing_finding_ki
     return count;
 }
 
-static bool findings(const struct outcome *outcome, enum missing_finding_kind kind, double *ret)
+bool measure_of_findings(const struct outcome *outcome, const struct scenario_expect *expect,
+                         double *ret)
 {
+    enum missing_finding_kind kind = kind_of(expect->metric);
     *ret = measure_findings(outcome, kind, false);
     return outcome->scenario->workload.kind == SCENARIO_EXEC &&
            measure_check(outcome, "rpo") != NULL && measure_any_write(outcome) &&
@@ -343,14 +368,14 @@ double measure_doubt(const struct outcome *outcome, enum scenario_metric metric)
     return doubt_of_writes(outcome, metric) + unread;
 }
 
-static bool lost_other(const struct outcome *outcome, double *ret)
+bool measure_of_lost_other(const struct outcome *outcome, double *ret)
 {
     bool strong = outcome->scenario->cluster.mode == SCENARIO_STRONG;
     return measure_any_write(outcome) && (figure(outcome, "rpo", "lost_other", ret) ||
                                           (strong && figure(outcome, "counter", "lost", ret)));
 }
 
-static bool converged(const struct outcome *outcome, double *ret)
+bool measure_of_converged(const struct outcome *outcome, double *ret)
 {
     const struct outcome_check *found = measure_check(outcome, "converge");
     if (found == NULL)
@@ -372,7 +397,7 @@ bool measure_converge_is_bound(const struct outcome *outcome)
     return !outcome->has_journal || !measure_has_all_requests(outcome);
 }
 
-static bool converge_time(const struct outcome *outcome, double *ret)
+bool measure_of_converge_time(const struct outcome *outcome, double *ret)
 {
     uint64_t from = outcome->healed_ns != 0 ? outcome->healed_ns : outcome->began_ns;
     if (outcome->converged_ns == 0)
@@ -382,7 +407,7 @@ static bool converge_time(const struct outcome *outcome, double *ret)
     return true;
 }
 
-static bool zombies(const struct outcome *outcome, double *ret)
+bool measure_of_zombies(const struct outcome *outcome, double *ret)
 {
     return outcome->rescan_count > 0 && measure_any_write(outcome) &&
            figure(outcome, "converge", "zombies", ret);
@@ -390,7 +415,7 @@ static bool zombies(const struct outcome *outcome, double *ret)
 
 /* Whether the ledgers have every lost update and nothing else. Where most of it cannot be judged,
  * that nothing wrong was found says nothing. */
-static bool ledger_complete(const struct outcome *outcome, double *ret)
+bool measure_of_ledger_complete(const struct outcome *outcome, double *ret)
 {
     const struct outcome_check *found = measure_check(outcome, "ledgers");
     bool wrong = found != NULL && found->verdict.kind == VERDICT_WRONG;
@@ -407,32 +432,4 @@ static bool ledger_complete(const struct outcome *outcome, double *ret)
 bool measure_known(const struct outcome *outcome, enum scenario_metric metric, double *ret)
 {
     return measure_data(outcome, metric, ret) && measure_doubt(outcome, metric) <= 0;
-}
-
-bool measure_data(const struct outcome *outcome, enum scenario_metric metric, double *ret)
-{
-    static const struct {
-        enum scenario_metric metric;
-        bool (*measure)(const struct outcome *outcome, double *ret);
-    } rows[] = {
-        {METRIC_LINEARIZABLE, linearizable}, {METRIC_LOST_UPDATES, lost_updates},
-        {METRIC_LOST_OTHER, lost_other},     {METRIC_PHANTOMS, phantoms},
-        {METRIC_ZOMBIES, zombies},           {METRIC_CONVERGED, converged},
-        {METRIC_CONVERGE, converge_time},    {METRIC_LEDGER_COMPLETE, ledger_complete},
-        {METRIC_MISSING, missing},
-    };
-    for (size_t i = 0; i < array_len(rows); i++)
-        if (rows[i].metric == metric)
-            return rows[i].measure(outcome, ret);
-    if (kind_of(metric) != MISSING_FINDING_COUNT)
-        return findings(outcome, kind_of(metric), ret);
-    if (metric == METRIC_RPO_ITEMS || metric == METRIC_REPEATED_WRITES)
-        return measure_any_write(outcome) && tables_known(outcome) &&
-               figure(outcome, "rpo", scenario_metric_name(metric), ret);
-    if (metric == METRIC_RPO_COUNT)
-        return rpo(outcome, metric, "rpo_count", ret);
-    if (metric == METRIC_RPO_TIME)
-        return rpo(outcome, metric, "rpo_ns", ret);
-    check(metric == METRIC_RPO_BYTES);
-    return rpo(outcome, metric, "rpo_bytes", ret);
 }

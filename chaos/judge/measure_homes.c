@@ -29,3 +29,9 @@ bool measure_judged_homes(const struct outcome *outcome)
             return true;
     return false;
 }
+
+bool measure_of_strays(const struct outcome *outcome, double *ret)
+{
+    *ret = (double)measure_home_writes(outcome, HOME_STRAY);
+    return measure_judged_homes(outcome);
+}

@@ -92,8 +92,8 @@ static void widen(struct measure_bounds *bounds, uint64_t least_ns, uint64_t mos
     numbers_raise(&bounds->most_ns, most_ns);
 }
 
-static void of_rows(const struct outcome *outcome, const struct scenario_expect *expect,
-                    struct measure_bounds *bounds)
+void measure_of_outages(const struct outcome *outcome, const struct scenario_expect *expect,
+                        struct measure_bounds *bounds)
 {
     for (uint32_t i = 0; i < outcome->rto.count; i++) {
         const struct rto_row *row = &outcome->rto.rows[i];
@@ -108,10 +108,23 @@ static void of_rows(const struct outcome *outcome, const struct scenario_expect 
     }
 }
 
+void measure_of_failover(const struct outcome *outcome, const struct scenario_expect *expect,
+                         struct measure_bounds *bounds)
+{
+    (void)expect;
+    if (outcome->failover.tries == 0)
+        return;
+    widen(bounds, outcome->failover.surely_ns, outcome->failover.slowest_ns);
+    widen(bounds, 0, failover_is_open(&outcome->failover) ? RTO_UNKNOWN : 0);
+}
+
 /* If writes failed, but only those of new items, 0 would mislead. An item may also have waited in
  * reads or health checks. */
-static void of_items(const struct failover_figures *failover, struct measure_bounds *bounds)
+void measure_of_item_failover(const struct outcome *outcome, const struct scenario_expect *expect,
+                              struct measure_bounds *bounds)
 {
+    (void)expect;
+    const struct failover_figures *failover = &outcome->failover;
     const struct failover_items *items = &failover->items;
     bool smooth = failover->tries > 0 && failover->bad_tries == 0 &&
                   (failover->slowest_ns <= RTO_HUNG_NS || failover->cause != FAILOVER_WRITE);
@@ -176,9 +189,21 @@ static void of_return(const struct outcome *outcome, const struct scenario_expec
         widen(bounds, asked_ns - from_ns, ns == RTO_NEVER ? RTO_UNKNOWN : ns);
 }
 
-static void of_homes(const struct outcome_homes *homes, const struct scenario_expect *expect,
-                     struct measure_bounds *bounds)
+void measure_of_catch_up(const struct outcome *outcome, const struct scenario_expect *expect,
+                         struct measure_bounds *bounds)
 {
+    const struct scenario_cluster *cluster = &outcome->scenario->cluster;
+    if (!measure_has_all_requests(outcome))
+        return;
+    for (uint8_t i = 0; i < cluster->region_count; i = scenario_next_data(cluster, i))
+        if (expect->region == SCENARIO_REGION_ALL || expect->region == i)
+            of_return(outcome, expect, i, bounds);
+}
+
+void measure_of_homes(const struct outcome *outcome, const struct scenario_expect *expect,
+                      struct measure_bounds *bounds)
+{
+    const struct outcome_homes *homes = &outcome->homes;
     for (uint32_t i = 0; i < homes->outage_count; i++) {
         const struct takeover_time *time = expect->metric == METRIC_TAKEOVER
                                                ? &homes->times[i].takeover
@@ -186,29 +211,6 @@ static void of_homes(const struct outcome_homes *homes, const struct scenario_ex
         if (time->measured && measure_selects(expect, homes->outages[i].home, RTO_WRITE))
             widen(bounds, time->least_ns, time->most_ns);
     }
-}
-
-struct measure_bounds measure_bounds(const struct outcome *outcome,
-                                     const struct scenario_expect *expect)
-{
-    const struct scenario_cluster *cluster = &outcome->scenario->cluster;
-    struct measure_bounds bounds = {0};
-    uint8_t metric = expect->metric;
-    if (metric == METRIC_RTO || metric == METRIC_FIRST_SUCCESS || metric == METRIC_UNAVAILABLE) {
-        of_rows(outcome, expect, &bounds);
-    } else if (metric == METRIC_FAILOVER && outcome->failover.tries > 0) {
-        widen(&bounds, outcome->failover.surely_ns, outcome->failover.slowest_ns);
-        widen(&bounds, 0, failover_is_open(&outcome->failover) ? RTO_UNKNOWN : 0);
-    } else if (metric == METRIC_TAKEOVER || metric == METRIC_FAILBACK) {
-        of_homes(&outcome->homes, expect, &bounds);
-    } else if (metric == METRIC_ITEM_FAILOVER) {
-        of_items(&outcome->failover, &bounds);
-    } else if (metric == METRIC_CATCH_UP && measure_has_all_requests(outcome)) {
-        for (uint8_t i = 0; i < cluster->region_count; i = scenario_next_data(cluster, i))
-            if (expect->region == SCENARIO_REGION_ALL || expect->region == i)
-                of_return(outcome, expect, i, &bounds);
-    }
-    return bounds;
 }
 
 double measure_time(uint64_t ns)

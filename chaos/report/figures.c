@@ -14,16 +14,6 @@
 #include "conflict/base/alloc.h"
 
 enum { FIGURES_VERSION = 1 };
-enum unit { UNIT_NUMBER, UNIT_TIME, UNIT_BYTES, UNIT_BOOL };
-
-static const struct {
-    enum unit unit;
-    bool by_region;
-} metrics[] = {
-#define METRIC(enumerator, name, type, divided, ...) {UNIT_##type, divided},
-    SCENARIO_METRIC_MAP(METRIC)
-#undef METRIC
-};
 
 static json_t *value_of(enum scenario_metric metric, double value)
 {
@@ -31,9 +21,9 @@ static json_t *value_of(enum scenario_metric metric, double value)
         return json_null();
     if (isinf(value))
         return json_string("never");
-    if (metrics[metric].unit == UNIT_BOOL)
+    if (scenario_metric_info(metric)->unit == METRIC_UNIT_BOOL)
         return json_boolean(value != 0);
-    if (metrics[metric].unit == UNIT_TIME)
+    if (scenario_metric_info(metric)->unit == METRIC_UNIT_TIME)
         return json_real(value / 1e9);
     return value == floor(value) && value < 0x1p53 ? json_integer((json_int_t)value)
                                                    : json_real(value);
@@ -45,7 +35,7 @@ static json_t *figures_of(const struct outcome *outcome, uint8_t region, json_t 
 {
     json_t *figures = json_object();
     for (enum scenario_metric metric = 0; metric < SCENARIO_METRIC_COUNT; metric++) {
-        if (region != SCENARIO_REGION_ALL && !metrics[metric].by_region)
+        if (region != SCENARIO_REGION_ALL && !scenario_metric_info(metric)->by_region)
             continue;
         const char *name = scenario_metric_name(metric);
         struct facts_range range = facts_figure(outcome, metric, region);

@@ -12,22 +12,6 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
-enum limit_type { LIMIT_NUMBER, LIMIT_TIME, LIMIT_BYTES, LIMIT_BOOL };
-
-static const struct {
-    const char *name;
-    enum limit_type type;
-    bool divided; /* by class and Region */
-    bool timing;
-    bool live; /* known while the run goes on */
-    const char *help;
-} metrics[] = {
-#define METRIC(enumerator, name, type, divided, timing, live, help)                                \
-    {name, LIMIT_##type, divided, timing, live, help},
-    SCENARIO_METRIC_MAP(METRIC)
-#undef METRIC
-};
-
 /* The second name of a class is that of the specification's tables. */
 static const char *const class_names[SCENARIO_CLASS_COUNT][2] = {
     [SCENARIO_CLASS_ANY] = {"any", "any"},
@@ -45,18 +29,6 @@ static const struct {
     {"!=", SCENARIO_NOT_EQUAL}, {"<", SCENARIO_LESS},
     {">", SCENARIO_MORE},       {"=", SCENARIO_EQUAL},
 };
-
-bool scenario_metric_is_timing(enum scenario_metric metric)
-{
-    check(metric < SCENARIO_METRIC_COUNT);
-    return metrics[metric].timing;
-}
-
-const char *scenario_metric_name(enum scenario_metric metric)
-{
-    check(metric < SCENARIO_METRIC_COUNT);
-    return metrics[metric].name;
-}
 
 const char *scenario_class_name(enum scenario_class class)
 {
@@ -98,11 +70,11 @@ static bool read_limit(enum scenario_metric metric, struct bytes text, double *r
 {
     uint64_t whole;
     bool truth;
-    switch (metrics[metric].type) {
-    case LIMIT_NUMBER:
+    switch (scenario_metric_info(metric)->unit) {
+    case METRIC_UNIT_NUMBER:
         return value_number(text, ret) ||
                (text.len > 0 && text.at[text.len - 1] == '%' && value_share(text, ret));
-    case LIMIT_TIME:
+    case METRIC_UNIT_TIME:
         if (metric == METRIC_RPO_TIME && value_number(text, ret)) {
             *ret *= 1e9; /* its name has the unit */
             return true;
@@ -111,12 +83,12 @@ static bool read_limit(enum scenario_metric metric, struct bytes text, double *r
             return false;
         *ret = (double)whole;
         return true;
-    case LIMIT_BYTES:
+    case METRIC_UNIT_BYTES:
         if (!value_bytes(text, &whole))
             return false;
         *ret = (double)whole;
         return true;
-    case LIMIT_BOOL:
+    case METRIC_UNIT_BOOL:
         if (!value_bool(text, &truth))
             return false;
         *ret = truth ? 1 : 0;
@@ -155,14 +127,14 @@ static void refuse_limit(struct reader *reader, const struct node *node,
                          enum scenario_metric metric)
 {
     static const char *const examples[] = {
-        [LIMIT_NUMBER] = "0, \"<=10\" or \">0\"",
-        [LIMIT_TIME] = "\"<=5s\" or \"<250ms\"",
-        [LIMIT_BYTES] = "0 or \"<=64KiB\"",
-        [LIMIT_BOOL] = "true or false",
+        [METRIC_UNIT_NUMBER] = "0, \"<=10\" or \">0\"",
+        [METRIC_UNIT_TIME] = "\"<=5s\" or \"<250ms\"",
+        [METRIC_UNIT_BYTES] = "0 or \"<=64KiB\"",
+        [METRIC_UNIT_BOOL] = "true or false",
     };
     reader_fail(reader, node, "'%.64s' is no limit of %s: expected such as %s",
-                node->kind == NODE_SCALAR ? node->text : "", metrics[metric].name,
-                examples[metrics[metric].type]);
+                node->kind == NODE_SCALAR ? node->text : "", scenario_metric_name(metric),
+                examples[scenario_metric_info(metric)->unit]);
 }
 
 struct place {
@@ -175,7 +147,7 @@ static void set_text(struct reader *reader, const struct node *node, struct scen
 {
     struct buf text cleanup(buf_deinit);
     buf_init(&text);
-    buf_append_text(&text, metrics[expect->metric].name);
+    buf_append_text(&text, scenario_metric_name(expect->metric));
     if (expect->region != SCENARIO_REGION_ALL)
         buf_printf(&text, " %s", scenario_region_name(&reader->scenario->cluster, expect->region));
     if (expect->class != SCENARIO_CLASS_ANY)
@@ -201,10 +173,12 @@ static void read_comparison(struct reader *reader, const struct node *node,
         reader_fail(reader, node, "only stop_if looks at how long something holds");
     } else if (!read_limit(metric, text, &expect.limit)) {
         refuse_limit(reader, node, metric);
-    } else if (metrics[metric].type == LIMIT_BOOL && expect.comparison != SCENARIO_EQUAL) {
-        reader_fail(reader, node, "%s is true or false, not more or less", metrics[metric].name);
-    } else if (metrics[metric].type == LIMIT_TIME && expect.comparison == SCENARIO_EQUAL &&
-               expect.limit > 0) {
+    } else if (scenario_metric_info(metric)->unit == METRIC_UNIT_BOOL &&
+               expect.comparison != SCENARIO_EQUAL) {
+        reader_fail(reader, node, "%s is true or false, not more or less",
+                    scenario_metric_name(metric));
+    } else if (scenario_metric_info(metric)->unit == METRIC_UNIT_TIME &&
+               expect.comparison == SCENARIO_EQUAL && expect.limit > 0) {
         reader_fail(reader, node, "no time is ever exactly that: write \"<=%.*s\"", (int)text.len,
                     (const char *)text.at);
     } else if (place->list->count == SCENARIO_EXPECTS_MAX) {
@@ -277,16 +251,16 @@ static void read_metric(struct reader *reader, const struct node *node, struct p
 {
     const char *known[SCENARIO_METRIC_COUNT];
     uint32_t known_count = 0, metric = 0;
-    while (metric < SCENARIO_METRIC_COUNT && strcmp(metrics[metric].name, node->key) != 0)
+    while (metric < SCENARIO_METRIC_COUNT && strcmp(scenario_metric_name(metric), node->key) != 0)
         metric++;
     for (uint32_t i = 0; i < SCENARIO_METRIC_COUNT; i++)
-        if (!place->is_stop_if || metrics[i].live)
-            known[known_count++] = metrics[i].name;
+        if (!place->is_stop_if || scenario_metric_info(i)->live)
+            known[known_count++] = scenario_metric_name(i);
     if (metric == SCENARIO_METRIC_COUNT) {
         field_unknown(reader, node, known, known_count);
         return;
     }
-    if (place->is_stop_if && !metrics[metric].live) {
+    if (place->is_stop_if && !scenario_metric_info(metric)->live) {
         reader_fail(reader, node, "it is known only after the run: put it under `expect`");
         return;
     }
@@ -296,7 +270,7 @@ static void read_metric(struct reader *reader, const struct node *node, struct p
         read_comparisons(reader, node, place);
         return;
     }
-    if (!metrics[metric].divided) {
+    if (!scenario_metric_info(metric)->by_region) {
         reader_fail(reader, node, "%s is one figure of the whole run: give it one limit",
                     node->key);
         return;
@@ -336,13 +310,14 @@ static json_t *limits_schema(bool is_stop_if)
 {
     json_t *properties = json_object();
     for (uint32_t i = 0; i < SCENARIO_METRIC_COUNT; i++)
-        if (!is_stop_if || metrics[i].live)
-            json_object_set_new(properties, metrics[i].name,
-                                json_pack("{s:s, s:s+}", "description", metrics[i].help, "$ref",
-                                          "#/$defs/",
-                                          metrics[i].type == LIMIT_BOOL ? "truth"
-                                          : metrics[i].divided          ? "limits"
-                                                                        : "limit"));
+        if (!is_stop_if || scenario_metric_info(i)->live)
+            json_object_set_new(properties, scenario_metric_name(i),
+                                json_pack("{s:s, s:s+}", "description",
+                                          scenario_metric_info(i)->help, "$ref", "#/$defs/",
+                                          scenario_metric_info(i)->unit == METRIC_UNIT_BOOL
+                                              ? "truth"
+                                          : scenario_metric_info(i)->by_region ? "limits"
+                                                                               : "limit"));
     return json_pack("{s:[s,s], s:o, s:b}", "type", "object", "null", "properties", properties,
                      "additionalProperties", 0);
 }

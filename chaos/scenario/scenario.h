@@ -15,6 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "chaos/scenario/metric.h"
 #include "chaos/scenario/verbs.h"
 #include "conflict/base/arena.h"
 #include "conflict/base/bytes.h"
@@ -270,81 +271,6 @@ struct scenario_phase {
     struct scenario_random random;
 };
 
-/* METRIC(enumerator, name, type of fields.h, whether it is of an operation class or Region, whether
- *        only timing (exit code 4), whether a run can be stopped by it, help) */
-#define SCENARIO_METRIC_MAP(METRIC)                                                                \
-    METRIC(RPO_COUNT, "rpo_count", NUMBER, false, false, false,                                    \
-           "acknowledged writes that only a dead Region had")                                      \
-    METRIC(RPO_TIME, "rpo_seconds", TIME, false, false, false,                                     \
-           "age of the oldest of them at the fault")                                               \
-    METRIC(RPO_BYTES, "rpo_bytes", BYTES, false, false, false, "their size")                       \
-    METRIC(RTO, "rto", TIME, true, true, false, "from a fault until service is as good as before") \
-    METRIC(FIRST_SUCCESS, "first_success", TIME, true, true, false,                                \
-           "from a fault to the first answer")                                                     \
-    METRIC(UNAVAILABLE, "unavailable", TIME, true, true, false,                                    \
-           "all time in which less than half of the operations succeeded")                         \
-    METRIC(LINEARIZABLE, "linearizable", BOOL, false, false, false,                                \
-           "operations could have happened one after the other")                                   \
-    METRIC(LOST_UPDATES, "lost_updates", NUMBER, false, false, false,                              \
-           "acknowledged writes that another, concurrent one overwrote unseen")                    \
-    METRIC(LOST_OTHER, "lost_other", NUMBER, false, false, false,                                  \
-           "acknowledged writes that are missing without any reason: always a bug")                \
-    METRIC(PHANTOMS, "phantoms", NUMBER, false, false, false,                                      \
-           "values that nobody wrote, or whose write had failed")                                  \
-    METRIC(ZOMBIES, "zombies", NUMBER, false, false, false, "deleted items that came back")        \
-    METRIC(CONVERGED, "converged", BOOL, false, false, false, "all Regions end with the same")     \
-    METRIC(CONVERGE, "converge", TIME, false, true, false, "from healing until they do")           \
-    METRIC(CATCH_UP, "catch_up", TIME, true, true, false,                                          \
-           "from a Region's return until it serves strong operations again")                       \
-    METRIC(LEDGER_COMPLETE, "ledger_complete", BOOL, false, false, false,                          \
-           "the ledgers of lost writes name what was lost, and nothing else")                      \
-    METRIC(STALENESS_P50, "staleness_p50", TIME, true, true, false,                                \
-           "half of the reads are fresher")                                                        \
-    METRIC(STALENESS_P99, "staleness_p99", TIME, true, true, false, "so are 99 of 100")            \
-    METRIC(STALENESS_MAX, "staleness_max", TIME, true, true, false, "no read was older")           \
-    METRIC(LATENCY_P50, "latency_p50", TIME, true, true, true, "of answers, from when it was due") \
-    METRIC(LATENCY_P99, "latency_p99", TIME, true, true, true, "of answers, from when it was due") \
-    METRIC(THROUGHPUT, "throughput", NUMBER, true, true, true, "answers a second")                 \
-    METRIC(ERROR_RATE, "error_rate", NUMBER, true, true, true,                                     \
-           "share of operations without answer")                                                   \
-    METRIC(UNKNOWN_RATE, "unknown_rate", NUMBER, true, true, true,                                 \
-           "share of operations that nobody knows the outcome of")                                 \
-    METRIC(CONFLICTS, "conflicts", NUMBER, true, false, true,                                      \
-           "answers ReplicatedWriteConflictException")                                             \
-    METRIC(LAG, "lag", TIME, true, true, true, "age of the oldest write that some Region lacks")   \
-    METRIC(EXIT_CODE, "exit_code", NUMBER, false, false, false, "of an exec workload's program")   \
-    METRIC(WRITES, "writes", NUMBER, false, false, false,                                          \
-           "item writes acknowledged to a program; without this key at least one is required")     \
-    METRIC(RPO_ITEMS, "rpo_items", NUMBER, false, false, false,                                    \
-           "items of rpo_count that the program did not write or delete again later")              \
-    METRIC(REPEATED_WRITES, "repeated_writes", NUMBER, false, false, false,                        \
-           "calls that were sent again and carried out more than once")                            \
-    METRIC(FAILOVER, "failover", TIME, false, true, false,                                         \
-           "the longest wait for a successful write, in any Region")                               \
-    METRIC(ITEM_FAILOVER, "item_failover", TIME, false, true, false,                               \
-           "for items last written in a lost Region: from a bad write to the next good one")       \
-    METRIC(STRAYS, "strays", NUMBER, false, false, false,                                          \
-           "writes outside their item's home Region while it served")                              \
-    METRIC(TAKEOVER, "takeover", TIME, true, true, false,                                          \
-           "from a home's outage to the first write of its items elsewhere")                       \
-    METRIC(FAILBACK, "failback", TIME, true, true, false,                                          \
-           "from a home's return to the last write of its items elsewhere")                        \
-    METRIC(MISSING, "missing", NUMBER, false, false, false,                                        \
-           "acknowledged writes that are lost or overwritten")                                     \
-    METRIC(RESURRECTED, "resurrected", NUMBER, false, false, false,                                \
-           "items that came back after a delete that had not found them")                          \
-    METRIC(TORN, "torn_transactions", NUMBER, false, false, false,                                 \
-           "transactions of which only some items stand")                                          \
-    METRIC(GRANTED_TWICE, "granted_twice", NUMBER, false, false, false,                            \
-           "items on which two conditional writes succeeded that had not seen each other")
-
-enum scenario_metric {
-#define METRIC(enumerator, ...) METRIC_##enumerator,
-    SCENARIO_METRIC_MAP(METRIC)
-#undef METRIC
-        SCENARIO_METRIC_COUNT
-};
-
 enum scenario_class {
     SCENARIO_CLASS_ANY,
     SCENARIO_CLASS_WRITE,
@@ -414,12 +340,6 @@ bool scenario_load(struct scenario *scenario, const char *path, struct buf *erro
 /* The published JSON Schema of scenario files, made from the tables that the reader goes by. */
 void scenario_schema_write(struct buf *to);
 
-bool scenario_metric_is_of_homes(enum scenario_metric metric);
-bool scenario_metric_is_timing(enum scenario_metric metric);
-/* metric_support.c: why no run of this scenario's workload and mode has the figure; NULL: one may.
- */
-const char *scenario_never_measured(const struct scenario *scenario, enum scenario_metric metric);
-const char *scenario_metric_name(enum scenario_metric metric);
 const char *scenario_class_name(enum scenario_class class);
 const char *scenario_workload_name(enum scenario_workload_kind kind);
 /* "all" and "leader" for those two, "" for NONE. */

@@ -444,8 +444,8 @@ static void test_live(void **state)
     assert_true(value == 0);
     assert_false(measure_live(&made.outcome, &ask,
                               (struct measure_span){9 * SECOND_NS, 10 * SECOND_NS}, &value));
-    assert_true(measure_is_live(METRIC_LAG));
-    assert_false(measure_is_live(METRIC_RTO));
+    assert_true(scenario_metric_info(METRIC_LAG)->live);
+    assert_false(scenario_metric_info(METRIC_RTO)->live);
     free_run(&made);
 }
 

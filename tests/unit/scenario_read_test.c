@@ -168,8 +168,8 @@ static void limits_of_every_form(void **state)
     assert_true(scenario_expect_holds(&s.expect.at[8], 0.01));
     assert_false(scenario_expect_holds(&s.expect.at[8], 0.02));
     assert_true(scenario_expect_holds(&s.expect.at[9], 0));
-    assert_false(scenario_metric_is_timing(METRIC_RPO_COUNT));
-    assert_true(scenario_metric_is_timing(METRIC_RTO));
+    assert_false(scenario_metric_info(METRIC_RPO_COUNT)->timing);
+    assert_true(scenario_metric_info(METRIC_RTO)->timing);
     scenario_deinit(&s);
 }
 

@@ -16,9 +16,11 @@
 #include <stdlib.h>
 
 #include "chaos/scenario/scenario.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
 #define SCHEMA "chaos/scenario/scenario.schema.json"
+#define EXPECT_KEYS "docs/own-programs.md"
 #define VERBS "docs/verbs.md"
 
 static const char *const must_ship[] = {"region-loss-eventual",
@@ -186,10 +188,35 @@ static void the_page_of_verbs_is_up_to_date(void **state)
     buf_deinit(&page);
 }
 
+/* The first column of the manual's table has each key of `expect`, and no other word. */
+static void the_manual_lists_the_keys_of_expect(void **state)
+{
+    (void)state;
+    struct buf page cleanup(buf_deinit) = {0}, keys cleanup(buf_deinit) = {0};
+    read_file(EXPECT_KEYS, &page);
+    const char *row = strstr(buf_text(&page), "\n## What you can expect\n");
+    assert_non_null(row);
+    for (row = strstr(row, "\n| `"); row != NULL && row[1] == '|'; row = strchr(row + 1, '\n'))
+        buf_append(&keys, row + 2, strcspn(row + 2, "|"));
+    for (enum scenario_metric metric = 0; metric < SCENARIO_METRIC_COUNT; metric++) {
+        char key[64];
+        snprintf(key, sizeof(key), "`%s`", scenario_metric_name(metric));
+        char *found = strstr(buf_text(&keys), key);
+        if (found == NULL)
+            fail_msg("%s lacks %s", EXPECT_KEYS, key);
+        else
+            memset(found, ' ', strlen(key));
+    }
+    const char *rest = buf_text(&keys) + strspn(buf_text(&keys), " ,");
+    if (*rest != 0)
+        fail_msg("%s has a key that `expect` has not: %s", EXPECT_KEYS, rest);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_shipped_scenario_is_sound),
+        cmocka_unit_test(the_manual_lists_the_keys_of_expect),
         cmocka_unit_test(the_published_schema_is_up_to_date),
         cmocka_unit_test(the_schema_has_everything),
         cmocka_unit_test(the_page_of_verbs_is_up_to_date),

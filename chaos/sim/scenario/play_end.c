@@ -54,7 +54,7 @@ static void guard(struct play *play)
         uint64_t window = limit->for_ns > second ? limit->for_ns : second;
         span.from_ns = now_of(play) > window ? now_of(play) - window : 0;
         double actual;
-        if (!measure_is_live((enum scenario_metric)limit->metric) ||
+        if (!scenario_metric_info(limit->metric)->live ||
             !measure_live(play->outcome, limit, span, &actual) ||
             !scenario_expect_holds(limit, actual)) {
             play->since_ns[i] = 0;

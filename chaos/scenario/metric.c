@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tells which metrics exist for each workload and mode. A program has them all, whatever
+ * `cluster.mode` says, because it makes its own tables. Only those of home Regions need `homes` and
+ * eventual mode. The test of chaos/sim plays each built-in workload in each mode and compares what
+ * was measured with this table. */
+
+#include "chaos/scenario/metric.h"
+
+#include "chaos/scenario/scenario.h"
+#include "conflict/base/check.h"
+
+#define KIND(kind) (1u << SCENARIO_##kind)
+/* Each value names the write that it is of. */
+#define REGISTERS (KIND(SWAP_REGISTER) | KIND(CAS_REGISTER) | KIND(LWW_CONFLICT))
+#define IN_REGISTERS "where each value names its writer: swap-register, cas-register, lww-conflict"
+/* Each write can be looked for in the final values. */
+#define TRACED (REGISTERS | KIND(APPEND) | KIND(SET))
+/* Some checker knows what is to be there. */
+#define CHECKED (TRACED | KIND(COUNTER))
+#define ALL (CHECKED | KIND(YCSB_A) | KIND(YCSB_B) | KIND(YCSB_F))
+
+/* The column `runs`. */
+#define ONLY(if_eventual, if_strong, refusal)                                                      \
+    .eventual = if_eventual, .strong = if_strong, .why = refusal
+#define EVERY_RUN ONLY(ALL, ALL, NULL)
+#define PROGRAMS(refusal) ONLY(0, 0, refusal)
+#define KNOWN_ITEMS ONLY(CHECKED, CHECKED, "nobody knows what its items should hold")
+#define KNOWN_AGES ONLY(REGISTERS, REGISTERS, "the age of a read is known only " IN_REGISTERS)
+#define HOMES .of_homes = true
+
+enum { BY_REGION = 1, TIMING = 2 };
+enum { FORM_run, FORM_keyed, FORM_bounds, FORM_live };
+
+static const struct row {
+    struct metric_info info;
+    uint32_t eventual, strong; /* sets of built-in workloads */
+    const char *why;           /* the workload is in none of those */
+    bool of_homes;
+} rows[] = {
+#define METRIC(enumerator, name, unit, flags, form, function, runs, help)                          \
+    {.info = {name, help, METRIC_UNIT_##unit, ((flags)&BY_REGION) != 0, ((flags)&TIMING) != 0,     \
+              FORM_##form == FORM_live},                                                           \
+     runs},
+    SCENARIO_METRIC_MAP(METRIC)
+#undef METRIC
+};
+
+const struct metric_info *scenario_metric_info(enum scenario_metric metric)
+{
+    check(metric < SCENARIO_METRIC_COUNT);
+    return &rows[metric].info;
+}
+
+const char *scenario_metric_name(enum scenario_metric metric)
+{
+    return scenario_metric_info(metric)->name;
+}
+
+bool scenario_metric_is_of_homes(enum scenario_metric metric)
+{
+    check(metric < SCENARIO_METRIC_COUNT);
+    return rows[metric].of_homes;
+}
+
+const char *scenario_never_measured(const struct scenario *scenario, enum scenario_metric metric)
+{
+    if (scenario_metric_is_of_homes(metric)) {
+        if (scenario->cluster.mode == SCENARIO_STRONG)
+            return "strong tables have no home Regions: any Region may write any item";
+        return scenario->homes == NULL ? "no item has a home Region: add the key `homes`" : NULL;
+    }
+    const struct row *row = &rows[metric];
+    uint32_t kind = 1u << scenario->workload.kind;
+    uint32_t kinds = scenario->cluster.mode == SCENARIO_STRONG ? row->strong : row->eventual;
+    return kind == KIND(EXEC) || (kinds & kind) != 0 ? NULL : row->why;
+}

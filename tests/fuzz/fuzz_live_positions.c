@@ -3,6 +3,7 @@
  * Whatever they say can be compared, and a Region that was not heard keeps the gap open. */
 
 #include "chaos/live/status/writes_at_risk.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len);
@@ -15,8 +16,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len)
     json_t *all = json_loadb((const char *)at, len, JSON_ALLOW_NUL, NULL);
     for (size_t i = 0; i < array_len(samples); i++) {
         positions_init(&samples[i], BOTH);
-        positions_hear(&samples[i], US, json_array_get(all, 2 * i));
-        positions_hear(&samples[i], EU, json_array_get(all, 2 * i + 1));
+        for (size_t j = 0; j < 2; j++) {
+            struct region_status *parsed cleanup(status_release) =
+                status_parse(json_array_get(all, 2 * i + j));
+            positions_hear(&samples[i], j == 0 ? US : EU, parsed);
+        }
     }
     json_decref(all);
     struct positions_gap gap = positions_compare(&samples[0], &samples[1], &goal);

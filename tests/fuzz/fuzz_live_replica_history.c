@@ -4,6 +4,7 @@
  * count is either known or has a reason. */
 
 #include "chaos/live/status/replica_history.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len);
@@ -22,15 +23,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len)
     outcome_init(&outcome, &scenario);
     replica_history_init(&replicas, &scenario);
     outcome_lost(&outcome, 2, 0, OUTCOME_LOSS_WIPED, true);
-    for (size_t i = 1; i < json_array_size(all); i++)
-        replica_history_hear(&replicas,
-                             &(struct replica_history_answer){.status = json_array_get(all, i),
-                                                              .region = (uint8_t)(i % 2),
-                                                              .start = i / 4,
-                                                              .asked_ns = i,
-                                                              .dead = i == 3});
+    for (size_t i = 1; i < json_array_size(all); i++) {
+        struct region_status *parsed cleanup(status_release) = status_parse(json_array_get(all, i));
+        replica_history_hear(&replicas, &(struct replica_history_answer){.status = parsed,
+                                                                         .region = (uint8_t)(i % 2),
+                                                                         .start = i / 4,
+                                                                         .asked_ns = i,
+                                                                         .dead = i == 3});
+    }
     replica_history_tell_loss(&replicas, outcome.disk_losses, 2, &outcome);
-    replica_history_read_disk(&replicas, outcome.disk_losses, json_array_get(all, 0));
+    struct region_status *disk cleanup(status_release) = status_parse(json_array_get(all, 0));
+    replica_history_read_disk(&replicas, outcome.disk_losses, disk);
     outcome.region_rpo_count = replica_history_count_lost(&replicas, 3, &why);
     check((outcome.region_rpo_count == UINT64_MAX) == (why.len > 0));
     replica_history_conclude(&replicas, 2, &outcome);

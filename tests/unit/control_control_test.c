@@ -269,7 +269,7 @@ static void every_loser_is_told_once(void **state)
                           row("t", "k", "v1", "0a", "c", 30)); /* knows a later winner */
     json_array_append_new(regions[2], row("t", "k", "v2", "05", "c", 15)); /* noticed earlier */
     json_array_append_new(regions[2], row("u", "k", "v1", "05", "c", 5));
-    json_t *all = status_api_merge(regions, 3);
+    json_t *all = conflicts_api_merge(regions, 3);
     static const struct {
         const char *table, *loser, *winner, *where;
         int at_ms;

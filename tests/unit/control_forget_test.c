@@ -10,6 +10,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/live/control/forget.h"
 #include "chaos/live/status/status.h"
+#include "conflict/base/alloc.h"
 
 #define ID "000102030405060708090a0b0c0d0e0f"
 #define LOST "ap-northeast-1"
@@ -25,7 +26,8 @@ static void hear(struct positions *sample, uint16_t region, int generation, int 
                   "announced", "id", ID, "partition", 0, "epoch", 7, "count", announced);
     json_t *status =
         json_pack("{s:b, s:[o], s:{s:o}}", "ready", true, "tables", table, "forgotten", LOST, word);
-    positions_hear(sample, region, status);
+    struct region_status *parsed cleanup(status_release) = status_parse(status);
+    positions_hear(sample, region, parsed);
     json_decref(status);
 }
 

@@ -6,6 +6,7 @@
 
 #include "chaos/live/status/ledger_pairs.h"
 #include "chaos/live/status/replica_history.h"
+#include "conflict/base/alloc.h"
 
 enum { HOME, OTHER, ONLY_HOME = 1, ONLY_OTHER = 2, BOTH = 3, EPOCHS = 5 };
 
@@ -57,8 +58,9 @@ static void says(struct world *world, uint8_t region, struct said said)
         region == HOME ? "eu-west-1" : "us-east-1", "logs", "epoch", said.epoch, "partial",
         said.partial, "known", known);
     world->now_ns += 10;
+    struct region_status *parsed cleanup(status_release) = status_parse(status);
     replica_history_hear(&world->replicas,
-                         &(struct replica_history_answer){.status = status,
+                         &(struct replica_history_answer){.status = parsed,
                                                           .region = region,
                                                           .start = world->starts[region],
                                                           .asked_ns = world->now_ns,

@@ -10,6 +10,7 @@
 
 #include "chaos/base/text/text.h"
 #include "chaos/live/status/positions.h"
+#include "conflict/base/alloc.h"
 
 enum { US = 1, EU = 9, AP = 17, THREE = 1 << US | 1 << EU | 1 << AP };
 #define ID "'id':'0123456789abcdef0123456789abcdef'"
@@ -50,7 +51,8 @@ static void hear(struct positions *sample, uint16_t region, const char *members)
         *at = '"';
     json_t *status = json_loads(text, 0, NULL);
     assert_non_null(status);
-    positions_hear(sample, region, status);
+    struct region_status *parsed cleanup(status_release) = status_parse(status);
+    positions_hear(sample, region, parsed);
     json_decref(status);
     free(text);
 }

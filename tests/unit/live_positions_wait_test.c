@@ -96,9 +96,9 @@ static void test_a_wait_for_one_table_reads_only_that_table(void **state)
     assert_int_equal(stage.compared, 1);
     assert_int_equal(stage.told, 1);
     /* Reports rely on this list of all tables, which the short answer must not replace. */
-    assert_int_equal(json_array_size(stage.region.last_tables), TABLES);
+    assert_int_equal(stage.region.last_status->tables.count, TABLES);
 
-    json_decref(stage.region.last_tables);
+    status_release(&stage.region.last_status);
     client_free(stage.region.admin);
     server_close(server);
     loop_deinit(&stage.loop);

@@ -5,6 +5,7 @@
 #include "tests/lib/outcome_make.h"
 
 #include "chaos/live/status/replica_history.h"
+#include "conflict/base/alloc.h"
 
 enum { HOME, OTHER, BOTH = 3, EPOCH = 7 };
 
@@ -45,8 +46,9 @@ static void hear(struct story *story, uint8_t region, struct shown shown)
 {
     json_t *status = status_of(region, shown);
     story->dead &= ~(UINT64_C(1) << region);
+    struct region_status *parsed cleanup(status_release) = status_parse(status);
     replica_history_hear(&story->replicas,
-                         &(struct replica_history_answer){status, region, story->starts[region],
+                         &(struct replica_history_answer){parsed, region, story->starts[region],
                                                           ++story->now_ns, story->dead, 0});
     json_decref(status);
 }
@@ -63,7 +65,8 @@ static void recount(struct story *story, struct shown disk)
     struct outcome *outcome = &story->made.outcome;
     struct buf why = {0};
     json_t *status = status_of(HOME, disk);
-    replica_history_read_disk(&story->replicas, &outcome->disk_losses[0], status);
+    struct region_status *parsed cleanup(status_release) = status_parse(status);
+    replica_history_read_disk(&story->replicas, &outcome->disk_losses[0], parsed);
     outcome->region_rpo_count = replica_history_count_lost(&story->replicas, BOTH, &why);
     if (why.len > 0)
         outcome->region_rpo_why = bytes_copy_text(&outcome->arena, buf_view(&why));

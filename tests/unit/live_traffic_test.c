@@ -10,6 +10,7 @@
 
 #include "chaos/history/items.h"
 #include "chaos/live/cluster/traffic.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/rng.h"
 
 #define SECOND UINT64_C(1000000000)
@@ -88,7 +89,8 @@ static bool hear(struct traffic *traffic, uint64_t start, const char *state, int
 {
     json_t *status = json_pack("{s:[{s:s?, s:s?, s:i}]}", "tables", "name", state ? "orders" : NULL,
                                "status", state, "direct_writes", writes);
-    traffic_hear_status(traffic, 1, start, status, BEGAN);
+    struct region_status *parsed cleanup(status_release) = status_parse(status);
+    traffic_hear_status(traffic, 1, start, parsed, BEGAN);
     json_decref(status);
     return traffic_had_table(traffic, 1, bytes_literal("orders"));
 }

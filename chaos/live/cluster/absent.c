@@ -4,7 +4,6 @@
 
 #include <stdio.h>
 
-#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/cluster/cluster.h"
 #include "chaos/live/render/render.h"
@@ -12,28 +11,15 @@
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
 
-static bool is_absent(const struct cluster *cluster, const json_t *replica)
-{
-    uint16_t region = status_region(replica, "region");
-    for (uint32_t i = 0; i < cluster->region_count; i++)
-        if (cluster->regions[i].id == region)
-            return false;
-    return region != REGION_ID_NONE && !json_has_text(replica, "status", "DELETING") &&
-           !json_has_text(replica, "status", "CREATION_FAILED");
-}
-
 /* `found` has each pair once, however many Regions name it. */
-static void add_table(const struct cluster *cluster, const json_t *table, json_t *found)
+static void add_table(uint64_t present_id_set, const struct status_table *table, json_t *found)
 {
-    size_t i;
-    json_t *replica;
-    json_array_foreach(json_object_get(table, "replicas"), i, replica)
-    {
-        if (!is_absent(cluster, replica))
+    status_each(replica, table->replicas) {
+        if (present_id_set >> replica->region_id & 1 || replica->deleting || replica->failed)
             continue;
-        const char *name = status_text(table, "name"), *region = status_text(replica, "region");
-        char *key = text_new("%s %s", region, name);
-        json_object_set_new(found, key, json_pack("{s:s, s:s}", "table", name, "region", region));
+        char *key = text_new("%s %s", replica->region, table->name);
+        json_object_set_new(
+            found, key, json_pack("{s:s, s:s}", "table", table->name, "region", replica->region));
         free(key);
     }
 }
@@ -41,12 +27,14 @@ static void add_table(const struct cluster *cluster, const json_t *table, json_t
 json_t *absent_replicas(const struct cluster *cluster)
 {
     json_t *found cleanup(json_release) = json_object(), *each;
+    uint64_t present_id_set = UINT64_C(1) << REGION_ID_NONE;
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        present_id_set |= UINT64_C(1) << cluster->regions[i].id;
     for (uint32_t i = 0; i < cluster->region_count; i++) {
         const struct region_process *region = &cluster->regions[i];
-        size_t j;
-        if (region->witness || region->state != REGION_RUNNING)
-            continue;
-        json_array_foreach(region->last_tables, j, each) add_table(cluster, each, found);
+        if (!region->witness && region->state == REGION_RUNNING && region->last_status != NULL)
+            status_each(table, region->last_status->tables)
+                add_table(present_id_set, table, found);
     }
     json_t *list = json_object_size(found) > 0 ? json_array() : NULL;
     const char *key;

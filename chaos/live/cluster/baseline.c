@@ -16,6 +16,7 @@
 #include "chaos/live/cluster/baseline_files.h"
 #include "chaos/live/cluster/baseline_rows.h"
 #include "chaos/live/cluster/cluster_renew.h"
+#include "chaos/live/cluster/region_call.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -173,9 +174,7 @@ static void on_flushed(void *context, const struct http_answer *answer)
 /* Each reset would replay a store's log, so a long one is first turned into a table file. */
 static void begin_take(struct baseline *baseline, struct baseline_wait *wait)
 {
-    const struct client_call call = {.method = bytes_literal("PUT"),
-                                     .path = bytes_literal("/tidemark/flush"),
-                                     .timeout_ms = FLUSH_MS_MAX};
+    const struct region_call call = {"/tidemark/flush", FLUSH_MS_MAX, .put = true};
     baseline->stage = BASELINE_PREPARING;
     baseline->served = wait;
     for (uint32_t i = 0; i < baseline->cluster->region_count; i++) {
@@ -184,7 +183,7 @@ static void begin_take(struct baseline *baseline, struct baseline_wait *wait)
             baseline_files_log_bytes(&baseline->files, region->name) < FLUSH_BYTES_MIN)
             continue;
         baseline->flush_count++;
-        client_send(region->admin, &call, on_flushed, baseline);
+        region_call_send(region, call, on_flushed, baseline);
     }
     baseline_rows_begin(baseline->cluster);
     baseline->started_ns = uv_hrtime();

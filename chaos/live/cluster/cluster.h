@@ -25,6 +25,7 @@
 #include "chaos/live/config/config.h"
 #include "chaos/live/config/setting.h"
 #include "chaos/live/proxy/proxy.h"
+#include "chaos/live/status/status.h"
 #include "conflict/base/list.h"
 #include "net/client.h"
 #include "net/loop.h"
@@ -85,9 +86,9 @@ struct region_process {
     struct region_service service;
     struct region_arrival arrival;
     struct region_restarts restarts;
-    struct forgetting *forgetting; /* forget_api.c; NULL: none is under way */
-    json_t *last_tables;           /* of region_keep_status; NULL: none */
-    uint64_t last_tables_ms;
+    struct forgetting *forgetting;     /* forget_api.c; NULL: none is under way */
+    struct region_status *last_status; /* of region_keep_status; NULL: none */
+    uint64_t last_status_ms;
 };
 
 struct cluster_link {

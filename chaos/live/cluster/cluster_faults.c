@@ -3,18 +3,18 @@
  * environment. A running one gets the whole list, one request at a time, so that an older list
  * never overtakes a newer one. */
 
-#include "chaos/live/cluster/cluster.h"
+#include "chaos/live/cluster/region_call.h"
 
 #include "conflict/base/alloc.h"
 
 enum { ANSWER_MS_MAX = 5000 };
 
-static void end_waits(struct region_process *region, bool told)
+static void end_waits(struct region_process *region, bool answered)
 {
     outages_update(region);
     for (struct list *link; (link = list_take(&region->api.waits)) != NULL;) {
         struct cluster_wait *wait = container_of(link, struct cluster_wait, link);
-        wait->done(wait, told);
+        wait->done(wait, answered);
     }
 }
 
@@ -46,13 +46,11 @@ void region_api_tell(struct region_process *region, struct cluster_wait *wait)
     if (region->api.telling)
         return;
     char *rules = api_fault_rules(&region->api.faults);
-    const struct client_call call = {.method = bytes_literal("PUT"),
-                                     .path = bytes_literal("/tidemark/standing-faults"),
-                                     .body = bytes_text(rules),
-                                     .timeout_ms = ANSWER_MS_MAX};
+    const struct region_call call = {"/tidemark/standing-faults", ANSWER_MS_MAX, .put = true,
+                                     .body = bytes_text(rules)};
     region->api.untold = false;
     region->api.telling = true;
     outages_update(region);
-    client_send(region->admin, &call, on_answer, region);
+    region_call_send(region, call, on_answer, region);
     free(rules);
 }

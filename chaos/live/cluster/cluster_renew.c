@@ -37,7 +37,7 @@ static void renew_region(struct region_process *region)
     check(list_empty(&region->api.waits));
     check(!region_is_arriving(region));
     free(region->command);
-    json_decref(region->last_tables);
+    status_release(&region->last_status);
     struct region_process renewed = {.cluster = region->cluster,
                                      .index = region->index,
                                      .name = region->name,

@@ -51,13 +51,13 @@ char *region_lost_path(const struct region_process *region, const char *suffix)
     return text_new("%s/lost/%s%s", region->cluster->data, region->name, suffix);
 }
 
-void region_keep_status(struct region_process *region, json_t *status)
+void region_keep_status(struct region_process *region, struct region_status *status)
 {
-    if (!json_get_flag(status, "ready"))
+    if (!status->ready || !status->lists_tables)
         return;
-    json_t *before cleanup(json_release) = region->last_tables;
-    region->last_tables = json_incref(json_object_get(status, "tables"));
-    region->last_tables_ms = region->cluster->loop->wall_ms;
+    status_release(&region->last_status);
+    region->last_status = status_ref(status);
+    region->last_status_ms = region->cluster->loop->wall_ms;
 }
 
 /* ---- The file ---- */
@@ -100,7 +100,7 @@ bool forgotten_regions_init(struct cluster *cluster, struct buf *error)
 void forgotten_regions_deinit(struct cluster *cluster)
 {
     for (uint32_t i = 0; i < cluster->region_count; i++)
-        json_decref(steal(&cluster->regions[i].last_tables));
+        status_release(&cluster->regions[i].last_status);
     free(cluster->forgotten.path);
 }
 
@@ -177,6 +177,6 @@ bool region_restart_empty(struct region_process *region, struct buf *error)
         return false;
     struct forgotten_list list = cluster->forgotten.list;
     list.away &= ~(UINT64_C(1) << region_id_of(region));
-    json_decref(steal(&region->last_tables));
+    status_release(&region->last_status);
     return adopt(cluster, &list, error) && region_restart(region, error);
 }

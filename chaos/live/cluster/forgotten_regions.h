@@ -12,6 +12,7 @@
 
 struct cluster;
 struct region_process;
+struct region_status;
 
 struct forgotten_regions {
     char *path;
@@ -31,7 +32,7 @@ bool region_has_store(const struct region_process *region);
 /* DATA/lost/REGION and the suffix. The caller frees it. */
 char *region_lost_path(const struct region_process *region, const char *suffix);
 /* Keeps an answer to /tidemark/status, which names the Region's tables should its disk be lost. */
-void region_keep_status(struct region_process *region, json_t *status);
+void region_keep_status(struct region_process *region, struct region_status *status);
 
 /* These two return false when they are refused, and `error` says why. */
 bool region_forget(struct region_process *region, struct buf *error);

@@ -4,18 +4,11 @@
 
 #include "chaos/live/cluster/positions_wait.h"
 
-#include "chaos/base/text/region_json.h"
+#include "chaos/live/cluster/region_call.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "region/api/json/json.h"
 
 enum { PAUSE_MS_MIN = 2, PAUSE_MS_MAX = 100, BYTES_PER_PAUSE_MS = 4096 };
-
-struct question {
-    struct rounds *rounds;
-    uint16_t region;
-    struct client_request *request; /* NULL: none is under way */
-};
 
 struct rounds {
     struct list link;
@@ -28,9 +21,8 @@ struct rounds {
     uint64_t began_ns, timeout_ms;
     uv_timer_t timer;
     struct positions noted, now;
-    uint32_t open_count; /* questions of this round without an answer */
     size_t answer_bytes; /* of this round */
-    struct question questions[REGION_ID_MAX];
+    struct region_calls calls;
 };
 
 static void on_timer_closed(uv_handle_t *handle)
@@ -41,9 +33,7 @@ static void on_timer_closed(uv_handle_t *handle)
 static void finish(struct rounds *rounds, const struct positions_result *result)
 {
     list_remove(&rounds->link);
-    for (size_t i = 0; i < array_len(rounds->questions); i++)
-        if (rounds->questions[i].request != NULL)
-            client_cancel(rounds->questions[i].request);
+    region_call_cancel(&rounds->calls);
     rounds->done(rounds->context, result);
     positions_deinit(&rounds->noted);
     positions_deinit(&rounds->now);
@@ -53,8 +43,9 @@ static void finish(struct rounds *rounds, const struct positions_result *result)
 
 static void begin_round(uv_timer_t *timer);
 
-static void end_round(struct rounds *rounds)
+static void end_round(void *context)
 {
+    struct rounds *rounds = context;
     const struct positions_result result = {
         .noted = &rounds->noted,
         .now = &rounds->now,
@@ -73,48 +64,33 @@ static void end_round(struct rounds *rounds)
     uv_timer_start(&rounds->timer, begin_round, pause_ms < left_ms ? pause_ms : left_ms, 0);
 }
 
-static void on_answer(void *context, const struct http_answer *answer)
+static void take_status(void *context, struct region_process *region,
+                        const struct http_answer *answer)
 {
-    struct question *question = context;
-    struct rounds *rounds = question->rounds;
-    json_t *status cleanup(json_release) =
-        answer->status == 200 ? region_json_parse(answer->body) : NULL;
-    question->request = NULL;
+    struct rounds *rounds = context;
+    struct region_status *status cleanup(status_release) = region_call_status(answer);
     rounds->answer_bytes += answer->body.len;
-    if ((rounds->goal.sources & ~rounds->noted.heard) >> question->region & 1)
-        positions_hear(&rounds->noted, question->region, status);
-    positions_hear(&rounds->now, question->region, status);
+    if ((rounds->goal.sources & ~rounds->noted.heard) >> region->id & 1)
+        positions_hear(&rounds->noted, region->id, status);
+    positions_hear(&rounds->now, region->id, status);
     if (rounds->table == NULL)
-        region_keep_status(&rounds->cluster->regions[question - rounds->questions], status);
-    if (--rounds->open_count == 0)
-        end_round(rounds);
+        region_keep_status(region, status);
 }
 
 static void begin_round(uv_timer_t *timer)
 {
     struct rounds *rounds = container_of(timer, struct rounds, timer);
-    const struct cluster *cluster = rounds->cluster;
+    struct cluster *cluster = rounds->cluster;
     struct buf path cleanup(buf_deinit) = {0};
     buf_append_text(&path, "/tidemark/status");
     if (rounds->table != NULL)
         buf_printf(&path, "?table=%s", rounds->table);
-    const struct client_call call = {.method = bytes_literal("GET"),
-                                     .path = buf_view(&path),
-                                     .timeout_ms = POSITIONS_ANSWER_MS_MAX};
+    const struct region_call call = {buf_text(&path), .timeout_ms = POSITIONS_ANSWER_MS_MAX};
     loop_update_time(cluster->loop);
     positions_deinit(&rounds->now);
     positions_init(&rounds->now, rounds->noted.regions);
     rounds->answer_bytes = 0;
-    for (uint32_t i = 0; i < cluster->region_count; i++) {
-        struct question *question = &rounds->questions[i];
-        if (cluster->regions[i].witness || cluster->regions[i].state != REGION_RUNNING)
-            continue;
-        *question = (struct question){.rounds = rounds, .region = cluster->regions[i].id};
-        question->request = client_send(cluster->regions[i].admin, &call, on_answer, question);
-        rounds->open_count++;
-    }
-    if (rounds->open_count == 0)
-        end_round(rounds);
+    region_call_all(&rounds->calls, cluster, call, take_status);
 }
 
 void positions_wait(struct cluster *cluster, const struct positions_goal *goal, uint64_t timeout_ms,
@@ -132,7 +108,8 @@ void positions_wait(struct cluster *cluster, const struct positions_goal *goal, 
                               .done = done,
                               .context = context,
                               .began_ns = uv_hrtime(),
-                              .timeout_ms = timeout_ms};
+                              .timeout_ms = timeout_ms,
+                              .calls = {rounds, .done = end_round}};
     rounds->goal.table = rounds->table;
     positions_init(&rounds->noted, cluster_survivors(cluster));
     positions_init(&rounds->now, rounds->noted.regions);

@@ -6,7 +6,6 @@
 
 #include <uthash.h>
 
-#include "chaos/base/text/json_get.h"
 #include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -206,12 +205,12 @@ static struct heard_table *find_table(const struct counters *region, struct byte
 }
 
 /* Returns the direct writes that are new. A new process counts from 0. */
-static json_int_t hear_table(struct counters *region, uint64_t start, const json_t *shown)
+static json_int_t hear_table(struct counters *region, uint64_t start,
+                             const struct status_table *shown)
 {
-    const char *name = json_get_text(shown, "name");
-    const char *status = json_get_text(shown, "status");
-    json_int_t count = json_get_integer(shown, "direct_writes");
-    if (name == NULL)
+    const char *name = shown->name;
+    json_int_t count = (json_int_t)shown->direct_writes;
+    if (*name == 0)
         return 0;
     struct heard_table *table = find_table(region, bytes_text(name));
     if (table == NULL) {
@@ -226,23 +225,22 @@ static json_int_t hear_table(struct counters *region, uint64_t start, const json
     table->start = start;
     table->hearing = region->hearings;
     table->direct_writes = count;
-    table->served |= status != NULL && strcmp(status, "ACTIVE") == 0;
+    table->served |= shown->active;
     return count - known;
 }
 
 /* A table that its own process no longer names was deleted. One that a later process does not name
  * was lost with the disk, and is remembered. */
 void traffic_hear_status(struct traffic *traffic, uint32_t region, uint64_t start,
-                         const json_t *status, uint64_t now_ns)
+                         const struct region_status *status, uint64_t now_ns)
 {
     if (region >= traffic->region_count)
         return;
     struct counters *counters = &traffic->regions[region];
     struct second *second = second_of(counters, bin_number(traffic, now_ns));
-    const json_t *tables = json_object_get(status, "tables");
     counters->hearings++;
-    for (size_t i = 0; i < json_array_size(tables); i++)
-        second->direct_writes += hear_table(counters, start, json_array_get(tables, i));
+    status_each(shown, status->tables)
+        second->direct_writes += hear_table(counters, start, shown);
     struct heard_table *table, *next;
     HASH_ITER(hh, counters->tables, table, next)
     {

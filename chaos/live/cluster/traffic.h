@@ -11,6 +11,7 @@
 #include <jansson.h>
 
 #include "chaos/check/rto.h"
+#include "chaos/live/status/status.h"
 
 enum {
     TRAFFIC_SECONDS_MAX = 300,
@@ -55,7 +56,7 @@ json_t *traffic_json(const struct traffic *traffic, const char *const *names, ui
 /* Takes the tables and their direct writes from an answer of `/tidemark/status`. `start` numbers
  * the Region's process. */
 void traffic_hear_status(struct traffic *traffic, uint32_t region, uint64_t start,
-                         const json_t *status, uint64_t now_ns);
+                         const struct region_status *status, uint64_t now_ns);
 /* Whether the Region has served a table of this name that nobody has deleted since. */
 bool traffic_had_table(const struct traffic *traffic, uint32_t region, struct bytes name);
 void traffic_forget_table(struct traffic *traffic, uint32_t region, struct bytes name);

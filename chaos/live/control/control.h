@@ -161,7 +161,9 @@ void diff_api_stop(struct control *control);
 
 /* Each region's rows of its ledger (or NULL), to one list: each loser once, by time of detection.
  */
-json_t *status_api_merge(json_t *const *rows_of, uint32_t region_count);
+json_t *conflicts_api_merge(json_t *const *rows_of, uint32_t region_count);
+/* Copies the members whose names are these words, and null for an absent one. Returns `to`. */
+json_t *status_api_copy(json_t *to, const json_t *from, const char *names);
 
 /* A setting (setting.h) is in it only while it is above 0. */
 json_t *cluster_api_region(const struct region_process *region);

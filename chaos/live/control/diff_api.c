@@ -2,6 +2,7 @@
 /* Serves /v1/diff. A comparison has one request under way at a time, so the Regions serve their
  * clients between any two of its steps. */
 
+#include "chaos/live/cluster/region_call.h"
 #include "chaos/live/control/routes.h"
 #include "chaos/live/status/diff.h"
 #include "conflict/base/alloc.h"
@@ -68,8 +69,7 @@ static void ask(struct comparison *comparison)
     struct buf path cleanup(buf_deinit) = {0};
     struct region_process *region =
         comparison->regions[diff_next(comparison->diff, comparison->request->table, &path)];
-    const struct client_call call = {
-        .method = bytes_literal("GET"), .path = buf_view(&path), .timeout_ms = ANSWER_MS_MAX};
+    const struct region_call call = {buf_text(&path), .timeout_ms = ANSWER_MS_MAX};
     comparison->asked = region;
     if (region->state != REGION_RUNNING)
         give_up(comparison, region->name, "is not running");
@@ -77,7 +77,7 @@ static void ask(struct comparison *comparison)
              exchange_abandoned(comparison->request->exchange))
         give_up(comparison, "the comparison", "did not end within its timeout");
     else
-        comparison->asking = client_send(region->admin, &call, on_answer, comparison);
+        comparison->asking = region_call_send(region, call, on_answer, comparison);
 }
 
 /* False: the request has been refused. */

@@ -16,7 +16,6 @@
 #include "chaos/live/cluster/positions_wait.h"
 #include "chaos/live/cluster/store_action.h"
 #include "chaos/live/control/routes.h"
-#include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"

@@ -126,15 +126,14 @@ static json_t *list_heartbeats(const struct region_process *region, const struct
 static json_t *list_alone(const struct region_process *region, const struct positions *sample)
 {
     bool all_heard = (sample->regions & ~sample->heard) == 0;
-    json_t *table, *all = region->last_tables != NULL ? json_array() : json_null();
-    size_t i;
-    json_array_foreach(region->last_tables, i, table)
-    {
-        if (status_check_table(table) && positions_find(sample, status_text(table, "id")) == NULL &&
-            (all_heard || json_has_text(table, "mode", "regional")))
-            json_array_append_new(all, json_pack("{s:s, s:o}", "table", status_text(table, "name"),
-                                                 "items", whole(json_get_whole(table, "items"))));
-    }
+    if (region->last_status == NULL)
+        return json_null();
+    json_t *all = json_array();
+    status_each(table, region->last_status->tables)
+        if (table->well_formed && positions_find(sample, table->id) == NULL &&
+            (all_heard || table->regional))
+            json_array_append_new(
+                all, json_pack("{s:s, s:o}", "table", table->name, "items", whole(table->items)));
     return all;
 }
 
@@ -152,7 +151,7 @@ static json_t *find_bounds(const struct region_process *region, const struct pos
     return json_pack("{s:n, s:o, s:o, s:o, s:o, s:o?}", "writes", "at_least", whole(sum), "tables",
                      tables, "heartbeats", list_heartbeats(region, sample), "only_there",
                      list_alone(region, sample), "only_there_at_ms",
-                     region->last_tables != NULL ? whole(region->last_tables_ms) : NULL);
+                     region->last_status != NULL ? whole(region->last_status_ms) : NULL);
 }
 
 static json_t *list_names(uint64_t regions)

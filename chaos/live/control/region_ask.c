@@ -3,8 +3,9 @@
 #include "chaos/live/control/region_ask.h"
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/base/text/region_json.h"
+#include "chaos/live/cluster/region_call.h"
 #include "conflict/base/alloc.h"
-#include "conflict/base/check.h"
 #include "region/api/json/json.h"
 
 enum { ANSWER_MS_MAX = 5000 };
@@ -13,8 +14,7 @@ static void on_answer(void *context, const struct http_answer *answer)
 {
     struct control_request *request = context;
     const char *name = request->region->name;
-    json_t *response cleanup(json_release) =
-        json_loadb((const char *)answer->body.at, answer->body.len, 0, NULL);
+    json_t *response cleanup(json_release) = region_json_parse(answer->body);
     const char *error = json_get_text(response, "error");
     if (answer->status == 200 && response != NULL)
         control_reply(request, request->region_done(request, response));
@@ -61,68 +61,44 @@ void region_ask(struct control_request *request, struct region_ask ask)
     if (!region_ask_possible(request))
         return;
     request->region_done = ask.done;
-    const struct http_header headers[] = {
-        {bytes_literal("host"), bytes_text(request->region->dial)},
-        {bytes_literal("content-type"), bytes_literal("application/json")},
-    };
     char *text = json_dumps(ask.body, JSON_COMPACT);
-    const struct client_call call = {.method = bytes_literal("PUT"),
-                                     .path = bytes_text(ask.path),
-                                     .headers = headers,
-                                     .header_count = array_len(headers),
-                                     .body = bytes_text(text != NULL ? text : ""),
-                                     .timeout_ms =
-                                         ask.timeout_ms > 0 ? ask.timeout_ms : ANSWER_MS_MAX,
+    const struct region_call call = {ask.path, ask.timeout_ms > 0 ? ask.timeout_ms : ANSWER_MS_MAX,
+                                     .put = true, .body = bytes_text(text != NULL ? text : ""),
                                      .once = ask.once};
-    client_send(request->region->admin, &call, on_answer, request);
+    region_call_send(request->region, call, on_answer, request);
     free(text);
 }
 
 struct poll {
     struct control_request *request;
     region_ask_sum *sum;
-    uint32_t waiting;
-    json_t *response[REGION_ID_MAX];
-    struct poll *askers[REGION_ID_MAX]; /* the context of a request is its Region's element */
+    json_t *response[CLUSTER_MAX];
+    struct region_calls calls;
 };
 
-static void poll_settle(struct poll *poll)
+static void take_response(void *context, struct region_process *region,
+                          const struct http_answer *answer)
 {
-    if (--poll->waiting > 0)
-        return;
-    control_reply(poll->request, poll->sum(poll->request->control->cluster, poll->response,
-                                           control_table(poll->request)));
-    for (uint32_t i = 0; i < REGION_ID_MAX; i++)
-        json_decref(poll->response[i]);
-    free(poll);
+    struct poll *poll = context;
+    poll->response[region->index] = region_call_json(answer);
 }
 
-static void on_polled(void *context, const struct http_answer *answer)
+static void reply_sum(void *context)
 {
-    struct poll **asker = context, *poll = *asker;
-    if (answer->status == 200)
-        poll->response[asker - poll->askers] =
-            json_loadb((const char *)answer->body.at, answer->body.len, JSON_ALLOW_NUL, NULL);
-    poll_settle(poll);
+    struct poll *poll = context;
+    struct control_request *request = poll->request;
+    control_reply(request,
+                  poll->sum(request->control->cluster, poll->response, control_table(request)));
+    for (uint32_t i = 0; i < CLUSTER_MAX; i++)
+        json_decref(poll->response[i]);
+    free(poll);
 }
 
 void region_ask_all(struct control_request *request, const char *path, region_ask_sum *sum,
                     uint32_t timeout_ms)
 {
-    struct cluster *cluster = request->control->cluster;
     struct poll *poll = xmalloc(sizeof(*poll));
-    *poll = (struct poll){.request = request,
-
-                          .sum = sum,
-                          .waiting = 1};
-    const struct client_call call = {
-        .method = bytes_literal("GET"), .path = bytes_text(path), .timeout_ms = timeout_ms};
-    for (uint32_t i = 0; i < cluster->region_count; i++) {
-        if (cluster->regions[i].witness || cluster->regions[i].state != REGION_RUNNING)
-            continue;
-        poll->waiting++;
-        poll->askers[i] = poll;
-        client_send(cluster->regions[i].admin, &call, on_polled, &poll->askers[i]);
-    }
-    poll_settle(poll);
+    *poll = (struct poll){request, sum, .calls = {poll, .done = reply_sum}};
+    region_call_all(&poll->calls, request->control->cluster,
+                    (struct region_call){path, .timeout_ms = timeout_ms}, take_response);
 }

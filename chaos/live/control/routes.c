@@ -24,13 +24,13 @@ static void ask_monitor(struct control_request *request)
 /* clang-format off */
 const struct route routes[] = {
     /* Reading */
-    {"GET", "/v1/status", status_api_status,
+    {"GET", "/v1/status", status_api,
      .summary = "Shows the Regions, the links and the state of replication."},
     {"GET", "/v1/regions", cluster_api_regions, .summary = "Lists the Regions."},
     {"GET", "/v1/links", cluster_api_links, .summary = "Lists the links."},
-    {"GET", "/v1/console", status_api_status, .variant = true,
+    {"GET", "/v1/console", status_api, .variant = true,
      .summary = "Shows the status with clocks, tables and a chaos run's faults."},
-    {"GET", "/v1/conflicts", status_api_conflicts, .query = "newest:integer",
+    {"GET", "/v1/conflicts", conflicts_api, .query = "newest:integer",
      .summary = "Lists the writes that lost a conflict."},
     {"GET", "/v1/events", cluster_api_events, .query = "after:integer newest:integer",
      .summary = "Lists what has happened to the cluster."},

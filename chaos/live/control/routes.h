@@ -64,6 +64,7 @@ route_serve access_api_keys, access_api_schemas, access_api_begin_watch, access_
 route_serve cluster_api_regions, cluster_api_links, cluster_api_cut, cluster_api_delay,
     cluster_api_act, cluster_api_isolate, cluster_api_wipe, cluster_api_events, cluster_api_traffic,
     cluster_api_runs, cluster_api_run, cluster_api_newest_run;
+route_serve conflicts_api;
 route_serve diff_api;
 route_serve forget_api;
 route_serve homes_api_rules, homes_api_change, homes_api_strays, homes_api_reset, homes_api_console;
@@ -72,7 +73,7 @@ route_serve moves_begin;
 route_serve openapi_serve;
 route_serve positions_api_converged, positions_api_rpo;
 route_serve region_api_faults, region_api_setting, region_api_split;
-route_serve status_api_status, status_api_conflicts;
+route_serve status_api;
 route_serve time_api_set_clock, time_api_sweep, time_api_hold;
 route_serve toxiproxy_api_version, toxiproxy_api_reset, toxiproxy_api_populate, toxiproxy_api_list,
     toxiproxy_api_create, toxiproxy_api_show, toxiproxy_api_update, toxiproxy_api_delete,

@@ -6,6 +6,7 @@
 #include "chaos/history/items.h"
 #include "chaos/journal/key.h"
 #include "chaos/judge/judge.h"
+#include "chaos/live/cluster/region_call.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hex.h"
 #include "region/api/harness/item_page.h"
@@ -24,23 +25,21 @@ struct question {
     struct item_reading *readings; /* by Region */
 };
 
-struct reader {
-    struct item_reads *look;
-    struct region_process *region;
-    struct client_request *asking;
-    uint32_t next, end; /* the questions of the page */
+struct page {
+    uint32_t next, end; /* the questions that a Region is being asked */
 };
 
 struct item_reads {
     struct arena arena;
     struct outcome *outcome;
     struct question *questions;
-    uint32_t count, waiting;
+    uint32_t count;
     size_t image_bytes;
     uint64_t deadline_ns;
     void (*done)(void *context);
     void *context;
-    struct reader readers[SCENARIO_REGIONS_MAX];
+    struct page pages[SCENARIO_REGIONS_MAX];
+    struct region_calls calls;
 };
 
 static const struct versions_table *table_of(const struct item_reads *look, uint32_t index)
@@ -121,9 +120,7 @@ void item_reads_free(struct item_reads *look)
 {
     if (look == NULL)
         return;
-    for (uint32_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
-        if (look->readers[i].asking != NULL)
-            client_cancel(look->readers[i].asking);
+    region_call_cancel(&look->calls);
     arena_deinit(&look->arena);
     free(look->questions);
     free(look);
@@ -158,8 +155,9 @@ static void take_row(struct item_reads *look, struct question *question, uint8_t
     question->answered |= UINT64_C(1) << region;
 }
 
-static void finish(struct item_reads *look)
+static void finish(void *context)
 {
+    struct item_reads *look = context;
     struct outcome *outcome = look->outcome;
     uint8_t regions = outcome->scenario->cluster.region_count;
     outcome->readings =
@@ -174,51 +172,46 @@ static void finish(struct item_reads *look)
     look->done(look->context);
 }
 
-static void ask(struct reader *reader);
+static void ask(struct item_reads *look, struct region_process *region);
 
 /* A Region may answer only the first questions of a page. */
-static void on_page(void *context, const struct http_answer *answer)
+static void take_page(void *context, struct region_process *region,
+                      const struct http_answer *answer)
 {
-    struct reader *reader = context;
-    struct item_reads *look = reader->look;
+    struct item_reads *look = context;
+    struct page *page = &look->pages[region->index];
     struct bytes rest = answer->status == 200 ? answer->body : BYTES_NONE;
     struct item_look_row row;
-    uint32_t first = reader->next;
-    reader->asking = NULL;
-    while (reader->next < reader->end && item_look_take(&rest, &row))
-        take_row(look, &look->questions[reader->next++], (uint8_t)reader->region->index, &row);
-    if (reader->next == first)
-        reader->next = answer->status == 0 ? look->count : reader->end;
-    ask(reader);
+    uint32_t first = page->next;
+    while (page->next < page->end && item_look_take(&rest, &row))
+        take_row(look, &look->questions[page->next++], (uint8_t)region->index, &row);
+    if (page->next == first)
+        page->next = answer->status == 0 ? look->count : page->end;
+    ask(look, region);
 }
 
-static void ask(struct reader *reader)
+static void ask(struct item_reads *look, struct region_process *region)
 {
-    struct item_reads *look = reader->look;
-    while (reader->next < look->count &&
-           !(table_of(look, reader->next)->final.serving >> reader->region->index & 1))
-        reader->next++;
-    if (reader->next == look->count || uv_hrtime() > look->deadline_ns) {
-        if (--look->waiting == 0)
-            finish(look);
+    struct page *page = &look->pages[region->index];
+    while (page->next < look->count &&
+           !(table_of(look, page->next)->final.serving >> region->index & 1))
+        page->next++;
+    if (page->next == look->count || uv_hrtime() > look->deadline_ns)
         return;
-    }
-    const struct versions_table *table = table_of(look, reader->next);
+    const struct versions_table *table = table_of(look, page->next);
     struct buf path cleanup(buf_deinit) = {0}, body cleanup(buf_deinit) = {0};
     buf_printf(&path, "/tidemark/look?table=%s", table->id);
-    for (reader->end = reader->next;
-         reader->end < look->count && reader->end - reader->next < ITEM_LOOK_KEYS_MAX &&
-         table_of(look, reader->end) == table;
-         reader->end++) {
-        const struct question *question = &look->questions[reader->end];
+    for (page->end = page->next;
+         page->end < look->count && page->end - page->next < ITEM_LOOK_KEYS_MAX &&
+         table_of(look, page->end) == table;
+         page->end++) {
+        const struct question *question = &look->questions[page->end];
         buf_append_u8(&body, question->wants_image && look->image_bytes < FINAL_IMAGE_BYTES_MAX);
         buf_append_prefixed(&body, question->place);
     }
-    const struct client_call call = {.method = bytes_literal("PUT"),
-                                     .path = buf_view(&path),
-                                     .body = buf_view(&body),
-                                     .timeout_ms = PAGE_MS};
-    reader->asking = client_send(reader->region->admin, &call, on_page, reader);
+    const struct region_call call = {buf_text(&path), PAGE_MS, .put = true,
+                                     .body = buf_view(&body)};
+    region_call(&look->calls, region, call, take_page);
 }
 
 void item_reads_begin(struct item_reads *look, struct cluster *cluster, void (*done)(void *context),
@@ -228,9 +221,9 @@ void item_reads_begin(struct item_reads *look, struct cluster *cluster, void (*d
     look->done = done;
     look->context = context;
     look->deadline_ns = uv_hrtime() + LOOK_MS_MAX * UINT64_C(1000000);
-    look->waiting = regions;
-    for (uint8_t i = 0; i < regions; i++) {
-        look->readers[i] = (struct reader){.look = look, .region = &cluster->regions[i]};
-        ask(&look->readers[i]);
-    }
+    look->calls = (struct region_calls){look, .done = finish};
+    for (uint8_t i = 0; i < regions; i++)
+        ask(look, &cluster->regions[i]);
+    if (!region_call_is_open(&look->calls, NULL))
+        finish(look);
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One page at a time of each Region, all Regions at once. A page that is too large for an answer is
- * asked for again with fewer rows. For a program each Region's status is read last: it tells
- * whether the Region has dropped old rows. */
+/* Reads the ledgers of all Regions at once. For a program each Region's status is read last: it
+ * tells whether the Region has dropped old rows. */
 
 #include "chaos/live/monitor/ledger.h"
 
@@ -9,23 +8,13 @@
 #include <string.h>
 
 #include "chaos/base/text/json_get.h"
-#include "chaos/base/text/region_json.h"
-#include "chaos/live/monitor/region_get.h"
+#include "chaos/live/cluster/region_call.h"
 #include "chaos/live/status/ledger_pairs.h"
-#include "chaos/live/status/status.h"
 #include "chaos/workload/answer.h"
 #include "conflict/base/alloc.h"
-#include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
-enum { PAGE_ROWS = 1000, PAGE_MS = 10000, ROWS_MAX = 2000000, TRIES_MAX = 5 };
-
-struct reader { /* of one Region */
-    struct ledger_reading *reading;
-    struct region_process *region;
-    struct client_request *asking;
-    char *after; /* token of the page before, in hexadecimal; NULL: from the start */
-    uint32_t rows, tries;
-};
+enum { PAGE_ROWS = 1000, STATUS_MS = 10000, ROWS_MAX = 2000000 };
 
 struct ledger_reading {
     struct drive *drive;
@@ -35,13 +24,10 @@ struct ledger_reading {
     struct ledgers_row *rows;
     uint32_t count, cap;
     struct ledger_pairs pairs;
-    uint64_t told; /* rows of all pages */
-    uint32_t waiting;
+    uint64_t rows_read;  /* of all pages */
     const char *failure; /* in the outcome's arena */
-    struct reader readers[SCENARIO_REGIONS_MAX];
+    struct region_calls calls;
 };
-
-static void ask(struct reader *reader);
 
 static bool is_exec(const struct ledger_reading *reading)
 {
@@ -117,15 +103,16 @@ static void add_row(struct ledger_reading *reading, const struct region_process 
     if (!ours)
         return;
     if (json_is_null(json_object_get(loser, "item")))
-        row.stamp = history_stamp(bytes_text(status_text(loser, "version")));
+        row.stamp = history_stamp(bytes_text(json_get_text_or(loser, "version", "")));
     if (list_of(loser) != NULL)
         keep_rows_of_lists(reading, row, list_of(winner), list_of(loser));
     else
         keep_row(reading, &row);
 }
 
-static void finish(struct ledger_reading *reading)
+static void finish(void *context)
 {
+    struct ledger_reading *reading = context;
     struct outcome *outcome = reading->outcome;
     outcome->ledger =
         arena_copy(&outcome->arena, reading->rows == NULL ? "" : (void *)reading->rows,
@@ -137,80 +124,40 @@ static void finish(struct ledger_reading *reading)
     reading->done(reading->context, reading->failure == NULL, reading->failure);
 }
 
-static void reader_done(struct reader *reader)
+static void take_status(void *context, struct region_process *region,
+                        const struct http_answer *answer)
 {
-    struct ledger_reading *reading = reader->reading;
-    check(reading->waiting > 0);
-    if (--reading->waiting == 0)
-        finish(reading);
-}
-
-static bool take_page(struct reader *reader, const json_t *page)
-{
-    const json_t *rows = json_object_get(page, "conflicts");
-    const char *next = json_get_text(page, "next");
-    size_t i;
-    json_t *row;
-    if (!json_is_array(rows))
-        return false;
-    reader->reading->told += json_array_size(rows);
-    json_array_foreach(rows, i, row)
-    {
-        if (is_exec(reader->reading))
-            ledger_pairs_add(&reader->reading->pairs, row, reader->reading->outcome);
-        else
-            add_row(reader->reading, reader->region, row);
-    }
-    free(reader->after);
-    reader->after = next == NULL ? NULL : xstrdup(next);
-    return true;
-}
-
-static void on_status(void *context, const struct http_answer *answer)
-{
-    struct reader *reader = context;
-    json_t *status cleanup(answer_json_free) = answer_json(answer->body);
+    struct ledger_reading *reading = context;
+    json_t *status cleanup(json_release) = region_call_json(answer);
     const json_t *counts = json_object_get(status, "ledger");
-    reader->asking = NULL;
-    reader->reading->pairs.lacking |=
-        counts == NULL || json_get_whole(counts, "trimmed") > 0 || reader->after != NULL;
-    reader_done(reader);
+    (void)region;
+    reading->pairs.lacking |= counts == NULL || json_get_whole(counts, "trimmed") > 0;
 }
 
-static void on_answer(void *context, const struct http_answer *answer)
+static bool take_page(void *context, struct region_process *region, const struct region_page *page)
 {
-    struct reader *reader = context;
-    json_t *page = NULL;
-    reader->asking = NULL;
-    if (answer->status == 200)
-        page = region_json_parse(answer->body);
-    bool good = page != NULL && take_page(reader, page);
-    json_decref(page);
-    if (!good && ++reader->tries < TRIES_MAX && reader->region->state == REGION_RUNNING) {
-        reader->rows = reader->rows / 16 + 1;
-        ask(reader);
-    } else if (!good) {
-        reader->reading->failure =
-            outcome_text(reader->reading->outcome, "%s did not tell its ledger of lost writes: %s",
-                         reader->region->name,
-                         answer->failure == NULL ? "its answer is no page of it" : answer->failure);
-        reader_done(reader);
-    } else if (reader->after != NULL && reader->reading->told < ROWS_MAX) {
-        ask(reader);
-    } else if (is_exec(reader->reading)) {
-        reader->asking = region_get(reader->region, bytes_literal("/tidemark/status"), PAGE_MS,
-                                    on_status, reader);
-    } else {
-        reader_done(reader);
+    struct ledger_reading *reading = context;
+    const char *failure = page->answer->failure;
+    if (page->rows == NULL) {
+        reading->failure =
+            outcome_text(reading->outcome, "%s did not tell its ledger of lost writes: %s",
+                         region->name, failure == NULL ? "its answer is no page of it" : failure);
+        return false;
     }
-}
-
-static void ask(struct reader *reader)
-{
-    struct buf path cleanup(buf_deinit) = {0};
-    buf_printf(&path, "/tidemark/conflicts?limit=%u%s%s", reader->rows,
-               reader->after == NULL ? "" : "&after=", reader->after == NULL ? "" : reader->after);
-    reader->asking = region_get(reader->region, buf_view(&path), PAGE_MS, on_answer, reader);
+    for (size_t i = 0; i < json_array_size(page->rows); i++) {
+        if (is_exec(reading))
+            ledger_pairs_add(&reading->pairs, json_array_get(page->rows, i), reading->outcome);
+        else
+            add_row(reading, region, json_array_get(page->rows, i));
+    }
+    reading->rows_read += json_array_size(page->rows);
+    if (!page->last && reading->rows_read < ROWS_MAX)
+        return true;
+    reading->pairs.lacking |= !page->last;
+    if (is_exec(reading))
+        region_call(&reading->calls, region,
+                    (struct region_call){"/tidemark/status", .timeout_ms = STATUS_MS}, take_status);
+    return false;
 }
 
 struct ledger_reading *ledger_read(struct cluster *cluster, struct drive *drive,
@@ -218,23 +165,20 @@ struct ledger_reading *ledger_read(struct cluster *cluster, struct drive *drive,
                                    void (*done)(void *context, bool good, const char *error),
                                    void *context)
 {
-    struct ledger_reading *reading = xcalloc(1, sizeof(*reading));
-    reading->drive = drive;
-    reading->outcome = outcome;
-    reading->done = done;
-    reading->context = context;
+    const struct region_pages pages = {"limit", PAGE_ROWS, .spare_tries = 1, .take = take_page};
+    struct ledger_reading *reading = xmalloc(sizeof(*reading));
+    *reading =
+        (struct ledger_reading){drive, outcome, done, context, .calls = {reading, .done = finish}};
     for (uint32_t i = 0; i < cluster->region_count; i++) {
-        struct reader *reader = &reading->readers[i];
-        *reader =
-            (struct reader){.reading = reading, .region = &cluster->regions[i], .rows = PAGE_ROWS};
-        reading->pairs.lacking |=
-            !reader->region->witness && reader->region->state != REGION_RUNNING;
-        if (reader->region->witness || reader->region->state != REGION_RUNNING)
+        struct region_process *region = &cluster->regions[i];
+        if (region->witness)
             continue;
-        reading->waiting++;
-        ask(reader);
+        if (region->state == REGION_RUNNING)
+            region_call_pages(&reading->calls, region, pages);
+        else
+            reading->pairs.lacking = true;
     }
-    if (reading->waiting > 0)
+    if (region_call_is_open(&reading->calls, NULL))
         return reading;
     ledger_free(reading);
     return NULL;
@@ -244,11 +188,7 @@ void ledger_free(struct ledger_reading *reading)
 {
     if (reading == NULL)
         return;
-    for (uint32_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
-        if (reading->readers[i].asking != NULL)
-            client_cancel(reading->readers[i].asking);
-        free(reading->readers[i].after);
-    }
+    region_call_cancel(&reading->calls);
     ledger_pairs_deinit(&reading->pairs);
     free(reading->rows);
     free(reading);

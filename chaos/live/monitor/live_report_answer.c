@@ -66,13 +66,13 @@ static void say_incomplete(const struct live_report_job *job, struct buf *to)
 static json_t *counts_of(const struct missing_writes *missing, bool complete)
 {
     uint32_t counts[MISSING_REASON_COUNT + 1] = {0};
-    json_t *told = json_object();
+    json_t *json = json_object();
     for (uint32_t i = 0; i < missing->count; i++)
         counts[missing->at[i].doubtful ? MISSING_REASON_COUNT : missing->at[i].reason]++;
     for (enum missing_reason i = 0; i <= MISSING_REASON_COUNT; i++)
-        json_object_set_new(told, i == MISSING_REASON_COUNT ? "doubtful" : lost_reason_name(i),
+        json_object_set_new(json, i == MISSING_REASON_COUNT ? "doubtful" : lost_reason_name(i),
                             complete || counts[i] > 0 ? json_integer(counts[i]) : json_null());
-    return told;
+    return json;
 }
 
 /* The members that both kinds of JSON answer have. `judged`: all writes could be judged. */

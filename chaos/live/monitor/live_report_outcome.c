@@ -61,12 +61,13 @@ static void note_lasting_denials(const struct cluster *cluster, struct outcome *
 {
     for (uint8_t i = 0; i < cluster->region_count; i++) {
         const struct region_process *region = &cluster->regions[i];
-        json_t *names cleanup(json_release) =
-            region->wiped ? NULL : status_denied_tables(region->last_tables);
-        for (size_t j = 0; j < json_array_size(names); j++)
-            outcome_event(outcome, outcome->ended_ns, i, "denying",
-                          "A resource policy in %s still denies the replication of table %s.",
-                          region->name, json_string_value(json_array_get(names, j)));
+        if (region->wiped || region->last_status == NULL)
+            continue;
+        status_each(table, region->last_status->tables)
+            if (table->denied)
+                outcome_event(outcome, outcome->ended_ns, i, "denying",
+                              "A resource policy in %s still denies the replication of table %s.",
+                              region->name, table->name);
     }
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A start, one or two questions, and an end. */
+/* Starts a Region on a lost disk, asks it one or two questions, and kills it. */
 
 #include "chaos/live/monitor/recount.h"
 
@@ -12,6 +12,7 @@
 
 #include "chaos/base/text/text.h"
 #include "chaos/inject/disk.h"
+#include "chaos/live/cluster/region_call.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -62,32 +63,26 @@ static void on_exited(void *context, int code, int signal)
 static void on_answer(void *context, const struct http_answer *answer)
 {
     struct recount *recount = context;
-    json_t *response = NULL;
+    struct region_status *status cleanup(status_release) = region_call_status(answer);
     recount->asking = NULL;
-    if (answer->status == 200)
-        response = json_loadb((const char *)answer->body.at, answer->body.len, 0, NULL);
     struct buf why cleanup(buf_deinit) = {0};
-    if (json_is_object(response)) {
-        replica_history_read_disk(recount->replicas, &recount->loss, response);
+    if (status->json != NULL) {
+        replica_history_read_disk(recount->replicas, &recount->loss, status);
         recount->count = replica_history_count_lost(recount->replicas, recount->living, &why);
     } else {
         buf_append_text(&why, "the logs of the lost data could not be read");
     }
     if (recount->count == UINT64_MAX)
-        snprintf(recount->error, sizeof(recount->error), "%.*s", (int)why.len,
-                 (const char *)why.at);
-    json_decref(response);
+        snprintf(recount->error, sizeof(recount->error), "%s", buf_text(&why));
     recount_stop(recount);
 }
 
 static void ask(struct recount *recount, const char *path,
                 void (*done)(void *context, const struct http_answer *answer))
 {
-    const struct http_header headers[] = {{bytes_literal("host"), bytes_text(recount->dial)}};
     const struct client_call call = {.method = bytes_literal("GET"),
                                      .path = bytes_text(path),
-                                     .headers = headers,
-                                     .header_count = array_len(headers),
+
                                      .timeout_ms = ASK_MS};
     recount->asking = client_send(recount->client, &call, done, recount);
 }
@@ -95,9 +90,7 @@ static void ask(struct recount *recount, const char *path,
 static void on_strays(void *context, const struct http_answer *answer)
 {
     struct recount *recount = context;
-    if (answer->status == 200)
-        recount->strays =
-            json_loadb((const char *)answer->body.at, answer->body.len, JSON_ALLOW_NUL, NULL);
+    recount->strays = region_call_json(answer);
     ask(recount, "/tidemark/status", on_answer);
 }
 

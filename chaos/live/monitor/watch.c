@@ -8,13 +8,10 @@
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "chaos/base/os/process_usage.h"
-#include "chaos/base/text/json_get.h"
 #include "chaos/live/cluster/traffic.h"
 #include "chaos/live/monitor/watch_internal.h"
-#include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -29,23 +26,17 @@ enum {
 /* ---- Reading a status ---- */
 
 /* Over all tables and peers: writes that some Region lacks, and the age of the oldest. */
-static void read_lag(const struct watch *watch, const json_t *response, uint64_t *ret_pending,
-                     uint64_t *ret_ms)
+static void read_lag(const struct watch *watch, const struct region_status *status,
+                     uint64_t *ret_pending, uint64_t *ret_ms)
 {
-    size_t i, j;
-    json_t *table, *peer;
     uint64_t pending = 0, oldest = 0;
-    json_array_foreach(json_object_get(response, "tables"), i, table)
-    {
+    status_each(table, status->tables) {
         uint64_t most = 0;
-        if (!watch_counts(watch, status_text(table, "name")))
+        if (!watch_counts(watch, table->name))
             continue;
-        json_array_foreach(json_object_get(table, "replication"), j, peer)
-        {
-            uint64_t ms = json_get_whole(peer, "oldest_ms"),
-                     count = json_get_whole(peer, "pending");
-            oldest = ms > oldest ? ms : oldest;
-            most = count > most ? count : most;
+        status_each(peer, table->peers) {
+            oldest = peer->oldest_ms > oldest ? peer->oldest_ms : oldest;
+            most = peer->pending > most ? peer->pending : most;
         }
         pending += most;
     }
@@ -58,20 +49,13 @@ static void read_lag(const struct watch *watch, const json_t *response, uint64_t
 static bool is_settled(const struct watched *region)
 {
     const struct watch *watch = region->watch;
-    size_t i, j;
-    json_t *table, *peer;
-    json_array_foreach(json_object_get(region->response, "tables"), i, table)
-    {
+    status_each(table, region->status->tables) {
         uint64_t members = watch_members(watch, table);
         uint64_t served = UINT64_C(1) << (region - watch->regions);
-        json_array_foreach(json_object_get(table, "replication"), j, peer)
-        {
-            if (json_get_whole(peer, "pending") == 0 && json_get_flag(peer, "connected"))
-                served |= replica_history_region(&watch->replicas, status_text(peer, "to"));
-        }
-        if (members != 0 && !json_has_text(table, "status", "ACTIVE"))
-            return false;
-        if ((members & ~served) != 0 && !json_has_text(table, "mode", "strong"))
+        status_each(peer, table->peers)
+            if (peer->pending == 0 && peer->connected)
+                served |= replica_history_region(&watch->replicas, peer->to);
+        if ((members != 0 && !table->active) || ((members & ~served) != 0 && !table->strong))
             return false;
     }
     return true;
@@ -92,7 +76,7 @@ static uint64_t dead_regions(const struct watch *watch)
 static void remember(struct watched *region)
 {
     struct watch *watch = region->watch;
-    const struct replica_history_answer answer = {.status = region->response,
+    const struct replica_history_answer answer = {.status = region->status,
                                                   .region = (uint8_t)(region - watch->regions),
                                                   .start = region->start,
                                                   .asked_ns = region->asked_ns,
@@ -101,7 +85,7 @@ static void remember(struct watched *region)
     replica_history_hear(&watch->replicas, &answer);
     if (watch->heir_ns != 0)
         replica_history_hear(&watch->heir, &answer);
-    region_keep_status(region->region, region->response);
+    region_keep_status(region->region, region->status);
     traffic_hear_status(watch->cluster->traffic, answer.region, answer.start, answer.status,
                         watch->cluster->loop->mono_ns);
 }
@@ -110,51 +94,44 @@ static void serve_waits(struct watch *watch);
 
 static void take_answer(struct watched *region, const struct http_answer *answer)
 {
-    json_t *response = NULL;
-    if (answer->status == 200)
-        response = json_loadb((const char *)answer->body.at, answer->body.len, 0, NULL);
-    if (!json_is_object(response) || region->asked_start != region->start) {
-        json_decref(response);
+    struct region_status *status cleanup(status_release) = region_call_status(answer);
+    if (status->json == NULL || region->asked_start != region->start) {
         region->settled = 0;
         return;
     }
-    json_decref(region->response);
-    region->response = response;
-    region->said_bytes = answer->body.len;
-    region->said_asked_ns = region->asked_ns;
-    region->had_tables |= json_array_size(json_object_get(response, "tables")) > 0;
+    status_release(&region->status);
+    region->status = status_ref(status);
+    region->status_bytes = answer->body.len;
+    region->status_asked_ns = region->asked_ns;
+    region->had_tables |= status->tables.count > 0;
     remember(region);
     watch_tell_denials(region);
     region->settled = is_settled(region) ? region->settled + 1 : 0;
 }
 
-static void on_answer(void *context, const struct http_answer *answer)
+static void on_answer(void *context, struct region_process *process,
+                      const struct http_answer *answer)
 {
-    struct watched *region = context;
-    region->asking = NULL;
+    struct watch *watch = context;
+    struct watched *region = &watch->regions[process->index];
     region->ended_asked_ns = region->asked_ns;
     take_answer(region, answer);
-    serve_waits(region->watch);
+    serve_waits(watch);
 }
 
+/* Does nothing while a question is out. */
 static void ask(struct watched *region, uint64_t now_ns)
 {
     char path[64];
+    if (region_call_is_open(&region->watch->calls, region->region))
+        return;
     snprintf(path, sizeof(path), "/tidemark/status?removed_from=%" PRIu64,
-             json_get_whole(region->response, "removed_count"));
-    const struct http_header headers[] = {
-        {bytes_literal("host"), bytes_text(region->region->dial)},
-        {bytes_literal("accept"), bytes_literal("application/json")},
-    };
-    const struct client_call call = {.method = bytes_literal("GET"),
-                                     .path = bytes_text(path),
-                                     .headers = headers,
-                                     .header_count = array_len(headers),
-                                     .timeout_ms = ASK_MS};
+             region->status->removed_count);
     region->asked_ns = now_ns;
     region->asked_start = region->start;
     region->asked_dead = dead_regions(region->watch);
-    region->asking = client_send(region->region->admin, &call, on_answer, region);
+    region_call(&region->watch->calls, region->region,
+                (struct region_call){path, .timeout_ms = ASK_MS}, on_answer);
 }
 
 /* What a process has said is of no worth for the next one, nor once it is dead. */
@@ -164,9 +141,9 @@ static void forget_former(struct watched *region)
         return;
     region->start = region->region->starts;
     region->settled = 0;
-    region->said_asked_ns = region->ended_asked_ns = 0;
-    json_decref(region->response);
-    region->response = NULL;
+    region->status_asked_ns = region->ended_asked_ns = 0;
+    status_release(&region->status);
+    region->status = status_parse(NULL);
 }
 
 /* Asks the running Regions that have not been asked since then. True: all have answered, or failed
@@ -181,8 +158,7 @@ static bool hear_all(struct watch *watch, uint64_t since_ns)
             continue;
         all = false;
         loop_update_time(watch->cluster->loop);
-        if (region->asking == NULL)
-            ask(region, watch->cluster->loop->mono_ns);
+        ask(region, watch->cluster->loop->mono_ns);
     }
     return all;
 }
@@ -209,16 +185,16 @@ size_t watch_answer_bytes(const struct watch *watch)
 {
     size_t bytes = 0;
     for (uint32_t i = 0; i < watch->count; i++)
-        bytes += watch->regions[i].said_bytes;
+        bytes += watch->regions[i].status_bytes;
     return bytes;
 }
 
 /* `up` asks seldom, so there the age of an answer says nothing. */
 static bool is_up(const struct watched *region, uint64_t now_ns)
 {
-    bool fresh = region->watch->outcome->ongoing ? region->said_asked_ns == region->ended_asked_ns
-                                                 : region->said_asked_ns + FRESH_NS > now_ns;
-    return region->region->state == REGION_RUNNING && region->response != NULL && fresh;
+    bool fresh = region->watch->outcome->ongoing ? region->status_asked_ns == region->ended_asked_ns
+                                                 : region->status_asked_ns + FRESH_NS > now_ns;
+    return region->region->state == REGION_RUNNING && region->status->json != NULL && fresh;
 }
 
 /* ---- Samples ---- */
@@ -227,7 +203,7 @@ static void tell_leaders(struct watch *watch, uint64_t now_ns)
 {
     uint64_t leaders = watch_leaders(watch);
     for (uint32_t i = 0; i < watch->count; i++) {
-        uint32_t leads = status_leads(watch->regions[i].response);
+        uint32_t leads = watch->regions[i].status->leads;
         if ((leaders & ~watch->leaders) >> i & 1)
             outcome_event(watch->outcome, now_ns, (uint8_t)i, "leader", "leads %u group%s", leads,
                           leads == 1 ? "" : "s");
@@ -269,16 +245,14 @@ void watch_sample(struct watch *watch, uint64_t now_ns)
         sample->region[i].descriptors = region->descriptors;
         if (!is_up(region, now_ns))
             continue;
-        const json_t *clock = json_object_get(region->response, "clock");
-        read_lag(watch, region->response, &pending, &oldest_ms);
+        read_lag(watch, region->status, &pending, &oldest_ms);
         sample->region[i].up = true;
-        sample->region[i].leads = status_leads(region->response);
+        sample->region[i].leads = region->status->leads;
         sample->region[i].pending = pending;
         sample->region[i].lag_ns =
             oldest_ms > UINT64_MAX / 1000000 ? UINT64_MAX : oldest_ms * 1000000;
-        sample->region[i].clock_offset_ns = json_get_integer(clock, "offset_ms") * 1000000;
-        sample->region[i].conflicts =
-            json_get_whole(json_object_get(region->response, "conflicts"), "rows");
+        sample->region[i].clock_offset_ns = region->status->clock_offset_ms * 1000000;
+        sample->region[i].conflicts = region->status->conflicts;
         tell_changes(region, sample->region[i].leads, sample->region[i].conflicts, now_ns);
     }
 }
@@ -293,7 +267,7 @@ void watch_tick(struct watch *watch, uint64_t now_ns)
                                &region->descriptors);
         if (region->region->state != REGION_RUNNING)
             region->settled = 0;
-        else if (region->asking == NULL)
+        else
             ask(region, now_ns);
     }
     watch->ticks++;
@@ -312,6 +286,7 @@ struct watch *watch_new(struct cluster *cluster, struct outcome *outcome)
     struct watch *watch = xcalloc(1, sizeof(*watch));
     watch->cluster = cluster;
     watch->outcome = outcome;
+    watch->calls.context = watch;
     replica_history_init(&watch->replicas, outcome->scenario);
     replica_history_init(&watch->heir, outcome->scenario);
     list_init(&watch->waits);
@@ -326,6 +301,7 @@ void watch_add_regions(struct watch *watch)
         watch->regions[watch->count] =
             (struct watched){.watch = watch,
                              .region = &watch->cluster->regions[watch->count],
+                             .status = status_parse(NULL),
                              .denial_ms = watch->cluster->loop->wall_ms};
 }
 
@@ -333,10 +309,9 @@ void watch_free(struct watch *watch)
 {
     if (watch == NULL)
         return;
+    region_call_cancel(&watch->calls);
     for (uint32_t i = 0; i < watch->count; i++) {
-        if (watch->regions[i].asking != NULL)
-            client_cancel(watch->regions[i].asking);
-        json_decref(watch->regions[i].response);
+        status_release(&watch->regions[i].status);
         json_decref(watch->regions[i].denied);
     }
     for (struct list *link; (link = list_take(&watch->waits)) != NULL;) {
@@ -369,13 +344,13 @@ static size_t past_bytes(const struct replica_history *replicas)
 uint64_t watch_renew_history(struct watch *watch, size_t past_bytes_max)
 {
     if (past_bytes(watch->heir_ns == 0 ? &watch->replicas : &watch->heir) <= past_bytes_max)
-        return watch->census_ns;
+        return watch->history_ns;
     if (watch->heir_ns != 0) {
         replica_history_deinit(&watch->replicas);
         watch->replicas = watch->heir;
-        watch->census_ns = watch->heir_ns;
+        watch->history_ns = watch->heir_ns;
         replica_history_init(&watch->heir, watch->outcome->scenario);
     }
     watch->heir_ns = uv_hrtime();
-    return watch->census_ns;
+    return watch->history_ns;
 }

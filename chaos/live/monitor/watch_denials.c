@@ -23,18 +23,16 @@ static void tell(const struct watched *region, const char *kind, const char *tab
 
 void watch_tell_denials(struct watched *region)
 {
-    if (!json_get_flag(region->response, "ready"))
+    if (!region->status->ready)
         return;
-    json_t *before cleanup(json_release) = region->denied, *table;
-    uint64_t told_ms = region->denial_ms;
-    size_t i;
+    json_t *before cleanup(json_release) = region->denied;
+    uint64_t noted_ms = region->denial_ms;
     region->denied = json_object();
-    json_array_foreach(json_object_get(region->response, "tables"), i, table)
-    {
-        const char *name = status_text(table, "name");
-        uint64_t changed_ms = json_get_whole(table, "denial_changed_ms");
+    status_each(table, region->status->tables) {
+        const char *name = table->name;
+        uint64_t changed_ms = table->denial_changed_ms;
         bool was = json_object_get(before, name) != NULL;
-        bool is = json_get_flag(table, "denied");
+        bool is = table->denied;
         if (!watch_counts(region->watch, name))
             continue;
         if (is && !was)
@@ -42,7 +40,7 @@ void watch_tell_denials(struct watched *region)
         /* A reset takes the time of the last change back, and drops the earlier events too. */
         else if (!is && was && changed_ms > 0 && changed_ms >= json_get_whole(before, name))
             tell(region, "allowed", name, "no longer denies");
-        else if (!is && !was && changed_ms > told_ms)
+        else if (!is && !was && changed_ms > noted_ms)
             tell(region, "denied", name, "briefly denied");
         if (is)
             json_object_set_new(region->denied, name, json_integer((json_int_t)changed_ms));

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the last answers of the Regions say together: whether they are equal, and who leads. */
+/* Compares the Regions' last answers: whether they are equal, and who leads. */
 
-#include "chaos/base/text/json_get.h"
+#include <string.h>
+
 #include "chaos/live/monitor/watch_internal.h"
 
 enum { SETTLED_ANSWERS = 2 };
@@ -10,8 +11,8 @@ enum { SETTLED_ANSWERS = 2 };
 
 static bool is_known(const struct watched *region, uint64_t since_ns)
 {
-    return region->region->state == REGION_RUNNING && region->response != NULL &&
-           region->said_asked_ns >= since_ns;
+    return region->region->state == REGION_RUNNING && region->status->json != NULL &&
+           region->status_asked_ns >= since_ns;
 }
 
 static bool all_known(const struct watch *watch, uint64_t since_ns)
@@ -27,7 +28,7 @@ uint64_t watch_gone(const struct watch *watch, uint64_t since_ns)
     uint64_t gone = 0;
     for (uint32_t i = 0; i < watch->count; i++) {
         const struct watched *region = &watch->regions[i];
-        bool has = json_array_size(json_object_get(region->response, "tables")) > 0;
+        bool has = region->status->tables.count > 0;
         if (!region->region->witness && region->had_tables && is_known(region, since_ns) && !has)
             gone |= UINT64_C(1) << i;
     }
@@ -39,87 +40,70 @@ uint64_t watch_tombstones(const struct watch *watch, uint64_t since_ns)
     uint64_t count = 0;
     for (uint32_t i = 0; i < watch->count; i++) {
         const struct watched *region = &watch->regions[i];
-        size_t j;
-        json_t *table;
         if (region->region->witness || region->region->state == REGION_DEAD)
             continue;
         if (!is_known(region, since_ns))
             return UINT64_MAX;
-        json_array_foreach(json_object_get(region->response, "tables"), j, table) count +=
-            json_get_whole(table, "tombstones");
+        status_each(table, region->status->tables)
+            count += table->tombstones;
     }
     return count;
 }
 
 /* The member's own view of a group; NULL if it has none. */
-static const json_t *find_group(const struct watched *region, const json_t *group)
+static const struct status_group *find_group(const struct watched *region,
+                                             const struct status_group *group)
 {
-    size_t i;
-    json_t *own;
-    json_array_foreach(json_object_get(region->response, "groups"), i,
-                       own) if (json_has_text(own, "id", status_text(group, "id")) &&
-                                json_get_whole(own, "partition") ==
-                                    json_get_whole(group, "partition")) return own;
+    status_each(own, region->status->groups)
+        if (strcmp(own->id, group->id) == 0 && own->partition == group->partition)
+            return own;
     return NULL;
 }
 
 /* A data member has applied what anyone has, and follows a leader or is it. */
-static bool member_caught_up(const struct watched *region, const json_t *own, uint64_t last)
+static bool member_caught_up(const struct watched *region, const struct status_group *own,
+                             uint64_t last)
 {
     if (own == NULL)
         return region->region->witness;
-    if (strcmp(status_text(own, "standing"), "full") != 0)
-        return false;
-    return json_get_flag(own, "witness") ||
-           (json_get_whole(own, "applied") == last && *status_text(own, "leader") != 0);
+    return own->full && (own->witness || (own->applied == last && own->has_leader));
 }
 
-static bool group_caught_up(const struct watch *watch, const json_t *group)
+static bool group_caught_up(const struct watch *watch, const struct status_group *group)
 {
-    uint64_t last = 0, members = 0;
-    size_t j;
-    json_t *member;
-    json_array_foreach(json_object_get(group, "members"), j, member)
-    {
-        if (json_is_string(member))
-            members |= replica_history_region(&watch->replicas, json_string_value(member));
-    }
+    uint64_t last = 0;
     for (uint32_t i = 0; i < watch->count; i++) {
-        const json_t *own = find_group(&watch->regions[i], group);
-        if (own != NULL && json_get_whole(own, "last") > last)
-            last = json_get_whole(own, "last");
+        const struct status_group *own = find_group(&watch->regions[i], group);
+        if (own != NULL && own->last > last)
+            last = own->last;
     }
     for (uint32_t i = 0; i < watch->count; i++)
-        if (members >> i & 1 &&
+        if (group->member_id_set >> watch->regions[i].region->id & 1 &&
             !member_caught_up(&watch->regions[i], find_group(&watch->regions[i], group), last))
             return false;
     return true;
 }
 
-static bool group_led(const struct watch *watch, const json_t *group)
+static bool group_led(const struct watch *watch, const struct status_group *group)
 {
     uint32_t leaders = 0;
     for (uint32_t i = 0; i < watch->count; i++) {
-        const json_t *own = find_group(&watch->regions[i], group);
-        leaders += own != NULL && json_get_flag(own, "leads") && json_get_flag(own, "serving");
+        const struct status_group *own = find_group(&watch->regions[i], group);
+        leaders += own != NULL && own->leads && own->serving;
     }
     return leaders == 1;
 }
 
 /* Of every group that some member knows. */
 static bool all_groups(const struct watch *watch, uint64_t since_ns,
-                       bool (*holds)(const struct watch *watch, const json_t *group))
+                       bool (*holds)(const struct watch *watch, const struct status_group *group))
 {
-    size_t j;
-    json_t *group;
     if (!all_known(watch, since_ns))
         return false;
     for (uint32_t i = 0; i < watch->count; i++)
-        json_array_foreach(json_object_get(watch->regions[i].response, "groups"), j, group)
-        {
-            if (watch_counts(watch, status_text(group, "table")) && !holds(watch, group))
+        status_each(group, watch->regions[i].status->groups)
+            if (watch_counts(watch, group->table) && !holds(watch, group))
                 return false;
-        }
     return true;
 }
 
@@ -133,16 +117,23 @@ bool watch_led(const struct watch *watch, uint64_t since_ns)
     return all_groups(watch, since_ns, group_led);
 }
 
+static const struct status_table *find_table(const struct watched *region, const char *id)
+{
+    status_each(table, region->status->tables)
+        if (strcmp(table->id, id) == 0)
+            return table;
+    return NULL;
+}
+
 /* Every Region that shall have the table has it, with as many items. */
-static bool table_converged(const struct watch *watch, const json_t *table)
+static bool table_converged(const struct watch *watch, const struct status_table *table)
 {
     uint64_t members = watch_members(watch, table);
     for (uint32_t i = 0; i < watch->count; i++) {
         if (!(members >> i & 1))
             continue;
-        const json_t *other =
-            status_find_table(watch->regions[i].response, status_text(table, "id"));
-        if (other == NULL || json_get_whole(other, "items") != json_get_whole(table, "items"))
+        const struct status_table *other = find_table(&watch->regions[i], table->id);
+        if (other == NULL || other->items != table->items)
             return false;
     }
     return true;
@@ -152,8 +143,6 @@ static bool table_converged(const struct watch *watch, const json_t *table)
  * of one Region alone. */
 bool watch_converged(const struct watch *watch, uint64_t since_ns)
 {
-    size_t j;
-    json_t *table;
     for (uint32_t i = 0; i < watch->count; i++) {
         const struct watched *region = &watch->regions[i];
         if (region->region->witness)
@@ -162,11 +151,9 @@ bool watch_converged(const struct watch *watch, uint64_t since_ns)
             return false;
     }
     for (uint32_t i = 0; i < watch->count; i++)
-        json_array_foreach(json_object_get(watch->regions[i].response, "tables"), j, table)
-        {
+        status_each(table, watch->regions[i].status->tables)
             if (!table_converged(watch, table))
                 return false;
-        }
     return watch_caught_up(watch, since_ns) && watch_led(watch, since_ns);
 }
 
@@ -174,14 +161,14 @@ bool watch_converged(const struct watch *watch, uint64_t since_ns)
 
 static bool may_lead(const struct watched *region)
 {
-    return region->region->process != NULL && region->response != NULL;
+    return region->region->process != NULL && region->status->json != NULL;
 }
 
 uint64_t watch_leaders(const struct watch *watch)
 {
     uint64_t leaders = 0;
     for (uint32_t i = 0; i < watch->count; i++)
-        if (may_lead(&watch->regions[i]) && status_leads(watch->regions[i].response) > 0)
+        if (may_lead(&watch->regions[i]) && watch->regions[i].status->leads > 0)
             leaders |= UINT64_C(1) << i;
     return leaders;
 }
@@ -192,13 +179,10 @@ uint8_t watch_leader_of(const struct watch *watch, const char *table)
     uint32_t most = 0;
     for (uint32_t i = 0; i < watch->count; i++) {
         uint32_t leads = 0;
-        size_t j;
-        json_t *group;
         if (!may_lead(&watch->regions[i]))
             continue;
-        json_array_foreach(json_object_get(watch->regions[i].response, "groups"), j, group) leads +=
-            json_get_flag(group, "leads") &&
-            (table == NULL || strcmp(status_text(group, "table"), table) == 0);
+        status_each(group, watch->regions[i].status->groups)
+            leads += group->leads && (table == NULL || strcmp(group->table, table) == 0);
         if (leads > most) {
             most = leads;
             best = (uint8_t)i;

@@ -5,21 +5,20 @@
 /* watch.c asks the Regions and takes samples. watch_holds.c answers questions about their last
  * answers. */
 
+#include "chaos/live/cluster/region_call.h"
 #include "chaos/live/monitor/watch.h"
-#include "chaos/live/status/status.h"
 
 struct watched {
     struct watch *watch;
     struct region_process *region;
-    struct client_request *asking; /* NULL: no question is out */
-    uint64_t asked_ns;             /* the question that is out */
-    uint64_t start;                /* of its processes, the one that what is here is of */
-    uint64_t asked_start;          /* the question that is out went to this one */
-    uint64_t asked_dead;           /* the Regions that were dead then */
-    uint64_t said_asked_ns;        /* when the answer was asked for; 0: there is none */
-    uint64_t ended_asked_ns;       /* likewise, of the last question that has ended, well or not */
-    json_t *response;
-    size_t said_bytes;
+    uint64_t asked_ns;            /* the question that is out */
+    uint64_t start;               /* of its processes, the one that what is here is of */
+    uint64_t asked_start;         /* the question that is out went to this one */
+    uint64_t asked_dead;          /* the Regions that were dead then */
+    uint64_t status_asked_ns;     /* when the answer was asked for; 0: there is none */
+    uint64_t ended_asked_ns;      /* likewise, of the last question that has ended, well or not */
+    struct region_status *status; /* its last answer; empty if there is none */
+    size_t status_bytes;
     json_t *denied;     /* denial_changed_ms of each table that was last heard to be denied */
     uint64_t denial_ms; /* the latest change of a denial that it has told */
     uint32_t leads_told;
@@ -33,8 +32,8 @@ struct watched {
 
 struct watch {
     struct replica_history replicas;
-    struct replica_history heir; /* watch_renew_history */
-    uint64_t census_ns, heir_ns; /* when each was begun; 0: at the start, and there is no heir */
+    struct replica_history heir;  /* watch_renew_history */
+    uint64_t history_ns, heir_ns; /* when each was begun; 0: at the start, and there is no heir */
     struct list waits;
     uint32_t losses_told;
     struct cluster *cluster;
@@ -43,6 +42,7 @@ struct watch {
     uint64_t leaders; /* bits, as last told */
     struct watched regions[SCENARIO_REGIONS_MAX];
     uint32_t count;
+    struct region_calls calls;
 };
 
 /* watch_denials.c. Tells of each denial of replication that has begun or ended since the Region's
@@ -55,10 +55,9 @@ static inline bool watch_counts(const struct watch *watch, const char *name)
 }
 
 /* The Regions that must hold this table of a status before all have settled. */
-static inline uint64_t watch_members(const struct watch *watch, const json_t *shown)
+static inline uint64_t watch_members(const struct watch *watch, const struct status_table *shown)
 {
-    const struct replica_table *table =
-        replica_history_find(&watch->replicas, status_text(shown, "id"));
+    const struct replica_table *table = replica_history_find(&watch->replicas, shown->id);
     return table != NULL && table->counted
                ? replica_history_members(&watch->replicas, table, UINT64_MAX)
                : 0;

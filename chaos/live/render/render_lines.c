@@ -3,7 +3,6 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/live/render/render_internal.h"
-#include "chaos/live/status/status.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -278,5 +277,5 @@ void render_absent(const json_t *replica, struct buf *to)
     buf_printf(to,
                "table %s has a replica in %s, which is not in this cluster and gets no writes: "
                "name it in `up --regions`",
-               status_text(replica, "table"), status_text(replica, "region"));
+               json_get_text_or(replica, "table", ""), json_get_text_or(replica, "region", ""));
 }

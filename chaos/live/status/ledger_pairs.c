@@ -4,7 +4,6 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
 #include "chaos/journal/key.h"
-#include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hex.h"
 #include "region/api/json/json.h"
@@ -14,7 +13,7 @@ enum { SEEN_LEN_MAX = 1024 };
 static bool read_side(const json_t *side, struct version *ret, bool *ret_deleted)
 {
     uint8_t encoded[VERSION_ENCODED_LEN];
-    struct bytes order = bytes_text(status_text(side, "order"));
+    struct bytes order = bytes_text(json_get_text_or(side, "order", ""));
     *ret_deleted = json_is_null(json_object_get(side, "item"));
     if (order.len != 2 * sizeof(encoded) || !hex_decode(order, encoded))
         return false;
@@ -24,7 +23,7 @@ static bool read_side(const json_t *side, struct version *ret, bool *ret_deleted
 
 static const char *copy_seen(const json_t *row, const char *side, struct arena *arena)
 {
-    const char *seen = status_text(json_object_get(row, side), "seen");
+    const char *seen = json_get_text_or(json_object_get(row, side), "seen", "");
     return seen[0] == 0 || strlen(seen) > SEEN_LEN_MAX ? NULL
                                                        : bytes_copy_text(arena, bytes_text(seen));
 }
@@ -32,7 +31,7 @@ static const char *copy_seen(const json_t *row, const char *side, struct arena *
 void ledger_pairs_add(struct ledger_pairs *pairs, const json_t *row, struct outcome *outcome)
 {
     const struct scenario_cluster *cluster = &outcome->scenario->cluster;
-    const char *table = status_text(row, "table");
+    const char *table = json_get_text_or(row, "table", "");
     struct final_conflict pair = {.late = json_has_text(row, "kind", "late")};
     struct buf key cleanup(buf_deinit) = {0};
     if (table_name_allowed(table) && !scenario_counts_table(outcome->scenario, table))
@@ -73,11 +72,11 @@ static int pair_order(const void *a, const void *b)
 void ledger_pairs_conclude(struct ledger_pairs *pairs, struct outcome *outcome)
 {
     struct final_conflict *rows = (void *)pairs->rows.at;
-    size_t told = pairs->rows.len / sizeof(*rows);
+    size_t row_count = pairs->rows.len / sizeof(*rows);
     uint32_t count = 0;
-    if (told > 0)
-        qsort(rows, told, sizeof(*rows), pair_order);
-    for (size_t i = 0; i < told; i++) {
+    if (row_count > 0)
+        qsort(rows, row_count, sizeof(*rows), pair_order);
+    for (size_t i = 0; i < row_count; i++) {
         if (count == 0 || pair_order(&rows[count - 1], &rows[i]) != 0)
             rows[count++] = rows[i];
         rows[count - 1].regions |= rows[i].regions;

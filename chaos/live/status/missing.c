@@ -4,7 +4,6 @@
 #include "chaos/live/status/missing.h"
 
 #include "chaos/base/text/json_get.h"
-#include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hex.h"
@@ -44,7 +43,7 @@ static bool is_overtaken(const json_t *row)
 
 static const char *loser_of(const json_t *row)
 {
-    return status_text(json_object_get(row, "loser"), "order");
+    return json_get_text_or(json_object_get(row, "loser"), "order", "");
 }
 
 /* The row of a lost write names a winner that had not seen it, so it is the one to be told. */
@@ -78,7 +77,7 @@ static bool may_live_on(const struct judged_row *at, const json_t *row, const js
 
 static void note_noticer(json_t *noticed, const json_t *row)
 {
-    uint16_t region = region_id_find(bytes_text(status_text(row, "detected_in")));
+    uint16_t region = region_id_find(bytes_text(json_get_text_or(row, "detected_in", "")));
     uint64_t regions = (uint64_t)json_get_integer(noticed, loser_of(row));
     json_object_set_new(noticed, loser_of(row),
                         json_integer((json_int_t)(regions | UINT64_C(1) << region)));

@@ -12,6 +12,7 @@
 #include <jansson.h>
 #include <uthash.h>
 
+#include "chaos/live/status/status.h"
 #include "conflict/base/arena.h"
 #include "conflict/region_id.h"
 #include "conflict/version.h"
@@ -60,7 +61,7 @@ void positions_init(struct positions *sample, uint64_t regions);
 void positions_deinit(struct positions *sample);
 /* Takes the /tidemark/status of a Region that has not been heard. The Region stays unheard if it is
  * not ready, if its status is malformed, or beyond POSITIONS_BYTES_MAX. */
-void positions_hear(struct positions *sample, uint16_t region, const json_t *status);
+void positions_hear(struct positions *sample, uint16_t region, const struct region_status *status);
 const struct positions_table *positions_find(const struct positions *sample, const char *id);
 
 /* What these Regions have of one partition together, of the writes made in `origin`. */

@@ -6,7 +6,6 @@
 
 #include "chaos/live/status/replica_history.h"
 
-#include "chaos/base/text/json_get.h"
 #include "chaos/live/status/status.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
@@ -92,10 +91,10 @@ uint64_t replica_history_copy_writes(const struct replica_copy *copy)
 
 /* ---- Reading one table ---- */
 
-static void read_family(struct replica_history *replicas, const json_t *shown,
+static void read_family(struct replica_history *replicas, const struct status_table *shown,
                         struct replica_table *table)
 {
-    const char *id = status_text(shown, "first_id");
+    const char *id = shown->first_id;
     if (strlen(id) != STATUS_ID_LEN)
         return;
     if (table->family == NULL)
@@ -106,14 +105,14 @@ static void read_family(struct replica_history *replicas, const json_t *shown,
 }
 
 /* NULL: it is left out. */
-static struct replica_table *read_table(struct replica_history *replicas, const json_t *shown)
+static struct replica_table *read_table(struct replica_history *replicas,
+                                        const struct status_table *shown)
 {
-    const char *id = status_text(shown, "id"), *name = status_text(shown, "name");
-    uint64_t partitions = json_get_whole(shown, "partitions");
+    const char *id = shown->id, *name = shown->name;
     struct replica_table *table = find(replicas, id);
-    if (status_is_loading(shown))
+    if (shown->loading)
         return NULL;
-    if (!status_check_table(shown) || replicas->arena.used > REPLICA_HISTORY_BYTES_MAX ||
+    if (!shown->well_formed || replicas->arena.used > REPLICA_HISTORY_BYTES_MAX ||
         (table == NULL && HASH_COUNT(replicas->tables) == OUTCOME_TABLES_MAX)) {
         replicas->incomplete = true;
         return NULL;
@@ -125,51 +124,43 @@ static struct replica_table *read_table(struct replica_history *replicas, const 
         table->counted = scenario_counts_table(replicas->scenario, name);
         HASH_ADD_KEYPTR(hh, replicas->tables, table->id, STATUS_ID_LEN, table);
     }
-    for (size_t i = 0; i < array_len(table->key); i++) {
-        const char *key = json_string_value(json_array_get(json_object_get(shown, "key"), i));
-        if (key != NULL && table->key[i] == NULL)
-            table->key[i] = bytes_copy_text(&replicas->arena, bytes_text(key));
-    }
+    for (size_t i = 0; i < array_len(table->key); i++)
+        if (shown->key[i] != NULL && table->key[i] == NULL)
+            table->key[i] = bytes_copy_text(&replicas->arena, bytes_text(shown->key[i]));
     read_family(replicas, shown, table);
-    if (partitions > 0)
-        table->partition_count = (uint32_t)partitions;
-    table->ever_strong |= json_get_flag(shown, "ever_strong");
-    table->expiring |= json_get_flag(shown, "expiring");
+    if (shown->partitions > 0)
+        table->partition_count = (uint32_t)shown->partitions;
+    table->ever_strong |= shown->ever_strong;
+    table->expiring |= shown->expiring;
     return table;
 }
 
-static bool read_log(const json_t *shown, struct replica_history_log *log)
+static bool read_log(const struct status_log *shown, struct replica_history_log *log)
 {
-    log->epoch = json_get_whole(shown, "epoch");
-    log->partial = json_get_flag(shown, "partial");
+    log->epoch = shown->epoch;
+    log->partial = shown->partial;
     return status_read_known(shown, &log->known) && log->epoch <= VERSION_EPOCH_MAX;
 }
 
-static void read_copy(struct replica_history *replicas, const json_t *shown,
+static void read_copy(struct replica_history *replicas, const struct status_table *shown,
                       struct replica_copy *copy)
 {
-    size_t i;
-    json_t *replica, *log, *logs = json_object_get(shown, "logs");
-    copy->deleting = json_has_text(shown, "status", "DELETING");
-    copy->split = json_get_flag(shown, "disassociated");
-    copy->direct_writes = json_get_whole(shown, "direct_writes");
+    copy->deleting = shown->deleting;
+    copy->split = shown->disassociated;
+    copy->direct_writes = shown->direct_writes;
     copy->replicas = 0;
-    json_array_foreach(json_object_get(shown, "replicas"), i, replica)
-    {
-        if (!json_has_text(replica, "status", "DELETING"))
-            copy->replicas |= replica_history_region(replicas, status_text(replica, "region"));
-    }
-    copy->filling = json_has_text(shown, "status", "CREATING") && copy->replicas != 0;
-    size_t count = json_array_size(logs);
+    status_each(replica, shown->replicas)
+        if (!replica->deleting)
+            copy->replicas |= replica_history_region(replicas, replica->region);
+    copy->filling = shown->creating && copy->replicas != 0;
+    size_t count = shown->logs.count;
     if (copy->logs == NULL && count > 0 && count <= STATUS_PARTITIONS_MAX) {
         copy->logs = arena_array(&replicas->arena, struct replica_history_log, count);
         copy->log_count = (uint32_t)count;
     }
-    json_array_foreach(logs, i, log)
-    {
-        if (count != copy->log_count || !read_log(log, &copy->logs[i]))
+    for (size_t i = 0; i < count; i++)
+        if (count != copy->log_count || !read_log(&shown->logs.at[i], &copy->logs[i]))
             replicas->incomplete = true;
-    }
 }
 
 /* ---- Reading an answer ---- */
@@ -195,8 +186,8 @@ static void set_state(struct replica_copy *copy, enum replica_history_state stat
 }
 
 static void hear_table(struct replica_history *replicas,
-                       const struct replica_history_answer *answer, const json_t *shown,
-                       enum replica_history_state state)
+                       const struct replica_history_answer *answer,
+                       const struct status_table *shown, enum replica_history_state state)
 {
     struct replica_table *table = read_table(replicas, shown);
     if (table == NULL)
@@ -212,7 +203,7 @@ static void hear_table(struct replica_history *replicas,
     set_state(copy, state, answer);
     copy->answer = replicas->answers;
     copy->last_ns = answer->asked_ns;
-    uint64_t writes = replica_history_copy_writes(copy), items = json_get_whole(shown, "items");
+    uint64_t writes = replica_history_copy_writes(copy), items = shown->items;
     uint64_t direct_before = copy->direct_writes;
     read_copy(replicas, shown, copy);
     if (copy->direct_writes > direct_before)
@@ -246,24 +237,18 @@ static bool has_successor(const struct replica_history *replicas, const struct r
 void replica_history_hear(struct replica_history *replicas,
                           const struct replica_history_answer *answer)
 {
-    size_t i;
-    json_t *shown;
     check(answer->region < SCENARIO_REGIONS_MAX);
-    if (!json_get_flag(answer->status, "ready"))
+    if (!answer->status->ready)
         return; /* it has not read all its tables yet */
     replicas->answers++;
-    replicas->began_with_tables |= !(replicas->heard >> answer->region & 1) &&
-                                   json_array_size(json_object_get(answer->status, "tables")) > 0;
+    replicas->began_with_tables |=
+        !(replicas->heard >> answer->region & 1) && answer->status->tables.count > 0;
     replicas->heard |= UINT64_C(1) << answer->region;
     /* Removed ones first: a replica may have been removed and added again since the last answer. */
-    json_array_foreach(json_object_get(answer->status, "removed"), i, shown)
-    {
+    status_each(shown, answer->status->removed)
         hear_table(replicas, answer, shown, REPLICA_REMOVED);
-    }
-    json_array_foreach(json_object_get(answer->status, "tables"), i, shown)
-    {
+    status_each(shown, answer->status->tables)
         hear_table(replicas, answer, shown, REPLICA_HELD);
-    }
     for (struct replica_table *table = replicas->tables; table; table = table->hh.next) {
         struct replica_copy *copy = table->copies[answer->region];
         if (copy == NULL || copy->state != REPLICA_HELD || copy->answer == replicas->answers)
@@ -277,16 +262,13 @@ void replica_history_hear(struct replica_history *replicas,
 }
 
 void replica_history_read_disk(struct replica_history *replicas, const struct outcome_loss *loss,
-                               const json_t *status)
+                               const struct region_status *status)
 {
-    size_t i;
-    json_t *shown, *tables = json_object_get(status, "tables");
     check(!replicas->disk_read);
     replicas->disk_read = true;
     replicas->disk = *loss;
-    replicas->incomplete |= !json_is_array(tables);
-    json_array_foreach(tables, i, shown)
-    {
+    replicas->incomplete |= !status->lists_tables;
+    status_each(shown, status->tables) {
         struct replica_table *table = read_table(replicas, shown);
         if (table == NULL)
             continue;

@@ -19,7 +19,6 @@
  * A Region is its place in the scenario, and a set of Regions is bits of places. In a `struct vv` a
  * Region has the id of region_id.h, as it has in versions. */
 
-#include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -97,7 +96,7 @@ struct replica_history {
 };
 
 struct replica_history_answer {
-    const json_t *status;
+    const struct region_status *status;
     uint8_t region;
     uint64_t start; /* which process of the Region has answered */
     uint64_t asked_ns;
@@ -111,7 +110,7 @@ void replica_history_hear(struct replica_history *replicas,
                           const struct replica_history_answer *answer);
 /* Takes the status of a process that was started on a lost disk (recount.h). Once in a run. */
 void replica_history_read_disk(struct replica_history *replicas, const struct outcome_loss *loss,
-                               const json_t *status);
+                               const struct region_status *status);
 
 const struct replica_table *replica_history_find(const struct replica_history *replicas,
                                                  const char *id);

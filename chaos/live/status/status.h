@@ -2,61 +2,88 @@
 #ifndef LIVE_STATUS_STATUS_H
 #define LIVE_STATUS_STATUS_H
 
-/* Members of a Region's status. One that is absent or of another type reads as 0 or as "". */
+/* Parses a Region's answer to /tidemark/status. The structs have the names of its members. A Region
+ * under test may say anything: a member that is absent or of another type reads as 0, as false, as
+ * "" or as an empty list. */
 
 #include <jansson.h>
-#include <stdbool.h>
-#include <stdint.h>
-#include <string.h>
 
-#include "chaos/base/text/json_get.h"
+#include "conflict/base/arena.h"
 #include "conflict/version.h"
 
 enum { STATUS_ID_LEN = 32, STATUS_PARTITIONS_MAX = 64 };
 
-/* The id of the Region that the member names, or REGION_ID_NONE. */
-uint16_t status_region(const json_t *object, const char *field);
-/* Whether a table's id, name and number of partitions are well formed. */
-bool status_check_table(const json_t *table);
-/* The names of the tables whose replication a resource policy denies in this Region. `tables` is
- * that member of its status. NULL: there is none. */
-json_t *status_denied_tables(const json_t *tables);
-/* Gives `region` these names as its member `denied_tables`, if there are any. Its member `store`,
- * if it has one, gets what the Region says of its store. */
-void status_describe_region(const json_t *response, json_t *region);
-/* Raises `into` by one of a table's `logs`. False: it is malformed. */
-bool status_read_known(const json_t *log, struct vv *into);
+#define STATUS_LIST(type)                                                                          \
+    struct {                                                                                       \
+        type *at;                                                                                  \
+        size_t count;                                                                              \
+    }
+#define status_each(item, list)                                                                    \
+    for (const __typeof__(*(list).at) *item = (list).at;                                           \
+         (list).count > 0 && item < (list).at + (list).count; item++)
 
-static inline const char *status_text(const json_t *object, const char *field)
-{
-    const char *value = json_get_text(object, field);
-    return value == NULL ? "" : value;
-}
+struct status_replica {
+    const char *region;
+    uint16_t region_id;
+    bool deleting, failed; /* DELETING, CREATION_FAILED */
+};
 
-/* Whether a restore or an import fills the table. It is CREATING, but is no replica that lags. */
-static inline bool status_is_loading(const json_t *table)
-{
-    return json_get_flag(table, "loading");
-}
+struct status_peer { /* an entry of `replication` */
+    const char *to;
+    uint16_t region_id;
+    bool connected;
+    uint64_t pending, untimed, oldest_ms;
+};
 
-/* How many groups the Region leads. */
-static inline uint32_t status_leads(const json_t *response)
-{
-    uint32_t count = 0;
-    size_t i;
-    json_t *group;
-    json_array_foreach(json_object_get(response, "groups"), i, group) count +=
-        json_get_flag(group, "leads");
-    return count;
-}
+struct status_log { /* of one partition of an eventual table */
+    uint64_t epoch, given;
+    bool partial;
+    const json_t *known; /* for status_read_known */
+};
 
-static inline const json_t *status_find_table(const json_t *response, const char *id)
-{
-    size_t i;
-    json_t *table;
-    json_array_foreach(json_object_get(response, "tables"), i,
-                       table) if (json_has_text(table, "id", id)) return table;
-    return NULL;
-}
+struct status_table {
+    const char *id, *name, *first_id;
+    const char *key[2];              /* NULL where it has none */
+    bool well_formed;                /* its id, its name and its number of partitions are */
+    bool active, creating, deleting; /* `status` */
+    bool strong, regional;           /* `mode` */
+    bool loading; /* a restore or an import fills it; it is creating, but is no replica that lags */
+    bool ever_strong, expiring, disassociated;
+    bool denied; /* a resource policy denies its replication in this Region */
+    uint64_t partitions, items, tombstones, direct_writes, fenced, denial_changed_ms;
+    STATUS_LIST(struct status_replica) replicas;
+    STATUS_LIST(struct status_peer) peers;
+    STATUS_LIST(struct status_log) logs;
+};
+
+struct status_group { /* one member's view of one partition of a strong table */
+    const char *id, *table;
+    uint64_t partition, term, last, applied;
+    uint64_t member_id_set;
+    bool full; /* `standing` */
+    bool has_leader, leads, serving, witness;
+};
+
+struct region_status {
+    json_t *json;      /* all of the answer, and the owner of the texts; NULL: there was none */
+    bool ready;        /* the Region has read all its tables */
+    bool lists_tables; /* `tables` is an array */
+    uint32_t leads;    /* so many groups */
+    uint64_t conflicts, removed_count;
+    int64_t clock_offset_ms;
+    STATUS_LIST(struct status_table) tables, removed;
+    STATUS_LIST(struct status_group) groups;
+    struct arena arena;
+    uint32_t holders;
+};
+
+/* Never NULL: anything but an object gives an empty status. Keeps a reference to `answer`. */
+struct region_status *status_parse(json_t *answer);
+struct region_status *status_ref(struct region_status *status);
+/* Drops a reference, and sets the pointer to NULL. It may be NULL already. */
+void status_release(struct region_status **status);
+
+/* Raises `into` by what a log knows. False: that is malformed. */
+bool status_read_known(const struct status_log *log, struct vv *into);
 
 #endif

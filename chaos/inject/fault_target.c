@@ -18,7 +18,7 @@
 enum { ASK_MS_MAX = 2000, RETRY_MS = 100, START_AGAIN_MS = 1000 };
 
 /* A Region gives what it sets aside the first free name (region/process/store/store_open.c). */
-static bool was_set_aside(const struct place *target)
+static bool was_set_aside(const struct fault_target *target)
 {
     char path[DISK_PATH_MAX + 32];
     snprintf(path, sizeof(path), "%s/%s.damaged-%u", target->inject->config.cluster->data,
@@ -26,9 +26,9 @@ static bool was_set_aside(const struct place *target)
     return access(path, F_OK) == 0;
 }
 
-void fault_target_init(struct place *target, struct inject *inject, uint8_t index)
+void fault_target_init(struct fault_target *target, struct inject *inject, uint8_t index)
 {
-    *target = (struct place){
+    *target = (struct fault_target){
         .inject = inject, .index = index, .region = &inject->config.cluster->regions[index]};
     if (scenario_has_store(&inject->config.scenario->cluster, index))
         target->store = &inject->config.stores->of[index];
@@ -36,7 +36,7 @@ void fault_target_init(struct place *target, struct inject *inject, uint8_t inde
         target->asides++;
 }
 
-void fault_target_deinit(struct place *target)
+void fault_target_deinit(struct fault_target *target)
 {
     if (target->request != NULL)
         client_cancel(steal(&target->request));
@@ -46,28 +46,28 @@ void fault_target_deinit(struct place *target)
         free(target->variables[i]);
 }
 
-bool fault_target_running(const struct place *target)
+bool fault_target_running(const struct fault_target *target)
 {
     return target->region->state == REGION_RUNNING;
 }
 
-bool fault_target_dead(const struct place *target)
+bool fault_target_dead(const struct fault_target *target)
 {
     return target->region->state == REGION_DEAD && target->region->process == NULL;
 }
 
-bool fault_target_killed(const struct place *target)
+bool fault_target_killed(const struct fault_target *target)
 {
     return active_faults_dead(&target->inject->faults, target->index);
 }
 
-bool fault_target_held(const struct place *target)
+bool fault_target_held(const struct fault_target *target)
 {
     return fault_target_killed(target) ||
            active_faults_paused(&target->inject->faults, target->index);
 }
 
-static bool settings_told(const struct place *target)
+static bool settings_told(const struct fault_target *target)
 {
     for (uint32_t i = 0; i < SETTING_COUNT; i++)
         if (target->setting_told[i] != target->setting_version[i])
@@ -75,7 +75,7 @@ static bool settings_told(const struct place *target)
     return true;
 }
 
-bool fault_target_settled(const struct place *target)
+bool fault_target_settled(const struct fault_target *target)
 {
     return !fault_target_running(target) ||
            (target->starts == target->region->starts && target->known == target->version &&
@@ -83,14 +83,14 @@ bool fault_target_settled(const struct place *target)
             target->request == NULL && region_api_settled(target->region));
 }
 
-void fault_target_changed(struct place *target)
+void fault_target_changed(struct fault_target *target)
 {
     target->version++;
     target->retry_ns = 0;
     inject_wake(target->inject);
 }
 
-static struct clock wanted_clock(const struct place *target, uint64_t now_ns)
+static struct clock wanted_clock(const struct fault_target *target, uint64_t now_ns)
 {
     struct wanted_clock wanted = active_faults_clock(&target->inject->faults, target->index);
     double gain_ns = (double)(now_ns - wanted.rate_since_ns) * (double)wanted.rate_ppm / 1e6;
@@ -99,7 +99,7 @@ static struct clock wanted_clock(const struct place *target, uint64_t now_ns)
                           .since_ns = now_ns};
 }
 
-void fault_target_clock_changed(struct place *target)
+void fault_target_clock_changed(struct fault_target *target)
 {
     target->clock_version++;
     target->retry_ns = 0;
@@ -107,7 +107,7 @@ void fault_target_clock_changed(struct place *target)
     inject_wake(target->inject);
 }
 
-void fault_target_setting_changed(struct place *target, enum setting setting)
+void fault_target_setting_changed(struct fault_target *target, enum setting setting)
 {
     target->setting_version[setting]++;
     target->retry_ns = 0;
@@ -115,7 +115,7 @@ void fault_target_setting_changed(struct place *target, enum setting setting)
     inject_wake(target->inject);
 }
 
-void fault_target_start(struct place *target)
+void fault_target_start(struct fault_target *target)
 {
     struct inject *inject = target->inject;
     struct buf error cleanup(buf_deinit) = {0};
@@ -139,7 +139,7 @@ void fault_target_start(struct place *target)
 
 /* ---- What a Region comes back with ---- */
 
-void fault_target_damage(struct place *target, const char *directory)
+void fault_target_damage(struct fault_target *target, const char *directory)
 {
     char aside[DISK_PATH_MAX + sizeof(DISK_ASIDE)];
     snprintf(aside, sizeof(aside), "%s%s", directory, DISK_ASIDE);
@@ -149,7 +149,7 @@ void fault_target_damage(struct place *target, const char *directory)
     target->flipped = target->damaged = true;
 }
 
-static void note_loss(struct place *target, enum outcome_loss_why why)
+static void note_loss(struct fault_target *target, enum outcome_loss_why why)
 {
     struct outcome *outcome = target->inject->config.outcome;
     uint64_t now_ns = inject_now(target->inject);
@@ -159,7 +159,7 @@ static void note_loss(struct place *target, enum outcome_loss_why why)
     outcome_event(outcome, now_ns, target->index, "lost", "%s", outcome_loss_text(why));
 }
 
-void fault_target_serves(struct place *target)
+void fault_target_serves(struct fault_target *target)
 {
     if (target->served == target->region->starts) /* it was paused */
         return;
@@ -177,7 +177,7 @@ void fault_target_serves(struct place *target)
 /* ---- Answers ---- */
 
 /* [{"id", "kind", "hits"}]: what each of ours has hit in this process. */
-static void take_hits(struct place *target, const json_t *list)
+static void take_hits(struct fault_target *target, const json_t *list)
 {
     const json_t *entry;
     size_t i;
@@ -196,7 +196,7 @@ static void take_hits(struct place *target, const json_t *list)
     }
 }
 
-static void take_clock(struct place *target, const json_t *body)
+static void take_clock(struct fault_target *target, const json_t *body)
 {
     const json_t *offset = json_object_get(body, "offset_ms");
     const json_t *rate = json_object_get(body, "rate_ppm");
@@ -219,7 +219,7 @@ static void take_clock(struct place *target, const json_t *body)
     target->clock_told = target->asked_version;
 }
 
-static void take_setting(struct place *target, const json_t *body)
+static void take_setting(struct fault_target *target, const json_t *body)
 {
     uint8_t bit = bit_of(target);
     const json_t *ms = json_object_get(body, "ms");
@@ -233,7 +233,7 @@ static void take_setting(struct place *target, const json_t *body)
 }
 
 /* A Region that refuses says why, and would refuse again. */
-static void take_split(struct place *target, int status, const json_t *body)
+static void take_split(struct fault_target *target, int status, const json_t *body)
 {
     struct fault *fault = steal(&target->asking);
     const char *error = json_get_text(body, "error");
@@ -248,7 +248,7 @@ static void take_split(struct place *target, int status, const json_t *body)
 
 static void on_answer(void *context, const struct http_answer *answer)
 {
-    struct place *target = context;
+    struct fault_target *target = context;
     enum asked asked = target->asked;
     target->request = NULL;
     target->asked = ASKED_NOTHING;
@@ -283,7 +283,7 @@ static void on_answer(void *context, const struct http_answer *answer)
 
 /* ---- Asking ---- */
 
-static void ask(struct place *target, enum asked asked, const char *method, const char *path,
+static void ask(struct fault_target *target, enum asked asked, const char *method, const char *path,
                 json_t *body)
 {
     const struct http_header headers[] = {
@@ -305,7 +305,7 @@ static void ask(struct place *target, enum asked asked, const char *method, cons
     json_decref(body);
 }
 
-static void ask_clock(struct place *target, uint64_t now_ns)
+static void ask_clock(struct fault_target *target, uint64_t now_ns)
 {
     uint8_t bit = bit_of(target);
     struct clock clock = wanted_clock(target, now_ns);
@@ -321,7 +321,7 @@ static void ask_clock(struct place *target, uint64_t now_ns)
                   (json_int_t)target->asked_rate_ppm));
 }
 
-static void ask_setting(struct place *target, enum setting setting)
+static void ask_setting(struct fault_target *target, enum setting setting)
 {
     uint8_t bit = bit_of(target);
     const struct active_fault *by = fault_target_setting_fault(target, setting);
@@ -336,7 +336,7 @@ static void ask_setting(struct place *target, enum setting setting)
         json_pack("{s:I}", "ms", (json_int_t)target->asked_ms));
 }
 
-void fault_target_ask_split(struct place *target, struct fault *fault)
+void fault_target_ask_split(struct fault_target *target, struct fault *fault)
 {
     if (target->request != NULL || !fault_target_running(target))
         return;
@@ -345,7 +345,7 @@ void fault_target_ask_split(struct place *target, struct fault *fault)
         json_pack("{s:s}", "table", fault->active.spec->table));
 }
 
-void fault_target_ask_transfer(struct place *target, struct fault *fault)
+void fault_target_ask_transfer(struct fault_target *target, struct fault *fault)
 {
     if (target->request != NULL || !fault_target_running(target))
         return;
@@ -357,7 +357,7 @@ void fault_target_ask_transfer(struct place *target, struct fault *fault)
 }
 
 /* A new process knows nothing of faults; its clock and settings are as it was started. */
-static void meet_process(struct place *target)
+static void meet_process(struct fault_target *target)
 {
     target->starts = target->region->starts;
     target->start_ns = 0;
@@ -374,7 +374,7 @@ static void meet_process(struct place *target)
     }
 }
 
-void fault_target_tick(struct place *target, uint64_t now_ns)
+void fault_target_tick(struct fault_target *target, uint64_t now_ns)
 {
     if (!fault_target_running(target) || target->request != NULL || now_ns < target->retry_ns)
         return;

@@ -70,7 +70,7 @@ uint64_t inject_now(struct inject *inject)
     return inject->config.loop->mono_ns;
 }
 
-struct place *fault_target(struct inject *inject, uint8_t region)
+struct fault_target *fault_target(struct inject *inject, uint8_t region)
 {
     check(region < inject->target_count);
     return &inject->targets[region];
@@ -97,7 +97,7 @@ bool inject_next_fault(const struct inject *inject, struct fault **fault)
     return next != NULL;
 }
 
-bool fault_next_target(const struct fault *fault, struct place **target)
+bool fault_next_target(const struct fault *fault, struct fault_target **target)
 {
     unsigned first = *target == NULL ? 0 : (*target)->index + 1u;
     unsigned rest = (unsigned)fault->active.regions >> first << first;
@@ -127,7 +127,7 @@ void fault_note(struct fault *fault, const char *format, ...)
     buf_printf(&fault->note, "%s%s", fault->note.len == 0 ? "" : ", ", text);
 }
 
-void fault_note_state(struct fault *fault, const struct place *target)
+void fault_note_state(struct fault *fault, const struct fault_target *target)
 {
     fault_note(fault, "%s is %s", target->region->name, region_state_name(target->region->state));
 }
@@ -233,7 +233,7 @@ void inject_begin(struct inject *inject, const struct scenario_fault *spec)
     fault->active.spec = spec;
     fault->verb = verbs[spec->verb];
     fault->ends_ns = fault->next_ns = NEVER;
-    for (uint32_t i = 0; i < PLACES_MAX; i++)
+    for (uint32_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
         fault->rule[i] = -1;
     bool good = aim(fault);
     active_faults_begin(&inject->faults, &fault->active, inject_now(inject));
@@ -340,7 +340,7 @@ static void heal_step(struct inject *inject, uint64_t now_ns)
     bool whole = list_empty(&inject->faults.list);
     struct buf waits cleanup(buf_deinit) = {0};
     for (uint32_t i = 0; i < inject->target_count; i++) {
-        struct place *target = &inject->targets[i];
+        struct fault_target *target = &inject->targets[i];
         if (fault_target_running(target) && fault_target_settled(target))
             continue;
         whole = false;

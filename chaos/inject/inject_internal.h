@@ -22,7 +22,6 @@
 #include "net/client.h"
 
 enum {
-    PLACES_MAX = SCENARIO_REGIONS_MAX,
     TICK_MS = 50,
     ENDING_MS_MAX = 3000,    /* a Region that does not answer is not waited for any longer */
     STARTING_MS_MAX = 30000, /* nor one that does not come up */
@@ -53,17 +52,17 @@ struct fault {
         uint64_t now, before;
         uint64_t closed_now, closed_before; /* link.corrupt: streams that ended by it */
         uint64_t door;                      /* client.block: counted by the front door */
-    } hits[PLACES_MAX];
-    int8_t rule[PLACES_MAX]; /* of the disk; -1: none */
+    } hits[SCENARIO_REGIONS_MAX];
+    int8_t rule[SCENARIO_REGIONS_MAX]; /* of the disk; -1: none */
     uint8_t asked; /* bits: Regions whose clock was told with its share in it, not read back */
-    int64_t clock_ms[2];         /* the clock's offset, as it was read back before it and with it */
-    uint8_t down;                /* bits: Regions that it has ended */
-    uint8_t seen_down;           /* and that were seen dead */
-    uint8_t to;                  /* leader.transfer */
-    uint8_t answered;            /* bits: Regions whose stream is split, or whose server is back */
-    uint32_t ticket;             /* of its orders to the managers of PostgreSQL servers */
-    uint64_t starts[PLACES_MAX]; /* the processes that ran when it struck their servers */
-    struct buf note;             /* for the evidence */
+    int64_t clock_ms[2]; /* the clock's offset, as it was read back before it and with it */
+    uint8_t down;        /* bits: Regions that it has ended */
+    uint8_t seen_down;   /* and that were seen dead */
+    uint8_t to;          /* leader.transfer */
+    uint8_t answered;    /* bits: Regions whose stream is split, or whose server is back */
+    uint32_t ticket;     /* of its orders to the managers of PostgreSQL servers */
+    uint64_t starts[SCENARIO_REGIONS_MAX]; /* the processes that ran when it struck their servers */
+    struct buf note;                       /* for the evidence */
 };
 
 struct verb {
@@ -77,7 +76,7 @@ struct verb {
 
 enum asked { ASKED_NOTHING, ASKED_CLOCK, ASKED_SETTING, ASKED_FAULTS, ASKED_TRANSFER, ASKED_SPLIT };
 
-struct place {
+struct fault_target {
     struct inject *inject;
     uint8_t index;
     struct region_process *region;
@@ -110,8 +109,8 @@ struct inject {
     struct inject_config config;
     struct active_faults faults;
     uint32_t target_count;
-    struct place targets[PLACES_MAX];
-    bool cut[PLACES_MAX][PLACES_MAX]; /* [from][to]: by the faults */
+    struct fault_target targets[SCENARIO_REGIONS_MAX];
+    bool cut[SCENARIO_REGIONS_MAX][SCENARIO_REGIONS_MAX]; /* [from][to]: by the faults */
     struct undo_list *undo;
     struct rng rng;
     uv_timer_t *timer;
@@ -130,7 +129,7 @@ static inline int64_t round_ms(int64_t ns)
     return (ns + (ns < 0 ? -half : half)) / (int64_t)NS_PER_MS;
 }
 
-static inline uint8_t bit_of(const struct place *target)
+static inline uint8_t bit_of(const struct fault_target *target)
 {
     return (uint8_t)(1u << target->index);
 }
@@ -138,7 +137,7 @@ static inline uint8_t bit_of(const struct place *target)
 uint64_t inject_now(struct inject *inject);
 /* Something is to be done before the next tick. */
 void inject_wake(struct inject *inject);
-struct place *fault_target(struct inject *inject, uint8_t region);
+struct fault_target *fault_target(struct inject *inject, uint8_t region);
 const char *inject_name(const struct inject *inject, uint8_t region);
 struct cluster_link *inject_link(struct inject *inject, uint32_t from, uint32_t to);
 /* Ends it now, if it holds. */
@@ -154,43 +153,43 @@ void fault_note(struct fault *fault, const char *format, ...) __attribute__((for
 
 /* For loops that begin with NULL: over all faults, and over the Regions of one. */
 bool inject_next_fault(const struct inject *inject, struct fault **fault);
-bool fault_next_target(const struct fault *fault, struct place **target);
+bool fault_next_target(const struct fault *fault, struct fault_target **target);
 
 /* outage.c: true before the fault takes effect, false once it has none any more. */
 void fault_set_outage(struct fault *fault, bool holds);
 
 /* fault_target.c */
-void fault_target_init(struct place *target, struct inject *inject, uint8_t index);
-void fault_target_deinit(struct place *target);
+void fault_target_init(struct fault_target *target, struct inject *inject, uint8_t index);
+void fault_target_deinit(struct fault_target *target);
 /* What the faults that hold ask of it has changed: at its boundaries, of its clock. */
-void fault_target_changed(struct place *target);
-void fault_target_clock_changed(struct place *target);
-void fault_target_setting_changed(struct place *target, enum setting setting);
+void fault_target_changed(struct fault_target *target);
+void fault_target_clock_changed(struct fault_target *target);
+void fault_target_setting_changed(struct fault_target *target, enum setting setting);
 /* Sees to it that the Region is as it should be; asks what there is to ask. */
-void fault_target_tick(struct place *target, uint64_t now_ns);
+void fault_target_tick(struct fault_target *target, uint64_t now_ns);
 /* The Region is as it should be, or is not there. */
-bool fault_target_settled(const struct place *target);
-bool fault_target_running(const struct place *target);
-bool fault_target_dead(const struct place *target);
+bool fault_target_settled(const struct fault_target *target);
+bool fault_target_running(const struct fault_target *target);
+bool fault_target_dead(const struct fault_target *target);
 /* Whether a fault keeps it dead; dead or paused. */
-bool fault_target_killed(const struct place *target);
-bool fault_target_held(const struct place *target);
+bool fault_target_killed(const struct fault_target *target);
+bool fault_target_held(const struct fault_target *target);
 /* The fault that decides on a setting; NULL: none does, and the setting is 0. */
-const struct active_fault *fault_target_setting_fault(const struct place *target,
+const struct active_fault *fault_target_setting_fault(const struct fault_target *target,
                                                       enum setting setting);
-uint64_t fault_target_setting_ms(const struct place *target, enum setting setting);
+uint64_t fault_target_setting_ms(const struct fault_target *target, enum setting setting);
 /* Starts it if nobody wants it dead any more. Call it again and again: a start may fail. */
-void fault_target_start(struct place *target);
+void fault_target_start(struct fault_target *target);
 /* Its files, in this directory, are about to be damaged. */
-void fault_target_damage(struct place *target, const char *directory);
+void fault_target_damage(struct fault_target *target, const char *directory);
 /* Its process serves, maybe a new one: notes what it has lost. */
-void fault_target_serves(struct place *target);
+void fault_target_serves(struct fault_target *target);
 /* Asks it to hand its groups over to fault->to. fault->hits: how many it led; seen_down: none more.
  */
-void fault_target_ask_transfer(struct place *target, struct fault *fault);
+void fault_target_ask_transfer(struct fault_target *target, struct fault *fault);
 /* Asks it to split the stream of the fault's table. fault->answered: it has; hits: how many shards.
  */
-void fault_target_ask_split(struct place *target, struct fault *fault);
+void fault_target_ask_split(struct fault_target *target, struct fault *fault);
 
 /* manual_faults.c: what others than faults do to the cluster: how much of it there is, and an end
  * of it.
@@ -214,12 +213,12 @@ extern const struct verb verb_store_cut, verb_store_slow, verb_store_strike; /* 
 extern const struct verb verb_clock_reset, verb_undo, verb_heal;             /* verbs_end.c */
 
 /* Whether all Regions of the fault know what the faults want of them. */
-bool fault_places_settled(struct fault *fault);
+bool fault_targets_settled(struct fault *fault);
 
 /* Adds "us-east-1 is running" to the evidence. */
-void fault_note_state(struct fault *fault, const struct place *target);
+void fault_note_state(struct fault *fault, const struct fault_target *target);
 
 /* A Region's faults at its own boundaries, as PUT /tidemark/faults takes them (verbs_region.c). */
-json_t *region_faults(const struct place *target);
+json_t *region_faults(const struct fault_target *target);
 
 #endif

@@ -40,13 +40,13 @@ static bool is_cut(struct inject *inject, uint32_t from, uint32_t to)
     return inject_link(inject, from, to)->cut && !inject->cut[from][to];
 }
 
-static bool is_stopped(const struct place *target)
+static bool is_stopped(const struct fault_target *target)
 {
     return target->region->state == REGION_PAUSED &&
            !active_faults_paused(&target->inject->faults, target->index);
 }
 
-static bool is_set(const struct place *target, enum setting setting)
+static bool is_set(const struct fault_target *target, enum setting setting)
 {
     return target->region->settings_ms[setting] != fault_target_setting_ms(target, setting);
 }
@@ -83,7 +83,7 @@ static void heal_link(struct inject *inject, uint8_t from, uint8_t to)
 void manual_faults_heal(struct inject *inject)
 {
     for (uint8_t i = 0; i < inject->target_count; i++) {
-        struct place *target = &inject->targets[i];
+        struct fault_target *target = &inject->targets[i];
         if (target->region->isolated) {
             note(inject, i, "%s was isolated%s", target->region->name, "");
             region_isolate(target->region, false);

@@ -48,7 +48,7 @@ void fault_set_outage(struct fault *fault, bool holds)
     if (fault->is_outage == holds || !stops_writes(fault->active.spec))
         return;
     fault->is_outage = holds;
-    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         target->region->service.faults += holds ? 1 : -1;
         outages_update(target->region);
     }

@@ -54,7 +54,7 @@ void inject_arm_disks(struct inject *inject)
      * expands names that begin with $: $ORIGIN is the directory of the Region's program. */
     const char *preload = strpbrk(shim, " :$") == NULL ? shim : "$ORIGIN/" SHIM_NAME;
     for (uint32_t i = 0; i < inject->target_count && inject->disk_trouble[0] == 0; i++) {
-        struct place *target = &inject->targets[i];
+        struct fault_target *target = &inject->targets[i];
         if (target->store != NULL)
             continue;
         const char *loaded = getenv("LD_PRELOAD"), *asan = getenv("ASAN_OPTIONS");
@@ -140,7 +140,7 @@ static bool disk_fault_begin(struct fault *fault)
     if (inject->disk_trouble[0] != 0)
         return fault_refuse(fault, "%s", inject->disk_trouble);
     for (uint8_t i = 0; i < inject->target_count; i++) {
-        struct place *target = fault_target(inject, i);
+        struct fault_target *target = fault_target(inject, i);
         if ((fault->active.regions >> i & 1) == 0)
             continue;
         fault->rule[i] = (int8_t)disk_begin(target->disk, &wish);
@@ -173,7 +173,7 @@ static void disk_fault_step(struct fault *fault, uint64_t now_ns)
     struct inject *inject = fault->inject;
     fault->next_ns = now_ns + TICK_MS * NS_PER_MS;
     for (uint8_t i = 0; i < inject->target_count; i++) {
-        struct place *target = fault_target(inject, i);
+        struct fault_target *target = fault_target(inject, i);
         uint8_t bit = (uint8_t)(1u << i);
         if (fault->active.spec->verb != VERB_DISK_TORN_WRITE || fault->rule[i] < 0 ||
             (fault->seen_down & bit) != 0 || !fault_target_dead(target))
@@ -192,7 +192,7 @@ static void disk_fault_end(struct fault *fault)
     fault->next_ns = NEVER;
     fault->times = fault->held_most + hits_of(fault);
     for (uint8_t i = 0; i < inject->target_count; i++) {
-        struct place *target = fault_target(inject, i);
+        struct fault_target *target = fault_target(inject, i);
         if (fault->rule[i] >= 0)
             disk_end(target->disk, fault->rule[i]);
         if (active_fault_release(&fault->active, i))

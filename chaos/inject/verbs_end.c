@@ -38,4 +38,4 @@ static void healed_evidence(struct fault *fault)
 const struct verb verb_undo = {.begin = end_others, .evidence = ended_evidence};
 const struct verb verb_heal = {.begin = heal_begin, .evidence = healed_evidence};
 const struct verb verb_clock_reset = {
-    .begin = end_others, .settled = fault_places_settled, .evidence = ended_evidence};
+    .begin = end_others, .settled = fault_targets_settled, .evidence = ended_evidence};

@@ -16,9 +16,9 @@ struct link_at {
 /* For a loop over the fault's links, which begins with zeros. */
 static bool next_link(const struct fault *fault, struct link_at *at)
 {
-    while (at->next < PLACES_MAX * PLACES_MAX) {
-        at->from = at->next / PLACES_MAX;
-        at->to = at->next++ % PLACES_MAX;
+    while (at->next < SCENARIO_REGIONS_MAX * SCENARIO_REGIONS_MAX) {
+        at->from = at->next / SCENARIO_REGIONS_MAX;
+        at->to = at->next++ % SCENARIO_REGIONS_MAX;
         if ((fault->active.pairs[at->from] >> at->to & 1) != 0) {
             at->link = inject_link(fault->inject, at->from, at->to);
             return true;

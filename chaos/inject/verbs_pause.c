@@ -9,7 +9,7 @@
 #include "chaos/inject/inject_internal.h"
 
 /* What the kernel says: T is stopped. */
-static bool is_stopped(const struct place *target)
+static bool is_stopped(const struct fault_target *target)
 {
     char path[64], text[512];
     if (target->region->process == NULL)
@@ -29,7 +29,7 @@ static bool is_stopped(const struct place *target)
 static bool pause_all(struct fault *fault)
 {
     struct buf error cleanup(buf_deinit) = {0};
-    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         if (target->region->process != NULL)
             undo_add_process(fault->inject->undo, process_pid(target->region->process));
         if (target->region->state != REGION_PAUSED && !region_pause(target->region, &error))
@@ -44,7 +44,7 @@ static bool pause_all(struct fault *fault)
 static void resume_all(struct fault *fault)
 {
     struct buf error cleanup(buf_deinit) = {0};
-    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         if (!active_fault_release(&fault->active, target->index) ||
             active_faults_paused(&fault->inject->faults, target->index))
             continue;
@@ -94,7 +94,7 @@ static bool resume_begin(struct fault *fault)
 {
     fault_end_others(fault);
     bool any_paused = fault->times > 0;
-    for (struct place *target = NULL; fault_next_target(fault, &target);)
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         any_paused = any_paused || target->region->state == REGION_PAUSED;
     return any_paused || fault_refuse(fault, "it is not paused");
 }
@@ -102,7 +102,7 @@ static bool resume_begin(struct fault *fault)
 static void resume_evidence(struct fault *fault)
 {
     fault->seen = true;
-    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         fault->seen = fault->seen && target->region->state != REGION_PAUSED;
         fault_note_state(fault, target);
     }

@@ -14,7 +14,7 @@ enum { WATCH_MS = 5 };
 /* ---- Ending processes: kill, leader.kill, restart, wipe ---- */
 
 /* It runs or is about to, and no other fault is about to end it. */
-static bool is_alive(const struct place *target)
+static bool is_alive(const struct fault_target *target)
 {
     return (target->region->process != NULL || restart_is_due(target->region)) &&
            !fault_target_killed(target);
@@ -24,7 +24,7 @@ static bool is_alive(const struct place *target)
 static bool any_alive(struct fault *fault)
 {
     bool ending = false;
-    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         if (is_alive(target))
             return true;
         ending = ending || target->region->process != NULL;
@@ -33,7 +33,7 @@ static bool any_alive(struct fault *fault)
                         ending ? "another fault is ending it just now" : "it is dead already");
 }
 
-static void kill_place(struct fault *fault, struct place *target)
+static void kill_target(struct fault *fault, struct fault_target *target)
 {
     struct buf error cleanup(buf_deinit) = {0};
     bool wiped = fault->active.spec->verb == VERB_DISK_WIPE;
@@ -53,14 +53,14 @@ static bool kill_begin(struct fault *fault)
         return fault_refuse(fault, "%s", fault->inject->disk_trouble);
     if (!any_alive(fault))
         return false;
-    for (struct place *target = NULL; fault_next_target(fault, &target);)
-        kill_place(fault, target);
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
+        kill_target(fault, target);
     fault->next_ns = fault->active.began_ns;
     return true;
 }
 
 /* As of its last process's end. */
-static void note_loss(struct fault *fault, struct place *target, enum outcome_loss_why why,
+static void note_loss(struct fault *fault, struct fault_target *target, enum outcome_loss_why why,
                       bool kept)
 {
     struct outcome *outcome = fault->inject->config.outcome;
@@ -71,7 +71,7 @@ static void note_loss(struct fault *fault, struct place *target, enum outcome_lo
 }
 
 /* Where every acknowledgement waits for fsync, what was not synced was not acknowledged. */
-static void lose_unsynced(struct fault *fault, struct place *target)
+static void lose_unsynced(struct fault *fault, struct fault_target *target)
 {
     struct disk_loss loss = disk_lose_unsynced(target->disk);
     if (fault->inject->config.scenario->cluster.durability == SCENARIO_OS && loss.bytes > 0)
@@ -85,7 +85,7 @@ static void lose_unsynced(struct fault *fault, struct place *target)
 }
 
 /* What is gone for the Region is kept beside its directory, for whoever counts what was lost. */
-static void wipe(struct fault *fault, struct place *target)
+static void wipe(struct fault *fault, struct fault_target *target)
 {
     char directory[DISK_PATH_MAX], aside[DISK_PATH_MAX + sizeof(DISK_ASIDE)];
     snprintf(directory, sizeof(directory), "%s/%s", fault->inject->config.cluster->data,
@@ -103,7 +103,7 @@ static void wipe(struct fault *fault, struct place *target)
 }
 
 /* Once, when it is seen dead. */
-static void meet_death(struct fault *fault, struct place *target)
+static void meet_death(struct fault *fault, struct fault_target *target)
 {
     if ((fault->down & bit_of(target)) == 0 || (fault->seen_down & bit_of(target)) != 0 ||
         !fault_target_dead(target))
@@ -120,7 +120,7 @@ static void meet_death(struct fault *fault, struct place *target)
 
 static bool all_dead(struct fault *fault)
 {
-    for (struct place *target = NULL; fault_next_target(fault, &target);)
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         meet_death(fault, target);
     return fault->seen_down == fault->down;
 }
@@ -133,7 +133,7 @@ static void kill_step(struct fault *fault, uint64_t now_ns)
 /* A Region whose process has not ended yet is started later, by all_up. */
 static void release_all(struct fault *fault)
 {
-    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         meet_death(fault, target);
         if (active_fault_release(&fault->active, target->index))
             fault_target_start(target);
@@ -149,7 +149,7 @@ static void kill_end(struct fault *fault)
 static bool all_up(struct fault *fault)
 {
     bool up = true;
-    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         meet_death(fault, target); /* it may not have died yet when the fault ended */
         fault_target_start(target);
         /* A killed process counts as running until it has been reaped. */
@@ -206,7 +206,7 @@ static void restart_evidence(struct fault *fault)
         release_all(fault);
         fault->seen = false;
     }
-    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         if ((fault->down & bit_of(target)) == 0)
             continue;
         fault->seen = fault->seen && (fault_target_running(target) || fault_target_held(target));
@@ -231,9 +231,9 @@ static void await_round(struct fault *fault)
 static void begin_round(struct fault *fault, uint64_t now_ns)
 {
     bool all_killed = true;
-    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         fault_target_start(target); /* it may not have come up from the last round */
-        kill_place(fault, target);
+        kill_target(fault, target);
         all_killed = all_killed && fault_target_killed(target);
     }
     if (fault->down == 0 && !all_killed) {
@@ -290,12 +290,12 @@ const struct verb verb_restart_loop = {.begin = kill_begin,
 static bool start_begin(struct fault *fault)
 {
     bool all_run = true;
-    for (struct place *target = NULL; fault_next_target(fault, &target);)
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         all_run = all_run && target->region->process != NULL;
     if (all_run)
         return fault_refuse(fault, "it runs already");
     fault_end_others(fault);
-    for (struct place *target = NULL; fault_next_target(fault, &target);)
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         fault_target_start(target);
     return true;
 }
@@ -308,7 +308,7 @@ static void start_end(struct fault *fault)
 static void start_evidence(struct fault *fault)
 {
     fault->seen = true;
-    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         fault->seen = fault->seen && fault_target_running(target);
         fault_note_state(fault, target);
     }

@@ -81,7 +81,7 @@ static json_t *rule_of(const struct fault *fault, uint8_t target)
                         target);
 }
 
-json_t *region_faults(const struct place *target)
+json_t *region_faults(const struct fault_target *target)
 {
     json_t *list = json_array();
     for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
@@ -96,15 +96,15 @@ json_t *region_faults(const struct place *target)
     return json_pack("{s:o}", "faults", list);
 }
 
-bool fault_places_settled(struct fault *fault)
+bool fault_targets_settled(struct fault *fault)
 {
-    for (struct place *target = NULL; fault_next_target(fault, &target);)
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         if (!fault_target_settled(target))
             return false;
     return true;
 }
 
-static void take_door_hits(struct fault *fault, struct place *target)
+static void take_door_hits(struct fault *fault, struct fault_target *target)
 {
     const struct door *door = fault->inject->config.door;
     uint64_t hits =
@@ -113,7 +113,7 @@ static void take_door_hits(struct fault *fault, struct place *target)
         fault->hits[target->index].door = hits;
 }
 
-static void tell_door(struct fault *fault, struct place *target)
+static void tell_door(struct fault *fault, struct fault_target *target)
 {
     struct door *door = fault->inject->config.door;
     if (door == NULL)
@@ -127,7 +127,7 @@ static void tell_door(struct fault *fault, struct place *target)
 
 static void rule_changed(struct fault *fault)
 {
-    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         if (fault->active.spec->verb == VERB_CLIENT_BLOCK)
             tell_door(fault, target);
         fault_target_changed(target);
@@ -144,7 +144,7 @@ static void rule_evidence(struct fault *fault)
 {
     enum scenario_verb verb = fault->active.spec->verb;
     uint64_t hits = 0, closed = 0;
-    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         uint8_t i = target->index;
         take_door_hits(fault, target);
         hits += fault->hits[i].now + fault->hits[i].before + fault->hits[i].door;
@@ -171,14 +171,14 @@ static void rule_evidence(struct fault *fault)
 
 const struct verb verb_rule = {.begin = rule_begin,
                                .end = rule_changed,
-                               .settled = fault_places_settled,
+                               .settled = fault_targets_settled,
                                .evidence = rule_evidence};
 
 /* ---- Clocks ---- */
 
 static void clock_changed(struct fault *fault)
 {
-    for (struct place *target = NULL; fault_next_target(fault, &target);)
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         fault_target_clock_changed(target);
 }
 
@@ -222,7 +222,7 @@ static void clock_evidence(struct fault *fault)
 const struct verb verb_clock = {.begin = clock_begin,
                                 .step = clock_step,
                                 .end = clock_end,
-                                .settled = fault_places_settled,
+                                .settled = fault_targets_settled,
                                 .evidence = clock_evidence};
 
 /* ---- leader.transfer: asked for until those that led groups lead none of them any more ---- */
@@ -253,7 +253,7 @@ static bool transfer_begin(struct fault *fault)
 
 static void transfer_step(struct fault *fault, uint64_t now_ns)
 {
-    for (struct place *target = NULL; fault_next_target(fault, &target);)
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         if ((fault->seen_down & bit_of(target)) == 0)
             fault_target_ask_transfer(target, fault);
     fault->next_ns = now_ns + TRANSFER_AGAIN_MS * NS_PER_MS;
@@ -262,7 +262,7 @@ static void transfer_step(struct fault *fault, uint64_t now_ns)
 /* Who does not run leads nothing. */
 static bool transfer_settled(struct fault *fault)
 {
-    for (struct place *target = NULL; fault_next_target(fault, &target);)
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         if ((fault->seen_down & bit_of(target)) == 0 && fault_target_running(target))
             return false;
     return true;

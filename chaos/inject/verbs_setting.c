@@ -16,7 +16,7 @@ static enum setting setting_of(const struct fault *fault)
                                                         : SETTING_TRANSACTION_HOLD;
 }
 
-const struct active_fault *fault_target_setting_fault(const struct place *target,
+const struct active_fault *fault_target_setting_fault(const struct fault_target *target,
                                                       enum setting setting)
 {
     enum scenario_verb verb =
@@ -24,7 +24,7 @@ const struct active_fault *fault_target_setting_fault(const struct place *target
     return active_faults_latest(&target->inject->faults, verb, target->index);
 }
 
-uint64_t fault_target_setting_ms(const struct place *target, enum setting setting)
+uint64_t fault_target_setting_ms(const struct fault_target *target, enum setting setting)
 {
     const struct active_fault *by = fault_target_setting_fault(target, setting);
     return by == NULL ? 0 : by->spec->delay_ns / NS_PER_MS;
@@ -32,7 +32,7 @@ uint64_t fault_target_setting_ms(const struct place *target, enum setting settin
 
 static void change(struct fault *fault)
 {
-    for (struct place *target = NULL; fault_next_target(fault, &target);)
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         fault_target_setting_changed(target, setting_of(fault));
 }
 
@@ -55,7 +55,7 @@ static void setting_evidence(struct fault *fault)
 
 const struct verb verb_setting = {.begin = setting_begin,
                                   .end = change,
-                                  .settled = fault_places_settled,
+                                  .settled = fault_targets_settled,
                                   .evidence = setting_evidence};
 
 /* ---- stream.split ---- */
@@ -66,7 +66,7 @@ enum { SPLIT_MS_MAX = 10000, SPLIT_AGAIN_MS = 200 };
 static uint8_t split_waits(const struct fault *fault)
 {
     uint8_t waits = 0;
-    for (struct place *target = NULL; fault_next_target(fault, &target);)
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         if (fault_target_running(target))
             waits |= bit_of(target);
     return waits & (uint8_t)~fault->answered;
@@ -83,7 +83,7 @@ static bool split_begin(struct fault *fault)
 
 static void split_step(struct fault *fault, uint64_t now_ns)
 {
-    for (struct place *target = NULL; fault_next_target(fault, &target);)
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         if ((fault->answered & bit_of(target)) == 0)
             fault_target_ask_split(target, fault);
     fault->next_ns = now_ns + SPLIT_AGAIN_MS * NS_PER_MS;

@@ -12,7 +12,7 @@
 static struct traffic measure(struct fault *fault)
 {
     struct traffic sum = {0};
-    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         for (uint8_t i = 0; i < target->store->count; i++) {
             sum.resets += target->store->proxies[i]->counts.blocked_connections;
             sum.passed += target->store->proxies[i]->counts.passed_bytes[TOXIC_UPSTREAM];
@@ -26,7 +26,7 @@ static struct traffic measure(struct fault *fault)
 static bool cut_begin(struct fault *fault)
 {
     fault->before = measure(fault);
-    for (struct place *target = NULL; fault_next_target(fault, &target);)
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         for (uint8_t i = 0; i < target->store->count; i++)
             proxy_disable(target->store->proxies[i]);
     return true;
@@ -34,7 +34,7 @@ static bool cut_begin(struct fault *fault)
 
 static void cut_end(struct fault *fault)
 {
-    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         if (active_faults_latest(&fault->inject->faults, VERB_STORE_CUT, target->index) != NULL)
             continue;
         for (uint8_t i = 0; i < target->store->count; i++)
@@ -69,7 +69,7 @@ static void remove_delay(struct fault *fault, struct proxy *proxy)
 static bool slow_begin(struct fault *fault)
 {
     fault->before = measure(fault);
-    for (struct place *target = NULL; fault_next_target(fault, &target);)
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         for (uint8_t i = 0; i < target->store->count; i++)
             add_delay(fault, target->store->proxies[i]);
     return true;
@@ -77,7 +77,7 @@ static bool slow_begin(struct fault *fault)
 
 static void slow_end(struct fault *fault)
 {
-    for (struct place *target = NULL; fault_next_target(fault, &target);)
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         for (uint8_t i = 0; i < target->store->count; i++)
             remove_delay(fault, target->store->proxies[i]);
 }
@@ -102,7 +102,7 @@ static bool kills(const struct fault *fault)
 static bool strike_begin(struct fault *fault)
 {
     fault->ticket = fault->inject->config.outcome->fault_count;
-    for (struct place *target = NULL; fault_next_target(fault, &target);) {
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         fault->starts[target->index] = target->region->starts;
         pg_store_order(target->store, kills(fault) ? PG_KILL : PG_HANG, fault->ticket);
     }
@@ -114,7 +114,7 @@ static bool strike_begin(struct fault *fault)
 static void strike_step(struct fault *fault, uint64_t now_ns)
 {
     bool any_old = false;
-    for (struct place *target = NULL; fault_next_target(fault, &target);)
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         any_old = any_old || target->region->starts == fault->starts[target->index];
     fault->next_ns = any_old ? now_ns + TICK_MS * NS_PER_MS : NEVER;
     if (!any_old)
@@ -124,7 +124,7 @@ static void strike_step(struct fault *fault, uint64_t now_ns)
 static void strike_end(struct fault *fault)
 {
     fault->patience_ns = STARTING_MS_MAX * NS_PER_MS;
-    for (struct place *target = NULL; fault_next_target(fault, &target);)
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         pg_store_order(target->store, PG_RETURN, fault->ticket);
 }
 
@@ -170,7 +170,8 @@ static void print_return(const struct pg_report *report, struct buf *to)
                                                    : "is back as a standby");
 }
 
-static void take_report(struct fault *fault, struct place *target, const struct pg_report *report)
+static void take_report(struct fault *fault, struct fault_target *target,
+                        const struct pg_report *report)
 {
     struct buf text cleanup(buf_deinit) = {0};
     if (report->kind == PG_STRUCK) {

@@ -54,28 +54,29 @@ static void print_seconds(uint64_t ns)
         printf("%.1f s", (double)ns / 1e9);
 }
 
-static void draw_region(struct run *run, uint32_t place)
+static void draw_region(struct run *run, uint32_t region_index)
 {
     struct progress *progress = &run->progress;
-    const struct region_process *region = &run->cluster.regions[place];
+    const struct region_process *region = &run->cluster.regions[region_index];
     const struct outcome *outcome = &run->outcome;
     const struct outcome_sample *sample =
         outcome->sample_count == 0 ? NULL : &outcome->samples[outcome->sample_count - 1];
     bool strong = run->scenario->cluster.mode == SCENARIO_STRONG;
     printf("  %-16s %-8s", region->name, region_state_name(region->state));
     if (!region->witness)
-        printf(" %6.0f/s %5.0f failed/s  p99 %6.1f ms", progress->rate[place],
-               progress->errors[place], (double)progress->figures.region[place].p99_ns / 1e6);
+        printf(" %6.0f/s %5.0f failed/s  p99 %6.1f ms", progress->rate[region_index],
+               progress->errors[region_index],
+               (double)progress->figures.region[region_index].p99_ns / 1e6);
     if (sample != NULL && strong) {
-        printf("  leads %u", sample->region[place].leads);
+        printf("  leads %u", sample->region[region_index].leads);
     } else if (sample != NULL) {
         printf("  lag ");
-        print_seconds(sample->region[place].lag_ns);
-        printf(" (%" PRIu64 ")", sample->region[place].pending);
+        print_seconds(sample->region[region_index].lag_ns);
+        printf(" (%" PRIu64 ")", sample->region[region_index].pending);
     }
     for (uint32_t i = 0; i < outcome->fault_count; i++) {
         const struct outcome_fault *fault = &outcome->faults[i];
-        if (fault->to_ns == 0 && !fault->refused && fault->regions >> place & 1) {
+        if (fault->to_ns == 0 && !fault->refused && fault->regions >> region_index & 1) {
             terminal_write_sequence("\x1b[33m");
             printf("  %s", scenario_verb_info((enum scenario_verb)fault->verb)->name);
             terminal_write_sequence("\x1b[0m");

@@ -81,7 +81,7 @@ static bool may_end(const struct run *run, uint32_t index)
 static void on_changed(void *context, struct region_process *region, const char *line)
 {
     struct run *run = context;
-    uint8_t place = (uint8_t)region->index;
+    uint8_t region_index = (uint8_t)region->index;
     uint64_t now_ns = run->loop.mono_ns;
     if (run->cluster.stopping) {
         run_end_loop(run);
@@ -99,14 +99,14 @@ static void on_changed(void *context, struct region_process *region, const char 
         return;
     }
     if (region->state == REGION_DEAD && line != NULL && region->restarting) {
-        outcome_event(&run->outcome, now_ns, place, "down",
+        outcome_event(&run->outcome, now_ns, region_index, "down",
                       "it has no server for its store, and starts again");
-        if (!stores_loss_is_explained(run, place))
+        if (!stores_loss_is_explained(run, region_index))
             run_fail(run,
                      "%s lost its PostgreSQL server, which no fault explains; its log is %s/log",
                      region->name, run->output.directory);
     } else if (region->state == REGION_DEAD) {
-        outcome_event(&run->outcome, now_ns, place, "down", "%s",
+        outcome_event(&run->outcome, now_ns, region_index, "down", "%s",
                       line == NULL ? "its process has ended" : "its process ended by itself");
         if (region->restarts.exit_code == 1 && region->store.url != NULL)
             run_fail(run,
@@ -117,10 +117,10 @@ static void on_changed(void *context, struct region_process *region, const char 
                      region->name, run->output.directory);
     } else if (region->state == REGION_RUNNING) {
         if (run->inject != NULL)
-            inject_serves(run->inject, place);
-        outcome_event(&run->outcome, now_ns, place, "up", "it serves");
+            inject_serves(run->inject, region_index);
+        outcome_event(&run->outcome, now_ns, region_index, "up", "it serves");
     } else if (region->state == REGION_PAUSED) {
-        outcome_event(&run->outcome, now_ns, place, "paused", "its process is stopped");
+        outcome_event(&run->outcome, now_ns, region_index, "paused", "its process is stopped");
     }
 }
 

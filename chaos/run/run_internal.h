@@ -103,7 +103,7 @@ struct home_poll {
 struct old_owner {
     struct run *run;
     struct client *client; /* NULL: none is asked */
-    uint8_t place;
+    uint8_t region_index;
     uint8_t open; /* questions that are not over */
     bool answered;
 };
@@ -166,7 +166,7 @@ bool run_start_cluster(struct run *run, struct buf *error);
  * the cluster. False: `error` says why. */
 bool stores_begin(struct run *run, struct buf *error);
 /* Whether a fault so far can make this Region's process end with exit code 75. */
-bool stores_loss_is_explained(const struct run *run, uint8_t place);
+bool stores_loss_is_explained(const struct run *run, uint8_t region_index);
 /* When no Region runs any more. */
 void stores_end(struct run *run);
 

@@ -25,11 +25,11 @@ static void take_answer(struct old_owner *old, const char *what, const struct ht
     if (old->client == NULL || run->stage == STAGE_END) /* we have ended the question */
         return;
     if (answered)
-        outcome_event(&run->outcome, run->loop.mono_ns, old->place, OUTCOME_TWO_OWNERS,
+        outcome_event(&run->outcome, run->loop.mono_ns, old->region_index, OUTCOME_TWO_OWNERS,
                       "the old owner answered a %s (HTTP %d) that was sent after the takeover",
                       what, answer->status);
     else if (old->open == 0 && !old->answered)
-        outcome_event(&run->outcome, run->loop.mono_ns, old->place, OUTCOME_FENCED,
+        outcome_event(&run->outcome, run->loop.mono_ns, old->region_index, OUTCOME_FENCED,
                       "the old owner answered none of the reads and writes that it was sent");
 }
 
@@ -72,11 +72,12 @@ static void on_takeover(void *context, struct region_process *region, const stru
                                          .answer_bytes_max = 1024 * 1024};
     *old = (struct old_owner){.run = run,
                               .client = client_new(&run->loop, &config),
-                              .place = (uint8_t)region->index,
+                              .region_index = (uint8_t)region->index,
                               .open = DRIVE_PROBE_COUNT};
-    drive_probe(run->drive, old->client, old->place, DRIVE_PROBE_DESCRIBE, on_description, old);
-    drive_probe(run->drive, old->client, old->place, DRIVE_PROBE_READ, on_read, old);
-    drive_probe(run->drive, old->client, old->place, DRIVE_PROBE_WRITE, on_write, old);
+    drive_probe(run->drive, old->client, old->region_index, DRIVE_PROBE_DESCRIBE, on_description,
+                old);
+    drive_probe(run->drive, old->client, old->region_index, DRIVE_PROBE_READ, on_read, old);
+    drive_probe(run->drive, old->client, old->region_index, DRIVE_PROBE_WRITE, on_write, old);
 }
 
 static void on_spare_failed(void *context, struct region_process *region, const char *reason)
@@ -95,7 +96,7 @@ static void start_cluster(struct run *run)
         run_fail(run, "%.*s", (int)error.len, (const char *)error.at);
 }
 
-static void on_report(void *context, uint8_t place, const struct pg_report *report)
+static void on_report(void *context, uint8_t region_index, const struct pg_report *report)
 {
     struct run *run = context;
     if (run->stage == STAGE_END)
@@ -104,7 +105,7 @@ static void on_report(void *context, uint8_t place, const struct pg_report *repo
         run_fail(run, "PostgreSQL failed: %s; the servers' log is %s/log", report->reason,
                  run->output.directory);
     else if (report->kind != PG_READY)
-        inject_hear_store(run->inject, place, report);
+        inject_hear_store(run->inject, region_index, report);
     else if (pg_stores_ready(run->stores))
         start_cluster(run);
 }
@@ -134,11 +135,11 @@ bool stores_begin(struct run *run, struct buf *error)
 }
 
 /* A pause does it too: a process that has not heard from its server for four seconds ends. */
-bool stores_loss_is_explained(const struct run *run, uint8_t place)
+bool stores_loss_is_explained(const struct run *run, uint8_t region_index)
 {
     for (uint32_t i = 0; i < run->outcome.fault_count; i++) {
         const struct outcome_fault *fault = &run->outcome.faults[i];
-        if ((fault->regions >> place & 1) != 0 &&
+        if ((fault->regions >> region_index & 1) != 0 &&
             (scenario_verb_target(fault->verb) == TARGET_STORE ||
              scenario_verb_has(fault->verb, VERB_PAUSES)))
             return true;

@@ -30,12 +30,12 @@ static uint16_t find_region(struct reader *reader, const struct node *node)
     return REGION_ID_NONE;
 }
 
-static uint32_t place_of(const struct scenario_cluster *cluster, uint16_t id)
+static uint32_t index_of(const struct scenario_cluster *cluster, uint16_t id)
 {
-    uint32_t place = 0;
-    while (place < cluster->region_count && cluster->region[place].id != id)
-        place++;
-    return place;
+    uint32_t region_index = 0;
+    while (region_index < cluster->region_count && cluster->region[region_index].id != id)
+        region_index++;
+    return region_index;
 }
 
 static void add_region(struct scenario_cluster *cluster, uint16_t id)
@@ -61,7 +61,7 @@ void scenario_read_regions(struct reader *reader, const struct node *node, void 
         uint16_t id = find_region(reader, at);
         if (id == REGION_ID_NONE)
             continue;
-        if (place_of(cluster, id) < cluster->region_count)
+        if (index_of(cluster, id) < cluster->region_count)
             reader_fail(reader, at, "%s is listed twice: name each Region once",
                         region_id_name(id));
         else
@@ -104,11 +104,11 @@ void scenario_read_witness(struct reader *reader, const struct node *node, void 
     }
     if (cluster->region_count == 0)
         set_standard_regions(cluster);
-    uint32_t place = place_of(cluster, id);
-    if (place < cluster->region_count) {
+    uint32_t region_index = index_of(cluster, id);
+    if (region_index < cluster->region_count) {
         cluster->region_count--;
-        for (; place < cluster->region_count; place++)
-            cluster->region[place] = cluster->region[place + 1];
+        for (; region_index < cluster->region_count; region_index++)
+            cluster->region[region_index] = cluster->region[region_index + 1];
     }
     if (cluster->region_count == SCENARIO_REGIONS_MAX) {
         reader_fail(reader, node, "there is no place for a witness beside %d Regions",
@@ -162,7 +162,7 @@ static bool find_ends(struct reader *reader, const struct node *node, uint32_t e
             sides[i].at++, sides[i].len--;
         while (sides[i].len > 0 && sides[i].at[sides[i].len - 1] == ' ')
             sides[i].len--;
-        ends[i] = place_of(cluster, region_id_find(sides[i]));
+        ends[i] = index_of(cluster, region_id_find(sides[i]));
         if (ends[i] == cluster->region_count) {
             if (!reader->lost)
                 reader_fail(reader, node, "'%.*s' is no Region of this cluster", (int)sides[i].len,

@@ -137,7 +137,7 @@ static void refuse_limit(struct reader *reader, const struct node *node,
                 examples[scenario_metric_info(metric)->unit]);
 }
 
-struct place {
+struct destination {
     struct scenario_expects *list;
     bool is_stop_if;
     struct scenario_expect base; /* metric, class and Region */
@@ -157,9 +157,9 @@ static void set_text(struct reader *reader, const struct node *node, struct scen
 }
 
 static void read_comparison(struct reader *reader, const struct node *node,
-                            const struct place *place)
+                            const struct destination *to)
 {
-    struct scenario_expect expect = place->base;
+    struct scenario_expect expect = to->base;
     enum scenario_metric metric = expect.metric;
     if (node->kind != NODE_SCALAR) {
         refuse_limit(reader, node, metric);
@@ -169,7 +169,7 @@ static void read_comparison(struct reader *reader, const struct node *node,
     bool lasting = take_for(&text, &expect.for_ns);
     expect.comparison = (uint8_t)take_comparison(&text);
     expect.line = node->line;
-    if (lasting && !place->is_stop_if) {
+    if (lasting && !to->is_stop_if) {
         reader_fail(reader, node, "only stop_if looks at how long something holds");
     } else if (!read_limit(metric, text, &expect.limit)) {
         refuse_limit(reader, node, metric);
@@ -181,25 +181,25 @@ static void read_comparison(struct reader *reader, const struct node *node,
                expect.comparison == SCENARIO_EQUAL && expect.limit > 0) {
         reader_fail(reader, node, "no time is ever exactly that: write \"<=%.*s\"", (int)text.len,
                     (const char *)text.at);
-    } else if (place->list->count == SCENARIO_EXPECTS_MAX) {
+    } else if (to->list->count == SCENARIO_EXPECTS_MAX) {
         reader_fail(reader, node, "more than %d limits", SCENARIO_EXPECTS_MAX);
     } else {
         set_text(reader, node, &expect);
-        place->list->at[place->list->count++] = expect;
+        to->list->at[to->list->count++] = expect;
     }
 }
 
 static void read_comparisons(struct reader *reader, const struct node *node,
-                             const struct place *place)
+                             const struct destination *to)
 {
     if (node->kind != NODE_LIST) {
-        read_comparison(reader, node, place);
+        read_comparison(reader, node, to);
         return;
     }
     if (node->count == 0)
-        refuse_limit(reader, node, place->base.metric);
+        refuse_limit(reader, node, to->base.metric);
     for (const struct node *at = node->first; at != NULL; at = at->next)
-        read_comparison(reader, at, place);
+        read_comparison(reader, at, to);
 }
 
 /* ---- Whose ---- */
@@ -226,20 +226,20 @@ static bool set_selector(const struct reader *reader, struct bytes word,
 }
 
 static void read_selected(struct reader *reader, const struct node *node,
-                          const struct place *metric)
+                          const struct destination *metric)
 {
     const struct scenario_cluster *cluster = &reader->scenario->cluster;
-    struct place place = *metric;
+    struct destination to = *metric;
     struct bytes rest = trim(bytes_text(node->key));
     bool good = rest.len > 0;
     while (rest.len > 0 && good) {
         const uint8_t *space = memchr(rest.at, ' ', rest.len);
         size_t len = space == NULL ? rest.len : (size_t)(space - rest.at);
-        good = set_selector(reader, bytes_make(rest.at, len), &place.base);
+        good = set_selector(reader, bytes_make(rest.at, len), &to.base);
         rest = trim(bytes_make(rest.at + len, rest.len - len));
     }
     if (good)
-        read_comparisons(reader, node, &place);
+        read_comparisons(reader, node, &to);
     else
         reader_fail(reader, node,
                     "expected a class (write, read_strong, read_eventual), a Region with data "
@@ -247,27 +247,26 @@ static void read_selected(struct reader *reader, const struct node *node,
                     cluster->region[0].name);
 }
 
-static void read_metric(struct reader *reader, const struct node *node, struct place *place)
+static void read_metric(struct reader *reader, const struct node *node, struct destination *to)
 {
     const char *known[SCENARIO_METRIC_COUNT];
     uint32_t known_count = 0, metric = 0;
     while (metric < SCENARIO_METRIC_COUNT && strcmp(scenario_metric_name(metric), node->key) != 0)
         metric++;
     for (uint32_t i = 0; i < SCENARIO_METRIC_COUNT; i++)
-        if (!place->is_stop_if || scenario_metric_info(i)->live)
+        if (!to->is_stop_if || scenario_metric_info(i)->live)
             known[known_count++] = scenario_metric_name(i);
     if (metric == SCENARIO_METRIC_COUNT) {
         field_unknown(reader, node, known, known_count);
         return;
     }
-    if (place->is_stop_if && !scenario_metric_info(metric)->live) {
+    if (to->is_stop_if && !scenario_metric_info(metric)->live) {
         reader_fail(reader, node, "it is known only after the run: put it under `expect`");
         return;
     }
-    place->base =
-        (struct scenario_expect){.metric = (uint8_t)metric, .region = SCENARIO_REGION_ALL};
+    to->base = (struct scenario_expect){.metric = (uint8_t)metric, .region = SCENARIO_REGION_ALL};
     if (node->kind != NODE_MAP) {
-        read_comparisons(reader, node, place);
+        read_comparisons(reader, node, to);
         return;
     }
     if (!scenario_metric_info(metric)->by_region) {
@@ -279,19 +278,19 @@ static void read_metric(struct reader *reader, const struct node *node, struct p
         reader_fail(reader, node, "there is no limit in it: expected such as {%s: \"<=5s\"}",
                     reader->scenario->cluster.region[0].name);
     for (const struct node *at = node->first; at != NULL; at = at->next)
-        read_selected(reader, at, place);
+        read_selected(reader, at, to);
 }
 
 static void read_all(struct reader *reader, const struct node *node, bool is_stop_if,
                      struct scenario_expects *list)
 {
-    struct place place = {.list = list, .is_stop_if = is_stop_if};
+    struct destination to = {.list = list, .is_stop_if = is_stop_if};
     list->at = arena_array(reader->arena, struct scenario_expect, SCENARIO_EXPECTS_MAX);
     if (node_is_null(node) ||
         !reader_wants(reader, node, NODE_MAP, "a mapping such as {rpo_count: 0}"))
         return;
     for (const struct node *at = node->first; at != NULL; at = at->next)
-        read_metric(reader, at, &place);
+        read_metric(reader, at, &to);
 }
 
 void scenario_read_expect(struct reader *reader, const struct node *node, void *into)

@@ -322,12 +322,13 @@ static void read_regions(struct reader *reader, const struct node *node, const s
         return;
     }
     for (const struct node *at = node->first; at != NULL; at = at->next) {
-        uint8_t place = SCENARIO_REGION_NONE;
-        bool known = at->kind == NODE_SCALAR && set_region(reader, bytes_text(at->text), &place);
-        if (!known || (place >= cluster->data_count && !reader->lost))
+        uint8_t region_index = SCENARIO_REGION_NONE;
+        bool known =
+            at->kind == NODE_SCALAR && set_region(reader, bytes_text(at->text), &region_index);
+        if (!known || (region_index >= cluster->data_count && !reader->lost))
             refuse(reader, at, field);
-        else if (place < cluster->data_count)
-            set |= (uint8_t)(1u << place);
+        else if (region_index < cluster->data_count)
+            set |= (uint8_t)(1u << region_index);
     }
     *into = set;
 }

@@ -30,8 +30,8 @@ enum field_type {
     FIELD_BANDWIDTH, /* uint64_t, bytes a second */
     FIELD_FREQUENCY, /* double, a second */
     FIELD_CHOICE,    /* uint8_t, one of `choices` */
-    FIELD_REGION,    /* uint8_t, a place, ALL or LEADER */
-    FIELD_REGIONS,   /* uint8_t, a set of places with data */
+    FIELD_REGION,    /* uint8_t, an index, ALL or LEADER */
+    FIELD_REGIONS,   /* uint8_t, a set of Regions with data */
     FIELD_TEXTS,     /* struct scenario_texts; bounds are of the length of each */
     FIELD_MAP,       /* struct, by `shape` */
     FIELD_CUSTOM     /* by `read`, which is given the struct that the field is of */

@@ -102,8 +102,8 @@ static int64_t draw_signed(struct rng *rng, uint64_t low, uint64_t high)
 
 static uint8_t draw_other(struct rng *rng, uint8_t count, uint8_t not_this)
 {
-    uint8_t place = (uint8_t)rng_below(rng, count - 1u);
-    return (uint8_t)(place + (place >= not_this));
+    uint8_t region_index = (uint8_t)rng_below(rng, count - 1u);
+    return (uint8_t)(region_index + (region_index >= not_this));
 }
 
 /* Half of a period, if there is one. */

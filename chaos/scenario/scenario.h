@@ -8,7 +8,7 @@
  * Everything lies in the scenario's arena and is never changed after scenario_read, but for the
  * faults that random_expand draws into the phases that ask for some.
  *
- * Times are nanoseconds, shares are 0 to 1, rates of bytes are per second. A Region is its place in
+ * Times are nanoseconds, shares are 0 to 1, rates of bytes are per second. A Region is its index in
  * `cluster.region`, which is also its number in histories and reports. */
 
 #include <stdbool.h>
@@ -117,7 +117,7 @@ struct scenario_cluster {
     struct scenario_link link[SCENARIO_REGIONS_MAX][SCENARIO_REGIONS_MAX]; /* [from][to] */
 };
 
-/* The Regions with data, a bit for each place. */
+/* The Regions with data, a bit for each index. */
 static inline uint64_t scenario_data_places(const struct scenario_cluster *cluster)
 {
     uint64_t added = (UINT64_C(1) << cluster->added_count) - 1;
@@ -125,21 +125,23 @@ static inline uint64_t scenario_data_places(const struct scenario_cluster *clust
            added << (cluster->region_count - cluster->added_count);
 }
 
-static inline bool scenario_has_data(const struct scenario_cluster *cluster, uint32_t place)
+static inline bool scenario_has_data(const struct scenario_cluster *cluster, uint32_t region_index)
 {
-    return (scenario_data_places(cluster) >> place & 1) != 0;
+    return (scenario_data_places(cluster) >> region_index & 1) != 0;
 }
 
-static inline bool scenario_has_store(const struct scenario_cluster *cluster, uint32_t place)
+static inline bool scenario_has_store(const struct scenario_cluster *cluster, uint32_t region_index)
 {
-    return (cluster->store_regions >> place & 1) != 0;
+    return (cluster->store_regions >> region_index & 1) != 0;
 }
 
-/* The next place with data; region_count after the last. The first is 0. */
-static inline uint8_t scenario_next_data(const struct scenario_cluster *cluster, uint8_t place)
+/* The next index with data; region_count after the last. The first is 0. */
+static inline uint8_t scenario_next_data(const struct scenario_cluster *cluster,
+                                         uint8_t region_index)
 {
-    return (uint8_t)(place + 1 == cluster->data_count ? cluster->region_count - cluster->added_count
-                                                      : place + 1);
+    return (uint8_t)(region_index + 1 == cluster->data_count
+                         ? cluster->region_count - cluster->added_count
+                         : region_index + 1);
 }
 
 static inline bool scenario_has_witness(const struct scenario_cluster *cluster)
@@ -196,7 +198,7 @@ struct scenario_workload {
     uint8_t keys_chosen; /* enum scenario_key_choice */
     uint8_t endpoint;    /* EXEC: enum scenario_endpoint */
     bool open_loop;      /* operations are due by the rate, whether the last was answered or not */
-    uint8_t writers;     /* set of Regions whose clients write: bit of its place */
+    uint8_t writers;     /* set of Regions whose clients write: bit of its index */
     uint8_t route;       /* enum scenario_route */
     double misroute;     /* share of the writes that go to a wrong Region */
     uint64_t keys;
@@ -219,7 +221,7 @@ struct scenario_fault {
     bool drawn;      /* by random_expand */
     uint32_t given;  /* set of PARAM_BIT: what the file says; the others are defaults or unused */
 
-    uint8_t region, from, to; /* place, ALL, LEADER or NONE */
+    uint8_t region, from, to; /* index, ALL, LEADER or NONE */
     uint8_t direction;        /* enum scenario_direction */
     uint8_t distribution;     /* enum scenario_distribution */
     uint8_t shape;            /* enum scenario_shape */
@@ -292,7 +294,7 @@ enum scenario_comparison {
 struct scenario_expect {
     uint8_t metric;     /* enum scenario_metric */
     uint8_t class;      /* enum scenario_class */
-    uint8_t region;     /* place, or ALL: the greatest counts; of throughput, the sum */
+    uint8_t region;     /* index, or ALL: the greatest counts; of throughput, the sum */
     uint8_t comparison; /* enum scenario_comparison */
     double limit;
     uint64_t for_ns;  /* stop_if: it must hold so long */
@@ -346,7 +348,7 @@ const char *scenario_workload_name(enum scenario_workload_kind kind);
 const char *scenario_region_name(const struct scenario_cluster *cluster, uint8_t region);
 /* Whether the limit is kept. */
 bool scenario_expect_holds(const struct scenario_expect *expect, double actual);
-/* What a partition cuts: ret[from] is the set (bit of its place) of those that no longer hear it.
+/* What a partition cuts: ret[from] is the set (bit of its index) of those that no longer hear it.
  * leaders: the Regions that lead a group just now, for `primaries` and the Region `leader`. */
 void scenario_partition(const struct scenario_cluster *cluster, const struct scenario_fault *fault,
                         uint8_t leaders, uint8_t ret[SCENARIO_REGIONS_MAX]);

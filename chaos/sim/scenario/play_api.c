@@ -5,11 +5,11 @@
 
 #include "region/api/harness/throttle_aim.h"
 
-bool play_client_blocked(struct play *play, uint8_t place, enum scenario_how *ret)
+bool play_client_blocked(struct play *play, uint8_t region_index, enum scenario_how *ret)
 {
     for (struct play_fault *fault = NULL; play_next_fault(play, &fault);) {
         if (fault->active.spec->verb != VERB_CLIENT_BLOCK ||
-            !active_fault_on_region(&fault->active, place) ||
+            !active_fault_on_region(&fault->active, region_index) ||
             fault->active.spec->how == SCENARIO_RESET)
             continue;
         fault->hits++;
@@ -45,12 +45,12 @@ static void send_with(const struct scenario_fault *spec, struct op *op)
 }
 
 /* The simulator's one table stands for whichever table the fault names. */
-enum api_error play_api_fault(struct play *play, uint8_t place, struct op *op)
+enum api_error play_api_fault(struct play *play, uint8_t region_index, struct op *op)
 {
     for (struct play_fault *fault = NULL; play_next_fault(play, &fault);) {
         const struct scenario_fault *spec = fault->active.spec;
         bool api = spec->verb == VERB_API_ERROR || spec->verb == VERB_API_THROTTLE;
-        if (!api || !active_fault_on_region(&fault->active, place) ||
+        if (!api || !active_fault_on_region(&fault->active, region_index) ||
             !names(&spec->operations, op->kind))
             continue;
         if ((spec->given & THROTTLE_AIM) != 0) {

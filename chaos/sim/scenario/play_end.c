@@ -131,7 +131,7 @@ static void settle(struct play *play)
 
 /* ---- The last look ---- */
 
-static void look_at(struct play *play, uint8_t place, uint32_t key, uint32_t client)
+static void look_at(struct play *play, uint8_t region_index, uint32_t key, uint32_t client)
 {
     struct draw_op drawn = {.op = {.kind = HISTORY_READ,
                                    .key = key,
@@ -139,7 +139,7 @@ static void look_at(struct play *play, uint8_t place, uint32_t key, uint32_t cli
                                    .strong = play->strong,
                                    .final = true}};
     play->looking++;
-    play_request_begin(play, UINT32_MAX, place, &drawn, now_of(play));
+    play_request_begin(play, UINT32_MAX, region_index, &drawn, now_of(play));
 }
 
 static void look_wait(struct play *play)
@@ -149,13 +149,14 @@ static void look_wait(struct play *play)
 }
 
 /* Of `count` keys, so many at a time; those that failed are the next round's. */
-static void look_round(struct play *play, uint8_t place, const uint32_t *keys, uint32_t count)
+static void look_round(struct play *play, uint8_t region_index, const uint32_t *keys,
+                       uint32_t count)
 {
     uint32_t clients[LOOK_AT_ONCE];
     for (uint32_t i = 0; i < LOOK_AT_ONCE; i++)
         clients[i] = draw_client(&play->draw);
     for (uint32_t i = 0; i < count; i++) {
-        look_at(play, place, keys[i], clients[i % LOOK_AT_ONCE]);
+        look_at(play, region_index, keys[i], clients[i % LOOK_AT_ONCE]);
         if ((i + 1) % LOOK_AT_ONCE == 0)
             look_wait(play);
     }
@@ -171,16 +172,16 @@ static void look(struct play *play)
     for (uint32_t key = 0; key < play->draw.key_count; key++)
         if (draw_used(&play->draw, key))
             keys[count++] = key;
-    for (uint8_t place = 0; place < play->data_count; place++) {
-        if (!is_readable(play, place))
+    for (uint8_t region_index = 0; region_index < play->data_count; region_index++) {
+        if (!is_readable(play, region_index))
             continue;
-        look_round(play, place, keys, count);
+        look_round(play, region_index, keys, count);
         for (uint32_t i = 0; i < LOOK_TRIES && play->look_again_count > 0; i++) {
             uint32_t left = play->look_again_count;
             memcpy(again, play->look_again, left * sizeof(*again));
             play->look_again_count = 0;
             play_run(play, now_of(play) + 100 * ms);
-            look_round(play, place, again, left);
+            look_round(play, region_index, again, left);
         }
         play->look_again_count = 0;
     }

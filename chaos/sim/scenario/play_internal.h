@@ -30,7 +30,7 @@ static const uint64_t ms = 1000000, second = 1000000000;
 enum { REQUESTS_MAX = 1 << 16 };
 
 struct play_client {
-    uint8_t place;
+    uint8_t region_index;
     uint32_t number, values;
     bool busy, idle; /* idle: closed loop, and nothing it may do in this phase */
     uint64_t rest_ns;
@@ -42,7 +42,7 @@ struct play_request {
     struct op *op;
     uint64_t serial; /* 0: free */
     uint32_t client; /* UINT32_MAX: of the last look */
-    uint8_t place;
+    uint8_t region_index;
     bool submitted; /* the Region has it */
     bool over;      /* the client waits no more */
     struct draw_op drawn;
@@ -156,7 +156,7 @@ static inline bool play_history_full(const struct play *play)
 }
 
 /* play_request.c */
-void play_request_begin(struct play *play, uint32_t client, uint8_t place,
+void play_request_begin(struct play *play, uint32_t client, uint8_t region_index,
                         const struct draw_op *drawn, uint64_t intended_ns);
 void play_request_submit(struct play *play, uint32_t index);
 void play_request_timeout(struct play *play, uint32_t index, uint64_t serial);
@@ -182,11 +182,11 @@ void play_fault_end(struct play *play, struct play_fault *fault);
 void play_heal(struct play *play);
 bool play_sync_failed(struct play *play, uint32_t node);
 /* The answer that a fault of the API gives instead of the Region; API_OK: none does. */
-enum api_error play_api_fault(struct play *play, uint8_t place, struct op *op);
+enum api_error play_api_fault(struct play *play, uint8_t region_index, struct op *op);
 /* Counts the hits of the faults that went into the core with the op. */
 void play_api_count_throttled(struct play *play, const struct op *op);
 /* Whether clients reach a Region. SCENARIO_BLACKHOLE and SCENARIO_CUT: how not. */
-bool play_client_blocked(struct play *play, uint8_t place, enum scenario_how *ret);
+bool play_client_blocked(struct play *play, uint8_t region_index, enum scenario_how *ret);
 /* Why a fault can't be simulated; NULL: it can. */
 const char *play_verb_refusal(const struct scenario_fault *fault);
 /* A batch has come to the disk of a node, or is durable there. */

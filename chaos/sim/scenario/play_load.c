@@ -25,7 +25,7 @@ void play_load_init(struct play *play)
     play->client_count = (uint32_t)workload->clients_per_region * play->data_count;
     play->clients = xcalloc(play->client_count, sizeof(*play->clients));
     for (uint32_t i = 0; i < play->client_count; i++)
-        play->clients[i] = (struct play_client){.place = (uint8_t)(i % play->data_count),
+        play->clients[i] = (struct play_client){.region_index = (uint8_t)(i % play->data_count),
                                                 .number = draw_client(&play->draw)};
     play->filler_len = request_filler_len(workload->item_bytes);
     play->filler = xmalloc(play->filler_len + 1);
@@ -49,7 +49,7 @@ static void begin(struct play *play, uint32_t index, enum draw_class class, uint
     struct draw_op drawn;
     client->busy = true;
     draw_op(&play->draw, class, draw_value(client->number, ++client->values), &drawn);
-    play_request_begin(play, index, client->place, &drawn, intended_ns);
+    play_request_begin(play, index, client->region_index, &drawn, intended_ns);
 }
 
 /* ---- Open loop ---- */
@@ -74,19 +74,19 @@ static void push(struct play_queue *queue, struct play_due due)
     queue->at[(queue->first + queue->count++) % queue->cap] = due;
 }
 
-static uint32_t idle_client(const struct play *play, uint8_t place)
+static uint32_t idle_client(const struct play *play, uint8_t region_index)
 {
-    for (uint32_t i = place; i < play->client_count; i += play->data_count)
+    for (uint32_t i = region_index; i < play->client_count; i += play->data_count)
         if (!play->clients[i].busy)
             return i;
     return UINT32_MAX;
 }
 
-static void serve(struct play *play, uint8_t place)
+static void serve(struct play *play, uint8_t region_index)
 {
-    struct play_queue *queue = &play->due[place];
+    struct play_queue *queue = &play->due[region_index];
     while (queue->count > 0 && may_begin(play)) {
-        uint32_t client = idle_client(play, place);
+        uint32_t client = idle_client(play, region_index);
         if (client == UINT32_MAX)
             return;
         struct play_due due = queue->at[queue->first];
@@ -113,9 +113,10 @@ void play_load_due(struct play *play)
     if (!may_begin(play))
         return;
     if (draw_class(&play->draw, writers != 0, &due.class)) {
-        uint8_t place = draw_region(&play->draw, draw_class_writes(due.class) ? writers : all);
-        push(&play->due[place], due);
-        serve(play, place);
+        uint8_t region_index =
+            draw_region(&play->draw, draw_class_writes(due.class) ? writers : all);
+        push(&play->due[region_index], due);
+        serve(play, region_index);
     }
     due_later(play);
 }
@@ -128,7 +129,7 @@ void play_load_client(struct play *play, uint32_t index)
     enum draw_class class;
     if (client->busy || !may_begin(play))
         return;
-    client->idle = !draw_class(&play->draw, play->writers >> client->place & 1, &class);
+    client->idle = !draw_class(&play->draw, play->writers >> client->region_index & 1, &class);
     if (!client->idle)
         begin(play, index, class, now_of(play));
 }
@@ -140,7 +141,7 @@ void play_load_next(struct play *play, uint32_t index, bool failed)
     if (!play->running)
         return;
     if (workload->open_loop) {
-        serve(play, client->place);
+        serve(play, client->region_index);
         return;
     }
     uint64_t now = now_of(play);

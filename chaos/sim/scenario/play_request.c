@@ -142,12 +142,13 @@ static void conclude(struct play *play, uint32_t index)
     noted->return_ns = now_of(play) + rng_between(&play->cluster.sim.rng, 20000, 100000);
     struct draw_op drawn = request->drawn;
     struct history_op record = *noted;
-    sim_log_mark(
-        play->cluster.sim.log, now_of(play), request->place, "%" PRIu64 ": %s", request->serial,
-        noted->outcome == HISTORY_OK ? "done"
-                                     : history_reason_text((enum history_reason)noted->reason));
+    sim_log_mark(play->cluster.sim.log, now_of(play), request->region_index, "%" PRIu64 ": %s",
+                 request->serial,
+                 noted->outcome == HISTORY_OK
+                     ? "done"
+                     : history_reason_text((enum history_reason)noted->reason));
     uint32_t client = request->client;
-    uint8_t place = request->place;
+    uint8_t region_index = request->region_index;
     if (!request->submitted)
         let_go(play, index);
     play->under_way--;
@@ -166,7 +167,7 @@ static void conclude(struct play *play, uint32_t index)
     if (drawn.modify && record.outcome == HISTORY_OK && play->running) {
         struct draw_op next;
         draw_modify(&play->draw, &drawn, draw_value(own->number, ++own->values), &next);
-        play_request_begin(play, client, place, &next, record.return_ns);
+        play_request_begin(play, client, region_index, &next, record.return_ns);
         return;
     }
     own->busy = false;
@@ -267,7 +268,7 @@ void play_requests_died(struct play *play, uint32_t node)
 {
     for (uint32_t i = 0; i < play->request_count; i++) {
         struct play_request *request = play->requests[i];
-        if (request->serial == 0 || request->place != node || !request->submitted)
+        if (request->serial == 0 || request->region_index != node || !request->submitted)
             continue;
         request->submitted = false;
         if (request->over)
@@ -282,7 +283,7 @@ void play_requests_cut(struct play *play, uint8_t regions)
     for (uint32_t i = 0; i < play->request_count; i++) {
         const struct play_request *request = play->requests[i];
         if (request->serial && request->submitted && !request->over &&
-            regions >> request->place & 1)
+            regions >> request->region_index & 1)
             refuse(play, i, HISTORY_REASON_DISCONNECTED, false);
     }
 }
@@ -296,14 +297,14 @@ void play_request_timeout(struct play *play, uint32_t index, uint64_t serial)
 
 /* ---- Its beginning ---- */
 
-void play_request_begin(struct play *play, uint32_t client, uint8_t place,
+void play_request_begin(struct play *play, uint32_t client, uint8_t region_index,
                         const struct draw_op *drawn, uint64_t intended_ns)
 {
     uint32_t index = take_free(play);
     struct play_request *request = play->requests[index];
     request->serial = ++play->next_serial;
     request->client = client;
-    request->place = place;
+    request->region_index = region_index;
     request->submitted = request->over = false;
     request->drawn = *drawn;
     request->noted = drawn->op;
@@ -312,7 +313,7 @@ void play_request_begin(struct play *play, uint32_t client, uint8_t place,
         at = play->clients[client].free_ns;
     request->noted.intended_ns = intended_ns;
     request->noted.invoke_ns = at;
-    request->noted.region = place;
+    request->noted.region = region_index;
     if (client != UINT32_MAX)
         request->noted.client = play->clients[client].number;
     request->op = build(play, &request->arena, &request->noted);
@@ -327,28 +328,28 @@ void play_request_submit(struct play *play, uint32_t index)
 {
     struct play_request *request = play->requests[index];
     enum scenario_how how;
-    if (play_client_blocked(play, request->place, &how)) {
+    if (play_client_blocked(play, request->region_index, &how)) {
         if (how != SCENARIO_BLACKHOLE)
             refuse(play, index, HISTORY_REASON_REFUSED, true);
         return; /* sent, and never answered */
     }
-    if (!play_node_up(play, request->place)) {
+    if (!play_node_up(play, request->region_index)) {
         refuse(play, index, HISTORY_REASON_REFUSED, true);
         return;
     }
-    if (sim_cluster_paused(&play->cluster, request->place)) { /* it waits in the kernel */
+    if (sim_cluster_paused(&play->cluster, request->region_index)) { /* it waits in the kernel */
         play_later(play, now_of(play) + 10 * ms, EVENT_SUBMIT, index, request->serial);
         return;
     }
-    enum api_error error = play_api_fault(play, request->place, request->op);
+    enum api_error error = play_api_fault(play, request->region_index, request->op);
     if (error != API_OK) {
         take_error(play, index, error, BYTES_NONE);
         return;
     }
     request->submitted = true;
-    sim_log_mark(play->cluster.sim.log, now_of(play), request->place, "%" PRIu64 ": %s k%" PRIu32,
-                 request->serial, history_kind_text((enum history_kind)request->noted.kind),
-                 request->noted.key);
+    sim_log_mark(play->cluster.sim.log, now_of(play), request->region_index,
+                 "%" PRIu64 ": %s k%" PRIu32, request->serial,
+                 history_kind_text((enum history_kind)request->noted.kind), request->noted.key);
     uint64_t token = request->serial << SERIAL_SHIFT | index;
-    sim_cluster_request(&play->cluster, request->place, token, request->op);
+    sim_cluster_request(&play->cluster, request->region_index, token, request->op);
 }

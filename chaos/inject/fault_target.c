@@ -67,27 +67,20 @@ bool fault_target_held(const struct fault_target *target)
            active_faults_paused(&target->inject->faults, target->index);
 }
 
-static bool settings_told(const struct fault_target *target)
+/* TOPIC_COUNT: the process knows everything. */
+static enum topic first_unknown(const struct fault_target *target)
 {
-    for (uint32_t i = 0; i < SETTING_COUNT; i++)
-        if (target->setting_told[i] != target->setting_version[i])
-            return false;
-    return true;
+    enum topic topic = 0;
+    while (topic < TOPIC_COUNT && target->known[topic] == target->version[topic])
+        topic++;
+    return topic;
 }
 
 bool fault_target_settled(const struct fault_target *target)
 {
     return !fault_target_running(target) ||
-           (target->starts == target->region->starts && target->known == target->version &&
-            target->clock_told == target->clock_version && settings_told(target) &&
+           (target->starts == target->region->starts && first_unknown(target) == TOPIC_COUNT &&
             target->request == NULL && region_api_settled(target->region));
-}
-
-void fault_target_changed(struct fault_target *target)
-{
-    target->version++;
-    target->retry_ns = 0;
-    inject_wake(target->inject);
 }
 
 static struct clock wanted_clock(const struct fault_target *target, uint64_t now_ns)
@@ -99,19 +92,16 @@ static struct clock wanted_clock(const struct fault_target *target, uint64_t now
                           .since_ns = now_ns};
 }
 
-void fault_target_clock_changed(struct fault_target *target)
+/* The cluster keeps the clock and the settings for the command line of the next process. */
+void fault_target_changed(struct fault_target *target, enum topic topic)
 {
-    target->clock_version++;
+    target->version[topic]++;
     target->retry_ns = 0;
-    target->region->clock = wanted_clock(target, inject_now(target->inject)); /* for a restart */
-    inject_wake(target->inject);
-}
-
-void fault_target_setting_changed(struct fault_target *target, enum setting setting)
-{
-    target->setting_version[setting]++;
-    target->retry_ns = 0;
-    target->region->settings_ms[setting] = fault_target_setting_ms(target, setting);
+    if (topic == TOPIC_CLOCK)
+        target->region->clock = wanted_clock(target, inject_now(target->inject));
+    else if (topic < TOPIC_RULES)
+        target->region->settings_ms[topic - TOPIC_SETTING] =
+            fault_target_setting_ms(target, topic - TOPIC_SETTING);
     inject_wake(target->inject);
 }
 
@@ -149,14 +139,12 @@ void fault_target_damage(struct fault_target *target, const char *directory)
     target->flipped = target->damaged = true;
 }
 
-static void note_loss(struct fault_target *target, enum outcome_loss_why why)
+void fault_target_note_loss(struct fault_target *target, enum outcome_loss_why why, bool kept)
 {
     struct outcome *outcome = target->inject->config.outcome;
-    uint64_t now_ns = inject_now(target->inject);
+    uint64_t death_ns = outcome_death_ns(outcome, target->index, inject_now(target->inject));
     homes_note_loss(target->region);
-    outcome_lost(outcome, outcome_death_ns(outcome, target->index, now_ns), target->index, why,
-                 target->kept);
-    outcome_event(outcome, now_ns, target->index, "lost", "%s", outcome_loss_text(why));
+    outcome_lost(outcome, death_ns, target->index, why, kept);
 }
 
 void fault_target_serves(struct fault_target *target)
@@ -167,10 +155,12 @@ void fault_target_serves(struct fault_target *target)
     bool discarded = was_set_aside(target);
     while (was_set_aside(target))
         target->asides++;
-    if (discarded)
-        note_loss(target, OUTCOME_LOSS_DISCARDED);
-    else if (target->damaged)
-        note_loss(target, OUTCOME_LOSS_DAMAGED);
+    if (discarded || target->damaged) {
+        enum outcome_loss_why why = discarded ? OUTCOME_LOSS_DISCARDED : OUTCOME_LOSS_DAMAGED;
+        fault_target_note_loss(target, why, target->kept);
+        outcome_event(target->inject->config.outcome, inject_now(target->inject), target->index,
+                      "lost", "%s", outcome_loss_text(why));
+    }
     target->damaged = target->kept = false;
 }
 
@@ -216,7 +206,7 @@ static void take_clock(struct fault_target *target, const json_t *body)
         fault->times++;
     }
     target->read_offset_ms = target->asked_offset_ms;
-    target->clock_told = target->asked_version;
+    target->known[TOPIC_CLOCK] = target->asked_version;
 }
 
 static void take_setting(struct fault_target *target, const json_t *body)
@@ -229,7 +219,7 @@ static void take_setting(struct fault_target *target, const json_t *body)
         fault->seen |= (fault->asked & bit) != 0;
         fault->asked &= (uint8_t)~bit;
     }
-    target->setting_told[target->asked_setting] = target->asked_version;
+    target->known[target->topic] = target->asked_version;
 }
 
 /* A Region that refuses says why, and would refuse again. */
@@ -249,26 +239,25 @@ static void take_split(struct fault_target *target, int status, const json_t *bo
 static void on_answer(void *context, const struct http_answer *answer)
 {
     struct fault_target *target = context;
-    enum asked asked = target->asked;
+    enum topic topic = target->topic;
     target->request = NULL;
-    target->asked = ASKED_NOTHING;
-    bool refused = asked == ASKED_SPLIT && answer->status >= 400 && answer->status < 500;
+    bool refused = topic == TOPIC_SPLIT && answer->status >= 400 && answer->status < 500;
     if (answer->status != 200 && !refused) {
         target->retry_ns = inject_now(target->inject) + RETRY_MS * NS_PER_MS;
         return;
     }
     json_t *body cleanup(json_release) =
         json_loadb((const char *)answer->body.at, answer->body.len, 0, NULL);
-    if (asked == ASKED_CLOCK) {
+    if (topic == TOPIC_CLOCK) {
         take_clock(target, body);
-    } else if (asked == ASKED_SETTING) {
+    } else if (topic < TOPIC_RULES) {
         take_setting(target, body);
-    } else if (asked == ASKED_SPLIT) {
+    } else if (topic == TOPIC_SPLIT) {
         take_split(target, answer->status, body);
-    } else if (asked == ASKED_FAULTS) {
+    } else if (topic == TOPIC_RULES) {
         take_hits(target, json_object_get(body, "faults"));
         take_hits(target, json_object_get(body, "ended"));
-        target->known = target->asked_version;
+        target->known[TOPIC_RULES] = target->asked_version;
         target->poll_ns = inject_now(target->inject) + POLL_MS * NS_PER_MS;
     } else if (target->asking != NULL) {
         uint64_t groups = (uint64_t)json_get_integer(body, "groups");
@@ -283,7 +272,7 @@ static void on_answer(void *context, const struct http_answer *answer)
 
 /* ---- Asking ---- */
 
-static void ask(struct fault_target *target, enum asked asked, const char *method, const char *path,
+static void ask(struct fault_target *target, enum topic topic, const char *method, const char *path,
                 json_t *body)
 {
     const struct http_header headers[] = {
@@ -295,11 +284,8 @@ static void ask(struct fault_target *target, enum asked asked, const char *metho
                                .header_count = 1,
                                .body = text == NULL ? BYTES_NONE : bytes_text(text),
                                .timeout_ms = ASK_MS_MAX};
-    target->asked = asked;
-    target->asked_version = asked == ASKED_CLOCK ? target->clock_version
-                            : asked == ASKED_SETTING
-                                ? target->setting_version[target->asked_setting]
-                                : target->version;
+    target->topic = topic;
+    target->asked_version = topic < TOPIC_COUNT ? target->version[topic] : 0;
     target->request = client_send(target->region->admin, &call, on_answer, target);
     free(text);
     json_decref(body);
@@ -316,7 +302,7 @@ static void ask_clock(struct fault_target *target, uint64_t now_ns)
         if (active_faults_moves_clock(&target->inject->faults, &fault->active, target->index))
             fault->asked |= bit;
     }
-    ask(target, ASKED_CLOCK, "PUT", "/tidemark/clock",
+    ask(target, TOPIC_CLOCK, "PUT", "/tidemark/clock",
         json_pack("{s:I, s:I}", "offset_ms", (json_int_t)target->asked_offset_ms, "rate_ppm",
                   (json_int_t)target->asked_rate_ppm));
 }
@@ -330,9 +316,8 @@ static void ask_setting(struct fault_target *target, enum setting setting)
         if (&fault->active == by)
             fault->asked |= bit;
     }
-    target->asked_setting = setting;
     target->asked_ms = fault_target_setting_ms(target, setting);
-    ask(target, ASKED_SETTING, "PUT", setting_info(setting)->route,
+    ask(target, TOPIC_SETTING + setting, "PUT", setting_info(setting)->route,
         json_pack("{s:I}", "ms", (json_int_t)target->asked_ms));
 }
 
@@ -341,7 +326,7 @@ void fault_target_ask_split(struct fault_target *target, struct fault *fault)
     if (target->request != NULL || !fault_target_running(target))
         return;
     target->asking = fault;
-    ask(target, ASKED_SPLIT, "PUT", "/tidemark/stream-split",
+    ask(target, TOPIC_SPLIT, "PUT", "/tidemark/stream-split",
         json_pack("{s:s}", "table", fault->active.spec->table));
 }
 
@@ -353,7 +338,7 @@ void fault_target_ask_transfer(struct fault_target *target, struct fault *fault)
     if (fault->active.spec->table != NULL)
         json_object_set_new(body, "table", json_string(fault->active.spec->table));
     target->asking = fault;
-    ask(target, ASKED_TRANSFER, "PUT", "/tidemark/transfer", body);
+    ask(target, TOPIC_TRANSFER, "PUT", "/tidemark/transfer", body);
 }
 
 /* A new process knows nothing of faults; its clock and settings are as it was started. */
@@ -362,10 +347,8 @@ static void meet_process(struct fault_target *target)
     target->starts = target->region->starts;
     target->start_ns = 0;
     target->read_offset_ms = 0;
-    target->known = target->version == 0 ? 0 : UINT64_MAX; /* 0: nothing was ever asked of it */
-    target->clock_told = target->clock_version == 0 ? 0 : UINT64_MAX;
-    for (uint32_t i = 0; i < SETTING_COUNT; i++)
-        target->setting_told[i] = target->setting_version[i] == 0 ? 0 : UINT64_MAX;
+    for (uint32_t i = 0; i < TOPIC_COUNT; i++)
+        target->known[i] = 0;
     for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
         fault->hits[target->index].before += fault->hits[target->index].now;
         fault->hits[target->index].now = 0;
@@ -381,18 +364,15 @@ void fault_target_tick(struct fault_target *target, uint64_t now_ns)
     if (target->starts != target->region->starts)
         meet_process(target);
     region_api_tell(target->region, NULL);
-    uint32_t setting = 0;
-    while (setting < SETTING_COUNT &&
-           target->setting_told[setting] == target->setting_version[setting])
-        setting++;
+    enum topic topic = first_unknown(target);
     json_t *faults cleanup(json_release) = region_faults(target);
     bool any = json_array_size(json_object_get(faults, "faults")) > 0;
-    if (target->clock_told != target->clock_version)
+    if (topic == TOPIC_CLOCK)
         ask_clock(target, now_ns);
-    else if (setting < SETTING_COUNT)
-        ask_setting(target, setting);
-    else if (target->known != target->version)
-        ask(target, ASKED_FAULTS, "PUT", "/tidemark/faults", json_incref(faults));
+    else if (topic < TOPIC_RULES)
+        ask_setting(target, topic - TOPIC_SETTING);
+    else if (topic == TOPIC_RULES)
+        ask(target, TOPIC_RULES, "PUT", "/tidemark/faults", json_incref(faults));
     else if (any && now_ns >= target->poll_ns)
-        ask(target, ASKED_FAULTS, "GET", "/tidemark/faults", NULL);
+        ask(target, TOPIC_RULES, "GET", "/tidemark/faults", NULL);
 }

@@ -74,7 +74,16 @@ struct verb {
     void (*evidence)(struct fault *fault);              /* to note and seen */
 };
 
-enum asked { ASKED_NOTHING, ASKED_CLOCK, ASKED_SETTING, ASKED_FAULTS, ASKED_TRANSFER, ASKED_SPLIT };
+/* The subjects of requests to a Region. The first TOPIC_COUNT are state that a new process lacks,
+ * in the order in which they are sent. */
+enum topic {
+    TOPIC_CLOCK,
+    TOPIC_SETTING, /* plus an enum setting */
+    TOPIC_RULES = TOPIC_SETTING + SETTING_COUNT,
+    TOPIC_COUNT,
+    TOPIC_TRANSFER = TOPIC_COUNT,
+    TOPIC_SPLIT
+};
 
 struct fault_target {
     struct inject *inject;
@@ -84,17 +93,15 @@ struct fault_target {
     const struct pg_store *store; /* NULL: it uses LevelDB */
     char *variables[3];
     const char *environment[4];
-    uint64_t starts;                    /* of the process that was told */
-    uint64_t version, known;            /* of its faults: wished, known to the Region */
-    uint64_t clock_version, clock_told; /* the same of its clock */
-    uint64_t setting_version[SETTING_COUNT], setting_told[SETTING_COUNT]; /* and of its settings */
+    uint64_t starts;               /* of the process that `known` is about */
+    uint64_t version[TOPIC_COUNT]; /* counts the changes */
+    uint64_t known[TOPIC_COUNT];   /* the version that the process has confirmed */
     uint64_t poll_ns, retry_ns;
     struct client_request *request; /* one at a time */
-    enum asked asked;
+    enum topic topic;               /* of that request */
     uint64_t asked_version;
     int64_t asked_offset_ms, asked_rate_ppm;
-    enum setting asked_setting;
-    uint64_t asked_ms;      /* of it */
+    uint64_t asked_ms;      /* of a setting */
     int64_t read_offset_ms; /* as the process that runs has last told it */
     struct fault *asking;   /* leader.transfer, stream.split */
     bool flipped;           /* its files were damaged: it may refuse them, and must start anew */
@@ -161,10 +168,8 @@ void fault_set_outage(struct fault *fault, bool holds);
 /* fault_target.c */
 void fault_target_init(struct fault_target *target, struct inject *inject, uint8_t index);
 void fault_target_deinit(struct fault_target *target);
-/* What the faults that hold ask of it has changed: at its boundaries, of its clock. */
-void fault_target_changed(struct fault_target *target);
-void fault_target_clock_changed(struct fault_target *target);
-void fault_target_setting_changed(struct fault_target *target, enum setting setting);
+/* What the faults want of it has changed. */
+void fault_target_changed(struct fault_target *target, enum topic topic);
 /* Sees to it that the Region is as it should be; asks what there is to ask. */
 void fault_target_tick(struct fault_target *target, uint64_t now_ns);
 /* The Region is as it should be, or is not there. */
@@ -180,6 +185,8 @@ const struct active_fault *fault_target_setting_fault(const struct fault_target 
 uint64_t fault_target_setting_ms(const struct fault_target *target, enum setting setting);
 /* Starts it if nobody wants it dead any more. Call it again and again: a start may fail. */
 void fault_target_start(struct fault_target *target);
+/* Notes that it has lost writes, as of the end of its last process. */
+void fault_target_note_loss(struct fault_target *target, enum outcome_loss_why why, bool kept);
 /* Its files, in this directory, are about to be damaged. */
 void fault_target_damage(struct fault_target *target, const char *directory);
 /* Its process serves, maybe a new one: notes what it has lost. */

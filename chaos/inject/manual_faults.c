@@ -103,7 +103,7 @@ void manual_faults_heal(struct inject *inject)
                 continue;
             note(inject, i, "%s was told %s", target->region->name,
                  j == SETTING_INDEX_DELAY ? "to delay its indexes" : "to hold its transactions");
-            fault_target_setting_changed(target, j);
+            fault_target_changed(target, TOPIC_SETTING + j);
         }
         for (uint8_t j = 0; j < inject->target_count; j++)
             if (i != j)

@@ -139,10 +139,8 @@ static bool disk_fault_begin(struct fault *fault)
     struct disk_wish wish = wish_of(fault->active.spec);
     if (inject->disk_trouble[0] != 0)
         return fault_refuse(fault, "%s", inject->disk_trouble);
-    for (uint8_t i = 0; i < inject->target_count; i++) {
-        struct fault_target *target = fault_target(inject, i);
-        if ((fault->active.regions >> i & 1) == 0)
-            continue;
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
+        uint8_t i = target->index;
         fault->rule[i] = (int8_t)disk_begin(target->disk, &wish);
         if (fault->rule[i] < 0) {
             for (uint8_t j = 0; j < i; j++)
@@ -219,13 +217,11 @@ const struct verb verb_disk = {.begin = disk_fault_begin,
 static bool damage_begin(struct fault *fault)
 {
     struct inject *inject = fault->inject;
-    for (uint8_t i = 0; i < inject->target_count; i++) {
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         char directory[DISK_PATH_MAX];
-        if ((fault->active.regions >> i & 1) == 0)
-            continue;
         snprintf(directory, sizeof(directory), "%s/%s", inject->config.cluster->data,
-                 inject_name(inject, i));
-        fault_target_damage(fault_target(inject, i), directory);
+                 target->region->name);
+        fault_target_damage(target, directory);
         uint32_t files = files_of(fault->active.spec->files);
         fault->times += fault->active.spec->verb == VERB_DISK_TRUNCATE
                             ? disk_truncate(directory, files, fault->active.spec->size)

@@ -59,23 +59,12 @@ static bool kill_begin(struct fault *fault)
     return true;
 }
 
-/* As of its last process's end. */
-static void note_loss(struct fault *fault, struct fault_target *target, enum outcome_loss_why why,
-                      bool kept)
-{
-    struct outcome *outcome = fault->inject->config.outcome;
-    uint64_t now_ns = inject_now(fault->inject);
-    homes_note_loss(target->region);
-    outcome_lost(outcome, outcome_death_ns(outcome, target->index, now_ns), target->index, why,
-                 kept);
-}
-
 /* Where every acknowledgement waits for fsync, what was not synced was not acknowledged. */
 static void lose_unsynced(struct fault *fault, struct fault_target *target)
 {
     struct disk_loss loss = disk_lose_unsynced(target->disk);
     if (fault->inject->config.scenario->cluster.durability == SCENARIO_OS && loss.bytes > 0)
-        note_loss(fault, target, OUTCOME_LOSS_UNSYNCED, false);
+        fault_target_note_loss(target, OUTCOME_LOSS_UNSYNCED, false);
     if (fault->times > 0 && loss.failed == 0)
         return;
     fault_note(fault, "%" PRIu64 " unsynced bytes of %u files dropped in %s", loss.bytes,
@@ -98,7 +87,7 @@ static void wipe(struct fault *fault, struct fault_target *target)
         fault_note(fault, "%d files of %s removed", removed, target->region->name);
     fault->seen = removed > 0;
     if (removed > 0)
-        note_loss(fault, target, OUTCOME_LOSS_WIPED, true);
+        fault_target_note_loss(target, OUTCOME_LOSS_WIPED, true);
     target->damaged = target->kept = false; /* there is nothing any more to be damaged */
 }
 

@@ -130,7 +130,7 @@ static void rule_changed(struct fault *fault)
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         if (fault->active.spec->verb == VERB_CLIENT_BLOCK)
             tell_door(fault, target);
-        fault_target_changed(target);
+        fault_target_changed(target, TOPIC_RULES);
     }
 }
 
@@ -179,7 +179,7 @@ const struct verb verb_rule = {.begin = rule_begin,
 static void clock_changed(struct fault *fault)
 {
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
-        fault_target_clock_changed(target);
+        fault_target_changed(target, TOPIC_CLOCK);
 }
 
 static bool clock_begin(struct fault *fault)

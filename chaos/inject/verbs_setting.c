@@ -33,7 +33,7 @@ uint64_t fault_target_setting_ms(const struct fault_target *target, enum setting
 static void change(struct fault *fault)
 {
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
-        fault_target_setting_changed(target, setting_of(fault));
+        fault_target_changed(target, TOPIC_SETTING + setting_of(fault));
 }
 
 static bool setting_begin(struct fault *fault)

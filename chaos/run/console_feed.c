@@ -45,12 +45,11 @@ static void tell_fault(struct run *run, const struct outcome_fault *fault, const
     bool one = __builtin_popcountll(fault->regions) == 1;
     struct buf target cleanup(buf_deinit) = {0};
     outcome_fault_print(fault, &target);
-    buf_append_u8(&target, 0);
     events_add(&run->cluster, kind,
                one ? &run->cluster.regions[__builtin_ctzll(fault->regions)] : NULL, NULL,
                "Fault %s %s: %s%s%s.", fault->id, change,
                scenario_verb_info((enum scenario_verb)fault->verb)->name,
-               fault->target == NULL ? "" : " ", (const char *)target.at);
+               fault->target == NULL ? "" : " ", buf_text(&target));
 }
 
 /* The cluster and the watch note the other kinds themselves. */

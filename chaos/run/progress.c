@@ -142,10 +142,9 @@ static void tell_begin_of(struct run *run, const struct outcome_fault *fault)
 {
     struct buf target cleanup(buf_deinit) = {0};
     outcome_fault_print(fault, &target);
-    buf_append_u8(&target, 0);
     begin_line(run, fault->from_ns);
     printf("fault %s: %s %s%s\n", fault->id,
-           scenario_verb_info((enum scenario_verb)fault->verb)->name, (const char *)target.at,
+           scenario_verb_info((enum scenario_verb)fault->verb)->name, buf_text(&target),
            fault->refused ? " could not be begun" : "");
 }
 

@@ -331,14 +331,12 @@ static const struct scenario_fault *find_id(const struct scenario *scenario, con
 
 const char *scenario_new_id(struct scenario *scenario, const char *stem, uint32_t *number)
 {
-    struct buf text cleanup(buf_deinit);
-    buf_init(&text);
+    struct buf text cleanup(buf_deinit) = {0};
     do {
         buf_reset(&text);
         buf_printf(&text, "%s%u", stem, ++*number);
-        buf_append_u8(&text, 0);
-    } while (find_id(scenario, (const char *)text.at, NULL) != NULL);
-    return arena_copy(&scenario->arena, text.at, text.len);
+    } while (find_id(scenario, buf_text(&text), NULL) != NULL);
+    return bytes_copy_text(&scenario->arena, buf_view(&text));
 }
 
 /* The place-th of those children that are mappings: others are no phases and no faults. */

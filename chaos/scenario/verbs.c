@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The verbs as data, what a partition's shape means, and how a fault is told to people. */
+/* Holds the table of verbs, works out the links that a partition cuts, and prints a fault. */
 
 #include "chaos/scenario/verbs.h"
 
@@ -85,20 +85,14 @@ static void cut_ring(uint32_t count, uint8_t cuts[SCENARIO_REGIONS_MAX])
     }
 }
 
-static uint8_t lowest_of(uint8_t set)
-{
-    uint8_t place = 0;
-    while (place < 7 && (set >> place & 1) == 0)
-        place++;
-    return place;
-}
-
 void scenario_partition(const struct scenario_cluster *cluster, const struct scenario_fault *fault,
                         uint8_t leaders, uint8_t ret[SCENARIO_REGIONS_MAX])
 {
     uint32_t count = cluster->region_count;
     uint8_t half = (uint8_t)((1u << count / 2) - 1), all = (uint8_t)((1u << count) - 1);
-    uint8_t region = fault->region == SCENARIO_REGION_LEADER ? lowest_of(leaders) : fault->region;
+    uint8_t region = fault->region;
+    if (region == SCENARIO_REGION_LEADER && leaders != 0)
+        region = (uint8_t)__builtin_ctz(leaders);
     if (region >= count)
         region = fault->shape == SCENARIO_BRIDGE ? (uint8_t)(count / 2) : 0;
     uint8_t alone = (uint8_t)(1u << region);

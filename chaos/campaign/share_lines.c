@@ -66,7 +66,7 @@ void share_plan_encode(const struct share_plan *plan, struct buf *to)
 
 static void set_reasons(json_t *object, const struct share_run *run)
 {
-    json_t *reasons = json_object();
+    json_t *reasons cleanup(json_decrefp) = json_object();
     for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT; figure++)
         if (run->figures[figure] == SHARE_UNKNOWN &&
             run->reasons[figure] != SHARE_REASON_UNMEASURED)
@@ -74,18 +74,16 @@ static void set_reasons(json_t *object, const struct share_run *run)
                      share_reason_word(run->reasons[figure]));
     if (json_object_size(reasons) > 0)
         json_object_set(object, "unknown", reasons);
-    json_decref(reasons);
 }
 
 void share_run_encode(const struct share_run *run, struct buf *to)
 {
     struct buf verdict cleanup(buf_deinit) = {0};
     text_line(bytes_text(run->verdict), VERDICT_MAX, &verdict);
-    buf_append_u8(&verdict, 0);
     json_t *json = json_pack("{sI}", "seed", (json_int_t)run->seed);
     set_text(json, "mode", run->mode);
     set_text(json, "result", facts_exit(run->result));
-    set_text(json, "verdict", (const char *)verdict.at);
+    set_text(json, "verdict", buf_text(&verdict));
     for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT && *run->mode == 0; figure++)
         json_object_set_new(json, scenario_metric_name(share_figure_metric(figure)),
                             share_figure_json(figure, run->figures[figure]));

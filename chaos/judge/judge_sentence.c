@@ -259,10 +259,10 @@ static void say_unreplicated(const struct outcome *outcome, struct buf *to)
     uint32_t count = 0;
     for (uint32_t i = 0; i < outcome->table_count; i++) {
         const struct outcome_table *table = &outcome->tables[i];
-        bool told = false;
+        bool mentioned = false;
         for (uint32_t j = 0; j < count && j < NAMED_MAX; j++)
-            told |= is_lost_namesake(named[j], table);
-        if (table->fate != OUTCOME_TABLE_GONE_ALONE || told || ++count > NAMED_MAX)
+            mentioned |= is_lost_namesake(named[j], table);
+        if (table->fate != OUTCOME_TABLE_GONE_ALONE || mentioned || ++count > NAMED_MAX)
             continue;
         named[count - 1] = table;
         buf_printf(to, "%s table %s has no replica outside %s", count == 1 ? ":" : ",", table->name,
@@ -287,13 +287,13 @@ static void say_disks(const struct outcome *outcome, struct buf *to)
         [OUTCOME_LOSS_FORGOTTEN] = "%s was forgotten",
         [OUTCOME_LOSS_REWOUND] = "%s came back with older data",
     };
-    uint64_t told[OUTCOME_LOSS_WHY_COUNT] = {0};
+    uint64_t mentioned[OUTCOME_LOSS_WHY_COUNT] = {0};
     for (uint32_t i = 0; i < outcome->disk_loss_count; i++) {
         const struct outcome_loss *loss = &outcome->disk_losses[i];
         uint64_t bit = UINT64_C(1) << loss->region;
-        if (texts[loss->why] == NULL || told[loss->why] & bit)
+        if (texts[loss->why] == NULL || mentioned[loss->why] & bit)
             continue;
-        told[loss->why] |= bit;
+        mentioned[loss->why] |= bit;
         const char *name = outcome->scenario->cluster.region[loss->region].name;
         const char *text = outcome->ongoing && loss->why == OUTCOME_LOSS_DOWN ? "%s does not serve"
                                                                               : texts[loss->why];

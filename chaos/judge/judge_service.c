@@ -182,14 +182,14 @@ void judge_say_served(const struct outcome *outcome, struct buf *to)
         calm.answered += answered;
     }
     bool is_calm = calm.begun >= ENOUGH;
-    const struct served *told = is_calm ? &calm : &all;
+    const struct served *shown = is_calm ? &calm : &all;
     if (all.answered == 0 && outcome->scenario->workload.kind == SCENARIO_EXEC)
         return; /* judge_say_no_write tells more */
     if (all.begun == 0)
         buf_append_text(to, "; no operation was begun");
     else if (all.answered == 0)
         buf_append_text(to, "; no operation succeeded");
-    else if (2 * told->answered < told->begun)
-        buf_printf(to, "; of %" PRIu64 " operations%s %" PRIu64 " succeeded", told->begun,
-                   is_calm ? " outside of faults" : "", told->answered);
+    else if (2 * shown->answered < shown->begun)
+        buf_printf(to, "; of %" PRIu64 " operations%s %" PRIu64 " succeeded", shown->begun,
+                   is_calm ? " outside of faults" : "", shown->answered);
 }

@@ -308,15 +308,16 @@ void scenario_read_stop_if(struct reader *reader, const struct node *node, void 
 static json_t *limits_schema(bool is_stop_if)
 {
     json_t *properties = json_object();
-    for (uint32_t i = 0; i < SCENARIO_METRIC_COUNT; i++)
-        if (!is_stop_if || scenario_metric_info(i)->live)
-            json_object_set_new(properties, scenario_metric_name(i),
-                                json_pack("{s:s, s:s+}", "description",
-                                          scenario_metric_info(i)->help, "$ref", "#/$defs/",
-                                          scenario_metric_info(i)->unit == METRIC_UNIT_BOOL
-                                              ? "truth"
-                                          : scenario_metric_info(i)->by_region ? "limits"
-                                                                               : "limit"));
+    for (enum scenario_metric metric = 0; metric < SCENARIO_METRIC_COUNT; metric++) {
+        const struct metric_info *info = scenario_metric_info(metric);
+        const char *form = info->unit == METRIC_UNIT_BOOL ? "truth"
+                           : info->by_region              ? "limits"
+                                                          : "limit";
+        if (!is_stop_if || info->live)
+            json_object_set_new(
+                properties, info->name,
+                json_pack("{s:s, s:s+}", "description", info->help, "$ref", "#/$defs/", form));
+    }
     return json_pack("{s:[s,s], s:o, s:b}", "type", "object", "null", "properties", properties,
                      "additionalProperties", 0);
 }

@@ -13,7 +13,7 @@
 #include <unistd.h>
 #include <zlib.h>
 
-#include "chaos/base/text/text_output.h"
+#include "chaos/base/text/text.h"
 #include "chaos/report/record/saved.h"
 #include "chaos/scenario/random.h"
 #include "conflict/base/alloc.h"
@@ -27,14 +27,6 @@ static const char journal_name[] = "journal.ndjson.gz";
 
 /* A byte of the binary journal takes fewer bytes than this as text. */
 enum { JOURNAL_TEXT_GROWTH_MAX = 16 };
-
-static char *path_of(const char *directory, const char *name, const char *suffix)
-{
-    struct buf path = {0};
-    buf_printf(&path, "%s/%s%s", directory, name, suffix);
-    buf_append_u8(&path, 0);
-    return (char *)path.at;
-}
 
 static void free_path(char **path)
 {
@@ -97,7 +89,7 @@ static void drain(struct saved_sink *sink)
 
 static bool target_open(struct target *target, const char *directory, const char *name, bool packed)
 {
-    char *path cleanup(free_path) = path_of(directory, name, ".part");
+    char *path cleanup(free_path) = text_new("%s/%s.part", directory, name);
     *target = (struct target){.sink = {.drain = drain}, .directory = directory};
     target->fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
     if (target->fd < 0)
@@ -133,8 +125,8 @@ static bool target_close(struct target *target)
 static bool put_in_place(bool whole, const char *directory, const char *name, struct buf *error)
 {
     int failure = errno;
-    char *part cleanup(free_path) = path_of(directory, name, ".part");
-    char *path cleanup(free_path) = path_of(directory, name, "");
+    char *part cleanup(free_path) = text_new("%s/%s.part", directory, name);
+    char *path cleanup(free_path) = text_new("%s/%s", directory, name);
     if (whole && rename(part, path) == 0)
         return true;
     buf_printf(error, "%s: cannot be written: %s\n", path, strerror(whole ? errno : failure));
@@ -223,15 +215,15 @@ bool report_write(const struct outcome *outcome, const char *directory, struct b
         buf_printf(error, "%s: cannot be made: %s\n", directory, strerror(errno));
         return false;
     }
-    char *journal cleanup(free_path) = path_of(directory, journal_name, "");
-    char *final cleanup(free_path) = path_of(directory, final_name, "");
+    char *journal cleanup(free_path) = text_new("%s/%s", directory, journal_name);
+    char *final cleanup(free_path) = text_new("%s/%s", directory, final_name);
     if (!outcome->has_journal) {
         (void)unlink(journal); /* of an earlier run in this directory */
         (void)unlink(final);
     } else if (!write_file(outcome, directory, final_name, saved_final_state_write, error)) {
         return false;
     }
-    char *lost cleanup(free_path) = path_of(directory, REPORT_LOST_NAME, "");
+    char *lost cleanup(free_path) = text_new("%s/%s", directory, REPORT_LOST_NAME);
     (void)unlink(lost); /* likewise */
     for (size_t i = 0; i < array_len(files); i++)
         if (!write_file(outcome, directory, files[i].name, files[i].fill, error))
@@ -324,9 +316,10 @@ static bool pass_lines(struct source *source, bool end, struct saved_reader *rea
 
 static bool read_lines(const char *directory, const char *name, uint64_t total_max,
                        bool (*read)(struct saved_reader *, struct bytes, struct buf *),
+                       bool (*is_whole)(const struct saved_reader *, struct buf *),
                        struct saved_reader *reader, struct buf *error)
 {
-    char *path cleanup(free_path) = path_of(directory, name, "");
+    char *path cleanup(free_path) = text_new("%s/%s", directory, name);
     struct source source = {.path = path, .total_max = total_max, .line = 1, .read = read};
     gzFile file cleanup(close_gz) = gzopen(path, "rbe");
     bool end = false, good = file != NULL;
@@ -336,16 +329,11 @@ static bool read_lines(const char *directory, const char *name, uint64_t total_m
     while (good && !end)
         good = source_fill(&source, &end, error) && pass_lines(&source, end, reader, error);
     buf_deinit(&source.held);
-    if (good) {
-        struct buf why cleanup(buf_deinit) = {0};
-        good = read == saved_event_read         ? saved_events_end(reader, &why)
-               : read == saved_final_state_read ? saved_final_state_end(reader, &why)
-               : read == saved_history_read     ? saved_history_end(reader, &why)
-                                                : saved_journal_end(reader, &why);
-        if (!good)
-            buf_printf(error, "%s:%" PRIu64 ": %.*s\n", path, source.line, (int)why.len, why.at);
-    }
-    return good;
+    struct buf why cleanup(buf_deinit) = {0};
+    if (!good || is_whole(reader, &why))
+        return good;
+    buf_printf(error, "%s:%" PRIu64 ": %s\n", path, source.line, buf_text(&why));
+    return false;
 }
 
 static bool read_journal(const struct scenario *scenario, const char *directory,
@@ -356,7 +344,8 @@ static bool read_journal(const struct scenario *scenario, const char *directory,
     if (__builtin_mul_overflow(scenario->budgets.journal_bytes, (uint64_t)JOURNAL_TEXT_GROWTH_MAX,
                                &total_max))
         total_max = UINT64_MAX;
-    return read_lines(directory, journal_name, total_max, saved_journal_read, &reader, error);
+    return read_lines(directory, journal_name, total_max, saved_journal_read, saved_journal_end,
+                      &reader, error);
 }
 
 bool report_journal_copy(const struct outcome *outcome, const char *from, const char *directory,
@@ -390,7 +379,7 @@ static bool read_whole(const char *path, struct buf *to, struct buf *error)
 bool report_read(const char *directory, struct scenario *ret_scenario, struct outcome *ret,
                  struct buf *error)
 {
-    char *path cleanup(free_path) = path_of(directory, scenario_name, "");
+    char *path cleanup(free_path) = text_new("%s/%s", directory, scenario_name);
     struct buf text cleanup(buf_deinit) = {0};
     struct saved_reader reader;
     scenario_init(ret_scenario);
@@ -402,16 +391,17 @@ bool report_read(const char *directory, struct scenario *ret_scenario, struct ou
     ret->scenario_text = bytes_copy_text(&ret->arena, buf_view(&text));
     saved_reader_init(&reader, ret);
     uint64_t operations = ret->history.count_max, values = ret->history.value_max;
-    if (!read_lines(directory, events_name, UINT64_C(1) << 32, saved_event_read, &reader, error) ||
+    if (!read_lines(directory, events_name, UINT64_C(1) << 32, saved_event_read, saved_events_end,
+                    &reader, error) ||
         !read_lines(directory, history_name, operations * 1024 + values * 24, saved_history_read,
-                    &reader, error))
+                    saved_history_end, &reader, error))
         return false;
     random_expand(ret_scenario, ret->seed);
-    char *journal cleanup(free_path) = path_of(directory, journal_name, "");
+    char *journal cleanup(free_path) = text_new("%s/%s", directory, journal_name);
     if (ret_scenario->workload.kind != SCENARIO_EXEC || access(journal, F_OK) != 0)
         return true; /* earlier releases kept no journal */
-    if (!read_lines(directory, final_name, UINT64_C(1) << 32, saved_final_state_read, &reader,
-                    error))
+    if (!read_lines(directory, final_name, UINT64_C(1) << 32, saved_final_state_read,
+                    saved_final_state_end, &reader, error))
         return false;
     return read_journal(ret_scenario, directory, saved_journal_of(ret), error);
 }

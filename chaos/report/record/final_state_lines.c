@@ -1,5 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "chaos/report/record/final_state_lines.h"
+/* Writes and reads remains.ndjson.gz, which holds what the Regions had left of a program's tables
+ * (chaos/history/final_state.h). saved.c adds the end record. Each table of events.ndjson has a
+ * line, in the same order, and the lines below it are its own:
+ *
+ *     ledger  conflict*  ( table  ( log  known* )*  removal*  item* )*
+ *
+ * Keys and the names of their attributes are compared with the journal's. So they are kept as they
+ * are, and do not pass text_output.h as other texts do. */
+
+#include "chaos/report/record/saved.h"
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/journal/key.h"
@@ -32,6 +41,7 @@ static const char *const key_members[] = {"partition_key", "sort_key"};
 
 static const struct line_field ledger_fields[] = {
     {.key = "whole", .offset = offsetof(struct outcome, conflicts_whole), .type = LINE_BOOL},
+    {0},
 };
 static const struct line_field conflict_fields[] = {
     {OF(final_conflict, table), .type = LINE_TEXT, .required = true},
@@ -41,6 +51,7 @@ static const struct line_field conflict_fields[] = {
     {OF(final_conflict, loser_seen), .type = LINE_TEXT},
     {OF(final_conflict, late), .type = LINE_BOOL},
     {OF(final_conflict, regions), .type = LINE_REGIONS},
+    {0},
 };
 #define OF_REMAINS(member) .key = #member, .offset = offsetof(struct outcome_table, final.member)
 static const struct line_field table_fields[] = {
@@ -53,17 +64,23 @@ static const struct line_field table_fields[] = {
     {OF_REMAINS(seen_ns), .type = LINE_MOMENT},
     {OF_REMAINS(listed), .type = LINE_BOOL},
     {OF_REMAINS(away), .type = LINE_REGIONS},
+    {0},
 };
-static const struct line_field log_fields[] = {{OF(final_log, partial), .type = LINE_BOOL}};
+static const struct line_field log_fields[] = {
+    {OF(final_log, partial), .type = LINE_BOOL},
+    {0},
+};
 static const struct line_field known_fields[] = {
     {OF(known, region), .type = LINE_TEXT, .required = true},
     {OF(known, epoch), .type = LINE_U64},
     {OF(known, count), .type = LINE_U64, .required = true},
     {OF(known, former), .type = LINE_BOOL},
+    {0},
 };
 static const struct line_field removal_fields[] = {
     {OF(final_removal, at_ns), .type = LINE_MOMENT, .required = true},
     {OF(final_removal, region), .type = LINE_REGION, .required = true},
+    {0},
 };
 static const char *const holder_states[] = {"lost", "removed", "dead", "waiting", NULL};
 static const struct line_field holder_fields[] = {
@@ -71,24 +88,28 @@ static const struct line_field holder_fields[] = {
     {OF(final_holder, heard_ns), .type = LINE_MOMENT},
     {OF(final_holder, region), .type = LINE_REGION, .required = true},
     {OF(final_holder, state), .type = LINE_NAME, .names = holder_states, .required = true},
+    {0},
 };
-static const struct line_field item_fields[] = {{OF(final_item, deleted), .type = LINE_BOOL}};
+static const struct line_field item_fields[] = {
+    {OF(final_item, deleted), .type = LINE_BOOL},
+    {0},
+};
 
 enum kind { LEDGER, CONFLICT, TABLE, LOG, KNOWN, REMOVAL, HOLDER, ITEM, KIND_COUNT };
 
 static const struct {
     const char *type;
-    struct line_shape shape;
+    const struct line_field *fields;
     uint32_t count_max;
 } kinds[KIND_COUNT] = {
-    [LEDGER] = {"ledger", LINE_SHAPE(ledger_fields), 1},
-    [CONFLICT] = {"conflict", LINE_SHAPE(conflict_fields), FINAL_CONFLICTS_MAX},
-    [TABLE] = {"table", LINE_SHAPE(table_fields), OUTCOME_TABLES_MAX},
-    [LOG] = {"log", LINE_SHAPE(log_fields), LOGS_MAX},
-    [KNOWN] = {"known", LINE_SHAPE(known_fields), (LOGS_MAX * VV_MAX)},
-    [REMOVAL] = {"removal", LINE_SHAPE(removal_fields), REMOVALS_MAX},
-    [HOLDER] = {"holder", LINE_SHAPE(holder_fields), (OUTCOME_TABLES_MAX * FINAL_HOLDERS_MAX)},
-    [ITEM] = {"item", LINE_SHAPE(item_fields), FINAL_ITEMS_MAX},
+    [LEDGER] = {"ledger", ledger_fields, 1},
+    [CONFLICT] = {"conflict", conflict_fields, FINAL_CONFLICTS_MAX},
+    [TABLE] = {"table", table_fields, OUTCOME_TABLES_MAX},
+    [LOG] = {"log", log_fields, LOGS_MAX},
+    [KNOWN] = {"known", known_fields, (LOGS_MAX * VV_MAX)},
+    [REMOVAL] = {"removal", removal_fields, REMOVALS_MAX},
+    [HOLDER] = {"holder", holder_fields, (OUTCOME_TABLES_MAX * FINAL_HOLDERS_MAX)},
+    [ITEM] = {"item", item_fields, FINAL_ITEMS_MAX},
 };
 
 /* ---- Writing ---- */
@@ -96,7 +117,6 @@ static const struct {
 struct writer {
     struct lines lines;
     struct saved_sink *sink;
-    void (*end_line)(struct saved_sink *sink);
 };
 
 static struct buf *begin_line(const struct writer *writer, enum kind kind, const void *from)
@@ -105,14 +125,14 @@ static struct buf *begin_line(const struct writer *writer, enum kind kind, const
     buf_append_text(to, "{\"type\":\"");
     buf_append_text(to, kinds[kind].type);
     buf_append_u8(to, '"');
-    line_write(&writer->lines, &kinds[kind].shape, from, false, to);
+    line_write(&writer->lines, kinds[kind].fields, from, false, to);
     return to;
 }
 
 static void write_line(const struct writer *writer, enum kind kind, const void *from)
 {
     begin_line(writer, kind, from);
-    writer->end_line(writer->sink);
+    saved_line_end(writer->sink);
 }
 
 /* `json` is the member's value, or its beginning. */
@@ -136,12 +156,11 @@ static void write_version(struct version_members members, struct version version
 
 static void write_key_name(const char *member, const char *name, struct buf *to)
 {
-    json_t *string = json_string(name);
+    json_t *string cleanup(json_decrefp) = json_string(name);
     char *json = json_dumps(string, JSON_ENCODE_ANY);
     check(json != NULL); /* the name has come from JSON */
     write_member(member, json, to);
     free(json);
-    json_decref(string);
 }
 
 static void write_known(const struct writer *writer, uint16_t origin, uint64_t seq, bool former)
@@ -167,7 +186,7 @@ static void write_table(const struct writer *writer, const struct outcome_table 
     struct buf *to = begin_line(writer, TABLE, table);
     for (size_t i = 0; i < array_len(key_members) && final->key_names[i] != NULL; i++)
         write_key_name(key_members[i], final->key_names[i], to);
-    writer->end_line(writer->sink);
+    saved_line_end(writer->sink);
     for (uint32_t i = 0; i < final->log_count; i++)
         write_log(writer, &final->logs[i]);
     for (uint32_t i = 0; i < final->removal_count; i++)
@@ -181,15 +200,14 @@ static void write_table(const struct writer *writer, const struct outcome_table 
         begin_line(writer, ITEM, &final->items[i]);
         write_member("key", final->items[i].key, to);
         write_version(item_version, final->items[i].version, to);
-        writer->end_line(writer->sink);
+        saved_line_end(writer->sink);
     }
 }
 
-void final_lines_write(const struct outcome *outcome, struct saved_sink *sink,
-                       void (*end_line)(struct saved_sink *sink))
+void final_lines_write(const struct outcome *outcome, struct saved_sink *sink)
 {
     const struct writer writer = {
-        {.cluster = &outcome->scenario->cluster, .began_ns = outcome->began_ns}, sink, end_line};
+        {.cluster = &outcome->scenario->cluster, .began_ns = outcome->began_ns}, sink};
     write_line(&writer, LEDGER, outcome);
     for (uint32_t i = 0; i < outcome->conflict_count; i++) {
         const struct final_conflict *conflict = &outcome->conflicts[i];
@@ -199,7 +217,7 @@ void final_lines_write(const struct outcome *outcome, struct saved_sink *sink,
         write_version(loser_version, conflict->loser, to);
         if (conflict->image != NULL)
             write_member("loser_item", conflict->image, to);
-        end_line(sink);
+        saved_line_end(sink);
     }
     for (uint32_t i = 0; i < outcome->table_count; i++)
         write_table(&writer, &outcome->tables[i]);
@@ -231,7 +249,7 @@ static bool expect(const struct final_reading *reading, bool holds, const char *
 /* Reads the members that are left in the line. */
 static bool take_fields(const struct final_reading *reading, void *to)
 {
-    return line_read(reading->lines, &kinds[reading->kind].shape, reading->line, to, reading->why);
+    return line_read(reading->lines, kinds[reading->kind].fields, reading->line, to, reading->why);
 }
 
 static bool take_key(struct final_reading *reading, const char **ret)

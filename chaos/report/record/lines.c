@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Fields are found by their name in the table, one after the other: a shape has few. */
+/* Fields are found by their name in the table, one after the other: a table has few. */
 
 #include "chaos/report/record/lines.h"
 
@@ -112,11 +112,10 @@ static void value_write(const struct lines *lines, const struct line_field *fiel
     unreachable();
 }
 
-void line_write(const struct lines *lines, const struct line_shape *shape, const void *from,
+void line_write(const struct lines *lines, const struct line_field *fields, const void *from,
                 bool first, struct buf *to)
 {
-    for (uint32_t i = 0; i < shape->count; i++) {
-        const struct line_field *field = &shape->at[i];
+    for (const struct line_field *field = fields; field->key != NULL; field++) {
         const void *at = (const char *)from + field->offset;
         uint64_t number = number_of(field, at);
         if (!field->required && number == field->none)
@@ -320,12 +319,11 @@ static void wants(const struct line_field *field, struct buf *why)
         buf_printf(why, "%s%s", i == 0 ? ": " : ", ", field->names[i]);
 }
 
-bool line_read(const struct lines *lines, const struct line_shape *shape, json_t *object, void *to,
+bool line_read(const struct lines *lines, const struct line_field *fields, json_t *object, void *to,
                struct buf *why)
 {
     size_t known = 0;
-    for (uint32_t i = 0; i < shape->count; i++) {
-        const struct line_field *field = &shape->at[i];
+    for (const struct line_field *field = fields; field->key != NULL; field++) {
         void *at = (char *)to + field->offset;
         const json_t *json = json_object_get(object, field->key);
         none_set(field, at);
@@ -348,8 +346,8 @@ bool line_read(const struct lines *lines, const struct line_shape *shape, json_t
     json_object_foreach(object, key, value)
     {
         bool found = false;
-        for (uint32_t i = 0; i < shape->count; i++)
-            found = found || strcmp(shape->at[i].key, key) == 0;
+        for (const struct line_field *field = fields; field->key != NULL; field++)
+            found = found || strcmp(field->key, key) == 0;
         if (!found) {
             buf_append_text(why, "no such key: ");
             text_clean(bytes_make(key, strnlen(key, 64)), why);

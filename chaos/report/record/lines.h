@@ -2,10 +2,10 @@
 #ifndef REPORT_RECORD_LINES_H
 #define REPORT_RECORD_LINES_H
 
-/* Structs as lines of JSON and back, by a table of their fields. A field that holds its `none` is
- * left out. Moments are written as ns since the run began and may be negative; a Region is written
- * by its name; a number beyond 2^53, which most readers of JSON would round, is written as a text
- * of its digits. What is read is within its bounds, and no key is passed over. */
+/* Writes structs as lines of JSON and reads them back, by a table of their fields. A field that
+ * holds its `none` is left out. Moments are written as ns since the run began and may be negative;
+ * a Region is written by its name; a number beyond 2^53, which most readers of JSON would round, is
+ * written as a text of its digits. What is read is within its bounds, and no key is passed over. */
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -31,7 +31,7 @@ enum line_type {
 };
 
 struct line_field {
-    const char *key;
+    const char *key; /* NULL ends a table */
     enum line_type type;
     bool required;
     size_t offset;
@@ -45,23 +45,13 @@ struct lines {
     uint64_t began_ns;
 };
 
-struct line_shape {
-    const struct line_field *at;
-    uint32_t count;
-};
-
-#define LINE_SHAPE(fields)                                                                         \
-    {                                                                                              \
-        fields, sizeof(fields) / sizeof((fields)[0])                                               \
-    }
-
 enum { LINE_TEXT_MAX = 4096 };
 
 /* The members, without braces: each after a comma, but for the first if `first`. */
-void line_write(const struct lines *lines, const struct line_shape *shape, const void *from,
+void line_write(const struct lines *lines, const struct line_field *fields, const void *from,
                 bool first, struct buf *to);
 /* Fills *to, which holds nothing yet. False: `why` says which key is wrong. */
-bool line_read(const struct lines *lines, const struct line_shape *shape, json_t *object, void *to,
+bool line_read(const struct lines *lines, const struct line_field *fields, json_t *object, void *to,
                struct buf *why);
 
 void line_u64_write(uint64_t value, struct buf *to);

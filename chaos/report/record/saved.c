@@ -7,13 +7,13 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/journal/line.h"
 #include "chaos/journal/reader.h"
 #include "chaos/report/facts.h"
-#include "chaos/report/record/final_state_lines.h"
-#include "chaos/report/record/home_lines.h"
 #include "chaos/report/record/intake.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/crc32c.h"
 
@@ -61,6 +61,7 @@ static const struct line_field op_fields[] = {
     {OF(history_op, stamp), .type = LINE_U32},
     {OF(history_op, strong), .type = LINE_BOOL},
     {OF(history_op, final), .type = LINE_BOOL},
+    {0},
 };
 
 static const struct line_field run_fields[] = {
@@ -93,6 +94,7 @@ static const struct line_field run_fields[] = {
     {OF(outcome, exited), .type = LINE_BOOL},
     {OF(outcome, exit_code), .type = LINE_INT},
     {OF(outcome, cut_off), .type = LINE_BOOL},
+    {0},
 };
 
 static const struct line_field phase_fields[] = {
@@ -100,6 +102,7 @@ static const struct line_field phase_fields[] = {
     {OF(outcome_phase, from_ns), .type = LINE_MOMENT, .required = true},
     {OF(outcome_phase, to_ns), .type = LINE_MOMENT, .required = true},
     {OF(outcome_phase, timed_out), .type = LINE_BOOL},
+    {0},
 };
 
 static const struct line_field fault_fields[] = {
@@ -113,6 +116,7 @@ static const struct line_field fault_fields[] = {
     {OF(outcome_fault, evidence), .type = LINE_TEXT},
     {OF(outcome_fault, effective), .type = LINE_BOOL},
     {OF(outcome_fault, refused), .type = LINE_BOOL},
+    {0},
 };
 
 static const struct line_field event_fields[] = {
@@ -120,6 +124,7 @@ static const struct line_field event_fields[] = {
     {OF(outcome_event, region), .type = LINE_REGION, .none = SCENARIO_REGION_NONE},
     {OF(outcome_event, kind), .type = LINE_TEXT, .required = true},
     {OF(outcome_event, text), .type = LINE_TEXT, .required = true},
+    {0},
 };
 
 static const struct line_field loss_fields[] = {
@@ -127,6 +132,7 @@ static const struct line_field loss_fields[] = {
     {OF(outcome_loss, region), .type = LINE_REGION, .required = true},
     {OF(outcome_loss, why), .type = LINE_NAME, .names = facts_disk_losses, .required = true},
     {OF(outcome_loss, kept), .type = LINE_BOOL},
+    {0},
 };
 
 static const struct line_field table_fields[] = {
@@ -137,6 +143,7 @@ static const struct line_field table_fields[] = {
     {OF(outcome_table, missing), .type = LINE_REGIONS},
     {OF(outcome_table, stranded_count), .type = LINE_U64},
     {OF(outcome_table, lost_count), .type = LINE_U64, .none = UINT64_MAX},
+    {0},
 };
 
 #define OF_SAMPLE(member)                                                                          \
@@ -148,7 +155,7 @@ static const struct line_field sample_fields[] = {
     {OF_SAMPLE(leads), .type = LINE_U32},       {OF_SAMPLE(pending), .type = LINE_U64},
     {OF_SAMPLE(lag_ns), .type = LINE_U64},      {OF_SAMPLE(clock_offset_ns), .type = LINE_I64},
     {OF_SAMPLE(conflicts), .type = LINE_U64},   {OF_SAMPLE(resident_bytes), .type = LINE_U64},
-    {OF_SAMPLE(descriptors), .type = LINE_U32},
+    {OF_SAMPLE(descriptors), .type = LINE_U32}, {0},
 };
 
 static const struct line_field row_fields[] = {
@@ -159,6 +166,7 @@ static const struct line_field row_fields[] = {
     {OF(ledgers_row, loser), .type = LINE_U64},
     {OF(ledgers_row, regions), .type = LINE_REGIONS},
     {OF(ledgers_row, late), .type = LINE_BOOL},
+    {0},
 };
 
 static const struct line_field item_fields[] = {
@@ -168,18 +176,8 @@ static const struct line_field item_fields[] = {
     {OF(converge_item, element), .type = LINE_U64},
     {OF(converge_item, value), .type = LINE_U64},
     {OF(converge_item, digest), .type = LINE_U64, .required = true},
+    {0},
 };
-
-static const struct line_shape operation_shape = LINE_SHAPE(op_fields);
-static const struct line_shape run_shape = LINE_SHAPE(run_fields);
-static const struct line_shape phase_shape = LINE_SHAPE(phase_fields);
-static const struct line_shape fault_shape = LINE_SHAPE(fault_fields);
-static const struct line_shape event_shape = LINE_SHAPE(event_fields);
-static const struct line_shape loss_shape = LINE_SHAPE(loss_fields);
-static const struct line_shape table_shape = LINE_SHAPE(table_fields);
-static const struct line_shape sample_shape = LINE_SHAPE(sample_fields);
-static const struct line_shape row_shape = LINE_SHAPE(row_fields);
-static const struct line_shape item_shape = LINE_SHAPE(item_fields);
 
 /* ---- Writing ---- */
 
@@ -194,7 +192,7 @@ static void file_begin(struct saved_sink *sink)
     sink->sum = (struct saved_sum){0};
 }
 
-static void line_end(struct saved_sink *sink)
+void saved_line_end(struct saved_sink *sink)
 {
     buf_append_text(&sink->to, "}\n");
     sink->sum.lines++;
@@ -211,12 +209,12 @@ static void file_end(struct saved_sink *sink, const char *key)
                sink->sum.lines, sink->sum.crc);
 }
 
-static void write_one(const struct lines *lines, const char *type, const struct line_shape *shape,
+void saved_line_write(const struct lines *lines, const char *type, const struct line_field *fields,
                       const void *from, struct saved_sink *sink)
 {
     buf_printf(&sink->to, "{\"type\":\"%s\"", type);
-    line_write(lines, shape, from, false, &sink->to);
-    line_end(sink);
+    line_write(lines, fields, from, false, &sink->to);
+    saved_line_end(sink);
 }
 
 void saved_history_write(const struct outcome *outcome, struct saved_sink *sink)
@@ -228,7 +226,7 @@ void saved_history_write(const struct outcome *outcome, struct saved_sink *sink)
     for (uint32_t i = 0; i < history->count && !outcome->has_journal; i++) {
         const struct history_op *op = &history->ops[i];
         buf_append_u8(&sink->to, '{');
-        line_write(&lines, &operation_shape, op, true, &sink->to);
+        line_write(&lines, op_fields, op, true, &sink->to);
         if (op->saw == HISTORY_SAW_LIST) {
             const uint64_t *list = history_list(history, op);
             buf_append_text(&sink->to, ",\"list\":[");
@@ -239,7 +237,7 @@ void saved_history_write(const struct outcome *outcome, struct saved_sink *sink)
             }
             buf_append_u8(&sink->to, ']');
         }
-        line_end(sink);
+        saved_line_end(sink);
     }
     file_end(sink, "kind");
 }
@@ -253,11 +251,11 @@ static void write_samples(const struct outcome *outcome, const struct lines *lin
                    (int64_t)(sample->at_ns - outcome->began_ns));
         for (uint8_t j = 0; j < lines->cluster->region_count; j++) {
             buf_append_text(&sink->to, j == 0 ? "{" : ",{");
-            line_write(lines, &sample_shape, &sample->region[j], true, &sink->to);
+            line_write(lines, sample_fields, &sample->region[j], true, &sink->to);
             buf_append_u8(&sink->to, '}');
         }
         buf_append_u8(&sink->to, ']');
-        line_end(sink);
+        saved_line_end(sink);
     }
 }
 
@@ -268,9 +266,9 @@ static void write_scans(const struct lines *lines, const char *type,
         buf_printf(&sink->to, "{\"type\":\"%s\",\"region\":", type);
         text_json(lines->cluster->region[scans[i].region].name, &sink->to);
         buf_printf(&sink->to, ",\"items\":%" PRIu32, scans[i].count);
-        line_end(sink);
+        saved_line_end(sink);
         for (uint32_t j = 0; j < scans[i].count; j++)
-            write_one(lines, "item", &item_shape, &scans[i].items[j], sink);
+            saved_line_write(lines, "item", item_fields, &scans[i].items[j], sink);
     }
 }
 
@@ -279,22 +277,22 @@ void saved_events_write(const struct outcome *outcome, struct saved_sink *sink)
     const struct lines lines = lines_of(outcome);
     file_begin(sink);
     buf_printf(&sink->to, "{\"type\":\"run\",\"format\":%d", SAVED_FORMAT);
-    line_write(&lines, &run_shape, outcome, false, &sink->to);
-    line_end(sink);
+    line_write(&lines, run_fields, outcome, false, &sink->to);
+    saved_line_end(sink);
     for (uint32_t i = 0; i < outcome->phase_count; i++)
-        write_one(&lines, "phase", &phase_shape, &outcome->phases[i], sink);
+        saved_line_write(&lines, "phase", phase_fields, &outcome->phases[i], sink);
     for (uint32_t i = 0; i < outcome->fault_count; i++)
-        write_one(&lines, "fault", &fault_shape, &outcome->faults[i], sink);
+        saved_line_write(&lines, "fault", fault_fields, &outcome->faults[i], sink);
     for (uint32_t i = 0; i < outcome->event_count; i++)
-        write_one(&lines, "event", &event_shape, &outcome->events[i], sink);
+        saved_line_write(&lines, "event", event_fields, &outcome->events[i], sink);
     for (uint32_t i = 0; i < outcome->disk_loss_count; i++)
-        write_one(&lines, "loss", &loss_shape, &outcome->disk_losses[i], sink);
+        saved_line_write(&lines, "loss", loss_fields, &outcome->disk_losses[i], sink);
     for (uint32_t i = 0; i < outcome->table_count; i++)
-        write_one(&lines, "table", &table_shape, &outcome->tables[i], sink);
-    home_lines_write(outcome, &lines, sink, write_one);
+        saved_line_write(&lines, "table", table_fields, &outcome->tables[i], sink);
+    home_lines_write(outcome, &lines, sink);
     write_samples(outcome, &lines, sink);
     for (uint32_t i = 0; i < outcome->ledger_count; i++)
-        write_one(&lines, "ledger", &row_shape, &outcome->ledger[i], sink);
+        saved_line_write(&lines, "ledger", row_fields, &outcome->ledger[i], sink);
     write_scans(&lines, "scan", outcome->scans, outcome->scan_count, sink);
     write_scans(&lines, "rescan", outcome->rescans, outcome->rescan_count, sink);
     file_end(sink, "type");
@@ -303,7 +301,7 @@ void saved_events_write(const struct outcome *outcome, struct saved_sink *sink)
 void saved_final_state_write(const struct outcome *outcome, struct saved_sink *sink)
 {
     file_begin(sink);
-    final_lines_write(outcome, sink, line_end);
+    final_lines_write(outcome, sink);
     file_end(sink, "type");
 }
 
@@ -348,7 +346,7 @@ static bool read_run(struct saved_reader *reader, json_t *line, struct buf *why)
     }
     if (began == NULL || !line_u64_read(began, (uint64_t)INT64_MAX, &reader->lines.began_ns))
         return fail(why, "began_ns: expected a whole number below 2^63");
-    if (!line_read(&reader->lines, &run_shape, line, outcome, why))
+    if (!line_read(&reader->lines, run_fields, line, outcome, why))
         return false;
     if (outcome->ended_ns < outcome->began_ns)
         return fail(why, "ended_ns: is before began_ns");
@@ -365,7 +363,7 @@ static bool read_phase(struct saved_reader *reader, json_t *line, struct buf *wh
     if (outcome->phase_count == SCENARIO_PHASES_MAX)
         return fail(why, "more phases than a scenario can have");
     struct outcome_phase *phase = &outcome->phases[outcome->phase_count];
-    if (!line_read(&reader->lines, &phase_shape, line, phase, why))
+    if (!line_read(&reader->lines, phase_fields, line, phase, why))
         return false;
     if (phase->from_ns > phase->to_ns)
         return fail(why, "to_ns: is before from_ns");
@@ -378,7 +376,7 @@ static bool read_fault(struct saved_reader *reader, json_t *line, struct buf *wh
     struct outcome_fault *fault = outcome_fault(reader->outcome);
     if (fault == NULL)
         return fail(why, "more faults than a scenario can have");
-    if (!line_read(&reader->lines, &fault_shape, line, fault, why))
+    if (!line_read(&reader->lines, fault_fields, line, fault, why))
         return false;
     if (fault->to_ns != 0 && fault->from_ns > fault->to_ns)
         return fail(why, "to_ns: is before from_ns");
@@ -392,7 +390,7 @@ static bool read_event(struct saved_reader *reader, json_t *line, struct buf *wh
     struct outcome_event event = {0};
     if (reader->outcome->event_count >= EVENTS_MAX)
         return fail(why, "more events than a run notes");
-    if (!line_read(&reader->lines, &event_shape, line, &event, why))
+    if (!line_read(&reader->lines, event_fields, line, &event, why))
         return false;
     /* The text may be longer than outcome_event prints, so it is put in its place afterwards. */
     struct outcome *outcome = reader->outcome;
@@ -408,7 +406,7 @@ static bool read_loss(struct saved_reader *reader, json_t *line, struct buf *why
     struct outcome_loss loss = {0};
     if (outcome->disk_loss_count == LOSSES_MAX)
         return fail(why, "more losses than a run notes");
-    if (!line_read(&reader->lines, &loss_shape, line, &loss, why))
+    if (!line_read(&reader->lines, loss_fields, line, &loss, why))
         return false;
     if (!(outcome->lost_regions >> loss.region & 1) || outcome->lost_ns == RPO_NEVER ||
         loss.at_ns > outcome->lost_ns)
@@ -428,7 +426,7 @@ static bool read_table(struct saved_reader *reader, json_t *line, struct buf *wh
     struct outcome_table table = {0};
     if (reader->outcome->table_count == OUTCOME_TABLES_MAX)
         return fail(why, "more tables than a run notes");
-    if (!line_read(&reader->lines, &table_shape, line, &table, why))
+    if (!line_read(&reader->lines, table_fields, line, &table, why))
         return false;
     if (table.regions == 0 && table.fate != OUTCOME_TABLE_DELETED)
         return fail(why, "regions: only a deleted table has none");
@@ -439,8 +437,9 @@ static bool read_table(struct saved_reader *reader, json_t *line, struct buf *wh
 static bool read_sample(struct saved_reader *reader, json_t *line, struct buf *why)
 {
     static const struct line_field at_fields[] = {
-        {OF(outcome_sample, at_ns), .type = LINE_MOMENT, .required = true}};
-    static const struct line_shape at_shape = LINE_SHAPE(at_fields);
+        {OF(outcome_sample, at_ns), .type = LINE_MOMENT, .required = true},
+        {0},
+    };
     struct outcome *outcome = reader->outcome;
     struct outcome_sample sample = {0};
     uint8_t regions = reader->lines.cluster->region_count;
@@ -453,11 +452,11 @@ static bool read_sample(struct saved_reader *reader, json_t *line, struct buf *w
         json_t *region = json_array_get(array, i);
         if (!json_is_object(region))
             return fail(why, "regions: expected a list with an object for each Region");
-        if (!line_read(&reader->lines, &sample_shape, region, &sample.region[i], why))
+        if (!line_read(&reader->lines, sample_fields, region, &sample.region[i], why))
             return false;
     }
     json_object_del(line, "regions");
-    if (!line_read(&reader->lines, &at_shape, line, &sample, why))
+    if (!line_read(&reader->lines, at_fields, line, &sample, why))
         return false;
     if (outcome->sample_count > 0 &&
         outcome->samples[outcome->sample_count - 1].at_ns > sample.at_ns)
@@ -473,7 +472,7 @@ static bool read_row(struct saved_reader *reader, json_t *line, struct buf *why)
         return fail(why, "more rows of ledgers than can be judged");
     outcome->ledger = arena_grow(&outcome->arena, outcome->ledger, outcome->ledger_count,
                                  &reader->ledger_cap, sizeof(*outcome->ledger));
-    if (!line_read(&reader->lines, &row_shape, line, &outcome->ledger[outcome->ledger_count], why))
+    if (!line_read(&reader->lines, row_fields, line, &outcome->ledger[outcome->ledger_count], why))
         return false;
     outcome->ledger_count++;
     return true;
@@ -483,13 +482,14 @@ static bool read_scan(struct saved_reader *reader, json_t *line, struct converge
                       uint32_t *count, struct buf *why)
 {
     static const struct line_field region_fields[] = {
-        {OF(converge_scan, region), .type = LINE_REGION, .required = true}};
-    static const struct line_shape region_shape = LINE_SHAPE(region_fields);
+        {OF(converge_scan, region), .type = LINE_REGION, .required = true},
+        {0},
+    };
     struct converge_scan scan = {0};
     uint64_t items;
     if (!take_number(line, "items", ITEMS_MAX, &items))
         return fail(why, "items: expected a whole number up to 2^24");
-    if (!line_read(&reader->lines, &region_shape, line, &scan, why))
+    if (!line_read(&reader->lines, region_fields, line, &scan, why))
         return false;
     for (uint32_t i = 0; i < *count; i++)
         if (scans[i].region == scan.region)
@@ -510,7 +510,7 @@ static bool read_item(struct saved_reader *reader, json_t *line, struct buf *why
     reader->items = arena_grow(&reader->outcome->arena, reader->items, scan->count,
                                &reader->item_cap, sizeof(*reader->items));
     scan->items = reader->items;
-    if (!line_read(&reader->lines, &item_shape, line, &reader->items[scan->count], why))
+    if (!line_read(&reader->lines, item_fields, line, &reader->items[scan->count], why))
         return false;
     scan->count++;
     reader->items_left--;
@@ -519,11 +519,12 @@ static bool read_item(struct saved_reader *reader, json_t *line, struct buf *why
 
 /* ---- The end of a file ---- */
 
-/* A line that was taken. */
-static void sum_line(struct saved_sum *sum, struct bytes text)
+/* Counts a line that was taken. Always true. */
+static bool sum_line(struct saved_sum *sum, struct bytes text)
 {
     sum->lines++;
     sum->crc = crc32c(crc32c(sum->crc, text), bytes_literal("\n"));
+    return true;
 }
 
 static bool read_end(struct saved_sum *sum, json_t *line, struct buf *why)
@@ -551,7 +552,7 @@ static bool check_end(const struct saved_sum *sum, struct buf *why)
         buf_printf(why,
                    "the file is not whole: after %" PRIu64 " line%s it has no end record, so what "
                    "follows is missing",
-                   sum->lines, sum->lines == 1 ? "" : "s");
+                   sum->lines, plural(sum->lines));
     return sum->ended;
 }
 
@@ -569,6 +570,12 @@ bool saved_events_end(const struct saved_reader *reader, struct buf *why)
 
 static bool dispatch(struct saved_reader *reader, const char *type, json_t *line, struct buf *why)
 {
+    static const struct {
+        const char *type;
+        bool (*read)(struct saved_reader *reader, json_t *line, struct buf *why);
+    } readers[] = {{"phase", read_phase}, {"fault", read_fault}, {"event", read_event},
+                   {"loss", read_loss},   {"table", read_table}, {"sample", read_sample},
+                   {"ledger", read_row}};
     struct outcome *outcome = reader->outcome;
     bool first = strcmp(type, "run") == 0;
     if (first == reader->begun)
@@ -581,22 +588,11 @@ static bool dispatch(struct saved_reader *reader, const char *type, json_t *line
         return fail(why, "fewer items than their scan says");
     if (strcmp(type, "end") == 0)
         return read_end(&reader->events, line, why);
-    if (strcmp(type, "phase") == 0)
-        return read_phase(reader, line, why);
-    if (strcmp(type, "fault") == 0)
-        return read_fault(reader, line, why);
-    if (strcmp(type, "event") == 0)
-        return read_event(reader, line, why);
-    if (strcmp(type, "loss") == 0)
-        return read_loss(reader, line, why);
-    if (strcmp(type, "table") == 0)
-        return read_table(reader, line, why);
+    for (size_t i = 0; i < array_len(readers); i++)
+        if (strcmp(type, readers[i].type) == 0)
+            return readers[i].read(reader, line, why);
     if (bytes_starts_with(bytes_text(type), bytes_literal(HOME_LINES_PREFIX)))
         return home_line_read(reader, type, line, why);
-    if (strcmp(type, "sample") == 0)
-        return read_sample(reader, line, why);
-    if (strcmp(type, "ledger") == 0)
-        return read_row(reader, line, why);
     if (strcmp(type, "scan") == 0)
         return read_scan(reader, line, outcome->scans, &outcome->scan_count, why);
     if (strcmp(type, "rescan") == 0)
@@ -605,23 +601,28 @@ static bool dispatch(struct saved_reader *reader, const char *type, json_t *line
                      "rescan, item or end");
 }
 
-static json_t *parse(struct bytes line, size_t flags, struct buf *why)
+/* NULL: `why` says what is wrong with the line. */
+static json_t *parse(const struct saved_sum *sum, struct bytes line, size_t flags, struct buf *why)
 {
-    json_error_t error;
-    json_t *json = line.len == 0 ? NULL
-                                 : json_loadb((const char *)line.at, line.len,
-                                              JSON_REJECT_DUPLICATES | flags, &error);
-    if (line.len == 0) {
-        buf_append_text(why, "an empty line");
-    } else if (json == NULL) {
-        buf_append_text(why, "not JSON: ");
-        text_clean(bytes_text(error.text), why);
-    } else if (!json_is_object(json)) {
-        buf_append_text(why, "expected an object");
-        json_decref(json);
-        json = NULL;
+    if (sum->ended || line.len == 0) {
+        buf_append_text(why, sum->ended ? "a line after the end record" : "an empty line");
+        return NULL;
     }
-    return json;
+    json_error_t error;
+    json_t *json cleanup(json_decrefp) =
+        json_loadb((const char *)line.at, line.len, JSON_REJECT_DUPLICATES | flags, &error);
+    if (json_is_object(json))
+        return steal(&json);
+    buf_append_text(why, json == NULL ? "not JSON: " : "expected an object");
+    if (json == NULL)
+        text_clean(bytes_text(error.text), why);
+    return NULL;
+}
+
+/* Whether the line is an end record; it then loses the member that says so. */
+static bool take_end(json_t *line, const char *key)
+{
+    return json_has_text(line, key, "end") && json_object_del(line, key) == 0;
 }
 
 static bool read_typed(struct saved_reader *reader, struct saved_sum *sum, struct bytes text,
@@ -629,20 +630,14 @@ static bool read_typed(struct saved_reader *reader, struct saved_sum *sum, struc
                        bool (*read)(struct saved_reader *, const char *, json_t *, struct buf *),
                        struct buf *why)
 {
-    if (sum->ended)
-        return fail(why, "a line after the end record");
-    json_t *line = parse(text, flags, why);
+    json_t *line cleanup(json_decrefp) = parse(sum, text, flags, why);
     if (line == NULL)
         return false;
-    json_t *type = json_incref(json_object_get(line, "type"));
+    json_t *type cleanup(json_decrefp) = json_incref(json_object_get(line, "type"));
     json_object_del(line, "type");
-    bool good = json_is_string(type) ? read(reader, json_string_value(type), line, why)
-                                     : fail(why, "type: expected a text");
-    json_decref(type);
-    json_decref(line);
-    if (good)
-        sum_line(sum, text);
-    return good;
+    if (!json_is_string(type))
+        return fail(why, "type: expected a text");
+    return read(reader, json_string_value(type), line, why) && sum_line(sum, text);
 }
 
 bool saved_event_read(struct saved_reader *reader, struct bytes text, struct buf *why)
@@ -689,35 +684,23 @@ static bool read_list(json_t *line, struct history_op *op, struct buf *values, s
 bool saved_history_read(struct saved_reader *reader, struct bytes text, struct buf *why)
 {
     struct history_op op = {0};
-    struct buf values = {0}; /* what realloc gives is aligned */
-    if (reader->history.ended)
-        return fail(why, "a line after the end record");
-    json_t *line = parse(text, 0, why);
-    const char *kind = json_string_value(json_object_get(line, "kind"));
-    if (kind != NULL && strcmp(kind, "end") == 0) {
-        json_object_del(line, "kind");
-        bool ended = read_end(&reader->history, line, why);
-        json_decref(line);
-        return ended;
-    }
-    bool listed = line != NULL && json_object_get(line, "list") != NULL;
-    bool good = line != NULL && read_list(line, &op, &values, why);
-    uint32_t list_count = op.list_count;
-    good = good && line_read(&reader->lines, &operation_shape, line, &op, why);
-    op.list_count = list_count;
-    const char *fault = good ? history_op_fault(&op) : NULL;
-    if (fault == NULL && good && listed != (op.saw == HISTORY_SAW_LIST))
-        fault = "a list where none was seen, or the other way round";
+    struct buf values cleanup(buf_deinit) = {0}; /* what realloc gives is aligned */
+    json_t *line cleanup(json_decrefp) = parse(&reader->history, text, 0, why);
+    if (take_end(line, "kind"))
+        return read_end(&reader->history, line, why);
+    bool listed = json_object_get(line, "list") != NULL;
+    if (line == NULL || !read_list(line, &op, &values, why) ||
+        !line_read(&reader->lines, op_fields, line, &op, why))
+        return false;
+    const char *fault = history_op_fault(&op);
     if (fault != NULL)
-        good = fail(why, fault);
-    if (good && history_append(&reader->outcome->history, &op,
-                               (const uint64_t *)(void *)values.at) == HISTORY_FULL)
-        good = fail(why, "more operations than the scenario's budget allows");
-    if (good)
-        sum_line(&reader->history, text);
-    buf_deinit(&values);
-    json_decref(line);
-    return good;
+        return fail(why, fault);
+    if (listed != (op.saw == HISTORY_SAW_LIST))
+        return fail(why, "a list where none was seen, or the other way round");
+    if (history_append(&reader->outcome->history, &op, (const uint64_t *)(void *)values.at) ==
+        HISTORY_FULL)
+        return fail(why, "more operations than the scenario's budget allows");
+    return sum_line(&reader->history, text);
 }
 
 /* ---- The journal ---- */
@@ -734,7 +717,7 @@ static void pass_row(void *context, const struct journal_row *row, const struct 
         intake_row(journal->intake, row, tail);
     if (journal->sink != NULL) {
         journal_line_row(row, tail, journal->began_ns, &journal->sink->to);
-        line_end(journal->sink);
+        saved_line_end(journal->sink);
     }
 }
 
@@ -745,7 +728,7 @@ static void pass_gap(void *context, const struct journal_gap *gap)
         intake_gap(journal->intake, gap);
     if (journal->sink != NULL) {
         journal_line_gap(gap, &journal->sink->to);
-        line_end(journal->sink);
+        saved_line_end(journal->sink);
     }
 }
 
@@ -774,20 +757,11 @@ bool saved_journal_convert(struct saved_journal *journal, const char *path, stru
 bool saved_journal_read(struct saved_reader *reader, struct bytes text, struct buf *why)
 {
     const struct journal_visitor visitor = {pass_row, pass_gap, NULL, &reader->journal};
-    if (reader->requests.ended)
-        return fail(why, "a line after the end record");
-    json_t *line = parse(text, JSON_ALLOW_NUL, why);
-    const char *type = json_string_value(json_object_get(line, "type"));
-    bool good;
-    if (type != NULL && strcmp(type, "end") == 0) {
-        json_object_del(line, "type");
-        good = read_end(&reader->requests, line, why);
-    } else {
-        good = line != NULL && journal_line_read(line, reader->journal.began_ns, &visitor, why);
-        sum_line(&reader->requests, text);
-    }
-    json_decref(line);
-    return good;
+    json_t *line cleanup(json_decrefp) = parse(&reader->requests, text, JSON_ALLOW_NUL, why);
+    if (take_end(line, "type"))
+        return read_end(&reader->requests, line, why);
+    return line != NULL && journal_line_read(line, reader->journal.began_ns, &visitor, why) &&
+           sum_line(&reader->requests, text);
 }
 
 bool saved_journal_end(const struct saved_reader *reader, struct buf *why)

@@ -76,4 +76,22 @@ bool saved_events_end(const struct saved_reader *reader, struct buf *why);
 bool saved_history_end(const struct saved_reader *reader, struct buf *why);
 bool saved_journal_end(const struct saved_reader *reader, struct buf *why);
 
+/* ---- Between the files of this folder ---- */
+
+/* Closes the object that stands open in the sink. */
+void saved_line_end(struct saved_sink *sink);
+void saved_line_write(const struct lines *lines, const char *type, const struct line_field *fields,
+                      const void *from, struct saved_sink *sink);
+
+/* home_lines.c: the lines of events.ndjson that hold `outcome->homes`. */
+#define HOME_LINES_PREFIX "home_" /* of their types */
+void home_lines_write(const struct outcome *outcome, const struct lines *lines,
+                      struct saved_sink *sink);
+bool home_line_read(struct saved_reader *reader, const char *type, json_t *line, struct buf *why);
+
+/* final_state_lines.c: the lines of remains.ndjson.gz. `line` is without its type, and is used up.
+ */
+void final_lines_write(const struct outcome *outcome, struct saved_sink *sink);
+bool final_line_read(struct saved_reader *reader, const char *type, json_t *line, struct buf *why);
+
 #endif

@@ -11,6 +11,7 @@
 
 #include <stdio.h>
 
+#include "chaos/judge/measure.h"
 #include "chaos/report/html/page.h"
 #include "chaos/report/report.h"
 #include "conflict/base/check.h"
@@ -226,6 +227,26 @@ static void a_program_has_its_items_named(void **state)
     buf_deinit(&page);
 }
 
+static void outages_and_strays_are_listed(void **state)
+{
+    (void)state;
+    struct sample_run run;
+    struct buf page = {0};
+    program_make(&run);
+    struct outcome *outcome = &run.outcome;
+    uint64_t at_ns = outcome->began_ns + 1500000000;
+    outcome->homes.counted = true;
+    assert_true(outcome_add_outage(outcome, (struct takeover_outage){.home = 0, .down_ns = at_ns}));
+    assert_true(outcome_add_stray(outcome, (struct outcome_stray){.at_ns = at_ns, .text = "<b>&"}));
+    measure_homes(outcome);
+    page_of(outcome, &page);
+    expect(&page, "us-east-1</th><td class=\"n\">+1.500 s</td>");
+    expect(&page, "<td class=\"n\">never</td><td class=\"n\">none</td></tr>");
+    expect(&page, "+1.500 s</td><td>&lt;b&gt;&amp;</td>");
+    outcomes_free(&run);
+    buf_deinit(&page);
+}
+
 static void the_script_is_xml_as_well(void **state)
 {
     (void)state;
@@ -242,6 +263,7 @@ int main(void)
         cmocka_unit_test(pages_keep_to_their_size),
         cmocka_unit_test(a_million_operations_are_drawn),
         cmocka_unit_test(a_program_has_its_items_named),
+        cmocka_unit_test(outages_and_strays_are_listed),
         cmocka_unit_test(the_script_is_xml_as_well),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

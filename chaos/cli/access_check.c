@@ -61,19 +61,12 @@ static bool keys_of_cluster(const struct invocation *invocation, json_t **ret_ke
 
 static bool read_file(const char *path, struct buf *to, struct buf *error)
 {
-    struct text_file file = {0};
-    bool opened = text_file_open(&file, strcmp(path, "-") == 0 ? "/dev/stdin" : path);
-    const char *failure = opened ? NULL : strerror(errno);
-    for (struct bytes part; failure == NULL && (part = text_stream_read(file.stream)).len > 0;) {
-        buf_append_bytes(to, part);
-        failure = to->len > PATTERN_FILE_BYTES_MAX ? "it is larger than 16 MiB" : NULL;
-    }
-    failure = failure != NULL ? failure : text_stream_failure(file.stream);
-    if (failure != NULL)
-        buf_printf(error, "%s: cannot be read: %s\n", path, failure);
-    if (opened)
-        text_file_close(&file);
-    return failure == NULL;
+    if (!text_file_read(strcmp(path, "-") == 0 ? "/dev/stdin" : path, PATTERN_FILE_BYTES_MAX, to,
+                        error))
+        return false;
+    if (to->len > PATTERN_FILE_BYTES_MAX)
+        buf_printf(error, "%s: cannot be read: it is larger than 16 MiB\n", path);
+    return to->len <= PATTERN_FILE_BYTES_MAX;
 }
 
 static void render_verdicts(json_t *answer, struct buf *to)

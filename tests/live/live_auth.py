@@ -71,7 +71,7 @@ class Auth(unittest.TestCase):
     def setUpClass(cls):
         cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         for name, content in ("users", USERS), ("template", TEMPLATE), ("items", {"Item": item(pk="mine")}):
-            (cls.folder / f"{name}.json").write_text(json.dumps(content))
+            (cls.folder / f"{name}.json").write_text(json.dumps(content), "utf-16")  # as PowerShell saves it
         (cls.folder / "up.yaml").write_text("auth: users.json\ntables: template.json\nitems: {orders: items.json}\n")
         cls.cluster = cls.enterClassContext(
             Cluster((USA, EUROPE), options=("--config", "up.yaml", "--log-level", "debug"), home=cls.folder))

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "chaos/base/text/document.h"
+#include "chaos/tables/text_file.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/harness/home_json.h"
@@ -95,7 +96,7 @@ bool config_load_users(struct config *config, struct buf *error)
 {
     if (config->auth == NULL)
         return true;
-    if (!document_read_file(config->auth, USERS_FILE_BYTES_MAX + 1, &config->users, error)) {
+    if (!text_file_read(config->auth, USERS_FILE_BYTES_MAX, &config->users, error)) {
         error->len--; /* the caller ends the line */
         return false;
     }

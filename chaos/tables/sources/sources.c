@@ -11,6 +11,7 @@
 #include "chaos/scenario/fields.h"
 #include "chaos/tables/item_reader.h"
 #include "chaos/tables/sources/table_file.h"
+#include "chaos/tables/text_file.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -102,19 +103,6 @@ static json_t *list_folder(struct table_plans *plans, const char *folder,
     return paths;
 }
 
-bool sources_read_text(const char *path, struct buf *to, struct buf *error)
-{
-    struct text_file file cleanup(text_file_close);
-    if (!text_file_open(&file, path))
-        return sources_cannot_read(path, strerror(errno), error);
-    buf_reserve(to, 1);
-    for (struct bytes part;
-         to->len <= TABLE_FILE_BYTES_MAX && (part = text_stream_read(file.stream)).len > 0;)
-        buf_append_bytes(to, part);
-    const char *failure = text_stream_failure(file.stream);
-    return failure == NULL || sources_cannot_read(path, failure, error);
-}
-
 /* ---- Tables ---- */
 
 static const char *name_of(const char *path)
@@ -126,7 +114,7 @@ static const char *name_of(const char *path)
 /* A file that another one names must not be a pipe, which could wait for ever. */
 static bool read_included(const char *path, struct buf *to, struct buf *error)
 {
-    return sources_is_file(path) && sources_read_text(path, to, error) &&
+    return sources_is_file(path) && text_file_read(path, TABLE_FILE_BYTES_MAX, to, error) &&
            to->len <= TABLE_FILE_BYTES_MAX;
 }
 
@@ -136,7 +124,7 @@ static bool read_table_file(struct table_plans *plans, const char *path, const j
     struct buf text cleanup(buf_deinit) = {0};
     const json_t *known = json_object_get(stacks, name_of(path));
     const struct table_stack stack = {json_get_text(known, "name"), json_get_text(known, "region")};
-    return sources_read_text(path, &text, error) &&
+    return text_file_read(path, TABLE_FILE_BYTES_MAX, &text, error) &&
            table_file_read(plans, path, buf_view(&text), &stack, error);
 }
 
@@ -318,7 +306,7 @@ static const char *find_export(struct table_plans *plans, const char *folder, st
 static bool read_summary(const char *path, uint64_t *count, struct buf *error)
 {
     struct buf text cleanup(buf_deinit) = {0};
-    if (!sources_read_text(path, &text, error))
+    if (!text_file_read(path, TABLE_FILE_BYTES_MAX, &text, error))
         return false;
     json_t *summary cleanup(json_release) = json_read(NULL, buf_view(&text));
     const char *format = json_get_text(summary, "outputFormat");

@@ -5,6 +5,8 @@
 #include "chaos/tables/sources/sources_internal.h"
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/tables/sources/table_file.h"
+#include "chaos/tables/text_file.h"
 #include "conflict/base/alloc.h"
 
 bool cdk_is_folder(struct table_plans *plans, const char *folder)
@@ -18,7 +20,7 @@ static bool read_manifest(const char *path, json_t **ret, struct buf *error)
     struct buf text cleanup(buf_deinit) = {0};
     if (!sources_is_file(path))
         return true;
-    if (!sources_read_text(path, &text, error))
+    if (!text_file_read(path, TABLE_FILE_BYTES_MAX, &text, error))
         return false;
     *ret = json_loadb((const char *)text.at, text.len, 0, NULL);
     return *ret != NULL || sources_cannot_read(path, "it is not JSON of at most 16 MiB", error);

@@ -10,8 +10,6 @@
 bool sources_cannot_read(const char *path, const char *reason, struct buf *error);
 const char *sources_join(struct table_plans *plans, const char *folder, const char *name);
 bool sources_is_file(const char *path);
-/* Stops soon after TABLE_FILE_BYTES_MAX. */
-bool sources_read_text(const char *path, struct buf *to, struct buf *error);
 
 struct cdk_manifest {
     json_t *stacks; /* {name, region} for each template, as far as known; NULL: there is no file */

@@ -154,7 +154,8 @@ static const char *unwrap(const struct table_plan *plan, struct bytes *element)
         return NULL;
     for (size_t i = 0; i < array_len(others); i++)
         if (has(*element, others[i]))
-            return "this request puts no item: take it out";
+            return "this request puts no item: take out each Delete, Update, Get and "
+                   "ConditionCheck";
     if (has(*element, "PutRequest") || has(*element, "Put"))
         *element = item_text_member(*element, has(*element, "Put") ? "Put" : "PutRequest");
     if (!has(*element, "Item"))
@@ -175,6 +176,9 @@ static const char *read_item(struct item_reader *reader, struct plan_item *ret)
     struct bytes key = item_text_member(text, key_name(reader->plan));
     /* Any values will do in an item without its key, so that this is the mistake that is told. */
     bool plain = key.len == 0 || *key.at != '{';
+    if (!plain && (has(key, "s") || has(key, "n") || has(key, "b")))
+        return "the types are in lower case, as Data Pipeline writes them: write S, N, BOOL and so "
+               "on";
     if (reader->form == FORM_UNKNOWN)
         reader->form = plain ? FORM_PLAIN : FORM_TYPED;
     if (reader->form == FORM_PLAIN || key.len == 0) {

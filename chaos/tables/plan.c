@@ -238,6 +238,9 @@ const char *plans_add(struct table_plans *plans, struct table_plan *plan)
             replica->described) {
             struct buf reason cleanup(buf_deinit) = {0};
             buf_printf(&reason, "table %s is also defined at %s", plan->name, known->origin);
+            if (plan->logical_id != NULL)
+                buf_append_text(
+                    &reason, ": give only one of the files, or each table a TableName of its own");
             return bytes_copy_text(&plans->arena, buf_view(&reason));
         }
         replica->described = true;

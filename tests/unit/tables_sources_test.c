@@ -126,6 +126,7 @@ static const char *const forms[][2] = {
     {"{\"Responses\": {\"users\": []}, \"UnprocessedKeys\": {\"users\": {}}}",
      "t.yaml:1: users: i has only a part of a scan or batch\n"},
     {LINE("a") "\xef\xbb\xbf" LINE("b"), "i:2: this is a byte order mark within"},
+    {"{\"id\": {\"s\": \"a\"}}", "i:1: the types are in lower case"},
     {"// users\n[]", "i:1: this is not valid JSON: remove the comment"},
     {"[{\"Put\": {\"TableName\": \"x\", \"Item\": {}}}]", "i:1: this request names another"},
     {"{\"Items\": [{\"id\": \"part\"}], \"\\u0069d\": \"a\"}",

@@ -97,6 +97,7 @@ static void variables_of_the_serverless_framework_are_resolved(void **state)
         {NAMED("${env:SET, 'a'}-${env:UNSET, \"b\"}-${opt:n, 5}-${param:p}"), "<outer-b-5-any "},
         {NAMED("${file(names.json):${sls:stage}.table}"), "<shop-json "},
         {NAMED("!Sub ${AWS::StackName}-${self:service}"), "<shop-dev-shop "},
+        {NAMED("${opt:stage, self:provider.stage, 'local'}"), "<local "},
         {NAMED("a-${opt:stage}"), "dir/f:11: Resources.T.Properties.TableName: ${opt:stage} has no "
                                   "value: give it with --parameters 'opt:stage=VALUE'"},
         {NAMED("${ssm:/name, 'aaa'}"), "only a deployment knows ${ssm:/name}"},
@@ -259,6 +260,7 @@ static void states_and_plans_of_terraform_are_read(void **state)
          "<dogs us-west-2>"},
         {TF_OWN_PROVIDER("r: {references: [var.s]}", "{references: [var.r]}"), "<dogs eu-west-1>"},
         {TF_OWN_PROVIDER("r: {references: [each.key]}", "{}"), "does not tell its region"},
+        {TF_OWN_PROVIDER("r: {constant_value: prod}", "{}"), "does not tell its region"},
         {TF_OWN_PROVIDER("", "{}"), "<dogs us-east-2>"},
         {TF_PLAN("local.r", TF_TABLE("")), "'module.m[0].aws_dynamodb_table.x.region=VALUE'"},
         {TF_PLAN("var.r", TF("table", TF_KEY)), "does not tell its name"},

@@ -23,6 +23,7 @@ struct service {
     const struct node *root;
     const char *file;
     struct node files; /* a mapping: the files that have been included, by their paths */
+    bool has_fallback; /* a further alternative follows the one that is being read */
     bool absent;       /* the last failure was a variable without a value, so a fallback applies */
 };
 

@@ -197,8 +197,9 @@ static const struct node *from_self(struct service *service, const char *address
             node_find(node_find(service->root, "service"), "name") ? "service.name" : "service";
     if ((!stage && !region) || find_merged(node_find(service->root, "provider"), address + 9))
         return follow(service, service->root, address);
+    bool has_fallback = service->has_fallback;
     const struct node *value = follow(service, service->root, address);
-    if (value != NULL || !service->absent)
+    if (value != NULL || !service->absent || has_fallback)
         return value;
     const char *given = scope_find_given(service->scope, stage ? "opt:stage" : "opt:region");
     const char *standard = stage ? "dev" : region_id_name(service->scope->plans->region);
@@ -309,6 +310,7 @@ static const struct node *read_variable(struct service *service, const char **at
             service->absent = false;
             return scope_fail(scope, service->root, "%.120s is not closed", *at);
         }
+        service->has_fallback = *end == ',';
         if (value == NULL && service->absent)
             value = read_alternative(service, trim(service, begin, end));
     } while (*end == ',');

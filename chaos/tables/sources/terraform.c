@@ -226,10 +226,16 @@ static const char *find_region(struct terraform *terraform, const struct resourc
         region = region_in(terraform, json_get_text(resource->values, "arn"));
     if (region != NULL)
         return region;
+    if (json_object_get(json_object_get(find_configured(terraform, resource), "expressions"),
+                        "region"))
+        return NULL;
     const struct node *provider = find_provider(terraform, resource);
     region = evaluate(terraform, node_find(node_find(provider, "expressions"), "region"),
                       text_of(provider, "module_address"));
-    if (*region != 0)
+    /* A plan does not tell a variable from a computation with it. */
+    if (region_id_find(bytes_text(region)) != REGION_ID_NONE ||
+        (*region != 0 &&
+         node_find(node_find(node_find(provider, "expressions"), "region"), "references") == NULL))
         return region;
     region = find_given(terraform, "AWS::Region");
     return region || provider ? region : region_id_name(terraform->scope->plans->region);
@@ -388,7 +394,7 @@ static void check_unknowns(struct terraform *terraform, const struct node *chang
         bool is_block, is_needed;
     } settings[] = {{"range_key", false, true},
                     {"local_secondary_index", false, true},
-                    {"billing_mode", false, false},
+                    {"billing_mode", false, true},
                     {"stream_enabled", false, false},
                     {"table_class", false, false},
                     {"deletion_protection_enabled", false, false},
@@ -401,6 +407,9 @@ static void check_unknowns(struct terraform *terraform, const struct node *chang
     if (node_has_text(node_find(unknown, "replica"), "true"))
         reader_fail(terraform->reader, change,
                     "only an apply knows the replicas: give the state after it");
+    for (const struct node *at = first_of(unknown, "global_secondary_index"); at; at = at->next)
+        if (has_unknown(node_find(at, "range_key")))
+            note(terraform, &resource, "left out: what only an apply knows of an index's key");
     for (size_t i = 0; i < array_len(settings); i++) {
         const char *key = settings[i].key;
         if (!has_unknown(settings[i].is_block ? node_find(first_of(unknown, key), "enabled")

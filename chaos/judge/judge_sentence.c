@@ -202,7 +202,8 @@ static void say_extent(const struct outcome *outcome, struct buf *to)
         measure_print(METRIC_RPO_TIME, value, to);
         buf_append_u8(to, ')');
     }
-    if (measure_known(outcome, METRIC_RPO_ITEMS, &value) && value < (double)keys && value > 0)
+    if (measure_known(outcome, METRIC_RPO_ITEMS, &value) && value < (double)keys &&
+        (value > 0 || outcome->missing.deleted_items == 0))
         buf_printf(to, ", %.0f item%s not written again", value, value == 1 ? "" : "s");
 }
 

@@ -37,11 +37,14 @@ def names(lines):
 class EdgeTest(unittest.TestCase):
     maxDiff = None
 
-    def start(self, regions=(USA, EUROPE), strong=False, options=()):
+    def start(self, regions=(USA, EUROPE), strong=False, options=(), witness=None):
         self.cluster = Cluster(regions, options=options).start()
         self.addCleanup(self.cluster.stop)
         self.control = Client(None, self.cluster.control_port)
-        (self.cluster.make_strong if strong else self.cluster.make_global)(TABLE)
+        if strong:
+            self.cluster.make_strong(TABLE, [region for region in regions if region != witness], witness)
+        else:
+            self.cluster.make_global(TABLE)
 
     def ask(self, path, **body):
         method = "POST" if path.startswith(("regions/", "links/")) else "GET"

@@ -328,6 +328,15 @@ class Edges(EdgeTest):
         self.assertRegex(self.loss_events(4)[3], "^eu-west-1 lost (up to )?1 acknowledged write")
         self.assertNotEqual(self.ask("live-report?format=json")["figures"]["linearizable"], True)
 
+    def test_a_witness_may_have_the_last_copy(self):
+        self.start(REGIONS, strong=True, witness=JAPAN)
+        self.do("isolate", region=EUROPE)
+        wait_until("the other two take a write", lambda: self.call(USA, "PutItem", put("a")) is not None)
+        self.assertEqual(self.ask(f"rpo?from={JAPAN}")["regions"][0]["tables"], [])
+        self.do("wipe")
+        tables = self.ask(f"rpo?from={JAPAN}")["regions"][0]["tables"]
+        self.assertEqual([(table["table"], table["gone"]) for table in tables], [(TABLE, None)])
+
     def test_a_lost_table_is_named_everywhere(self):
         self.start()
         self.call(USA, "PutItem", put("a"))

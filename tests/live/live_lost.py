@@ -114,7 +114,8 @@ class Lost(unittest.TestCase):
         self.do("isolate")
         second = self.write("f")
         self.do("wipe")
-        self.told("us-east-1 lost 1 acknowledged write of 1 item; all losses together have taken at least 4.")
+        self.told("us-east-1 lost 1 acknowledged write of 1 item; "
+                  "with the other losses of this cluster, the count is at least 4.")
         self.assertEqual(self.lost(), first + second)
         self.assertEqual(self.lost(f"since_ms={since_ms}"), second)
         path = os.path.join(self.cluster.data, "page.html")

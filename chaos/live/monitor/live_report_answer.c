@@ -201,7 +201,7 @@ static void say_cost(const struct live_report_job *job, const struct outcome_los
     else if (job->outcome.resumed)
         buf_append_text(to, " among those since this start of `tidemark up`");
     if (cost.others > 0) {
-        buf_append_text(to, "; all losses together have taken at least ");
+        buf_append_text(to, "; with the other losses of this cluster, the count is at least ");
         text_count(cost.others + cost.writes - cost.doubtful, to);
     }
     if (cost.waiting > 0) {

@@ -113,7 +113,7 @@ static void render_risk(json_t *region, struct buf *to)
         } else if (json_is_integer(json_object_get(table, "gone"))) {
             render_gone(table, to);
         } else {
-            buf_append_text(to, "unknown, as no other replica has said which writes it has");
+            buf_append_text(to, "unknown, as it may have writes that no other Region has");
         }
         buf_append_u8(to, '\n');
     }

@@ -95,6 +95,12 @@ static bool read_group(struct positions *sample, uint16_t region, const struct s
 {
     struct positions_table *table = find(sample, group->id);
     struct positions_copy *copy = table != NULL ? table->copies[region] : NULL;
+    if (group->witness) {
+        struct positions_witnessed log = {bytes_copy_text(&sample->arena, bytes_text(group->id)),
+                                          bytes_copy_text(&sample->arena, bytes_text(group->table)),
+                                          group->partition, group->last, sample->witnessed[region]};
+        sample->witnessed[region] = arena_copy(&sample->arena, &log, sizeof(log));
+    }
     if (copy == NULL || !copy->strong)
         return true; /* the Region is the table's witness, or the group is being dissolved */
     if (group->partition >= table->partition_count)

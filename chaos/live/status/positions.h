@@ -7,7 +7,7 @@
  *
  * A Region is its id of region_id.h, and a set of Regions has the bit 1 << id for each. The Regions
  * answer at slightly different times. Each number is durable, and covers every write that its
- * Region had acknowledged before the question. Witnesses have no items and are in no sample. */
+ * Region had acknowledged before the question. A witness has no copy, only its logs. */
 
 #include <jansson.h>
 #include <uthash.h>
@@ -49,11 +49,18 @@ struct positions_table {
     UT_hash_handle hh;
 };
 
+struct positions_witnessed { /* the log of one partition at the table's witness */
+    const char *id, *name;
+    uint64_t partition, last;
+    struct positions_witnessed *next;
+};
+
 struct positions {
     struct arena arena;
-    uint64_t regions;                     /* of the cluster, but for forgotten ones */
-    uint64_t heard;                       /* of these; nothing is known of the others */
-    struct positions_table *tables;       /* uthash by id; hh.next walks all */
+    uint64_t regions;               /* of the cluster, but for forgotten ones */
+    uint64_t heard;                 /* of these; nothing is known of the others */
+    struct positions_table *tables; /* uthash by id; hh.next walks all */
+    struct positions_witnessed *witnessed[REGION_ID_MAX + 1];
     json_t *forgotten[REGION_ID_MAX + 1]; /* that member of each Region's status, or NULL */
 };
 

@@ -4,6 +4,8 @@
 
 #include "chaos/live/status/writes_at_risk.h"
 
+#include "conflict/base/alloc.h"
+#include "region/api/json/json.h"
 #include "witness/consensus.h"
 
 #define UNKNOWN UINT64_MAX
@@ -114,6 +116,37 @@ static json_t *table_json(const struct risk_view *view, const struct positions_t
                      copy->strong ? json_object() : list_missing(&risk));
 }
 
+/* Whether the replicas surely have all that their witness has. */
+static bool is_covered(const struct risk_view *view, const struct positions_witnessed *log)
+{
+    const struct positions_table *table = positions_find(view->sample, log->id);
+    uint32_t whole = 0;
+    for (uint16_t id = 1; id <= REGION_ID_MAX && table != NULL; id++) {
+        const struct positions_copy *copy = table->copies[id];
+        if (copy == NULL || copy->filling || log->partition >= table->partition_count)
+            continue;
+        if (++whole == CONSENSUS_MEMBERS - 1 || copy->logs[log->partition].applied >= log->last)
+            return true;
+    }
+    return view->intact;
+}
+
+/* A witness has no items, so a table is listed only if the witness may have a write's last copy. */
+static void add_witnessed(const struct risk_view *view, uint16_t region, json_t *tables)
+{
+    json_t *listed cleanup(json_release) = json_object();
+    for (const struct positions_witnessed *log = view->sample->witnessed[region]; log;
+         log = log->next) {
+        if ((view->table != NULL && strcmp(view->table, log->name) != 0) ||
+            json_object_get(listed, log->id) != NULL || is_covered(view, log))
+            continue;
+        json_object_set_new(listed, log->id, json_true());
+        json_array_append_new(tables, json_pack("{s:s, s:s, s:n, s:n, s:b, s:n, s:{}}", "table",
+                                                log->name, "kind", "strong", "items", "gone",
+                                                "exact", false, "oldest_ms", "missing"));
+    }
+}
+
 json_t *writes_at_risk_json(const struct risk_view *view, uint16_t region)
 {
     json_t *tables = json_array();
@@ -121,5 +154,6 @@ json_t *writes_at_risk_json(const struct risk_view *view, uint16_t region)
         if (table->copies[region] != NULL && table->members != 0 &&
             (view->table == NULL || strcmp(view->table, table->name) == 0))
             json_array_append_new(tables, table_json(view, table, region));
+    add_witnessed(view, region, tables);
     return tables;
 }

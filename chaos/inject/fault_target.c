@@ -11,6 +11,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/inject/inject_internal.h"
+#include "chaos/live/cluster/region_call.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
@@ -272,21 +273,15 @@ static void on_answer(void *context, const struct http_answer *answer)
 
 /* ---- Asking ---- */
 
-static void ask(struct fault_target *target, enum topic topic, const char *method, const char *path,
-                json_t *body)
+/* Takes `body`. A request with one is a PUT. */
+static void ask(struct fault_target *target, enum topic topic, const char *path, json_t *body)
 {
-    const struct http_header headers[] = {
-        {bytes_literal("content-type"), bytes_literal("application/json")}};
     char *text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
-    struct client_call call = {.method = bytes_text(method),
-                               .path = bytes_text(path),
-                               .headers = headers,
-                               .header_count = 1,
-                               .body = text == NULL ? BYTES_NONE : bytes_text(text),
-                               .timeout_ms = ASK_MS_MAX};
+    const struct region_call call = {path, ASK_MS_MAX, .put = body != NULL,
+                                     .body = text == NULL ? BYTES_NONE : bytes_text(text)};
     target->topic = topic;
     target->asked_version = topic < TOPIC_COUNT ? target->version[topic] : 0;
-    target->request = client_send(target->region->admin, &call, on_answer, target);
+    target->request = region_call_send(target->region, call, on_answer, target);
     free(text);
     json_decref(body);
 }
@@ -302,7 +297,7 @@ static void ask_clock(struct fault_target *target, uint64_t now_ns)
         if (active_faults_moves_clock(&target->inject->faults, &fault->active, target->index))
             fault->asked |= bit;
     }
-    ask(target, TOPIC_CLOCK, "PUT", "/tidemark/clock",
+    ask(target, TOPIC_CLOCK, "/tidemark/clock",
         json_pack("{s:I, s:I}", "offset_ms", (json_int_t)target->asked_offset_ms, "rate_ppm",
                   (json_int_t)target->asked_rate_ppm));
 }
@@ -317,7 +312,7 @@ static void ask_setting(struct fault_target *target, enum setting setting)
             fault->asked |= bit;
     }
     target->asked_ms = fault_target_setting_ms(target, setting);
-    ask(target, TOPIC_SETTING + setting, "PUT", setting_info(setting)->route,
+    ask(target, TOPIC_SETTING + setting, setting_info(setting)->route,
         json_pack("{s:I}", "ms", (json_int_t)target->asked_ms));
 }
 
@@ -326,7 +321,7 @@ void fault_target_ask_split(struct fault_target *target, struct fault *fault)
     if (target->request != NULL || !fault_target_running(target))
         return;
     target->asking = fault;
-    ask(target, TOPIC_SPLIT, "PUT", "/tidemark/stream-split",
+    ask(target, TOPIC_SPLIT, "/tidemark/stream-split",
         json_pack("{s:s}", "table", fault->active.spec->table));
 }
 
@@ -338,7 +333,7 @@ void fault_target_ask_transfer(struct fault_target *target, struct fault *fault)
     if (fault->active.spec->table != NULL)
         json_object_set_new(body, "table", json_string(fault->active.spec->table));
     target->asking = fault;
-    ask(target, TOPIC_TRANSFER, "PUT", "/tidemark/transfer", body);
+    ask(target, TOPIC_TRANSFER, "/tidemark/transfer", body);
 }
 
 /* A new process knows nothing of faults; its clock and settings are as it was started. */
@@ -372,7 +367,7 @@ void fault_target_tick(struct fault_target *target, uint64_t now_ns)
     else if (topic < TOPIC_RULES)
         ask_setting(target, topic - TOPIC_SETTING);
     else if (topic == TOPIC_RULES)
-        ask(target, TOPIC_RULES, "PUT", "/tidemark/faults", json_incref(faults));
+        ask(target, TOPIC_RULES, "/tidemark/faults", json_incref(faults));
     else if (any && now_ns >= target->poll_ns)
-        ask(target, TOPIC_RULES, "GET", "/tidemark/faults", NULL);
+        ask(target, TOPIC_RULES, "/tidemark/faults", NULL);
 }

@@ -5,7 +5,6 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/live/monitor/region_get.h"
 #include "chaos/live/render/render_internal.h"
 #include "chaos/run/run_internal.h"
 #include "conflict/base/alloc.h"
@@ -16,33 +15,27 @@ enum { ANSWER_MS_MAX = 20000, STRAY_TEXT_MAX = 2048 };
 
 /* ---- Asking ---- */
 
-static void on_answer(void *context, const struct http_answer *answer)
+static void keep_response(void *context, struct region_process *region,
+                          const struct http_answer *answer)
 {
-    struct home_question *question = context;
-    question->request = NULL;
-    if (answer->status == 200)
-        question->response =
-            json_loadb((const char *)answer->body.at, answer->body.len, JSON_ALLOW_NUL, NULL);
+    struct home_poll *poll = context;
+    poll->response[region->index] = region_call_json(answer);
 }
 
 void home_counts_end(struct run *run)
 {
-    for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
-        if (run->homes.of[i].request != NULL)
-            client_cancel(run->homes.of[i].request);
-        json_decref(run->homes.of[i].response);
-    }
-    run->homes = (struct home_poll){0};
+    region_call_cancel(&run->homes.calls);
+    for (uint32_t i = 0; i < CLUSTER_MAX; i++)
+        json_decref(run->homes.response[i]);
+    run->homes = (struct home_poll){.calls.context = &run->homes};
 }
 
 static void ask(struct run *run, const char *path)
 {
     home_counts_end(run);
     run->homes.after_exit = run->program_told;
-    for (uint8_t i = 0; i < run->scenario->cluster.data_count; i++)
-        if (run->cluster.regions[i].state == REGION_RUNNING)
-            run->homes.of[i].request = region_get(&run->cluster.regions[i], bytes_text(path),
-                                                  ANSWER_MS_MAX, on_answer, &run->homes.of[i]);
+    const struct region_call call = {path, .timeout_ms = ANSWER_MS_MAX};
+    region_call_all(&run->homes.calls, &run->cluster, call, keep_response);
 }
 
 void home_counts_ask(struct run *run)
@@ -52,10 +45,7 @@ void home_counts_ask(struct run *run)
 
 bool home_counts_answered(const struct run *run)
 {
-    for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
-        if (run->homes.of[i].request != NULL)
-            return false;
-    return true;
+    return !region_call_is_open(&run->homes.calls, NULL);
 }
 
 /* ---- Reading ---- */
@@ -99,7 +89,7 @@ enum home_wait home_counts_wait(struct run *run, uint8_t homes, uint64_t since_n
 {
     uint64_t written = 0;
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
-        written |= homes_written(run, run->homes.of[i].response, since_ns);
+        written |= homes_written(run, run->homes.response[i], since_ns);
     if ((homes & ~written) == 0)
         return HOME_WAIT_OVER;
     if (!home_counts_answered(run))
@@ -226,7 +216,7 @@ void home_counts_conclude(struct run *run)
     if (counts_were_dropped(run))
         outcome->homes.counts.partial = (UINT64_C(1) << regions) - 1;
     for (uint8_t i = 0; i < regions; i++)
-        take_answer(run, i, run->homes.of[i].response, seen);
+        take_answer(run, i, run->homes.response[i], seen);
     /* There is a recount only after a single loss. A copy of a damaged store may lack later writes.
      */
     for (uint32_t i = 0; i < outcome->disk_loss_count; i++) {

@@ -3,7 +3,6 @@
  * again at the next tick. Tables may have any size, so only the time between two pages is limited.
  */
 
-#include "chaos/live/monitor/region_get.h"
 #include "chaos/live/status/replica_compare.h"
 #include "chaos/run/run_internal.h"
 #include "conflict/base/alloc.h"
@@ -17,11 +16,7 @@ struct listing {
     uint64_t page_ns;
     drive_done *done;
     const char *trouble;
-    struct fetcher {
-        struct run *run;
-        uint8_t region;
-        struct client_request *asking;
-    } fetchers[SCENARIO_REGIONS_MAX];
+    struct region_calls calls;
 };
 
 static void proceed(struct run *run);
@@ -32,18 +27,17 @@ static struct replica_compare_moment moment_of(const struct run *run)
     return (struct replica_compare_moment){run->loop.mono_ns, aged_s != 0 ? aged_s : soon_s};
 }
 
-static void on_page(void *context, const struct http_answer *answer)
+static void on_page(void *context, struct region_process *region, const struct http_answer *answer)
 {
-    struct fetcher *fetcher = context;
-    struct run *run = fetcher->run;
+    struct run *run = context;
     struct listing *listing = run->listing;
-    fetcher->asking = NULL;
+    uint8_t region_index = (uint8_t)region->index;
     if (answer->status == 404) {
-        replica_compare_take_absence(listing->comparison, fetcher->region, moment_of(run));
-    } else if (answer->status != 200 || !replica_compare_take(listing->comparison, fetcher->region,
+        replica_compare_take_absence(listing->comparison, region_index, moment_of(run));
+    } else if (answer->status != 200 || !replica_compare_take(listing->comparison, region_index,
                                                               answer->body, moment_of(run))) {
         listing->trouble = outcome_text(
-            &run->outcome, "%s: %s", run->cluster.regions[fetcher->region].name,
+            &run->outcome, "%s: %s", region->name,
             answer->failure != NULL ? answer->failure : "a page of its items cannot be read");
         return;
     }
@@ -56,14 +50,12 @@ static void proceed(struct run *run)
     struct listing *listing = run->listing;
     uint64_t wanted = replica_compare_wanted(listing->comparison);
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
-        struct fetcher *fetcher = &listing->fetchers[i];
-        if (!(wanted >> i & 1) || fetcher->asking != NULL)
+        if (!(wanted >> i & 1) || region_call_is_open(&listing->calls, &run->cluster.regions[i]))
             continue;
         struct buf path cleanup(buf_deinit) = {0};
         replica_compare_path(listing->comparison, i, &path);
-        *fetcher = (struct fetcher){.run = run, .region = i};
-        fetcher->asking =
-            region_get(&run->cluster.regions[i], buf_view(&path), PAGE_MS, on_page, fetcher);
+        const struct region_call call = {buf_text(&path), .timeout_ms = PAGE_MS};
+        region_call(&listing->calls, &run->cluster.regions[i], call, on_page);
     }
     if (wanted == 0)
         listing->done(run, true, NULL);
@@ -75,6 +67,7 @@ void listing_begin(struct run *run, uint64_t regions, drive_done *done)
         const struct replica_compare_config config = {tombstone_expiry_is_wanted(run),
                                                       FINAL_ITEMS_MAX, FINAL_KEY_BYTES_MAX};
         run->listing = xcalloc(1, sizeof(*run->listing));
+        run->listing->calls.context = run;
         run->listing->comparison = replica_compare_new(&run->outcome, config);
         run->listing->aged_s = config.twice ? run->loop.wall_ms / 1000 + AGE_S : 0;
     }
@@ -97,9 +90,7 @@ void listing_end(struct run *run)
 {
     if (run->listing == NULL)
         return;
-    for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
-        if (run->listing->fetchers[i].asking != NULL)
-            client_cancel(run->listing->fetchers[i].asking);
+    region_call_cancel(&run->listing->calls);
     replica_compare_free(run->listing->comparison);
     free(run->listing);
     run->listing = NULL;

@@ -279,7 +279,7 @@ static void close_all(struct run *run)
     listing_end(run);
     recount_free(run->recount);
     home_counts_end(run);
-    tombstone_expiry_end(run);
+    region_call_cancel(&run->aging);
     live_report_close(run->feed.report);
     watch_free(run->watch);
     inject_free(run->inject);

@@ -12,6 +12,7 @@
 #include "chaos/base/os/signals.h"
 #include "chaos/inject/inject.h"
 #include "chaos/live/cluster/cluster.h"
+#include "chaos/live/cluster/region_call.h"
 #include "chaos/live/control/control.h"
 #include "chaos/live/door/door.h"
 #include "chaos/live/monitor/ledger.h"
@@ -92,11 +93,9 @@ struct console_feed {
 
 /* Questions to the Regions about their home counts. */
 struct home_poll {
-    struct home_question {
-        struct client_request *request; /* NULL: it is over */
-        json_t *response;               /* NULL: no good answer */
-    } of[SCENARIO_REGIONS_MAX];
-    bool after_exit; /* the program had ended when they were sent */
+    struct region_calls calls;
+    json_t *response[CLUSTER_MAX]; /* NULL: no good answer */
+    bool after_exit;               /* the program had ended when they were sent */
 };
 
 /* The questions to a process whose spare has taken over. */
@@ -149,7 +148,7 @@ struct run {
     bool silence_told;   /* that no request has come from it */
     uint64_t space_ticks;
     uint64_t tombstones, tombstones_ns; /* the fewest since clocks were aged, and since when */
-    struct client_request *aging[SCENARIO_REGIONS_MAX]; /* what a Region is told of its clock */
+    struct region_calls aging;          /* that move the clocks on */
 };
 
 /* run.c */
@@ -194,7 +193,6 @@ bool tombstone_expiry_is_wanted(const struct run *run);
 enum { AGE_S = 3 * 3600 }; /* clocks are moved by less */
 void tombstone_expiry_begin(struct run *run);
 void tombstone_expiry_tick(struct run *run);
-void tombstone_expiry_end(struct run *run);
 
 /* guard.c */
 /* What stop_if says is broken for as long as it asks; NULL: nothing. */

@@ -17,41 +17,22 @@ bool tombstone_expiry_is_wanted(const struct run *run)
     return asked && run->scenario->cluster.mode == SCENARIO_EVENTUAL;
 }
 
-static void on_answer(void *context, const struct http_answer *answer)
-{
-    struct client_request **slot = context;
-    (void)answer; /* a Region whose clock was not moved keeps its tombstones, and that shows */
-    *slot = NULL;
-}
-
 void tombstone_expiry_begin(struct run *run)
 {
     run->tombstones = UINT64_MAX;
     run->tombstones_ns = run->stage_ns;
-    for (uint32_t i = 0; i < run->cluster.region_count; i++) {
-        struct region_process *region = &run->cluster.regions[i];
-        if (region->witness || region->state != REGION_RUNNING)
-            continue;
-        const struct http_header headers[] = {
-            {bytes_literal("host"), bytes_text(region->dial)},
-            {bytes_literal("content-type"), bytes_literal("application/json")},
-        };
-        const struct client_call call = {
-            .method = bytes_literal("PUT"),
-            .path = bytes_literal("/tidemark/clock"),
-            .headers = headers,
-            .header_count = array_len(headers),
-            .body = bytes_literal("{\"offset_ms\": " AGE_OFFSET_MS ", \"rate_ppm\": 0}"),
-            .timeout_ms = 5000};
-        run->aging[i] = client_send(region->admin, &call, on_answer, &run->aging[i]);
-    }
+    const struct region_call call = {
+        "/tidemark/clock", 5000, .put = true,
+        .body = bytes_literal("{\"offset_ms\": " AGE_OFFSET_MS ", \"rate_ppm\": 0}")};
+    /* No answer is read: a Region whose clock was not moved keeps its tombstones, and that shows.
+     */
+    region_call_all(&run->aging, &run->cluster, call, NULL);
 }
 
 void tombstone_expiry_tick(struct run *run)
 {
-    for (uint32_t i = 0; i < run->cluster.region_count; i++)
-        if (run->aging[i] != NULL)
-            return;
+    if (region_call_is_open(&run->aging, NULL))
+        return;
     uint64_t tombstones = watch_tombstones(run->watch, run->stage_ns);
     if (tombstones < run->tombstones) {
         run->tombstones = tombstones;
@@ -64,11 +45,4 @@ void tombstone_expiry_tick(struct run *run)
                       "some tombstones have not gone, so zombies were not looked for");
         stage_enter(run, STAGE_HOMES);
     }
-}
-
-void tombstone_expiry_end(struct run *run)
-{
-    for (uint32_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
-        if (run->aging[i] != NULL)
-            client_cancel(run->aging[i]);
 }

@@ -151,8 +151,8 @@ static void explain_failover(const struct outcome *outcome, struct buf *to)
         [FAILOVER_WRITE] = "",
         [FAILOVER_READ] = "That wait began with a read or health check that failed or hung. ",
         [FAILOVER_FAULT] =
-            "That wait runs from a fault to the first write in another Region. The program moved "
-            "there without a failed request. "};
+            ("That wait runs from a fault to the first write in another Region. The program moved "
+             "there without a failed request. ")};
     const struct failover_figures *failover = &outcome->failover;
     if (failover->slowest_ns == RTO_NEVER || failover->waiting > 0)
         return;

@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The longest list that anyone saw is the order of the appends in it. Whatever else was appended
+/* Lists that are only appended to (APPEND, READ): each read shows the whole order so far, so any
+ * two reads must agree, one being a prefix of the other. That order is then put against real time,
+ * which is exact, as in chain.h. In eventual mode lists may differ and lose elements to
+ * last-writer-wins; only what nobody appended, or twice, is wrong, and the rest is counted.
+ *
+ * The longest list that anyone saw is the order of the appends in it. Whatever else was appended
  * and acknowledged comes after, in any order that time allows. Group p is the p-th append with all
  * that saw a list of length p; real time is judged over the groups as in chain.c. */
 
-#include "chaos/check/append.h"
+#include "chaos/check/checkers.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

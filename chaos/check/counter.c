@@ -1,12 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* An acknowledged ADD names its place in the order, so the order is known but for the INFO ones,
+/* Counters: every ADD adds 1 and is told the sum. In strong mode no two are told the same sum, a
+ * sum grows in real time over ADDs and strong reads, and lies between what must have been added
+ * by then and what may have been. In eventual mode ADDs that cross are lost by last-writer-wins, so
+ * only sums that nobody can have made are wrong, and the rest is counted.
+ *
+ * An acknowledged ADD names its place in the order, so the order is known but for the INFO ones,
  * which fill the sums that nobody was told. An INFO fits any gap that had not been passed for
  * certain when it was sent: gap p has the deadline D(p), the first end among the operations that
  * saw p or more. Deadlines rise with p, so by Hall's theorem all gaps can be filled if, for each,
  * as many INFOs were sent by its deadline as there are gaps up to it. That and real time among what
  * was told is all there is, so the judgement is exact. */
 
-#include "chaos/check/counter.h"
+#include "chaos/check/checkers.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

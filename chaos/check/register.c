@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Each item's operations are put in the terms of linear.h: a PUT that was told what it replaced is
+/* Linearizability of items as registers and numbers, by search (linear.h): for conditional writes
+ * and sums whose values are not unique. Each item is judged alone. The search is exponential at
+ * worst, so it has a budget.
+ *
+ * Each item's operations are put in the terms of linear.h: a PUT that was told what it replaced is
  * a condition that held, and a condition that failed and was told what is there is a read. Times
  * become ranks, beginnings before ends at one moment, as that search wants them distinct. */
 
-#include "chaos/check/register.h"
+#include "chaos/check/checkers.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,9 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Scans are taken in the order in which they began. Each becomes a bitmap of elements, and only
+/* What became of the elements of a set (INSERT, SCAN), in the manner of Jepsen's set-full. An
+ * element is known from when its INSERT returned or, if earlier, the first scan that saw it did.
+ *
+ *   lost        known, and missed by a scan that began after it was known and last seen
+ *   never read  seen by no scan, and none began late enough to have to
+ *   unsettled   missed by the last scan, which began before it was known or last seen
+ *   stale       missed by a scan that began after it was known, and seen later
+ *   duplicated  twice in one scan
+ *   phantom     seen, and never inserted, refused, or before its INSERT was sent
+ *
+ * In a set no element may be lost, duplicated or phantom; stale ones are wrong if `linearizable`.
+ *
+ * Scans are taken in the order in which they began. Each becomes a bitmap of elements, and only
  * where it differs from the one before does an element's story go on: so a scan costs its own
  * length and a word for 64 elements, not a step for each element that ever was. */
 
-#include "chaos/check/set.h"
+#include "chaos/check/checkers.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

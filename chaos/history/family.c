@@ -1,8 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* See family.h. A log number names one write in the whole family: a replica that leaves takes its
- * epoch along, and a new replica gets a new one. */
+/* A replica that is disassociated becomes a table with a new id. The tables that come from one
+ * global table are a `family`, and they share the writes from before the split. Each write is
+ * judged in one of them: in the table that its answer named, but for these cases.
+ *
+ *   the named table                        the write is judged in
+ *   lacks the write                        the relative that has it
+ *   was lost                               a relative that had it afterwards
+ *   is the first one, and was deleted      a relative that was lost afterwards, if none outlived it
+ *
+ * The first case is a write that a replica took in the last moments of its membership. */
 
-#include "chaos/history/family.h"
+#include "chaos/history/versions.h"
 
 #include <string.h>
 

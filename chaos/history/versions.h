@@ -160,4 +160,9 @@ struct versions_label versions_label(const struct history *history, uint16_t tab
 /* The number, or of a program's history the version. */
 struct versions_label versions_value_label(const struct history *history, uint64_t value);
 
+/* The table in which to judge a write whose answer named `table` (family.c). It may set
+ * versions->writes_moved. */
+uint32_t family_choose_table(struct versions *versions, uint32_t table, uint32_t partition,
+                             struct version version);
+
 #endif

@@ -2,7 +2,7 @@
 #include "chaos/journal/history.h"
 
 #include "chaos/check/rto.h"
-#include "chaos/history/family.h"
+#include "chaos/history/versions.h"
 #include "chaos/journal/body.h"
 #include "chaos/journal/quality.h"
 #include "conflict/base/alloc.h"

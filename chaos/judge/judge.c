@@ -7,10 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "chaos/check/append.h"
-#include "chaos/check/counter.h"
-#include "chaos/check/register.h"
-#include "chaos/check/set.h"
+#include "chaos/check/checkers.h"
 #include "chaos/judge/judge.h"
 #include "chaos/judge/measure.h"
 #include "conflict/base/alloc.h"

@@ -55,4 +55,15 @@ _Noreturn void pg_manager_serve(const struct pg_plan *plan, const struct pg_prog
                                 const char *template);
 void pg_report_failure(int socket, const char *who, const char *reason);
 
+struct pg_supervisor {
+    pid_t pid; /* 0: none was started */
+    int fd;
+};
+
+/* What goes wrong later is reported on the plans' sockets. False: `error` says why. */
+bool pg_supervisor_start(struct pg_supervisor *supervisor, const struct pg_programs *programs,
+                         const struct pg_plan *plans, uint32_t plan_count, struct buf *error);
+/* Returns when nothing is left. */
+void pg_supervisor_end(struct pg_supervisor *supervisor);
+
 #endif

@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* PostgreSQL refuses to run as root. Started by root, the supervisor therefore becomes an
+/* The process above all managers and servers of a run. It makes their temporary directory, runs
+ * initdb once, and starts a manager for each plan. Then it sleeps on a pipe, which the harness
+ * closes at the end, or the kernel when the harness is killed. The supervisor then kills all
+ * processes below it, stopped ones too, and removes their shared memory and the directory.
+ *
+ * PostgreSQL refuses to run as root. Started by root, the supervisor therefore becomes an
  * unprivileged user before it touches anything in the directory. It keeps root as its saved id, for
  * the one call that removes the directory itself. */
 
-#include "chaos/postgresql/pg_supervisor.h"
+#include "chaos/postgresql/manager.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -7,7 +7,7 @@
  * pg_stores_start and pg_stores_free block. */
 
 #include "chaos/live/proxy/proxy.h"
-#include "chaos/postgresql/pg_supervisor.h"
+#include "chaos/postgresql/manager.h"
 
 enum { PG_PASSWORD_BYTES = 16 };
 

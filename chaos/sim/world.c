@@ -5,9 +5,7 @@
 #include <stddef.h>
 #include <string.h>
 
-#include "chaos/sim/consensus/consensus_run.h"
-#include "chaos/sim/eventual/eventual.h"
-#include "chaos/sim/strong/strong.h"
+#include "chaos/sim/core/replay.h"
 #include "conflict/base/check.h"
 
 #define FIGURE(member, text)                                                                       \

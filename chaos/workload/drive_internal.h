@@ -158,8 +158,6 @@ void work_turn_away(struct drive *drive, uint8_t place, enum draw_class class,
                     uint64_t intended_ns);
 /* Whether the history takes one more operation and the last look. */
 bool work_has_room(struct drive *drive);
-/* Records what is over. */
-void work_record(struct drive *drive, const struct history_op *op, const uint64_t *list);
 
 /* pace.c */
 void pace_start(struct drive *drive);

@@ -68,7 +68,8 @@ static bool list_fits(const struct history *history, const struct history_op *op
            history->value_count + op->list_count <= history->value_max - history->value_max / 4;
 }
 
-void work_record(struct drive *drive, const struct history_op *op, const uint64_t *list)
+/* Records what is over. */
+static void work_record(struct drive *drive, const struct history_op *op, const uint64_t *list)
 {
     struct history_op kept = *op;
     if (!list_fits(drive->config.history, op)) {

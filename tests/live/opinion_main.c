@@ -13,8 +13,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "chaos/check/checkers.h"
 #include "chaos/check/lost_by_value.h"
-#include "chaos/check/register.h"
 #include "chaos/workload/drive.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"

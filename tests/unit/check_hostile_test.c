@@ -5,15 +5,12 @@
 
 #include "tests/lib/check/history_make.h"
 
-#include "chaos/check/append.h"
 #include "chaos/check/chain.h"
+#include "chaos/check/checkers.h"
 #include "chaos/check/converge.h"
-#include "chaos/check/counter.h"
 #include "chaos/check/failover.h"
 #include "chaos/check/ledgers.h"
 #include "chaos/check/lost_by_value.h"
-#include "chaos/check/register.h"
-#include "chaos/check/set.h"
 #include "chaos/check/staleness.h"
 
 enum { OPS = 40, ROUNDS = 4000 };

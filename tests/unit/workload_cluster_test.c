@@ -9,13 +9,10 @@
 
 #include <cmocka.h>
 
-#include "chaos/check/append.h"
 #include "chaos/check/chain.h"
+#include "chaos/check/checkers.h"
 #include "chaos/check/converge.h"
-#include "chaos/check/counter.h"
 #include "chaos/check/lost_by_value.h"
-#include "chaos/check/register.h"
-#include "chaos/check/set.h"
 #include "chaos/workload/request.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"

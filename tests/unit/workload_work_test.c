@@ -10,8 +10,8 @@
 #include <cmocka.h>
 
 #include "chaos/check/chain.h"
+#include "chaos/check/checkers.h"
 #include "chaos/check/lost_by_value.h"
-#include "chaos/check/set.h"
 #include "conflict/base/check.h"
 #include "tests/lib/workload/fake.h"
 

@@ -8,6 +8,7 @@
  * of its own, so that Ctrl-C reaches it only by way of us. */
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 #include "net/loop.h"
@@ -39,5 +40,9 @@ pid_t process_pid(const struct process *process);
 void process_signal(struct process *process, int signal);
 /* SIGSTOP; it has stopped, or ended, when this returns. */
 void process_pause(struct process *process);
+
+/* Its resident memory and open descriptors; 0 where there is no process, or nothing to read. */
+void process_usage_read(const struct process *process, uint64_t *ret_resident_bytes,
+                        uint32_t *ret_descriptors);
 
 #endif

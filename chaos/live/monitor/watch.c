@@ -9,7 +9,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
-#include "chaos/base/os/process_usage.h"
+#include "chaos/base/os/process.h"
 #include "chaos/live/cluster/traffic.h"
 #include "chaos/live/monitor/watch_internal.h"
 #include "conflict/base/alloc.h"

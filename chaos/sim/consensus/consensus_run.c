@@ -1,5 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The course of a run: clients and faults together; then all is healed and must converge, within a
+/* One simulated run of a strong group: three data members, or two and a witness; clients in every
+ * Region on few keys; a drawn plan of faults; then healing. After every event the rules of the
+ * protocol are checked on the inside of all members (consensus_oracle.c says which); at the end,
+ * that every key's history is linearizable, that everything works again within a bounded time, and
+ * that it does so too with one link cut or one member gone.
+ *
+ * The course of a run: clients and faults together; then all is healed and must converge, within a
  * bound, with nobody left behind; then, in half of the runs, one link is cut for good or one member
  * is gone, and the others must go on serving; and the clients' histories are judged. Some runs end
  * with a distant member that must catch up under steady load. */

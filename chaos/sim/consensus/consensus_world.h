@@ -8,7 +8,7 @@
  * the course of a run (consensus_run.c). */
 
 #include "chaos/check/linear.h"
-#include "chaos/sim/consensus/consensus_run.h"
+#include "chaos/sim/core/replay.h"
 #include "chaos/sim/core/sim.h"
 #include "chaos/sim/core/sim_turns.h"
 #include "conflict/base/alloc.h"

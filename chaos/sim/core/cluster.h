@@ -16,6 +16,8 @@
 #include "chaos/sim/core/sim_turns.h"
 #include "conflict/base/arena.h"
 #include "region/core/region.h"
+#include "region/store/keyspace.h"
+#include "region/store/store.h"
 
 enum { SIM_NODES_MAX = 8 };
 
@@ -165,5 +167,12 @@ static inline uint32_t sim_transitions_speed(uint64_t seed)
     enum { SEEDS_APART = 17, SPEED = 1000 };
     return seed % SEEDS_APART == 8 || seed % SEEDS_APART == 15 ? SPEED : 0;
 }
+
+/* These let a checker read a node's disk. The rows come in key order, and are valid until the
+ * store's next read. */
+struct store_rows sim_store_range(struct store *store, struct bytes begin, struct bytes end);
+/* All rows of one kind; and those of one table among them. */
+struct store_rows sim_store_rows(struct store *store, enum keyspace_tag tag);
+struct store_rows sim_store_table_rows(struct store *store, enum keyspace_tag tag, uint32_t table);
 
 #endif

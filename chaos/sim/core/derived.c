@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-#include "chaos/sim/core/sim_store.h"
+#include "chaos/sim/core/cluster.h"
 #include "conflict/base/check.h"
 #include "conflict/record.h"
 

@@ -9,8 +9,8 @@
  *              `--- match ---' `--- match ---' `--- no record ---'              last number, first
  */
 
+#include "chaos/sim/core/cluster.h"
 #include "chaos/sim/core/derived.h"
-#include "chaos/sim/core/sim_store.h"
 #include "conflict/base/check.h"
 #include "region/data/history.h"
 #include "region/item/key.h"

@@ -6,13 +6,13 @@
 
 #include <inttypes.h>
 
-#include "chaos/sim/core/sim_store.h"
+#include "chaos/sim/core/cluster.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
 static const uint64_t ms = 1000000;
 
-const char *sim_fault_name(enum sim_fault_kind kind)
+static const char *sim_fault_name(enum sim_fault_kind kind)
 {
     static const char *const names[] = {
 #define FAULT(enumerator, name) [SIM_FAULT_##enumerator] = name,

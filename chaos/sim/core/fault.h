@@ -51,7 +51,6 @@ struct sim_plan {
     uint32_t count;
 };
 
-const char *sim_fault_name(enum sim_fault_kind kind);
 /* Faults within [from_ns, to_ns). `allowed` is a set of 1 << kind. */
 void sim_plan_draw(struct sim_plan *plan, struct rng *rng, uint32_t nodes, uint64_t from_ns,
                    uint64_t to_ns, uint32_t allowed);

@@ -77,4 +77,9 @@ bool sim_verdict_violate(struct sim_verdict *verdict, const struct sim *sim, con
 /* Takes the hash, the time and the rare states from a run that has ended. */
 void sim_verdict_finish(struct sim_verdict *verdict, const struct sim *sim, uint64_t operations);
 
+/* Each runs one seed of its world; the file that defines it says what it checks. */
+void sim_eventual_replay(const struct sim_replay *replay, struct sim_verdict *ret);
+void sim_strong_replay(const struct sim_replay *replay, struct sim_verdict *ret);
+void sim_consensus_replay(const struct sim_replay *replay, struct sim_verdict *ret);
+
 #endif

@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-#include "chaos/sim/core/sim_store.h"
+#include "chaos/sim/core/cluster.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/op/op_backup.h"

@@ -4,7 +4,7 @@
 
 #include <inttypes.h>
 
-#include "chaos/sim/core/sim_store.h"
+#include "chaos/sim/core/cluster.h"
 #include "chaos/sim/eventual/eventual_internal.h"
 #include "conflict/base/check.h"
 

@@ -7,7 +7,7 @@
 
 #include <inttypes.h>
 
-#include "chaos/sim/core/sim_store.h"
+#include "chaos/sim/core/cluster.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
 #include "region/item/key.h"

@@ -7,8 +7,8 @@
 
 #include "chaos/sim/core/bank.h"
 #include "chaos/sim/core/fault.h"
+#include "chaos/sim/core/replay.h"
 #include "chaos/sim/core/workload.h"
-#include "chaos/sim/eventual/eventual.h"
 #include "chaos/sim/eventual/oracle.h"
 #include "conflict/region_id.h"
 #include "region/table/description.h"
@@ -61,7 +61,7 @@ struct settings_client {
     enum setting asked; /* SETTING_COUNT: deletion protection */
     uint64_t value;
     struct known_setting last[SETTING_COUNT]; /* the latest that was acknowledged */
-    bool of_register;                         /* in place of `asked`, see eventual_registers.c */
+    bool of_register;                         /* in place of `asked` */
     struct register_key key;
     struct known_setting registers[REGISTER_KIND_COUNT][REGION_ID_MAX + 1]; /* as `last` */
     enum protection { PROTECTION_OFF, PROTECTION_ON, PROTECTION_UNKNOWN } protection[SIM_NODES_MAX];
@@ -195,7 +195,6 @@ void eventual_draw_conditions(struct run *run);
 
 /* ---- eventual_settings.c ---- */
 void eventual_settings_begin(struct run *run);
-void eventual_settings_later(struct run *run);
 void eventual_settings_call(struct run *run);
 void eventual_settings_replied(struct run *run, const struct op *op);
 void eventual_settings_died(struct run *run, uint32_t node);
@@ -211,7 +210,7 @@ void eventual_bank_call(struct run *run, uint32_t index);
 void eventual_bank_replied(struct run *run, uint32_t index, const struct op *op);
 void eventual_bank_died(struct run *run, uint32_t node);
 
-/* ---- eventual_rewind.c ---- */
+/* ---- eventual_loss.c ---- */
 /* Makes some of the runs that lose no disk rewind disks. */
 void eventual_rewinds_init(struct run *run);
 void eventual_rewinds_deinit(struct run *run);
@@ -221,7 +220,6 @@ void eventual_rewinds_draw(struct run *run);
 void eventual_rewinds_note(struct run *run, uint32_t node, struct bytes batch);
 void eventual_rewind(struct run *run, const struct sim_fault *fault);
 
-/* ---- eventual_loss.c ---- */
 /* Adds losses of disks to the plan, and cuts by which the others hold different parts of what was
  * on them. Draws from a generator of its own. */
 void eventual_losses_draw(struct run *run, struct rng *rng, uint64_t from_ns, uint64_t to_ns);
@@ -230,13 +228,5 @@ bool eventual_disk_has_table(const struct sim_node *node);
 bool eventual_loss_survivable(struct run *run, uint32_t node);
 /* The node dies, if it lives, and its disk is gone. */
 void eventual_lose_disk(struct run *run, uint32_t node);
-
-/* eventual_registers.c */
-/* True: it has made `op`, an UpdateTable without members, into the client's next call. */
-bool eventual_registers_ask(struct run *run, struct op *op);
-/* `d`: what is durable in the Region that was asked. */
-void eventual_registers_acknowledged(struct run *run, const struct description *d);
-const char *eventual_registers_difference(const struct run *run, const struct description *d,
-                                          const struct description *first);
 
 #endif

@@ -6,8 +6,10 @@
 
 #include "chaos/sim/eventual/eventual_internal.h"
 
-#include "chaos/sim/core/sim_store.h"
+#include "chaos/sim/core/cluster.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/store/keyspace.h"
 
 static const uint64_t ms = 1000000;
 
@@ -69,4 +71,125 @@ void eventual_lose_disk(struct run *run, uint32_t node)
     run->lost[node] = true;
     buf_reset(&run->pasts[node].batches);
     memset(run->acknowledged[node], 0, sizeof(run->acknowledged[node]));
+}
+
+/* ---- Rewinds ---- */
+
+/* Disks that lose their newest durable batches, as at a power cut without fsync. A rewind is the
+ * loss of the disk, after which its older batches are written to the new one. In these runs the
+ * epoch files outlive the disks. So no number may be given out twice, however soon a Region is back
+ * and whatever its clock says. */
+
+/* Chosen so that the runs in tests/sim/seeds.txt are what they were. */
+static const uint64_t STREAM = UINT64_C(440) << 32;
+
+/* Each table takes an epoch, so a Region that has made many is ahead of its clock. Then every wipe
+ * is a quick one. */
+static void begin_ahead(struct run *run, uint32_t index)
+{
+    enum {
+        FIRST_EPOCH = 365 * 24 * 3600,
+        TABLES_MADE = 60
+    }; /* the clocks start a year after epoch 0 */
+    struct sim_node *node = &run->cluster.nodes[index];
+    struct buf key cleanup(buf_deinit) = {0}, value cleanup(buf_deinit) = {0};
+    struct buf batch cleanup(buf_deinit) = {0};
+    node->epoch_floor = FIRST_EPOCH + TABLES_MADE;
+    region_meta_encode(&(struct region_meta){STORE_FORMAT, node->region, 1, node->epoch_floor},
+                       &value);
+    store_batch_put(&batch, keyspace_tag(&key, KEYSPACE_META), buf_view(&value));
+    check(node->store->ops->write(node->store, buf_view(&batch), true) == STORE_OK);
+    eventual_rewinds_note(run, index, buf_view(&batch));
+}
+
+void eventual_rewinds_init(struct run *run)
+{
+    struct rng rng;
+    rng_init(&rng, run->replay->seed ^ STREAM);
+    if (run->loses || run->exact || !rng_one_in(&rng, 6))
+        return;
+    run->rewinds = run->loses = run->cluster.conditions.epoch_files_apart = true;
+    run->loss_rng = rng;
+    rng_init(&rng, rng_next(&rng));
+    if (rng_one_in(&rng, 3))
+        for (uint32_t i = 0; i < run->cluster.node_count; i++)
+            begin_ahead(run, i);
+}
+
+void eventual_rewinds_deinit(struct run *run)
+{
+    for (uint32_t i = 0; i < SIM_NODES_MAX; i++)
+        buf_deinit(&run->pasts[i].batches);
+}
+
+void eventual_rewinds_draw(struct run *run)
+{
+    struct rng *rng = &run->loss_rng;
+    for (uint32_t i = 0; i < run->plan.count; i++) {
+        struct sim_fault *fault = &run->plan.faults[i];
+        if (fault->kind != SIM_FAULT_LOSE_DISK || rng_one_in(rng, 4))
+            continue;
+        fault->kind = SIM_FAULT_REWIND;
+        fault->amount = (int64_t)rng_between(rng, 1, rng_one_in(rng, 2) ? 500 : 6000);
+    }
+}
+
+void eventual_rewinds_note(struct run *run, uint32_t node, struct bytes batch)
+{
+    struct disk_past *past = &run->pasts[node];
+    buf_append_be64(&past->batches, run->cluster.sim.now_ns);
+    buf_append_prefixed(&past->batches, batch);
+    enum store_operation operation;
+    struct bytes key, value;
+    uint64_t seq;
+    while (store_batch_take(&batch, &operation, &key, &value)) {
+        if (operation == STORE_DELETE || !keyspace_log_seq(key, &seq))
+            continue;
+        uint64_t *logged = &past->logged[key.at[5] << 8 | key.at[6]];
+        if (seq <= *logged)
+            eventual_violate(run, "a Region's log numbers go back");
+        *logged = seq;
+    }
+}
+
+static void write_again(struct run *run, uint32_t node, struct bytes batch)
+{
+    struct store *store = run->cluster.nodes[node].store;
+    check(store->ops->write(store, batch, true) == STORE_OK);
+    enum store_operation operation;
+    struct bytes key, value;
+    struct record record;
+    while (store_batch_take(&batch, &operation, &key, &value)) {
+        if (operation == STORE_DELETE && key.at[0] == KEYSPACE_ITEM)
+            oracle_settle(run->oracle, eventual_item_key(key), node);
+        else if (eventual_row_record(key, value, &record) &&
+                 oracle_has(run->oracle, record.key, record.version))
+            oracle_hold(run->oracle, &record, workload_writer(record.item), node);
+    }
+}
+
+/* The oracle cannot follow a table that becomes regional again, so the batches from before the
+ * table was shared always stay. */
+void eventual_rewind(struct run *run, const struct sim_fault *fault)
+{
+    uint32_t node = fault->a;
+    if (run->cluster.nodes[node].core)
+        sim_cluster_crash(&run->cluster, node);
+    struct buf batches = run->pasts[node].batches;
+    run->pasts[node].batches = (struct buf){0};
+    uint64_t writes_lost = run->verdict->writes_lost, lost_before = oracle_lost_count(run->oracle);
+    eventual_lose_disk(run, node);
+    struct bytes rest = buf_view(&batches), batch;
+    size_t kept = 0;
+    uint64_t at_ns;
+    while (bytes_take_be64(&rest, &at_ns) && bytes_take_prefixed(&rest, &batch) &&
+           (at_ns <= run->shared_ns ||
+            at_ns + (uint64_t)fault->amount * ms <= run->cluster.sim.now_ns)) {
+        write_again(run, node, batch);
+        kept = batches.len - rest.len;
+    }
+    run->verdict->writes_lost = writes_lost + oracle_lost_count(run->oracle) - lost_before;
+    run->cluster.nodes[node].rewound = true;
+    batches.len = kept;
+    run->pasts[node].batches = batches;
 }

@@ -61,15 +61,10 @@ void home_oracle_draw_rules(struct home_oracle *oracle, struct rng *rng);
 uint16_t home_oracle_judge(struct home_oracle *oracle, uint32_t node, const struct op *op);
 /* The batch of that request is on the disk. */
 void home_oracle_commit(struct home_oracle *oracle, uint32_t node);
-const struct oracle_place *home_oracle_place(const struct home_oracle *oracle, uint32_t key,
-                                             uint16_t owner);
-/* NULL: no such write was made in this phase. */
-const struct oracle_home_write *home_oracle_find(const struct home_oracle *oracle, struct bytes key,
-                                                 struct version version);
 /* NULL if the node has its own counts and the strays of all nodes. */
 const char *home_oracle_difference(struct home_oracle *oracle, uint32_t node);
 
-/* ---- home_oracle_moves.c ---- */
+/* ---- Moves ---- */
 void home_oracle_forget_moves(struct home_oracle *oracle);
 bool home_oracle_moves(const struct home_oracle *oracle, const struct home_move *move, uint32_t key,
                        uint16_t home);

@@ -13,7 +13,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/judge/outcome.h"
 #include "chaos/sim/search/diagram.h"
-#include "chaos/sim/search/minimise.h"
+#include "chaos/sim/search/trial.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"

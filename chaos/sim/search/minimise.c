@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* See minimise.h. */
+/* Makes a failure smaller: first fewer faults, then fewer operations, as long as the run fails in
+ * the same way. Leaving anything out shifts what chance has in store for the rest, so a smaller run
+ * is tried with a few lucks before it is given up. */
 
-#include "chaos/sim/search/minimise.h"
+#include "chaos/sim/search/trial.h"
 
 #include <string.h>
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* See report.h. What the judge has no need of is filled in here. */
+/* The page that `tidemark chaos run` makes of a run, of a scenario that was played. Nothing lies
+ * beside it, for the command that plays it again brings back all of it. */
 
-#include "chaos/sim/search/report.h"
+#include "chaos/sim/search/trial.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -12,7 +12,7 @@
 #include "chaos/scenario/random.h"
 #include "chaos/scenario/shipped.h"
 #include "chaos/sim/scenario/play.h"
-#include "chaos/sim/search/minimise.h"
+#include "chaos/sim/search/trial.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -15,7 +15,6 @@
 #include "chaos/judge/measure.h"
 #include "chaos/judge/outcome.h"
 #include "chaos/sim/scenario/play.h"
-#include "chaos/sim/search/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 
 #include "chaos/campaign/share.h"
+#include "chaos/judge/outcome.h"
 #include "chaos/scenario/scenario.h"
 #include "chaos/sim/world.h"
 
@@ -52,5 +53,16 @@ struct trial *trial_free(struct trial *trial);
 /* replay's log and told are set here. logged: messages up to until_ns are kept. */
 void trial_run(const struct subject *subject, const struct sim_replay *replay, bool logged,
                uint64_t until_ns, struct trial *ret);
+
+/* *replay fails as `failed` tells; it is made smaller in place, and *failed becomes that run. */
+void minimise(const struct subject *subject, struct sim_replay *replay, struct trial *failed);
+/* The same once more with its messages kept up to the violation. */
+void minimise_log(const struct subject *subject, const struct sim_replay *replay,
+                  struct trial *failed);
+
+/* Writes the page of a judged outcome; file is the scenario's, or the name of a shipped one. False:
+ * it can't be written, and standard error says so. */
+bool simulate_report(struct outcome *outcome, const char *file, const char *again,
+                     const char *path);
 
 #endif

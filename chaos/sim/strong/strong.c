@@ -1,5 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The course of a run: the table is made; clients and faults run together, and perhaps the table is
+/* One simulated run of a strong table in whole Regions. The table has three data members, or two
+ * and a witness, which lives in a full Region or in a witness-only one. UpdateTable makes the table
+ * strong while faults may already strike. Clients run in every data Region under a drawn plan of
+ * faults, and then the faults heal. Some runs dissolve the table and make it strong again.
+ *
+ * consensus_run.h checks the consensus alone. This file checks its owner, the region core, by the
+ * contents of the disks and the answers to clients:
+ *
+ *   durable on two        before an entry's item is written, and before a client is answered
+ *   applied index         in a store it never moves back
+ *   one log               members write the same item for the same index
+ *   linearizable          every key's history, from the first request to the last
+ *   not done is not done  a refused write is nowhere
+ *   committed reads       an eventual read shows an item that was once committed, whole
+ *   equal                 healed members hold the same items at the same index, with right counts
+ *   one history           members begin it behind the same entry, before any of them has a stream
+ *   progress              requests are answered, groups serve, the control plane finishes
+ *
+ * The course of a run: the table is made; clients and faults run together, and perhaps the table is
  * dissolved among them; faults end, and all must come to rest, equal. Then, in some runs, it is
  * dissolved in peace, written to where it is left, emptied and made strong again. */
 

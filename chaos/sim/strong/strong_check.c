@@ -4,8 +4,8 @@
 
 #include <inttypes.h>
 
+#include "chaos/sim/core/cluster.h"
 #include "chaos/sim/core/derived.h"
-#include "chaos/sim/core/sim_store.h"
 #include "chaos/sim/strong/strong_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"

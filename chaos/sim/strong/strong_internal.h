@@ -9,7 +9,7 @@
 #include "chaos/sim/core/cluster.h"
 #include "chaos/sim/core/fault.h"
 #include "chaos/sim/core/index_load.h"
-#include "chaos/sim/strong/strong.h"
+#include "chaos/sim/core/replay.h"
 #include "chaos/sim/strong/strong_workload.h"
 
 enum {

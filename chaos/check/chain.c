@@ -21,6 +21,7 @@
 #include "chaos/history/lineage.h"
 #include "chaos/history/versions.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/array.h"
 #include "conflict/base/check.h"
 
 struct chain {
@@ -236,14 +237,10 @@ static void judge_strong(struct judge *judge, const struct lineage_item *item)
 
 /* ---- Lost updates ---- */
 
-static void add_fork(struct chain_forks *forks, const struct chain_fork *fork)
+static void add_fork(struct chain_forks *forks, struct chain_fork fork)
 {
-    if (forks->count == forks->cap) {
-        forks->cap = forks->cap ? forks->cap * 2 : 16;
-        forks->at = xrealloc(forks->at, forks->cap * sizeof(*forks->at));
-    }
-    forks->at[forks->count++] = *fork;
-    forks->at[forks->count - 1].base = fork->base == LINEAGE_ABSENT ? CHAIN_ABSENT : fork->base;
+    fork.base = fork.base == LINEAGE_ABSENT ? CHAIN_ABSENT : fork.base;
+    *array_add(forks->at, forks->count, forks->cap) = fork;
 }
 
 /* A tree that the last value neither is in nor stands on for certain may go on from any of its
@@ -261,10 +258,10 @@ static void find_branches(const struct lineage *lineage, const struct lineage_it
     const struct lineage_node *nodes = lineage->nodes;
     for (uint32_t op = item->root_child; op != LINEAGE_UNKNOWN; op = nodes[op].sibling)
         if (op != item->root_heir)
-            add_fork(forks, &(struct chain_fork){.loser = lineage_end(lineage, op),
-                                                 .rival = item->root_heir,
-                                                 .base = LINEAGE_ABSENT,
-                                                 .open = is_guess(lineage, item, op)});
+            add_fork(forks, (struct chain_fork){.loser = lineage_end(lineage, op),
+                                                .rival = item->root_heir,
+                                                .base = LINEAGE_ABSENT,
+                                                .open = is_guess(lineage, item, op)});
     for (uint32_t i = item->range->from; i < item->range->to; i++) {
         uint32_t parent = lineage->items.order[i];
         if (nodes[parent].role != LINEAGE_WRITE)
@@ -272,11 +269,11 @@ static void find_branches(const struct lineage *lineage, const struct lineage_it
         bool late = nodes[parent].heir == LINEAGE_UNKNOWN;
         for (uint32_t op = nodes[parent].child; op != LINEAGE_UNKNOWN; op = nodes[op].sibling)
             if (op != nodes[parent].heir)
-                add_fork(forks, &(struct chain_fork){.loser = lineage_end(lineage, op),
-                                                     .rival = late ? parent : nodes[parent].heir,
-                                                     .base = parent,
-                                                     .late = late,
-                                                     .open = is_guess(lineage, item, op)});
+                add_fork(forks, (struct chain_fork){.loser = lineage_end(lineage, op),
+                                                    .rival = late ? parent : nodes[parent].heir,
+                                                    .base = parent,
+                                                    .late = late,
+                                                    .open = is_guess(lineage, item, op)});
     }
 }
 
@@ -334,10 +331,10 @@ static void find_ends(const struct lineage *lineage, const struct lineage_item *
                             : nodes[end].prevails)
             continue;
         lost -= nodes[end].open;
-        add_fork(forks, &(struct chain_fork){.loser = end,
-                                             .rival = rival,
-                                             .base = LINEAGE_ABSENT,
-                                             .open = nodes[end].open});
+        add_fork(forks, (struct chain_fork){.loser = end,
+                                            .rival = rival,
+                                            .base = LINEAGE_ABSENT,
+                                            .open = nodes[end].open});
     }
 }
 

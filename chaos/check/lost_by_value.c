@@ -10,6 +10,7 @@
 
 #include "chaos/history/lineage.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/array.h"
 #include "conflict/base/check.h"
 
 enum {
@@ -169,15 +170,11 @@ static bool is_named(const struct judge *judge, uint32_t op)
 static void lose(struct judge *judge, uint32_t op, bool rival)
 {
     struct rpo_losses *losses = &judge->losses;
-    if (losses->count == losses->cap) {
-        losses->cap = losses->cap ? losses->cap * 2 : 16;
-        losses->at = xrealloc(losses->at, losses->cap * sizeof(*losses->at));
-    }
     enum rpo_class class = judge->options->all_gone || died_with_it(judge, op) ? RPO_UNREPLICATED
                            : rival || is_named(judge, op)                      ? RPO_LWW
                                                                                : RPO_OTHER;
     uint64_t age_ns = class == RPO_UNREPLICATED ? rpo_age_ns(judge->options, op_at(judge, op)) : 0;
-    losses->at[losses->count++] = (struct rpo_loss){op, class, age_ns};
+    *array_add(losses->at, losses->count, losses->cap) = (struct rpo_loss){op, class, age_ns};
 }
 
 /* ---- Registers ---- */

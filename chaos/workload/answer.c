@@ -7,6 +7,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/array.h"
 #include "conflict/base/check.h"
 
 json_t *answer_json(struct bytes body)
@@ -21,11 +22,7 @@ void answer_list_deinit(struct answer_list *list)
 
 static void list_add(struct answer_list *list, uint64_t value)
 {
-    if (list->count == list->cap) {
-        list->cap = list->cap > 0 ? 2 * list->cap : 64;
-        list->at = xrealloc(list->at, list->cap * sizeof(*list->at));
-    }
-    list->at[list->count++] = value;
+    *array_add(list->at, list->count, list->cap) = value;
 }
 
 /* ---- Values ---- */

@@ -7,19 +7,11 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/workload/drive_internal.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/array.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"
 
 static void lane_ask(struct lane *lane);
-
-static void add_item(struct scan_result *result, const struct converge_item *item)
-{
-    if (result->count == result->cap) {
-        result->cap = result->cap > 0 ? 2 * result->cap : 256;
-        result->at = xrealloc(result->at, result->cap * sizeof(*result->at));
-    }
-    result->at[result->count++] = *item;
-}
 
 static uint64_t digest_of(const json_t *item)
 {
@@ -93,10 +85,10 @@ static void on_page(void *context, const struct http_answer *answer)
     if (answer->status != 200 || !json_is_array(items)) {
         retry_trouble(drive, lane->place, "Scan", answer); /* again at the next tick */
     } else {
-        for (size_t i = 0; i < json_array_size(items); i++) {
-            struct converge_item item = read_item(drive, json_array_get(items, i));
-            add_item(&drive->scan_items[lane->place], &item);
-        }
+        struct scan_result *result = &drive->scan_items[lane->place];
+        for (size_t i = 0; i < json_array_size(items); i++)
+            *array_add(result->at, result->count, result->cap) =
+                read_item(drive, json_array_get(items, i));
         next_page(lane, json_object_get(root, "LastEvaluatedKey"));
     }
 }

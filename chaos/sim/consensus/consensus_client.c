@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 
+#include "conflict/base/array.h"
 #include "conflict/base/plant.h"
 
 enum { STEPS_MAX = 200000 };
@@ -52,13 +53,9 @@ static struct call draw_call(struct world *world)
 
 uint64_t client_call(struct world *world, uint8_t at, uint8_t client, const struct call *call)
 {
-    if (world->operation_count == world->operation_cap) {
-        world->operation_cap = world->operation_cap ? world->operation_cap * 2 : 256;
-        world->operations =
-            xrealloc(world->operations, world->operation_cap * sizeof(*world->operations));
-    }
-    uint64_t place = world->operation_count++;
-    struct operation *operation = &world->operations[place];
+    uint64_t place = world->operation_count;
+    struct operation *operation =
+        array_add(world->operations, world->operation_count, world->operation_cap);
     *operation = (struct operation){.call = *call,
                                     .member = at,
                                     .client = client,

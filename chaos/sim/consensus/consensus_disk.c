@@ -5,6 +5,7 @@
  * cannot be told from a torn one (witness/README.md says what a real store does about it). */
 
 #include "chaos/sim/consensus/consensus_world.h"
+#include "conflict/base/array.h"
 
 uint64_t disk_last(const struct disk *disk)
 {
@@ -17,7 +18,7 @@ bool disk_has(const struct disk *disk, uint64_t index, uint64_t term)
         return false;
     if (index <= disk->base_index || index > disk_last(disk))
         return false;
-    return disk->entries[index - disk->base_index - 1].entry.term == term;
+    return disk->entries[index - disk->base_index - 1].term == term;
 }
 
 static void copy_entry(struct consensus_entry *to, const struct consensus_entry *from)
@@ -39,7 +40,7 @@ static void drop_entry(struct consensus_entry *entry)
 void disk_clear(struct disk *disk)
 {
     for (uint32_t i = 0; i < disk->count; i++)
-        drop_entry(&disk->entries[i].entry);
+        drop_entry(&disk->entries[i]);
     free(disk->entries);
     *disk = (struct disk){0};
 }
@@ -54,7 +55,7 @@ static void write_drop(struct queued_write *write)
 static void disk_cut(struct disk *disk, uint64_t from)
 {
     while (disk->count && disk_last(disk) >= from)
-        drop_entry(&disk->entries[--disk->count].entry);
+        drop_entry(&disk->entries[--disk->count]);
     if (disk->synced > disk_last(disk))
         disk->synced = disk_last(disk);
     if (from <= disk->damaged)
@@ -65,7 +66,7 @@ static void disk_base(struct disk *disk, uint64_t index, uint64_t term)
 {
     uint32_t gone = 0;
     while (gone < disk->count && disk->base_index + gone < index)
-        drop_entry(&disk->entries[gone++].entry);
+        drop_entry(&disk->entries[gone++]);
     disk->count -= gone;
     if (disk->count)
         memmove(disk->entries, disk->entries + gone, disk->count * sizeof(*disk->entries));
@@ -80,11 +81,7 @@ static void disk_base(struct disk *disk, uint64_t index, uint64_t term)
 static void disk_append(struct disk *disk, const struct consensus_entry *entry)
 {
     check(entry->index == disk_last(disk) + 1);
-    if (disk->count == disk->cap) {
-        disk->cap = disk->cap ? disk->cap * 2 : 32;
-        disk->entries = xrealloc(disk->entries, disk->cap * sizeof(*disk->entries));
-    }
-    copy_entry(&disk->entries[disk->count++].entry, entry);
+    copy_entry(array_add(disk->entries, disk->count, disk->cap), entry);
 }
 
 /* entries_max: less than all of them is a torn write. */
@@ -194,6 +191,6 @@ void disk_found(const struct disk *disk, struct arena *arena, struct consensus_s
     }
     struct consensus_entry *entries = arena_array(arena, struct consensus_entry, disk->count);
     for (uint64_t i = ret->base_index + 1; i <= upto; i++)
-        entries[ret->entry_count++] = disk->entries[i - disk->base_index - 1].entry;
+        entries[ret->entry_count++] = disk->entries[i - disk->base_index - 1];
     ret->entries = entries;
 }

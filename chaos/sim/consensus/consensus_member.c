@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 
+#include "conflict/base/array.h"
 #include "conflict/base/plant.h"
 
 /* ---- Items ---- */
@@ -103,12 +104,8 @@ static void on_applied(struct world *world, struct member *member, bool flush)
 static void do_evaluate(struct world *world, struct member *member,
                         const struct consensus_effect *effect)
 {
-    if (member->evaluations_len == member->evaluations_cap) {
-        member->evaluations_cap = member->evaluations_cap ? member->evaluations_cap * 2 : 8;
-        member->evaluations =
-            xrealloc(member->evaluations, member->evaluations_cap * sizeof(*member->evaluations));
-    }
-    struct evaluation *added = &member->evaluations[member->evaluations_len++];
+    struct evaluation *added =
+        array_add(member->evaluations, member->evaluations_len, member->evaluations_cap);
     *added = (struct evaluation){
         .id = effect->id, .origin = effect->origin, .origin_applied = effect->index};
     check(effect->bytes.len == sizeof(added->call));

@@ -16,6 +16,7 @@
 
 #include "chaos/sim/consensus/consensus_world.h"
 
+#include "conflict/base/array.h"
 #include "witness/consensus_wire.h"
 
 void oracle_deinit(struct oracle_log *oracle)
@@ -82,11 +83,7 @@ static void oracle_add(struct world *world, struct member *member,
                        const struct consensus_entry *entry, uint64_t commit_term)
 {
     struct oracle_log *oracle = &world->oracle;
-    if (oracle->count == oracle->cap) {
-        oracle->cap = oracle->cap ? oracle->cap * 2 : 256;
-        oracle->at = xrealloc(oracle->at, oracle->cap * sizeof(*oracle->at));
-    }
-    struct oracle_entry *added = &oracle->at[oracle->count++];
+    struct oracle_entry *added = array_add(oracle->at, oracle->count, oracle->cap);
     *added = (struct oracle_entry){.term = entry->term,
                                    .incarnation = entry->incarnation,
                                    .seq = entry->seq,
@@ -133,7 +130,7 @@ static void see_commits(struct world *world, struct member *member,
         const struct disk *disk = &member->disk;
         bool cut = i == world->oracle.count + 1 && i > disk->base_index && i <= disk_last(disk);
         if (cut)
-            entry = disk->entries[i - disk->base_index - 1].entry;
+            entry = disk->entries[i - disk->base_index - 1];
         if (!consensus_entry_at(member->core, i, &entry) && !cut) {
             if (i > world->oracle.count)
                 violate(world, "a snapshot holds what nobody committed", "member %u: %llu",

@@ -61,15 +61,11 @@ void items_apply(struct items *items, const struct payload *payload, uint64_t in
 
 /* ---- Members ---- */
 
-struct disk_entry {
-    struct consensus_entry entry; /* payload owned */
-};
-
 struct disk { /* what survives */
     bool found;
     struct consensus_hard hard;
     uint64_t base_index, base_term;
-    struct disk_entry *entries;
+    struct consensus_entry *entries;
     uint32_t count, cap;
     uint64_t synced; /* the disk itself records that the log was durable up to here */
     struct items items;
@@ -154,7 +150,8 @@ struct oracle_entry {
 
 struct oracle_log {
     struct oracle_entry *at; /* [i] is entry i + 1 */
-    uint64_t count, cap;
+    uint64_t count;
+    uint32_t cap;
     uint8_t *leaders; /* by term: member + 1 */
     uint64_t terms_cap;
     uint8_t *fates; /* by name of a call: FATE_* */
@@ -246,7 +243,8 @@ struct world {
     uint64_t next_incarnation;
     struct client clients[CLIENTS_MAX];
     struct operation *operations;
-    uint64_t operation_count, operation_cap;
+    uint64_t operation_count;
+    uint32_t operation_cap;
     uint64_t clock; /* counts calls and returns */
     uint64_t acknowledged[KEYS];
     bool clients_stopped;

@@ -4,6 +4,7 @@
 #include "chaos/sim/core/sim.h"
 
 #include "conflict/base/alloc.h"
+#include "conflict/base/array.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"
 
@@ -60,11 +61,7 @@ static void sift_down(struct sim *sim, uint32_t index)
 void sim_schedule(struct sim *sim, uint64_t at_ns, const struct sim_event *event)
 {
     check(at_ns >= sim->now_ns);
-    if (sim->heap_len == sim->heap_cap) {
-        sim->heap_cap = sim->heap_cap ? sim->heap_cap * 2 : 256;
-        sim->heap = xrealloc(sim->heap, sim->heap_cap * sizeof(*sim->heap));
-    }
-    struct sim_event *slot = &sim->heap[sim->heap_len++];
+    struct sim_event *slot = array_add(sim->heap, sim->heap_len, sim->heap_cap);
     *slot = *event;
     slot->at_ns = at_ns;
     slot->sequence = sim->next_sequence++;

@@ -7,6 +7,7 @@
 #include "chaos/sim/core/cluster_internal.h"
 #include "chaos/sim/core/derived.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/array.h"
 #include "conflict/base/check.h"
 #include "region/store/keyspace.h"
 
@@ -30,11 +31,7 @@ void sim_persist_take(struct sim_cluster *cluster, uint32_t index,
                       const struct region_effect *effect)
 {
     struct sim_node *node = &cluster->nodes[index];
-    if (node->queue_len == node->queue_cap) {
-        node->queue_cap = node->queue_cap ? node->queue_cap * 2 : 16;
-        node->queue = xrealloc(node->queue, node->queue_cap * sizeof(*node->queue));
-    }
-    struct sim_persist *persist = &node->queue[node->queue_len++];
+    struct sim_persist *persist = array_add(node->queue, node->queue_len, node->queue_cap);
     *persist = (struct sim_persist){.id = effect->id};
     buf_append_bytes(&persist->batch, effect->bytes);
     cluster->persisted(cluster->context, index, effect->bytes, false);
@@ -120,11 +117,7 @@ static void keep_rows(struct sim_read *read, const struct store_rows *rows)
 void sim_read_take(struct sim_cluster *cluster, uint32_t index, const struct region_effect *effect)
 {
     struct sim_node *node = &cluster->nodes[index];
-    if (node->reads_len == node->reads_cap) {
-        node->reads_cap = node->reads_cap ? node->reads_cap * 2 : 16;
-        node->reads = xrealloc(node->reads, node->reads_cap * sizeof(*node->reads));
-    }
-    struct sim_read *read = &node->reads[node->reads_len++];
+    struct sim_read *read = array_add(node->reads, node->reads_len, node->reads_cap);
     *read = (struct sim_read){.id = effect->id};
     struct store_rows rows = {0};
     read->outcome = node->store->ops->read(node->store, &effect->read, &rows);

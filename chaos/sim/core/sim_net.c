@@ -5,6 +5,7 @@
 
 #include "chaos/sim/core/cluster_internal.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/array.h"
 #include "conflict/base/check.h"
 
 void sim_connect_later(struct sim_cluster *cluster, uint32_t from, uint32_t to, bool groups)
@@ -220,11 +221,7 @@ void sim_call_send(struct sim_cluster *cluster, uint32_t caller, const struct re
 {
     uint32_t callee = sim_node_find(cluster, effect->peer);
     struct sim_node *node = &cluster->nodes[caller];
-    if (node->calls_len == node->calls_cap) {
-        node->calls_cap = node->calls_cap ? node->calls_cap * 2 : 16;
-        node->calls = xrealloc(node->calls, node->calls_cap * sizeof(*node->calls));
-    }
-    node->calls[node->calls_len++] = effect->id;
+    *array_add(node->calls, node->calls_len, node->calls_cap) = effect->id;
     struct sim_event late = {
         .kind = EVENT_CALL_LATE, .node = caller, .id = effect->id, .generation = node->generation};
     struct sim_event call = {.kind = EVENT_CALL,

@@ -7,6 +7,7 @@
 
 #include "chaos/sim/strong/strong_internal.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/array.h"
 #include "conflict/base/check.h"
 #include "region/op/throttle.h"
 
@@ -91,11 +92,7 @@ static void record(struct strong_run *run, const struct strong_client *client,
 {
     if (!known && linear->kind == LINEAR_READ)
         return;
-    if (run->record_count == run->record_cap) {
-        run->record_cap = run->record_cap ? run->record_cap * 2 : 256;
-        run->records = xrealloc(run->records, run->record_cap * sizeof(*run->records));
-    }
-    struct strong_record *to = &run->records[run->record_count++];
+    struct strong_record *to = array_add(run->records, run->record_count, run->record_cap);
     *to = (struct strong_record){.key = part->key, .linear = *linear};
     to->linear.call = client->called;
     to->linear.ret = known ? run->clock : UINT64_MAX;

@@ -47,8 +47,7 @@ static bool wrong(struct judge *judge, const char *text, uint32_t a, uint32_t b)
                         judge->item->table, judge->item->key, text))
         return false;
     verdict_add_op(judge->verdict, a);
-    if (b != ITEMS_NONE)
-        verdict_add_op(judge->verdict, b);
+    verdict_add_op(judge->verdict, b);
     return true;
 }
 
@@ -111,8 +110,7 @@ static bool gather(struct judge *judge)
 {
     bool right = true;
     judge->seen_count = 0;
-    for (uint32_t i = judge->item->from; i < judge->item->to; i++) {
-        uint32_t index = judge->items->order[i];
+    items_each(index, judge->items, judge->item) {
         const struct history_op *op = op_at(judge, index);
         judge->stamp[index] = 0;
         judge->appended += op->kind == HISTORY_APPEND && op->outcome == HISTORY_OK;
@@ -192,8 +190,7 @@ static void judge_time(struct judge *judge)
             if (counts(judge, judge->seen[i].op))
                 later(judge, &latest, judge->seen[i].op);
     }
-    for (uint32_t i = judge->item->from; i < judge->item->to; i++) {
-        uint32_t index = judge->items->order[i];
+    items_each(index, judge->items, judge->item) {
         const struct history_op *op = op_at(judge, index);
         if (op->kind == HISTORY_APPEND && op->outcome == HISTORY_OK &&
             judge->stamp[index] != UINT32_MAX && !in_time(judge, index, latest))
@@ -217,8 +214,7 @@ static void judge_final(struct judge *judge)
         if (writer != ITEMS_NONE)
             judge->stamp[writer] = UINT32_MAX - 1;
     }
-    for (uint32_t i = judge->item->from; i < judge->item->to; i++) {
-        uint32_t index = judge->items->order[i];
+    items_each(index, judge->items, judge->item) {
         const struct history_op *op = op_at(judge, index);
         judge->lost += op->kind == HISTORY_APPEND && op->outcome == HISTORY_OK &&
                        op->return_ns < look->invoke_ns && judge->stamp[index] != UINT32_MAX - 1;
@@ -227,8 +223,8 @@ static void judge_final(struct judge *judge)
 
 static bool repeats(const struct judge *judge)
 {
-    for (uint32_t i = judge->item->from; i < judge->item->to; i++)
-        if (judge->writers.repeated[judge->items->order[i]])
+    items_each(index, judge->items, judge->item)
+        if (judge->writers.repeated[index])
             return true;
     return false;
 }
@@ -253,7 +249,7 @@ void check_append(const struct history *history, const struct append_options *op
                   struct verdict *ret)
 {
     verdict_init(ret);
-    struct items items;
+    struct items items cleanup(items_deinit);
     items_init(&items, history);
     struct judge judge = {.history = history, .options = options, .verdict = ret, .items = &items};
     writers_init(&judge.writers, history);
@@ -276,5 +272,4 @@ void check_append(const struct history *history, const struct append_options *op
     free(judge.seen);
     free(judge.stamp);
     writers_deinit(&judge.writers);
-    items_deinit(&items);
 }

@@ -16,6 +16,7 @@
 #include "chaos/check/chain.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "chaos/history/lineage.h"
@@ -59,12 +60,6 @@ static bool wrong(struct judge *judge, const struct lineage_item *item, const ch
                           text);
 }
 
-static void add_op(struct judge *judge, uint32_t op)
-{
-    if (op < LINEAGE_ABSENT)
-        verdict_add_op(judge->verdict, op);
-}
-
 /* ---- Groups ---- */
 
 static bool counts(const struct judge *judge, uint32_t index)
@@ -87,12 +82,10 @@ static uint32_t gather(struct judge *judge, const struct lineage_item *item)
 {
     const struct lineage *lineage = judge->lineage;
     uint32_t absent_start = LINEAGE_UNKNOWN;
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t op = lineage->items.order[i];
+    items_each(op, &lineage->items, item->range) {
         judge->end_op[op] = judge->start_op[op] = op;
     }
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t op = lineage->items.order[i];
+    items_each(op, &lineage->items, item->range) {
         const struct lineage_node *node = &lineage->nodes[op];
         if (node->role != LINEAGE_READ || !counts(judge, op))
             continue;
@@ -118,12 +111,13 @@ static bool follow(struct judge *judge, const struct lineage_item *item, uint32_
         uint64_t start = op_at(judge, start_op)->invoke_ns + 1;
         if (end < chain->start) {
             if (wrong(judge, item, "an operation ended before one began that must precede it")) {
-                add_op(judge, chain->start_op);
-                add_op(judge, judge->lineage->nodes[chain->start_op].role == LINEAGE_READ
-                                  ? judge->lineage->nodes[chain->start_op].parent
-                                  : LINEAGE_UNKNOWN);
-                add_op(judge, end_op);
-                add_op(judge, at);
+                verdict_add_op(judge->verdict, chain->start_op);
+                verdict_add_op(judge->verdict,
+                               judge->lineage->nodes[chain->start_op].role == LINEAGE_READ
+                                   ? judge->lineage->nodes[chain->start_op].parent
+                                   : LINEAGE_UNKNOWN);
+                verdict_add_op(judge->verdict, end_op);
+                verdict_add_op(judge->verdict, at);
             }
             return false;
         }
@@ -171,10 +165,10 @@ static bool order_chains(struct judge *judge, const struct lineage_item *item, u
             const struct chain *other = &chains[judge->latest[before - 1]];
             if (other->start > chains[i].end) {
                 if (wrong(judge, item, "two runs of writes each ended before the other began")) {
-                    add_op(judge, other->end_op);
-                    add_op(judge, other->start_op);
-                    add_op(judge, chains[i].end_op);
-                    add_op(judge, chains[i].start_op);
+                    verdict_add_op(judge->verdict, other->end_op);
+                    verdict_add_op(judge->verdict, other->start_op);
+                    verdict_add_op(judge->verdict, chains[i].end_op);
+                    verdict_add_op(judge->verdict, chains[i].start_op);
                 }
                 return false;
             }
@@ -190,17 +184,16 @@ static bool order_chains(struct judge *judge, const struct lineage_item *item, u
 static bool has_fork(struct judge *judge, const struct lineage_item *item)
 {
     const struct lineage_node *nodes = judge->lineage->nodes;
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t op = judge->lineage->items.order[i];
+    items_each(op, &judge->lineage->items, item->range) {
         if (nodes[op].role != LINEAGE_WRITE || nodes[op].sibling == LINEAGE_UNKNOWN)
             continue;
         if (wrong(judge, item,
                   nodes[op].parent == LINEAGE_ABSENT ? "two writes over no item: an update was lost"
                                                      : "two writes over one value: an update was "
                                                        "lost")) {
-            add_op(judge, nodes[op].parent);
-            add_op(judge, op);
-            add_op(judge, nodes[op].sibling);
+            verdict_add_op(judge->verdict, nodes[op].parent);
+            verdict_add_op(judge->verdict, op);
+            verdict_add_op(judge->verdict, nodes[op].sibling);
         }
         return true;
     }
@@ -219,8 +212,7 @@ static void judge_strong(struct judge *judge, const struct lineage_item *item)
         .start = absent_start == LINEAGE_UNKNOWN ? 0 : op_at(judge, absent_start)->invoke_ns + 1};
     if (!follow(judge, item, item->root_child, &chains[0]))
         return;
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t op = judge->lineage->items.order[i];
+    items_each(op, &judge->lineage->items, item->range) {
         const struct lineage_node *node = &judge->lineage->nodes[op];
         if (node->role != LINEAGE_WRITE || node->parent != LINEAGE_UNKNOWN)
             continue;
@@ -262,8 +254,7 @@ static void find_branches(const struct lineage *lineage, const struct lineage_it
                                                 .rival = item->root_heir,
                                                 .base = LINEAGE_ABSENT,
                                                 .open = is_guess(lineage, item, op)});
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t parent = lineage->items.order[i];
+    items_each(parent, &lineage->items, item->range) {
         if (nodes[parent].role != LINEAGE_WRITE)
             continue;
         bool late = nodes[parent].heir == LINEAGE_UNKNOWN;
@@ -297,8 +288,7 @@ static uint32_t count_open(const struct lineage *lineage, const struct lineage_i
                            uint64_t *unjudged)
 {
     uint32_t values = 0, deletions = 0;
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t op = lineage->items.order[i];
+    items_each(op, &lineage->items, item->range) {
         const struct history_op *at = &lineage->history->ops[op];
         bool erased = at->kind == HISTORY_DELETE;
         *unjudged += !erased && history_kind_writes((enum history_kind)at->kind) &&
@@ -338,14 +328,6 @@ static void find_ends(const struct lineage *lineage, const struct lineage_item *
     }
 }
 
-static void find_forks(const struct lineage *lineage, const struct lineage_item *item,
-                       struct chain_forks *forks, uint64_t *unjudged)
-{
-    find_branches(lineage, item, forks);
-    if (item->final != LINEAGE_ABSENT)
-        find_ends(lineage, item, forks, unjudged);
-}
-
 void chain_forks_deinit(struct chain_forks *forks)
 {
     free(forks->at);
@@ -368,10 +350,12 @@ static void judge_all(struct judge *judge, struct chain_forks *forks, uint64_t *
         if (item->fault) {
             if (wrong(judge, item, item->fault))
                 for (uint32_t j = 0; j < item->fault_count; j++)
-                    add_op(judge, item->fault_ops[j]);
+                    verdict_add_op(judge->verdict, item->fault_ops[j]);
             continue;
         }
-        find_forks(lineage, item, forks, unjudged);
+        find_branches(lineage, item, forks);
+        if (item->final != LINEAGE_ABSENT)
+            find_ends(lineage, item, forks, unjudged);
         if (!judge->options->eventual)
             judge_strong(judge, item);
     }
@@ -400,20 +384,17 @@ void check_chain(const struct history *history, const struct chain_options *opti
     verdict_figure(ret, "late", late);
     verdict_figure(ret, "unjudged", options->eventual ? unjudged : 0);
     verdict_figure(ret, "wrong_items", judge.wrong_items);
-    if (!options->eventual)
+    char rest[64] = "";
+    if (unjudged > 0)
+        snprintf(rest, sizeof(rest), ", and %" PRIu64 " of which nobody can tell", unjudged);
+    if (options->eventual)
+        verdict_conclude(ret, history,
+                         "%" PRIu64 " operation%s; %" PRIu32 " write%s overwritten unseen%s",
+                         operations, plural(operations), forks.count,
+                         forks.count == 1 ? " was" : "s were", rest);
+    else
         verdict_conclude(ret, history, "%" PRIu64 " operation%s, linearizable", operations,
                          plural(operations));
-    else if (unjudged == 0)
-        verdict_conclude(ret, history,
-                         "%" PRIu64 " operation%s; %" PRIu64 " write%s overwritten unseen",
-                         operations, plural(operations), (uint64_t)forks.count,
-                         forks.count == 1 ? " was" : "s were");
-    else
-        verdict_conclude(ret, history,
-                         "%" PRIu64 " operation%s; %" PRIu64
-                         " write%s overwritten unseen, and %" PRIu64 " of which nobody can tell",
-                         operations, plural(operations), (uint64_t)forks.count,
-                         forks.count == 1 ? " was" : "s were", unjudged);
     free(judge.end_op);
     free(judge.start_op);
     free(judge.chains);

@@ -87,10 +87,8 @@ static void show(struct judge *judge, const struct entry *entries, uint32_t coun
     uint32_t deleted = ITEMS_NONE;
     for (uint32_t i = 0; i < count; i++) {
         uint64_t value = item->element ? item->element : entries[i].item->value;
-        uint32_t writer =
-            value ? writers_find(&judge->writers, item->table, value) : (uint32_t)ITEMS_NONE;
-        if (writer != ITEMS_NONE)
-            verdict_add_op(judge->verdict, writer);
+        if (value)
+            verdict_add_op(judge->verdict, writers_find(&judge->writers, item->table, value));
     }
     for (uint32_t i = 0; i < history->count && !item->element; i++) {
         const struct history_op *op = &history->ops[i];
@@ -99,8 +97,7 @@ static void show(struct judge *judge, const struct entry *entries, uint32_t coun
             (deleted == ITEMS_NONE || op->invoke_ns > history->ops[deleted].invoke_ns))
             deleted = i;
     }
-    if (deleted != ITEMS_NONE)
-        verdict_add_op(judge->verdict, deleted);
+    verdict_add_op(judge->verdict, deleted);
 }
 
 void converge_see(struct converge_sight *sight, uint8_t region, uint64_t digest)

@@ -22,7 +22,7 @@
 
 enum { KINDS = 1 << HISTORY_ADD | 1 << HISTORY_READ };
 
-struct told {
+struct answer {
     uint64_t sum;
     uint32_t op;
     bool read; /* after the ADD of the same sum */
@@ -31,10 +31,10 @@ struct told {
 struct judge {
     const struct history *history;
     struct verdict *verdict;
-    struct told *told; /* of the item at hand, by sum */
-    uint64_t *infos;   /* when each INFO was sent, rising */
-    uint64_t *ends;    /* by place in told: the first end from there on */
-    uint32_t told_count, info_count, untold;
+    struct answer *answers; /* of the item at hand, by sum */
+    uint64_t *infos;        /* when each INFO was sent, rising */
+    uint64_t *ends;         /* by place in told: the first end from there on */
+    uint32_t answer_count, info_count, without_sum;
     uint64_t items, acked, info, duplicates, final_min, final_max, lost;
 };
 
@@ -43,9 +43,9 @@ static const struct history_op *op_at(const struct judge *judge, uint32_t op)
     return &judge->history->ops[op];
 }
 
-static int told_order(const void *a, const void *b)
+static int sum_order(const void *a, const void *b)
 {
-    const struct told *x = a, *y = b;
+    const struct answer *x = a, *y = b;
     if (x->sum != y->sum)
         return x->sum < y->sum ? -1 : 1;
     if (x->read != y->read)
@@ -60,8 +60,7 @@ static void wrong(struct judge *judge, const struct item_range *item, const char
                         item->key, text))
         return;
     verdict_add_op(judge->verdict, a);
-    if (b != ITEMS_NONE)
-        verdict_add_op(judge->verdict, b);
+    verdict_add_op(judge->verdict, b);
 }
 
 static bool adds_one(const struct judge *judge, const struct items *items,
@@ -69,8 +68,8 @@ static bool adds_one(const struct judge *judge, const struct items *items,
 {
     if ((item->kinds & ~KINDS) != 0)
         return false;
-    for (uint32_t i = item->from; i < item->to; i++) {
-        const struct history_op *op = op_at(judge, items->order[i]);
+    items_each(index, items, item) {
+        const struct history_op *op = op_at(judge, index);
         if (op->kind == HISTORY_ADD && op->outcome != HISTORY_FAILED && op->written != 1)
             return false;
     }
@@ -81,9 +80,8 @@ static bool adds_one(const struct judge *judge, const struct items *items,
 static void gather(struct judge *judge, const struct items *items, const struct item_range *item,
                    bool weak)
 {
-    judge->told_count = judge->info_count = judge->untold = 0;
-    for (uint32_t i = item->from; i < item->to; i++) {
-        uint32_t index = items->order[i];
+    judge->answer_count = judge->info_count = judge->without_sum = 0;
+    items_each(index, items, item) {
         const struct history_op *op = op_at(judge, index);
         bool read = op->kind == HISTORY_READ;
         if (op->outcome == HISTORY_INFO && !read)
@@ -91,34 +89,34 @@ static void gather(struct judge *judge, const struct items *items, const struct 
         if (op->outcome != HISTORY_OK || (read && !op->strong && !weak))
             continue;
         if (op->saw == HISTORY_SAW_VALUE || (read && op->saw == HISTORY_SAW_ABSENT))
-            judge->told[judge->told_count++] =
-                (struct told){op->saw == HISTORY_SAW_VALUE ? op->value : 0, index, read};
+            judge->answers[judge->answer_count++] =
+                (struct answer){op->saw == HISTORY_SAW_VALUE ? op->value : 0, index, read};
         else
-            judge->untold += !read;
+            judge->without_sum += !read;
     }
-    qsort(judge->told, judge->told_count, sizeof(*judge->told), told_order);
+    qsort(judge->answers, judge->answer_count, sizeof(*judge->answers), sum_order);
 }
 
 /* ---- In any mode: more than were sent by then, or less than one. ---- */
 
 static int end_order(const void *a, const void *b)
 {
-    const struct told *x = a, *y = b; /* sum holds an end here */
+    const struct answer *x = a, *y = b; /* sum holds an end here */
     return x->sum < y->sum ? -1 : x->sum > y->sum;
 }
 
 static void judge_sums(struct judge *judge, const struct items *items,
                        const struct item_range *item)
 {
-    struct told *by_end = xcalloc(judge->told_count, sizeof(*by_end));
-    for (uint32_t i = 0; i < judge->told_count; i++) {
-        by_end[i] = judge->told[i];
-        by_end[i].sum = history_end(op_at(judge, judge->told[i].op));
+    struct answer *by_end = xcalloc(judge->answer_count, sizeof(*by_end));
+    for (uint32_t i = 0; i < judge->answer_count; i++) {
+        by_end[i] = judge->answers[i];
+        by_end[i].sum = history_end(op_at(judge, judge->answers[i].op));
     }
-    qsort(by_end, judge->told_count, sizeof(*by_end), end_order);
+    qsort(by_end, judge->answer_count, sizeof(*by_end), end_order);
     uint64_t sent = 0;
     uint32_t at = item->from;
-    for (uint32_t i = 0; i < judge->told_count; i++) { /* one walk through both, by time */
+    for (uint32_t i = 0; i < judge->answer_count; i++) { /* one walk through both, by time */
         for (; at < item->to && op_at(judge, items->order[at])->invoke_ns <= by_end[i].sum; at++) {
             const struct history_op *op = op_at(judge, items->order[at]);
             sent += op->kind == HISTORY_ADD && op->outcome != HISTORY_FAILED;
@@ -139,8 +137,8 @@ static bool judge_order(struct judge *judge, const struct item_range *item)
 {
     uint32_t latest = ITEMS_NONE,
              pending = ITEMS_NONE; /* what began last: before this sum, in it */
-    for (uint32_t i = 0; i < judge->told_count; i++) {
-        const struct told *at = &judge->told[i];
+    for (uint32_t i = 0; i < judge->answer_count; i++) {
+        const struct answer *at = &judge->answers[i];
         const struct history_op *op = op_at(judge, at->op);
         bool next = i == 0 || at->sum != at[-1].sum;
         if (!next && !at->read) {
@@ -166,21 +164,21 @@ static bool judge_order(struct judge *judge, const struct item_range *item)
 
 static void judge_gaps(struct judge *judge, const struct item_range *item)
 {
-    uint32_t count = judge->told_count;
+    uint32_t count = judge->answer_count;
     uint64_t end = UINT64_MAX;
     for (uint32_t i = count; i-- > 0;) {
-        uint64_t own = history_end(op_at(judge, judge->told[i].op));
+        uint64_t own = history_end(op_at(judge, judge->answers[i].op));
         judge->ends[i] = end = own < end ? own : end;
     }
     uint64_t named = 0; /* sums up to here that an ADD was told */
     uint32_t sent = 0;
     for (uint32_t i = 0; i < count; i++) {
-        named += !judge->told[i].read;
+        named += !judge->answers[i].read;
         while (sent < judge->info_count && judge->infos[sent] <= judge->ends[i])
             sent++;
-        if (judge->told[i].sum - named > sent) {
-            wrong(judge, item, "a sum of more than can have been added by then", judge->told[i].op,
-                  ITEMS_NONE);
+        if (judge->answers[i].sum - named > sent) {
+            wrong(judge, item, "a sum of more than can have been added by then",
+                  judge->answers[i].op, ITEMS_NONE);
             return;
         }
     }
@@ -192,8 +190,8 @@ static void judge_final(struct judge *judge, const struct items *items,
                         const struct item_range *item)
 {
     uint64_t acked = 0, final = UINT64_MAX;
-    for (uint32_t i = item->from; i < item->to; i++) {
-        const struct history_op *op = op_at(judge, items->order[i]);
+    items_each(index, items, item) {
+        const struct history_op *op = op_at(judge, index);
         acked += op->kind == HISTORY_ADD && op->outcome == HISTORY_OK;
         if (op->final && op->kind == HISTORY_READ && op->outcome == HISTORY_OK)
             final = op->saw == HISTORY_SAW_VALUE ? op->value : 0;
@@ -212,8 +210,9 @@ static void judge_item(struct judge *judge, const struct items *items,
 {
     judge->items++;
     gather(judge, items, item, eventual);
-    for (uint32_t i = 1; i < judge->told_count; i++)
-        judge->duplicates += !judge->told[i].read && judge->told[i].sum == judge->told[i - 1].sum;
+    for (uint32_t i = 1; i < judge->answer_count; i++)
+        judge->duplicates +=
+            !judge->answers[i].read && judge->answers[i].sum == judge->answers[i - 1].sum;
     judge_final(judge, items, item);
     if (eventual) {
         judge_sums(judge, items, item);
@@ -221,11 +220,11 @@ static void judge_item(struct judge *judge, const struct items *items,
     }
     if (!judge_order(judge, item))
         return;
-    if (judge->told_count && judge->told[0].sum == 0 && !judge->told[0].read) {
-        wrong(judge, item, "an addition that gave nothing", judge->told[0].op, ITEMS_NONE);
+    if (judge->answer_count && judge->answers[0].sum == 0 && !judge->answers[0].read) {
+        wrong(judge, item, "an addition that gave nothing", judge->answers[0].op, ITEMS_NONE);
         return;
     }
-    if (judge->untold) {
+    if (judge->without_sum) {
         judge_sums(judge, items, item);
         verdict_worsen(judge->verdict, VERDICT_UNKNOWN,
                        "table %u, key %" PRIu32 ": additions that did not ask for the sum",
@@ -239,10 +238,10 @@ void check_counter(const struct history *history, const struct counter_options *
                    struct verdict *ret)
 {
     verdict_init(ret);
-    struct items items;
+    struct items items cleanup(items_deinit);
     items_init(&items, history);
     struct judge judge = {.history = history, .verdict = ret};
-    judge.told = xcalloc(history->count, sizeof(*judge.told));
+    judge.answers = xcalloc(history->count, sizeof(*judge.answers));
     judge.infos = xcalloc(history->count, sizeof(*judge.infos));
     judge.ends = xcalloc(history->count, sizeof(*judge.ends));
     for (uint32_t i = 0; i < items.count; i++)
@@ -258,8 +257,7 @@ void check_counter(const struct history *history, const struct counter_options *
     verdict_conclude(
         ret, history, "%" PRIu64 " addition%s to %" PRIu64 " counter%s, %" PRIu64 " lost",
         judge.acked, plural(judge.acked), judge.items, plural(judge.items), judge.lost);
-    free(judge.told);
+    free(judge.answers);
     free(judge.infos);
     free(judge.ends);
-    items_deinit(&items);
 }

@@ -57,10 +57,8 @@ static void false_row(struct judge *judge, const struct ledgers_row *row, const 
                         versions_value_label(judge->lineage.history, row->loser).text,
                         versions_value_label(judge->lineage.history, row->winner).text, text))
         return;
-    if (winner < LINEAGE_ABSENT)
-        verdict_add_op(judge->verdict, winner);
-    if (loser < LINEAGE_ABSENT)
-        verdict_add_op(judge->verdict, loser);
+    verdict_add_op(judge->verdict, winner);
+    verdict_add_op(judge->verdict, loser);
 }
 
 /* The write of a value in a row; UNKNOWN with *ret_false if nobody can have written it. */
@@ -110,8 +108,7 @@ static enum row_truth truth_of_deletion(struct judge *judge, const struct lineag
     bool any = false;
     if (winner == loser) /* two deletions */
         return ROW_OPEN;
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t op = judge->lineage.items.order[i];
+    items_each(op, &judge->lineage.items, item->range) {
         const struct history_op *at = &judge->lineage.history->ops[op];
         if (at->kind != HISTORY_DELETE || at->outcome == HISTORY_FAILED)
             continue;
@@ -234,8 +231,7 @@ static void judge_fork(struct judge *judge, const struct chain_fork *fork)
                         versions_label(judge->lineage.history, loser->table, loser->key).text,
                         versions_value_label(judge->lineage.history, loser->written).text))
         return;
-    if (fork->base != CHAIN_ABSENT)
-        verdict_add_op(judge->verdict, fork->base);
+    verdict_add_op(judge->verdict, fork->base);
     verdict_add_op(judge->verdict, fork->rival);
     verdict_add_op(judge->verdict, fork->loser);
 }

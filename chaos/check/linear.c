@@ -19,6 +19,7 @@
 
 #include <inttypes.h>
 
+#include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/rng.h"
@@ -53,9 +54,7 @@ struct taken {
 
 struct search {
     const struct linear_op *ops;
-    uint32_t count;
-    struct event *events; /* [0] is the head */
-    uint32_t event_count;
+    struct event *events;          /* [0] is the head */
     uint32_t *call_of, *return_of; /* op to event; 0: it never returns */
     struct mark *marks;            /* random, of each op */
     struct mark done;
@@ -241,7 +240,7 @@ static void take_reads(struct search *search, const struct value *value)
 static void search_init(struct search *search, const struct linear_op *ops, uint32_t count,
                         size_t memory_max)
 {
-    *search = (struct search){.ops = ops, .count = count};
+    *search = (struct search){.ops = ops};
     size_t each = 2 * sizeof(struct event) + 2 * sizeof(uint32_t) + sizeof(struct mark) +
                   sizeof(struct taken);
     size_t left = memory_max / each > count ? memory_max - each * count : 0;
@@ -265,7 +264,6 @@ static void search_init(struct search *search, const struct linear_op *ops, uint
         search->events[++last] = (struct event){.time = ops[i].ret, .op = i};
         search->left++;
     }
-    search->event_count = last;
     qsort(search->events + 1, last, sizeof(*search->events), event_order);
     for (uint32_t i = 0; i <= last; i++) {
         struct event *event = &search->events[i];
@@ -358,12 +356,6 @@ static enum linear_verdict run_window(const struct linear_op *ops, uint32_t coun
     return verdict;
 }
 
-static int time_order(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return x < y ? -1 : x > y;
-}
-
 static struct linear_window narrow(const struct linear_op *ops, uint32_t count,
                                    const struct linear_budget *budget)
 {
@@ -376,7 +368,7 @@ static struct linear_window narrow(const struct linear_op *ops, uint32_t count,
         if (!unknown(&ops[i]))
             times[time_count++] = ops[i].ret;
     }
-    qsort(times, time_count, sizeof(*times), time_order);
+    numbers_sort(times, time_count);
     struct linear_window window = {0, times[time_count - 1]};
     uint32_t low = 0, high = time_count - 1; /* the window to times[high] is violated */
     while (low < high) {

@@ -207,8 +207,7 @@ static bool is_lost(const struct judge *judge, const struct lineage_item *item, 
 static void judge_register(struct judge *judge, const struct lineage_item *item)
 {
     bool known = item->judged && !item->fault && (item->final != LINEAGE_UNKNOWN || item->gone);
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t op = judge->lineage.items.order[i];
+    items_each(op, &judge->lineage.items, item->range) {
         const struct history_op *write = op_at(judge, op);
         if (write->outcome != HISTORY_OK || !history_kind_writes((enum history_kind)write->kind))
             continue;
@@ -223,8 +222,8 @@ static void judge_register(struct judge *judge, const struct lineage_item *item)
 
 static bool is_looked_at(const struct judge *judge, const struct lineage_item *item)
 {
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        const struct history_op *op = op_at(judge, judge->lineage.items.order[i]);
+    items_each(index, &judge->lineage.items, item->range) {
+        const struct history_op *op = op_at(judge, index);
         if (op->final && op->outcome == HISTORY_OK &&
             !history_kind_writes((enum history_kind)op->kind) &&
             (op->saw == HISTORY_SAW_LIST || op->saw == HISTORY_SAW_ABSENT))
@@ -236,8 +235,7 @@ static bool is_looked_at(const struct judge *judge, const struct lineage_item *i
 static void judge_elements(struct judge *judge, const struct lineage_item *item, bool rival)
 {
     bool known = is_looked_at(judge, item);
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t op = judge->lineage.items.order[i];
+    items_each(op, &judge->lineage.items, item->range) {
         const struct history_op *write = op_at(judge, op);
         if (write->outcome != HISTORY_OK || !history_kind_writes((enum history_kind)write->kind))
             continue;
@@ -248,35 +246,22 @@ static void judge_elements(struct judge *judge, const struct lineage_item *item,
     }
 }
 
-static void lose_all(struct judge *judge, const struct lineage_item *item)
-{
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t index = judge->lineage.items.order[i];
-        const struct history_op *op = op_at(judge, index);
-        if (!history_kind_writes((enum history_kind)op->kind))
-            continue;
-        judge->acked += op->outcome == HISTORY_OK;
-        judge->info += op->outcome == HISTORY_INFO;
-        if (op->outcome == HISTORY_OK)
-            lose(judge, index, false);
-    }
-}
-
 static void judge_item(struct judge *judge, const struct lineage_item *item)
 {
     uint16_t kinds = item->range->kinds;
-    if (judge->options->all_gone) {
-        lose_all(judge, item);
+    bool all_gone = judge->options->all_gone;
+    if (!all_gone && kinds >> HISTORY_ADD & 1 && (kinds & ~KINDS_SUM) == 0)
         return;
-    }
-    if (kinds >> HISTORY_ADD & 1 && (kinds & ~KINDS_SUM) == 0)
-        return;
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        const struct history_op *op = op_at(judge, judge->lineage.items.order[i]);
+    items_each(index, &judge->lineage.items, item->range) {
+        const struct history_op *op = op_at(judge, index);
         bool writes = history_kind_writes((enum history_kind)op->kind);
         judge->acked += writes && op->outcome == HISTORY_OK;
         judge->info += writes && op->outcome == HISTORY_INFO;
+        if (all_gone && writes && op->outcome == HISTORY_OK)
+            lose(judge, index, false);
     }
+    if (all_gone)
+        return;
     if (kinds >> HISTORY_INSERT & 1 && (kinds & ~KINDS_SET) == 0)
         judge_elements(judge, item, false);
     else if (kinds >> HISTORY_APPEND & 1 && (kinds & ~KINDS_LIST) == 0)
@@ -312,18 +297,11 @@ static void sort_losses(struct judge *judge)
     free(sortables);
 }
 
-static const char *class_text(enum rpo_class class)
-{
-    switch (class) {
-    case RPO_UNREPLICATED:
-        return "it had not left the region that died";
-    case RPO_LWW:
-        return "a concurrent write prevailed";
-    case RPO_OTHER:
-        return "nothing explains it";
-    }
-    unreachable();
-}
+static const char *const class_texts[] = {
+    [RPO_UNREPLICATED] = "it had not left the region that died",
+    [RPO_LWW] = "a concurrent write prevailed",
+    [RPO_OTHER] = "nothing explains it",
+};
 
 static bool worsen(struct verdict *verdict, const struct history_op *op, enum rpo_class class)
 {
@@ -331,10 +309,10 @@ static bool worsen(struct verdict *verdict, const struct history_op *op, enum rp
         return verdict_worsen(verdict, VERDICT_WRONG,
                               "table %u, key %" PRIu32
                               ": a delete was acknowledged and is lost: %s",
-                              op->table, op->key, class_text(class));
+                              op->table, op->key, class_texts[class]);
     return verdict_worsen(verdict, VERDICT_WRONG,
                           "table %u, key %" PRIu32 ": %" PRIu64 " was acknowledged and is lost: %s",
-                          op->table, op->key, op->written, class_text(class));
+                          op->table, op->key, op->written, class_texts[class]);
 }
 
 static void conclude(struct judge *judge)
@@ -353,8 +331,7 @@ static void conclude(struct judge *judge)
             worsen(verdict, op, loss->class)) {
             const struct lineage_item *item = lineage_find(&judge->lineage, op->table, op->key);
             verdict_add_op(verdict, loss->op);
-            if (item->final < LINEAGE_ABSENT)
-                verdict_add_op(verdict, item->final);
+            verdict_add_op(verdict, item->final);
         }
     }
     if (judge->unjudged)

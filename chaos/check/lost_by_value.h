@@ -11,7 +11,7 @@
  *  - other: neither, which is always a bug.
  *
  * So a whole run of writes is lost when the last of them is, where chain.h counts one lost update.
- * INFO writes are told apart and never lost. Sums (ADD) name no writer: see counter.h.
+ * INFO writes are told apart and never lost. Sums (ADD) name no writer: see counter.c.
  *
  * A Region may lose its data more than once. What a loss took was acknowledged since the one
  * before, so the age of a write is the time to the next loss of its Region. */

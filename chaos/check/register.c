@@ -39,7 +39,7 @@ struct judge {
 };
 
 /* What it was told was there; false if it was not told. */
-static bool told(const struct history_op *op, bool *ret_present, int64_t *ret_value)
+static bool observed(const struct history_op *op, bool *ret_present, int64_t *ret_value)
 {
     if (op->saw != HISTORY_SAW_VALUE && op->saw != HISTORY_SAW_ABSENT)
         return false;
@@ -55,7 +55,7 @@ static bool translate_if(const struct history_op *from, struct linear_op *to)
     to->expected = (int64_t)from->expected;
     to->ok = from->outcome == HISTORY_OK;
     bool contradicts = false;
-    if (told(from, &to->present, &to->value)) {
+    if (observed(from, &to->present, &to->value)) {
         bool same = to->present == to->expected_present && to->value == to->expected;
         contradicts = same != to->ok;
         if (!to->ok)
@@ -74,9 +74,9 @@ static bool translate(const struct history_op *from, struct linear_op *to, bool 
     switch ((enum history_kind)from->kind) {
     case HISTORY_READ:
         to->kind = LINEAR_READ;
-        return from->outcome == HISTORY_OK && told(from, &to->present, &to->value);
+        return from->outcome == HISTORY_OK && observed(from, &to->present, &to->value);
     case HISTORY_PUT:
-        to->ok = told(from, &to->expected_present, &to->expected);
+        to->ok = observed(from, &to->expected_present, &to->expected);
         to->kind = to->ok ? LINEAR_IF : LINEAR_PUT;
         return true;
     case HISTORY_PUT_IF:
@@ -89,7 +89,7 @@ static bool translate(const struct history_op *from, struct linear_op *to, bool 
         return true;
     case HISTORY_DELETE:
         to->kind = LINEAR_DELETE;
-        to->observed = told(from, &to->expected_present, &to->expected);
+        to->observed = observed(from, &to->expected_present, &to->expected);
         return true;
     case HISTORY_APPEND:
     case HISTORY_INSERT:
@@ -148,12 +148,12 @@ static void judge_item(struct judge *judge, const struct items *items,
                        const struct item_range *item, const struct linear_budget *budget)
 {
     judge->count = 0;
-    for (uint32_t i = item->from; i < item->to; i++) {
-        const struct history_op *op = &judge->history->ops[items->order[i]];
+    items_each(index, items, item) {
+        const struct history_op *op = &judge->history->ops[index];
         if (op->kind == HISTORY_READ && !op->strong && !judge->options->weak_reads)
             continue;
         struct linear_op translated = {
-            .call = op->invoke_ns, .ret = history_end(op), .name = items->order[i]};
+            .call = op->invoke_ns, .ret = history_end(op), .name = index};
         bool fault = false;
         if (!translate(op, &translated, &fault))
             continue;
@@ -162,7 +162,7 @@ static void judge_item(struct judge *judge, const struct items *items,
             if (verdict_worsen(judge->verdict, VERDICT_WRONG,
                                "table %u, key %" PRIu32 ": a condition contradicts what it found",
                                item->table, item->key))
-                verdict_add_op(judge->verdict, items->order[i]);
+                verdict_add_op(judge->verdict, index);
             return;
         }
         judge->ops[judge->count++] = translated;
@@ -189,12 +189,11 @@ void check_register(const struct history *history, const struct register_options
                     struct verdict *ret)
 {
     verdict_init(ret);
-    struct items items;
+    struct items items cleanup(items_deinit);
     items_init(&items, history);
-    uint32_t longest = 0;
+    uint64_t longest = 0;
     for (uint32_t i = 0; i < items.count; i++)
-        if (items.at[i].to - items.at[i].from > longest)
-            longest = items.at[i].to - items.at[i].from;
+        numbers_raise(&longest, items.at[i].to - items.at[i].from);
     struct judge judge = {.history = history, .options = options, .verdict = ret};
     judge.ops = xcalloc(longest, sizeof(*judge.ops));
     judge.moments = xcalloc(2 * (size_t)longest, sizeof(*judge.moments));
@@ -220,5 +219,4 @@ void check_register(const struct history *history, const struct register_options
                      plural(judge.operations));
     free(judge.ops);
     free(judge.moments);
-    items_deinit(&items);
 }

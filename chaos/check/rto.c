@@ -51,11 +51,6 @@ void rto_table_deinit(struct rto_table *table)
     *table = (struct rto_table){0};
 }
 
-static uint64_t since(uint64_t from_ns, uint64_t to_ns)
-{
-    return to_ns > from_ns ? to_ns - from_ns : 0;
-}
-
 /* ---- Unavailable time ---- */
 
 /* The counts change only in bins where a request begins or is over, so all others are jumped. */
@@ -67,12 +62,12 @@ static uint64_t find_unavailable(const struct series *series)
     uint64_t *ends = xcalloc(count, sizeof(*ends)); /* twice the bin after it, 1 if available */
     bool down = false;
     for (uint32_t i = 0; i < count; i++)
-        ends[i] = 2 * (since(zero_ns, points[i].end_ns) / BIN_NS + 1) + points[i].available;
+        ends[i] = 2 * (numbers_since(zero_ns, points[i].end_ns) / BIN_NS + 1) + points[i].available;
     numbers_sort(ends, count);
     while (over < count) {
         uint64_t next = ends[over] / 2;
         if (begun < count)
-            numbers_lower(&next, since(zero_ns, points[begun].start_ns) / BIN_NS);
+            numbers_lower(&next, numbers_since(zero_ns, points[begun].start_ns) / BIN_NS);
         if (begun == over) {
             paused = down && next - bin <= RTO_BACKOFF_NS / BIN_NS ? next - bin : 0;
         } else {
@@ -81,7 +76,8 @@ static uint64_t find_unavailable(const struct series *series)
             paused = 0;
         }
         bin = next;
-        for (; begun < count && since(zero_ns, points[begun].start_ns) / BIN_NS == bin; begun++)
+        for (; begun < count && numbers_since(zero_ns, points[begun].start_ns) / BIN_NS == bin;
+             begun++)
             available += points[begun].available;
         for (; over < count && ends[over] / 2 == bin; over++)
             available -= (uint32_t)(ends[over] % 2);
@@ -149,11 +145,11 @@ static struct wait wait_for(const struct series *series, uint64_t from_ns, uint3
     if (to < series->row.count) {
         const struct point *answer = &series->points[to];
         bool stayed = options->clients_stay || answer->start_ns <= asked_ns + RTO_WINDOW_NS;
-        uint64_t ns = since(from_ns, answer->end_ns);
+        uint64_t ns = numbers_since(from_ns, answer->end_ns);
         return (struct wait){ns, stayed ? ns : in_vain_ns};
     }
     /* A stray failure among the last requests, long after any fault began, is no lasting outage. */
-    uint64_t silent_ns = options->clients_stay ? 0 : since(asked_ns, options->to_ns);
+    uint64_t silent_ns = options->clients_stay ? 0 : numbers_since(asked_ns, options->to_ns);
     uint64_t struck_ns = options->faults[options->fault_count - 1].from_ns;
     bool has_served = first > 0 && series->points[first - 1].good &&
                       series->points[first - 1].start_ns >= struck_ns;

@@ -60,10 +60,8 @@ static bool wrong(struct judge *judge, uint64_t element, const char *text, uint3
                         "table %u, set %" PRIu32 ", element %" PRIu64 ": %s", judge->item->table,
                         judge->item->key, element, text))
         return false;
-    if (a != ITEMS_NONE)
-        verdict_add_op(judge->verdict, a);
-    if (b != ITEMS_NONE)
-        verdict_add_op(judge->verdict, b);
+    verdict_add_op(judge->verdict, a);
+    verdict_add_op(judge->verdict, b);
     return true;
 }
 
@@ -104,10 +102,8 @@ static void read_scan(struct judge *judge, uint32_t index)
             wrong(judge, list[i], "twice in one scan", index, insert);
         }
         judge->bits[at / 64] |= 1ull << at % 64;
-        if (scan->return_ns < element->seen_first_ns)
-            element->seen_first_ns = scan->return_ns;
-        if (scan->return_ns > element->seen_last_ns)
-            element->seen_last_ns = scan->return_ns;
+        numbers_lower(&element->seen_first_ns, scan->return_ns);
+        numbers_raise(&element->seen_last_ns, scan->return_ns);
     }
 }
 
@@ -131,8 +127,7 @@ static uint32_t run_scans(struct judge *judge, bool strong)
 {
     uint32_t words = (judge->element_count + 63) / 64, last = ITEMS_NONE, scans = 0;
     memset(judge->bits_before, 0, words * sizeof(uint64_t));
-    for (uint32_t i = judge->item->from; i < judge->item->to; i++) {
-        uint32_t index = judge->items->order[i];
+    items_each(index, judge->items, judge->item) {
         if (!is_scan(judge, index, strong))
             continue;
         memset(judge->bits, 0, words * sizeof(uint64_t));
@@ -163,21 +158,15 @@ static uint64_t known_ns(const struct judge *judge, const struct element *elemen
     return end < element->seen_first_ns ? end : element->seen_first_ns;
 }
 
-static uint64_t since(uint64_t known, uint64_t at)
-{
-    return at > known ? at - known : 0;
-}
-
 static void judge_lost(struct judge *judge, const struct element *element, uint64_t known)
 {
     const struct history_op *insert = op_at(judge, element->insert);
     uint64_t until =
         element->present == ITEMS_NONE ? 0 : op_at(judge, element->present)->invoke_ns + 1;
-    judge->lost_ns[judge->lost++] = since(known, until);
+    judge->lost_ns[judge->lost++] = numbers_since(known, until);
     judge->lost_info += insert->outcome == HISTORY_INFO;
     if (!judge->options->allow_lost &&
-        wrong(judge, insert->written, "known, and lost", element->insert, element->absent) &&
-        element->present != ITEMS_NONE)
+        wrong(judge, insert->written, "known, and lost", element->insert, element->absent))
         verdict_add_op(judge->verdict, element->present);
 }
 
@@ -189,7 +178,8 @@ static void judge_element(struct judge *judge, const struct element *element)
     const struct history_op *absent =
         element->absent == ITEMS_NONE ? NULL : op_at(judge, element->absent);
     if (present && (!absent || present->invoke_ns >= absent->invoke_ns)) {
-        judge->stable_ns[judge->stable++] = absent ? since(known, absent->invoke_ns + 1) : 0;
+        judge->stable_ns[judge->stable++] =
+            absent ? numbers_since(known, absent->invoke_ns + 1) : 0;
         judge->stale += absent && absent->invoke_ns > known;
     } else if (absent && known < absent->invoke_ns && element->seen_last_ns < absent->invoke_ns) {
         judge_lost(judge, element, known);
@@ -212,8 +202,7 @@ static void judge_fresh(struct judge *judge, const struct element *element)
 static bool gather(struct judge *judge)
 {
     judge->element_count = 0;
-    for (uint32_t i = judge->item->from; i < judge->item->to; i++) {
-        uint32_t index = judge->items->order[i];
+    items_each(index, judge->items, judge->item) {
         const struct history_op *op = op_at(judge, index);
         if (judge->writers.repeated[index])
             return false;
@@ -282,7 +271,7 @@ void check_set(const struct history *history, const struct set_options *options,
                struct verdict *ret)
 {
     verdict_init(ret);
-    struct items items;
+    struct items items cleanup(items_deinit);
     items_init(&items, history);
     struct judge judge = {.history = history, .options = options, .verdict = ret, .items = &items};
     writers_init(&judge.writers, history);
@@ -308,5 +297,4 @@ void check_set(const struct history *history, const struct set_options *options,
     free(judge.stable_ns);
     free(judge.lost_ns);
     writers_deinit(&judge.writers);
-    items_deinit(&items);
 }

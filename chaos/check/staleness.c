@@ -91,13 +91,11 @@ static bool is_certain(const struct judge *judge, const struct history_op *op)
 
 static void span_writes(struct judge *judge, const struct lineage_item *item)
 {
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t op = judge->lineage.items.order[i];
+    items_each(op, &judge->lineage.items, item->range) {
         const struct history_op *at = op_at(judge, op);
         judge->spans[op] = (struct span){history_end(at), at->invoke_ns};
     }
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t op = judge->lineage.items.order[i];
+    items_each(op, &judge->lineage.items, item->range) {
         const struct lineage_node *node = &judge->lineage.nodes[op];
         const struct history_op *at = op_at(judge, op);
         if (node->role != LINEAGE_READ || node->parent >= LINEAGE_ABSENT || !is_certain(judge, at))
@@ -132,8 +130,7 @@ static void line_up(struct judge *judge, const struct lineage_item *item)
         bool last = final_tree == LINEAGE_ABSENT && !judge->options->strong_fresh;
         judge->trees[count++] = (struct tree){.top = item->root_heir, .last = last};
     }
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t op = judge->lineage.items.order[i];
+    items_each(op, &judge->lineage.items, item->range) {
         if (nodes[op].role == LINEAGE_WRITE && nodes[op].parent == LINEAGE_UNKNOWN)
             judge->trees[count++] = tree_from(judge, op, final_tree == op);
     }
@@ -335,10 +332,8 @@ static void conclude(struct judge *judge, const struct staleness_table *table)
             verdict_worsen(verdict, VERDICT_WRONG,
                            "region %u: a strong read missed what had been acknowledged",
                            row->region)) {
-            uint32_t seen = judge->lineage.nodes[row->worst].parent;
             verdict_add_op(verdict, row->worst);
-            if (seen < LINEAGE_ABSENT)
-                verdict_add_op(verdict, seen);
+            verdict_add_op(verdict, judge->lineage.nodes[row->worst].parent);
         }
     }
     verdict_figure(verdict, "reads", reads);

@@ -7,11 +7,6 @@
 #include "chaos/check/rto.h"
 #include "chaos/history/items.h"
 
-static uint64_t since(uint64_t from_ns, uint64_t at_ns)
-{
-    return at_ns > from_ns ? at_ns - from_ns : 0;
-}
-
 static uint64_t end_of(const struct takeover_outage *outage)
 {
     return outage->back_ns == 0 ? UINT64_MAX : outage->back_ns;
@@ -89,7 +84,7 @@ struct takeover_times takeover_measure(const struct takeover_counts *counts,
         numbers_raise(&left_ns, left_by_ns(counts, tally));
     }
     if (times.first != NULL) {
-        uint64_t ns = since(outage->down_ns, times.first->first_ns);
+        uint64_t ns = numbers_since(outage->down_ns, times.first->first_ns);
         times.takeover = (struct takeover_time){true, partial ? 0 : ns, ns};
     } else if (partial) {
         times.takeover = (struct takeover_time){true, 0, RTO_UNKNOWN};
@@ -97,8 +92,9 @@ struct takeover_times takeover_measure(const struct takeover_counts *counts,
         times.takeover = time_in_vain(outage, history);
     }
     if (outage->back_ns != 0 && (times.first != NULL || partial))
-        times.failback = (struct takeover_time){
-            true, since(outage->back_ns, times.last_ns),
-            partial || left_ns == RTO_UNKNOWN ? RTO_UNKNOWN : since(outage->back_ns, left_ns)};
+        times.failback = (struct takeover_time){true, numbers_since(outage->back_ns, times.last_ns),
+                                                partial || left_ns == RTO_UNKNOWN
+                                                    ? RTO_UNKNOWN
+                                                    : numbers_since(outage->back_ns, left_ns)};
     return times;
 }

@@ -8,7 +8,10 @@
  *   was lost                               a relative that had it afterwards
  *   is the first one, and was deleted      a relative that was lost afterwards, if none outlived it
  *
- * The first case is a write that a replica took in the last moments of its membership. */
+ * The first case is a write that a replica took in the last moments of its membership.
+ *
+ * A log number names one write in the whole family: a replica that leaves takes its epoch along,
+ * and a new replica gets a new one. */
 
 #include "chaos/history/versions.h"
 

@@ -125,17 +125,6 @@ const char *history_op_fault(const struct history_op *op)
 static const char *const kind_texts[] = {HISTORY_KINDS(TEXT_KIND)};
 static const char *const outcome_texts[] = {HISTORY_OUTCOMES(TEXT)};
 static const char *const reason_texts[] = {HISTORY_REASONS(TEXT)};
-static const char *const saw_texts[] = {HISTORY_OBSERVATIONS(TEXT)};
-
-static bool find(struct bytes text, const char *const *texts, uint8_t count, uint8_t *ret)
-{
-    for (uint8_t i = 0; i < count; i++)
-        if (bytes_is(text, texts[i])) {
-            *ret = i;
-            return true;
-        }
-    return false;
-}
 
 const char *history_kind_text(enum history_kind kind)
 {
@@ -153,32 +142,6 @@ const char *history_reason_text(enum history_reason reason)
 {
     check(reason < HISTORY_REASON_COUNT);
     return reason_texts[reason];
-}
-
-const char *history_saw_text(enum history_saw saw)
-{
-    check(saw < HISTORY_SAW_COUNT);
-    return saw_texts[saw];
-}
-
-bool history_kind_find(struct bytes text, uint8_t *ret)
-{
-    return find(text, kind_texts, HISTORY_KIND_COUNT, ret);
-}
-
-bool history_outcome_find(struct bytes text, uint8_t *ret)
-{
-    return find(text, outcome_texts, HISTORY_OUTCOME_COUNT, ret);
-}
-
-bool history_reason_find(struct bytes text, uint8_t *ret)
-{
-    return find(text, reason_texts, HISTORY_REASON_COUNT, ret);
-}
-
-bool history_saw_find(struct bytes text, uint8_t *ret)
-{
-    return find(text, saw_texts, HISTORY_SAW_COUNT, ret);
 }
 
 uint32_t history_stamp(struct bytes version)

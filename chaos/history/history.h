@@ -187,11 +187,6 @@ static inline const uint64_t *history_list(const struct history *history,
 const char *history_kind_text(enum history_kind kind);
 const char *history_outcome_text(enum history_outcome outcome);
 const char *history_reason_text(enum history_reason reason);
-const char *history_saw_text(enum history_saw saw);
-bool history_kind_find(struct bytes text, uint8_t *ret);
-bool history_outcome_find(struct bytes text, uint8_t *ret);
-bool history_reason_find(struct bytes text, uint8_t *ret);
-bool history_saw_find(struct bytes text, uint8_t *ret);
 
 /* A deletion has no value by which a ledger row could name it. A hash of its version's text does
  * that instead; 0 for an empty text. */

@@ -25,6 +25,10 @@ struct items {
 
 void items_init(struct items *items, const struct history *history);
 void items_deinit(struct items *items);
+/* Loops over the numbers of an item's operations, in the order in which they were sent. */
+#define items_each(op, items, range)                                                               \
+    for (uint32_t op##_nth = (range)->from, op = 0;                                                \
+         op##_nth < (range)->to && ((op) = (items)->order[op##_nth], true); op##_nth++)
 /* NULL if no operation names it. */
 const struct item_range *items_find(const struct items *items, uint16_t table, uint32_t key);
 
@@ -47,6 +51,12 @@ static inline int numbers_order(uint64_t a, uint64_t b)
 {
     return a < b ? -1 : a > b;
 }
+/* The time from one moment to another; 0 if that is not later. */
+static inline uint64_t numbers_since(uint64_t from_ns, uint64_t to_ns)
+{
+    return to_ns > from_ns ? to_ns - from_ns : 0;
+}
+
 static inline void numbers_raise(uint64_t *greatest, uint64_t value)
 {
     *greatest = value > *greatest ? value : *greatest;

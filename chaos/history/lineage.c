@@ -62,9 +62,7 @@ static uint32_t resolve(struct lineage *lineage, struct lineage_item *item, uint
         fault(item, "a write replaced its own value", op, LINEAGE_UNKNOWN);
         return LINEAGE_UNKNOWN;
     }
-    uint64_t by_ns = history_end(op_at(lineage, op));
-    if (by_ns < lineage->nodes[writer].by_ns)
-        lineage->nodes[writer].by_ns = by_ns;
+    numbers_lower(&lineage->nodes[writer].by_ns, history_end(op_at(lineage, op)));
     lineage->nodes[writer].seen_by |= 1ull << (op_at(lineage, op)->region % HISTORY_REGIONS_MAX);
     return writer;
 }
@@ -198,10 +196,8 @@ static void leave(struct lineage *lineage, uint32_t op, uint32_t clock, bool top
         return;
     struct lineage_node *parent = &lineage->nodes[node->parent];
     parent->seen_by |= node->seen_by;
-    if (node->erased_ns < parent->erased_ns)
-        parent->erased_ns = node->erased_ns;
-    if (node->ended_ns < parent->ended_ns)
-        parent->ended_ns = node->ended_ns;
+    numbers_lower(&parent->erased_ns, node->erased_ns);
+    numbers_lower(&parent->ended_ns, node->ended_ns);
     if (outlasts(lineage, op, parent->heir))
         parent->heir = op;
     if (sent_later(lineage, node->latest, parent->latest))
@@ -237,14 +233,12 @@ static void walk(struct lineage *lineage, uint32_t top, uint32_t *clock)
 static void walk_all(struct lineage *lineage, struct lineage_item *item)
 {
     uint32_t clock = 1; /* an enter of 0: never reached */
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t op = lineage->items.order[i];
+    items_each(op, &lineage->items, item->range) {
         const struct lineage_node *node = &lineage->nodes[op];
         if (node->role == LINEAGE_WRITE && node->parent >= LINEAGE_ABSENT)
             walk(lineage, op, &clock);
     }
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t op = lineage->items.order[i];
+    items_each(op, &lineage->items, item->range) {
         struct lineage_node *node = &lineage->nodes[op];
         if (node->role == LINEAGE_WRITE && node->enter == 0)
             fault(item, "writes that were each written over the other", op, node->parent);
@@ -258,8 +252,7 @@ static uint32_t find_final(const struct lineage *lineage, struct lineage_item *i
 {
     uint32_t final = LINEAGE_UNKNOWN, votes = 0;
     bool absent = false;
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t op = lineage->items.order[i];
+    items_each(op, &lineage->items, item->range) {
         const struct history_op *read = op_at(lineage, op);
         if (!read->final || read->kind != HISTORY_READ || read->outcome != HISTORY_OK)
             continue;
@@ -304,8 +297,7 @@ static void crown(struct lineage *lineage, struct lineage_item *item)
             item->root_heir = op;
     }
     mark_heirs(lineage, item->root_heir);
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t op = lineage->items.order[i];
+    items_each(op, &lineage->items, item->range) {
         const struct lineage_node *node = &lineage->nodes[op];
         if (node->role == LINEAGE_WRITE && node->parent == LINEAGE_UNKNOWN)
             mark_heirs(lineage, op);
@@ -335,8 +327,7 @@ static void anchor(struct lineage *lineage, uint32_t top)
 
 static void anchor_all(struct lineage *lineage, const struct lineage_item *item)
 {
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t op = lineage->items.order[i];
+    items_each(op, &lineage->items, item->range) {
         const struct lineage_node *node = &lineage->nodes[op];
         if (node->role == LINEAGE_WRITE && node->parent >= LINEAGE_ABSENT)
             anchor(lineage, op);
@@ -345,8 +336,8 @@ static void anchor_all(struct lineage *lineage, const struct lineage_item *item)
 
 static void find_erased(const struct lineage *lineage, struct lineage_item *item)
 {
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        const struct history_op *op = op_at(lineage, lineage->items.order[i]);
+    items_each(index, &lineage->items, item->range) {
+        const struct history_op *op = op_at(lineage, index);
         if (op->kind != HISTORY_DELETE || op->outcome == HISTORY_FAILED)
             continue;
         item->erased_ns = op->invoke_ns; /* they are in this order */
@@ -360,13 +351,13 @@ static void judge_item(struct lineage *lineage, struct lineage_item *item)
     if (!item->judged)
         return;
     find_erased(lineage, item);
-    for (uint32_t i = item->range->from; i < item->range->to; i++)
-        if (lineage->writers.repeated[lineage->items.order[i]]) {
+    items_each(index, &lineage->items, item->range)
+        if (lineage->writers.repeated[index]) {
             blind(item, "two writes of one value");
             return;
         }
-    for (uint32_t i = item->range->from; i < item->range->to; i++)
-        join_op(lineage, item, lineage->items.order[i]);
+    items_each(index, &lineage->items, item->range)
+        join_op(lineage, item, index);
     plant(lineage, item);
     walk_all(lineage, item);
     if (item->fault)

@@ -63,8 +63,7 @@ static uint64_t last_ns(const struct lineage *lineage, const struct lineage_item
 static void find_links(const struct lineage *lineage, struct lineage_item *item)
 {
     uint64_t until_ns = last_ns(lineage, item);
-    for (uint32_t i = item->range->from; i < item->range->to; i++) {
-        uint32_t op = lineage->items.order[i];
+    items_each(op, &lineage->items, item->range) {
         const struct history_op *at = op_at(lineage, op);
         bool erases_none = at->kind == HISTORY_DELETE && at->outcome == HISTORY_OK &&
                            at->saw == HISTORY_SAW_ABSENT;
@@ -133,9 +132,9 @@ void lineage_settle_ends(struct lineage *lineage, struct lineage_item *item)
         return; /* nothing is left, and no deletion did that: nothing prevails */
     if (item->root_heir != LINEAGE_UNKNOWN)
         settle_tree(lineage, item, item->root_heir);
-    for (uint32_t i = item->range->from; i < item->range->to; i++)
-        if (begins_loose(lineage, lineage->items.order[i]))
-            settle_tree(lineage, item, lineage->items.order[i]);
+    items_each(index, &lineage->items, item->range)
+        if (begins_loose(lineage, index))
+            settle_tree(lineage, item, index);
 }
 
 /* ---- Who stands on whom ---- */

@@ -30,15 +30,10 @@ void verdict_deinit(struct verdict *verdict)
 
 const char *verdict_text(enum verdict_kind kind)
 {
-    switch (kind) {
-    case VERDICT_OK:
-        return "ok";
-    case VERDICT_UNKNOWN:
-        return "unknown";
-    case VERDICT_WRONG:
-        return "wrong";
-    }
-    unreachable();
+    static const char *const texts[] = {
+        [VERDICT_OK] = "ok", [VERDICT_UNKNOWN] = "unknown", [VERDICT_WRONG] = "wrong"};
+    check(kind < array_len(texts));
+    return texts[kind];
 }
 
 uint64_t verdict_get(const struct verdict *verdict, const char *name)
@@ -123,7 +118,7 @@ void verdict_add_op(struct verdict *verdict, uint32_t op)
     for (uint32_t i = 0; i < *count; i++)
         if (ops[i] == op)
             return;
-    if (*count < VERDICT_OPS_MAX)
+    if (*count < VERDICT_OPS_MAX && op < VERDICT_NO_OP_MIN)
         ops[(*count)++] = op;
 }
 

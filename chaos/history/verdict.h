@@ -15,6 +15,10 @@ enum verdict_kind { VERDICT_OK, VERDICT_UNKNOWN, VERDICT_WRONG }; /* the worse, 
 
 enum { VERDICT_FIGURES_MAX = 48, VERDICT_OPS_MAX = 64, VERDICT_MORE_MAX = 9 };
 
+/* Numbers from here on name no operation (ITEMS_NONE, LINEAGE_ABSENT): verdict_add_op skips them.
+ */
+#define VERDICT_NO_OP_MIN (UINT32_MAX - 1)
+
 /* Names are constants such as "lost_count" or "stable_p99_ns"; the unit comes last. UINT64_MAX is
  * for "never". */
 struct verdict_figure {

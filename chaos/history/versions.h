@@ -100,7 +100,7 @@ struct versions {
     bool has_past;           /* the tables took writes before the history's beginning */
     bool goes_on;            /* the program may have written more since the history's end */
     bool conditions_unknown; /* the journal is too old to tell which writes had a condition */
-    bool writes_moved;    /* those of a table that has ended are judged in a relative (family.h) */
+    bool writes_moved;    /* those of a table that has ended are judged in a relative (family.c) */
     bool tombstones_last; /* no tombstone of the history has become old enough to be dropped */
 };
 

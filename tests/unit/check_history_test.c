@@ -31,19 +31,9 @@ static void test_append_and_limits(void **state)
 static void test_names(void **state)
 {
     (void)state;
-    uint8_t found;
-    for (uint8_t i = 0; i < HISTORY_KIND_COUNT; i++) {
-        assert_true(history_kind_find(bytes_text(history_kind_text(i)), &found));
-        assert_int_equal(found, i);
-    }
-    for (uint8_t i = 0; i < HISTORY_REASON_COUNT; i++) {
-        assert_true(history_reason_find(bytes_text(history_reason_text(i)), &found));
-        assert_int_equal(found, i);
-    }
-    assert_true(history_outcome_find(bytes_literal("info"), &found) && found == HISTORY_INFO);
-    assert_true(history_saw_find(bytes_literal("list"), &found) && found == HISTORY_SAW_LIST);
-    assert_false(history_kind_find(bytes_literal("putt"), &found));
-    assert_false(history_saw_find(BYTES_NONE, &found));
+    assert_string_equal(history_kind_text(HISTORY_PUT_IF), "put_if");
+    assert_string_equal(history_outcome_text(HISTORY_INFO), "info");
+    assert_string_equal(history_reason_text(HISTORY_REASON_UNFINISHED), "unfinished");
     assert_true(history_kind_writes(HISTORY_DELETE) && !history_kind_writes(HISTORY_SCAN));
 }
 

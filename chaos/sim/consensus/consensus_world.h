@@ -65,7 +65,7 @@ struct disk { /* what survives */
     bool found;
     struct consensus_hard hard;
     uint64_t base_index, base_term;
-    struct consensus_entry *entries;
+    struct consensus_entry *entries; /* payloads owned */
     uint32_t count, cap;
     uint64_t synced; /* the disk itself records that the log was durable up to here */
     struct items items;

@@ -150,7 +150,7 @@ void sim_fault_begin(struct sim_cluster *cluster, const struct sim_fault *fault)
         if (fault->until_ns > cluster->nodes[fault->a].resume_ns)
             cluster->nodes[fault->a].resume_ns = fault->until_ns;
         break;
-    case SIM_FAULT_REWIND: /* eventual_rewind.c has the batches */
+    case SIM_FAULT_REWIND: /* eventual_loss.c has the batches */
     case SIM_FAULT_KIND_COUNT:
         unreachable();
     }

@@ -4,7 +4,7 @@
  * strong while faults may already strike. Clients run in every data Region under a drawn plan of
  * faults, and then the faults heal. Some runs dissolve the table and make it strong again.
  *
- * consensus_run.h checks the consensus alone. This file checks its owner, the region core, by the
+ * consensus_run.c checks the consensus alone. This file checks its owner, the region core, by the
  * contents of the disks and the answers to clients:
  *
  *   durable on two        before an entry's item is written, and before a client is answered

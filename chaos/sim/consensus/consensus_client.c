@@ -4,6 +4,7 @@
 
 #include "chaos/sim/consensus/consensus_world.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "conflict/base/array.h"
@@ -13,39 +14,22 @@ enum { STEPS_MAX = 200000 };
 
 static void client_again(struct world *world, const struct client *client)
 {
-    struct sim_event event = {.kind = EVENT_CLIENT, .id = (uint64_t)(client - world->clients)};
-    sim_schedule(&world->sim, world->sim.now_ns + draw(world, 0, world->options.think_ns_max),
-                 &event);
+    sim_schedule_in(&world->sim, draw(world, 0, world->options.think_ns_max), EVENT_CLIENT,
+                    (uint64_t)(client - world->clients));
 }
 
 static struct call draw_call(struct world *world)
 {
     struct call call = {.key = (uint8_t)draw(world, 0, KEYS - 1),
                         .argument = (int64_t)world->operation_count + 1};
-    switch (draw(world, 0, 9)) {
-    case 0:
-    case 1:
-    case 2:
-    case 3:
-        call.kind = CALL_READ;
-        break;
-    case 4:
-    case 5:
-        call.kind = CALL_PUT;
-        break;
-    case 6:
-    case 7: { /* if it is what some member, perhaps far behind, believes */
+    static const uint8_t kinds[] = {CALL_READ, CALL_READ, CALL_READ, CALL_READ, CALL_PUT,
+                                    CALL_PUT,  CALL_IF,   CALL_IF,   CALL_ADD,  CALL_DELETE};
+    call.kind = kinds[draw(world, 0, array_len(kinds) - 1)];
+    if (call.kind == CALL_IF) { /* if it is what some member, perhaps far behind, believes */
         const struct item *item = &world->members[draw(world, 0, MEMBERS - 1)].items.at[call.key];
-        call.kind = CALL_IF;
         call.expected_present = item->present;
         call.expected = item->value;
-        break;
-    }
-    case 8:
-        call.kind = CALL_ADD;
-        break;
-    default:
-        call.kind = CALL_DELETE;
+    } else if (call.kind == CALL_DELETE) {
         call.argument = 0;
     }
     return call;
@@ -72,8 +56,8 @@ uint64_t client_call(struct world *world, uint8_t at, uint8_t client, const stru
                                         [CALL_IF] = "put-if",
                                         [CALL_ADD] = "add",
                                         [CALL_DELETE] = "delete"};
-    sim_log_mark(world->sim.log, world->sim.now_ns, at, "%llu: %s key %u",
-                 (unsigned long long)place + 1, names[call->kind], call->key);
+    sim_log_mark(world->sim.log, world->sim.now_ns, at, "%" PRIu64 ": %s key %u", place + 1,
+                 names[call->kind], call->key);
     struct call copy = operation->call;
     if (call->kind != CALL_READ)
         in.bytes = bytes_make(&copy, sizeof(copy));
@@ -108,8 +92,8 @@ static struct operation *returned(struct world *world, uint64_t token, enum fate
                                         [OP_FAILED] = "condition failed",
                                         [OP_NOTHING] = "refused",
                                         [OP_UNKNOWN] = "unknown"};
-    sim_log_mark(world->sim.log, world->sim.now_ns, operation->member, "%llu: %s",
-                 (unsigned long long)token, fates[fate]);
+    sim_log_mark(world->sim.log, world->sim.now_ns, operation->member, "%" PRIu64 ": %s", token,
+                 fates[fate]);
     if (operation->client < CLIENTS_MAX) {
         struct client *client = &world->clients[operation->client];
         check(client->token == token);
@@ -125,14 +109,13 @@ static void acknowledge(struct world *world, struct operation *operation)
     bool write = operation->fate == OP_OK && operation->call.kind != CALL_READ;
     if (operation->version < operation->floor || (write && operation->version == operation->floor))
         violate(world, "an operation did not see what was acknowledged before it",
-                "call %llu on key %u: version %llu, acknowledged %llu",
-                (unsigned long long)operation->call.name, operation->call.key,
-                (unsigned long long)operation->version, (unsigned long long)operation->floor);
+                "call %" PRIu64 " on key %u: version %" PRIu64 ", acknowledged %" PRIu64,
+                operation->call.name, operation->call.key, operation->version, operation->floor);
     if (operation->version > *floor)
         *floor = operation->version;
 }
 
-void client_reply(struct world *world, struct member *member, const struct consensus_effect *effect)
+void client_reply(struct world *world, const struct consensus_effect *effect)
 {
     struct sim_verdict *verdict = world->verdict;
     struct operation *operation;
@@ -168,7 +151,6 @@ void client_reply(struct world *world, struct member *member, const struct conse
         verdict->unknown++;
         break;
     }
-    (void)member;
 }
 
 void client_read(struct world *world, struct member *member, const struct consensus_effect *effect)
@@ -229,8 +211,8 @@ static void judge_failed(struct world *world, const struct operation *operation)
                 memcmp(&world->oracle.at[item->index - 1].items.at[operation->call.key], item,
                        sizeof(*item)) == 0);
     if (holds || !was)
-        violate(world, "a condition failed on an item that never was so", "call %llu",
-                (unsigned long long)operation->call.name);
+        violate(world, "a condition failed on an item that never was so", "call %" PRIu64,
+                operation->call.name);
 }
 
 static void judge_key(struct world *world, uint8_t key)

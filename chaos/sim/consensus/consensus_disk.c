@@ -106,7 +106,7 @@ static void disk_do(struct world *world, struct member *member, const struct que
     oracle_write(world, member, write->hard_set ? &before : NULL);
 }
 
-void disk_take(struct world *world, struct member *member, const struct consensus_effect *effect)
+void disk_take(struct member *member, const struct consensus_effect *effect)
 {
     check(member->queue_len < WRITES_MAX);
     if (!member->queue)
@@ -125,7 +125,6 @@ void disk_take(struct world *world, struct member *member, const struct consensu
     write->entries = xcalloc(from->entry_count, sizeof(*write->entries));
     for (uint32_t i = 0; i < from->entry_count; i++)
         copy_entry(&write->entries[i], &from->entries[i]);
-    (void)world;
 }
 
 void disk_sync(struct world *world, struct member *member)

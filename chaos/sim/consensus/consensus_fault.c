@@ -4,6 +4,7 @@
 
 #include "chaos/sim/consensus/consensus_world.h"
 #include "conflict/base/alloc.h"
+#include <inttypes.h>
 
 static const char *fault_name(enum sim_consensus_fault_kind kind)
 {
@@ -224,9 +225,9 @@ static void describe(const struct consensus_fault *fault, struct buf *to)
         fault->kind == CONSENSUS_FAULT_DELAY)
         buf_printf(to, " and %u", fault->b);
     if (fault->kind == CONSENSUS_FAULT_DELAY)
-        buf_printf(to, "  %llu ms", (unsigned long long)(fault->amount / ms));
+        buf_printf(to, "  %" PRIu64 " ms", (fault->amount / ms));
     if (fault->kind == CONSENSUS_FAULT_SLOW_DISK)
-        buf_printf(to, "  %llu times", (unsigned long long)fault->amount);
+        buf_printf(to, "  %" PRIu64 " times", fault->amount);
 }
 
 void faults_record(const struct world *world, struct sim_record *record)

@@ -5,6 +5,7 @@
 
 #include "chaos/sim/consensus/consensus_world.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "conflict/base/array.h"
@@ -58,9 +59,9 @@ static void do_apply(struct world *world, struct member *member,
                      const struct consensus_effect *effect)
 {
     if (effect->index != member->applied + 1)
-        violate(world, "entries are not applied one by one", "member %u: %llu after %llu",
-                member->index, (unsigned long long)effect->index,
-                (unsigned long long)member->applied);
+        violate(world, "entries are not applied one by one",
+                "member %u: %" PRIu64 " after %" PRIu64, member->index, effect->index,
+                member->applied);
     if (effect->entry.kind == CONSENSUS_WRITE) {
         struct payload payload;
         check(effect->entry.payload.len == sizeof(payload));
@@ -154,8 +155,8 @@ static void on_role(struct world *world, struct member *member)
     member->serving = status.serving;
     world->verdict->elections += status.role == CONSENSUS_LEADER && !status.serving;
     if (status.role == CONSENSUS_LEADER && !status.serving)
-        sim_log_mark(world->sim.log, world->sim.now_ns, member->index, "leads, term %llu",
-                     (unsigned long long)status.term);
+        sim_log_mark(world->sim.log, world->sim.now_ns, member->index, "leads, term %" PRIu64,
+                     status.term);
     SOMETIMES_IF(&world->sim, CARETAKER,
                  status.role == CONSENSUS_LEADER && !is_data(world, member->index));
 }
@@ -287,7 +288,7 @@ static void perform(struct world *world, struct member *member,
 {
     switch (effect->kind) {
     case CONSENSUS_PERSIST:
-        disk_take(world, member, effect);
+        disk_take(member, effect);
         break;
     case CONSENSUS_SEND:
         oracle_frame(world, member, effect->bytes);
@@ -303,7 +304,7 @@ static void perform(struct world *world, struct member *member,
         do_apply(world, member, effect);
         break;
     case CONSENSUS_REPLY:
-        client_reply(world, member, effect);
+        client_reply(world, effect);
         break;
     case CONSENSUS_READ_OK:
         client_read(world, member, effect);

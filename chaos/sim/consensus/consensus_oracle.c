@@ -18,17 +18,13 @@
 
 #include "conflict/base/array.h"
 #include "witness/consensus_wire.h"
+#include <inttypes.h>
 
 void oracle_deinit(struct oracle_log *oracle)
 {
     free(oracle->at);
     free(oracle->leaders);
     free(oracle->fates);
-}
-
-static unsigned long long number(uint64_t value)
-{
-    return (unsigned long long)value;
 }
 
 static uint8_t *grown(uint8_t *at, uint64_t *cap, uint64_t index)
@@ -47,9 +43,9 @@ void oracle_fate(struct world *world, uint64_t name, uint8_t fate)
     struct oracle_log *oracle = &world->oracle;
     oracle->fates = grown(oracle->fates, &oracle->fates_cap, name);
     if (oracle->fates[name] == FATE_COMMITTED && fate == FATE_COMMITTED)
-        violate(world, "one proposal became two entries", "call %llu", number(name));
+        violate(world, "one proposal became two entries", "call %" PRIu64, name);
     else if (oracle->fates[name] && oracle->fates[name] != fate)
-        violate(world, "what was refused for good was committed", "call %llu", number(name));
+        violate(world, "what was refused for good was committed", "call %" PRIu64, name);
     oracle->fates[name] = fate;
 }
 
@@ -75,8 +71,8 @@ static void check_copies(struct world *world, const struct member *by, uint64_t 
     /* With a disk harmed in this run, the copy that was counted may be the one that was harmed. */
     if (copies < 2 - world->oracle.disks_harmed)
         violate(world, "a committed entry has too few durable copies",
-                "member %u commits %llu of term %llu with %d", by->index, number(index),
-                number(term), copies);
+                "member %u commits %" PRIu64 " of term %" PRIu64 " with %d", by->index, index, term,
+                copies);
 }
 
 static void oracle_add(struct world *world, struct member *member,
@@ -101,7 +97,7 @@ static void oracle_add(struct world *world, struct member *member,
     if (!items_evaluate(&added->items, &added->payload.call, &right) ||
         memcmp(&right, &added->payload, sizeof(right)) != 0)
         violate(world, "a write was evaluated on other items than those before it",
-                "entry %llu, call %llu", number(entry->index), number(added->payload.call.name));
+                "entry %" PRIu64 ", call %" PRIu64, entry->index, added->payload.call.name);
     items_apply(&added->items, &added->payload, entry->index, entry->origin);
     oracle_fate(world, added->payload.call.name, FATE_COMMITTED);
 }
@@ -117,8 +113,8 @@ static void check_entry(struct world *world, struct member *member,
         same = memcmp(&known->payload, entry->payload.at, sizeof(known->payload)) == 0;
     if (!same)
         violate(world, "two members committed different entries at one index",
-                "member %u: %llu of term %llu, not %llu", member->index, number(entry->index),
-                number(entry->term), number(known->term));
+                "member %u: %" PRIu64 " of term %" PRIu64 ", not %" PRIu64, member->index,
+                entry->index, entry->term, known->term);
 }
 
 static void see_commits(struct world *world, struct member *member,
@@ -133,8 +129,8 @@ static void see_commits(struct world *world, struct member *member,
             entry = disk->entries[i - disk->base_index - 1];
         if (!consensus_entry_at(member->core, i, &entry) && !cut) {
             if (i > world->oracle.count)
-                violate(world, "a snapshot holds what nobody committed", "member %u: %llu",
-                        member->index, number(i));
+                violate(world, "a snapshot holds what nobody committed", "member %u: %" PRIu64,
+                        member->index, i);
             continue;
         }
         if (i == world->oracle.count + 1)
@@ -146,8 +142,8 @@ static void see_commits(struct world *world, struct member *member,
         else if (i <= world->oracle.count)
             check_entry(world, member, &entry);
         else
-            violate(world, "a commit leaves a gap", "member %u: %llu after %llu", member->index,
-                    number(i), number(world->oracle.count));
+            violate(world, "a commit leaves a gap", "member %u: %" PRIu64 " after %" PRIu64,
+                    member->index, i, world->oracle.count);
     }
 }
 
@@ -158,8 +154,8 @@ void oracle_applied(struct world *world, struct member *member)
     if (member->applied == 0 || member->applied > oracle->count)
         return;
     if (memcmp(&oracle->at[member->applied - 1].items, &member->items, sizeof(member->items)) != 0)
-        violate(world, "items differ at an equal index", "member %u at %llu", member->index,
-                number(member->applied));
+        violate(world, "items differ at an equal index", "member %u at %" PRIu64, member->index,
+                member->applied);
 }
 
 /* ---- Leaders ---- */
@@ -171,7 +167,7 @@ static void see_leader(struct world *world, struct member *member,
     oracle->leaders = grown(oracle->leaders, &oracle->terms_cap, now->term);
     uint8_t known = oracle->leaders[now->term];
     if (known && known != member->index + 1)
-        violate(world, "two leaders in one term", "term %llu: %u and %u", number(now->term),
+        violate(world, "two leaders in one term", "term %" PRIu64 ": %u and %u", now->term,
                 known - 1, member->index);
     oracle->leaders[now->term] = (uint8_t)(member->index + 1);
     for (uint64_t i = 1; i <= oracle->count; i++) {
@@ -182,8 +178,8 @@ static void see_leader(struct world *world, struct member *member,
             continue;
         if (!consensus_term_at(member->core, i, &term) || term != oracle->at[i - 1].term) {
             violate(world, "a new leader lacks what is committed",
-                    "member %u, term %llu, entry %llu of term %llu", member->index,
-                    number(now->term), number(i), number(oracle->at[i - 1].term));
+                    "member %u, term %" PRIu64 ", entry %" PRIu64 " of term %" PRIu64,
+                    member->index, now->term, i, oracle->at[i - 1].term);
             return;
         }
     }
@@ -213,8 +209,8 @@ void oracle_frame(struct world *world, struct member *member, struct bytes frame
 {
     struct consensus_status status = consensus_status(member->core);
     if (status.term > member->disk.hard.term)
-        violate(world, "a message left before its term was durable", "member %u, term %llu",
-                member->index, number(status.term));
+        violate(world, "a message left before its term was durable", "member %u, term %" PRIu64,
+                member->index, status.term);
     if (status.standing == CONSENSUS_FULL)
         return;
     struct consensus_message m;
@@ -232,8 +228,8 @@ void oracle_write(struct world *world, struct member *member, const struct conse
         bool changed = before->term == disk->hard.term && before->voted_for != CONSENSUS_NOBODY &&
                        before->voted_for != disk->hard.voted_for;
         if (changed || disk->hard.term < before->term)
-            violate(world, "a vote was taken back", "member %u term %llu", member->index,
-                    number(disk->hard.term));
+            violate(world, "a vote was taken back", "member %u term %" PRIu64, member->index,
+                    disk->hard.term);
     }
     if (is_data(world, member->index))
         return;
@@ -245,8 +241,8 @@ void oracle_write(struct world *world, struct member *member, const struct conse
         if (is_data(world, other->index) && there->found &&
             there->hard.standing == CONSENSUS_FULL && !there->damaged && last < disk->base_index)
             violate(world, "the witness dropped what a data member lacks",
-                    "it begins after %llu, member %u ends at %llu", number(disk->base_index), i,
-                    number(last));
+                    "it begins after %" PRIu64 ", member %u ends at %" PRIu64, disk->base_index, i,
+                    last);
     }
 }
 
@@ -270,8 +266,8 @@ void oracle_isolation(struct world *world)
         }
         uint64_t since = world->sim.now_ns - member->isolated_since;
         if (now.term > member->isolated_term + 1)
-            violate(world, "a member that hears nobody moves its term", "member %u: %llu to %llu",
-                    i, number(member->isolated_term), number(now.term));
+            violate(world, "a member that hears nobody moves its term",
+                    "member %u: %" PRIu64 " to %" PRIu64, i, member->isolated_term, now.term);
         if (since > 15 * world->config.election_ns && now.role == CONSENSUS_LEADER && !now.quiet)
             violate(world, "a member that hears nobody leads", "member %u", i);
     }

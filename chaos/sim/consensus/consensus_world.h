@@ -134,7 +134,6 @@ struct member {
     struct consensus_status seen;
     uint64_t isolated_since; /* 0: not */
     uint64_t isolated_term;
-    bool isolated_leader;
 };
 
 /* ---- The observer ---- */
@@ -281,7 +280,7 @@ void member_crash(struct world *world, struct member *member);
 void member_event(struct world *world, const struct sim_event *event);
 
 /* consensus_disk.c */
-void disk_take(struct world *world, struct member *member, const struct consensus_effect *effect);
+void disk_take(struct member *member, const struct consensus_effect *effect);
 void disk_sync(struct world *world, struct member *member);
 void disk_synced(struct world *world, struct member *member);
 void disk_crash(struct world *world, struct member *member);
@@ -306,8 +305,7 @@ void oracle_deinit(struct oracle_log *oracle);
 
 /* consensus_client.c */
 void client_event(struct world *world, uint64_t index);
-void client_reply(struct world *world, struct member *member,
-                  const struct consensus_effect *effect);
+void client_reply(struct world *world, const struct consensus_effect *effect);
 void client_read(struct world *world, struct member *member, const struct consensus_effect *effect);
 void clients_crashed(struct world *world, struct member *member);
 void clients_judge(struct world *world);

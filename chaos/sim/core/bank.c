@@ -96,10 +96,7 @@ static struct op *sum(const struct bank_call *call, struct arena *arena)
 static struct op *touch(const struct bank_call *call, struct arena *arena)
 {
     struct op *op = workload_op_new(arena, OP_UPDATE_ITEM);
-    op->keys = arena_new(arena, struct op_key);
-    op->key_count = 1;
-    op->keys->table_name = op->table_name;
-    op->keys->attributes = account_key(arena, call->home, call->from);
+    workload_give_keys(op, 1)->attributes = account_key(arena, call->home, call->from);
     workload_give_value(op, ":w", workload_number(arena, call->number));
     workload_give_update(op, "SET w = :w");
     workload_give_condition(op, "attribute_exists(n)");

@@ -56,7 +56,7 @@ static void timer_run(struct sim_cluster *cluster, const struct sim_event *event
         node->timer_at_ns = UINT64_MAX;
     if (region_deadline(node->core) <= cluster->sim.now_ns) {
         struct region_input in = {.kind = REGION_TIMEOUT};
-        sim_node_step(cluster, event->node, &in);
+        sim_cluster_input(cluster, event->node, &in);
     } else {
         timer_set(cluster, event->node);
     }
@@ -69,7 +69,7 @@ struct closing {
 
 /* Effects that would step a core, this one or another, wait until this step's output has been used
  * up. */
-void sim_node_step(struct sim_cluster *cluster, uint32_t index, struct region_input *in)
+void sim_cluster_input(struct sim_cluster *cluster, uint32_t index, struct region_input *in)
 {
     struct sim_node *node = &cluster->nodes[index];
     in->more = sim_turns_more(&cluster->turns, in->kind == REGION_TIMEOUT);
@@ -185,7 +185,7 @@ void sim_cluster_start(struct sim_cluster *cluster, uint32_t index)
     node->timer_at_ns = UINT64_MAX;
     node->core = region_new(&config);
     struct region_input in = {.kind = REGION_START};
-    sim_node_step(cluster, index, &in);
+    sim_cluster_input(cluster, index, &in);
     for (uint32_t i = 0; i < cluster->node_count; i++) {
         if (i == index)
             continue;
@@ -238,7 +238,8 @@ static void end(struct sim_cluster *cluster, uint32_t index, bool whole)
 
 void sim_cluster_crash(struct sim_cluster *cluster, uint32_t index)
 {
-    end(cluster, index, false);
+    if (cluster->nodes[index].core)
+        end(cluster, index, false);
 }
 
 void sim_cluster_end(struct sim_cluster *cluster, uint32_t index)
@@ -266,12 +267,7 @@ bool sim_cluster_paused(const struct sim_cluster *cluster, uint32_t index)
 void sim_cluster_request(struct sim_cluster *cluster, uint32_t node, uint64_t token, struct op *op)
 {
     struct region_input in = {.kind = REGION_REQUEST, .token = token, .op = op};
-    sim_node_step(cluster, node, &in);
-}
-
-void sim_cluster_input(struct sim_cluster *cluster, uint32_t node, struct region_input *in)
-{
-    sim_node_step(cluster, node, in);
+    sim_cluster_input(cluster, node, &in);
 }
 
 static void event_run(struct sim_cluster *cluster, const struct sim_event *event)
@@ -281,40 +277,17 @@ static void event_run(struct sim_cluster *cluster, const struct sim_event *event
         sim_schedule(&cluster->sim, cluster->nodes[event->node].resume_ns, event);
         return;
     }
-    switch (event->kind) {
-    case EVENT_FRAME:
-        sim_message_arrive(cluster, event);
-        break;
-    case EVENT_CONNECT:
-        sim_stream_connect(cluster, event);
-        break;
-    case EVENT_SYNCED:
-        sim_sync_end(cluster, event);
-        break;
-    case EVENT_READ:
-        sim_read_done(cluster, event);
-        break;
-    case EVENT_TIMER:
-        timer_run(cluster, event);
-        break;
-    case EVENT_CALL:
-        sim_call_arrive(cluster, event);
-        break;
-    case EVENT_CALL_REPLY:
-        sim_call_done(cluster, event, false);
-        break;
-    case EVENT_LISTED:
-        sim_on_demand_list(cluster);
-        break;
-    case EVENT_STARTED:
-        sim_on_demand_started(cluster, event);
-        break;
-    case EVENT_CALL_LATE:
-        sim_call_done(cluster, event, true);
-        break;
-    default:
+    static void (*const handlers[])(struct sim_cluster *, const struct sim_event *) = {
+        [EVENT_FRAME] = sim_message_arrive,  [EVENT_CONNECT] = sim_stream_connect,
+        [EVENT_SYNCED] = sim_sync_end,       [EVENT_READ] = sim_read_done,
+        [EVENT_TIMER] = timer_run,           [EVENT_CALL] = sim_call_arrive,
+        [EVENT_CALL_REPLY] = sim_call_done,  [EVENT_CALL_LATE] = sim_call_done,
+        [EVENT_LISTED] = sim_on_demand_list, [EVENT_STARTED] = sim_on_demand_started,
+    };
+    if (event->kind < SIM_USER)
+        handlers[event->kind](cluster, event);
+    else
         cluster->event(cluster->context, event);
-    }
 }
 
 void sim_cluster_run(struct sim_cluster *cluster, uint64_t until_ns, bool (*stop)(void *context))

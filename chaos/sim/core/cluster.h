@@ -121,7 +121,6 @@ struct sim_cluster {
     /* A sync was to fail. True: the owner has ended the process; else it has not failed. */
     bool (*sync_failed)(void *context, uint32_t node);
     void *context;
-    uint64_t messages, lost, repeated, reordered, resets;
 };
 
 enum { SIM_USER = 100 }; /* event kinds below are the cluster's own */
@@ -136,7 +135,7 @@ void sim_cluster_deinit(struct sim_cluster *cluster);
 void sim_cluster_start(struct sim_cluster *cluster, uint32_t node);
 /* A random part of what was not synced, from the front, is kept all the same; the rest is lost.
  * Operations under way never reply. */
-void sim_cluster_crash(struct sim_cluster *cluster, uint32_t node);
+void sim_cluster_crash(struct sim_cluster *cluster, uint32_t node); /* if it runs */
 /* The process alone ends: all that it had handed to its disk is there. */
 void sim_cluster_end(struct sim_cluster *cluster, uint32_t node);
 /* An empty disk in the place of a dead node's. */
@@ -174,5 +173,11 @@ struct store_rows sim_store_range(struct store *store, struct bytes begin, struc
 /* All rows of one kind; and those of one table among them. */
 struct store_rows sim_store_rows(struct store *store, enum keyspace_tag tag);
 struct store_rows sim_store_table_rows(struct store *store, enum keyspace_tag tag, uint32_t table);
+
+/* The item's own key, in the key of its row. */
+static inline struct bytes sim_store_item_key(struct bytes row_key)
+{
+    return bytes_make(row_key.at + KEYSPACE_ITEM_PREFIX, row_key.len - KEYSPACE_ITEM_PREFIX);
+}
 
 #endif

@@ -21,7 +21,6 @@ enum {
 };
 
 /* cluster.c */
-void sim_node_step(struct sim_cluster *cluster, uint32_t index, struct region_input *in);
 uint32_t sim_node_find(const struct sim_cluster *cluster, uint16_t region);
 uint64_t sim_draw_between(struct sim_cluster *cluster, uint64_t low, uint64_t high);
 bool sim_draw(struct sim_cluster *cluster, uint64_t one_in);
@@ -52,12 +51,12 @@ void sim_call_send(struct sim_cluster *cluster, uint32_t caller,
 void sim_call_arrive(struct sim_cluster *cluster, const struct sim_event *event);
 void sim_call_reply(struct sim_cluster *cluster, uint32_t callee,
                     const struct region_effect *effect);
-void sim_call_done(struct sim_cluster *cluster, const struct sim_event *event, bool failed);
+void sim_call_done(struct sim_cluster *cluster, const struct sim_event *event);
 
 /* sim_on_demand.c */
 bool sim_node_is_known(const struct sim_cluster *cluster, uint32_t node);
 void sim_on_demand_want(struct sim_cluster *cluster, uint32_t node, uint16_t region);
-void sim_on_demand_list(struct sim_cluster *cluster);
+void sim_on_demand_list(struct sim_cluster *cluster, const struct sim_event *event);
 void sim_on_demand_started(struct sim_cluster *cluster, const struct sim_event *event);
 
 /* sim_note.c: takes an effect into the hash of the run. */

@@ -6,8 +6,10 @@
 #include <stdlib.h>
 
 #include "chaos/sim/core/cluster.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/record.h"
+#include "region/table/description_wire.h"
 
 typedef const char *derived_rules(struct derived_batch *batch);
 
@@ -25,9 +27,9 @@ struct bytes derived_before(struct derived_batch *batch, struct bytes key)
     return rows.count > 0 ? bytes_copy(&batch->memory, rows.at[0].value) : BYTES_NONE;
 }
 
-struct store_rows derived_range(struct derived_batch *batch, struct bytes begin, struct bytes end)
+/* Copies rows, so that they outlive the next read. */
+static struct store_rows keep(struct derived_batch *batch, struct store_rows rows)
 {
-    struct store_rows rows = sim_store_range(batch->store, begin, end);
     /* The store's own are valid until its next read. */
     struct store_row *kept = arena_array(&batch->memory, struct store_row, rows.count);
     for (uint32_t i = 0; i < rows.count; i++)
@@ -35,6 +37,17 @@ struct store_rows derived_range(struct derived_batch *batch, struct bytes begin,
                                      bytes_copy(&batch->memory, rows.at[i].value)};
     rows.at = kept;
     return rows;
+}
+
+struct store_rows derived_range(struct derived_batch *batch, struct bytes begin, struct bytes end)
+{
+    return keep(batch, sim_store_range(batch->store, begin, end));
+}
+
+struct store_rows derived_table_rows(struct derived_batch *batch, enum keyspace_tag tag,
+                                     uint32_t table)
+{
+    return keep(batch, sim_store_table_rows(batch->store, tag, table));
 }
 
 /* The first row by key that is not below `key`. */
@@ -136,6 +149,24 @@ const char *derived_check(struct sim_cluster *cluster, uint32_t node, struct byt
     const char *wrong = NULL;
     for (uint32_t i = 0; i < array_len(rules) && !wrong; i++)
         wrong = rules[i](&batch);
+    arena_deinit(&batch.memory);
+    return wrong;
+}
+
+const char *derived_unrest(struct sim_cluster *cluster, uint32_t node,
+                           derived_table_rules *rules_of_table)
+{
+    struct derived_batch batch = {
+        .cluster = cluster, .node = node, .store = cluster->nodes[node].store};
+    struct store_rows rows = keep(&batch, sim_store_rows(batch.store, KEYSPACE_TABLE));
+    const char *wrong = NULL;
+    for (uint32_t i = 0; i < rows.count && !wrong; i++) {
+        cleanup(description_deinit) struct description d = {0};
+        bool whole = description_decode(rows.at[i].value, true, &d);
+        check(whole);
+        if (!d.dropped)
+            wrong = rules_of_table(&batch, &d);
+    }
     arena_deinit(&batch.memory);
     return wrong;
 }

@@ -12,6 +12,7 @@
  * The functions below read rows as they lie on the disk. They ask the region core nothing. */
 
 #include "chaos/sim/core/cluster.h"
+#include "region/table/description.h"
 
 /* One operation of the batch. */
 struct derived_row {
@@ -52,6 +53,13 @@ struct bytes derived_before(struct derived_batch *batch, struct bytes key);
 struct bytes derived_after(struct derived_batch *batch, struct bytes key);
 /* The rows that the store holds before the batch from `begin` on, below `end`. */
 struct store_rows derived_range(struct derived_batch *batch, struct bytes begin, struct bytes end);
+struct store_rows derived_table_rows(struct derived_batch *batch, enum keyspace_tag tag,
+                                     uint32_t table);
+
+/* Judges each table of a node that should be at rest. Returns what is wrong, or NULL. */
+typedef const char *derived_table_rules(struct derived_batch *batch, const struct description *d);
+const char *derived_unrest(struct sim_cluster *cluster, uint32_t node,
+                           derived_table_rules *rules_of_table);
 
 /* ---- The sets of rules: each is in a file of its own, and is called for every batch ---- */
 
@@ -59,10 +67,10 @@ struct store_rows derived_range(struct derived_batch *batch, struct bytes begin,
 const char *derived_index(struct derived_batch *batch);
 /* What keeps the indexes of a node from being at rest: built, equal to their tables, and nothing
  * left of dropped ones. NULL: nothing does. */
-const char *derived_index_unrest(struct sim_cluster *cluster, uint32_t node);
+const char *derived_index_unrest(struct derived_batch *batch, const struct description *d);
 /* derived_expiry.c: deletions by Time to Live, and the expired items that are left; NULL: none. */
 const char *derived_expiry(struct derived_batch *batch);
-const char *derived_expiry_unrest(struct sim_cluster *cluster, uint32_t node);
+const char *derived_expiry_unrest(struct derived_batch *batch, const struct description *d);
 /* derived_history.c: records of streams. */
 const char *derived_history(struct derived_batch *batch);
 /* derived_transaction.c: transactions and their tokens. */

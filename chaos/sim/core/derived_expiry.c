@@ -52,13 +52,11 @@ const char *derived_expiry(struct derived_batch *batch)
 /* The time that Regions have to look, to delete, and to tell the others. */
 enum { SLACK_MS = 3000 };
 
-static const char *table_unrest(struct derived_batch *batch, const struct description *d,
-                                uint64_t due_s)
+const char *derived_expiry_unrest(struct derived_batch *batch, const struct description *d)
 {
-    struct buf begin cleanup(buf_deinit) = {0}, end cleanup(buf_deinit) = {0};
-    struct store_rows items =
-        derived_range(batch, keyspace_item(&begin, d->table.number, BYTES_NONE),
-                      keyspace_item(&end, d->table.number + 1, BYTES_NONE));
+    uint64_t wall_ms = sim_cluster_wall_ms(batch->cluster, batch->node);
+    uint64_t due_s = (wall_ms - batch->cluster->config.expiry_takeover_ms - SLACK_MS) / MS_PER_S;
+    struct store_rows items = derived_table_rows(batch, KEYSPACE_ITEM, d->table.number);
     for (uint32_t i = 0; i < items.count; i++) {
         struct record record;
         uint64_t second;
@@ -67,23 +65,4 @@ static const char *table_unrest(struct derived_batch *batch, const struct descri
             return "an item that has expired is never deleted";
     }
     return NULL;
-}
-
-const char *derived_expiry_unrest(struct sim_cluster *cluster, uint32_t node)
-{
-    struct derived_batch batch = {
-        .cluster = cluster, .node = node, .store = cluster->nodes[node].store};
-    static const uint8_t begin = KEYSPACE_TABLE, end = KEYSPACE_TABLE + 1;
-    uint64_t wall_ms = sim_cluster_wall_ms(cluster, node);
-    uint64_t due_s = (wall_ms - cluster->config.expiry_takeover_ms - SLACK_MS) / MS_PER_S;
-    const char *wrong = NULL;
-    arena_init(&batch.memory);
-    struct store_rows rows = derived_range(&batch, bytes_make(&begin, 1), bytes_make(&end, 1));
-    for (uint32_t i = 0; i < rows.count && !wrong; i++) {
-        cleanup(description_deinit) struct description d = {0};
-        if (description_decode(rows.at[i].value, true, &d) && !d.dropped)
-            wrong = table_unrest(&batch, &d, due_s);
-    }
-    arena_deinit(&batch.memory);
-    return wrong;
 }

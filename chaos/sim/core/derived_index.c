@@ -261,8 +261,7 @@ static const char *check_entries(struct look *look)
 static const char *check_passed(struct look *look, const struct store_row *row)
 {
     struct record record;
-    struct bytes key =
-        bytes_make(row->key.at + KEYSPACE_ITEM_PREFIX, row->key.len - KEYSPACE_ITEM_PREFIX);
+    struct bytes key = sim_store_item_key(row->key);
     if (derived_find(look->batch, row->key) || is_counted(&look->before, key) ||
         !is_counted(&look->after, key) || !record_decode_body(row->value, &record))
         return NULL;
@@ -360,10 +359,7 @@ static uint32_t table_of_row(const struct derived_row *row)
 /* Most tables have none, and descriptions take time to read. */
 static bool has_index(struct derived_batch *batch, uint32_t table)
 {
-    struct buf begin cleanup(buf_deinit) = {0}, end cleanup(buf_deinit) = {0};
-    struct bytes from = keyspace_index_state(&begin, table, 0);
-    struct bytes to = keyspace_index_state(&end, table + 1, 0);
-    bool found = derived_range(batch, from, to).count > 0;
+    bool found = sim_store_table_rows(batch->store, KEYSPACE_INDEX_STATE, table).count > 0;
     for (uint32_t i = 0; i < batch->row_count && !found; i++)
         found = batch->rows[i].key.at[0] == KEYSPACE_INDEX_STATE;
     return found;
@@ -395,17 +391,14 @@ const char *derived_index(struct derived_batch *batch)
 static const char *index_unrest(struct look *look)
 {
     struct buf begin cleanup(buf_deinit) = {0}, end cleanup(buf_deinit) = {0};
-    struct store_rows items =
-        derived_range(look->batch, keyspace_item(&begin, look->table, BYTES_NONE),
-                      keyspace_item(&end, look->table + 1, BYTES_NONE));
+    struct store_rows items = derived_table_rows(look->batch, KEYSPACE_ITEM, look->table);
     struct store_rows entries =
         derived_range(look->batch, keyspace_index(&begin, look->table, look->number, BYTES_NONE),
                       keyspace_index(&end, look->table, look->number + 1, BYTES_NONE));
     uint32_t count = 0;
     for (uint32_t i = 0; i < items.count; i++) {
         struct record record;
-        struct bytes key = bytes_make(items.at[i].key.at + KEYSPACE_ITEM_PREFIX,
-                                      items.at[i].key.len - KEYSPACE_ITEM_PREFIX);
+        struct bytes key = sim_store_item_key(items.at[i].key);
         if (!record_decode_body(items.at[i].value, &record))
             return "a row cannot be read";
         struct entry entry = entry_of(look, key, record.item);
@@ -420,12 +413,10 @@ static const char *index_unrest(struct look *look)
                : "an index has entries that no item has";
 }
 
-static const char *table_unrest(struct derived_batch *batch, const struct description *d)
+const char *derived_index_unrest(struct derived_batch *batch, const struct description *d)
 {
-    struct buf begin cleanup(buf_deinit) = {0}, end cleanup(buf_deinit) = {0};
     uint32_t table = d->table.number, built = 0;
-    struct store_rows rows = derived_range(batch, keyspace_index_state(&begin, table, 0),
-                                           keyspace_index_state(&end, table + 1, 0));
+    struct store_rows rows = derived_table_rows(batch, KEYSPACE_INDEX_STATE, table);
     for (uint32_t i = 0; i < rows.count; i++) {
         struct bytes key = rows.at[i].key;
         struct look look = {.batch = batch,
@@ -448,23 +439,4 @@ static const char *table_unrest(struct derived_batch *batch, const struct descri
     }
     uint32_t expected = d->table.schema->index_count + (d->table.schema->expiry.len > 0);
     return built == expected ? NULL : "an index is not there";
-}
-
-const char *derived_index_unrest(struct sim_cluster *cluster, uint32_t node)
-{
-    struct derived_batch batch = {
-        .cluster = cluster, .node = node, .store = cluster->nodes[node].store};
-    static const uint8_t begin = KEYSPACE_TABLE, end = KEYSPACE_TABLE + 1;
-    const char *wrong = NULL;
-    arena_init(&batch.memory);
-    struct store_rows rows = derived_range(&batch, bytes_make(&begin, 1), bytes_make(&end, 1));
-    for (uint32_t i = 0; i < rows.count && !wrong; i++) {
-        cleanup(description_deinit) struct description d = {0};
-        bool whole = description_decode(rows.at[i].value, true, &d);
-        check(whole);
-        if (!d.dropped)
-            wrong = table_unrest(&batch, &d);
-    }
-    arena_deinit(&batch.memory);
-    return wrong;
 }

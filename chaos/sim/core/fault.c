@@ -26,29 +26,13 @@ static const char *sim_fault_name(enum sim_fault_kind kind)
 static int64_t draw_amount(struct rng *rng, enum sim_fault_kind kind)
 {
     int64_t sign = rng_one_in(rng, 2) ? 1 : -1;
-    switch (kind) {
-    case SIM_FAULT_DELAY:
+    if (kind == SIM_FAULT_DELAY)
         return (int64_t)rng_between(rng, 1 * ms, 800 * ms);
-    case SIM_FAULT_CLOCK_OFFSET:
-        /* Mostly within the clock's own limit, sometimes an hour. */
+    if (kind == SIM_FAULT_CLOCK_OFFSET) /* mostly within the clock's own limit, sometimes an hour */
         return sign * (int64_t)(rng_one_in(rng, 8) ? 3600000 : rng_between(rng, 1, 2000));
-    case SIM_FAULT_CLOCK_RATE:
+    if (kind == SIM_FAULT_CLOCK_RATE)
         return sign * (int64_t)rng_between(rng, 100, 200000);
-    case SIM_FAULT_DISK_SLOW:
-        return (int64_t)rng_between(rng, 2, 100);
-    case SIM_FAULT_CRASH:
-    case SIM_FAULT_CUT:
-    case SIM_FAULT_PARTITION:
-    case SIM_FAULT_ISOLATE:
-    case SIM_FAULT_DISK_FULL:
-    case SIM_FAULT_PAUSE:
-    case SIM_FAULT_LOSE_DISK:
-    case SIM_FAULT_DAMAGE:
-    case SIM_FAULT_REWIND:
-    case SIM_FAULT_KIND_COUNT:
-        break;
-    }
-    return 0;
+    return kind == SIM_FAULT_DISK_SLOW ? (int64_t)rng_between(rng, 2, 100) : 0;
 }
 
 void sim_plan_draw(struct sim_plan *plan, struct rng *rng, uint32_t nodes, uint64_t from_ns,
@@ -104,16 +88,12 @@ void sim_fault_begin(struct sim_cluster *cluster, const struct sim_fault *fault)
 {
     switch (fault->kind) {
     case SIM_FAULT_CRASH:
-        if (cluster->nodes[fault->a].core)
-            sim_cluster_crash(cluster, fault->a);
-        break;
     case SIM_FAULT_LOSE_DISK:
     case SIM_FAULT_DAMAGE:
-        if (cluster->nodes[fault->a].core)
-            sim_cluster_crash(cluster, fault->a);
+        sim_cluster_crash(cluster, fault->a);
         if (fault->kind == SIM_FAULT_DAMAGE)
             damage_log(cluster, fault->a);
-        else
+        else if (fault->kind == SIM_FAULT_LOSE_DISK)
             sim_cluster_lose_disk(cluster, fault->a);
         break;
     case SIM_FAULT_CUT:

@@ -86,7 +86,7 @@ void sim_sync_end(struct sim_cluster *cluster, const struct sim_event *event)
         in.id = node->queue[node->syncing_count - 1].id;
         sim_queue_apply(cluster, event->node, node->syncing_count);
     }
-    sim_node_step(cluster, event->node, &in);
+    sim_cluster_input(cluster, event->node, &in);
     if (node->core)
         sim_sync_begin(cluster, event->node);
 }
@@ -142,7 +142,7 @@ void sim_read_done(struct sim_cluster *cluster, const struct sim_event *event)
     node->reads[i] = node->reads[--node->reads_len];
     struct region_input in = {
         .kind = REGION_READ_DONE, .id = event->id, .rows = &read.rows, .outcome = read.outcome};
-    sim_node_step(cluster, event->node, &in);
+    sim_cluster_input(cluster, event->node, &in);
     arena_deinit(&read.memory);
 }
 

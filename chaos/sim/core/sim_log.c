@@ -93,19 +93,19 @@ void sim_log_name_stream(struct bytes message, char ret[SIM_LOG_TEXT_MAX])
 static void name_consensus(const struct consensus_message *m, char ret[SIM_LOG_TEXT_MAX])
 {
     const char *name = consensus_message_name(m->kind);
-    unsigned long long term = m->term, index = m->index, commit = m->commit;
+    uint64_t term = m->term, index = m->index, commit = m->commit;
     switch (m->kind) {
     case MESSAGE_APPEND:
-        snprintf(ret, SIM_LOG_TEXT_MAX, "%s t%llu %llu+%u c%llu", name, term,
-                 (unsigned long long)m->prev_index, m->entry_count, commit);
+        snprintf(ret, SIM_LOG_TEXT_MAX, "%s t%" PRIu64 " %" PRIu64 "+%u c%" PRIu64, name, term,
+                 m->prev_index, m->entry_count, commit);
         break;
     case MESSAGE_APPEND_RESPONSE:
-        snprintf(ret, SIM_LOG_TEXT_MAX, "%s t%llu %s d%llu", "AppendResp", term,
-                 m->ok ? "ok" : "no", (unsigned long long)m->durable);
+        snprintf(ret, SIM_LOG_TEXT_MAX, "%s t%" PRIu64 " %s d%" PRIu64, "AppendResp", term,
+                 m->ok ? "ok" : "no", m->durable);
         break;
     case MESSAGE_VOTE_RESPONSE:
     case MESSAGE_PRE_VOTE_RESPONSE:
-        snprintf(ret, SIM_LOG_TEXT_MAX, "%s t%llu %s",
+        snprintf(ret, SIM_LOG_TEXT_MAX, "%s t%" PRIu64 " %s",
                  m->kind == MESSAGE_VOTE_RESPONSE ? "VoteResp" : "PreVoteResp", term,
                  m->granted ? "yes" : "no");
         break;
@@ -113,14 +113,14 @@ static void name_consensus(const struct consensus_message *m, char ret[SIM_LOG_T
     case MESSAGE_PROPOSE_RESPONSE:
     case MESSAGE_SNAPSHOT:
     case MESSAGE_SNAPSHOT_RESPONSE:
-        snprintf(ret, SIM_LOG_TEXT_MAX, "%s t%llu i%llu", name, term, index);
+        snprintf(ret, SIM_LOG_TEXT_MAX, "%s t%" PRIu64 " i%" PRIu64, name, term, index);
         break;
     case MESSAGE_PRE_VOTE:
     case MESSAGE_VOTE:
     case MESSAGE_PROPOSE:
     case MESSAGE_READ_INDEX:
     case MESSAGE_TIMEOUT_NOW:
-        snprintf(ret, SIM_LOG_TEXT_MAX, "%s t%llu", name, term);
+        snprintf(ret, SIM_LOG_TEXT_MAX, "%s t%" PRIu64, name, term);
         break;
     }
 }

@@ -28,7 +28,7 @@ static void tell(struct sim_cluster *cluster, uint32_t node, uint32_t other,
         return;
     struct region_input in = {
         .kind = kind, .peer = cluster->nodes[other].region, .channel = channel};
-    sim_node_step(cluster, node, &in);
+    sim_cluster_input(cluster, node, &in);
 }
 
 void sim_stream_end(struct sim_cluster *cluster, uint32_t from, uint32_t to, bool groups)
@@ -107,7 +107,6 @@ static void schedule(struct sim_cluster *cluster, struct sim_stream *stream, boo
     uint64_t at = cluster->sim.now_ns + way->delay_ns;
     uint64_t *clear = &stream->clear_ns[forward];
     if (way->overtakes || sim_draw(cluster, cluster->conditions.reorder_one_in)) {
-        cluster->reordered++;
         stream->broken = true;
     } else if (at < *clear) {
         at = *clear;
@@ -118,7 +117,6 @@ static void schedule(struct sim_cluster *cluster, struct sim_stream *stream, boo
     if (cluster->sim.log)
         log_message(cluster, event, at, false, sim_channel_groups((enum region_channel)event->id));
     if (way->repeated || sim_draw(cluster, cluster->conditions.repeat_one_in)) {
-        cluster->repeated++;
         sim_schedule(&cluster->sim,
                      at + sim_draw_between(cluster, 0, cluster->conditions.delay_ns_max), event);
     }
@@ -137,7 +135,6 @@ void sim_message_send(struct sim_cluster *cluster, uint32_t sender,
     const struct sim_stream *link = &cluster->streams[from][to];
     if (!stream->up)
         return;
-    cluster->messages++;
     check(!groups || forward);
     struct sim_event event = {
         .kind = EVENT_FRAME,
@@ -149,18 +146,13 @@ void sim_message_send(struct sim_cluster *cluster, uint32_t sender,
         .generation = stream->generation,
         .bytes = effect->bytes,
     };
-    if (link->cut || sim_draw(cluster, cluster->conditions.loss_one_in)) {
-        cluster->lost++;
-        stream->broken = true;
-        if (cluster->sim.log)
-            log_message(cluster, &event, cluster->sim.now_ns, true, groups);
-        return;
-    }
-    if (!groups)
+    struct sim_travel way = {.lost =
+                                 link->cut || sim_draw(cluster, cluster->conditions.loss_one_in)};
+    if (!way.lost && !groups)
         note_stream(cluster, stream, forward, effect->bytes);
-    struct sim_travel way = travel(cluster, sender, receiver, effect->bytes.len);
+    if (!way.lost)
+        way = travel(cluster, sender, receiver, effect->bytes.len);
     if (way.lost) {
-        cluster->lost++;
         stream->broken = true;
         if (cluster->sim.log)
             log_message(cluster, &event, cluster->sim.now_ns + way.delay_ns, true, groups);
@@ -180,7 +172,6 @@ void sim_message_arrive(struct sim_cluster *cluster, const struct sim_event *eve
     if (!stream->up || stream->generation != event->generation || !cluster->nodes[event->node].core)
         return;
     if (sim_draw(cluster, cluster->conditions.reset_one_in)) {
-        cluster->resets++;
         sim_stream_end(cluster, from, to, groups);
         return;
     }
@@ -190,7 +181,7 @@ void sim_message_arrive(struct sim_cluster *cluster, const struct sim_event *eve
         .channel = channel,
         .bytes = event->bytes,
     };
-    sim_node_step(cluster, event->node, &in);
+    sim_cluster_input(cluster, event->node, &in);
 }
 
 void sim_cluster_cut(struct sim_cluster *cluster, uint32_t from, uint32_t to, bool cut)
@@ -258,7 +249,7 @@ void sim_call_arrive(struct sim_cluster *cluster, const struct sim_event *event)
                  event->id,
         .bytes = event->bytes,
     };
-    sim_node_step(cluster, event->node, &in);
+    sim_cluster_input(cluster, event->node, &in);
 }
 
 void sim_call_reply(struct sim_cluster *cluster, uint32_t callee,
@@ -294,12 +285,14 @@ static bool call_take(struct sim_node *node, uint64_t id)
     return false;
 }
 
-void sim_call_done(struct sim_cluster *cluster, const struct sim_event *event, bool failed)
+void sim_call_done(struct sim_cluster *cluster, const struct sim_event *event)
 {
     struct sim_node *node = &cluster->nodes[event->node];
     if (!node->core || node->generation != event->generation || !call_take(node, event->id))
         return;
-    struct region_input in = {
-        .kind = REGION_CALL_DONE, .id = event->id, .bytes = event->bytes, .failed = failed};
-    sim_node_step(cluster, event->node, &in);
+    struct region_input in = {.kind = REGION_CALL_DONE,
+                              .id = event->id,
+                              .bytes = event->bytes,
+                              .failed = event->kind == EVENT_CALL_LATE};
+    sim_cluster_input(cluster, event->node, &in);
 }

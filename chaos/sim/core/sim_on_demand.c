@@ -41,8 +41,9 @@ void sim_on_demand_want(struct sim_cluster *cluster, uint32_t node, uint16_t reg
     schedule_soon(cluster, &(struct sim_event){.kind = EVENT_LISTED, .node = node});
 }
 
-void sim_on_demand_list(struct sim_cluster *cluster)
+void sim_on_demand_list(struct sim_cluster *cluster, const struct sim_event *event)
 {
+    (void)event;
     uint32_t newcomer = newcomer_of(cluster);
     if (!cluster->newcomer_unknown)
         return;
@@ -53,7 +54,7 @@ void sim_on_demand_list(struct sim_cluster *cluster)
         struct region_input in = {.kind = REGION_PEER_ADD, .peer = cluster->nodes[newcomer].region};
         if (!cluster->nodes[i].core)
             continue; /* its next start knows the newcomer */
-        sim_node_step(cluster, i, &in);
+        sim_cluster_input(cluster, i, &in);
         schedule_soon(cluster, &(struct sim_event){.kind = EVENT_STARTED,
                                                    .node = i,
                                                    .generation = cluster->nodes[i].generation});
@@ -66,5 +67,5 @@ void sim_on_demand_started(struct sim_cluster *cluster, const struct sim_event *
     struct region_input in = {.kind = REGION_PEER_STARTED,
                               .peer = cluster->nodes[newcomer_of(cluster)].region};
     if (node->core && node->generation == event->generation)
-        sim_node_step(cluster, event->node, &in);
+        sim_cluster_input(cluster, event->node, &in);
 }

@@ -73,8 +73,8 @@ static void client_call(struct run *run, uint32_t index)
     client->call.acknowledged_before = run->acknowledged[client->node][client->call.key_index];
     client->busy = true;
     client->token = ++run->next_token << 8 | index;
-    sim_log_mark(run->cluster.sim.log, run->cluster.sim.now_ns, client->node, "%llu: %s key %u",
-                 (unsigned long long)run->next_writer, op_name(client->call.op->kind),
+    sim_log_mark(run->cluster.sim.log, run->cluster.sim.now_ns, client->node,
+                 "%" PRIu64 ": %s key %u", run->next_writer, op_name(client->call.op->kind),
                  client->call.key_index);
     sim_cluster_request(&run->cluster, client->node, client->token, client->call.op);
 }
@@ -121,8 +121,8 @@ static void client_replied(struct run *run, uint32_t index, struct op *op)
 {
     struct sim_client *client = &run->clients[index];
     client->busy = false;
-    sim_log_mark(run->cluster.sim.log, run->cluster.sim.now_ns, client->node, "%llu: %s",
-                 (unsigned long long)client->call.writer,
+    sim_log_mark(run->cluster.sim.log, run->cluster.sim.now_ns, client->node, "%" PRIu64 ": %s",
+                 client->call.writer,
                  op->result.error == API_OK ? "done" : api_error_name(op->result.error));
     if (op->result.error == API_OK) {
         if (client->call.kind == WORKLOAD_GET)
@@ -157,7 +157,6 @@ static void control_later(struct run *run, uint64_t after_ns)
 static void control_request(struct run *run, struct op *op)
 {
     run->control_busy = true;
-    run->control_op = op;
     run->control_token = ++run->next_token << 8 | CONTROL_CLIENT;
     sim_cluster_request(&run->cluster, 0, run->control_token, op);
 }
@@ -335,9 +334,14 @@ void eventual_settle(struct run *run, uint64_t bound, bool tombstones_gone)
 /* ---- One run ---- */
 
 /* What only a core can tell that has happened, it tells in fixed words. */
-static void note_line(struct run *run, const char *line)
+static void note_line(void *context, enum trace_level level, const char *line)
 {
+    struct run *run = context;
     struct sim *sim = &run->cluster.sim;
+    (void)level;
+    if (run->replay->trace)
+        fprintf(stderr, "%10.6f node %u: %s\n", (double)sim->now_ns / 1e9, run->cluster.stepping,
+                line);
     run->log_cut |= strstr(line, "the log is over its bound and was cut") != NULL;
     run->loss_warned |= strstr(line, "writes may be lost") != NULL;
     SOMETIMES_IF(sim, SNAPSHOT, strstr(line, "snapshot taken in") != NULL);
@@ -346,21 +350,6 @@ static void note_line(struct run *run, const char *line)
     SOMETIMES_IF(sim, MEMBER_EXPIRED,
                  run->log_cut && run->joined == run->cluster.node_count &&
                      strstr(line, "sending a snapshot") != NULL);
-}
-
-static void listen(void *context, enum trace_level level, const char *line)
-{
-    (void)level;
-    note_line(context, line);
-}
-
-static void trace_line(void *context, enum trace_level level, const char *line)
-{
-    struct run *run = context;
-    (void)level;
-    note_line(run, line);
-    fprintf(stderr, "%10.6f node %u: %s\n", (double)run->cluster.sim.now_ns / 1e9,
-            run->cluster.stepping, line);
 }
 
 static void run_init(struct run *run, const struct sim_replay *replay, struct sim_verdict *verdict)
@@ -383,7 +372,7 @@ static void run_init(struct run *run, const struct sim_replay *replay, struct si
                                                : rng_one_in(&shape, 2) ? 2000
                                                                        : 1 << 20;
     run->cluster.config.trace = run->cluster.config.replication.trace =
-        (struct trace){trace ? trace_line : listen, run, trace ? TRACE_DEBUG : TRACE_INFO};
+        (struct trace){note_line, run, trace ? TRACE_DEBUG : TRACE_INFO};
     run->cluster.replied = replied;
     run->cluster.persisted = eventual_persisted;
     run->cluster.underived = replay->unjudged ? NULL : eventual_underived;

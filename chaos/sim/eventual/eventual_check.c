@@ -27,24 +27,13 @@ void eventual_underived(void *context, uint32_t node, const char *violation)
 
 /* ---- What became durable ---- */
 
-/* The number that workload.c writes into every item as attribute "w". */
-static void oracle_learn(struct run *run, const struct record *record, uint32_t node)
-{
-    oracle_hold(run->oracle, record, workload_writer(record->item), node);
-}
-
-struct bytes eventual_item_key(struct bytes row_key)
-{
-    return bytes_make(row_key.at + KEYSPACE_ITEM_PREFIX, row_key.len - KEYSPACE_ITEM_PREFIX);
-}
-
 bool eventual_row_record(struct bytes key, struct bytes value, struct record *ret)
 {
     if (key.at[0] == KEYSPACE_LOG)
         return record_decode_log(value, ret, NULL);
     if (key.at[0] != KEYSPACE_ITEM || !record_decode_body(value, ret))
         return false;
-    ret->key = eventual_item_key(key);
+    ret->key = sim_store_item_key(key);
     return true;
 }
 
@@ -121,15 +110,15 @@ void eventual_persisted(void *context, uint32_t node, struct bytes batch, bool d
         if (operation == STORE_DELETE) {
             check_trim(run, node, key);
             if (key.at[0] == KEYSPACE_ITEM && run->cluster.sim.now_ns <= run->shared_ns)
-                oracle_forget(run->oracle, eventual_item_key(key));
+                oracle_forget(run->oracle, sim_store_item_key(key));
             else if (key.at[0] == KEYSPACE_ITEM)
-                oracle_settle(run->oracle, eventual_item_key(key), node);
+                oracle_settle(run->oracle, sim_store_item_key(key), node);
             SOMETIMES_IF(&run->cluster.sim, TOMBSTONE_PURGED, key.at[0] == KEYSPACE_ITEM);
             continue;
         }
         struct record record;
         if (eventual_row_record(key, value, &record))
-            oracle_learn(run, &record, node);
+            oracle_hold(run->oracle, &record, workload_writer(record.item), node);
         else if (key.at[0] == KEYSPACE_LEDGER_ROW && key.at[1] == LEDGER_LOST)
             eventual_ledger_persisted(run, node, value);
     }
@@ -204,7 +193,7 @@ const char *eventual_node_differs(struct run *run, uint32_t node, bool tombstone
         struct record record;
         if (!record_decode_body(rows.at[i].value, &record))
             return "a row cannot be read";
-        struct bytes key = eventual_item_key(rows.at[i].key);
+        struct bytes key = sim_store_item_key(rows.at[i].key);
         const struct oracle_record *last = oracle_last(run->oracle, key);
         if (!last)
             return "a replica holds a key that nobody wrote";
@@ -273,9 +262,9 @@ const char *eventual_difference(struct run *run, bool tombstones_gone)
     for (uint32_t i = 0; i < run->cluster.node_count; i++) {
         const char *difference = eventual_node_differs(run, i, tombstones_gone);
         if (!difference)
-            difference = derived_index_unrest(&run->cluster, i);
+            difference = derived_unrest(&run->cluster, i, derived_index_unrest);
         if (!difference)
-            difference = derived_expiry_unrest(&run->cluster, i);
+            difference = derived_unrest(&run->cluster, i, derived_expiry_unrest);
         if (!difference)
             difference = eventual_ledger_difference(run, i);
         if (difference)

@@ -38,8 +38,7 @@ static void tell(struct loss *loss, uint32_t node)
 
 static void crash(struct run *run, uint32_t node)
 {
-    if (run->cluster.nodes[node].core)
-        sim_cluster_crash(&run->cluster, node);
+    sim_cluster_crash(&run->cluster, node);
     eventual_node_died(run, node);
 }
 

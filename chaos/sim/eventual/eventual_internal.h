@@ -108,12 +108,10 @@ struct run {
     struct rng loss_rng;      /* which, and when */
     bool lost[SIM_NODES_MAX]; /* has begun on an empty disk */
     uint32_t joined;          /* nodes that are replicas, from 0 */
-    uint32_t control_step;    /* what control does next */
     uint64_t late_join_ns;    /* when the last replica is added */
     struct arena control_arena;
     bool control_busy;
     uint64_t control_token;
-    struct op *control_op;
     struct settings_client settings;
     struct denial_client *denial; /* eventual_denial.c; NULL: the run has none */
     uint64_t shared_ns;           /* what became durable before was written to a regional table */
@@ -132,8 +130,6 @@ void eventual_settle(struct run *run, uint64_t bound, bool tombstones_gone);
 void eventual_violate(struct run *run, const char *violation);
 /* The cluster's `persisted`: keeps the books, and looks at what is deleted. */
 void eventual_persisted(void *context, uint32_t node, struct bytes batch, bool durable);
-/* An item row's key within its table; there is one table. */
-struct bytes eventual_item_key(struct bytes row_key);
 /* The record in an item row or a log row; false for any other row. */
 bool eventual_row_record(struct bytes key, struct bytes value, struct record *ret);
 void eventual_underived(void *context, uint32_t node, const char *violation);

@@ -60,8 +60,7 @@ bool eventual_loss_survivable(struct run *run, uint32_t node)
 
 void eventual_lose_disk(struct run *run, uint32_t node)
 {
-    if (run->cluster.nodes[node].core)
-        sim_cluster_crash(&run->cluster, node);
+    sim_cluster_crash(&run->cluster, node);
     /* The ledger outlives one disk. A second one may hold the last copy of a row. */
     if (run->verdict->disks_lost > 0)
         eventual_check_ledger(run, node);
@@ -161,7 +160,7 @@ static void write_again(struct run *run, uint32_t node, struct bytes batch)
     struct record record;
     while (store_batch_take(&batch, &operation, &key, &value)) {
         if (operation == STORE_DELETE && key.at[0] == KEYSPACE_ITEM)
-            oracle_settle(run->oracle, eventual_item_key(key), node);
+            oracle_settle(run->oracle, sim_store_item_key(key), node);
         else if (eventual_row_record(key, value, &record) &&
                  oracle_has(run->oracle, record.key, record.version))
             oracle_hold(run->oracle, &record, workload_writer(record.item), node);
@@ -173,8 +172,7 @@ static void write_again(struct run *run, uint32_t node, struct bytes batch)
 void eventual_rewind(struct run *run, const struct sim_fault *fault)
 {
     uint32_t node = fault->a;
-    if (run->cluster.nodes[node].core)
-        sim_cluster_crash(&run->cluster, node);
+    sim_cluster_crash(&run->cluster, node);
     struct buf batches = run->pasts[node].batches;
     run->pasts[node].batches = (struct buf){0};
     uint64_t writes_lost = run->verdict->writes_lost, lost_before = oracle_lost_count(run->oracle);

@@ -314,7 +314,7 @@ static uint32_t find_stored(const struct home_oracle *oracle, struct bytes key, 
     struct record record;
     for (uint32_t i = eventual_row_record(key, value, &record) ? oracle->write_count : 0; i-- > 0;)
         if (version_compare(oracle->writes[i].version, record.version) == 0 &&
-            oracle->writes[i].key_hash == key_hash64(eventual_item_key(key)))
+            oracle->writes[i].key_hash == key_hash64(sim_store_item_key(key)))
             return i;
     return oracle->write_count;
 }

@@ -204,9 +204,7 @@ static void tally(struct batch *batch)
 
 static bool is_same_again(struct batch *batch, const struct sim_replay *replay)
 {
-    uint64_t hash = batch->trial->hash, events = batch->trial->events;
-    trial_run(batch->subject, replay, false, 0, batch->trial);
-    if (batch->trial->hash == hash && batch->trial->events == events)
+    if (trial_repeats(batch->subject, replay, batch->trial))
         return true;
     snprintf(batch->trial->violation, sizeof(batch->trial->violation),
              "two runs of one seed differ");

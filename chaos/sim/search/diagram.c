@@ -38,26 +38,17 @@ struct drawing {
     uint64_t end_ns;
 };
 
-static void text(struct buf *to, const char *from)
+static void text(struct buf *to, const char *from, const char *closing)
 {
-    for (; *from; from++) {
-        switch (*from) {
-        case '<':
-            buf_append_text(to, "&lt;");
-            break;
-        case '>':
-            buf_append_text(to, "&gt;");
-            break;
-        case '&':
-            buf_append_text(to, "&amp;");
-            break;
-        case '"':
-            buf_append_text(to, "&quot;");
-            break;
-        default: /* XML knows no control characters, and what we write is ASCII */
-            buf_append_u8(to, *from < ' ' || *from > '~' ? '?' : (uint8_t)*from);
-        }
+    static const char *const entities[UINT8_MAX + 1] = {
+        ['<'] = "&lt;", ['>'] = "&gt;", ['&'] = "&amp;", ['"'] = "&quot;"};
+    for (const uint8_t *at = (const uint8_t *)from; *at; at++) {
+        if (entities[*at])
+            buf_append_text(to, entities[*at]);
+        else /* XML knows no control characters, and what we write is ASCII */
+            buf_append_u8(to, *at < ' ' || *at > '~' ? '?' : *at);
     }
+    buf_append_text(to, closing);
 }
 
 /* ---- What is shown ---- */
@@ -157,21 +148,19 @@ static void draw_head(struct drawing *drawing, uint32_t width, uint32_t height)
                "viewBox=\"0 0 %u %u\" font-family=\"ui-monospace, monospace\" font-size=\"11\" "
                "role=\"img\">\n<title>",
                width, height, width, height);
-    text(to, of->title);
-    buf_append_text(to, "</title>\n<defs>\n"
-                        "<marker id=\"head\" viewBox=\"0 0 8 8\" refX=\"8\" refY=\"4\" "
-                        "markerWidth=\"8\" markerHeight=\"8\" orient=\"auto\">"
-                        "<path d=\"M0,0L8,4L0,8z\"/></marker>\n"
-                        "<pattern id=\"fault\" width=\"5\" height=\"5\" "
-                        "patternUnits=\"userSpaceOnUse\" patternTransform=\"rotate(45)\">"
-                        "<rect width=\"5\" height=\"5\" fill=\"#fff\"/>"
-                        "<rect width=\"2\" height=\"5\" fill=\"#555\"/></pattern>\n</defs>\n");
+    text(to, of->title,
+         "</title>\n<defs>\n"
+         "<marker id=\"head\" viewBox=\"0 0 8 8\" refX=\"8\" refY=\"4\" "
+         "markerWidth=\"8\" markerHeight=\"8\" orient=\"auto\">"
+         "<path d=\"M0,0L8,4L0,8z\"/></marker>\n"
+         "<pattern id=\"fault\" width=\"5\" height=\"5\" "
+         "patternUnits=\"userSpaceOnUse\" patternTransform=\"rotate(45)\">"
+         "<rect width=\"5\" height=\"5\" fill=\"#fff\"/>"
+         "<rect width=\"2\" height=\"5\" fill=\"#555\"/></pattern>\n</defs>\n");
     buf_printf(to, "<rect width=\"%u\" height=\"%u\" fill=\"#fff\"/>\n", width, height);
     buf_append_text(to, "<text x=\"12\" y=\"24\" font-size=\"15\" font-weight=\"bold\">");
-    text(to, of->title);
-    buf_append_text(to, "</text>\n<text x=\"12\" y=\"44\">");
-    text(to, of->violation ? of->violation : "no violation");
-    buf_append_text(to, "</text>\n");
+    text(to, of->title, "</text>\n<text x=\"12\" y=\"44\">");
+    text(to, of->violation ? of->violation : "no violation", "</text>\n");
 }
 
 static void draw_lanes(struct drawing *drawing, uint32_t bottom)
@@ -182,8 +171,7 @@ static void draw_lanes(struct drawing *drawing, uint32_t bottom)
                    "<path d=\"M%u,%uV%u\" stroke=\"#000\"/>\n"
                    "<text x=\"%u\" y=\"%u\" text-anchor=\"middle\" font-weight=\"bold\">",
                    x_of(i), TOP - 16, bottom, x_of(i), TOP - 22);
-        text(to, drawing->of->lanes[i]);
-        buf_append_text(to, "</text>\n");
+        text(to, drawing->of->lanes[i], "</text>\n");
     }
 }
 
@@ -206,15 +194,13 @@ static void draw_faults(struct drawing *drawing)
                    "<rect x=\"%u\" y=\"%u\" width=\"%u\" height=\"%u\" fill=\"url(#fault)\" "
                    "stroke=\"#000\"><title>",
                    x, top, BAND, bottom - top);
-        text(to, fault->text);
-        buf_append_text(to, "</title></rect>\n");
+        text(to, fault->text, "</title></rect>\n");
         buf_printf(to,
                    "<text class=\"fault\" transform=\"translate(%u,%u) rotate(-90)\" "
                    "text-anchor=\"end\" font-size=\"9\" stroke=\"#fff\" stroke-width=\"3\" "
                    "paint-order=\"stroke\">",
                    x + BAND - 3, top + 2);
-        text(to, fault->text);
-        buf_append_text(to, "</text>\n");
+        text(to, fault->text, "</text>\n");
     }
 }
 
@@ -251,8 +237,7 @@ static void draw_label(struct drawing *drawing, uint32_t index)
                "paint-order=\"stroke\">",
                right ? x + 9 : x - 9, mark ? y + 4 : y - 2, right ? "start" : "end",
                mark ? " font-weight=\"bold\"" : "");
-    text(to, entry->text);
-    buf_append_text(to, "</text>\n");
+    text(to, entry->text, "</text>\n");
 }
 
 static void draw_times(struct drawing *drawing)
@@ -274,8 +259,7 @@ static void draw_end(struct drawing *drawing, uint32_t y, uint32_t width)
                    "<path d=\"M12,%uH%u\" stroke=\"#000\" stroke-width=\"3\"/>\n"
                    "<text x=\"12\" y=\"%u\" font-weight=\"bold\">%.4f s: ",
                    y, width - 12, y + 16, (double)drawing->end_ns / 1e9);
-        text(to, drawing->of->violation);
-        buf_append_text(to, "</text>\n");
+        text(to, drawing->of->violation, "</text>\n");
     }
     buf_append_text(to, "</svg>\n");
 }

@@ -70,14 +70,6 @@ static struct share_command command_of(const struct seeds_options *options,
     return command;
 }
 
-static bool is_same_again(const struct subject *subject, const struct sim_replay *replay,
-                          struct trial *trial)
-{
-    uint64_t hash = trial->hash, events = trial->events;
-    trial_run(subject, replay, false, 0, trial);
-    return trial->hash == hash && trial->events == events;
-}
-
 static void run_subject(struct seeds *seeds, const struct subject *subject,
                         struct worker_turn *turn)
 {
@@ -96,7 +88,7 @@ static void run_subject(struct seeds *seeds, const struct subject *subject,
         memcpy(run->figures, trial->measured, sizeof(run->figures));
         memcpy(run->reasons, trial->reasons, sizeof(run->reasons));
     }
-    if (run->result == OUTCOME_PASS && batch->twice && !is_same_again(subject, &replay, trial)) {
+    if (run->result == OUTCOME_PASS && batch->twice && !trial_repeats(subject, &replay, trial)) {
         run->result = OUTCOME_WRONG;
         run->verdict = "two runs of one seed differ";
     } else if ((run->result == OUTCOME_WRONG || run->result == OUTCOME_SLOW) && batch->whole &&

@@ -48,9 +48,7 @@ static void run_world(const struct sim_world *world, const struct sim_replay *re
     to->violated = result.violation != NULL;
     snprintf(to->violation, sizeof(to->violation), "%s", result.violation ? result.violation : "");
     snprintf(to->key, sizeof(to->key), "%s", to->violation);
-    if (result.detail.len)
-        snprintf(to->detail, sizeof(to->detail), "%.*s", (int)result.detail.len,
-                 (const char *)result.detail.at);
+    snprintf(to->detail, sizeof(to->detail), "%s", buf_text(&result.detail));
     to->hash = result.hash;
     to->events = result.events;
     to->virtual_ns = result.virtual_ns;
@@ -108,12 +106,10 @@ static void run_scenario(const struct subject *subject, const struct sim_replay 
         to->unwritten =
             !simulate_report(&outcome, subject->scenario_file, subject->again, subject->report);
     print_expects(&outcome, &text);
-    snprintf(to->detail, sizeof(to->detail), "%.*s", (int)text.len,
-             text.len ? (const char *)text.at : "");
+    snprintf(to->detail, sizeof(to->detail), "%s", buf_text(&text));
     buf_reset(&text);
     make_key(&outcome, &text);
-    snprintf(to->key, sizeof(to->key), "%d %.*s", (int)outcome.exit, (int)text.len,
-             text.len ? (const char *)text.at : "");
+    snprintf(to->key, sizeof(to->key), "%d %s", (int)outcome.exit, buf_text(&text));
     snprintf(to->violation, sizeof(to->violation), "%s", outcome.verdict);
     if (subject->of_share)
         share_figures_measure(&outcome, to->measured, to->reasons);
@@ -182,4 +178,12 @@ void trial_run(const struct subject *subject, const struct sim_replay *replay, b
         note_abort(ret, WTERMSIG(status));
     else if (WEXITSTATUS(status) != 0) /* a sanitizer's word */
         note_abort(ret, SIGABRT);
+}
+
+bool trial_repeats(const struct subject *subject, const struct sim_replay *replay,
+                   struct trial *trial)
+{
+    uint64_t hash = trial->hash, events = trial->events;
+    trial_run(subject, replay, false, 0, trial);
+    return trial->hash == hash && trial->events == events;
 }

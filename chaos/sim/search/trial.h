@@ -53,6 +53,9 @@ struct trial *trial_free(struct trial *trial);
 /* replay's log and told are set here. logged: messages up to until_ns are kept. */
 void trial_run(const struct subject *subject, const struct sim_replay *replay, bool logged,
                uint64_t until_ns, struct trial *ret);
+/* Runs a trial once more, and tells whether it has the same hash and as many events. */
+bool trial_repeats(const struct subject *subject, const struct sim_replay *replay,
+                   struct trial *trial);
 
 /* *replay fails as `failed` tells; it is made smaller in place, and *failed becomes that run. */
 void minimise(const struct subject *subject, struct sim_replay *replay, struct trial *failed);

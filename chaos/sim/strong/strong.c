@@ -279,11 +279,6 @@ static bool is_regional(struct strong_run *run)
     return run->phase == PHASE_REGIONAL && strong_control_done(run);
 }
 
-static bool is_idle(struct strong_run *run)
-{
-    return strong_clients_idle(run);
-}
-
 /* No disk is still at what it was given when it was slow. */
 static bool is_synced(struct strong_run *run)
 {
@@ -308,7 +303,8 @@ static void clients_go(struct strong_run *run)
 static void clients_stop(struct strong_run *run)
 {
     run->clients_stopped = true;
-    run_until(run, 60 * second, is_idle, "a request is never answered", "after all was healed");
+    run_until(run, 60 * second, strong_clients_idle, "a request is never answered",
+              "after all was healed");
     run_until(run, 10 * second, is_synced, "a disk is always busy", "after all was healed");
 }
 
@@ -318,7 +314,7 @@ static void ask(struct strong_run *run, uint32_t node, enum sim_strong_kind kind
 {
     for (uint32_t attempt = 1; !violated(run); attempt++) {
         strong_client_ask(run, node, kind, key);
-        run_until(run, 10 * second, is_idle, "a request is not answered", "in peace");
+        run_until(run, 10 * second, strong_clients_idle, "a request is not answered", "in peace");
         const struct op_result *result = &run->clients[node].request.op->result;
         if (result->error == API_OK)
             return;

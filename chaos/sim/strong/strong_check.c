@@ -119,7 +119,6 @@ static void note_entry(struct strong_run *run, uint32_t node, uint32_t partition
         !strong_payload_decode(entry->payload, &payload) || !strong_payload_writes(&payload))
         return;
     seen->item_hash = hash_of(payload.key, payload.item);
-    seen->removes = payload.kind == STRONG_DELETE;
     if (sim_strong_item(payload.item, NULL, &seen->writer))
         note_index(strong_writer_at(run, seen->writer), partition, entry->index);
 }
@@ -149,8 +148,7 @@ static void note_log_row(struct strong_run *run, uint32_t node, struct bytes row
 static void note_item(struct strong_run *run, uint32_t node, struct bytes row_key,
                       struct bytes value, bool durable)
 {
-    struct bytes key =
-        bytes_make(row_key.at + KEYSPACE_ITEM_PREFIX, row_key.len - KEYSPACE_ITEM_PREFIX);
+    struct bytes key = sim_store_item_key(row_key);
     struct record record;
     int64_t number;
     uint64_t writer;
@@ -316,8 +314,7 @@ const char *strong_miscount(struct strong_run *run, uint32_t node)
     uint64_t items[PARTITIONS_MAX] = {0}, sizes[PARTITIONS_MAX] = {0}, all = 0;
     struct store_rows rows = rows_of(run, node, KEYSPACE_ITEM);
     for (uint32_t i = 0; i < rows.count; i++) {
-        struct bytes key = bytes_make(rows.at[i].key.at + KEYSPACE_ITEM_PREFIX,
-                                      rows.at[i].key.len - KEYSPACE_ITEM_PREFIX);
+        struct bytes key = sim_store_item_key(rows.at[i].key);
         uint32_t partition = key_partition(key, run->cluster.config.partitions_per_table);
         struct record record;
         if (!record_decode_body(rows.at[i].value, &record) || record.kind != RECORD_PUT)
@@ -333,9 +330,8 @@ const char *strong_miscount(struct strong_run *run, uint32_t node)
         check(partition_meta_decode(rows.at[i].value, &meta));
         if (meta.items != items[partition] || meta.bytes != sizes[partition]) {
             trace_emit(&run->cluster.config.trace, TRACE_DEBUG,
-                       "node %u counts %llu items of partition %u, and has %llu", node,
-                       (unsigned long long)meta.items, partition,
-                       (unsigned long long)items[partition]);
+                       "node %u counts %" PRIu64 " items of partition %u, and has %" PRIu64, node,
+                       meta.items, partition, items[partition]);
             return "a partition's counts are not those of its rows";
         }
     }
@@ -351,7 +347,7 @@ const char *strong_difference(struct strong_run *run)
         if (!wrong)
             wrong = strong_miscount(run, node);
         if (!wrong)
-            wrong = derived_index_unrest(&run->cluster, node);
+            wrong = derived_unrest(&run->cluster, node, derived_index_unrest);
         if (wrong)
             return wrong;
         for (uint32_t p = 0; p < run->cluster.config.partitions_per_table; p++) {

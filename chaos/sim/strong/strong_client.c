@@ -44,18 +44,18 @@ static void send(struct strong_run *run, struct strong_client *client)
     for (uint32_t i = 0; i < client->request.part_count; i++) {
         const struct sim_strong_part *part = &client->request.parts[i];
         if (part->writer)
-            *strong_writer_at(run, part->writer) = (struct strong_writer){
-                .number = part->linear.argument, .removes = part->linear.kind == LINEAR_DELETE};
+            *strong_writer_at(run, part->writer) =
+                (struct strong_writer){.number = part->linear.argument};
     }
     const struct sim_strong_part *first = &client->request.parts[0];
     trace_emit(&run->cluster.config.trace, TRACE_DEBUG,
-               "client %u at node %u: %s key=%u writer=%llu argument=%lld expected=%lld", index,
-               client->node, sim_strong_kind_name(client->request.kind), first->key,
-               (unsigned long long)first->writer, (long long)first->linear.argument,
-               (long long)first->linear.expected);
-    sim_log_mark(run->cluster.sim.log, run->cluster.sim.now_ns, client->node, "%llu: %s key %u",
-                 (unsigned long long)client->called, sim_strong_kind_name(client->request.kind),
-                 first->key);
+               "client %u at node %u: %s key=%u writer=%" PRIu64 " argument=%" PRId64
+               " expected=%" PRId64,
+               index, client->node, sim_strong_kind_name(client->request.kind), first->key,
+               first->writer, first->linear.argument, first->linear.expected);
+    sim_log_mark(run->cluster.sim.log, run->cluster.sim.now_ns, client->node,
+                 "%" PRIu64 ": %s key %u", client->called,
+                 sim_strong_kind_name(client->request.kind), first->key);
     sim_cluster_request(&run->cluster, client->node, client->token, client->request.op);
 }
 
@@ -348,14 +348,13 @@ void strong_client_replied(struct strong_run *run, uint32_t index, struct op *op
     int64_t shown_number = -1;
     sim_strong_item(op->result.attributes, &shown_number, NULL);
     trace_emit(&run->cluster.config.trace, TRACE_DEBUG,
-               "client %u at node %u: answer to %s key=%u writer=%llu: %s %s shown=%lld", index,
-               client->node, sim_strong_kind_name(client->request.kind),
-               client->request.parts[0].key, (unsigned long long)client->request.parts[0].writer,
+               "client %u at node %u: answer to %s key=%u writer=%" PRIu64 ": %s %s shown=%" PRId64,
+               index, client->node, sim_strong_kind_name(client->request.kind),
+               client->request.parts[0].key, client->request.parts[0].writer,
                op->result.error ? api_error_name(op->result.error) : "ok",
-               op->result.message ? op->result.message : "", (long long)shown_number);
-    sim_log_mark(run->cluster.sim.log, run->cluster.sim.now_ns, client->node, "%llu: %s",
-                 (unsigned long long)client->called,
-                 op->result.error ? api_error_name(op->result.error) : "done");
+               op->result.message ? op->result.message : "", shown_number);
+    sim_log_mark(run->cluster.sim.log, run->cluster.sim.now_ns, client->node, "%" PRIu64 ": %s",
+                 client->called, op->result.error ? api_error_name(op->result.error) : "done");
     SOMETIMES_IF(&run->cluster.sim, THROTTLED, op->throttle && op->throttle->event_count > 0);
     if (op->result.error == API_OK)
         done(run, client);
@@ -382,7 +381,7 @@ void strong_clients_died(struct strong_run *run, uint32_t node)
 
 /* ---- Judgement ---- */
 
-bool strong_clients_idle(const struct strong_run *run)
+bool strong_clients_idle(struct strong_run *run)
 {
     for (uint32_t i = 0; i < run->client_count; i++) {
         if (run->clients[i].busy)

@@ -24,7 +24,6 @@ static void request(struct strong_run *run, uint32_t node, struct op *op)
 {
     run->control_busy = true;
     run->control_node = node;
-    run->control_waited_ns = 0;
     run->control_token = ++run->next_token << 8 | CLIENTS_MAX;
     sim_cluster_request(&run->cluster, node, run->control_token, op);
 }

@@ -45,7 +45,6 @@ struct strong_seen {
     uint64_t term, item_hash; /* of the payload: key and item */
     uint32_t nodes;           /* bit per node on whose disk it has been */
     uint64_t writer;
-    bool removes;
 };
 struct strong_slot {
     struct strong_seen seen[TERMS_MAX];
@@ -61,7 +60,7 @@ struct strong_log { /* of one partition, in one epoch */
 
 struct strong_writer {
     int64_t number;
-    bool applied, refused, removes;
+    bool applied, refused;
     uint32_t partition;
     uint64_t indexes[TERMS_MAX]; /* where its entry has been seen */
     uint32_t index_count;
@@ -105,7 +104,7 @@ struct strong_run {
     struct arena control_arena;
     bool control_busy;
     uint32_t control_node;
-    uint64_t control_token, control_waited_ns;
+    uint64_t control_token;
 
     struct strong_log logs[PARTITIONS_MAX];
     struct strong_writer *writers; /* by number */
@@ -135,7 +134,7 @@ void strong_clients_died(struct strong_run *run, uint32_t node);
 /* All requests are answered in time. */
 void strong_clients_watch(struct strong_run *run, uint64_t passed_ns);
 void strong_clients_judge(struct strong_run *run);
-bool strong_clients_idle(const struct strong_run *run);
+bool strong_clients_idle(struct strong_run *run);
 
 /* strong_control.c */
 /* Decides which nodes get a stream, and when, with a generator of its own. */

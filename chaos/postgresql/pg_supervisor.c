@@ -90,7 +90,6 @@ static bool make_directory(struct charge *charge, struct buf *response)
         return true;
     buf_printf(response, "user %u can't use %s: %s; set TMPDIR to another directory", geteuid(),
                charge->directory, strerror(errno));
-    buf_append_u8(response, 0);
     return false;
 }
 
@@ -104,15 +103,16 @@ static bool make_template(const struct charge *charge, const char *template, str
                                 "--pgdata",        template,          NULL};
     if (!paths_replace_file("password", charge->programs->password)) {
         buf_printf(response, "%s can't be written: %s", charge->directory, strerror(errno));
-        buf_append_u8(response, 0);
         return false;
     }
     if (pg_programs_run(charge->programs, argv, response))
         return true;
     /* Its progress comes first. */
-    const char *error = strstr((const char *)response->at, "initdb: error");
-    if (error != NULL)
-        memmove(response->at, error, strlen(error) + 1);
+    const char *error = strstr(buf_text(response), "initdb: error");
+    if (error != NULL) {
+        response->len = strlen(error);
+        memmove(response->at, error, response->len);
+    }
     return false;
 }
 
@@ -170,8 +170,7 @@ _Noreturn static void serve(struct charge *charge)
         if (made)
             start_manager(charge, &charge->plans[i], template);
         else
-            pg_report_failure(charge->plans[i].socket, "no server was made",
-                              (const char *)response.at);
+            pg_report_failure(charge->plans[i].socket, "no server was made", buf_text(&response));
     }
     for (uint32_t i = 0; i < charge->plan_count; i++)
         close(charge->plans[i].socket);

@@ -103,8 +103,7 @@ bool pg_programs_run(const struct pg_programs *programs, const char *const argv[
     bool good = run(programs, argv, output);
     while (output->len > 0 && output->at[output->len - 1] == '\n')
         output->len--;
-    buf_append_u8(output, 0);
-    output->len--;
+    (void)buf_text(output);
     return good;
 }
 

@@ -84,8 +84,7 @@ static int open_store(struct pg_store *store, struct pg_plan *plan)
     if (failed != 0)
         return failed;
     buf_append_text(&url, "/postgres?sslmode=disable&gssencmode=disable");
-    buf_append_u8(&url, 0);
-    store->url = xstrdup((const char *)url.at);
+    store->url = xstrdup(buf_text(&url));
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
         return -errno;
     store->socket = ends[0];

@@ -126,7 +126,7 @@ static const json_t *find_region(const struct table_load *load, uint16_t region)
 {
     for (size_t i = 0; i < json_array_size(load->regions); i++) {
         const json_t *process = json_array_get(load->regions, i);
-        if (bytes_is(json_text(json_object_get(process, "name")), region_id_name(region)))
+        if (json_has_text(process, "name", region_id_name(region)))
             return process;
     }
     return NULL;
@@ -146,7 +146,7 @@ static const char *find_obstacle(const struct table_load *load, uint16_t region,
         return "is forgotten";
     if (bytes_is(state, "dead") || bytes_is(state, "paused"))
         return bytes_is(state, "dead") ? "is dead" : "is paused";
-    if (!as_witness && bytes_is(json_text(json_object_get(process, "kind")), "witness"))
+    if (!as_witness && json_has_text(process, "kind", "witness"))
         return "holds only witnesses (--witness), and cannot have a replica";
     return NULL;
 }
@@ -269,8 +269,7 @@ static void on_tags_listed(void *context, const struct caller_reply *reply)
     if (!job_heard(job, reply))
         return;
     for (size_t i = 0; i < json_array_size(tags); i++)
-        if (bytes_is(json_text(json_object_get(json_array_get(tags, i), "Key")),
-                     LOAD_UNFINISHED_TAG))
+        if (json_has_text(json_array_get(tags, i), "Key", LOAD_UNFINISHED_TAG))
             job->finding = JOB_UNFINISHED;
     survey_next(job);
 }
@@ -282,7 +281,7 @@ static void on_surveyed(void *context, const struct caller_reply *reply)
     if (is_refused(job, reply) ||
         (strcmp(reply->type, "ResourceNotFoundException") != 0 && !job_heard(job, reply)))
         return;
-    if (bytes_is(json_text(json_object_get(table, "TableStatus")), "DELETING")) {
+    if (json_has_text(table, "TableStatus", "DELETING")) {
         if (job_wait(job, "a table of this name is still being deleted"))
             survey(job);
         return;

@@ -23,11 +23,6 @@ static void settle(struct load_job *job);
 static void await_expiry(struct load_job *job);
 static void converge(struct load_job *job);
 
-static bool has_text(const json_t *object, const char *key, const char *text)
-{
-    return bytes_is(json_text(json_object_get(object, key)), text);
-}
-
 /* After an update, whose outcome the next look shows. False: the load has failed. */
 static bool may_look_again(struct load_job *job, const struct caller_reply *reply)
 {
@@ -244,8 +239,8 @@ static void probe(struct load_job *job)
 
 static bool expires(const struct caller_reply *reply)
 {
-    return has_text(json_object_get(reply->json, "TimeToLiveDescription"), "TimeToLiveStatus",
-                    "ENABLED");
+    return json_has_text(json_object_get(reply->json, "TimeToLiveDescription"), "TimeToLiveStatus",
+                         "ENABLED");
 }
 
 static void on_expiry_awaited(void *context, const struct caller_reply *reply)
@@ -272,12 +267,12 @@ static bool read_members(const json_t *table, uint64_t *ret_replicas)
 {
     const json_t *replicas = json_object_get(table, "Replicas");
     const json_t *witness = json_array_get(json_object_get(table, "GlobalTableWitnesses"), 0);
-    bool active = has_text(table, "TableStatus", "ACTIVE") &&
-                  (witness == NULL || has_text(witness, "WitnessStatus", "ACTIVE"));
+    bool active = json_has_text(table, "TableStatus", "ACTIVE") &&
+                  (witness == NULL || json_has_text(witness, "WitnessStatus", "ACTIVE"));
     *ret_replicas = 0;
     for (size_t i = 0; i < json_array_size(replicas); i++) {
         const json_t *replica = json_array_get(replicas, i);
-        active &= has_text(replica, "ReplicaStatus", "ACTIVE");
+        active &= json_has_text(replica, "ReplicaStatus", "ACTIVE");
         *ret_replicas |= UINT64_C(1)
                          << region_id_find(json_text(json_object_get(replica, "RegionName")));
     }

@@ -56,10 +56,15 @@ static json_t *ask(struct saver *saver, uint16_t region, const char *name, json_
     return steal(&saver->answer);
 }
 
+static json_t *ask_about(struct saver *saver, uint16_t region, const char *operation,
+                         const char *table)
+{
+    return ask(saver, region, operation, json_pack("{s:s}", "TableName", table));
+}
+
 static const char *text_of(const json_t *object, const char *key)
 {
-    const char *text = json_get_text(object, key);
-    return text != NULL ? text : "";
+    return json_get_text_or(object, key, "");
 }
 
 /* ---- Files ---- */
@@ -160,8 +165,8 @@ static bool describe_scaling(struct saver *saver, uint16_t region, json_t *all)
 {
     const json_t *table = json_object_get(all, "Table");
     const json_t *indexes = json_object_get(table, "GlobalSecondaryIndexes");
-    if (strcmp(text_of(json_object_get(table, "BillingModeSummary"), "BillingMode"),
-               "PAY_PER_REQUEST") == 0)
+    if (json_has_text(json_object_get(table, "BillingModeSummary"), "BillingMode",
+                      "PAY_PER_REQUEST"))
         return true;
     for (size_t i = 0; i <= json_array_size(indexes); i++) {
         json_t *id cleanup(json_release) =
@@ -208,16 +213,14 @@ static bool add_policies(struct saver *saver, uint16_t region, json_t *to)
  * DescribeContinuousBackups and ListTagsOfResource, as one object with the policies. */
 static json_t *describe(struct saver *saver, uint16_t region, const char *name)
 {
-    json_t *all cleanup(json_release) =
-        ask(saver, region, "DescribeTable", json_pack("{s:s}", "TableName", name));
+    json_t *all cleanup(json_release) = ask_about(saver, region, "DescribeTable", name);
     const char *arn = text_of(json_object_get(all, "Table"), "TableArn");
     if (all == NULL ||
-        json_object_update_new(all, ask(saver, region, "ListContributorInsights",
-                                        json_pack("{s:s}", "TableName", name))) != 0 ||
-        json_object_update_new(all, ask(saver, region, "DescribeTimeToLive",
-                                        json_pack("{s:s}", "TableName", name))) != 0 ||
-        json_object_update_new(all, ask(saver, region, "DescribeContinuousBackups",
-                                        json_pack("{s:s}", "TableName", name))) != 0 ||
+        json_object_update_new(all, ask_about(saver, region, "ListContributorInsights", name)) !=
+            0 ||
+        json_object_update_new(all, ask_about(saver, region, "DescribeTimeToLive", name)) != 0 ||
+        json_object_update_new(all, ask_about(saver, region, "DescribeContinuousBackups", name)) !=
+            0 ||
         json_object_update_new(all, ask(saver, region, "ListTagsOfResource",
                                         json_pack("{s:s}", "ResourceArn", arn))) != 0)
         return NULL;
@@ -301,10 +304,9 @@ static bool is_wanted(const struct saver *saver, uint16_t region, const char *na
 /* A table that is being restored or imported cannot be read yet. A new replica is no such table. */
 static bool save_or_leave_out(struct saver *saver, uint16_t region, const char *name)
 {
-    json_t *answer cleanup(json_release) =
-        ask(saver, region, "DescribeTable", json_pack("{s:s}", "TableName", name));
+    json_t *answer cleanup(json_release) = ask_about(saver, region, "DescribeTable", name);
     const json_t *table = json_object_get(answer, "Table");
-    if (strcmp(text_of(table, "TableStatus"), "CREATING") != 0 ||
+    if (!json_has_text(table, "TableStatus", "CREATING") ||
         json_array_size(json_object_get(table, "Replicas")) > 0)
         return answer != NULL && save_table(saver, region, name);
     bool named = saver->order->name_count > 0;
@@ -345,7 +347,7 @@ static bool find_running(struct saver *saver, const json_t *regions)
     for (size_t i = 0; i < json_array_size(regions); i++) {
         const json_t *region = json_array_get(regions, i);
         const char *state = text_of(region, "state");
-        if (strcmp(text_of(region, "kind"), "region") != 0 || region_of(region) == REGION_ID_NONE ||
+        if (!json_has_text(region, "kind", "region") || region_of(region) == REGION_ID_NONE ||
             json_get_flag(region, "forgotten"))
             continue;
         if (strcmp(state, "dead") == 0 || strcmp(state, "paused") == 0) {

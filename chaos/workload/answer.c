@@ -130,8 +130,7 @@ static void set_outcome(struct history_op *op, enum history_reason reason, bool 
 struct bytes answer_error_type(struct bytes body, char scratch[static 64])
 {
     json_t *root cleanup(answer_json_free) = answer_json(body);
-    const json_t *type = json_object_get(root, "__type");
-    const char *text = json_string_value(type);
+    const char *text = json_get_text(root, "__type");
     if (text == NULL)
         return BYTES_NONE;
     const char *hash = strchr(text, '#');

@@ -26,15 +26,13 @@ static void tell_task(struct loop_task *task)
     }
     /* The last thing told may free the drive, so nothing is looked at after it. */
     if (retry_over) {
-        struct buf error = retry->error;
+        struct buf error cleanup(buf_deinit) = retry->error;
         drive_done *done = retry->done;
         void *context = retry->context;
         bool good = retry->good;
         buf_init(&retry->error);
         retry->active = false;
-        buf_append_u8(&error, 0);
-        done(context, good, good ? NULL : (const char *)error.at);
-        buf_deinit(&error);
+        done(context, good, good ? NULL : buf_text(&error));
     }
     if (stop_done != NULL)
         stop_done(stop_context, true, NULL);
@@ -107,8 +105,6 @@ struct drive *drive_new(const struct drive_config *config)
     check(drive->data_count > 0);
     check(drive->data_count <= SCENARIO_REGIONS_MAX);
     list_init(&drive->resting);
-    buf_init(&drive->body);
-    buf_init(&drive->retry.error);
     loop_task_init(&drive->tell, tell_task);
     make_filler(drive);
     make_timer(drive, &drive->pace_timer);
@@ -124,7 +120,7 @@ struct drive *drive_new(const struct drive_config *config)
     return drive;
 }
 
-void drive_let_go(uv_handle_t *handle)
+static void drive_let_go(uv_handle_t *handle)
 {
     struct drive *drive = handle->data;
     check(drive->handles > 0);

@@ -194,6 +194,5 @@ void exec_free(struct drive *drive);
 
 /* drive.c */
 void drive_check_stopped(struct drive *drive);
-void drive_let_go(uv_handle_t *handle); /* for uv_close */
 
 #endif

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chaos/base/text/text.h"
 #include "chaos/workload/drive_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -30,21 +31,18 @@ struct environment { /* owned; NULL at the end */
 
 static void set(struct environment *environment, const char *name, const char *value)
 {
-    struct buf text;
-    buf_init(&text);
-    buf_printf(&text, "%s=%s", name, value);
-    buf_append_u8(&text, 0);
+    char *entry = text_new("%s=%s", name, value);
     size_t len = strlen(name) + 1;
     environment->at =
         xrealloc(environment->at, (environment->count + 2) * sizeof(*environment->at));
     uint32_t at = 0;
-    while (at < environment->count && strncmp(environment->at[at], (char *)text.at, len) != 0)
+    while (at < environment->count && strncmp(environment->at[at], entry, len) != 0)
         at++;
     if (at == environment->count)
         environment->count++;
     else
         free(environment->at[at]);
-    environment->at[at] = (char *)text.at;
+    environment->at[at] = entry;
     environment->at[environment->count] = NULL;
 }
 
@@ -88,8 +86,7 @@ static void build(const struct drive *drive, struct environment *environment)
 {
     const struct scenario_cluster *cluster = &drive->config.scenario->cluster;
     char text[300], seed[24];
-    struct buf names cleanup(buf_deinit);
-    buf_init(&names);
+    struct buf names cleanup(buf_deinit) = {0};
     for (char **at = environ; *at != NULL; at++) {
         const char *equals = strchr(*at, '=');
         if (equals == NULL)

@@ -61,13 +61,11 @@ static void read_replicas(const struct drive *drive, const json_t *table, uint8_
     *ret_all = *ret_active = 0;
     for (size_t i = 0; i < json_array_size(replicas); i++) {
         const json_t *replica = json_array_get(replicas, i);
-        const char *name = json_get_text(replica, "RegionName");
-        const char *status = json_get_text(replica, "ReplicaStatus");
-        for (uint8_t place = 0; name != NULL && place < drive->data_count; place++) {
-            if (strcmp(name, cluster->region[place].name) != 0)
+        for (uint8_t place = 0; place < drive->data_count; place++) {
+            if (!json_has_text(replica, "RegionName", cluster->region[place].name))
                 continue;
             *ret_all |= (uint8_t)(1u << place);
-            if (status != NULL && strcmp(status, "ACTIVE") == 0)
+            if (json_has_text(replica, "ReplicaStatus", "ACTIVE"))
                 *ret_active |= (uint8_t)(1u << place);
         }
     }
@@ -86,8 +84,7 @@ static void on_added(void *context, const struct http_answer *answer)
 static void add_replicas(struct drive *drive)
 {
     const struct scenario_cluster *cluster = cluster_of(drive);
-    struct buf body cleanup(buf_deinit);
-    buf_init(&body);
+    struct buf body cleanup(buf_deinit) = {0};
     buf_append_text(&body, "{\"TableName\":\"" REQUEST_TABLE "\"");
     if (drive->strong)
         buf_append_text(&body, ",\"MultiRegionConsistency\":\"STRONG\"");
@@ -100,8 +97,8 @@ static void add_replicas(struct drive *drive)
     if (drive->strong && scenario_has_witness(cluster))
         buf_printf(&body, ",\"GlobalTableWitnessUpdates\":[{\"Create\":{\"RegionName\":\"%s\"}}]",
                    cluster->region[cluster->data_count].name);
-    buf_append(&body, "}", 2);
-    ask(drive, 0, "UpdateTable", (const char *)body.at, on_added);
+    buf_append_u8(&body, '}');
+    ask(drive, 0, "UpdateTable", buf_text(&body), on_added);
 }
 
 /* Goes on from what the Region shows of the table. */
@@ -113,12 +110,11 @@ static void on_described(void *context, const struct http_answer *answer)
         return;
     json_t *root cleanup(answer_json_free) = answer_json(answer->body);
     const json_t *table = json_object_get(root, "Table");
-    const char *status = json_get_text(table, "TableStatus");
     if (answer->status == 200)
         retry_trouble(drive, prepare->place, "the table or a replica is not ACTIVE", NULL);
     else
         retry_trouble(drive, prepare->place, "DescribeTable", answer);
-    if (answer->status != 200 || status == NULL || strcmp(status, "ACTIVE") != 0)
+    if (answer->status != 200 || !json_has_text(table, "TableStatus", "ACTIVE"))
         return;
     uint8_t all, active;
     uint8_t wanted = (uint8_t)(((1u << drive->data_count) - 1) & ~(1u << prepare->place));
@@ -156,13 +152,11 @@ static void prepare_tick(struct drive *drive)
     struct prepare *prepare = &drive->prepare;
     if (drive->retry.request != NULL)
         return;
-    struct buf body cleanup(buf_deinit);
-    buf_init(&body);
+    struct buf body cleanup(buf_deinit) = {0};
     switch (prepare->step) {
     case PREPARE_CREATE:
         request_write_create(&drive->style, &body);
-        buf_append_u8(&body, 0);
-        ask(drive, 0, "CreateTable", (const char *)body.at, on_created);
+        ask(drive, 0, "CreateTable", buf_text(&body), on_created);
         return;
     case PREPARE_SPREAD:
         prepare->place = 0;
@@ -184,8 +178,7 @@ static void prepare_tick(struct drive *drive)
         if (drive->style.shape == REQUEST_SET)
             probe.kind = HISTORY_SCAN; /* its key has two parts */
         const char *operation = request_write(&drive->style, &probe, BYTES_NONE, &body);
-        buf_append_u8(&body, 0);
-        ask(drive, prepare->place, operation, (const char *)body.at, on_probed);
+        ask(drive, prepare->place, operation, buf_text(&body), on_probed);
         return;
     }
     }

@@ -15,11 +15,6 @@ uint64_t request_filler_len(uint64_t item_bytes)
     return item_bytes > OTHER_BYTES ? item_bytes - OTHER_BYTES : 0;
 }
 
-void request_write_key(uint32_t key, struct buf *to)
-{
-    buf_printf(to, "k%" PRIu32, key);
-}
-
 bool request_read_key(struct bytes text, uint32_t *ret)
 {
     uint64_t key = 0;
@@ -39,6 +34,12 @@ bool request_read_key(struct bytes text, uint32_t *ret)
 static void begin(struct buf *to)
 {
     buf_append_text(to, "{\"TableName\":\"" REQUEST_TABLE "\"");
+}
+
+static void write_start(struct bytes start, struct buf *to)
+{
+    if (start.len > 0)
+        buf_printf(to, ",\"ExclusiveStartKey\":%.*s", (int)start.len, (const char *)start.at);
 }
 
 static void write_key_member(uint32_t key, struct buf *to)
@@ -109,10 +110,7 @@ static const char *write_read(struct history_op *op, struct bytes start, struct 
                    op->key);
     else
         write_key_member(op->key, to);
-    if (start.len > 0) {
-        buf_append_text(to, ",\"ExclusiveStartKey\":");
-        buf_append_bytes(to, start);
-    }
+    write_start(start, to);
     buf_append_text(to, op->strong ? ",\"ConsistentRead\":true}" : "}");
     return scan ? "Query" : "GetItem";
 }
@@ -142,15 +140,10 @@ const char *request_write(const struct request_style *style, struct history_op *
     unreachable();
 }
 
-void request_write_scan(struct bytes table, struct bytes start, struct buf *to)
+void request_write_scan(struct bytes start, struct buf *to)
 {
-    buf_append_text(to, "{\"TableName\":\"");
-    buf_append_bytes(to, table);
-    buf_append_u8(to, '"');
-    if (start.len > 0) {
-        buf_append_text(to, ",\"ExclusiveStartKey\":");
-        buf_append_bytes(to, start);
-    }
+    begin(to);
+    write_start(start, to);
     buf_append_u8(to, '}');
 }
 
@@ -158,15 +151,13 @@ void request_write_create(const struct request_style *style, struct buf *to)
 {
     bool set = style->shape == REQUEST_SET;
     begin(to);
-    buf_append_text(to, ",\"BillingMode\":\"PAY_PER_REQUEST\",\"KeySchema\":[{\"AttributeName\":"
-                        "\"pk\",\"KeyType\":\"HASH\"}");
-    if (set)
-        buf_append_text(to, ",{\"AttributeName\":\"sk\",\"KeyType\":\"RANGE\"}");
-    buf_append_text(to, "],\"AttributeDefinitions\":[{\"AttributeName\":\"pk\",\"AttributeType\":"
-                        "\"S\"}");
-    if (set)
-        buf_append_text(to, ",{\"AttributeName\":\"sk\",\"AttributeType\":\"N\"}");
-    /* Global tables of the current version need one; asked for at once, it costs no later step. */
-    buf_append_text(to, "],\"StreamSpecification\":{\"StreamEnabled\":true,\"StreamViewType\":"
-                        "\"NEW_AND_OLD_IMAGES\"}}");
+    /* Global tables of the current version need a stream. Asking for it now saves a later step. */
+    buf_printf(to,
+               ",\"BillingMode\":\"PAY_PER_REQUEST\","
+               "\"KeySchema\":[{\"AttributeName\":\"pk\",\"KeyType\":\"HASH\"}%s],"
+               "\"AttributeDefinitions\":[{\"AttributeName\":\"pk\",\"AttributeType\":\"S\"}%s],"
+               "\"StreamSpecification\":{\"StreamEnabled\":true,"
+               "\"StreamViewType\":\"NEW_AND_OLD_IMAGES\"}}",
+               set ? ",{\"AttributeName\":\"sk\",\"KeyType\":\"RANGE\"}" : "",
+               set ? ",{\"AttributeName\":\"sk\",\"AttributeType\":\"N\"}" : "");
 }

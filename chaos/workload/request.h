@@ -34,12 +34,12 @@ uint64_t request_filler_len(uint64_t item_bytes);
 const char *request_write(const struct request_style *style, struct history_op *op,
                           struct bytes start, struct buf *to);
 /* A page of a Scan of a whole table. */
-void request_write_scan(struct bytes table, struct bytes start, struct buf *to);
+void request_write_scan(struct bytes start, struct buf *to);
 /* CreateTable of ours. */
 void request_write_create(const struct request_style *style, struct buf *to);
 
-void request_write_key(uint32_t key, struct buf *to); /* "k17" */
 /* The way back, of exactly what that writes. */
+/* The number in a key such as "k7". */
 bool request_read_key(struct bytes text, uint32_t *ret);
 
 #endif

@@ -98,8 +98,7 @@ static void lane_ask(struct lane *lane)
     struct drive *drive = lane->drive;
     char *start = lane->next != NULL ? json_dumps(lane->next, JSON_COMPACT) : NULL;
     buf_reset(&drive->body);
-    request_write_scan(bytes_literal(REQUEST_TABLE), start ? bytes_text(start) : BYTES_NONE,
-                       &drive->body);
+    request_write_scan(start ? bytes_text(start) : BYTES_NONE, &drive->body);
     free(start);
     lane->request =
         drive_ask(drive, drive->region[lane->place].admin, lane->place, "Scan",

@@ -146,10 +146,7 @@ static void figures_read_well(void **state)
     expect(&got, "+0.204 s");
     text_moment(1, 2000000001, &got);
     expect(&got, "−2.000 s");
-    text_size(999, &got);
-    expect(&got, "999 bytes");
-    text_size(3200000, &got);
-    expect(&got, "3.2 MB");
+
     text_date(UINT64_C(1767182400250), &got);
     expect(&got, "2025-12-31T12:00:00.250Z");
     text_date(UINT64_MAX, &got);

@@ -362,7 +362,7 @@ static void test_keys(void **state)
         struct buf text;
         uint32_t back = 1;
         buf_init(&text);
-        request_write_key(keys[i], &text);
+        buf_printf(&text, "k%u", keys[i]);
         assert_true(request_read_key(buf_view(&text), &back));
         assert_int_equal(back, keys[i]);
         buf_deinit(&text);

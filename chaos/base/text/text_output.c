@@ -164,27 +164,11 @@ void text_duration(uint64_t ns, struct buf *to)
                    ns / UINT64_C(60000000000) % 60);
 }
 
-void text_offset(int64_t ns, struct buf *to)
-{
-    buf_append_text(to, ns < 0 ? "−" : "+");
-    text_duration(ns < 0 ? 0 - (uint64_t)ns : (uint64_t)ns, to);
-}
-
 void text_moment(uint64_t at_ns, uint64_t began_ns, struct buf *to)
 {
     bool before = at_ns < began_ns;
     uint64_t ms = (before ? began_ns - at_ns : at_ns - began_ns) / 1000000;
     buf_printf(to, "%s%" PRIu64 ".%03" PRIu64 " s", before ? "−" : "+", ms / 1000, ms % 1000);
-}
-
-void text_size(uint64_t size, struct buf *to)
-{
-    static const char *const units[] = {"bytes", "kB", "MB", "GB", "TB", "PB", "EB"};
-    double value = (double)size;
-    size_t unit = 0;
-    for (; value >= 1000 && unit + 1 < array_len(units); unit++)
-        value /= 1000;
-    buf_printf(to, unit == 0 ? "%.0f %s" : "%.1f %s", value, units[unit]);
 }
 
 void text_clock(uint64_t wall_ms, struct buf *to)

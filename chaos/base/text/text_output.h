@@ -32,12 +32,8 @@ void text_counted(uint64_t count, const char *noun, struct buf *to);
 const char *text_separator(uint32_t index, uint32_t count);
 /* "820 us" with the proper sign, "35 ms", "1.204 s", "2 min 05 s"; "never" for UINT64_MAX. */
 void text_duration(uint64_t ns, struct buf *to);
-/* The same with a sign before it. */
-void text_offset(int64_t ns, struct buf *to);
 /* A moment as seconds since the beginning: "+1.204 s". */
 void text_moment(uint64_t at_ns, uint64_t began_ns, struct buf *to);
-/* "3.2 MB" */
-void text_size(uint64_t size, struct buf *to);
 /* 2026-01-31T12:00:00.250Z */
 void text_date(uint64_t wall_ms, struct buf *to);
 /* 12:00:00 UTC */

@@ -11,6 +11,7 @@
 #include <uv.h>
 
 #include "chaos/base/os/signals.h"
+#include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
 #include "chaos/campaign/campaign.h"
 #include "chaos/campaign/worker.h"
@@ -109,17 +110,11 @@ static const struct option_row options[] = {
 
 static bool read_file(const char *path, struct buf *to, struct buf *error)
 {
-    FILE *file = fopen(path, "re");
-    if (file == NULL) {
-        buf_printf(error, "%s: %s", path, strerror(errno));
-        return false;
-    }
-    to->len = fread(buf_reserve(to, IMPORT_BYTES_MAX + 1), 1, IMPORT_BYTES_MAX + 1, file);
-    bool good = !ferror(file) && to->len <= IMPORT_BYTES_MAX;
+    bool read = file_read(path, IMPORT_BYTES_MAX + 1, to),
+         good = read && to->len <= IMPORT_BYTES_MAX;
     if (!good)
         buf_printf(error, "%s: %s", path,
-                   ferror(file) ? strerror(errno) : "expected at most 1 MiB of text");
-    fclose(file);
+                   read ? "expected at most 1 MiB of text" : strerror(errno));
     return good;
 }
 

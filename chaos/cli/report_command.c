@@ -4,6 +4,7 @@
 
 #include <errno.h>
 
+#include "chaos/base/text/file.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/value.h"
 #include "chaos/cli/command_table.h"
@@ -12,9 +13,7 @@
 
 static bool write_page(const char *path, const char *page)
 {
-    FILE *file = fopen(path, "we");
-    bool written = file != NULL && fputs(page, file) >= 0;
-    if (file != NULL && fclose(file) == 0 && written)
+    if (file_write(path, bytes_text(page)))
         return true;
     fprintf(stderr, "tidemark: %s can't be written: %s; choose another --out\n", path,
             strerror(errno));

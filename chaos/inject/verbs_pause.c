@@ -6,22 +6,19 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "chaos/base/text/file.h"
 #include "chaos/inject/inject_internal.h"
+#include "conflict/base/alloc.h"
 
 /* What the kernel says: T is stopped. */
 static bool is_stopped(const struct fault_target *target)
 {
-    char path[64], text[512];
+    char path[64];
+    struct buf text cleanup(buf_deinit) = {0};
     if (target->region->process == NULL)
         return false;
     snprintf(path, sizeof(path), "/proc/%d/stat", (int)process_pid(target->region->process));
-    FILE *file = fopen(path, "re");
-    if (file == NULL)
-        return false;
-    size_t len = fread(text, 1, sizeof(text) - 1, file);
-    fclose(file);
-    text[len] = 0;
-    const char *name_end = strrchr(text, ')');
+    const char *name_end = file_read(path, 512, &text) ? strrchr(buf_text(&text), ')') : NULL;
     return name_end != NULL && strncmp(name_end, ") T", 3) == 0;
 }
 

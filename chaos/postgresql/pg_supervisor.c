@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "chaos/base/os/paths.h"
+#include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
 #include "chaos/postgresql/server.h"
 #include "conflict/base/check.h"
@@ -101,7 +102,7 @@ static bool make_template(const struct charge *charge, const char *template, str
                                 "--encoding=UTF8", "--wal-segsize=1", "--auth=scram-sha-256",
                                 "--username",      PG_USER,           "--pwfile=password",
                                 "--pgdata",        template,          NULL};
-    if (!paths_replace_file("password", charge->programs->password)) {
+    if (!file_replace("password", charge->programs->password)) {
         buf_printf(response, "%s can't be written: %s", charge->directory, strerror(errno));
         return false;
     }

@@ -12,6 +12,7 @@
 #include <uv.h>
 
 #include "chaos/base/os/paths.h"
+#include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
 
 enum { POLL_US = 10000, CONNECTION_MAX = 96 };
@@ -51,13 +52,11 @@ static void print_connection(const struct pg_server *server, char ret[CONNECTION
 
 /* ---- Files ---- */
 
-/* Not paths_replace_file: its fsync would make a failover wait for a busy disk. */
+/* Not file_replace: its fsync would make a failover wait for a busy disk. */
 static bool write_file(struct pg_server *server, const char *name, const char *text)
 {
     char *path = text_new("%s/%s", server->directory, name), *draft = text_new("%s.new", path);
-    FILE *file = fopen(draft, "we");
-    bool good = file != NULL && fputs(text, file) >= 0;
-    good = file != NULL && fclose(file) == 0 && good && rename(draft, path) == 0;
+    bool good = file_write(draft, bytes_text(text)) && rename(draft, path) == 0;
     if (!good)
         fail(server, path, strerror(errno));
     free(draft);

@@ -6,7 +6,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -20,7 +19,7 @@
 #include "chaos/run/output_guard.h"
 #include "conflict/base/alloc.h"
 
-enum { HOLDER_MAX = 4400, DEPTH_MAX = 16 };
+enum { HOLDER_MAX = 4400 };
 
 static bool make_directories(const char *path, struct buf *error)
 {
@@ -30,15 +29,9 @@ static bool make_directories(const char *path, struct buf *error)
     return good;
 }
 
-static int remove_one(const char *path, const struct stat *status, int type, struct FTW *where)
-{
-    (void)status, (void)type, (void)where;
-    return remove(path);
-}
-
 static void remove_tree(const char *path)
 {
-    if (nftw(path, remove_one, DEPTH_MAX, FTW_DEPTH | FTW_PHYS) != 0 && errno != ENOENT)
+    if (!paths_remove(path) && errno != ENOENT)
         fprintf(stderr, "tidemark: %s could not be removed: %s\n", path, strerror(errno));
 }
 

@@ -13,6 +13,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
@@ -69,10 +70,7 @@ bool output_guard_check(const char *directory, struct buf *error)
 bool output_guard_mark(const char *directory, struct buf *error)
 {
     char *path = text_new("%s/" MARK, directory);
-    FILE *file = fopen(path, "we");
-    bool good = file != NULL && fputs("Tidemark writes the reports of a run here.\n", file) >= 0;
-    if (file != NULL && fclose(file) != 0)
-        good = false;
+    bool good = file_write(path, bytes_literal("Tidemark writes the reports of a run here.\n"));
     if (!good)
         buf_printf(error, "directory %s can't be written: %s", directory, strerror(errno));
     free(path);

@@ -38,8 +38,7 @@ static bool remove_folder(const char *folder, struct buf *error)
     char *aside = text_new("%s.removed", folder);
     if (paths_empty(aside) >= 0)
         (void)remove(aside); /* of a share that was killed here */
-    bool good = rename(folder, aside) == 0 ? paths_empty(aside) >= 0 && remove(aside) == 0
-                                           : errno == ENOENT;
+    bool good = rename(folder, aside) == 0 ? paths_remove(aside) : errno == ENOENT;
     if (!good)
         buf_printf(error, "%s can't be removed: %s", folder, strerror(errno));
     free(aside);

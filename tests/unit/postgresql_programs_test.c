@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "chaos/base/os/paths.h"
+#include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
 #include "chaos/postgresql/programs.h"
 
@@ -22,7 +23,7 @@ static void add_program(const char *directory, const char *name, const char *bod
 {
     char *folder = text_new("%s/%s", root, directory), *path = text_new("%s/%s", folder, name);
     char *text = text_new("#!/bin/sh\n%s\n", body);
-    assert_true(paths_make(folder, 0700) && paths_replace_file(path, text));
+    assert_true(paths_make(folder, 0700) && file_replace(path, text));
     assert_int_equal(chmod(path, 0700), 0);
     free(text);
     free(path);

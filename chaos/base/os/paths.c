@@ -61,16 +61,7 @@ int paths_empty(const char *directory)
     return nftw(directory, remove_one, 16, FTW_DEPTH | FTW_PHYS) == 0 ? removed : -1;
 }
 
-bool paths_replace_file(const char *path, const char *text)
+bool paths_remove(const char *directory)
 {
-    char *draft = text_new("%s.new", path);
-    FILE *file = fopen(draft, "we");
-    bool good = file != NULL && fputs(text, file) >= 0 && fflush(file) == 0 &&
-                fsync(fileno(file)) == 0 && rename(draft, path) == 0;
-    int reason = errno;
-    if (file != NULL)
-        fclose(file);
-    free(draft);
-    errno = reason;
-    return good;
+    return paths_empty(directory) >= 0 && remove(directory) == 0;
 }

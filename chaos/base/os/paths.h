@@ -15,7 +15,7 @@ char *paths_programs(void);
 bool paths_make(const char *path, mode_t mode);
 /* Removes all that is in the directory, following no link. Returns how many entries; -1: errno. */
 int paths_empty(const char *directory);
-/* A reader sees the old text or the new one, whole. False: errno. */
-bool paths_replace_file(const char *path, const char *text);
+/* The same, and the directory itself. False: errno. */
+bool paths_remove(const char *directory);
 
 #endif

@@ -16,6 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chaos/base/text/file.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "net/notify.h"
@@ -251,18 +252,12 @@ void process_pause(struct process *process)
 
 static uint64_t read_resident(int pid)
 {
-    char path[64], line[128];
-    uint64_t pages = 0;
+    char path[64];
+    struct buf text cleanup(buf_deinit) = {0};
     snprintf(path, sizeof(path), "/proc/%d/statm", pid);
-    FILE *file = fopen(path, "re");
-    if (file == NULL)
-        return 0;
     /* All that it maps, then what of that is resident. */
-    const char *second = fgets(line, sizeof(line), file) ? strchr(line, ' ') : NULL;
-    if (second != NULL)
-        pages = strtoull(second, NULL, 10);
-    fclose(file);
-    return pages * (uint64_t)sysconf(_SC_PAGESIZE);
+    const char *pages = file_read(path, 128, &text) ? strchr(buf_text(&text), ' ') : NULL;
+    return pages == NULL ? 0 : strtoull(pages, NULL, 10) * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
 static uint32_t count_descriptors(int pid)

@@ -9,22 +9,17 @@
 #include <jansson.h>
 
 #include "chaos/base/text/document.h"
+#include "chaos/base/text/file.h"
 #include "conflict/base/alloc.h"
 
 enum { ESCAPE_LEN = 6, PAIR_LEN = 2 * ESCAPE_LEN, LINES_BACK = 2 };
 
 bool document_read_file(const char *path, size_t len_max, struct buf *to, struct buf *error)
 {
-    FILE *file = fopen(path, "re");
-    int failed = errno;
-    if (file != NULL) {
-        to->len += fread(buf_reserve(to, len_max), 1, len_max, file);
-        failed = ferror(file) != 0 ? errno : 0;
-        fclose(file);
-    }
-    if (failed != 0)
-        buf_printf(error, "%s: cannot be read: %s\n", path, strerror(failed));
-    return failed == 0;
+    bool good = file_read(path, len_max, to);
+    if (!good)
+        buf_printf(error, "%s: cannot be read: %s\n", path, strerror(errno));
+    return good;
 }
 
 static bool contains(struct bytes text, const char *part)

@@ -9,6 +9,7 @@
 
 #include "chaos/base/os/paths.h"
 #include "chaos/base/text/document.h"
+#include "chaos/base/text/file.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/cluster/cluster.h"
@@ -66,7 +67,7 @@ static bool adopt(struct cluster *cluster, const struct forgotten_list *list, st
 {
     struct buf text cleanup(buf_deinit) = {0};
     forgotten_json_write(list, &text);
-    if (!paths_replace_file(cluster->forgotten.path, buf_text(&text))) {
+    if (!file_replace(cluster->forgotten.path, buf_text(&text))) {
         buf_printf(error, "%s can't be written: %s", cluster->forgotten.path, strerror(errno));
         return false;
     }

@@ -9,6 +9,7 @@
 
 #include "chaos/base/os/paths.h"
 #include "chaos/base/text/document.h"
+#include "chaos/base/text/file.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
 #include "chaos/base/text/text.h"
@@ -40,7 +41,7 @@ static bool save(struct cluster *cluster, json_t *tables, struct buf *error)
     json_t *file cleanup(json_release) = file_of(cluster, tables);
     char *text = json_dumps(file, JSON_COMPACT);
     bool fits = json_object_size(tables) <= HOME_TABLES_MAX && strlen(text) <= HOME_FILE_BYTES_MAX;
-    bool good = fits && paths_replace_file(cluster->homes.path, text);
+    bool good = fits && file_replace(cluster->homes.path, text);
     if (good)
         atomic_fetch_add(&cluster->outages.board->rules, 1);
     else if (fits)

@@ -10,6 +10,7 @@
 
 #include "chaos/base/os/paths.h"
 #include "chaos/base/text/document.h"
+#include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/cluster/cluster_ports.h"
 #include "conflict/base/alloc.h"
@@ -166,7 +167,7 @@ static bool save_with(struct on_demand *on_demand, const char *name, struct buf 
 {
     json_array_append_new(on_demand->names, json_string(name));
     char *text = json_dumps(on_demand->names, JSON_COMPACT);
-    bool good = paths_replace_file(on_demand->path, text);
+    bool good = file_replace(on_demand->path, text);
     if (!good) {
         buf_printf(error, "%s can't be written: %s", on_demand->path, strerror(errno));
         json_array_remove(on_demand->names, json_array_size(on_demand->names) - 1);

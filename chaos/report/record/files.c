@@ -13,6 +13,7 @@
 #include <unistd.h>
 #include <zlib.h>
 
+#include "chaos/base/text/document.h"
 #include "chaos/base/text/text.h"
 #include "chaos/report/record/saved.h"
 #include "chaos/scenario/random.h"
@@ -361,21 +362,6 @@ bool report_journal_copy(const struct outcome *outcome, const char *from, const 
     return put_in_place(opened && target_close(&target), directory, journal_name, error);
 }
 
-/* At most SCENARIO_FILE_MAX and one byte more, which scenario_read then refuses. */
-static bool read_whole(const char *path, struct buf *to, struct buf *error)
-{
-    FILE *file = fopen(path, "re");
-    if (file != NULL) {
-        to->len += fread(buf_reserve(to, SCENARIO_FILE_MAX + 1), 1, SCENARIO_FILE_MAX + 1, file);
-        bool good = ferror(file) == 0;
-        fclose(file);
-        if (good)
-            return true;
-    }
-    buf_printf(error, "%s: cannot be read: %s\n", path, strerror(errno));
-    return false;
-}
-
 bool report_read(const char *directory, struct scenario *ret_scenario, struct outcome *ret,
                  struct buf *error)
 {
@@ -384,7 +370,7 @@ bool report_read(const char *directory, struct scenario *ret_scenario, struct ou
     struct saved_reader reader;
     scenario_init(ret_scenario);
     *ret = (struct outcome){0};
-    if (!read_whole(path, &text, error) ||
+    if (!document_read_file(path, SCENARIO_FILE_MAX + 1, &text, error) ||
         !scenario_read(ret_scenario, path, buf_view(&text), error))
         return false;
     outcome_init(ret, ret_scenario);

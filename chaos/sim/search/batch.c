@@ -10,6 +10,7 @@
 #include <sys/resource.h>
 
 #include "chaos/base/os/terminal.h"
+#include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
 #include "chaos/judge/outcome.h"
 #include "chaos/sim/search/diagram.h"
@@ -89,9 +90,7 @@ static void draw(struct batch *batch, uint64_t seed, const char *violation)
     if (diagram.lane_count == 0) /* it ended before it told */
         return;
     sim_diagram_write(&diagram, &svg);
-    FILE *file = fopen(path, "we");
-    bool good = file && fwrite(svg.at, 1, svg.len, file) == svg.len;
-    if (!file || fclose(file) != 0 || !good) {
+    if (!file_write(path, buf_view(&svg))) {
         fprintf(stderr, "tidemark: %s can't be written: %s\n", path, strerror(errno));
         batch->exit_code = EXIT_USAGE;
     } else if (!batch->options->quiet) {

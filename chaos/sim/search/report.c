@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "chaos/base/text/file.h"
 #include "chaos/report/report.h"
 #include "chaos/scenario/shipped.h"
 #include "conflict/base/alloc.h"
@@ -17,13 +18,10 @@ static void add_text(struct outcome *outcome, const char *name)
 {
     const struct embedded_file *shipped = shipped_find(name);
     struct buf text cleanup(buf_deinit) = {0};
-    FILE *file = shipped == NULL ? fopen(name, "re") : NULL;
     if (shipped != NULL)
         buf_append(&text, shipped->text, shipped->len);
-    if (file != NULL) {
-        text.len = fread(buf_reserve(&text, SCENARIO_FILE_MAX), 1, SCENARIO_FILE_MAX, file);
-        fclose(file);
-    }
+    else
+        (void)file_read(name, SCENARIO_FILE_MAX, &text);
     outcome->scenario_text = bytes_copy_text(&outcome->arena, buf_view(&text));
 }
 
@@ -34,9 +32,7 @@ bool simulate_report(struct outcome *outcome, const char *file, const char *agai
     outcome->simulated = again;
     add_text(outcome, file);
     report_html(outcome, &page);
-    FILE *to = fopen(path, "we");
-    bool good = to != NULL && fwrite(page.at, 1, page.len, to) == page.len;
-    good = to != NULL && fclose(to) == 0 && good;
+    bool good = file_write(path, buf_view(&page));
     if (!good)
         fprintf(stderr, "tidemark: %s can't be written: %s\n", path, strerror(errno));
     return good;

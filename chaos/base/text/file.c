@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "chaos/base/text/file.h"
+#include "conflict/base/alloc.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <unistd.h>
+
+/* Keeps the errno of the first failure. */
+static bool close_file(FILE *file, bool good)
+{
+    int reason = errno;
+    if (fclose(file) != 0 && good)
+        return false;
+    errno = reason;
+    return good;
+}
+
+bool file_read(const char *path, size_t len_max, struct buf *to)
+{
+    FILE *file = fopen(path, "re");
+    if (file == NULL)
+        return false;
+    to->len += fread(buf_reserve(to, len_max), 1, len_max, file);
+    return close_file(file, ferror(file) == 0);
+}
+
+static bool write_file(const char *path, struct bytes text, bool durable)
+{
+    FILE *file = fopen(path, "we");
+    if (file == NULL)
+        return false;
+    bool good = text.len == 0 || fwrite(text.at, 1, text.len, file) == text.len;
+    return close_file(file, good && (!durable || (fflush(file) == 0 && fsync(fileno(file)) == 0)));
+}
+
+bool file_write(const char *path, struct bytes text)
+{
+    return write_file(path, text, false);
+}
+
+bool file_replace(const char *path, const char *text)
+{
+    struct buf draft cleanup(buf_deinit) = {0};
+    buf_printf(&draft, "%s.new", path);
+    return write_file(buf_text(&draft), bytes_text(text), true) &&
+           rename(buf_text(&draft), path) == 0;
+}

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef BASE_TEXT_FILE_H
+#define BASE_TEXT_FILE_H
+
+/* Reads and writes small files whole. When a function returns false, errno says why. */
+
+#include "conflict/base/bytes.h"
+
+/* Appends at most len_max bytes. */
+bool file_read(const char *path, size_t len_max, struct buf *to);
+bool file_write(const char *path, struct bytes text);
+/* A reader sees the old text or the new one, whole, also after a power cut. */
+bool file_replace(const char *path, const char *text);
+
+#endif

@@ -4,7 +4,7 @@
 
 #include "chaos/sim/core/bank.h"
 
-#include "chaos/sim/core/workload.h"
+#include "chaos/sim/core/sim_workload.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -32,29 +32,29 @@ struct bank_token bank_token_decode(const uint8_t digest[TRANSACT_DIGEST_LEN])
 
 static struct attribute account_name(struct arena *arena, uint32_t home, uint32_t account)
 {
-    return workload_text(arena, "pk", "account%u of %u", account, home);
+    return sim_workload_text(arena, "pk", "account%u of %u", account, home);
 }
 
 static struct bytes account_key(struct arena *arena, uint32_t home, uint32_t account)
 {
     struct attribute pk = account_name(arena, home, account);
-    return workload_item(arena, &pk, 1);
+    return sim_workload_item(arena, &pk, 1);
 }
 
 static struct op *open_accounts(const struct bank_call *call, struct arena *arena)
 {
-    struct op *op = workload_op_new(arena, OP_TRANSACT_WRITE_ITEMS);
+    struct op *op = sim_workload_op_new(arena, OP_TRANSACT_WRITE_ITEMS);
     transact_begin(op, BANK_ACCOUNTS);
     for (uint32_t i = 0; i < BANK_ACCOUNTS; i++) {
         struct op *put = &transact_add(op, OP_PUT_ITEM, op->table_name)->op;
         struct attribute attributes[] = {
             account_name(arena, call->home, i),
-            {bytes_literal("n"), workload_number(arena, BANK_BALANCE)},
-            {bytes_literal("t"), workload_number(arena, call->number)},
-            {bytes_literal("w"), workload_number(arena, call->number + i)},
+            {bytes_literal("n"), sim_workload_number(arena, BANK_BALANCE)},
+            {bytes_literal("t"), sim_workload_number(arena, call->number)},
+            {bytes_literal("w"), sim_workload_number(arena, call->number + i)},
         };
-        put->keys->attributes = workload_item(arena, attributes, array_len(attributes));
-        workload_give_condition(put, "attribute_not_exists(pk)");
+        put->keys->attributes = sim_workload_item(arena, attributes, array_len(attributes));
+        sim_workload_give_condition(put, "attribute_not_exists(pk)");
     }
     give_token(op, call->number, BANK_ACCOUNTS);
     return op;
@@ -65,16 +65,16 @@ static void add_change(struct op *op, const struct bank_call *call, uint32_t acc
 {
     struct op *action = &transact_add(op, OP_UPDATE_ITEM, op->table_name)->op;
     action->keys->attributes = account_key(op->arena, call->home, account);
-    workload_give_value(action, ":x", workload_number(op->arena, call->amount));
-    workload_give_value(action, ":t", workload_number(op->arena, call->number));
-    workload_give_value(action, ":w", workload_number(op->arena, writer));
-    workload_give_update(action, update);
-    workload_give_condition(action, condition);
+    sim_workload_give_value(action, ":x", sim_workload_number(op->arena, call->amount));
+    sim_workload_give_value(action, ":t", sim_workload_number(op->arena, call->number));
+    sim_workload_give_value(action, ":w", sim_workload_number(op->arena, writer));
+    sim_workload_give_update(action, update);
+    sim_workload_give_condition(action, condition);
 }
 
 static struct op *transfer(const struct bank_call *call, struct arena *arena)
 {
-    struct op *op = workload_op_new(arena, OP_TRANSACT_WRITE_ITEMS);
+    struct op *op = sim_workload_op_new(arena, OP_TRANSACT_WRITE_ITEMS);
     transact_begin(op, 2);
     add_change(op, call, call->from, call->number, "SET n = n - :x, t = :t, w = :w", "n >= :x");
     add_change(op, call, call->to, call->number + 1, "SET n = n + :x, t = :t, w = :w",
@@ -85,7 +85,7 @@ static struct op *transfer(const struct bank_call *call, struct arena *arena)
 
 static struct op *sum(const struct bank_call *call, struct arena *arena)
 {
-    struct op *op = workload_op_new(arena, OP_TRANSACT_GET_ITEMS);
+    struct op *op = sim_workload_op_new(arena, OP_TRANSACT_GET_ITEMS);
     transact_begin(op, BANK_ACCOUNTS);
     for (uint32_t i = 0; i < BANK_ACCOUNTS; i++)
         transact_add(op, OP_GET_ITEM, op->table_name)->op.keys->attributes =
@@ -95,11 +95,11 @@ static struct op *sum(const struct bank_call *call, struct arena *arena)
 
 static struct op *touch(const struct bank_call *call, struct arena *arena)
 {
-    struct op *op = workload_op_new(arena, OP_UPDATE_ITEM);
-    workload_give_keys(op, 1)->attributes = account_key(arena, call->home, call->from);
-    workload_give_value(op, ":w", workload_number(arena, call->number));
-    workload_give_update(op, "SET w = :w");
-    workload_give_condition(op, "attribute_exists(n)");
+    struct op *op = sim_workload_op_new(arena, OP_UPDATE_ITEM);
+    sim_workload_give_keys(op, 1)->attributes = account_key(arena, call->home, call->from);
+    sim_workload_give_value(op, ":w", sim_workload_number(arena, call->number));
+    sim_workload_give_update(op, "SET w = :w");
+    sim_workload_give_condition(op, "attribute_exists(n)");
     return op;
 }
 
@@ -149,7 +149,7 @@ const char *bank_check_sum(const struct op *op)
     for (uint32_t i = 0; i < op->key_count; i++) {
         struct bytes item = op->transaction->actions[i].op.result.attributes;
         found += item.len > 0;
-        balance += workload_read_number(item, "n");
+        balance += sim_workload_read_number(item, "n");
     }
     if (found > 0 && found < BANK_ACCOUNTS)
         return "a transaction read some accounts of those that one transaction opened";

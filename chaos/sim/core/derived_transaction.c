@@ -4,7 +4,7 @@
 
 #include "chaos/sim/core/bank.h"
 #include "chaos/sim/core/derived.h"
-#include "chaos/sim/core/workload.h"
+#include "chaos/sim/core/sim_workload.h"
 #include "region/data/token.h"
 #include "region/store/keyspace.h"
 
@@ -45,12 +45,12 @@ static const char *check_items(const struct derived_batch *batch, const uint8_t 
     for (uint32_t i = 0; i < batch->row_count; i++) {
         struct derived_item item;
         if (!batch->rows[i].last || !derived_item(&batch->rows[i], &item) || item.new.len == 0 ||
-            workload_read_number(item.new, "t") != token.transaction)
+            sim_workload_read_number(item.new, "t") != token.transaction)
             continue;
         written++;
         opened += item.old.len == 0;
-        before += workload_read_number(item.old, "n");
-        after += workload_read_number(item.new, "n");
+        before += sim_workload_read_number(item.old, "n");
+        after += sim_workload_read_number(item.new, "n");
     }
     if (written != token.items)
         return "a transaction is not in one batch, or its token is in another";

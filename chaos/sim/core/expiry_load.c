@@ -5,7 +5,7 @@
 
 #include "chaos/sim/core/coverage.h"
 #include "chaos/sim/core/sim_clock.h"
-#include "chaos/sim/core/workload.h"
+#include "chaos/sim/core/sim_workload.h"
 
 static const uint64_t MS = 1000000;
 
@@ -33,15 +33,15 @@ size_t expiry_load_attribute(const struct expiry_load *load, struct arena *arena
     rng_init(&rng, writer);
     uint64_t now_ms = SIM_CLOCK_EPOCH_MS + load->cluster->sim.now_ns / MS;
     uint64_t second = now_ms / 1000 + rng_below(&rng, 10) - 3;
-    struct value time = workload_number(arena, second);
+    struct value time = sim_workload_number(arena, second);
     switch (rng_below(&rng, 8)) {
     case 0:
         return 0;
     case 1:
-        time = workload_value(arena, VALUE_S, bytes_literal("soon"));
+        time = sim_workload_value(arena, VALUE_S, bytes_literal("soon"));
         break;
     case 2:
-        time = workload_number(arena, now_ms); /* a user's mistake */
+        time = sim_workload_number(arena, now_ms); /* a user's mistake */
         break;
     default:
         break;
@@ -57,14 +57,14 @@ static void ask(struct expiry_load *load)
     struct sim_cluster *cluster = load->cluster;
     load->node = (uint32_t)rng_below(&load->rng, cluster->node_count);
     const struct sim_node *node = &cluster->nodes[load->node];
-    const struct table *table = workload_table(node);
+    const struct table *table = sim_workload_table(node);
     if (!table || sim_cluster_paused(cluster, load->node))
         return;
     bool on = table->schema->expiry.len > 0;
     if (on && !rng_one_in(&load->rng, 8)) /* mostly it stays on */
         return;
     arena_reset(&load->arena);
-    struct op *op = workload_op_new(&load->arena, OP_UPDATE_EXPIRY);
+    struct op *op = sim_workload_op_new(&load->arena, OP_UPDATE_EXPIRY);
     op->control->expiry = bytes_literal(ATTRIBUTE);
     op->control->expiry_enabled = !on;
     load->busy = true;

@@ -4,7 +4,7 @@
 #include "chaos/sim/core/index_load.h"
 
 #include "chaos/sim/core/coverage.h"
-#include "chaos/sim/core/workload.h"
+#include "chaos/sim/core/sim_workload.h"
 
 static const uint64_t MS = 1000000;
 
@@ -58,8 +58,8 @@ static size_t add(struct arena *arena, const char *name, uint64_t writer, uint64
         return 0;
     *to = (struct attribute){
         bytes_text(name),
-        form == FORM_NUMBER ? workload_number(arena, place)
-                            : workload_value(arena, VALUE_S, bytes_make(&"xyz"[place % 3], 1)),
+        form == FORM_NUMBER ? sim_workload_number(arena, place)
+                            : sim_workload_value(arena, VALUE_S, bytes_make(&"xyz"[place % 3], 1)),
     };
     return 1;
 }
@@ -109,7 +109,7 @@ void index_load_define(const struct index_load *load, struct op *create, bool lo
 static struct op *make_change(struct index_load *load, const struct table *table)
 {
     arena_reset(&load->arena);
-    struct op *op = workload_op_new(&load->arena, OP_UPDATE_TABLE);
+    struct op *op = sim_workload_op_new(&load->arena, OP_UPDATE_TABLE);
     struct op_index_update *update = arena_new(&load->arena, struct op_index_update);
     op->control->index_updates_given = true;
     op->control->index_updates = update;
@@ -135,7 +135,7 @@ static void ask(struct index_load *load, struct sim_cluster *cluster)
 {
     load->node = (uint32_t)rng_below(&load->rng, cluster->node_count);
     const struct sim_node *node = &cluster->nodes[load->node];
-    const struct table *table = workload_table(node);
+    const struct table *table = sim_workload_table(node);
     if (!table || sim_cluster_paused(cluster, load->node))
         return;
     if (rng_one_in(&load->rng, 3)) {

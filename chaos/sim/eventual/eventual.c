@@ -68,8 +68,8 @@ static void client_call(struct run *run, uint32_t index)
         return;
     }
     arena_reset(&client->arena);
-    workload_draw(&run->workload, &run->cluster.sim.rng, &client->arena, ++run->next_writer,
-                  &client->call);
+    sim_workload_draw(&run->workload, &run->cluster.sim.rng, &client->arena, ++run->next_writer,
+                      &client->call);
     client->call.acknowledged_before = run->acknowledged[client->node][client->call.key_index];
     client->busy = true;
     client->token = ++run->next_token << 8 | index;
@@ -94,7 +94,7 @@ static void check_read(struct run *run, const struct sim_client *client, const s
         return;
     }
     const struct oracle_record *shown =
-        oracle_find_writer(run->oracle, workload_writer(op->result.attributes));
+        oracle_find_writer(run->oracle, sim_workload_writer(op->result.attributes));
     if (!shown)
         eventual_violate(run, "a read shows a write that is not durable");
     else if (version_compare(shown->record.version, floor) < 0)
@@ -103,9 +103,9 @@ static void check_read(struct run *run, const struct sim_client *client, const s
 
 static void check_write(struct run *run, struct sim_client *client)
 {
-    const struct workload_op *call = &client->call;
+    const struct sim_workload_op *call = &client->call;
     run->verdict->writes++;
-    if (call->kind == WORKLOAD_DELETE)
+    if (call->kind == SIM_WORKLOAD_DELETE)
         return; /* a tombstone names no writer; convergence judges it */
     const struct oracle_record *written = oracle_find_writer(run->oracle, call->writer);
     if (!written) {
@@ -125,7 +125,7 @@ static void client_replied(struct run *run, uint32_t index, struct op *op)
                  client->call.writer,
                  op->result.error == API_OK ? "done" : api_error_name(op->result.error));
     if (op->result.error == API_OK) {
-        if (client->call.kind == WORKLOAD_GET)
+        if (client->call.kind == SIM_WORKLOAD_GET)
             check_read(run, client, op);
         else
             check_write(run, client);
@@ -175,13 +175,13 @@ static void control_run(struct run *run)
         return;
     }
     arena_reset(&run->control_arena);
-    const struct table *table = region_table_find(node->core, bytes_text(WORKLOAD_TABLE));
+    const struct table *table = region_table_find(node->core, bytes_text(SIM_WORKLOAD_TABLE));
     if (!table && run->joined > 0) {
         control_later(run, 200 * ms); /* it is on its way back from the others */
         return;
     }
     if (!table) {
-        struct op *create = workload_create_table(&run->control_arena, &run->indexes);
+        struct op *create = sim_workload_create_table(&run->control_arena, &run->indexes);
         control_request(run, low_capacity_limit_table(create, run->replay->seed));
         return;
     }
@@ -204,7 +204,7 @@ static void control_run(struct run *run)
         return;
     }
     control_request(
-        run, workload_add_replica(&run->control_arena, run->cluster.nodes[run->joined].region));
+        run, sim_workload_add_replica(&run->control_arena, run->cluster.nodes[run->joined].region));
 }
 
 static void replied(void *context, uint32_t node, uint64_t token, struct op *op)
@@ -385,7 +385,7 @@ static void run_init(struct run *run, const struct sim_replay *replay, struct si
     struct rng *rng = &run->cluster.sim.rng;
     index_load_init(&run->indexes, seed, &run->cluster.config);
     expiry_load_init(&run->expiry, seed, &run->cluster);
-    workload_init(&run->workload, rng, &run->indexes);
+    sim_workload_init(&run->workload, rng, &run->indexes);
     run->workload.expiry = &run->expiry;
     run->client_count = (uint32_t)rng_between(rng, nodes, CLIENTS_MAX);
     run->think_ns_max = rng_between(rng, 5 * ms, 300 * ms);

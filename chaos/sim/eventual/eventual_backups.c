@@ -57,7 +57,7 @@ static void replied(void *context, uint32_t node, uint64_t token, struct op *op)
 
 static struct op *op_new(struct backup_phase *phase, enum op_kind kind)
 {
-    struct op *op = workload_op_new(&phase->run->control_arena, kind);
+    struct op *op = sim_workload_op_new(&phase->run->control_arena, kind);
     op->table_name = bytes_literal(SOURCE);
     if (op_shape(kind) == OP_SHAPE_CONTROL)
         op->control->backup = arena_new(op->arena, struct op_backup);
@@ -71,10 +71,10 @@ static void draw_write(struct backup_phase *phase, uint32_t tick, struct step_re
     struct op *op = to->op = op_new(phase, put ? OP_PUT_ITEM : OP_DELETE_ITEM);
     to->key = tick <= KEYS ? tick - 1 : (uint32_t)rng_below(&phase->rng, KEYS);
     struct attribute attributes[] = {
-        workload_text(op->arena, "pk", "%u", to->key),
-        {bytes_literal("w"), workload_number(op->arena, tick)},
-        {bytes_literal("x"), workload_value(op->arena, VALUE_B, bytes_make(pad, sizeof(pad)))}};
-    workload_give_item(op, attributes, put ? 3 : 1);
+        sim_workload_text(op->arena, "pk", "%u", to->key),
+        {bytes_literal("w"), sim_workload_number(op->arena, tick)},
+        {bytes_literal("x"), sim_workload_value(op->arena, VALUE_B, bytes_make(pad, sizeof(pad)))}};
+    sim_workload_give_item(op, attributes, put ? 3 : 1);
 }
 
 static void draw_restore(struct backup_phase *phase, uint32_t tick, struct step_request *to)
@@ -162,7 +162,7 @@ static bool is_exact(const struct backup_phase *phase, const struct step_request
     for (uint32_t i = 0; i < rows.count; i++) {
         struct record record;
         check(record_decode_body(rows.at[i].value, &record));
-        uint64_t tick = workload_writer(record.item);
+        uint64_t tick = sim_workload_writer(record.item);
         held[phase->requests[tick].key] = tick;
     }
     for (uint32_t key = 0; key < KEYS; key++) {
@@ -199,7 +199,7 @@ void eventual_backups(struct run *run)
     rng_init(&phase.rng, run->replay->seed);
     phase.node = (uint32_t)rng_below(&phase.rng, cluster->node_count);
     eventual_begin_last(cluster, &phase, replied);
-    struct op *create = workload_create_table(&run->control_arena, NULL);
+    struct op *create = sim_workload_create_table(&run->control_arena, NULL);
     struct op *enable = op_new(&phase, OP_UPDATE_RECOVERY);
     create->table_name = enable->table_name;
     enable->control->backup->recovery_days = 1;

@@ -91,7 +91,8 @@ static void check_trim(struct run *run, uint32_t node, struct bytes log_key)
 static void note_regional(struct run *run)
 {
     struct region *core = run->cluster.nodes[0].core;
-    const struct table *table = core ? region_table_find(core, bytes_text(WORKLOAD_TABLE)) : NULL;
+    const struct table *table =
+        core ? region_table_find(core, bytes_text(SIM_WORKLOAD_TABLE)) : NULL;
     if (table && table->mode == TABLE_REGIONAL)
         run->shared_ns = run->cluster.sim.now_ns + 2 * run->cluster.conditions.sync_ns_max;
 }
@@ -118,7 +119,7 @@ void eventual_persisted(void *context, uint32_t node, struct bytes batch, bool d
         }
         struct record record;
         if (eventual_row_record(key, value, &record))
-            oracle_hold(run->oracle, &record, workload_writer(record.item), node);
+            oracle_hold(run->oracle, &record, sim_workload_writer(record.item), node);
         else if (key.at[0] == KEYSPACE_LEDGER_ROW && key.at[1] == LEDGER_LOST)
             eventual_ledger_persisted(run, node, value);
     }
@@ -132,7 +133,7 @@ static void check_pending(struct run *run, uint32_t node, uint32_t peer)
     if (!run->logs_uncut || run->lost[node] || run->lost[peer])
         return;
     struct region *core = run->cluster.nodes[node].core;
-    const struct table *table = region_table_find(core, bytes_text(WORKLOAD_TABLE));
+    const struct table *table = region_table_find(core, bytes_text(SIM_WORKLOAD_TABLE));
     struct replication_lag lag = {0};
     if (!table ||
         !region_lag(core, table, run->cluster.nodes[peer].region, run->cluster.sim.now_ns, &lag))

@@ -85,7 +85,7 @@ static void call(struct run *run)
     client->attaches = !client->ending && rng_one_in(&client->rng, 2);
     arena_reset(&client->arena);
     struct op *op =
-        workload_op_new(&client->arena, client->attaches ? OP_PUT_POLICY : OP_DELETE_POLICY);
+        sim_workload_op_new(&client->arena, client->attaches ? OP_PUT_POLICY : OP_DELETE_POLICY);
     op->control->policy = arena_new(&client->arena, struct op_policy);
     if (client->attaches)
         op->control->policy->attached = deny_all(&client->arena);

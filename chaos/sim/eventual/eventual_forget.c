@@ -116,7 +116,7 @@ static void tell_amid_faults(struct loss *loss)
 
 static bool has_replicas(const struct sim_node *node, uint32_t count)
 {
-    const struct table *table = workload_table(node);
+    const struct table *table = sim_workload_table(node);
     return table && table->status == TABLE_ACTIVE && table->replica_count == count;
 }
 
@@ -149,7 +149,7 @@ static const char *ask_to_join(void *context)
         run->control_busy = true;
         run->control_token = ++run->next_token << 8 | CONTROL_CLIENT;
         sim_cluster_request(&run->cluster, asked, run->control_token,
-                            workload_add_replica(&run->control_arena, node->region));
+                            sim_workload_add_replica(&run->control_arena, node->region));
     }
     return "a forgotten Region with a new store never joins again";
 }
@@ -207,7 +207,7 @@ void eventual_forget(struct run *run)
 {
     struct loss loss = {.run = run};
     const struct table *table =
-        region_table_find(run->cluster.nodes[0].core, bytes_text(WORKLOAD_TABLE));
+        region_table_find(run->cluster.nodes[0].core, bytes_text(SIM_WORKLOAD_TABLE));
     rng_init(&loss.rng, run->replay->seed ^ UINT64_C(0x666f72676574));
     /* A table with provisioned capacity gets no more replicas. */
     if (run->cluster.node_count < 3 || table->billing == BILLING_PROVISIONED)

@@ -56,15 +56,15 @@ static void fill_key(struct guard_phase *phase, struct op *op, struct op_key *ke
     key->table_name = op->table_name;
     key->put = op->kind == OP_BATCH_WRITE_ITEM;
     struct attribute attributes[] = {
-        workload_text(op->arena, "pk", "%s/%u/%u", region_id_name(cluster->nodes[home].region),
-                      index, key->put ? phase->count : REQUESTS),
-        {bytes_text(attribute_of(phase->count, index, name)), workload_number(op->arena, 1)}};
-    key->attributes = workload_item(op->arena, attributes, key->put ? 2 : 1);
+        sim_workload_text(op->arena, "pk", "%s/%u/%u", region_id_name(cluster->nodes[home].region),
+                          index, key->put ? phase->count : REQUESTS),
+        {bytes_text(attribute_of(phase->count, index, name)), sim_workload_number(op->arena, 1)}};
+    key->attributes = sim_workload_item(op->arena, attributes, key->put ? 2 : 1);
     if (key->put)
         return;
-    workload_give_value(op, ":one", workload_number(op->arena, 1));
+    sim_workload_give_value(op, ":one", sim_workload_number(op->arena, 1));
     snprintf(text, 2 * (size_t)TEXT_MAX, "ADD %s :one", name);
-    workload_give_update(op, text);
+    sim_workload_give_update(op, text);
 }
 
 static struct op *draw_request(struct guard_phase *phase)
@@ -72,14 +72,14 @@ static struct op *draw_request(struct guard_phase *phase)
     static const enum op_kind kinds[] = {OP_UPDATE_ITEM, OP_BATCH_WRITE_ITEM,
                                          OP_TRANSACT_WRITE_ITEMS};
     struct arena *arena = &phase->run->control_arena;
-    struct op *op = workload_op_new(arena, kinds[rng_below(&phase->rng, array_len(kinds))]);
+    struct op *op = sim_workload_op_new(arena, kinds[rng_below(&phase->rng, array_len(kinds))]);
     if (op->kind == OP_TRANSACT_WRITE_ITEMS) {
         transact_begin(op, KEYS_MAX);
         for (uint32_t i = 0; i < KEYS_MAX; i++)
             fill_key(phase, &transact_add(op, OP_UPDATE_ITEM, op->table_name)->op, &op->keys[i], i);
         return op;
     }
-    workload_give_keys(op, op->kind == OP_UPDATE_ITEM ? 1 : KEYS_MAX);
+    sim_workload_give_keys(op, op->kind == OP_UPDATE_ITEM ? 1 : KEYS_MAX);
     for (uint32_t i = 0; i < op->key_count; i++)
         fill_key(phase, op, &op->keys[i], i);
     return op;
@@ -154,7 +154,7 @@ static uint64_t times_done(const struct store_rows *items, const char *attribute
     struct record record;
     for (uint32_t i = 0; i < items->count; i++)
         if (record_decode_body(items->at[i].value, &record))
-            times += workload_read_number(record.item, attribute);
+            times += sim_workload_read_number(record.item, attribute);
     return times;
 }
 
@@ -188,7 +188,7 @@ static const char *find_difference(void *context)
                 uncounted[request->node == node ? HOME_AT_HOME : HOME_FORWARDED] += times;
         }
     }
-    const struct home_table *table = home_table_find(shown->core, WORKLOAD_TABLE);
+    const struct home_table *table = home_table_find(shown->core, SIM_WORKLOAD_TABLE);
     for (uint32_t i = 0; i < table->tally_count; i++)
         if (table->tallies[i].kind < HOME_CLASS_COUNT)
             uncounted[table->tallies[i].kind] -= table->tallies[i].value;
@@ -205,7 +205,7 @@ void eventual_guard(struct run *run)
         regions |= home_region_bit(cluster->nodes[i].region);
     phase->run = run;
     phase->policy =
-        (struct home_policy){WORKLOAD_TABLE, home_rules_new(regions), .mode = HOME_FORWARD};
+        (struct home_policy){SIM_WORKLOAD_TABLE, home_rules_new(regions), .mode = HOME_FORWARD};
     phase->view = (struct home_view){.policies = &phase->policy, .policy_count = 1};
     const char *problem = home_rules_add(phase->policy.rules, bytes_literal("pk={region}/*"));
     check(problem == NULL);

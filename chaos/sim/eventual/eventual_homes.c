@@ -101,14 +101,14 @@ static void fill_write(struct home_phase *phase, struct op *op, uint64_t key)
     const struct sim_cluster *cluster = &phase->run->cluster;
     uint16_t owner = cluster->nodes[rng_below(&phase->rng, cluster->node_count)].region;
     struct attribute attributes[] = {
-        workload_text(op->arena, "pk", "home%u", (unsigned)(key % HOME_ORACLE_KEYS)),
-        workload_text(op->arena, "owner", "%s", region_id_name(owner))};
+        sim_workload_text(op->arena, "pk", "home%u", (unsigned)(key % HOME_ORACLE_KEYS)),
+        sim_workload_text(op->arena, "owner", "%s", region_id_name(owner))};
     op->keys->table_name = op->table_name;
     op->keys->put = op->kind == OP_PUT_ITEM;
-    op->keys->attributes =
-        workload_item(op->arena, attributes, op->keys->put && !rng_one_in(&phase->rng, 5) ? 2 : 1);
+    op->keys->attributes = sim_workload_item(op->arena, attributes,
+                                             op->keys->put && !rng_one_in(&phase->rng, 5) ? 2 : 1);
     if (rng_one_in(&phase->rng, 5))
-        workload_give_condition(op, "attribute_exists(pk)");
+        sim_workload_give_condition(op, "attribute_exists(pk)");
 }
 
 static enum op_kind draw_kind(struct home_phase *phase)
@@ -120,14 +120,14 @@ static struct op *draw_write(struct home_phase *phase, struct arena *arena)
 {
     uint64_t key = rng_below(&phase->rng, HOME_ORACLE_KEYS);
     if (rng_one_in(&phase->rng, 4)) {
-        struct op *op = workload_op_new(arena, OP_TRANSACT_WRITE_ITEMS);
+        struct op *op = sim_workload_op_new(arena, OP_TRANSACT_WRITE_ITEMS);
         transact_begin(op, ACTIONS);
         for (uint32_t i = 0; i < ACTIONS; i++)
             fill_write(phase, &transact_add(op, draw_kind(phase), op->table_name)->op, key + i);
         return op;
     }
-    struct op *op = workload_op_new(arena, draw_kind(phase));
-    workload_give_keys(op, 1);
+    struct op *op = sim_workload_op_new(arena, draw_kind(phase));
+    sim_workload_give_keys(op, 1);
     fill_write(phase, op, key);
     return op;
 }
@@ -225,7 +225,7 @@ void eventual_homes(struct run *run)
     phase->mover.oracle = oracle;
     bool moves = !rng_one_in(&phase->mover.rng, 4);
     oracle->cluster = cluster;
-    oracle->policy = (struct home_policy){.table = WORKLOAD_TABLE};
+    oracle->policy = (struct home_policy){.table = SIM_WORKLOAD_TABLE};
     oracle->policy.mode = moves && rng_one_in(&phase->mover.rng, 3) ? HOME_REJECT : HOME_OBSERVE;
     for (uint32_t i = 0; i < cluster->node_count; i++)
         oracle->outages[i] = (struct home_outage){

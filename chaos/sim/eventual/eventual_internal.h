@@ -8,7 +8,7 @@
 #include "chaos/sim/core/bank.h"
 #include "chaos/sim/core/fault.h"
 #include "chaos/sim/core/replay.h"
-#include "chaos/sim/core/workload.h"
+#include "chaos/sim/core/sim_workload.h"
 #include "chaos/sim/eventual/oracle.h"
 #include "conflict/region_id.h"
 #include "region/table/description.h"
@@ -42,7 +42,7 @@ struct sim_client {
     bool busy;
     uint64_t token;
     struct arena arena;
-    struct workload_op call;
+    struct sim_workload_op call;
 };
 
 struct known_setting {
@@ -89,7 +89,7 @@ struct run {
     struct sim_plan plan;
     struct sim_client clients[CLIENTS_MAX];
     uint32_t client_count;
-    struct workload workload;
+    struct sim_workload workload;
     struct index_load indexes;
     struct expiry_load expiry;
     struct sim_banker bankers[BANKERS_MAX];
@@ -117,8 +117,8 @@ struct run {
     uint64_t shared_ns;           /* what became durable before was written to a regional table */
     uint64_t collectable_ms;      /* tombstones from before must go */
     struct version acknowledged[SIM_NODES_MAX]
-                               [WORKLOAD_KEYS_MAX]; /* newest acknowledged, by node */
-    bool rewinds;                                   /* disks also lose their newest batches */
+                               [SIM_WORKLOAD_KEYS_MAX]; /* newest acknowledged, by node */
+    bool rewinds;                                       /* disks also lose their newest batches */
     struct disk_past pasts[SIM_NODES_MAX];
     uint32_t returning; /* the node that tries its forgotten store */
     struct sim_verdict *verdict;

@@ -41,13 +41,13 @@ static void ask(struct departure *departure)
     struct op *op;
     if (leaver->deletion_protection) {
         node = departure->node;
-        op = workload_op_new(&departure->run->control_arena, OP_UPDATE_TABLE);
+        op = sim_workload_op_new(&departure->run->control_arena, OP_UPDATE_TABLE);
         op->control->protection_given = true;
     } else if (node == departure->node) {
-        op = workload_op_new(&departure->run->control_arena, OP_DELETE_TABLE);
+        op = sim_workload_op_new(&departure->run->control_arena, OP_DELETE_TABLE);
     } else {
-        op = workload_add_replica(&departure->run->control_arena,
-                                  cluster->nodes[departure->node].region);
+        op = sim_workload_add_replica(&departure->run->control_arena,
+                                      cluster->nodes[departure->node].region);
         op->control->replicas->kind = REPLICA_UPDATE_DELETE;
     }
     sim_cluster_request(cluster, node, FIRST + WRITES_MAX + departure->controls++, op);
@@ -101,7 +101,7 @@ static uint32_t missing_at(const struct departure *departure, uint32_t node)
     for (uint32_t i = 0; i < rows.count; i++) {
         struct record record;
         check(record_decode_body(rows.at[i].value, &record));
-        uint64_t writer = workload_writer(record.item);
+        uint64_t writer = sim_workload_writer(record.item);
         missing -= writer >= FIRST && departure->acknowledged[writer - FIRST];
     }
     return missing;

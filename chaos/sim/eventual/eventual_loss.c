@@ -163,7 +163,7 @@ static void write_again(struct run *run, uint32_t node, struct bytes batch)
             oracle_settle(run->oracle, sim_store_item_key(key), node);
         else if (eventual_row_record(key, value, &record) &&
                  oracle_has(run->oracle, record.key, record.version))
-            oracle_hold(run->oracle, &record, workload_writer(record.item), node);
+            oracle_hold(run->oracle, &record, sim_workload_writer(record.item), node);
     }
 }
 

@@ -47,17 +47,17 @@ void eventual_begin_last(struct sim_cluster *cluster, void *context, sim_replied
 
 const struct table *eventual_table_at(const struct run *run, uint32_t index)
 {
-    return workload_table(&run->cluster.nodes[index]);
+    return sim_workload_table(&run->cluster.nodes[index]);
 }
 
 void eventual_put_last(struct run *run, uint32_t node, uint32_t number)
 {
     struct arena *arena = &run->control_arena;
     uint64_t writer = EVENTUAL_LAST_WRITERS + number;
-    struct attribute attributes[] = {workload_text(arena, "pk", "last%u", number),
-                                     {bytes_literal("w"), workload_number(arena, writer)}};
-    struct op *op = workload_op_new(arena, OP_PUT_ITEM);
-    workload_give_item(op, attributes, array_len(attributes));
+    struct attribute attributes[] = {sim_workload_text(arena, "pk", "last%u", number),
+                                     {bytes_literal("w"), sim_workload_number(arena, writer)}};
+    struct op *op = sim_workload_op_new(arena, OP_PUT_ITEM);
+    sim_workload_give_item(op, attributes, array_len(attributes));
     sim_cluster_request(&run->cluster, node, writer, op);
 }
 

@@ -217,7 +217,7 @@ void eventual_settings_begin(struct run *run)
 static struct op *build(struct run *run)
 {
     struct settings_client *client = &run->settings;
-    struct op *op = workload_op_new(&client->arena, OP_UPDATE_TABLE);
+    struct op *op = sim_workload_op_new(&client->arena, OP_UPDATE_TABLE);
     struct op_control *control = op->control;
     client->value = ++client->calls;
     if (registers_ask(run, op))

@@ -62,7 +62,8 @@ static void ask(struct split_phase *phase, uint32_t node)
     const struct table *table = eventual_table_at(phase->run, node);
     if (!table || table->status != TABLE_ACTIVE || table->replica_count == 0)
         return;
-    struct op *op = workload_add_replica(&phase->run->control_arena, cluster->nodes[node].region);
+    struct op *op =
+        sim_workload_add_replica(&phase->run->control_arena, cluster->nodes[node].region);
     if (table->split_allowed) {
         op->control->replicas->kind = REPLICA_UPDATE_DISASSOCIATE;
         phase->moment = DURING;
@@ -110,7 +111,7 @@ static void read_disks(struct split_phase *phase)
         for (uint32_t i = 0; i < rows.count; i++) {
             struct record record;
             check(record_decode_body(rows.at[i].value, &record));
-            uint64_t number = workload_writer(record.item) - EVENTUAL_LAST_WRITERS;
+            uint64_t number = sim_workload_writer(record.item) - EVENTUAL_LAST_WRITERS;
             if (number < WRITES_MAX)
                 phase->writes[number].holders |= 1U << node;
         }

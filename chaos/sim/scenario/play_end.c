@@ -339,7 +339,7 @@ static void age(struct play *play)
 
 /* ---- The end ---- */
 
-static bool workload_is_known(const struct play *play)
+static bool sim_workload_is_known(const struct play *play)
 {
     uint8_t kind = play->scenario->workload.kind;
     return kind != SCENARIO_YCSB_A && kind != SCENARIO_YCSB_B && kind != SCENARIO_YCSB_F;
@@ -353,7 +353,7 @@ void play_end(struct play *play)
         play_run(play, now_of(play) + 20 * ms);
     play_heal(play);
     settle(play);
-    if (workload_is_known(play))
+    if (sim_workload_is_known(play))
         look(play);
     for (uint32_t i = 0; !play->strong && i < play->data_count; i++)
         if (is_readable(play, i))

@@ -9,7 +9,7 @@
 #include "chaos/judge/outcome.h"
 #include "chaos/scenario/active_faults.h"
 #include "chaos/sim/core/cluster.h"
-#include "chaos/sim/core/workload.h"
+#include "chaos/sim/core/sim_workload.h"
 #include "chaos/sim/scenario/play.h"
 #include "chaos/workload/draw.h"
 

@@ -34,7 +34,7 @@ static void build_put(struct play *play, struct op *op, struct history_op *noted
     const char *condition = "attribute_not_exists(pk)";
     op->return_old_on_failure = true;
     if (noted->expected) {
-        workload_give_value(op, ":e", workload_number(op->arena, noted->expected));
+        sim_workload_give_value(op, ":e", sim_workload_number(op->arena, noted->expected));
         condition = "v = :e";
     }
     const char *problem = expr_parse_condition(&op->scope, "ConditionExpression",
@@ -65,25 +65,25 @@ static enum op_kind op_kind_of(enum history_kind kind)
 
 static struct op *build(struct play *play, struct arena *arena, struct history_op *noted)
 {
-    struct op *op = workload_op_new(arena, op_kind_of((enum history_kind)noted->kind));
+    struct op *op = sim_workload_op_new(arena, op_kind_of((enum history_kind)noted->kind));
     bool put = op->kind == OP_PUT_ITEM;
     struct attribute attributes[3] = {
-        {bytes_literal("pk"), workload_value(arena, VALUE_S, key_text(arena, noted->key))},
-        {bytes_literal("v"), put ? workload_number(arena, noted->written) : (struct value){0}},
+        {bytes_literal("pk"), sim_workload_value(arena, VALUE_S, key_text(arena, noted->key))},
+        {bytes_literal("v"), put ? sim_workload_number(arena, noted->written) : (struct value){0}},
         {bytes_literal("f"),
-         put ? workload_value(arena, VALUE_S, bytes_make(play->filler, play->filler_len))
+         put ? sim_workload_value(arena, VALUE_S, bytes_make(play->filler, play->filler_len))
              : (struct value){0}}};
     op->keys = arena_new(arena, struct op_key);
     op->key_count = 1;
     op->keys[0].table_name = op->table_name;
     op->keys[0].put = put;
-    op->keys[0].attributes = workload_item(arena, attributes, put ? 3 : 1);
+    op->keys[0].attributes = sim_workload_item(arena, attributes, put ? 3 : 1);
     op->consistent_read = noted->strong;
     if (put) {
         build_put(play, op, noted);
     } else if (op->kind == OP_UPDATE_ITEM) {
         op->return_values = RETURN_UPDATED_NEW;
-        workload_give_value(op, ":a", workload_number(arena, noted->written));
+        sim_workload_give_value(op, ":a", sim_workload_number(arena, noted->written));
         const char *problem = expr_parse_update(&op->scope, bytes_literal("ADD v :a"), &op->update);
         check(problem == NULL);
     } else if (op->kind == OP_DELETE_ITEM) {

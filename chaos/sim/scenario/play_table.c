@@ -11,7 +11,7 @@
 const struct table *play_table(const struct play *play, uint32_t node)
 {
     const struct region *core = play->cluster.nodes[node].core;
-    return core ? region_table_find(core, bytes_text(WORKLOAD_TABLE)) : NULL;
+    return core ? region_table_find(core, bytes_text(SIM_WORKLOAD_TABLE)) : NULL;
 }
 
 /* ---- Making it ---- */
@@ -43,7 +43,7 @@ static void ask_next(struct play *play)
     const struct table *table = play_table(play, 0);
     arena_reset(&play->asking_arena);
     if (!table) {
-        ask(play, workload_create_table(&play->asking_arena, NULL));
+        ask(play, sim_workload_create_table(&play->asking_arena, NULL));
         return;
     }
     if (table->status != TABLE_ACTIVE)
@@ -57,7 +57,7 @@ static void ask_next(struct play *play)
     }
     for (uint32_t i = 1; i < play->data_count; i++) {
         if (!is_member(table, play->cluster.nodes[i].region)) {
-            ask(play, workload_add_replica(&play->asking_arena, play->cluster.nodes[i].region));
+            ask(play, sim_workload_add_replica(&play->asking_arena, play->cluster.nodes[i].region));
             return;
         }
     }

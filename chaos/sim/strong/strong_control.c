@@ -5,14 +5,14 @@
 #include <inttypes.h>
 
 #include "chaos/sim/core/low_capacity.h"
-#include "chaos/sim/core/workload.h"
+#include "chaos/sim/core/sim_workload.h"
 #include "chaos/sim/strong/strong_internal.h"
 #include "conflict/base/check.h"
 
 const struct table *strong_table(const struct strong_run *run, uint32_t node)
 {
     const struct region *core = run->cluster.nodes[node].core;
-    return core ? region_table_find(core, bytes_text(WORKLOAD_TABLE)) : NULL;
+    return core ? region_table_find(core, bytes_text(SIM_WORKLOAD_TABLE)) : NULL;
 }
 
 void strong_control_later(struct strong_run *run, uint64_t after_ns)
@@ -75,7 +75,7 @@ static void switch_a_stream_on(struct strong_run *run)
         if (after_ns == 0 || run->cluster.sim.now_ns < after_ns || !up(run, node) || !table ||
             table->status != TABLE_ACTIVE || table->stream != STREAM_NONE)
             continue;
-        struct op *op = workload_op_new(&run->control_arena, OP_UPDATE_TABLE);
+        struct op *op = sim_workload_op_new(&run->control_arena, OP_UPDATE_TABLE);
         request(run, node, with_stream(op));
         return;
     }

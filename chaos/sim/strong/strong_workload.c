@@ -4,7 +4,7 @@
 
 #include "chaos/sim/strong/strong_workload.h"
 
-#include "chaos/sim/core/workload.h"
+#include "chaos/sim/core/sim_workload.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
 #include "region/item/number.h"
@@ -47,16 +47,16 @@ static struct bytes make_item(const struct sim_strong_workload *workload, struct
                               uint32_t key, uint64_t writer, int64_t number)
 {
     struct attribute attributes[4 + INDEX_LOAD_ATTRIBUTES] = {
-        workload_text(arena, "pk", "p%u", key / STRONG_SORTS),
-        workload_text(arena, "sk", "s%u", key % STRONG_SORTS),
+        sim_workload_text(arena, "pk", "p%u", key / STRONG_SORTS),
+        sim_workload_text(arena, "sk", "s%u", key % STRONG_SORTS),
     };
     if (!writer)
-        return workload_item(arena, attributes, 2);
-    attributes[2] = (struct attribute){bytes_literal("w"), workload_number(arena, writer)};
+        return sim_workload_item(arena, attributes, 2);
+    attributes[2] = (struct attribute){bytes_literal("w"), sim_workload_number(arena, writer)};
     attributes[3] =
-        (struct attribute){bytes_literal("n"), workload_number(arena, (uint64_t)number)};
+        (struct attribute){bytes_literal("n"), sim_workload_number(arena, (uint64_t)number)};
     size_t more = index_load_attributes(workload->indexes, arena, writer, attributes + 4);
-    return workload_item(arena, attributes, 4 + more);
+    return sim_workload_item(arena, attributes, 4 + more);
 }
 
 static bool take_number(struct bytes item, struct bytes name, uint64_t *ret)
@@ -114,7 +114,7 @@ static void give_key(const struct sim_strong_workload *workload, struct op *op,
                      const struct sim_strong_part *part)
 {
     bool put = op->kind == OP_PUT_ITEM;
-    struct op_key *key = workload_give_keys(op, 1);
+    struct op_key *key = sim_workload_give_keys(op, 1);
     key->put = put;
     key->attributes =
         make_item(workload, op->arena, part->key, put ? part->writer : 0, part->linear.argument);
@@ -147,10 +147,11 @@ static void make_put_if(struct sim_strong_workload *workload, struct rng *rng, u
     op->return_old_on_failure = rng_one_in(rng, 2);
     const char *condition = "attribute_not_exists(pk)";
     if (part->linear.expected_present) {
-        workload_give_value(op, ":e", workload_number(op->arena, (uint64_t)part->linear.expected));
+        sim_workload_give_value(op, ":e",
+                                sim_workload_number(op->arena, (uint64_t)part->linear.expected));
         condition = "n = :e";
     }
-    workload_give_condition(op, condition);
+    sim_workload_give_condition(op, condition);
 }
 
 static void make_add(struct sim_strong_workload *workload, struct rng *rng, uint32_t key,
@@ -163,9 +164,10 @@ static void make_add(struct sim_strong_workload *workload, struct rng *rng, uint
     part->linear.argument = (int64_t)rng_between(rng, 1, 9);
     give_key(workload, op, part);
     op->return_values = values[rng_below(rng, array_len(values))];
-    workload_give_value(op, ":w", workload_number(op->arena, part->writer));
-    workload_give_value(op, ":a", workload_number(op->arena, (uint64_t)part->linear.argument));
-    workload_give_update(op, "SET w = :w ADD n :a");
+    sim_workload_give_value(op, ":w", sim_workload_number(op->arena, part->writer));
+    sim_workload_give_value(op, ":a",
+                            sim_workload_number(op->arena, (uint64_t)part->linear.argument));
+    sim_workload_give_update(op, "SET w = :w ADD n :a");
 }
 
 static void make_batch(struct sim_strong_workload *workload, struct rng *rng, uint32_t key,
@@ -174,7 +176,7 @@ static void make_batch(struct sim_strong_workload *workload, struct rng *rng, ui
     struct op *op = ret->op;
     uint32_t all = workload->hashes * STRONG_SORTS;
     uint32_t count = (uint32_t)rng_between(rng, 1, STRONG_SORTS);
-    struct op_key *keys = workload_give_keys(op, count);
+    struct op_key *keys = sim_workload_give_keys(op, count);
     for (uint32_t i = 0; i < count; i++) { /* no key twice, and of more than one partition */
         bool put = !rng_one_in(rng, 3);
         struct sim_strong_part *part = add_part(workload, ret, (key + i * (all / count)) % all,
@@ -194,7 +196,7 @@ static void make_query(struct sim_strong_workload *workload, uint32_t key,
     for (uint32_t i = 0; i < STRONG_SORTS; i++)
         add_part(workload, ret, hash * STRONG_SORTS + i, LINEAR_READ);
     op->consistent_read = op->scan_forward = true;
-    workload_give_value(op, ":p", workload_text(op->arena, "pk", "p%u", hash).value);
+    sim_workload_give_value(op, ":p", sim_workload_text(op->arena, "pk", "p%u", hash).value);
     const char *problem =
         expr_parse_key_condition(&op->scope, bytes_literal("pk = :p"), &op->key_condition);
     check(problem == NULL);
@@ -209,7 +211,7 @@ void sim_strong_make(struct sim_strong_workload *workload, struct rng *rng, stru
         [SIM_STRONG_GET] = OP_GET_ITEM,           [SIM_STRONG_PEEK] = OP_GET_ITEM,
         [SIM_STRONG_BATCH] = OP_BATCH_WRITE_ITEM, [SIM_STRONG_QUERY] = OP_QUERY,
     };
-    *ret = (struct sim_strong_request){.kind = kind, .op = workload_op_new(arena, kinds[kind])};
+    *ret = (struct sim_strong_request){.kind = kind, .op = sim_workload_op_new(arena, kinds[kind])};
     switch (kind) {
     case SIM_STRONG_PUT:
         make_put(workload, rng, key, ret);
@@ -244,7 +246,7 @@ void sim_strong_draw(struct sim_strong_workload *workload, struct rng *rng, stru
                      struct sim_strong_request *ret)
 {
     enum sim_strong_kind kind =
-        workload_draw_weighted(rng, workload->weights, SIM_STRONG_KIND_COUNT);
+        sim_workload_draw_weighted(rng, workload->weights, SIM_STRONG_KIND_COUNT);
     sim_strong_make(workload, rng, arena, kind, draw_key(workload, rng), ret);
 }
 
@@ -252,7 +254,7 @@ void sim_strong_draw(struct sim_strong_workload *workload, struct rng *rng, stru
 
 struct op *sim_strong_create_table(const struct sim_strong_workload *workload, struct arena *arena)
 {
-    struct op *op = workload_create_table(arena, NULL);
+    struct op *op = sim_workload_create_table(arena, NULL);
     op->control->key.has_range = true;
     memcpy(op->control->key.range_name, "sk", 3);
     op->control->key.range_type = VALUE_S;
@@ -263,7 +265,7 @@ struct op *sim_strong_create_table(const struct sim_strong_workload *workload, s
 struct op *sim_strong_update(struct arena *arena, bool create, const uint16_t others[2],
                              bool witness)
 {
-    struct op *op = workload_op_new(arena, OP_UPDATE_TABLE);
+    struct op *op = sim_workload_op_new(arena, OP_UPDATE_TABLE);
     struct op_control *control = op->control;
     struct op_replica_update *updates = arena_array(arena, struct op_replica_update, 2);
     for (int i = 0; i < 2; i++) {

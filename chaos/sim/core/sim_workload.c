@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Builds operations as the API's parser would, straight into an arena. */
 
-#include "chaos/sim/core/workload.h"
+#include "chaos/sim/core/sim_workload.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -14,21 +14,21 @@
 
 enum { TEXT_MAX = 48 };
 
-void workload_init(struct workload *workload, struct rng *rng, const struct index_load *indexes)
+void sim_workload_init(struct sim_workload *workload, struct rng *rng, const struct index_load *indexes)
 {
     workload->indexes = indexes;
-    workload->key_count = (uint32_t)rng_between(rng, 1, WORKLOAD_KEYS_MAX);
-    for (uint32_t i = 0; i < WORKLOAD_KIND_COUNT; i++)
+    workload->key_count = (uint32_t)rng_between(rng, 1, SIM_WORKLOAD_KEYS_MAX);
+    for (uint32_t i = 0; i < SIM_WORKLOAD_KIND_COUNT; i++)
         workload->weights[i] = (uint32_t)rng_below(rng, 10);
-    workload->weights[WORKLOAD_PUT]++; /* so that there is something to do */
+    workload->weights[SIM_WORKLOAD_PUT]++; /* so that there is something to do */
 }
 
-const struct table *workload_table(const struct sim_node *node)
+const struct table *sim_workload_table(const struct sim_node *node)
 {
-    return node->ready ? region_table_find(node->core, bytes_text(WORKLOAD_TABLE)) : NULL;
+    return node->ready ? region_table_find(node->core, bytes_text(SIM_WORKLOAD_TABLE)) : NULL;
 }
 
-uint32_t workload_draw_weighted(struct rng *rng, const uint32_t *weights, uint32_t count)
+uint32_t sim_workload_draw_weighted(struct rng *rng, const uint32_t *weights, uint32_t count)
 {
     uint32_t total = 0;
     for (uint32_t i = 0; i < count; i++)
@@ -40,7 +40,7 @@ uint32_t workload_draw_weighted(struct rng *rng, const uint32_t *weights, uint32
     return index;
 }
 
-struct value workload_value(struct arena *arena, enum value_type type, struct bytes payload)
+struct value sim_workload_value(struct arena *arena, enum value_type type, struct bytes payload)
 {
     struct buf to cleanup(buf_deinit) = {0};
     value_write(&to, type, payload);
@@ -52,7 +52,7 @@ struct value workload_value(struct arena *arena, enum value_type type, struct by
     return value;
 }
 
-struct value workload_number(struct arena *arena, uint64_t value)
+struct value sim_workload_number(struct arena *arena, uint64_t value)
 {
     char text[24];
     int len = snprintf(text, sizeof(text), "%" PRIu64, value);
@@ -61,10 +61,10 @@ struct value workload_number(struct arena *arena, uint64_t value)
     check(outcome == NUMBER_OK);
     uint8_t encoded[NUMBER_ENCODED_MAX];
     size_t encoded_len = number_encode(&number, encoded);
-    return workload_value(arena, VALUE_N, bytes_make(encoded, encoded_len));
+    return sim_workload_value(arena, VALUE_N, bytes_make(encoded, encoded_len));
 }
 
-struct bytes workload_item(struct arena *arena, struct attribute *attributes, size_t count)
+struct bytes sim_workload_item(struct arena *arena, struct attribute *attributes, size_t count)
 {
     struct buf to cleanup(buf_deinit) = {0};
     item_begin(&to);
@@ -73,19 +73,19 @@ struct bytes workload_item(struct arena *arena, struct attribute *attributes, si
     return bytes_copy(arena, buf_view(&to));
 }
 
-struct op *workload_op_new(struct arena *arena, enum op_kind kind)
+struct op *sim_workload_op_new(struct arena *arena, enum op_kind kind)
 {
     struct op *op = arena_new(arena, struct op);
     op->kind = kind;
     op->arena = arena;
-    op->table_name = bytes_literal(WORKLOAD_TABLE);
+    op->table_name = bytes_literal(SIM_WORKLOAD_TABLE);
     op->scope.arena = arena;
     if (op_shape(kind) == OP_SHAPE_CONTROL)
         op->control = arena_new(arena, struct op_control);
     return op;
 }
 
-void workload_give_value(struct op *op, const char *placeholder, struct value value)
+void sim_workload_give_value(struct op *op, const char *placeholder, struct value value)
 {
     struct expr_value *values =
         arena_array(op->arena, struct expr_value, op->scope.value_count + 1);
@@ -98,7 +98,7 @@ void workload_give_value(struct op *op, const char *placeholder, struct value va
     op->scope.values_given = true;
 }
 
-struct attribute workload_text(struct arena *arena, const char *name, const char *format, ...)
+struct attribute sim_workload_text(struct arena *arena, const char *name, const char *format, ...)
 {
     char text[TEXT_MAX];
     va_list arguments;
@@ -106,10 +106,10 @@ struct attribute workload_text(struct arena *arena, const char *name, const char
     int len = vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
     check(len < TEXT_MAX);
-    return (struct attribute){bytes_text(name), workload_value(arena, VALUE_S, bytes_text(text))};
+    return (struct attribute){bytes_text(name), sim_workload_value(arena, VALUE_S, bytes_text(text))};
 }
 
-struct op_key *workload_give_keys(struct op *op, uint32_t count)
+struct op_key *sim_workload_give_keys(struct op *op, uint32_t count)
 {
     op->keys = arena_array(op->arena, struct op_key, count);
     op->key_count = count;
@@ -123,60 +123,60 @@ struct op_key *workload_give_keys(struct op *op, uint32_t count)
     return op->keys;
 }
 
-void workload_give_item(struct op *op, struct attribute *attributes, size_t count)
+void sim_workload_give_item(struct op *op, struct attribute *attributes, size_t count)
 {
-    struct op_key *key = workload_give_keys(op, 1);
+    struct op_key *key = sim_workload_give_keys(op, 1);
     key->put = op->kind == OP_PUT_ITEM;
-    key->attributes = workload_item(op->arena, attributes, count);
+    key->attributes = sim_workload_item(op->arena, attributes, count);
 }
 
-void workload_give_condition(struct op *op, const char *text)
+void sim_workload_give_condition(struct op *op, const char *text)
 {
     const char *problem =
         expr_parse_condition(&op->scope, "ConditionExpression", bytes_text(text), &op->condition);
     check(problem == NULL);
 }
 
-void workload_give_update(struct op *op, const char *text)
+void sim_workload_give_update(struct op *op, const char *text)
 {
     const char *problem = expr_parse_update(&op->scope, bytes_text(text), &op->update);
     check(problem == NULL);
 }
 
-void workload_draw(struct workload *workload, struct rng *rng, struct arena *arena, uint64_t writer,
-                   struct workload_op *ret)
+void sim_workload_draw(struct sim_workload *workload, struct rng *rng, struct arena *arena, uint64_t writer,
+                   struct sim_workload_op *ret)
 {
-    static const enum op_kind kinds[WORKLOAD_KIND_COUNT] = {
-        [WORKLOAD_PUT] = OP_PUT_ITEM,    [WORKLOAD_PUT_NEW] = OP_PUT_ITEM,
-        [WORKLOAD_ADD] = OP_UPDATE_ITEM, [WORKLOAD_DELETE] = OP_DELETE_ITEM,
-        [WORKLOAD_GET] = OP_GET_ITEM,
+    static const enum op_kind kinds[SIM_WORKLOAD_KIND_COUNT] = {
+        [SIM_WORKLOAD_PUT] = OP_PUT_ITEM,    [SIM_WORKLOAD_PUT_NEW] = OP_PUT_ITEM,
+        [SIM_WORKLOAD_ADD] = OP_UPDATE_ITEM, [SIM_WORKLOAD_DELETE] = OP_DELETE_ITEM,
+        [SIM_WORKLOAD_GET] = OP_GET_ITEM,
     };
-    enum workload_kind kind = workload_draw_weighted(rng, workload->weights, WORKLOAD_KIND_COUNT);
+    enum sim_workload_kind kind = sim_workload_draw_weighted(rng, workload->weights, SIM_WORKLOAD_KIND_COUNT);
     uint32_t key_index = (uint32_t)rng_below(rng, workload->key_count);
-    struct op *op = workload_op_new(arena, kinds[kind]);
-    struct value writer_value = workload_number(arena, writer);
-    bool put = kind == WORKLOAD_PUT || kind == WORKLOAD_PUT_NEW;
+    struct op *op = sim_workload_op_new(arena, kinds[kind]);
+    struct value writer_value = sim_workload_number(arena, writer);
+    bool put = kind == SIM_WORKLOAD_PUT || kind == SIM_WORKLOAD_PUT_NEW;
     struct attribute attributes[3 + INDEX_LOAD_ATTRIBUTES] = {
-        workload_text(arena, "pk", "key%u", key_index)};
+        sim_workload_text(arena, "pk", "key%u", key_index)};
     size_t count = 1;
     if (put) {
         attributes[count++] = (struct attribute){bytes_literal("w"), writer_value};
         count += index_load_attributes(workload->indexes, arena, writer, attributes + count);
         count += expiry_load_attribute(workload->expiry, arena, writer, attributes + count);
     }
-    workload_give_item(op, attributes, count);
+    sim_workload_give_item(op, attributes, count);
     op->consistent_read = true;
-    if (kind == WORKLOAD_PUT_NEW) {
-        workload_give_condition(op, "attribute_not_exists(pk)");
-    } else if (kind == WORKLOAD_ADD) {
-        workload_give_value(op, ":w", writer_value);
-        workload_give_value(op, ":one", workload_number(arena, 1));
-        workload_give_update(op, "SET w = :w ADD n :one");
+    if (kind == SIM_WORKLOAD_PUT_NEW) {
+        sim_workload_give_condition(op, "attribute_not_exists(pk)");
+    } else if (kind == SIM_WORKLOAD_ADD) {
+        sim_workload_give_value(op, ":w", writer_value);
+        sim_workload_give_value(op, ":one", sim_workload_number(arena, 1));
+        sim_workload_give_update(op, "SET w = :w ADD n :one");
     }
-    *ret = (struct workload_op){.kind = kind, .key_index = key_index, .writer = writer, .op = op};
+    *ret = (struct sim_workload_op){.kind = kind, .key_index = key_index, .writer = writer, .op = op};
 }
 
-uint64_t workload_read_number(struct bytes item, const char *name)
+uint64_t sim_workload_read_number(struct bytes item, const char *name)
 {
     struct value value;
     struct number number;
@@ -187,14 +187,14 @@ uint64_t workload_read_number(struct bytes item, const char *name)
     return 0;
 }
 
-uint64_t workload_writer(struct bytes item)
+uint64_t sim_workload_writer(struct bytes item)
 {
-    return workload_read_number(item, "w");
+    return sim_workload_read_number(item, "w");
 }
 
-struct op *workload_create_table(struct arena *arena, const struct index_load *indexes)
+struct op *sim_workload_create_table(struct arena *arena, const struct index_load *indexes)
 {
-    struct op *op = workload_op_new(arena, OP_CREATE_TABLE);
+    struct op *op = sim_workload_op_new(arena, OP_CREATE_TABLE);
     op->control->key = (struct key_schema){.hash_name = "pk", .hash_type = VALUE_S};
     op->control->billing_given = true;
     op->control->billing = BILLING_PAY_PER_REQUEST;
@@ -203,9 +203,9 @@ struct op *workload_create_table(struct arena *arena, const struct index_load *i
     return op;
 }
 
-struct op *workload_add_replica(struct arena *arena, uint16_t region)
+struct op *sim_workload_add_replica(struct arena *arena, uint16_t region)
 {
-    struct op *op = workload_op_new(arena, OP_UPDATE_TABLE);
+    struct op *op = sim_workload_op_new(arena, OP_UPDATE_TABLE);
     op->control->replicas_given = true;
     op->control->replica_count = 1;
     op->control->replicas = arena_new(arena, struct op_replica_update);

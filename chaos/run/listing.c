@@ -14,7 +14,7 @@ struct listing {
     struct replica_compare *comparison;
     uint64_t aged_s; /* no clock is moved as far as this; 0: clocks are not moved */
     uint64_t page_ns;
-    drive_done *done;
+    workload_done *done;
     const char *trouble;
     struct region_calls calls;
 };
@@ -61,7 +61,7 @@ static void proceed(struct run *run)
         listing->done(run, true, NULL);
 }
 
-void listing_begin(struct run *run, uint64_t regions, drive_done *done)
+void listing_begin(struct run *run, uint64_t regions, workload_done *done)
 {
     if (run->listing == NULL) {
         const struct replica_compare_config config = {tombstone_expiry_is_wanted(run),

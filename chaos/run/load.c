@@ -8,14 +8,14 @@
 
 #define ENOUGH_NS (RUN_SECOND_NS / 2)
 
-static void add(struct load_part *part, struct drive_load now, struct drive_load before)
+static void add(struct load_part *part, struct workload_load now, struct workload_load before)
 {
     part->due += now.due - before.due;
     part->begun += now.begun - before.begun;
     part->running_ns += now.running_ns - before.running_ns;
 }
 
-void load_tick(struct load *load, struct drive_load now, bool calm)
+void load_tick(struct load *load, struct workload_load now, bool calm)
 {
     add(&load->all, now, load->last);
     if (calm && load->was_calm)

@@ -84,10 +84,10 @@ void program_tick(struct run *run)
     int code;
     if (is_program(run) && run->stage == STAGE_PHASES)
         tell_silence(run);
-    if (!is_program(run) || run->program_told || !drive_exited(run->drive, &code))
+    if (!is_program(run) || run->program_told || !workload_exited(run->workload, &code))
         return;
     run->program_told = run->guard.program_ended = true;
-    if (drive_never_began(run->drive) && !code_is_expected(run, true, code)) {
+    if (workload_never_began(run->workload) && !code_is_expected(run, true, code)) {
         run_fail(run, "the workload's program could not be started (exit code %d); %s says why",
                  code, run->program_log);
         return;
@@ -111,7 +111,7 @@ void program_tick(struct run *run)
 void program_end(struct run *run)
 {
     struct outcome *outcome = &run->outcome;
-    outcome->exited = is_program(run) && drive_exited(run->drive, &outcome->exit_code);
+    outcome->exited = is_program(run) && workload_exited(run->workload, &outcome->exit_code);
     outcome->cut_off = outcome->exited && !run->program_told &&
                        (outcome->exit_code == 128 + SIGTERM || outcome->exit_code == 128 + SIGKILL);
 }

@@ -256,7 +256,7 @@ static void take_figures(struct run *run)
     struct progress *progress = &run->progress;
     uint64_t now_ns = run->loop.mono_ns;
     double seconds = (double)(now_ns - progress->figures_ns) / 1e9;
-    drive_figures(run->drive, &progress->figures);
+    workload_figures(run->workload, &progress->figures);
     progress->figures_ns = now_ns;
     for (uint32_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
         progress->rate[i] = progress->figures.region[i].ok / seconds;

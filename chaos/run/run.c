@@ -204,15 +204,15 @@ static void open_parts(struct run *run)
     for (uint32_t i = 0; i < run->cluster.region_count; i++)
         run->addresses[i] = run->cluster.regions[i].dial;
     run->program_log = program_log(run);
-    const struct drive_config drive = {.loop = &run->loop,
-                                       .scenario = run->scenario,
-                                       .addresses = run->addresses,
-                                       .door = run->door_address,
-                                       .control = run->control_address,
-                                       .cluster_key = cluster_auth_key(&run->cluster.auth),
-                                       .output = run->program_log,
-                                       .history = &run->outcome.history,
-                                       .seed = run->options->seed};
+    const struct workload_config workload = {.loop = &run->loop,
+                                             .scenario = run->scenario,
+                                             .addresses = run->addresses,
+                                             .door = run->door_address,
+                                             .control = run->control_address,
+                                             .cluster_key = cluster_auth_key(&run->cluster.auth),
+                                             .output = run->program_log,
+                                             .history = &run->outcome.history,
+                                             .seed = run->options->seed};
     const struct inject_config inject = {.loop = &run->loop,
                                          .cluster = &run->cluster,
                                          .stores = run->stores,
@@ -225,7 +225,7 @@ static void open_parts(struct run *run)
                                          .leader_of = leader_of,
                                          .context = run};
     run->watch = watch_new(&run->cluster, &run->outcome);
-    run->drive = drive_new(&drive);
+    run->workload = workload_new(&workload);
     run->inject = inject_new(&inject);
 }
 
@@ -283,8 +283,8 @@ static void close_all(struct run *run)
     live_report_close(run->feed.report);
     watch_free(run->watch);
     inject_free(run->inject);
-    if (run->drive != NULL)
-        drive_free(run->drive);
+    if (run->workload != NULL)
+        workload_free(run->workload);
     timeline_deinit(run);
     signals_close(&run->signals);
     uv_close((uv_handle_t *)&run->tick, NULL);

@@ -21,7 +21,7 @@
 #include "chaos/live/monitor/watch.h"
 #include "chaos/run/output.h"
 #include "chaos/run/run.h"
-#include "chaos/workload/drive.h"
+#include "chaos/workload/workload.h"
 
 #define RUN_SECOND_NS UINT64_C(1000000000)
 #define RUN_MS_NS UINT64_C(1000000)
@@ -67,7 +67,7 @@ struct load_part {
 
 struct load {
     struct load_part all, calm; /* calm: no fault held */
-    struct drive_load last;
+    struct workload_load last;
     bool was_calm;
 };
 
@@ -79,7 +79,7 @@ struct progress {
     uint64_t told_ns; /* the time of the last line */
     uint32_t events_told, faults_told;
     bool ended[SCENARIO_FAULTS_MAX]; /* faults whose end has been told */
-    struct drive_figures figures;    /* of the last second, about */
+    struct workload_figures figures; /* of the last second, about */
     uint64_t figures_ns;
     double rate[SCENARIO_REGIONS_MAX], errors[SCENARIO_REGIONS_MAX];
 };
@@ -122,7 +122,7 @@ struct run {
     struct console_feed feed;
     char door_address[ADDRESS_MAX], control_address[ADDRESS_MAX];
     const char *addresses[SCENARIO_REGIONS_MAX];
-    struct drive *drive;
+    struct workload *workload;
     struct inject *inject;
     struct watch *watch;
     struct ledger_reading *ledger;
@@ -201,7 +201,7 @@ const struct scenario_expect *stop_if_tick(struct guard *guard, const struct out
 
 /* load.c */
 /* What has come by `now`; calm: no fault holds. */
-void load_tick(struct load *load, struct drive_load now, bool calm);
+void load_tick(struct load *load, struct workload_load now, bool calm);
 void load_conclude(const struct load *load, struct outcome *outcome);
 
 /* program.c: of exec workloads; nothing of others. */
@@ -221,7 +221,7 @@ void program_tables_conclude(struct run *run, uint64_t living);
 
 /* listing.c: the scans of exec workloads. `done` gets the run, also from within these calls, and
  * must leave the stage. */
-void listing_begin(struct run *run, uint64_t regions, drive_done *done);
+void listing_begin(struct run *run, uint64_t regions, workload_done *done);
 void listing_tick(struct run *run);
 void listing_end(struct run *run);
 

@@ -96,7 +96,7 @@ static void on_ledgers(void *context, bool good, const char *error)
 static struct converge_scan *keep_scans(struct run *run, uint32_t *ret_count)
 {
     struct arena *arena = &run->outcome.arena;
-    const struct converge_scan *from = drive_scans(run->drive, ret_count);
+    const struct converge_scan *from = workload_scans(run->workload, ret_count);
     struct converge_scan *to = arena_array(arena, struct converge_scan, *ret_count + 1);
     for (uint32_t i = 0; i < *ret_count; i++) {
         to[i] = from[i];
@@ -210,7 +210,7 @@ static void begin_look(struct run *run)
     else if (watch_history(run->watch)->incomplete)
         run_fail(run, "the Regions have told of too many tables, or of one that cannot be read");
     else if (knows)
-        drive_final_read(run->drive, readable(run), LOOK_NS, on_looked, run);
+        workload_final_read(run->workload, readable(run), LOOK_NS, on_looked, run);
     else
         stage_enter(run, is_strong(run) && !is_exec(run) ? STAGE_SCAN : STAGE_LEDGERS);
 }
@@ -285,7 +285,7 @@ void stage_enter(struct run *run, enum run_stage stage)
         return;
     case STAGE_PREPARE:
         progress_stage(run, "making the tables");
-        drive_prepare(run->drive, PREPARE_NS, on_prepared, run);
+        workload_prepare(run->workload, PREPARE_NS, on_prepared, run);
         return;
     case STAGE_PHASES:
         begin_phases(run);
@@ -294,7 +294,7 @@ void stage_enter(struct run *run, enum run_stage stage)
         progress_stage(run, "waiting for the last answers");
         program_tick(run);
         timeline_end(run);
-        drive_stop(run->drive, on_drained, run);
+        workload_stop(run->workload, on_drained, run);
         return;
     case STAGE_HOMES:
         if (run->scenario->homes != NULL)
@@ -317,7 +317,7 @@ void stage_enter(struct run *run, enum run_stage stage)
         begin_look(run);
         return;
     case STAGE_LEDGERS:
-        run->ledger = ledger_read(&run->cluster, run->drive, &run->outcome, on_ledgers, run);
+        run->ledger = ledger_read(&run->cluster, run->workload, &run->outcome, on_ledgers, run);
         if (run->ledger == NULL)
             run_fail(run, "no Region is running any more");
         return;
@@ -328,7 +328,7 @@ void stage_enter(struct run *run, enum run_stage stage)
         if (is_exec(run))
             listing_begin(run, readable(run), on_scanned);
         else
-            drive_scan(run->drive, readable(run), SCAN_NS, on_scanned, run);
+            workload_scan(run->workload, readable(run), SCAN_NS, on_scanned, run);
         return;
     case STAGE_TOMBSTONES:
         progress_stage(run, "letting tombstones go, to see whether anything comes back");
@@ -349,9 +349,9 @@ void stage_drain(struct run *run)
 static void tick_phases(struct run *run)
 {
     uint64_t now_ns = run->loop.mono_ns;
-    struct drive_load load;
+    struct workload_load load;
     program_tick(run);
-    drive_load(run->drive, &load);
+    workload_load(run->workload, &load);
     load_tick(&run->load, load, inject_active(run->inject) == 0 && !run->timeline.healing);
     if (run->stage != STAGE_PHASES)
         return;

@@ -66,18 +66,20 @@ static void on_takeover(void *context, struct region_process *region, const stru
         return;
     address_print(address, dial);
     const struct client_config config = {.address = dial,
-                                         .connections_max = DRIVE_PROBE_COUNT,
-                                         .waiting_max = DRIVE_PROBE_COUNT,
+                                         .connections_max = WORKLOAD_PROBE_COUNT,
+                                         .waiting_max = WORKLOAD_PROBE_COUNT,
                                          .connect_ms_max = 2000,
                                          .answer_bytes_max = 1024 * 1024};
     *old = (struct old_owner){.run = run,
                               .client = client_new(&run->loop, &config),
                               .region_index = (uint8_t)region->index,
-                              .open = DRIVE_PROBE_COUNT};
-    drive_probe(run->drive, old->client, old->region_index, DRIVE_PROBE_DESCRIBE, on_description,
-                old);
-    drive_probe(run->drive, old->client, old->region_index, DRIVE_PROBE_READ, on_read, old);
-    drive_probe(run->drive, old->client, old->region_index, DRIVE_PROBE_WRITE, on_write, old);
+                              .open = WORKLOAD_PROBE_COUNT};
+    workload_probe(run->workload, old->client, old->region_index, WORKLOAD_PROBE_DESCRIBE,
+                   on_description, old);
+    workload_probe(run->workload, old->client, old->region_index, WORKLOAD_PROBE_READ, on_read,
+                   old);
+    workload_probe(run->workload, old->client, old->region_index, WORKLOAD_PROBE_WRITE, on_write,
+                   old);
 }
 
 static void on_spare_failed(void *context, struct region_process *region, const char *reason)

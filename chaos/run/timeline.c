@@ -92,7 +92,7 @@ static void begin_phase(struct run *run)
     *noted_of(run) = (struct outcome_phase){.name = phase->name, .from_ns = now_of(run)};
     run->outcome.phase_count = run->timeline.phase + 1;
     progress_phase(run, phase->name);
-    drive_phase(run->drive, phase);
+    workload_phase(run->workload, phase);
     if (phase->heal && !run->timeline.healing) {
         run->timeline.healing = true;
         timeline_heal(run, on_healed);
@@ -138,7 +138,7 @@ static void let_rest(struct run *run)
     struct scenario_phase idle = *phase_of(run);
     idle.idle = true;
     run->timeline.paused_ns = now_of(run);
-    drive_phase(run->drive, &idle);
+    workload_phase(run->workload, &idle);
 }
 
 static bool holds(struct run *run, const struct scenario_until *until)
@@ -199,7 +199,7 @@ void timeline_tick(struct run *run)
     int code;
     if (run->scenario->workload.kind == SCENARIO_EXEC)
         watch_program_converge(run);
-    if (run->scenario->workload.kind == SCENARIO_EXEC && drive_exited(run->drive, &code) &&
+    if (run->scenario->workload.kind == SCENARIO_EXEC && workload_exited(run->workload, &code) &&
         run->timeline.phase + 1 == run->scenario->phase_count && inject_active(run->inject) == 0 &&
         run->timeline.fault == phase->fault_count && !phase->has_until) {
         next_phase(run); /* the program is done, and nothing is left to try on it */

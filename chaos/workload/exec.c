@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "chaos/base/text/text.h"
-#include "chaos/workload/drive_internal.h"
+#include "chaos/workload/workload_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -58,33 +58,33 @@ static bool user_has(const char *name)
     return value != NULL && *value != 0;
 }
 
-static void set_endpoints(const struct drive *drive, struct environment *environment)
+static void set_endpoints(const struct workload *workload, struct environment *environment)
 {
     char url[300];
-    snprintf(url, sizeof(url), "http://%s", drive->config.door ? drive->config.door : "");
+    snprintf(url, sizeof(url), "http://%s", workload->config.door ? workload->config.door : "");
     set(environment, "TIDEMARK_ENDPOINT", url);
     set(environment, "AWS_ENDPOINT_URL_DYNAMODB", url);
     set(environment, "AWS_ENDPOINT_URL_DYNAMODB_STREAMS", url);
     /* With `true` here or in the AWS config file, an SDK would go to the real AWS. */
     set(environment, "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "false");
-    if (drive->workload->endpoint == SCENARIO_ENDPOINT_ALL && !user_has("AWS_ENDPOINT_URL"))
+    if (workload->settings->endpoint == SCENARIO_ENDPOINT_ALL && !user_has("AWS_ENDPOINT_URL"))
         set(environment, "AWS_ENDPOINT_URL", url);
 }
 
 /* The cluster takes any key. But SDKs prefer a key in the environment to a profile or a role, which
  * the program may need for other services. */
-static void set_credentials(const struct drive *drive, struct environment *environment)
+static void set_credentials(const struct workload *workload, struct environment *environment)
 {
-    if (drive->workload->endpoint == SCENARIO_ENDPOINT_DYNAMODB &&
+    if (workload->settings->endpoint == SCENARIO_ENDPOINT_DYNAMODB &&
         (user_has("AWS_PROFILE") || user_has("AWS_ROLE_ARN")))
         return;
     set_default(environment, "AWS_ACCESS_KEY_ID", "tidemark");
     set_default(environment, "AWS_SECRET_ACCESS_KEY", "tidemark");
 }
 
-static void build(const struct drive *drive, struct environment *environment)
+static void build(const struct workload *workload, struct environment *environment)
 {
-    const struct scenario_cluster *cluster = &drive->config.scenario->cluster;
+    const struct scenario_cluster *cluster = &workload->config.scenario->cluster;
     char text[300], seed[24];
     struct buf names cleanup(buf_deinit) = {0};
     for (char **at = environ; *at != NULL; at++) {
@@ -95,77 +95,79 @@ static void build(const struct drive *drive, struct environment *environment)
         set(environment, name, equals + 1);
         free(name);
     }
-    set_endpoints(drive, environment);
-    set_credentials(drive, environment);
+    set_endpoints(workload, environment);
+    set_credentials(workload, environment);
     set(environment, "AWS_REGION", cluster->region[0].name);
     set(environment, "AWS_DEFAULT_REGION", cluster->region[0].name); /* older SDKs */
-    snprintf(text, sizeof(text), "http://%s", drive->config.control ? drive->config.control : "");
+    snprintf(text, sizeof(text), "http://%s",
+             workload->config.control ? workload->config.control : "");
     set(environment, "TIDEMARK_CONTROL", text);
-    for (uint8_t place = 0; place < drive->data_count; place++)
+    for (uint8_t place = 0; place < workload->data_count; place++)
         buf_printf(&names, "%s%s", place > 0 ? "," : "", cluster->region[place].name);
     set(environment, "TIDEMARK_REGIONS", buf_text(&names));
-    snprintf(seed, sizeof(seed), "%" PRIu64, drive->config.seed);
+    snprintf(seed, sizeof(seed), "%" PRIu64, workload->config.seed);
     set(environment, "TIDEMARK_SEED", seed);
 }
 
 /* ---- The program ---- */
 
-static void ended(struct drive *drive, int code)
+static void ended(struct workload *workload, int code)
 {
-    drive->process_runs = false;
-    drive->process_ended = true;
-    drive->exit_code = code;
-    drive->never_began = (code == EXIT_NOT_STARTED || code == EXIT_NOT_A_PROGRAM) &&
-                         drive->config.loop->mono_ns - drive->process_from_ns < BEGINNING_NS;
-    uv_timer_stop(&drive->kill_timer);
-    drive_check_stopped(drive);
+    workload->process_runs = false;
+    workload->process_ended = true;
+    workload->exit_code = code;
+    workload->never_began =
+        (code == EXIT_NOT_STARTED || code == EXIT_NOT_A_PROGRAM) &&
+        workload->config.loop->mono_ns - workload->process_from_ns < BEGINNING_NS;
+    uv_timer_stop(&workload->kill_timer);
+    workload_check_stopped(workload);
 }
 
 /* What the keeper has ended with is what the program has. */
 static void on_child(uv_signal_t *handle, int number)
 {
     (void)number;
-    struct drive *drive = handle->data;
+    struct workload *workload = handle->data;
     int status;
-    if (!drive->process_runs ||
-        waitpid(drive->supervisor.pid, &status, WNOHANG) != drive->supervisor.pid)
+    if (!workload->process_runs ||
+        waitpid(workload->supervisor.pid, &status, WNOHANG) != workload->supervisor.pid)
         return;
-    program_supervisor_close(&drive->supervisor);
-    ended(drive, WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status));
+    program_supervisor_close(&workload->supervisor);
+    ended(workload, WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status));
 }
 
-static void start_failed(struct drive *drive, int fd, int reason)
+static void start_failed(struct workload *workload, int fd, int reason)
 {
-    dprintf(fd, "%s can't be started: %s\n", drive->workload->exec[0], strerror(reason));
-    ended(drive, EXIT_NOT_STARTED);
+    dprintf(fd, "%s can't be started: %s\n", workload->settings->exec[0], strerror(reason));
+    ended(workload, EXIT_NOT_STARTED);
 }
 
-void exec_start(struct drive *drive)
+void exec_start(struct workload *workload)
 {
-    if (drive->process_used)
+    if (workload->process_used)
         return;
-    drive->process_used = true;
-    drive->process_from_ns = drive->config.loop->mono_ns;
-    const char *path = drive->config.output;
+    workload->process_used = true;
+    workload->process_from_ns = workload->config.loop->mono_ns;
+    const char *path = workload->config.output;
     int fd = path ? open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644) : STDERR_FILENO;
     if (fd < 0) {
         dprintf(STDERR_FILENO, "%s can't be written: %s\n", path, strerror(errno));
-        ended(drive, EXIT_NOT_STARTED);
+        ended(workload, EXIT_NOT_STARTED);
         return;
     }
     struct environment environment = {NULL, 0};
-    build(drive, &environment);
+    build(workload, &environment);
     const struct program_supervisor_config config = {
-        .argv = (char *const *)(uintptr_t)drive->workload->exec,
+        .argv = (char *const *)(uintptr_t)workload->settings->exec,
         .environment = environment.at,
         .output = fd,
         .output_max =
-            drive->config.output_max > 0 ? drive->config.output_max : SUPERVISOR_OUTPUT_MAX};
-    check(uv_signal_start(&drive->child, on_child, SIGCHLD) == 0);
-    int reason = program_supervisor_start(&config, &drive->supervisor);
-    drive->process_runs = reason == 0;
+            workload->config.output_max > 0 ? workload->config.output_max : SUPERVISOR_OUTPUT_MAX};
+    check(uv_signal_start(&workload->child, on_child, SIGCHLD) == 0);
+    int reason = program_supervisor_start(&config, &workload->supervisor);
+    workload->process_runs = reason == 0;
     if (reason != 0)
-        start_failed(drive, fd, reason);
+        start_failed(workload, fd, reason);
     if (path != NULL)
         close(fd);
     for (uint32_t i = 0; i < environment.count; i++)
@@ -175,36 +177,36 @@ void exec_start(struct drive *drive)
 
 static void on_kill_timer(uv_timer_t *timer)
 {
-    struct drive *drive = timer->data;
-    if (drive->process_runs)
-        program_supervisor_kill(&drive->supervisor);
+    struct workload *workload = timer->data;
+    if (workload->process_runs)
+        program_supervisor_kill(&workload->supervisor);
 }
 
-void exec_stop(struct drive *drive)
+void exec_stop(struct workload *workload)
 {
-    if (!drive->process_runs)
+    if (!workload->process_runs)
         return;
-    program_supervisor_ask(&drive->supervisor);
-    check(uv_timer_start(&drive->kill_timer, on_kill_timer, KILL_AFTER_MS, 0) == 0);
+    program_supervisor_ask(&workload->supervisor);
+    check(uv_timer_start(&workload->kill_timer, on_kill_timer, KILL_AFTER_MS, 0) == 0);
 }
 
-void exec_free(struct drive *drive)
+void exec_free(struct workload *workload)
 {
-    if (!drive->process_runs)
+    if (!workload->process_runs)
         return;
-    program_supervisor_kill(&drive->supervisor);
-    waitpid(drive->supervisor.pid, NULL, 0);
-    program_supervisor_close(&drive->supervisor);
+    program_supervisor_kill(&workload->supervisor);
+    waitpid(workload->supervisor.pid, NULL, 0);
+    program_supervisor_close(&workload->supervisor);
 }
 
-bool drive_exited(const struct drive *drive, int *ret_code)
+bool workload_exited(const struct workload *workload, int *ret_code)
 {
-    if (drive->process_ended)
-        *ret_code = drive->exit_code;
-    return drive->process_ended;
+    if (workload->process_ended)
+        *ret_code = workload->exit_code;
+    return workload->process_ended;
 }
 
-bool drive_never_began(const struct drive *drive)
+bool workload_never_began(const struct workload *workload)
 {
-    return drive->never_began;
+    return workload->never_began;
 }

@@ -2,7 +2,7 @@
 /* The last look: every item that the load has touched, read in every Region that is asked for. Each
  * lane has one item at a time and stays with it until it is read. */
 
-#include "chaos/workload/drive_internal.h"
+#include "chaos/workload/workload_internal.h"
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -12,11 +12,11 @@ static void lane_ask(struct lane *lane, struct bytes start);
 /* The next item for this lane; false: there is none. */
 static bool take_key(struct lane *lane)
 {
-    struct drive *drive = lane->drive;
-    uint32_t *next = &drive->look_key[lane->place];
-    while (*next < drive->draw.key_count && !draw_used(&drive->draw, *next))
+    struct workload *workload = lane->workload;
+    uint32_t *next = &workload->look_key[lane->place];
+    while (*next < workload->draw.key_count && !draw_used(&workload->draw, *next))
         (*next)++;
-    if (*next == drive->draw.key_count)
+    if (*next == workload->draw.key_count)
         return false;
     lane->key = (*next)++;
     return true;
@@ -24,13 +24,13 @@ static bool take_key(struct lane *lane)
 
 static void lane_begin(struct lane *lane)
 {
-    struct drive *drive = lane->drive;
+    struct workload *workload = lane->workload;
     lane->op = (struct history_op){
-        .kind = draw_is_set(&drive->draw) ? HISTORY_SCAN : HISTORY_READ,
+        .kind = draw_is_set(&workload->draw) ? HISTORY_SCAN : HISTORY_READ,
         .key = lane->key,
         .client = lane->number,
         .region = lane->place,
-        .strong = drive->strong,
+        .strong = workload->strong,
         .final = true,
     };
     lane->list.count = 0;
@@ -38,34 +38,34 @@ static void lane_begin(struct lane *lane)
     lane_ask(lane, BYTES_NONE);
 }
 
-static void end_if_done(struct drive *drive)
+static void end_if_done(struct workload *workload)
 {
-    for (uint32_t i = 0; i < drive->lane_count; i++)
-        if (!drive->lanes[i].done)
+    for (uint32_t i = 0; i < workload->lane_count; i++)
+        if (!workload->lanes[i].done)
             return;
-    retry_end(drive, true);
+    retry_end(workload, true);
 }
 
 static bool keep(struct lane *lane)
 {
-    struct drive *drive = lane->drive;
+    struct workload *workload = lane->workload;
     lane->op.return_ns = uv_hrtime();
-    if (history_append(drive->config.history, &lane->op, lane->list.at) != HISTORY_FULL)
+    if (history_append(workload->config.history, &lane->op, lane->list.at) != HISTORY_FULL)
         return true;
-    buf_reset(&drive->retry.error);
-    buf_append_text(&drive->retry.error, "the history has no room for the last look: raise "
-                                         "budgets.operations or lower the rate");
-    retry_end(drive, false);
+    buf_reset(&workload->retry.error);
+    buf_append_text(&workload->retry.error, "the history has no room for the last look: raise "
+                                            "budgets.operations or lower the rate");
+    retry_end(workload, false);
     return false;
 }
 
 static void on_answer(void *context, const struct http_answer *answer)
 {
     struct lane *lane = context;
-    struct drive *drive = lane->drive;
+    struct workload *workload = lane->workload;
     json_t *next;
     lane->request = NULL;
-    if (drive->freeing)
+    if (workload->freeing)
         return;
     answer_read(answer, &lane->op, &lane->list, &next);
     if (next != NULL) {
@@ -75,11 +75,11 @@ static void on_answer(void *context, const struct http_answer *answer)
         lane_ask(lane, bytes_text(start));
         free(start);
     } else if (lane->op.outcome != HISTORY_OK) {
-        retry_trouble(drive, lane->place, "the last look", answer); /* again at the next tick */
+        retry_trouble(workload, lane->place, "the last look", answer); /* again at the next tick */
     } else if (keep(lane)) {
         lane->done = !take_key(lane);
         if (lane->done)
-            end_if_done(drive);
+            end_if_done(workload);
         else
             lane_begin(lane);
     }
@@ -87,34 +87,36 @@ static void on_answer(void *context, const struct http_answer *answer)
 
 static void lane_ask(struct lane *lane, struct bytes start)
 {
-    struct drive *drive = lane->drive;
-    buf_reset(&drive->body);
-    const char *operation = request_write(&drive->style, &lane->op, start, &drive->body);
-    lane->request = drive_ask(drive, drive->region[lane->place].admin, lane->place, operation,
-                              buf_view(&drive->body), drive_timeout_ms(drive), on_answer, lane);
+    struct workload *workload = lane->workload;
+    buf_reset(&workload->body);
+    const char *operation = request_write(&workload->style, &lane->op, start, &workload->body);
+    lane->request =
+        workload_ask(workload, workload->regions[lane->place].admin, lane->place, operation,
+                     buf_view(&workload->body), workload_timeout_ms(workload), on_answer, lane);
 }
 
-static void look_tick(struct drive *drive)
+static void look_tick(struct workload *workload)
 {
-    for (uint32_t i = 0; i < drive->lane_count; i++)
-        if (!drive->lanes[i].done && drive->lanes[i].request == NULL)
-            lane_begin(&drive->lanes[i]);
-    end_if_done(drive); /* there may be nothing to look at */
+    for (uint32_t i = 0; i < workload->lane_count; i++)
+        if (!workload->lanes[i].done && workload->lanes[i].request == NULL)
+            lane_begin(&workload->lanes[i]);
+    end_if_done(workload); /* there may be nothing to look at */
 }
 
-void drive_final_read(struct drive *drive, uint64_t regions, uint64_t timeout_ns, drive_done *done,
-                      void *context)
+void workload_final_read(struct workload *workload, uint64_t regions, uint64_t timeout_ns,
+                         workload_done *done, void *context)
 {
-    retry_free_lanes(drive);
-    drive->lanes = xcalloc((size_t)DRIVE_LANES * drive->data_count, sizeof(*drive->lanes));
-    for (uint8_t place = 0; place < drive->data_count; place++) {
-        drive->look_key[place] = 0;
-        for (uint32_t i = 0; i < DRIVE_LANES && (regions >> place & 1) != 0; i++) {
+    retry_free_lanes(workload);
+    workload->lanes =
+        xcalloc((size_t)WORKLOAD_LANES * workload->data_count, sizeof(*workload->lanes));
+    for (uint8_t place = 0; place < workload->data_count; place++) {
+        workload->look_key[place] = 0;
+        for (uint32_t i = 0; i < WORKLOAD_LANES && (regions >> place & 1) != 0; i++) {
             struct lane lane = {
-                .drive = drive, .place = place, .number = draw_client(&drive->draw)};
+                .workload = workload, .place = place, .number = draw_client(&workload->draw)};
             if (take_key(&lane))
-                drive->lanes[drive->lane_count++] = lane;
+                workload->lanes[workload->lane_count++] = lane;
         }
     }
-    retry_begin(drive, timeout_ns, look_tick, done, context);
+    retry_begin(workload, timeout_ns, look_tick, done, context);
 }

@@ -8,37 +8,37 @@
  * Closed loop: each client sends its next when it has the answer to its last, at its share of the
  * rate at most. Without an answer it rests a moment first. */
 
-#include "chaos/workload/drive_internal.h"
+#include "chaos/workload/workload_internal.h"
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
 /* ---- Open loop ---- */
 
-static uint64_t next_due_ns(const struct drive *drive)
+static uint64_t next_due_ns(const struct workload *workload)
 {
-    return drive->pace_base_ns +
-           (uint64_t)((double)drive->pace_count * 1e9 / drive->workload->rate);
+    return workload->pace_base_ns +
+           (uint64_t)((double)workload->pace_count * 1e9 / workload->settings->rate);
 }
 
-static struct drive_due take_due(struct drive_region *region)
+static struct workload_due take_due(struct workload_region *region)
 {
-    struct drive_due due = region->due[region->due_first];
+    struct workload_due due = region->due[region->due_first];
     region->due_first = (region->due_first + 1) & (region->due_cap - 1);
     region->due_count--;
     return due;
 }
 
-static void push_due(struct drive *drive, uint8_t place, struct drive_due due)
+static void push_due(struct workload *workload, uint8_t place, struct workload_due due)
 {
-    struct drive_region *region = &drive->region[place];
-    if (region->due_count == DRIVE_QUEUE_MAX) {
-        struct drive_due oldest = take_due(region);
-        work_turn_away(drive, place, oldest.class, oldest.intended_ns);
+    struct workload_region *region = &workload->regions[place];
+    if (region->due_count == WORKLOAD_QUEUE_MAX) {
+        struct workload_due oldest = take_due(region);
+        work_turn_away(workload, place, oldest.class, oldest.intended_ns);
     }
     if (region->due_count == region->due_cap) {
         uint32_t cap = region->due_cap > 0 ? 2 * region->due_cap : 64;
-        struct drive_due *ring = xmalloc(cap * sizeof(*ring));
+        struct workload_due *ring = xmalloc(cap * sizeof(*ring));
         for (uint32_t i = 0; i < region->due_count; i++)
             ring[i] = region->due[(region->due_first + i) & (region->due_cap - 1)];
         free(region->due);
@@ -50,71 +50,71 @@ static void push_due(struct drive *drive, uint8_t place, struct drive_due due)
 }
 
 /* Gives what waits to whom is free, and turns away what has waited too long. */
-static void serve(struct drive *drive, uint8_t place, uint64_t now)
+static void serve(struct workload *workload, uint8_t place, uint64_t now)
 {
-    struct drive_region *region = &drive->region[place];
-    struct drive_client *client;
+    struct workload_region *region = &workload->regions[place];
+    struct workload_client *client;
     while (region->due_count > 0 &&
-           now - region->due[region->due_first].intended_ns >= drive->workload->timeout_ns) {
-        struct drive_due due = take_due(region);
-        work_turn_away(drive, place, due.class, due.intended_ns);
+           now - region->due[region->due_first].intended_ns >= workload->settings->timeout_ns) {
+        struct workload_due due = take_due(region);
+        work_turn_away(workload, place, due.class, due.intended_ns);
     }
-    while (region->due_count > 0 && (client = work_idle(drive, place)) != NULL &&
-           work_has_room(drive)) {
-        struct drive_due due = take_due(region);
+    while (region->due_count > 0 && (client = work_idle(workload, place)) != NULL &&
+           work_has_room(workload)) {
+        struct workload_due due = take_due(region);
         work_begin(client, due.class, due.intended_ns);
-        drive->load.begun++;
+        workload->load.begun++;
     }
 }
 
-static void open_loop(struct drive *drive, uint64_t now)
+static void open_loop(struct workload *workload, uint64_t now)
 {
-    uint8_t all = (uint8_t)((1u << drive->data_count) - 1);
-    uint8_t writers = drive->writers & all;
-    for (; next_due_ns(drive) <= now; drive->pace_count++) {
-        struct drive_due due = {.intended_ns = next_due_ns(drive)};
-        if (!draw_class(&drive->draw, writers != 0, &due.class))
+    uint8_t all = (uint8_t)((1u << workload->data_count) - 1);
+    uint8_t writers = workload->writers & all;
+    for (; next_due_ns(workload) <= now; workload->pace_count++) {
+        struct workload_due due = {.intended_ns = next_due_ns(workload)};
+        if (!draw_class(&workload->draw, writers != 0, &due.class))
             continue;
-        uint8_t place = draw_region(&drive->draw, draw_class_writes(due.class) ? writers : all);
-        push_due(drive, place, due);
-        drive->load.due++;
+        uint8_t place = draw_region(&workload->draw, draw_class_writes(due.class) ? writers : all);
+        push_due(workload, place, due);
+        workload->load.due++;
     }
-    for (uint8_t place = 0; place < drive->data_count; place++)
-        serve(drive, place, now);
+    for (uint8_t place = 0; place < workload->data_count; place++)
+        serve(workload, place, now);
 }
 
 /* ---- Closed loop ---- */
 
 /* A client that may do nothing waits in idle for the next phase. */
-static void begin_next(struct drive_client *client)
+static void begin_next(struct workload_client *client)
 {
-    struct drive *drive = client->drive;
+    struct workload *workload = client->workload;
     enum draw_class class;
     list_remove(&client->link);
-    list_append(&drive->region[client->place].idle, &client->link);
-    if (work_has_room(drive) &&
-        draw_class(&drive->draw, drive->writers >> client->place & 1, &class)) {
+    list_append(&workload->regions[client->place].idle, &client->link);
+    if (work_has_room(workload) &&
+        draw_class(&workload->draw, workload->writers >> client->place & 1, &class)) {
         work_begin(client, class, UINT64_MAX);
-        drive->load.due++;
-        drive->load.begun++;
+        workload->load.due++;
+        workload->load.begun++;
     }
 }
 
-static void closed_loop(struct drive *drive, uint64_t now)
+static void closed_loop(struct workload *workload, uint64_t now)
 {
-    list_each(link, spare, &drive->resting)
+    list_each(link, spare, &workload->resting)
     {
-        struct drive_client *client = container_of(link, struct drive_client, link);
+        struct workload_client *client = container_of(link, struct workload_client, link);
         if (client->rest_ns <= now)
             begin_next(client);
     }
 }
 
-static uint64_t first_rest_ns(const struct drive *drive)
+static uint64_t first_rest_ns(const struct workload *workload)
 {
     uint64_t first = UINT64_MAX;
-    for (const struct list *at = drive->resting.next; at != &drive->resting; at = at->next) {
-        uint64_t rest = container_of(at, struct drive_client, link)->rest_ns;
+    for (const struct list *at = workload->resting.next; at != &workload->resting; at = at->next) {
+        uint64_t rest = container_of(at, struct workload_client, link)->rest_ns;
         if (rest < first)
             first = rest;
     }
@@ -123,110 +123,110 @@ static uint64_t first_rest_ns(const struct drive *drive)
 
 /* ---- Both ---- */
 
-static void arm(struct drive *drive)
+static void arm(struct workload *workload)
 {
     uint64_t now = uv_hrtime();
-    uint64_t due = drive->workload->open_loop ? next_due_ns(drive) : first_rest_ns(drive);
-    if (!drive->running || drive->full || due == UINT64_MAX) {
-        uv_timer_stop(&drive->pace_timer);
+    uint64_t due = workload->settings->open_loop ? next_due_ns(workload) : first_rest_ns(workload);
+    if (!workload->running || workload->full || due == UINT64_MAX) {
+        uv_timer_stop(&workload->pace_timer);
         return;
     }
     uint64_t delay_ms = due <= now ? 0 : (due - now + 999999) / 1000000;
     /* libuv counts from the beginning of the round. */
-    uv_update_time(drive->pace_timer.loop);
-    check(uv_timer_start(&drive->pace_timer, pace_on_timer, delay_ms, 0) == 0);
+    uv_update_time(workload->pace_timer.loop);
+    check(uv_timer_start(&workload->pace_timer, pace_on_timer, delay_ms, 0) == 0);
 }
 
 void pace_on_timer(uv_timer_t *timer)
 {
-    struct drive *drive = timer->data;
+    struct workload *workload = timer->data;
     uint64_t now = uv_hrtime();
-    if (!drive->running)
+    if (!workload->running)
         return;
-    if (drive->workload->open_loop)
-        open_loop(drive, now);
+    if (workload->settings->open_loop)
+        open_loop(workload, now);
     else
-        closed_loop(drive, now);
-    arm(drive);
+        closed_loop(workload, now);
+    arm(workload);
 }
 
 /* Closed loop: all start within one period, one after the other. */
-static void rouse(struct drive *drive, uint64_t now)
+static void rouse(struct workload *workload, uint64_t now)
 {
-    double rate = drive->workload->rate;
-    for (uint32_t i = 0; i < drive->client_count; i++) {
-        struct drive_client *client = &drive->clients[i];
+    double rate = workload->settings->rate;
+    for (uint32_t i = 0; i < workload->client_count; i++) {
+        struct workload_client *client = &workload->clients[i];
         if (client->busy)
             continue;
         client->rest_ns = rate > 0 ? now + (uint64_t)(i * 1e9 / rate) : now;
         list_remove(&client->link);
-        list_append(&drive->resting, &client->link);
+        list_append(&workload->resting, &client->link);
     }
 }
 
-void pace_start(struct drive *drive)
+void pace_start(struct workload *workload)
 {
     uint64_t now = uv_hrtime();
-    if (!drive->running) {
-        drive->pace_base_ns = now;
-        drive->pace_count = 0;
-        drive->load_since_ns = now;
+    if (!workload->running) {
+        workload->pace_base_ns = now;
+        workload->pace_count = 0;
+        workload->load_since_ns = now;
     }
-    drive->running = true;
-    if (!drive->workload->open_loop)
-        rouse(drive, now);
-    arm(drive);
+    workload->running = true;
+    if (!workload->settings->open_loop)
+        rouse(workload, now);
+    arm(workload);
 }
 
-void drive_load(const struct drive *drive, struct drive_load *ret)
+void workload_load(const struct workload *workload, struct workload_load *ret)
 {
-    *ret = drive->load;
-    if (drive->running)
-        ret->running_ns += uv_hrtime() - drive->load_since_ns;
+    *ret = workload->load;
+    if (workload->running)
+        ret->running_ns += uv_hrtime() - workload->load_since_ns;
 }
 
-void pace_stop(struct drive *drive)
+void pace_stop(struct workload *workload)
 {
-    drive_load(drive, &drive->load);
-    drive->running = false;
-    uv_timer_stop(&drive->pace_timer);
-    for (uint8_t place = 0; place < drive->data_count; place++)
-        drive->region[place].due_count = 0;
-    list_each(link, spare, &drive->resting)
+    workload_load(workload, &workload->load);
+    workload->running = false;
+    uv_timer_stop(&workload->pace_timer);
+    for (uint8_t place = 0; place < workload->data_count; place++)
+        workload->regions[place].due_count = 0;
+    list_each(link, spare, &workload->resting)
     {
-        struct drive_client *client = container_of(link, struct drive_client, link);
+        struct workload_client *client = container_of(link, struct workload_client, link);
         list_remove(&client->link);
-        list_append(&drive->region[client->place].idle, &client->link);
+        list_append(&workload->regions[client->place].idle, &client->link);
     }
 }
 
-void pace_next(struct drive_client *client, bool failed)
+void pace_next(struct workload_client *client, bool failed)
 {
-    struct drive *drive = client->drive;
-    if (!drive->running)
+    struct workload *workload = client->workload;
+    if (!workload->running)
         return;
     uint64_t now = uv_hrtime();
-    if (drive->workload->open_loop) {
-        serve(drive, client->place, now);
+    if (workload->settings->open_loop) {
+        serve(workload, client->place, now);
         return;
     }
-    double rate = drive->workload->rate;
-    uint64_t period = rate > 0 ? (uint64_t)(drive->client_count * 1e9 / rate) : 0;
+    double rate = workload->settings->rate;
+    uint64_t period = rate > 0 ? (uint64_t)(workload->client_count * 1e9 / rate) : 0;
     /* From when the last was meant to begin, or the timer's lateness would add up; but what an
      * outage has cost is not made good. */
     uint64_t next = client->rest_ns + period;
     if (next + period < now) {
-        drive->load.due += period > 0 ? (now - next) / period : 0;
+        workload->load.due += period > 0 ? (now - next) / period : 0;
         next = now;
     }
-    if (failed && next < now + DRIVE_REST_MS * 1000000u)
-        next = now + DRIVE_REST_MS * 1000000u;
+    if (failed && next < now + WORKLOAD_REST_MS * 1000000u)
+        next = now + WORKLOAD_REST_MS * 1000000u;
     client->rest_ns = next;
     if (next <= now) {
         begin_next(client);
         return;
     }
     list_remove(&client->link);
-    list_append(&drive->resting, &client->link);
-    arm(drive);
+    list_append(&workload->resting, &client->link);
+    arm(workload);
 }

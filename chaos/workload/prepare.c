@@ -10,58 +10,58 @@
  * Probing, in strong mode only, reads with consistency in each Region: it answers once its group
  * has a leader. */
 
-#include "chaos/workload/drive_internal.h"
+#include "chaos/workload/workload_internal.h"
 
 #include "chaos/base/text/json_get.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
-static void prepare_tick(struct drive *drive);
+static void prepare_tick(struct workload *workload);
 
-static const struct scenario_cluster *cluster_of(const struct drive *drive)
+static const struct scenario_cluster *cluster_of(const struct workload *workload)
 {
-    return &drive->config.scenario->cluster;
+    return &workload->config.scenario->cluster;
 }
 
-static void ask(struct drive *drive, uint8_t place, const char *operation, const char *body,
+static void ask(struct workload *workload, uint8_t place, const char *operation, const char *body,
                 void (*done)(void *context, const struct http_answer *answer))
 {
-    drive->retry.request = drive_ask(drive, drive->region[place].admin, place, operation,
-                                     bytes_text(body), 10000, done, drive);
+    workload->retry.request = workload_ask(workload, workload->regions[place].admin, place,
+                                           operation, bytes_text(body), 10000, done, workload);
 }
 
-/* Whether the answer counts: not when the drive goes. */
-static bool heard(struct drive *drive)
+/* Whether the answer counts: not when the workload goes. */
+static bool heard(struct workload *workload)
 {
-    drive->retry.request = NULL;
-    return !drive->freeing;
+    workload->retry.request = NULL;
+    return !workload->freeing;
 }
 
 static void on_created(void *context, const struct http_answer *answer)
 {
-    struct drive *drive = context;
+    struct workload *workload = context;
     char scratch[64];
-    if (!heard(drive))
+    if (!heard(workload))
         return;
     if (answer->status != 200 &&
         !bytes_is(answer_error_type(answer->body, scratch), "ResourceInUseException")) {
-        retry_trouble(drive, 0, "CreateTable", answer);
+        retry_trouble(workload, 0, "CreateTable", answer);
         return;
     }
-    drive->prepare.step = PREPARE_SPREAD;
-    prepare_tick(drive);
+    workload->prepare.step = PREPARE_SPREAD;
+    prepare_tick(workload);
 }
 
 /* The replicas that a Region shows, as bits of their places: all, and those that are ACTIVE. */
-static void read_replicas(const struct drive *drive, const json_t *table, uint8_t *ret_all,
+static void read_replicas(const struct workload *workload, const json_t *table, uint8_t *ret_all,
                           uint8_t *ret_active)
 {
-    const struct scenario_cluster *cluster = cluster_of(drive);
+    const struct scenario_cluster *cluster = cluster_of(workload);
     const json_t *replicas = json_object_get(table, "Replicas");
     *ret_all = *ret_active = 0;
     for (size_t i = 0; i < json_array_size(replicas); i++) {
         const json_t *replica = json_array_get(replicas, i);
-        for (uint8_t place = 0; place < drive->data_count; place++) {
+        for (uint8_t place = 0; place < workload->data_count; place++) {
             if (!json_has_text(replica, "RegionName", cluster->region[place].name))
                 continue;
             *ret_all |= (uint8_t)(1u << place);
@@ -73,122 +73,123 @@ static void read_replicas(const struct drive *drive, const json_t *table, uint8_
 
 static void on_added(void *context, const struct http_answer *answer)
 {
-    struct drive *drive = context;
-    if (!heard(drive))
+    struct workload *workload = context;
+    if (!heard(workload))
         return;
     if (answer->status != 200)
-        retry_trouble(drive, 0, "UpdateTable", answer);
-    drive->prepare.step = PREPARE_SPREAD; /* at the next tick */
+        retry_trouble(workload, 0, "UpdateTable", answer);
+    workload->prepare.step = PREPARE_SPREAD; /* at the next tick */
 }
 
-static void add_replicas(struct drive *drive)
+static void add_replicas(struct workload *workload)
 {
-    const struct scenario_cluster *cluster = cluster_of(drive);
+    const struct scenario_cluster *cluster = cluster_of(workload);
     struct buf body cleanup(buf_deinit) = {0};
     buf_append_text(&body, "{\"TableName\":\"" REQUEST_TABLE "\"");
-    if (drive->strong)
+    if (workload->strong)
         buf_append_text(&body, ",\"MultiRegionConsistency\":\"STRONG\"");
     buf_append_text(&body, ",\"ReplicaUpdates\":[");
-    for (uint8_t place = 1; place < drive->data_count; place++)
-        if (drive->strong || place == drive->prepare.adding)
+    for (uint8_t place = 1; place < workload->data_count; place++)
+        if (workload->strong || place == workload->prepare.adding)
             buf_printf(&body, "%s{\"Create\":{\"RegionName\":\"%s\"}}",
-                       drive->strong && place > 1 ? "," : "", cluster->region[place].name);
+                       workload->strong && place > 1 ? "," : "", cluster->region[place].name);
     buf_append_u8(&body, ']');
-    if (drive->strong && scenario_has_witness(cluster))
+    if (workload->strong && scenario_has_witness(cluster))
         buf_printf(&body, ",\"GlobalTableWitnessUpdates\":[{\"Create\":{\"RegionName\":\"%s\"}}]",
                    cluster->region[cluster->data_count].name);
     buf_append_u8(&body, '}');
-    ask(drive, 0, "UpdateTable", buf_text(&body), on_added);
+    ask(workload, 0, "UpdateTable", buf_text(&body), on_added);
 }
 
 /* Goes on from what the Region shows of the table. */
 static void on_described(void *context, const struct http_answer *answer)
 {
-    struct drive *drive = context;
-    struct prepare *prepare = &drive->prepare;
-    if (!heard(drive))
+    struct workload *workload = context;
+    struct prepare *prepare = &workload->prepare;
+    if (!heard(workload))
         return;
     json_t *root cleanup(answer_json_free) = answer_json(answer->body);
     const json_t *table = json_object_get(root, "Table");
     if (answer->status == 200)
-        retry_trouble(drive, prepare->place, "the table or a replica is not ACTIVE", NULL);
+        retry_trouble(workload, prepare->place, "the table or a replica is not ACTIVE", NULL);
     else
-        retry_trouble(drive, prepare->place, "DescribeTable", answer);
+        retry_trouble(workload, prepare->place, "DescribeTable", answer);
     if (answer->status != 200 || !json_has_text(table, "TableStatus", "ACTIVE"))
         return;
     uint8_t all, active;
-    uint8_t wanted = (uint8_t)(((1u << drive->data_count) - 1) & ~(1u << prepare->place));
-    read_replicas(drive, table, &all, &active);
+    uint8_t wanted = (uint8_t)(((1u << workload->data_count) - 1) & ~(1u << prepare->place));
+    read_replicas(workload, table, &all, &active);
     if ((wanted & ~active) == 0) {
         prepare->place = prepare->step == PREPARE_SPREAD ? 1 : (uint8_t)(prepare->place + 1);
         prepare->step = PREPARE_WAIT;
-        if (prepare->place >= drive->data_count) {
+        if (prepare->place >= workload->data_count) {
             prepare->place = 0;
             prepare->step = PREPARE_PROBE;
         }
-        prepare_tick(drive);
+        prepare_tick(workload);
     } else if (prepare->step == PREPARE_SPREAD && (wanted & ~all) != 0 && all == active) {
         prepare->adding = (uint8_t)__builtin_ctz(wanted & ~all);
         prepare->step = PREPARE_ADD;
-        prepare_tick(drive);
+        prepare_tick(workload);
     }
 }
 
 static void on_probed(void *context, const struct http_answer *answer)
 {
-    struct drive *drive = context;
-    if (!heard(drive))
+    struct workload *workload = context;
+    if (!heard(workload))
         return;
     if (answer->status != 200) {
-        retry_trouble(drive, drive->prepare.place, "GetItem", answer);
+        retry_trouble(workload, workload->prepare.place, "GetItem", answer);
         return;
     }
-    drive->prepare.place++;
-    prepare_tick(drive);
+    workload->prepare.place++;
+    prepare_tick(workload);
 }
 
-static void prepare_tick(struct drive *drive)
+static void prepare_tick(struct workload *workload)
 {
-    struct prepare *prepare = &drive->prepare;
-    if (drive->retry.request != NULL)
+    struct prepare *prepare = &workload->prepare;
+    if (workload->retry.request != NULL)
         return;
     struct buf body cleanup(buf_deinit) = {0};
     switch (prepare->step) {
     case PREPARE_CREATE:
-        request_write_create(&drive->style, &body);
-        ask(drive, 0, "CreateTable", buf_text(&body), on_created);
+        request_write_create(&workload->style, &body);
+        ask(workload, 0, "CreateTable", buf_text(&body), on_created);
         return;
     case PREPARE_SPREAD:
         prepare->place = 0;
-        ask(drive, 0, "DescribeTable", "{\"TableName\":\"" REQUEST_TABLE "\"}", on_described);
+        ask(workload, 0, "DescribeTable", "{\"TableName\":\"" REQUEST_TABLE "\"}", on_described);
         return;
     case PREPARE_ADD:
-        add_replicas(drive);
+        add_replicas(workload);
         return;
     case PREPARE_WAIT:
-        ask(drive, prepare->place, "DescribeTable", "{\"TableName\":\"" REQUEST_TABLE "\"}",
+        ask(workload, prepare->place, "DescribeTable", "{\"TableName\":\"" REQUEST_TABLE "\"}",
             on_described);
         return;
     case PREPARE_PROBE: {
-        if (!drive->strong || prepare->place >= drive->data_count) {
-            retry_end(drive, true);
+        if (!workload->strong || prepare->place >= workload->data_count) {
+            retry_end(workload, true);
             return;
         }
         struct history_op probe = {.kind = HISTORY_READ, .strong = true};
-        if (drive->style.shape == REQUEST_SET)
+        if (workload->style.shape == REQUEST_SET)
             probe.kind = HISTORY_SCAN; /* its key has two parts */
-        const char *operation = request_write(&drive->style, &probe, BYTES_NONE, &body);
-        ask(drive, prepare->place, operation, buf_text(&body), on_probed);
+        const char *operation = request_write(&workload->style, &probe, BYTES_NONE, &body);
+        ask(workload, prepare->place, operation, buf_text(&body), on_probed);
         return;
     }
     }
     unreachable();
 }
 
-void drive_prepare(struct drive *drive, uint64_t timeout_ns, drive_done *done, void *context)
+void workload_prepare(struct workload *workload, uint64_t timeout_ns, workload_done *done,
+                      void *context)
 {
-    drive->prepare = (struct prepare){.step = PREPARE_CREATE};
-    if (drive->workload->kind == SCENARIO_EXEC) /* the program makes its own */
-        drive->prepare = (struct prepare){.step = PREPARE_PROBE, .place = SCENARIO_REGIONS_MAX};
-    retry_begin(drive, timeout_ns, prepare_tick, done, context);
+    workload->prepare = (struct prepare){.step = PREPARE_CREATE};
+    if (workload->settings->kind == SCENARIO_EXEC) /* the program makes its own */
+        workload->prepare = (struct prepare){.step = PREPARE_PROBE, .place = SCENARIO_REGIONS_MAX};
+    retry_begin(workload, timeout_ns, prepare_tick, done, context);
 }

@@ -3,38 +3,38 @@
  * what it wants or its time is over; a Region may be down meanwhile, so every failure only means
  * another try. */
 
-#include "chaos/workload/drive_internal.h"
+#include "chaos/workload/workload_internal.h"
 
 #include <stdio.h>
 
 #include "conflict/base/check.h"
 
-uint64_t drive_timeout_ms(const struct drive *drive)
+uint64_t workload_timeout_ms(const struct workload *workload)
 {
-    uint64_t ms = drive->workload->timeout_ns / 1000000u;
+    uint64_t ms = workload->settings->timeout_ns / 1000000u;
     return ms > 0 ? ms : 1;
 }
 
-struct client_request *drive_ask(struct drive *drive, struct client *client, uint8_t place,
-                                 const char *operation, struct bytes body, uint64_t timeout_ms,
-                                 void (*done)(void *context, const struct http_answer *answer),
-                                 void *context)
+struct client_request *workload_ask(struct workload *workload, struct client *client, uint8_t place,
+                                    const char *operation, struct bytes body, uint64_t timeout_ms,
+                                    void (*done)(void *context, const struct http_answer *answer),
+                                    void *context)
 {
-    const char *key = drive->config.cluster_key;
+    const char *key = workload->config.cluster_key;
     char target[64];
     int len = snprintf(target, sizeof(target), REQUEST_PROTOCOL "%s", operation);
     struct http_header headers[6] = {
         {bytes_literal("content-type"), bytes_literal("application/x-amz-json-1.0")},
         {bytes_literal("x-amz-target"), bytes_make(target, (size_t)len)},
         {bytes_literal("x-amz-date"), bytes_literal("20260101T000000Z")},
-        {bytes_literal("authorization"), bytes_text(drive->region[place].authorization)},
+        {bytes_literal("authorization"), bytes_text(workload->regions[place].authorization)},
     };
     uint32_t count = 4;
     if (key != NULL)
         headers[count++] = (struct http_header){bytes_literal(CLUSTER_KEY_HEADER), bytes_text(key)};
     /* Preparing and checking are no part of the workload. With the loader's header they wait for no
      * transition, take no capacity and appear in no metric. */
-    if (client == drive->region[place].admin)
+    if (client == workload->regions[place].admin)
         headers[count++] =
             (struct http_header){bytes_literal("x-tidemark-load"), bytes_literal("1")};
     const struct client_call call = {.method = bytes_literal("POST"),
@@ -47,10 +47,10 @@ struct client_request *drive_ask(struct drive *drive, struct client *client, uin
     return client_send(client, &call, done, context);
 }
 
-void retry_begin(struct drive *drive, uint64_t timeout_ns, void (*tick)(struct drive *drive),
-                 drive_done *done, void *context)
+void retry_begin(struct workload *workload, uint64_t timeout_ns,
+                 void (*tick)(struct workload *workload), workload_done *done, void *context)
 {
-    struct retry *retry = &drive->retry;
+    struct retry *retry = &workload->retry;
     check(!retry->active);
     retry->active = true;
     retry->ended = retry->good = false;
@@ -59,19 +59,19 @@ void retry_begin(struct drive *drive, uint64_t timeout_ns, void (*tick)(struct d
     retry->done = done;
     retry->context = context;
     buf_reset(&retry->error);
-    check(uv_timer_start(&retry->timer, retry_on_timer, 0, DRIVE_RETRY_MS) == 0);
+    check(uv_timer_start(&retry->timer, retry_on_timer, 0, WORKLOAD_RETRY_MS) == 0);
 }
 
 void retry_on_timer(uv_timer_t *timer)
 {
-    struct drive *drive = timer->data;
-    struct retry *retry = &drive->retry;
+    struct workload *workload = timer->data;
+    struct retry *retry = &workload->retry;
     if (!retry->active || retry->ended)
         return;
     if (uv_hrtime() >= retry->deadline_ns)
-        retry_end(drive, false);
+        retry_end(workload, false);
     else
-        retry->tick(drive);
+        retry->tick(workload);
 }
 
 static void cancel(struct client_request **request)
@@ -81,58 +81,59 @@ static void cancel(struct client_request **request)
     *request = NULL;
 }
 
-void retry_end(struct drive *drive, bool good)
+void retry_end(struct workload *workload, bool good)
 {
-    struct retry *retry = &drive->retry;
+    struct retry *retry = &workload->retry;
     if (retry->ended)
         return;
     retry->ended = true;
     retry->good = good;
     uv_timer_stop(&retry->timer);
     cancel(&retry->request);
-    for (uint32_t i = 0; i < drive->lane_count; i++)
-        cancel(&drive->lanes[i].request);
-    loop_soon(drive->config.loop, &drive->tell);
+    for (uint32_t i = 0; i < workload->lane_count; i++)
+        cancel(&workload->lanes[i].request);
+    loop_soon(workload->config.loop, &workload->tell);
 }
 
-void retry_trouble(struct drive *drive, uint8_t place, const char *doing,
+void retry_trouble(struct workload *workload, uint8_t place, const char *doing,
                    const struct http_answer *answer)
 {
-    struct buf *error = &drive->retry.error;
+    struct buf *error = &workload->retry.error;
     buf_reset(error);
-    buf_printf(error, "%s: %s", drive->config.scenario->cluster.region[place].name, doing);
+    buf_printf(error, "%s: %s", workload->config.scenario->cluster.region[place].name, doing);
     if (answer == NULL)
         return;
     buf_append_text(error, ": ");
     answer_print(answer, error);
 }
 
-void retry_free_lanes(struct drive *drive)
+void retry_free_lanes(struct workload *workload)
 {
-    for (uint32_t i = 0; i < drive->lane_count; i++) {
-        answer_list_deinit(&drive->lanes[i].list);
-        json_decref(drive->lanes[i].next);
+    for (uint32_t i = 0; i < workload->lane_count; i++) {
+        answer_list_deinit(&workload->lanes[i].list);
+        json_decref(workload->lanes[i].next);
     }
-    free(drive->lanes);
-    drive->lanes = NULL;
-    drive->lane_count = 0;
+    free(workload->lanes);
+    workload->lanes = NULL;
+    workload->lane_count = 0;
 }
 
-void drive_probe(struct drive *drive, struct client *client, uint8_t place, enum drive_probe probe,
-                 void (*done)(void *context, const struct http_answer *answer), void *context)
+void workload_probe(struct workload *workload, struct client *client, uint8_t place,
+                    enum workload_probe probe,
+                    void (*done)(void *context, const struct http_answer *answer), void *context)
 {
-    if (probe == DRIVE_PROBE_DESCRIBE) {
-        drive_ask(drive, client, place, "DescribeTable",
-                  bytes_literal("{\"TableName\":\"" REQUEST_TABLE "\"}"), 0, done, context);
+    if (probe == WORKLOAD_PROBE_DESCRIBE) {
+        workload_ask(workload, client, place, "DescribeTable",
+                     bytes_literal("{\"TableName\":\"" REQUEST_TABLE "\"}"), 0, done, context);
         return;
     }
-    bool set = drive->style.shape == REQUEST_SET;
+    bool set = workload->style.shape == REQUEST_SET;
     struct history_op op = {.kind = set ? HISTORY_SCAN : HISTORY_READ, .strong = true};
-    if (probe == DRIVE_PROBE_WRITE)
+    if (probe == WORKLOAD_PROBE_WRITE)
         op = (struct history_op){.kind = set ? HISTORY_INSERT : HISTORY_PUT,
-                                 .key = (uint32_t)drive->workload->keys,
+                                 .key = (uint32_t)workload->settings->keys,
                                  .written = 1};
-    buf_reset(&drive->body);
-    const char *operation = request_write(&drive->style, &op, BYTES_NONE, &drive->body);
-    drive_ask(drive, client, place, operation, buf_view(&drive->body), 0, done, context);
+    buf_reset(&workload->body);
+    const char *operation = request_write(&workload->style, &op, BYTES_NONE, &workload->body);
+    workload_ask(workload, client, place, operation, buf_view(&workload->body), 0, done, context);
 }

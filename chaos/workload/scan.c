@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "chaos/base/text/json_get.h"
-#include "chaos/workload/drive_internal.h"
+#include "chaos/workload/workload_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
 #include "conflict/base/check.h"
@@ -22,14 +22,14 @@ static uint64_t digest_of(const json_t *item)
     return digest;
 }
 
-void scan_free(struct drive *drive)
+void scan_free(struct workload *workload)
 {
-    for (uint8_t place = 0; place < drive->data_count; place++)
-        free(drive->scan_items[place].at);
+    for (uint8_t place = 0; place < workload->data_count; place++)
+        free(workload->scan_items[place].at);
 }
 
 /* What is not of our making gets a key of its own, so that it differs from everything. */
-static struct converge_item read_item(struct drive *drive, const json_t *item)
+static struct converge_item read_item(struct workload *workload, const json_t *item)
 {
     struct converge_item ret = {.digest = digest_of(item)};
     const char *pk = json_get_text(json_object_get(item, "pk"), "S");
@@ -37,28 +37,28 @@ static struct converge_item read_item(struct drive *drive, const json_t *item)
         ret.key = UINT32_MAX;
         ret.element = ret.digest;
         ret.value = ANSWER_STRANGE;
-    } else if (drive->style.shape == REQUEST_SET) {
+    } else if (workload->style.shape == REQUEST_SET) {
         ret.element = ret.value = answer_number(json_object_get(item, "sk"));
-    } else if (drive->workload->kind != SCENARIO_COUNTER &&
-               drive->style.shape == REQUEST_REGISTER) {
+    } else if (workload->settings->kind != SCENARIO_COUNTER &&
+               workload->style.shape == REQUEST_REGISTER) {
         ret.value = answer_number(json_object_get(item, "v"));
         ret.value = ret.value > 0 ? ret.value : ANSWER_STRANGE;
     }
     return ret;
 }
 
-static void end_if_done(struct drive *drive)
+static void end_if_done(struct workload *workload)
 {
-    for (uint32_t i = 0; i < drive->lane_count; i++)
-        if (!drive->lanes[i].done)
+    for (uint32_t i = 0; i < workload->lane_count; i++)
+        if (!workload->lanes[i].done)
             return;
-    for (uint32_t i = 0; i < drive->lane_count; i++) {
-        uint8_t place = drive->lanes[i].place;
-        drive->scans[i] = (struct converge_scan){drive->scan_items[place].at,
-                                                 drive->scan_items[place].count, place};
+    for (uint32_t i = 0; i < workload->lane_count; i++) {
+        uint8_t place = workload->lanes[i].place;
+        workload->scans[i] = (struct converge_scan){workload->scan_items[place].at,
+                                                    workload->scan_items[place].count, place};
     }
-    drive->scan_count = drive->lane_count;
-    retry_end(drive, true);
+    workload->scan_count = workload->lane_count;
+    retry_end(workload, true);
 }
 
 static void next_page(struct lane *lane, json_t *next)
@@ -67,7 +67,7 @@ static void next_page(struct lane *lane, json_t *next)
     lane->next = json_incref(next);
     lane->done = next == NULL;
     if (lane->done)
-        end_if_done(lane->drive);
+        end_if_done(lane->workload);
     else
         lane_ask(lane);
 }
@@ -75,68 +75,69 @@ static void next_page(struct lane *lane, json_t *next)
 static void on_page(void *context, const struct http_answer *answer)
 {
     struct lane *lane = context;
-    struct drive *drive = lane->drive;
+    struct workload *workload = lane->workload;
     lane->request = NULL;
-    if (drive->freeing)
+    if (workload->freeing)
         return;
     json_t *root cleanup(answer_json_free) =
         json_loadb((const char *)answer->body.at, answer->body.len, JSON_ALLOW_NUL, NULL);
     const json_t *items = json_object_get(root, "Items");
     if (answer->status != 200 || !json_is_array(items)) {
-        retry_trouble(drive, lane->place, "Scan", answer); /* again at the next tick */
+        retry_trouble(workload, lane->place, "Scan", answer); /* again at the next tick */
     } else {
-        struct scan_result *result = &drive->scan_items[lane->place];
+        struct scan_result *result = &workload->scan_items[lane->place];
         for (size_t i = 0; i < json_array_size(items); i++)
             *array_add(result->at, result->count, result->cap) =
-                read_item(drive, json_array_get(items, i));
+                read_item(workload, json_array_get(items, i));
         next_page(lane, json_object_get(root, "LastEvaluatedKey"));
     }
 }
 
 static void lane_ask(struct lane *lane)
 {
-    struct drive *drive = lane->drive;
+    struct workload *workload = lane->workload;
     char *start = lane->next != NULL ? json_dumps(lane->next, JSON_COMPACT) : NULL;
-    buf_reset(&drive->body);
-    request_write_scan(start ? bytes_text(start) : BYTES_NONE, &drive->body);
+    buf_reset(&workload->body);
+    request_write_scan(start ? bytes_text(start) : BYTES_NONE, &workload->body);
     free(start);
-    lane->request =
-        drive_ask(drive, drive->region[lane->place].admin, lane->place, "Scan",
-                  buf_view(&drive->body), drive_timeout_ms(drive) + 1000, on_page, lane);
+    lane->request = workload_ask(workload, workload->regions[lane->place].admin, lane->place,
+                                 "Scan", buf_view(&workload->body),
+                                 workload_timeout_ms(workload) + 1000, on_page, lane);
 }
 
-static void scan_tick(struct drive *drive)
+static void scan_tick(struct workload *workload)
 {
-    for (uint32_t i = 0; i < drive->lane_count; i++)
-        if (!drive->lanes[i].done && drive->lanes[i].request == NULL)
-            lane_ask(&drive->lanes[i]);
-    end_if_done(drive); /* there may be no Region to scan */
+    for (uint32_t i = 0; i < workload->lane_count; i++)
+        if (!workload->lanes[i].done && workload->lanes[i].request == NULL)
+            lane_ask(&workload->lanes[i]);
+    end_if_done(workload); /* there may be no Region to scan */
 }
 
-void drive_scan(struct drive *drive, uint64_t regions, uint64_t timeout_ns, drive_done *done,
-                void *context)
+void workload_scan(struct workload *workload, uint64_t regions, uint64_t timeout_ns,
+                   workload_done *done, void *context)
 {
-    retry_free_lanes(drive);
-    drive->scan_count = 0;
-    drive->lanes = xcalloc(drive->data_count, sizeof(*drive->lanes));
-    for (uint8_t place = 0; place < drive->data_count; place++) {
-        drive->scan_items[place].count = 0;
+    retry_free_lanes(workload);
+    workload->scan_count = 0;
+    workload->lanes = xcalloc(workload->data_count, sizeof(*workload->lanes));
+    for (uint8_t place = 0; place < workload->data_count; place++) {
+        workload->scan_items[place].count = 0;
         if (regions >> place & 1)
-            drive->lanes[drive->lane_count++] = (struct lane){.drive = drive, .place = place};
+            workload->lanes[workload->lane_count++] =
+                (struct lane){.workload = workload, .place = place};
     }
-    retry_begin(drive, timeout_ns, scan_tick, done, context);
+    retry_begin(workload, timeout_ns, scan_tick, done, context);
 }
 
-const struct converge_scan *drive_scans(const struct drive *drive, uint32_t *ret_count)
+const struct converge_scan *workload_scans(const struct workload *workload, uint32_t *ret_count)
 {
-    *ret_count = drive->scan_count;
-    return drive->scans;
+    *ret_count = workload->scan_count;
+    return workload->scans;
 }
 
-bool drive_find_key(const struct drive *drive, struct bytes table_name, struct bytes key_json,
-                    uint16_t *ret_table, uint32_t *ret_key)
+bool workload_find_key(const struct workload *workload, struct bytes table_name,
+                       struct bytes key_json, uint16_t *ret_table, uint32_t *ret_key)
 {
-    if (drive->workload->kind == SCENARIO_EXEC || !bytes_is(table_name, REQUEST_TABLE))
+    if (workload->settings->kind == SCENARIO_EXEC || !bytes_is(table_name, REQUEST_TABLE))
         return false;
     json_t *root cleanup(answer_json_free) = answer_json(key_json);
     const char *pk = json_get_text(json_object_get(root, "pk"), "S");

@@ -3,60 +3,60 @@
  * loop, whose time is that of the round: an answer must not be dated before it came, nor a request
  * after it went, or the checkers would see an order that never was. */
 
-#include "chaos/workload/drive_internal.h"
+#include "chaos/workload/workload_internal.h"
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
-static void send_page(struct drive_client *client, struct bytes start);
+static void send_page(struct workload_client *client, struct bytes start);
 
-static void client_init(struct drive *drive, struct drive_client *client, uint8_t place)
+static void client_init(struct workload *workload, struct workload_client *client, uint8_t place)
 {
-    client->drive = drive;
+    client->workload = workload;
     client->place = place;
-    client->number = draw_client(&drive->draw);
+    client->number = draw_client(&workload->draw);
     list_init(&client->link);
 }
 
-void work_init(struct drive *drive)
+void work_init(struct workload *workload)
 {
-    uint32_t each = (uint32_t)drive->workload->clients_per_region;
-    drive->client_count = each * drive->data_count;
-    drive->clients = xcalloc(drive->client_count, sizeof(*drive->clients));
-    for (uint32_t i = 0; i < drive->client_count; i++) {
-        uint8_t place = (uint8_t)(i % drive->data_count);
-        client_init(drive, &drive->clients[i], place);
-        list_append(&drive->region[place].idle, &drive->clients[i].link);
+    uint32_t each = (uint32_t)workload->settings->clients_per_region;
+    workload->client_count = each * workload->data_count;
+    workload->clients = xcalloc(workload->client_count, sizeof(*workload->clients));
+    for (uint32_t i = 0; i < workload->client_count; i++) {
+        uint8_t place = (uint8_t)(i % workload->data_count);
+        client_init(workload, &workload->clients[i], place);
+        list_append(&workload->regions[place].idle, &workload->clients[i].link);
     }
-    for (uint8_t place = 0; place < drive->data_count; place++)
-        client_init(drive, &drive->region[place].away, place);
+    for (uint8_t place = 0; place < workload->data_count; place++)
+        client_init(workload, &workload->regions[place].away, place);
 }
 
-void work_deinit(struct drive *drive)
+void work_deinit(struct workload *workload)
 {
-    for (uint32_t i = 0; i < drive->client_count; i++)
-        answer_list_deinit(&drive->clients[i].list);
-    for (uint8_t place = 0; place < drive->data_count; place++)
-        answer_list_deinit(&drive->region[place].away.list);
-    free(drive->clients);
+    for (uint32_t i = 0; i < workload->client_count; i++)
+        answer_list_deinit(&workload->clients[i].list);
+    for (uint8_t place = 0; place < workload->data_count; place++)
+        answer_list_deinit(&workload->regions[place].away.list);
+    free(workload->clients);
 }
 
-struct drive_client *work_idle(struct drive *drive, uint8_t place)
+struct workload_client *work_idle(struct workload *workload, uint8_t place)
 {
-    struct list *idle = &drive->region[place].idle;
-    return list_empty(idle) ? NULL : container_of(idle->next, struct drive_client, link);
+    struct list *idle = &workload->regions[place].idle;
+    return list_empty(idle) ? NULL : container_of(idle->next, struct workload_client, link);
 }
 
-bool work_has_room(struct drive *drive)
+bool work_has_room(struct workload *workload)
 {
-    const struct history *history = drive->config.history;
+    const struct history *history = workload->config.history;
     /* A write that goes unrecorded would look like a phantom, so what is under way is counted in,
      * twice for the write after a read. */
-    uint64_t needed = 2 * ((uint64_t)drive->under_way + 1) +
-                      (uint64_t)(drive->draw.used_count + 1) * drive->data_count;
-    if (!drive->full && history->count + needed > history->count_max)
-        drive->full = true;
-    return !drive->full;
+    uint64_t needed = 2 * ((uint64_t)workload->under_way + 1) +
+                      (uint64_t)(workload->draw.used_count + 1) * workload->data_count;
+    if (!workload->full && history->count + needed > history->count_max)
+        workload->full = true;
+    return !workload->full;
 }
 
 /* ---- Recording ---- */
@@ -69,29 +69,32 @@ static bool list_fits(const struct history *history, const struct history_op *op
 }
 
 /* Records what is over. */
-static void work_record(struct drive *drive, const struct history_op *op, const uint64_t *list)
+static void work_record(struct workload *workload, const struct history_op *op,
+                        const uint64_t *list)
 {
     struct history_op kept = *op;
-    if (!list_fits(drive->config.history, op)) {
+    if (!list_fits(workload->config.history, op)) {
         kept.saw = HISTORY_SAW_NOTHING;
         kept.list_count = 0;
     }
-    if (history_append(drive->config.history, &kept, list) == HISTORY_FULL)
-        drive->full = true;
-    figures_add(&drive->region[op->region].figures, op);
+    if (history_append(workload->config.history, &kept, list) == HISTORY_FULL)
+        workload->full = true;
+    figures_add(&workload->regions[op->region].figures, op);
 }
 
 /* Clients stay with their Region. So with `route: home` the Region decides the item, and the
  * clients of a failing home find out when it is back. */
-static void draw_for(struct drive_client *client, enum draw_class class, struct draw_op *ret)
+static void draw_for(struct workload_client *client, enum draw_class class, struct draw_op *ret)
 {
-    struct drive *drive = client->drive;
-    uint8_t homes = draw_homes_of(&drive->draw, client->place, drive->writers, drive->failing);
-    draw_op_of_homes(&drive->draw, class, draw_value(client->number, ++client->values),
+    struct workload *workload = client->workload;
+    uint8_t homes =
+        draw_homes_of(&workload->draw, client->place, workload->writers, workload->failing);
+    draw_op_of_homes(&workload->draw, class, draw_value(client->number, ++client->values),
                      draw_class_writes(class) ? homes : 0, ret);
 }
 
-static void begin_op(struct drive_client *client, const struct draw_op *drawn, uint64_t intended_ns)
+static void begin_op(struct workload_client *client, const struct draw_op *drawn,
+                     uint64_t intended_ns)
 {
     client->drawn = *drawn;
     client->op = drawn->op;
@@ -103,24 +106,25 @@ static void begin_op(struct drive_client *client, const struct draw_op *drawn, u
     client->list.count = 0;
 }
 
-static void record(struct drive_client *client)
+static void record(struct workload_client *client)
 {
-    struct drive *drive = client->drive;
+    struct workload *workload = client->workload;
     client->op.return_ns = uv_hrtime();
-    work_record(drive, &client->op, client->list.at);
-    draw_note(&drive->draw, &client->drawn, &client->op);
+    work_record(workload, &client->op, client->list.at);
+    draw_note(&workload->draw, &client->drawn, &client->op);
     if (client->op.outcome != HISTORY_INFO)
         return;
     /* It may still happen, so whoever goes on is another: a client does one thing at a time. */
-    client->number = draw_client(&drive->draw);
+    client->number = draw_client(&workload->draw);
     client->values = 0;
 }
 
-void work_turn_away(struct drive *drive, uint8_t place, enum draw_class class, uint64_t intended_ns)
+void work_turn_away(struct workload *workload, uint8_t place, enum draw_class class,
+                    uint64_t intended_ns)
 {
-    struct drive_client *away = &drive->region[place].away;
+    struct workload_client *away = &workload->regions[place].away;
     struct draw_op drawn;
-    if (!work_has_room(drive))
+    if (!work_has_room(workload))
         return;
     draw_for(away, class, &drawn);
     begin_op(away, &drawn, intended_ns);
@@ -131,36 +135,37 @@ void work_turn_away(struct drive *drive, uint8_t place, enum draw_class class, u
 
 /* ---- Sending ---- */
 
-static void finish(struct drive_client *client)
+static void finish(struct workload_client *client)
 {
-    struct drive *drive = client->drive;
+    struct workload *workload = client->workload;
     record(client);
     bool failed = !history_answered(&client->op);
     uint8_t region = (uint8_t)(1u << client->place);
     if (history_kind_writes((enum history_kind)client->op.kind) || (failed && client->drawn.modify))
-        drive->failing = failed ? drive->failing | region : drive->failing & (uint8_t)~region;
-    if (client->drawn.modify && !failed && !drive->stopping &&
-        drive->writers >> client->place & 1) {
+        workload->failing =
+            failed ? workload->failing | region : workload->failing & (uint8_t)~region;
+    if (client->drawn.modify && !failed && !workload->stopping &&
+        workload->writers >> client->place & 1) {
         struct draw_op drawn;
         uint64_t value = draw_value(client->number, ++client->values);
-        draw_modify(&drive->draw, &client->drawn, value, &drawn);
+        draw_modify(&workload->draw, &client->drawn, value, &drawn);
         begin_op(client, &drawn, UINT64_MAX);
         send_page(client, BYTES_NONE);
         return;
     }
     client->busy = false;
-    drive->under_way--;
-    list_append(&drive->region[client->place].idle, &client->link);
+    workload->under_way--;
+    list_append(&workload->regions[client->place].idle, &client->link);
     pace_next(client, failed);
-    drive_check_stopped(drive);
+    workload_check_stopped(workload);
 }
 
 static void on_answer(void *context, const struct http_answer *answer)
 {
-    struct drive_client *client = context;
-    struct drive *drive = client->drive;
+    struct workload_client *client = context;
+    struct workload *workload = client->workload;
     json_t *next;
-    if (drive->freeing) {
+    if (workload->freeing) {
         bool writes = history_kind_writes((enum history_kind)client->op.kind);
         client->op.outcome = writes ? HISTORY_INFO : HISTORY_FAILED;
         client->op.reason = HISTORY_REASON_UNFINISHED;
@@ -182,26 +187,26 @@ static void on_answer(void *context, const struct http_answer *answer)
 }
 
 /* Also the pages after the first: all of them within one timeout. */
-static void send_page(struct drive_client *client, struct bytes start)
+static void send_page(struct workload_client *client, struct bytes start)
 {
-    struct drive *drive = client->drive;
+    struct workload *workload = client->workload;
     uint64_t spent_ms = (uv_hrtime() - client->op.invoke_ns) / 1000000u;
-    uint64_t timeout_ms = drive_timeout_ms(drive);
-    buf_reset(&drive->body);
-    const char *operation = request_write(&drive->style, &client->op, start, &drive->body);
-    drive_ask(drive, drive->region[client->place].net, client->place, operation,
-              buf_view(&drive->body), spent_ms < timeout_ms ? timeout_ms - spent_ms : 1, on_answer,
-              client);
+    uint64_t timeout_ms = workload_timeout_ms(workload);
+    buf_reset(&workload->body);
+    const char *operation = request_write(&workload->style, &client->op, start, &workload->body);
+    workload_ask(workload, workload->regions[client->place].net, client->place, operation,
+                 buf_view(&workload->body), spent_ms < timeout_ms ? timeout_ms - spent_ms : 1,
+                 on_answer, client);
 }
 
-void work_begin(struct drive_client *client, enum draw_class class, uint64_t intended_ns)
+void work_begin(struct workload_client *client, enum draw_class class, uint64_t intended_ns)
 {
-    struct drive *drive = client->drive;
+    struct workload *workload = client->workload;
     struct draw_op drawn;
     check(!client->busy);
     list_remove(&client->link);
     client->busy = true;
-    drive->under_way++;
+    workload->under_way++;
     draw_for(client, class, &drawn);
     begin_op(client, &drawn, intended_ns);
     send_page(client, BYTES_NONE);

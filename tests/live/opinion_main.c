@@ -15,7 +15,7 @@
 
 #include "chaos/check/checkers.h"
 #include "chaos/check/lost_by_value.h"
-#include "chaos/workload/drive.h"
+#include "chaos/workload/workload.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -24,7 +24,7 @@ enum { OPERATIONS_MAX = 1000000 };
 
 struct worker {
     struct loop loop;
-    struct drive *drive;
+    struct workload *workload;
 };
 
 static void on_done(void *context, bool good, const char *error)
@@ -41,7 +41,7 @@ static void on_signal(void *context, int number)
 {
     struct worker *worker = context;
     (void)number;
-    drive_stop(worker->drive, on_done, worker);
+    workload_stop(worker->workload, on_done, worker);
 }
 
 static void complete(struct worker *worker, const char *word)
@@ -66,21 +66,21 @@ static void work(const struct scenario *scenario, const char *door, struct histo
         addresses[i] = door;
     loop_init(&worker.loop);
     loop_on_signal(&worker.loop, on_signal, &worker);
-    worker.drive = drive_new(&(struct drive_config){.loop = &worker.loop,
-                                                    .scenario = scenario,
-                                                    .addresses = addresses,
-                                                    .history = history,
-                                                    .seed = scenario->seed});
-    drive_prepare(worker.drive, PATIENCE_NS, on_done, &worker);
+    worker.workload = workload_new(&(struct workload_config){.loop = &worker.loop,
+                                                             .scenario = scenario,
+                                                             .addresses = addresses,
+                                                             .history = history,
+                                                             .seed = scenario->seed});
+    workload_prepare(worker.workload, PATIENCE_NS, on_done, &worker);
     complete(&worker, "ready");
     await_line(&worker);
-    drive_phase(worker.drive, &scenario->phases[0]);
+    workload_phase(worker.workload, &scenario->phases[0]);
     complete(&worker, "stopped");
     await_line(&worker);
     uint64_t all = (UINT64_C(1) << scenario->cluster.data_count) - 1;
-    drive_final_read(worker.drive, all, PATIENCE_NS, on_done, &worker);
+    workload_final_read(worker.workload, all, PATIENCE_NS, on_done, &worker);
     complete(&worker, "looked");
-    drive_free(worker.drive);
+    workload_free(worker.workload);
     loop_deinit(&worker.loop);
 }
 

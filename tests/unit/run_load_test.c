@@ -32,14 +32,14 @@ static void test_ticks(void **state)
 {
     struct load load = {0};
     (void)state;
-    load_tick(&load, (struct drive_load){.due = 10, .begun = 10, .running_ns = SECOND_NS}, true);
-    load_tick(&load, (struct drive_load){.due = 20, .begun = 19, .running_ns = 2 * SECOND_NS},
+    load_tick(&load, (struct workload_load){.due = 10, .begun = 10, .running_ns = SECOND_NS}, true);
+    load_tick(&load, (struct workload_load){.due = 20, .begun = 19, .running_ns = 2 * SECOND_NS},
               true);
-    load_tick(&load, (struct drive_load){.due = 30, .begun = 21, .running_ns = 3 * SECOND_NS},
+    load_tick(&load, (struct workload_load){.due = 30, .begun = 21, .running_ns = 3 * SECOND_NS},
               false);
-    load_tick(&load, (struct drive_load){.due = 40, .begun = 22, .running_ns = 4 * SECOND_NS},
+    load_tick(&load, (struct workload_load){.due = 40, .begun = 22, .running_ns = 4 * SECOND_NS},
               true);
-    load_tick(&load, (struct drive_load){.due = 50, .begun = 32, .running_ns = 5 * SECOND_NS},
+    load_tick(&load, (struct workload_load){.due = 50, .begun = 32, .running_ns = 5 * SECOND_NS},
               true);
     assert_int_equal(load.all.due, 50);
     assert_int_equal(load.all.begun, 32);

@@ -71,9 +71,9 @@ static void expect_convergence(struct regions *regions)
     for (;;) {
         struct verdict verdict;
         struct converge_options options = {0};
-        drive_scan(regions->drive, ALL, PATIENCE_NS, regions_on_done, regions);
+        workload_scan(regions->workload, ALL, PATIENCE_NS, regions_on_done, regions);
         regions_await(regions);
-        options.scans = drive_scans(regions->drive, &options.scan_count);
+        options.scans = workload_scans(regions->workload, &options.scan_count);
         assert_int_equal(options.scan_count, REGIONS);
         check_converge(&regions->history, &options, &verdict);
         bool equal = verdict_get(&verdict, "different") == 0;
@@ -89,12 +89,12 @@ static void expect_convergence(struct regions *regions)
 static void run(struct regions *regions, const char *mode, const char *workload)
 {
     regions_drive(regions, mode, workload);
-    drive_prepare(regions->drive, PATIENCE_NS, regions_on_done, regions);
+    workload_prepare(regions->workload, PATIENCE_NS, regions_on_done, regions);
     assert_false(regions->done);
     regions_await(regions);
     regions_work(regions, OPERATIONS);
     expect_convergence(regions);
-    drive_final_read(regions->drive, ALL, PATIENCE_NS, regions_on_done, regions);
+    workload_final_read(regions->workload, ALL, PATIENCE_NS, regions_on_done, regions);
     regions_await(regions);
     expect_history(regions);
 }
@@ -253,14 +253,14 @@ static void test_region_goes_away(void **state)
     struct regions *regions = *state;
     regions_drive(regions, "strong",
                   "{kind: swap-register, keys: 8, rate: 1000, open_loop: true, timeout: 500ms}");
-    drive_prepare(regions->drive, PATIENCE_NS, regions_on_done, regions);
+    workload_prepare(regions->workload, PATIENCE_NS, regions_on_done, regions);
     regions_await(regions);
-    drive_phase(regions->drive, &regions->scenario.phases[0]);
+    workload_phase(regions->workload, &regions->scenario.phases[0]);
     while (regions->history.count < 500)
         uv_run(&regions->loop.uv, UV_RUN_ONCE);
     region_stop(&regions->at[1]);
-    struct drive_figures figures;
-    drive_figures(regions->drive, &figures);
+    struct workload_figures figures;
+    workload_figures(regions->workload, &figures);
     assert_true(figures.region[1].ok > 0);
     assert_true(figures.region[1].p50_ns > 0);
     uint32_t refused = 0;
@@ -271,7 +271,7 @@ static void test_region_goes_away(void **state)
     }
     region_start(&regions->at[1]);
     regions_work(regions, 200);
-    drive_final_read(regions->drive, ALL, PATIENCE_NS, regions_on_done, regions);
+    workload_final_read(regions->workload, ALL, PATIENCE_NS, regions_on_done, regions);
     regions_await(regions);
     for (uint32_t i = 0; i < regions->history.count; i++)
         assert_null(history_op_fault(&regions->history.ops[i]));
@@ -321,13 +321,13 @@ static void test_only_the_workload_is_in_metrics(void **state)
     static const char *const of_requests[] = {"Operation", "Customer", "UserErrors", "Conditional"};
     struct regions *regions = *state;
     regions_drive(regions, "eventual", "{kind: lww-conflict, keys: 2, mix: {write: 1}}");
-    drive_prepare(regions->drive, PATIENCE_NS, regions_on_done, regions);
+    workload_prepare(regions->workload, PATIENCE_NS, regions_on_done, regions);
     regions_await(regions);
     for (size_t i = 0; i < array_len(of_requests); i++)
         assert_false(metrics_name(regions, of_requests[i]));
     regions_work(regions, 10);
     expect_convergence(regions);
-    drive_final_read(regions->drive, ALL, PATIENCE_NS, regions_on_done, regions);
+    workload_final_read(regions->workload, ALL, PATIENCE_NS, regions_on_done, regions);
     regions_await(regions);
     assert_true(metrics_name(regions, "Customer"));
     assert_false(metrics_name(regions, "GetItem"));

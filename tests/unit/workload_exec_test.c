@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/workload/drive_internal.h"
+#include "chaos/workload/workload_internal.h"
 #include "conflict/base/check.h"
 #include "tests/lib/workload/regions.h"
 
@@ -40,17 +40,17 @@ static void open_exec(struct regions *regions, const char *command)
     if (!scenario_read(&regions->scenario, "test", bytes_text(text), &error))
         fail_msg("%.*s", (int)error.len, (const char *)error.at);
     buf_deinit(&error);
-    const struct drive_config config = {.loop = &regions->loop,
-                                        .scenario = &regions->scenario,
-                                        .addresses = regions->addresses,
-                                        .door = "127.0.0.1:8000",
-                                        .control = "127.0.0.1:8474",
-                                        .output = output,
-                                        .output_max = 1000,
-                                        .history = &regions->history,
-                                        .seed = 77};
-    regions->drive = drive_new(&config);
-    drive_prepare(regions->drive, 1000000000u, regions_on_done, regions);
+    const struct workload_config config = {.loop = &regions->loop,
+                                           .scenario = &regions->scenario,
+                                           .addresses = regions->addresses,
+                                           .door = "127.0.0.1:8000",
+                                           .control = "127.0.0.1:8474",
+                                           .output = output,
+                                           .output_max = 1000,
+                                           .history = &regions->history,
+                                           .seed = 77};
+    regions->workload = workload_new(&config);
+    workload_prepare(regions->workload, 1000000000u, regions_on_done, regions);
     regions_await(regions);
 }
 
@@ -71,15 +71,15 @@ static void test_exec(void **state)
     int code = -1;
     open_exec(regions, "'echo $AWS_ENDPOINT_URL $AWS_ENDPOINT_URL_DYNAMODB $AWS_REGION "
                        "$TIDEMARK_CONTROL $TIDEMARK_REGIONS $TIDEMARK_SEED; echo oh >&2; exit 3'");
-    assert_false(drive_exited(regions->drive, &code));
-    drive_phase(regions->drive, &(struct scenario_phase){.idle = true});
-    drive_phase(regions->drive, &regions->scenario.phases[0]);
-    while (!drive_exited(regions->drive, &code))
+    assert_false(workload_exited(regions->workload, &code));
+    workload_phase(regions->workload, &(struct scenario_phase){.idle = true});
+    workload_phase(regions->workload, &regions->scenario.phases[0]);
+    while (!workload_exited(regions->workload, &code))
         uv_run(&regions->loop.uv, UV_RUN_ONCE);
     assert_int_equal(code, 3);
-    assert_false(drive_never_began(regions->drive));
-    drive_phase(regions->drive, &regions->scenario.phases[0]); /* once is enough */
-    drive_stop(regions->drive, regions_on_done, regions);
+    assert_false(workload_never_began(regions->workload));
+    workload_phase(regions->workload, &regions->scenario.phases[0]); /* once is enough */
+    workload_stop(regions->workload, regions_on_done, regions);
     regions_await(regions);
     expect_output("http://127.0.0.1:8000 http://127.0.0.1:8000 us-east-1 http://127.0.0.1:8474 "
                   "us-east-1,eu-west-1,ap-northeast-1 77\noh\n");
@@ -100,9 +100,9 @@ static void expect_environment(struct regions *regions, const char *more, const 
     setenv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "true", 1);
     setenv("AWS_ENDPOINT_URL_DYNAMODB", "http://127.0.0.1:1", 1);
     open_exec(regions, command);
-    drive_phase(regions->drive, &regions->scenario.phases[0]);
+    workload_phase(regions->workload, &regions->scenario.phases[0]);
     unsetenv("AWS_ENDPOINT_URL");
-    while (!drive_exited(regions->drive, &code))
+    while (!workload_exited(regions->workload, &code))
         uv_run(&regions->loop.uv, UV_RUN_ONCE);
     const char *door = "http://127.0.0.1:8000";
     snprintf(all, sizeof(all), "%s %s %s false %s\n", door, door, door, expected);
@@ -125,11 +125,11 @@ static void test_exec_is_ended(void **state)
     struct regions *regions = *state;
     int code = -1;
     open_exec(regions, "[/bin/sleep, '1000']");
-    drive_phase(regions->drive, &regions->scenario.phases[0]);
-    assert_false(drive_exited(regions->drive, &code));
-    drive_stop(regions->drive, regions_on_done, regions);
+    workload_phase(regions->workload, &regions->scenario.phases[0]);
+    assert_false(workload_exited(regions->workload, &code));
+    workload_stop(regions->workload, regions_on_done, regions);
     regions_await(regions);
-    assert_true(drive_exited(regions->drive, &code));
+    assert_true(workload_exited(regions->workload, &code));
     assert_int_equal(code, 128 + 15);
     expect_output("");
 }
@@ -138,9 +138,10 @@ static void test_exec_goes_with_the_drive(void **state)
 {
     struct regions *regions = *state;
     open_exec(regions, "[/bin/sleep, '1000']");
-    drive_phase(regions->drive, &regions->scenario.phases[0]);
-    drive_free(regions->drive); /* waits for the program's end, or this would leave a zombie */
-    regions->drive = NULL;
+    workload_phase(regions->workload, &regions->scenario.phases[0]);
+    workload_free(
+        regions->workload); /* waits for the program's end, or this would leave a zombie */
+    regions->workload = NULL;
     unlink(output);
 }
 
@@ -149,10 +150,10 @@ static void test_exec_is_not_there(void **state)
     struct regions *regions = *state;
     int code = -1;
     open_exec(regions, "[/nonexistent/program]");
-    drive_phase(regions->drive, &regions->scenario.phases[0]);
-    assert_true(drive_exited(regions->drive, &code));
+    workload_phase(regions->workload, &regions->scenario.phases[0]);
+    assert_true(workload_exited(regions->workload, &code));
     assert_int_equal(code, 127);
-    assert_true(drive_never_began(regions->drive));
+    assert_true(workload_never_began(regions->workload));
     expect_output("/nonexistent/program can't be started: No such file or directory\n");
 }
 
@@ -162,8 +163,8 @@ static void run_to_end(struct regions *regions, const char *command, int expecte
 {
     int code = -1;
     open_exec(regions, command);
-    drive_phase(regions->drive, &regions->scenario.phases[0]);
-    while (!drive_exited(regions->drive, &code))
+    workload_phase(regions->workload, &regions->scenario.phases[0]);
+    while (!workload_exited(regions->workload, &code))
         uv_run(&regions->loop.uv, UV_RUN_ONCE);
     assert_int_equal(code, expected);
 }
@@ -242,7 +243,7 @@ static void open_deaf(struct regions *regions, struct witness *witness)
     assert_true(witness->fd >= 0);
     fcntl(witness->fd, F_SETFL, 0);
     open_exec(regions, command);
-    drive_phase(regions->drive, &regions->scenario.phases[0]);
+    workload_phase(regions->workload, &regions->scenario.phases[0]);
     struct pollfd up = {.fd = witness->fd, .events = POLLIN};
     assert_int_equal(poll(&up, 1, -1), 1);
     for (int i = 0; i < 3; i++) /* "up\n" */
@@ -266,14 +267,14 @@ static void test_deaf_program(void **state)
     struct witness witness;
     int code = -1;
     open_deaf(regions, &witness);
-    drive_stop(regions->drive, regions_on_done, regions);
+    workload_stop(regions->workload, regions_on_done, regions);
     for (int i = 0; i < 10; i++)
         uv_run(&regions->loop.uv, UV_RUN_NOWAIT);
-    assert_false(drive_exited(regions->drive, &code));
-    uv_timer_set_repeat(&regions->drive->kill_timer, 1); /* as if its time were over */
-    uv_timer_again(&regions->drive->kill_timer);
+    assert_false(workload_exited(regions->workload, &code));
+    uv_timer_set_repeat(&regions->workload->kill_timer, 1); /* as if its time were over */
+    uv_timer_again(&regions->workload->kill_timer);
     regions_await(regions);
-    assert_true(drive_exited(regions->drive, &code));
+    assert_true(workload_exited(regions->workload, &code));
     assert_int_equal(code, 128 + SIGKILL);
     expect_gone(&witness);
 }
@@ -298,14 +299,14 @@ static void test_harness_is_killed(void **state)
     struct regions *regions = *state;
     struct witness witness;
     open_deaf(regions, &witness);
-    pid_t keeper = regions->drive->supervisor.pid;
+    pid_t keeper = regions->workload->supervisor.pid;
     /* The end of the orders is all that the keeper sees of our death. */
-    close(regions->drive->supervisor.orders);
+    close(regions->workload->supervisor.orders);
     expect_gone(&witness);
     int status;
     assert_int_equal(waitpid(keeper, &status, 0), keeper);
     assert_true(WIFEXITED(status));
-    regions->drive->process_runs = false;
+    regions->workload->process_runs = false;
 }
 
 static void test_keeper_is_killed(void **state)
@@ -313,9 +314,9 @@ static void test_keeper_is_killed(void **state)
     struct regions *regions = *state;
     int code = -1;
     open_exec(regions, "[/bin/sleep, '1000']");
-    drive_phase(regions->drive, &regions->scenario.phases[0]);
-    kill(regions->drive->supervisor.pid, SIGKILL);
-    while (!drive_exited(regions->drive, &code))
+    workload_phase(regions->workload, &regions->scenario.phases[0]);
+    kill(regions->workload->supervisor.pid, SIGKILL);
+    while (!workload_exited(regions->workload, &code))
         uv_run(&regions->loop.uv, UV_RUN_ONCE);
     assert_int_equal(code, 128 + SIGKILL);
     unlink(output);

@@ -38,7 +38,7 @@ static void expect_sound(const struct regions *regions)
 
 static void look(struct regions *regions)
 {
-    drive_final_read(regions->drive, 7, 10000000000u, regions_on_done, regions);
+    workload_final_read(regions->workload, 7, 10000000000u, regions_on_done, regions);
     regions_await(regions);
 }
 
@@ -193,14 +193,14 @@ static void test_unfinished(void **state)
     struct regions *regions = *state;
     fake.conduct = SILENT;
     regions_drive(regions, "strong", "{kind: swap-register, keys: 4, clients_per_region: 3}");
-    drive_phase(regions->drive, &regions->scenario.phases[0]);
+    workload_phase(regions->workload, &regions->scenario.phases[0]);
     while (fake.held_count < 9)
         uv_run(&regions->loop.uv, UV_RUN_ONCE);
-    struct drive_figures figures;
-    drive_figures(regions->drive, &figures);
+    struct workload_figures figures;
+    workload_figures(regions->workload, &figures);
     assert_int_equal(figures.under_way, 9);
-    drive_free(regions->drive);
-    regions->drive = NULL;
+    workload_free(regions->workload);
+    regions->workload = NULL;
     expect_sound(regions);
     assert_int_equal(regions->history.count, 9);
     assert_int_equal(count_reason(regions, HISTORY_REASON_UNFINISHED), 9);
@@ -270,18 +270,18 @@ static void test_load_is_counted(void **state)
     };
     struct regions *regions = *state;
     for (size_t i = 0; i < array_len(cases); i++) {
-        struct drive_load load;
+        struct workload_load load;
         fake.conduct = cases[i].conduct;
         regions_drive(regions, "strong", cases[i].workload);
         regions_work(regions, 30);
-        drive_load(regions->drive, &load);
+        workload_load(regions->workload, &load);
         assert_true(load.running_ns > 0);
         assert_true(load.begun > 0);
         assert_true(load.begun <= load.due);
         assert_int_equal(load.begun * 10 >= load.due * 9, cases[i].kept);
-        drive_load(regions->drive, &load);
+        workload_load(regions->workload, &load);
         uint64_t running_ns = load.running_ns;
-        drive_load(regions->drive, &load);
+        workload_load(regions->workload, &load);
         assert_int_equal(load.running_ns, running_ns); /* at rest it does not grow */
         for (uint32_t j = 0; j < fake.held_count; j++)
             exchange_abort(fake.held[j]);
@@ -297,10 +297,10 @@ static void test_writers(void **state)
         regions_drive(regions, "strong",
                       open ? "{kind: swap-register, keys: 4, rate: 2000, open_loop: true}"
                            : "{kind: swap-register, keys: 4}");
-        drive_phase(regions->drive, &phase);
+        workload_phase(regions->workload, &phase);
         while (regions->history.count < (open ? 400u : 200u))
             uv_run(&regions->loop.uv, UV_RUN_ONCE);
-        drive_stop(regions->drive, regions_on_done, regions);
+        workload_stop(regions->workload, regions_on_done, regions);
         regions_await(regions);
     }
     uint32_t writes = 0, reads[REGIONS] = {0};
@@ -321,23 +321,23 @@ static void test_writers(void **state)
 static void test_history_is_full(void **state)
 {
     struct regions *regions = *state;
-    struct drive_figures figures = {0};
+    struct workload_figures figures = {0};
     history_deinit(&regions->history);
     history_init(&regions->history, 300, 1000);
     regions_drive(regions, "strong", "{kind: swap-register, keys: 4}");
-    drive_phase(regions->drive, &regions->scenario.phases[0]);
+    workload_phase(regions->workload, &regions->scenario.phases[0]);
     while (!figures.full || figures.under_way > 0) {
         uv_run(&regions->loop.uv, UV_RUN_ONCE);
-        drive_figures(regions->drive, &figures);
+        workload_figures(regions->workload, &figures);
     }
-    drive_stop(regions->drive, regions_on_done, regions);
+    workload_stop(regions->workload, regions_on_done, regions);
     regions_await(regions);
     assert_in_range(regions->history.count, 200, 300);
     look(regions);
     assert_int_equal(chain_verdict(regions), VERDICT_OK);
     for (uint32_t i = 0; i < 1000; i++)
         history_append(&regions->history, OP_AT(0), NULL);
-    drive_final_read(regions->drive, 7, 10000000000u, regions_on_done, regions);
+    workload_final_read(regions->workload, 7, 10000000000u, regions_on_done, regions);
     regions_run_until(regions, &regions->done);
     assert_false(regions->good);
     assert_non_null(strstr(regions->error, "no room"));
@@ -368,13 +368,13 @@ static void test_prepare_gives_up(void **state)
     struct regions *regions = *state;
     fake.conduct = BREAKS;
     regions_drive(regions, "strong", "{kind: swap-register, keys: 4}");
-    drive_prepare(regions->drive, 200000000u, regions_on_done, regions);
+    workload_prepare(regions->workload, 200000000u, regions_on_done, regions);
     regions_run_until(regions, &regions->done);
     assert_false(regions->good);
     assert_string_equal(regions->error, "us-east-1: CreateTable: 500 InternalServerError");
     regions->done = false;
     fake.conduct = SILENT; /* a call that is under way is dropped */
-    drive_prepare(regions->drive, 100000000u, regions_on_done, regions);
+    workload_prepare(regions->workload, 100000000u, regions_on_done, regions);
     regions_run_until(regions, &regions->done);
     assert_false(regions->good);
     regions->done = false;
@@ -388,17 +388,17 @@ static void test_find_key(void **state)
     uint16_t table = 9;
     uint32_t key = 9;
     regions_drive(regions, "eventual", "{kind: lww-conflict, keys: 4}");
-    assert_true(drive_find_key(regions->drive, bytes_literal("tidemark-chaos"),
-                               bytes_literal("{\"pk\": {\"S\": \"k3\"}}"), &table, &key));
+    assert_true(workload_find_key(regions->workload, bytes_literal("tidemark-chaos"),
+                                  bytes_literal("{\"pk\": {\"S\": \"k3\"}}"), &table, &key));
     assert_int_equal(table, 0);
     assert_int_equal(key, 3);
     static const char *const wrong[] = {
         "", "{}", "[]", "{\"pk\":{\"N\":\"3\"}}", "{", "{\"pk\":{\"S\":\"three\"}}"};
     for (size_t i = 0; i < array_len(wrong); i++)
-        assert_false(drive_find_key(regions->drive, bytes_literal("tidemark-chaos"),
-                                    bytes_text(wrong[i]), &table, &key));
-    assert_false(drive_find_key(regions->drive, bytes_literal("orders"),
-                                bytes_literal("{\"pk\":{\"S\":\"k3\"}}"), &table, &key));
+        assert_false(workload_find_key(regions->workload, bytes_literal("tidemark-chaos"),
+                                       bytes_text(wrong[i]), &table, &key));
+    assert_false(workload_find_key(regions->workload, bytes_literal("orders"),
+                                   bytes_literal("{\"pk\":{\"S\":\"k3\"}}"), &table, &key));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fake_setup, fake_teardown)

@@ -17,7 +17,7 @@
 enum { PAGE_ROWS = 1000, STATUS_MS = 10000, ROWS_MAX = 2000000 };
 
 struct ledger_reading {
-    struct drive *drive;
+    struct workload *workload;
     struct outcome *outcome;
     void (*done)(void *context, bool good, const char *error);
     void *context;
@@ -96,9 +96,9 @@ static void add_row(struct ledger_reading *reading, const struct region_process 
                               .loser = value_of(loser),
                               .regions = detector_bit(region->cluster, from),
                               .late = kind != NULL && strcmp(kind, "late") == 0};
-    bool ours =
-        table != NULL && key != NULL &&
-        drive_find_key(reading->drive, bytes_text(table), bytes_text(key), &row.table, &row.key);
+    bool ours = table != NULL && key != NULL &&
+                workload_find_key(reading->workload, bytes_text(table), bytes_text(key), &row.table,
+                                  &row.key);
     free(key);
     if (!ours)
         return;
@@ -160,15 +160,15 @@ static bool take_page(void *context, struct region_process *region, const struct
     return false;
 }
 
-struct ledger_reading *ledger_read(struct cluster *cluster, struct drive *drive,
+struct ledger_reading *ledger_read(struct cluster *cluster, struct workload *workload,
                                    struct outcome *outcome,
                                    void (*done)(void *context, bool good, const char *error),
                                    void *context)
 {
     const struct region_pages pages = {"limit", PAGE_ROWS, .spare_tries = 1, .take = take_page};
     struct ledger_reading *reading = xmalloc(sizeof(*reading));
-    *reading =
-        (struct ledger_reading){drive, outcome, done, context, .calls = {reading, .done = finish}};
+    *reading = (struct ledger_reading){workload, outcome, done, context,
+                                       .calls = {reading, .done = finish}};
     for (uint32_t i = 0; i < cluster->region_count; i++) {
         struct region_process *region = &cluster->regions[i];
         if (region->witness)

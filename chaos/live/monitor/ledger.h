@@ -10,14 +10,14 @@
 
 #include "chaos/judge/outcome.h"
 #include "chaos/live/cluster/cluster.h"
-#include "chaos/workload/drive.h"
+#include "chaos/workload/workload.h"
 
 struct ledger_reading;
 
 /* Of all data Regions that run. done once all have told everything, or one has failed to: then with
- * a reason. Not from within this call. `drive` may be NULL for exec. NULL: no data Region runs, and
- * done is not called. */
-struct ledger_reading *ledger_read(struct cluster *cluster, struct drive *drive,
+ * a reason. Not from within this call. `workload` may be NULL for exec. NULL: no data Region runs,
+ * and done is not called. */
+struct ledger_reading *ledger_read(struct cluster *cluster, struct workload *workload,
                                    struct outcome *outcome,
                                    void (*done)(void *context, bool good, const char *error),
                                    void *context);

@@ -140,9 +140,9 @@ int fake_setup(void **state)
 int fake_teardown(void **state)
 {
     struct regions *regions = *state;
-    if (regions->drive)
-        drive_free(regions->drive);
-    regions->drive = NULL;
+    if (regions->workload)
+        workload_free(regions->workload);
+    regions->workload = NULL;
     for (uint32_t i = 0; i < fake.held_count; i++)
         exchange_abort(fake.held[i]);
     for (int i = 0; i < REGIONS; i++)

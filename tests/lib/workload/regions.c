@@ -137,7 +137,7 @@ int regions_setup(void **state)
     loop_on_round(&regions->loop, on_round, regions);
     for (int i = 0; i < REGIONS; i++) {
         struct region_host *host = &regions->at[i];
-        snprintf(host->directory, sizeof(host->directory), "/tmp/tidemark-drive-XXXXXX");
+        snprintf(host->directory, sizeof(host->directory), "/tmp/tidemark-workload-XXXXXX");
         check(mkdtemp(host->directory) != NULL);
         configure(host, regions);
     }
@@ -149,8 +149,8 @@ int regions_setup(void **state)
 int regions_teardown(void **state)
 {
     struct regions *regions = *state;
-    if (regions->drive)
-        drive_free(regions->drive);
+    if (regions->workload)
+        workload_free(regions->workload);
     for (int i = 0; i < REGIONS; i++)
         region_stop(&regions->at[i]);
     loop_deinit(&regions->loop);
@@ -166,7 +166,7 @@ int regions_teardown(void **state)
     return 0;
 }
 
-/* ---- The drive ---- */
+/* ---- The workload ---- */
 
 void regions_on_done(void *context, bool good, const char *error)
 {
@@ -188,8 +188,8 @@ void regions_drive(struct regions *regions, const char *mode, const char *worklo
 {
     struct buf text cleanup(buf_deinit);
     struct buf error cleanup(buf_deinit);
-    if (regions->drive) {
-        drive_free(regions->drive);
+    if (regions->workload) {
+        workload_free(regions->workload);
         scenario_deinit(&regions->scenario);
         scenario_init(&regions->scenario);
     }
@@ -201,22 +201,22 @@ void regions_drive(struct regions *regions, const char *mode, const char *worklo
                mode, workload);
     if (!scenario_read(&regions->scenario, "test", buf_view(&text), &error))
         fail_msg("%.*s", (int)error.len, (const char *)error.at);
-    const struct drive_config config = {.loop = &regions->loop,
-                                        .scenario = &regions->scenario,
-                                        .addresses = regions->addresses,
-                                        .door = "127.0.0.1:1",
-                                        .control = "127.0.0.1:2",
-                                        .history = &regions->history,
-                                        .seed = 7};
-    regions->drive = drive_new(&config);
+    const struct workload_config config = {.loop = &regions->loop,
+                                           .scenario = &regions->scenario,
+                                           .addresses = regions->addresses,
+                                           .door = "127.0.0.1:1",
+                                           .control = "127.0.0.1:2",
+                                           .history = &regions->history,
+                                           .seed = 7};
+    regions->workload = workload_new(&config);
 }
 
 void regions_work(struct regions *regions, uint32_t count)
 {
     uint32_t until = regions->history.count + count;
-    drive_phase(regions->drive, &regions->scenario.phases[0]);
+    workload_phase(regions->workload, &regions->scenario.phases[0]);
     while (regions->history.count < until)
         uv_run(&regions->loop.uv, UV_RUN_ONCE);
-    drive_stop(regions->drive, regions_on_done, regions);
+    workload_stop(regions->workload, regions_on_done, regions);
     regions_await(regions);
 }

@@ -2,12 +2,12 @@
 #ifndef TESTS_LIB_DRIVE_REGIONS_H
 #define TESTS_LIB_DRIVE_REGIONS_H
 
-/* Three whole Regions on the loop of a test, with real sockets and real stores, and a drive on top
- * of them. Waiting has no limit of its own: a test that waits in vain is ended by ctest. */
+/* Three whole Regions on the loop of a test, with real sockets and real stores, and a workload on
+ * top of them. Waiting has no limit of its own: a test that waits in vain is ended by ctest. */
 
 #include <stdbool.h>
 
-#include "chaos/workload/drive.h"
+#include "chaos/workload/workload.h"
 #include "region/process/node.h"
 
 enum { REGIONS = 3 };
@@ -28,7 +28,7 @@ struct regions {
     const char *addresses[REGIONS];
     struct scenario scenario;
     struct history history;
-    struct drive *drive;
+    struct workload *workload;
     bool done, good;
     char error[512];
 };
@@ -41,9 +41,9 @@ int regions_teardown(void **state);
 void region_stop(struct region_host *host); /* as a crash */
 void region_start(struct region_host *host);
 
-/* Reads the scenario's text (mode, workload), opens a drive for it in place of the former. */
+/* Reads the scenario's text (mode, workload), opens a workload for it in place of the former. */
 void regions_drive(struct regions *regions, const char *mode, const char *workload);
-/* A drive's `done`, with the regions. */
+/* A workload's `done`, with the regions. */
 void regions_on_done(void *context, bool good, const char *error);
 void regions_run_until(struct regions *regions, const bool *done);
 /* Waits for regions_on_done, and that it was good. */

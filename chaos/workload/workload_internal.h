@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef WORKLOAD_DRIVE_INTERNAL_H
-#define WORKLOAD_DRIVE_INTERNAL_H
+#ifndef WORKLOAD_INTERNAL_H
+#define WORKLOAD_INTERNAL_H
 
-/* drive.c is the public half and the order of things; work.c sends one operation and records it;
+/* workload.c is the public half and the order of things; work.c sends one operation and records it;
  * pace.c says when the next is due; retry.c asks for what is not part of the load (prepare.c the
- * tables, look.c and scan.c the last look); exec.c runs a user's program instead of clients,
+ * tables, final_read.c and scan.c the last look); exec.c runs a user's program instead of clients,
  * program_supervisor.c ends it.
  *
  *     idle --due--> under way --answer, timeout--> recorded --> idle
@@ -16,23 +16,23 @@
 #include "chaos/base/os/program_supervisor.h"
 #include "chaos/workload/answer.h"
 #include "chaos/workload/draw.h"
-#include "chaos/workload/drive.h"
+#include "chaos/workload/workload.h"
 #include "chaos/workload/figures.h"
 #include "chaos/workload/request.h"
 #include "conflict/base/list.h"
 #include "net/client.h"
 
 enum {
-    DRIVE_QUEUE_MAX = 1 << 16,         /* due operations that wait for a client, in one Region */
-    DRIVE_ANSWER_BYTES_MAX = 16 << 20, /* beyond it an answer is a broken connection */
-    DRIVE_LANES = 16,                  /* calls at a time beside the load, in one Region */
-    DRIVE_RETRY_MS = 50,               /* between the tries of such a call */
-    DRIVE_REST_MS = 50 /* of a client of a closed loop after no answer, as a retrying SDK does */
+    WORKLOAD_QUEUE_MAX = 1 << 16,         /* due operations that wait for a client, in one Region */
+    WORKLOAD_ANSWER_BYTES_MAX = 16 << 20, /* beyond it an answer is a broken connection */
+    WORKLOAD_LANES = 16,                  /* calls at a time beside the load, in one Region */
+    WORKLOAD_RETRY_MS = 50,               /* between the tries of such a call */
+    WORKLOAD_REST_MS = 50 /* of a client of a closed loop after no answer, as a retrying SDK does */
 };
 
-struct drive_client {
+struct workload_client {
     struct list link; /* in idle of its Region or in resting; alone while under way */
-    struct drive *drive;
+    struct workload *workload;
     uint8_t place;
     uint32_t number, values; /* values written under this number */
     bool busy;
@@ -42,19 +42,19 @@ struct drive_client {
     uint64_t rest_ns; /* closed loop: when it may begin, or was meant to */
 };
 
-struct drive_due {
+struct workload_due {
     uint64_t intended_ns;
     enum draw_class class;
 };
 
-struct drive_region {
+struct workload_region {
     struct client *net;   /* for the load */
     struct client *admin; /* for chores, never behind the load */
     char authorization[320];
     struct list idle;
-    struct drive_due *due; /* ring: a power of two of room */
+    struct workload_due *due; /* ring: a power of two of room */
     uint32_t due_first, due_count, due_cap;
-    struct drive_client away; /* records what was due and no client could take in time */
+    struct workload_client away; /* records what was due and no client could take in time */
     struct figures figures;   /* since they were last asked for */
 };
 
@@ -63,8 +63,8 @@ struct retry {
     bool active, ended, good;
     struct client_request *request; /* prepare: its one call, while under way */
     uint64_t deadline_ns;
-    void (*tick)(struct drive *drive); /* every DRIVE_RETRY_MS, and at once */
-    drive_done *done;
+    void (*tick)(struct workload *workload); /* every WORKLOAD_RETRY_MS, and at once */
+    workload_done *done;
     void *context;
     struct buf error; /* the last trouble, then the reason of failure; NUL-terminated at the end */
     uv_timer_t timer;
@@ -78,7 +78,7 @@ struct prepare {
 };
 
 struct lane { /* of a look or a scan: one call at a time */
-    struct drive *drive;
+    struct workload *workload;
     uint8_t place;
     struct client_request *request; /* while under way */
     bool done;
@@ -93,16 +93,16 @@ struct scan_result { /* owned items */
     uint32_t count, cap;
 };
 
-struct drive {
-    struct drive_config config;
-    const struct scenario_workload *workload;
+struct workload {
+    struct workload_config config;
+    const struct scenario_workload *settings;
     uint8_t data_count;
     bool strong, freeing;
     struct request_style style;
     char *filler;
     struct draw draw;
-    struct drive_region region[SCENARIO_REGIONS_MAX];
-    struct drive_client *clients;
+    struct workload_region regions[SCENARIO_REGIONS_MAX];
+    struct workload_client *clients;
     uint32_t client_count;
 
     /* The load. */
@@ -112,14 +112,14 @@ struct drive {
     uint32_t under_way;
     struct list resting;
     uint64_t pace_base_ns, pace_count; /* open loop: the next is due at base + count / rate */
-    struct drive_load load;            /* running_ns: up to load_since_ns */
+    struct workload_load load;            /* running_ns: up to load_since_ns */
     uint64_t load_since_ns;
     uv_timer_t pace_timer;
     struct buf body; /* scratch of one request */
 
     /* Stopping. */
     bool stopping, stopped;
-    drive_done *stop_done;
+    workload_done *stop_done;
     void *stop_context;
 
     /* What is told at the end of the round. */
@@ -147,52 +147,52 @@ struct drive {
 };
 
 /* work.c */
-void work_init(struct drive *drive);
-void work_deinit(struct drive *drive);
+void work_init(struct workload *workload);
+void work_deinit(struct workload *workload);
 /* An idle client, or NULL. */
-struct drive_client *work_idle(struct drive *drive, uint8_t place);
+struct workload_client *work_idle(struct workload *workload, uint8_t place);
 /* Sends one operation. The client is idle. */
-void work_begin(struct drive_client *client, enum draw_class class, uint64_t intended_ns);
+void work_begin(struct workload_client *client, enum draw_class class, uint64_t intended_ns);
 /* One that was due at intended_ns and never sent. */
-void work_turn_away(struct drive *drive, uint8_t place, enum draw_class class,
+void work_turn_away(struct workload *workload, uint8_t place, enum draw_class class,
                     uint64_t intended_ns);
 /* Whether the history takes one more operation and the last look. */
-bool work_has_room(struct drive *drive);
+bool work_has_room(struct workload *workload);
 
 /* pace.c */
-void pace_start(struct drive *drive);
-void pace_stop(struct drive *drive);
+void pace_start(struct workload *workload);
+void pace_stop(struct workload *workload);
 /* The client is free again: gives it the next, or lets it rest. failed: it got no answer. */
-void pace_next(struct drive_client *client, bool failed);
+void pace_next(struct workload_client *client, bool failed);
 void pace_on_timer(uv_timer_t *timer);
 
 /* retry.c */
-void retry_begin(struct drive *drive, uint64_t timeout_ns, void (*tick)(struct drive *drive),
-                 drive_done *done, void *context);
+void retry_begin(struct workload *workload, uint64_t timeout_ns, void (*tick)(struct workload *workload),
+                 workload_done *done, void *context);
 void retry_on_timer(uv_timer_t *timer);
 /* Told at the end of the round. What is under way is not waited for. */
-void retry_end(struct drive *drive, bool good);
+void retry_end(struct workload *workload, bool good);
 /* Why it is not done yet, for people: replaces the former reason. answer may be NULL. */
-void retry_trouble(struct drive *drive, uint8_t place, const char *doing,
+void retry_trouble(struct workload *workload, uint8_t place, const char *doing,
                    const struct http_answer *answer);
-/* One call of the API, signed for its Region. When the drive goes, done hears of a failure. */
-struct client_request *drive_ask(struct drive *drive, struct client *client, uint8_t place,
+/* One call of the API, signed for its Region. When the workload goes, done hears of a failure. */
+struct client_request *workload_ask(struct workload *workload, struct client *client, uint8_t place,
                                  const char *operation, struct bytes body, uint64_t timeout_ms,
                                  void (*done)(void *context, const struct http_answer *answer),
                                  void *context);
-uint64_t drive_timeout_ms(const struct drive *drive);
+uint64_t workload_timeout_ms(const struct workload *workload);
 
-void retry_free_lanes(struct drive *drive);
+void retry_free_lanes(struct workload *workload);
 
 /* scan.c */
-void scan_free(struct drive *drive);
+void scan_free(struct workload *workload);
 
 /* exec.c */
-void exec_start(struct drive *drive);
-void exec_stop(struct drive *drive);
-void exec_free(struct drive *drive);
+void exec_start(struct workload *workload);
+void exec_stop(struct workload *workload);
+void exec_free(struct workload *workload);
 
-/* drive.c */
-void drive_check_stopped(struct drive *drive);
+/* workload.c */
+void workload_check_stopped(struct workload *workload);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef WORKLOAD_DRIVE_H
-#define WORKLOAD_DRIVE_H
+#ifndef WORKLOAD_WORKLOAD_H
+#define WORKLOAD_WORKLOAD_H
 
 /* The workload of a scenario: many DynamoDB clients on the loop, over the project's own net layer,
  * through the public API, as a program of the user's would. Each records what it saw. In open loop
@@ -19,15 +19,15 @@
 #include "net/client.h"
 #include "net/loop.h"
 
-struct drive;
+struct workload;
 
-struct drive_config {
+struct workload_config {
     struct loop *loop;
-    const struct scenario *scenario; /* outlives the drive */
+    const struct scenario *scenario; /* outlives the workload */
     const char *const *addresses;    /* "127.0.0.1:8001" of each data Region, by place */
     const char *door;                /* of the front door, for exec workloads */
     const char *control;             /* of the control API, likewise */
-    const char *cluster_key; /* under --auth: for the requests of the drive itself; else NULL */
+    const char *cluster_key; /* under --auth: for the requests of the workload itself; else NULL */
     const char *output;      /* EXEC: the file that takes what the program prints; NULL: ours
                                 (standard error) */
     uint64_t output_max;     /* of that file; 0: SUPERVISOR_OUTPUT_MAX */
@@ -35,42 +35,42 @@ struct drive_config {
     uint64_t seed;
 };
 
-struct drive *drive_new(const struct drive_config *config);
+struct workload *workload_new(const struct workload_config *config);
 /* What is under way is recorded as UNFINISHED; nothing calls back any more. */
-void drive_free(struct drive *drive);
+void workload_free(struct workload *workload);
 
-typedef void drive_done(void *context, bool good, const char *error);
+typedef void workload_done(void *context, bool good, const char *error);
 
 /* Makes the workload's tables: created in the first Region, made global (or strong) over all, and
  * waited for until every Region shows them ACTIVE. */
-void drive_prepare(struct drive *drive, uint64_t timeout_ns, drive_done *done, void *context);
+void workload_prepare(struct workload *workload, uint64_t timeout_ns, workload_done *done, void *context);
 /* Lets the clients work as the phase says (idle, writers). Returns at once. */
-void drive_phase(struct drive *drive, const struct scenario_phase *phase);
+void workload_phase(struct workload *workload, const struct scenario_phase *phase);
 /* Sends nothing new; done once every operation is answered or timed out. For exec: ends the program
  * (SIGTERM, then SIGKILL) if it still runs. */
-void drive_stop(struct drive *drive, drive_done *done, void *context);
+void workload_stop(struct workload *workload, workload_done *done, void *context);
 /* The last look, after healing and settling: every key read (and set scanned) in each of these
  * Regions, recorded as `final`; in strong mode with consistency. Retried while it fails, up to the
  * timeout. */
-void drive_final_read(struct drive *drive, uint64_t regions, uint64_t timeout_ns, drive_done *done,
+void workload_final_read(struct workload *workload, uint64_t regions, uint64_t timeout_ns, workload_done *done,
                       void *context);
 /* Reads the whole table of a built-in workload in each of these Regions, by eventual Scans. */
-void drive_scan(struct drive *drive, uint64_t regions, uint64_t timeout_ns, drive_done *done,
+void workload_scan(struct workload *workload, uint64_t regions, uint64_t timeout_ns, workload_done *done,
                 void *context);
-/* One scan a Region, in order of place, owned by the drive until the next call. */
-const struct converge_scan *drive_scans(const struct drive *drive, uint32_t *ret_count);
+/* One scan a Region, in order of place, owned by the workload until the next call. */
+const struct converge_scan *workload_scans(const struct workload *workload, uint32_t *ret_count);
 /* Item keys of the tables as the ledger and the API name them, to a history's (table, key). */
-bool drive_find_key(const struct drive *drive, struct bytes table_name, struct bytes key_json,
+bool workload_find_key(const struct workload *workload, struct bytes table_name, struct bytes key_json,
                     uint16_t *ret_table, uint32_t *ret_key);
 
 /* Sends a request that is no part of the history through `client`, with no time limit. The write
  * makes an item that no client writes, so if it takes effect the last scans show a phantom. */
-enum drive_probe { DRIVE_PROBE_DESCRIBE, DRIVE_PROBE_READ, DRIVE_PROBE_WRITE, DRIVE_PROBE_COUNT };
-void drive_probe(struct drive *drive, struct client *client, uint8_t place, enum drive_probe probe,
+enum workload_probe { WORKLOAD_PROBE_DESCRIBE, WORKLOAD_PROBE_READ, WORKLOAD_PROBE_WRITE, WORKLOAD_PROBE_COUNT };
+void workload_probe(struct workload *workload, struct client *client, uint8_t place, enum workload_probe probe,
                  void (*done)(void *context, const struct http_answer *answer), void *context);
 
 /* For the live lines: since the last call. */
-struct drive_figures {
+struct workload_figures {
     struct {
         uint32_t ok, failed, info;
         uint64_t p50_ns, p99_ns; /* of what was answered; 0: nothing was */
@@ -78,18 +78,18 @@ struct drive_figures {
     uint32_t under_way;
     bool full; /* the history has no room for more: nothing is sent any more */
 };
-void drive_figures(struct drive *drive, struct drive_figures *ret);
+void workload_figures(struct workload *workload, struct workload_figures *ret);
 /* How many operations the workload's rate has made due so far, and how many of them were begun; in
  * a closed loop those are due that a client would have begun, had it not been waiting. Without a
  * rate all that are begun are due. */
-struct drive_load {
+struct workload_load {
     uint64_t due, begun, running_ns; /* running: not idle */
 };
-void drive_load(const struct drive *drive, struct drive_load *ret);
+void workload_load(const struct workload *workload, struct workload_load *ret);
 /* EXEC: the program has ended, with this code (128 + signal). */
-bool drive_exited(const struct drive *drive, int *ret_code);
+bool workload_exited(const struct workload *workload, int *ret_code);
 /* EXEC: the program has ended without doing anything: it could not be executed, or within a second
  * a shell has said so of it by its exit code. */
-bool drive_never_began(const struct drive *drive);
+bool workload_never_began(const struct workload *workload);
 
 #endif

@@ -38,7 +38,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
         stop_listening(store);
     store->ready = store->ready || report.kind == PG_READY;
     loop_refresh_time(store->stores->proxies.loop);
-    store->stores->heard(store->stores->context, store->place, &report);
+    store->stores->heard(store->stores->context, store->region, &report);
 }
 
 /* A manager that is so far behind that its socket is full is given up. That, and a manager that
@@ -111,7 +111,7 @@ struct pg_stores *pg_stores_new(struct loop *loop, uint64_t seed, pg_heard *hear
     stores->context = context;
     proxy_set_init(&stores->proxies, loop, seed);
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
-        stores->of[i] = (struct pg_store){.stores = stores, .place = i, .socket = -1};
+        stores->of[i] = (struct pg_store){.stores = stores, .region = i, .socket = -1};
     return stores;
 }
 

@@ -13,8 +13,8 @@ enum { PG_PASSWORD_BYTES = 16 };
 
 struct pg_store {
     struct pg_stores *stores;
-    uint8_t place; /* of its Region */
-    uint8_t count; /* of its servers; 0: the Region uses LevelDB */
+    uint8_t region; /* its Region's index */
+    uint8_t count;  /* of its servers; 0: the Region uses LevelDB */
     struct proxy *proxies[SCENARIO_STORE_MEMBERS_MAX];
     int holds[SCENARIO_STORE_MEMBERS_MAX]; /* of the servers' own ports; -1: none */
     char *url;                             /* names the proxies */
@@ -23,7 +23,7 @@ struct pg_store {
     uv_poll_t *poll; /* NULL: the manager is not listened to */
 };
 
-typedef void pg_heard(void *context, uint8_t place, const struct pg_report *report);
+typedef void pg_heard(void *context, uint8_t region_index, const struct pg_report *report);
 
 struct pg_stores {
     struct pg_store of[SCENARIO_REGIONS_MAX];

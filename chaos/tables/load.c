@@ -77,9 +77,9 @@ bool job_heard(struct load_job *job, const struct caller_reply *reply)
     return reply->failure == NULL;
 }
 
-void job_advance(struct load_job *job, uint32_t place)
+void job_advance(struct load_job *job, uint32_t replica)
 {
-    job->place = place;
+    job->replica = replica;
     job->delay_ms = 0;
     job->deadline_ms = uv_now(&job->load->loop->uv) + CALLER_PATIENCE_MS;
 }
@@ -258,7 +258,7 @@ static void conclude_survey(struct load_job *job)
 
 static void survey_next(struct load_job *job)
 {
-    job_advance(job, job->place + 1);
+    job_advance(job, job->replica + 1);
     survey(job);
 }
 
@@ -290,7 +290,7 @@ static void on_surveyed(void *context, const struct caller_reply *reply)
         job->finding = JOB_KEPT;
         job->seen = json_incref(table);
     }
-    if (table != NULL && job->place == 0)
+    if (table != NULL && job->replica == 0)
         job_send(job, "ListTagsOfResource", job_resource(job, NULL, NULL), on_tags_listed);
     else
         survey_next(job);
@@ -300,9 +300,9 @@ static void on_surveyed(void *context, const struct caller_reply *reply)
 static void survey(struct load_job *job)
 {
     uint32_t count = job->plan->replica_count;
-    while (job->place < count && find_obstacle(job->load, job_region(job), false) != NULL)
-        job->place++;
-    if (job->place < count)
+    while (job->replica < count && find_obstacle(job->load, job_region(job), false) != NULL)
+        job->replica++;
+    if (job->replica < count)
         job_ask(job, "DescribeTable", on_surveyed);
     else
         conclude_survey(job);

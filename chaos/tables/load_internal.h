@@ -13,8 +13,8 @@ struct load_job {
     struct table_load *load;
     struct table_plan *plan;
     enum job_finding finding;
-    uint32_t place;             /* the replica that a step is at */
-    uint32_t insights_sent;     /* in the Region of `place` */
+    uint32_t replica;           /* the index of the one that a step is at */
+    uint32_t insights_sent;     /* in the Region of `replica` */
     uint64_t delay_ms;          /* before the next request; it grows while a step waits */
     uint64_t deadline_ms;       /* of the waiting */
     json_t *seen;               /* what a step remembers of an answer; owned; may be NULL */
@@ -41,17 +41,17 @@ struct table_load {
 
 static inline uint16_t job_region(const struct load_job *job)
 {
-    return job->plan->replicas[job->place].region;
+    return job->plan->replicas[job->replica].region;
 }
 
-/* Sends to the Region of job->place, after job->delay_ms. The body is taken. */
+/* Sends to the Region of job->replica, after job->delay_ms. The body is taken. */
 void job_send(struct load_job *job, const char *operation, json_t *body, caller_done *done);
 /* The same with only the table's name. */
 void job_ask(struct load_job *job, const char *operation, caller_done *done);
-/* A body with the ARN of the table in the Region of job->place, and `value`, which is taken. */
+/* A body with the ARN of the table in the Region of job->replica, and `value`, which is taken. */
 json_t *job_resource(const struct load_job *job, const char *key, json_t *value);
 /* A step has succeeded: the next one is sent at once, and has its own time. */
-void job_advance(struct load_job *job, uint32_t place);
+void job_advance(struct load_job *job, uint32_t replica);
 /* Lets the next request wait. False: the job has waited too long, and the load has failed. */
 bool job_wait(struct load_job *job, const char *reason);
 /* Whether the reply is a success. If not, the load has failed. */

@@ -4,13 +4,13 @@
 
 #include "chaos/tables/load_internal.h"
 
-static void attach_from(struct load_job *job, uint32_t place);
+static void attach_from(struct load_job *job, uint32_t replica);
 
 static void on_stream_attached(void *context, const struct caller_reply *reply)
 {
     struct load_job *job = context;
     if (job_heard(job, reply))
-        attach_from(job, job->place + 1);
+        attach_from(job, job->replica + 1);
 }
 
 static void on_described(void *context, const struct caller_reply *reply)
@@ -24,7 +24,7 @@ static void on_described(void *context, const struct caller_reply *reply)
     else
         job_send(job, "PutResourcePolicy",
                  json_pack("{s:O, s:s}", "ResourceArn", arn, "Policy",
-                           job->plan->replicas[job->place].policies.of_stream),
+                           job->plan->replicas[job->replica].policies.of_stream),
                  on_stream_attached);
 }
 
@@ -33,17 +33,17 @@ static void on_table_attached(void *context, const struct caller_reply *reply)
     struct load_job *job = context;
     if (!job_heard(job, reply))
         return;
-    if (job->plan->replicas[job->place].policies.of_stream != NULL)
+    if (job->plan->replicas[job->replica].policies.of_stream != NULL)
         job_ask(job, "DescribeTable", on_described);
     else
-        attach_from(job, job->place + 1);
+        attach_from(job, job->replica + 1);
 }
 
-static void attach_from(struct load_job *job, uint32_t place)
+static void attach_from(struct load_job *job, uint32_t replica)
 {
-    for (; place < job->plan->replica_count; place++) {
-        const struct replica_policies *policies = &job->plan->replicas[place].policies;
-        job_advance(job, place);
+    for (; replica < job->plan->replica_count; replica++) {
+        const struct replica_policies *policies = &job->plan->replicas[replica].policies;
+        job_advance(job, replica);
         if (policies->of_table != NULL) {
             job_send(job, "PutResourcePolicy",
                      job_resource(job, "Policy", json_string(policies->of_table)),

@@ -37,14 +37,14 @@ static bool may_look_again(struct load_job *job, const struct caller_reply *repl
 
 static void send_tags(struct load_job *job, caller_done *done)
 {
-    json_t *tags = json_incref(job->plan->replicas[job->place].tags);
+    json_t *tags = json_incref(job->plan->replicas[job->replica].tags);
     job_send(job, "TagResource", job_resource(job, "Tags", tags), done);
 }
 
 /* LOAD_UNFINISHED_TAG takes one of the places. */
 static bool tags_must_wait(const struct load_job *job)
 {
-    return job->place == 0 && json_array_size(job->plan->replicas[0].tags) == TAGS_MAX;
+    return job->replica == 0 && json_array_size(job->plan->replicas[0].tags) == TAGS_MAX;
 }
 
 /* ---- Auto scaling ---- */
@@ -55,7 +55,7 @@ static void on_scaled(void *context, const struct caller_reply *reply);
 static void scale_next(struct load_job *job)
 {
     json_t *request = json_array_get(job->scaling, job->scaled++);
-    job_advance(job, job->place);
+    job_advance(job, job->replica);
     if (request != NULL)
         job_send(job, plan_scaling_operation(request), json_incref(request), on_scaled);
     else
@@ -84,23 +84,23 @@ static void on_complete(void *context, const struct caller_reply *reply)
         job_end(context);
 }
 
-static void unmark(struct load_job *job, uint32_t place);
+static void unmark(struct load_job *job, uint32_t replica);
 
 /* The first Region's mark goes last: the next load looks for that one. */
 static void on_unmarked(void *context, const struct caller_reply *reply)
 {
     struct load_job *job = context;
-    if (reply->failure == NULL && job->place > 0)
-        unmark(job, job->place - 1);
+    if (reply->failure == NULL && job->replica > 0)
+        unmark(job, job->replica - 1);
     else if (reply->failure == NULL && tags_must_wait(job))
         send_tags(job, on_complete);
     else
         on_complete(job, reply);
 }
 
-static void unmark(struct load_job *job, uint32_t place)
+static void unmark(struct load_job *job, uint32_t replica)
 {
-    job_advance(job, place);
+    job_advance(job, replica);
     job_send(job, "UntagResource",
              job_resource(job, "TagKeys", json_pack("[s]", LOAD_UNFINISHED_TAG)), on_unmarked);
 }
@@ -144,8 +144,8 @@ static void converge(struct load_job *job)
 
 static void next_region(struct load_job *job)
 {
-    bool last = job->place + 1 == job->plan->replica_count;
-    job_advance(job, last ? 0 : job->place + 1);
+    bool last = job->replica + 1 == job->plan->replica_count;
+    job_advance(job, last ? 0 : job->replica + 1);
     if (last)
         job_write_items(job, converge);
     else
@@ -162,7 +162,8 @@ static void on_insights_enabled(void *context, const struct caller_reply *reply)
 
 static void enable_insights(struct load_job *job)
 {
-    json_t *request = json_array_get(job->plan->replicas[job->place].insights, job->insights_sent);
+    json_t *request =
+        json_array_get(job->plan->replicas[job->replica].insights, job->insights_sent);
     job->insights_sent = request != NULL ? job->insights_sent + 1 : 0;
     if (request != NULL)
         job_send(job, "UpdateContributorInsights", json_incref(request), on_insights_enabled);
@@ -178,7 +179,7 @@ static void on_recovery_enabled(void *context, const struct caller_reply *reply)
 
 static void enable_recovery(struct load_job *job)
 {
-    uint32_t days = job->plan->replicas[job->place].recovery_days;
+    uint32_t days = job->plan->replicas[job->replica].recovery_days;
     if (days > 0)
         job_send(job, "UpdateContinuousBackups",
                  json_pack("{s:s, s:{s:b, s:i}}", "TableName", job->plan->name,
@@ -200,8 +201,8 @@ static void on_tagged(void *context, const struct caller_reply *reply)
 static void tag(struct load_job *job)
 {
     json_t *tags = json_array();
-    json_array_extend(tags, job->plan->replicas[job->place].tags);
-    if (job->place > 0 && json_array_size(tags) < TAGS_MAX)
+    json_array_extend(tags, job->plan->replicas[job->replica].tags);
+    if (job->replica > 0 && json_array_size(tags) < TAGS_MAX)
         json_array_append_new(tags,
                               json_pack("{s:s, s:s}", "Key", LOAD_UNFINISHED_TAG, "Value", "true"));
     if (json_array_size(tags) > 0 && !tags_must_wait(job)) {
@@ -215,7 +216,7 @@ static void tag(struct load_job *job)
 /* After all replicas exist, because a new one would inherit the targets for reads. */
 static void scale_reads(struct load_job *job)
 {
-    scale(job, job->plan->replicas[job->place].read_scaling, tag);
+    scale(job, job->plan->replicas[job->replica].read_scaling, tag);
 }
 
 static void on_probed(void *context, const struct caller_reply *reply)
@@ -227,7 +228,7 @@ static void on_probed(void *context, const struct caller_reply *reply)
 /* A consistent scan of a strong table is answered once its partitions have leaders. */
 static void probe(struct load_job *job)
 {
-    job_advance(job, job->place);
+    job_advance(job, job->replica);
     if (job->plan->strong)
         job_send(job, "Scan",
                  json_pack("{s:s, s:b, s:i}", "TableName", job->plan->name, "ConsistentRead", true,
@@ -256,7 +257,7 @@ static void on_expiry_awaited(void *context, const struct caller_reply *reply)
 
 static void await_expiry(struct load_job *job)
 {
-    if (job->plan->expiry != NULL && job->place > 0)
+    if (job->plan->expiry != NULL && job->replica > 0)
         job_ask(job, "DescribeTimeToLive", on_expiry_awaited);
     else
         probe(job);
@@ -279,7 +280,7 @@ static bool read_members(const json_t *table, uint64_t *ret_replicas)
     return active;
 }
 
-/* The replicas of the plan that the Region of job->place does not show. */
+/* The replicas of the plan that the Region of job->replica does not show. */
 static uint64_t missing_of(const struct load_job *job, uint64_t shown)
 {
     return plan_regions(job->plan) & ~shown & ~(UINT64_C(1) << job_region(job));
@@ -322,9 +323,9 @@ static void on_settling(void *context, const struct caller_reply *reply)
             settle(job);
         return;
     }
-    json_t *change = next_change(job->plan->replicas[job->place].settings, table);
+    json_t *change = next_change(job->plan->replicas[job->replica].settings, table);
     if (change == NULL) {
-        job_advance(job, job->place);
+        job_advance(job, job->replica);
         await_expiry(job);
     } else if (job_wait(job, "a replica does not take its settings")) {
         json_object_set_new(change, "TableName", json_string(job->plan->name));

@@ -58,16 +58,17 @@ bool draw_class(struct draw *draw, bool writes, enum draw_class *ret)
     double sum = 0;
     for (size_t i = 0; i < array_len(shares); i++)
         sum += shares[i];
-    double place = rng_unit(&draw->order) * sum;
+    double point = rng_unit(&draw->order) * sum;
     bool found = false;
     for (size_t i = 0; i < array_len(shares); i++) {
         if (shares[i] <= 0)
             continue;
         found = true;
-        *ret = (enum draw_class)i; /* rounding may leave place beyond the last: it is that one */
-        if (place < shares[i])
+        *ret =
+            (enum draw_class)i; /* rounding may leave the point beyond the last: it is that one */
+        if (point < shares[i])
             return true;
-        place -= shares[i];
+        point -= shares[i];
     }
     return found;
 }
@@ -76,9 +77,9 @@ uint8_t draw_region(struct draw *draw, uint8_t regions)
 {
     check(regions != 0);
     uint64_t nth = rng_below(&draw->order, (uint64_t)__builtin_popcount(regions));
-    for (uint8_t place = 0;; place++)
-        if (regions >> place & 1 && nth-- == 0)
-            return place;
+    for (uint8_t region_index = 0;; region_index++)
+        if (regions >> region_index & 1 && nth-- == 0)
+            return region_index;
 }
 
 /* ---- Items and values ---- */
@@ -124,11 +125,12 @@ static uint64_t choose_slot(struct draw *draw)
     return slot;
 }
 
-uint8_t draw_homes_of(const struct draw *draw, uint8_t place, uint8_t writers, uint8_t failing)
+uint8_t draw_homes_of(const struct draw *draw, uint8_t region_index, uint8_t writers,
+                      uint8_t failing)
 {
-    unsigned homes = draw->home_count == 0 ? 0 : 1u << place;
-    for (unsigned back = 1; back < draw->home_count && !(failing >> place & 1); back++) {
-        unsigned other = 1u << (place + draw->home_count - back) % draw->home_count;
+    unsigned homes = draw->home_count == 0 ? 0 : 1u << region_index;
+    for (unsigned back = 1; back < draw->home_count && !(failing >> region_index & 1); back++) {
+        unsigned other = 1u << (region_index + draw->home_count - back) % draw->home_count;
         if ((other & writers & ~failing) != 0)
             break;
         homes |= other & writers;

@@ -86,7 +86,8 @@ void draw_op_of_homes(struct draw *draw, enum draw_class class, uint64_t value, 
                       struct draw_op *ret);
 /* The homes whose items a Region writes: its own, and each failing one for which it is the next
  * writer that does not fail. 0 without `route: home`. */
-uint8_t draw_homes_of(const struct draw *draw, uint8_t place, uint8_t writers, uint8_t failing);
+uint8_t draw_homes_of(const struct draw *draw, uint8_t region_index, uint8_t writers,
+                      uint8_t failing);
 /* The second half of a read-modify-write: writes what `read` has read. */
 void draw_modify(struct draw *draw, const struct draw_op *read, uint64_t value,
                  struct draw_op *ret);

@@ -102,8 +102,8 @@ static void build(const struct workload *workload, struct environment *environme
     snprintf(text, sizeof(text), "http://%s",
              workload->config.control ? workload->config.control : "");
     set(environment, "TIDEMARK_CONTROL", text);
-    for (uint8_t place = 0; place < workload->data_count; place++)
-        buf_printf(&names, "%s%s", place > 0 ? "," : "", cluster->region[place].name);
+    for (uint8_t region_index = 0; region_index < workload->data_count; region_index++)
+        buf_printf(&names, "%s%s", region_index > 0 ? "," : "", cluster->region[region_index].name);
     set(environment, "TIDEMARK_REGIONS", buf_text(&names));
     snprintf(seed, sizeof(seed), "%" PRIu64, workload->config.seed);
     set(environment, "TIDEMARK_SEED", seed);

@@ -13,7 +13,7 @@ static void lane_ask(struct lane *lane, struct bytes start);
 static bool take_key(struct lane *lane)
 {
     struct workload *workload = lane->workload;
-    uint32_t *next = &workload->look_key[lane->place];
+    uint32_t *next = &workload->look_key[lane->region];
     while (*next < workload->draw.key_count && !draw_used(&workload->draw, *next))
         (*next)++;
     if (*next == workload->draw.key_count)
@@ -29,7 +29,7 @@ static void lane_begin(struct lane *lane)
         .kind = draw_is_set(&workload->draw) ? HISTORY_SCAN : HISTORY_READ,
         .key = lane->key,
         .client = lane->number,
-        .region = lane->place,
+        .region = lane->region,
         .strong = workload->strong,
         .final = true,
     };
@@ -75,7 +75,7 @@ static void on_answer(void *context, const struct http_answer *answer)
         lane_ask(lane, bytes_text(start));
         free(start);
     } else if (lane->op.outcome != HISTORY_OK) {
-        retry_trouble(workload, lane->place, "the last look", answer); /* again at the next tick */
+        retry_trouble(workload, lane->region, "the last look", answer); /* again at the next tick */
     } else if (keep(lane)) {
         lane->done = !take_key(lane);
         if (lane->done)
@@ -91,7 +91,7 @@ static void lane_ask(struct lane *lane, struct bytes start)
     buf_reset(&workload->body);
     const char *operation = request_write(&workload->style, &lane->op, start, &workload->body);
     lane->request =
-        workload_ask(workload, workload->regions[lane->place].admin, lane->place, operation,
+        workload_ask(workload, workload->regions[lane->region].admin, lane->region, operation,
                      buf_view(&workload->body), workload_timeout_ms(workload), on_answer, lane);
 }
 
@@ -109,11 +109,12 @@ void workload_final_read(struct workload *workload, uint64_t regions, uint64_t t
     retry_free_lanes(workload);
     workload->lanes =
         xcalloc((size_t)WORKLOAD_LANES * workload->data_count, sizeof(*workload->lanes));
-    for (uint8_t place = 0; place < workload->data_count; place++) {
-        workload->look_key[place] = 0;
-        for (uint32_t i = 0; i < WORKLOAD_LANES && (regions >> place & 1) != 0; i++) {
-            struct lane lane = {
-                .workload = workload, .place = place, .number = draw_client(&workload->draw)};
+    for (uint8_t region_index = 0; region_index < workload->data_count; region_index++) {
+        workload->look_key[region_index] = 0;
+        for (uint32_t i = 0; i < WORKLOAD_LANES && (regions >> region_index & 1) != 0; i++) {
+            struct lane lane = {.workload = workload,
+                                .region = region_index,
+                                .number = draw_client(&workload->draw)};
             if (take_key(&lane))
                 workload->lanes[workload->lane_count++] = lane;
         }

@@ -29,12 +29,12 @@ static struct workload_due take_due(struct workload_region *region)
     return due;
 }
 
-static void push_due(struct workload *workload, uint8_t place, struct workload_due due)
+static void push_due(struct workload *workload, uint8_t region_index, struct workload_due due)
 {
-    struct workload_region *region = &workload->regions[place];
+    struct workload_region *region = &workload->regions[region_index];
     if (region->due_count == WORKLOAD_QUEUE_MAX) {
         struct workload_due oldest = take_due(region);
-        work_turn_away(workload, place, oldest.class, oldest.intended_ns);
+        work_turn_away(workload, region_index, oldest.class, oldest.intended_ns);
     }
     if (region->due_count == region->due_cap) {
         uint32_t cap = region->due_cap > 0 ? 2 * region->due_cap : 64;
@@ -50,16 +50,16 @@ static void push_due(struct workload *workload, uint8_t place, struct workload_d
 }
 
 /* Gives what waits to whom is free, and turns away what has waited too long. */
-static void serve(struct workload *workload, uint8_t place, uint64_t now)
+static void serve(struct workload *workload, uint8_t region_index, uint64_t now)
 {
-    struct workload_region *region = &workload->regions[place];
+    struct workload_region *region = &workload->regions[region_index];
     struct workload_client *client;
     while (region->due_count > 0 &&
            now - region->due[region->due_first].intended_ns >= workload->settings->timeout_ns) {
         struct workload_due due = take_due(region);
-        work_turn_away(workload, place, due.class, due.intended_ns);
+        work_turn_away(workload, region_index, due.class, due.intended_ns);
     }
-    while (region->due_count > 0 && (client = work_idle(workload, place)) != NULL &&
+    while (region->due_count > 0 && (client = work_idle(workload, region_index)) != NULL &&
            work_has_room(workload)) {
         struct workload_due due = take_due(region);
         work_begin(client, due.class, due.intended_ns);
@@ -75,12 +75,13 @@ static void open_loop(struct workload *workload, uint64_t now)
         struct workload_due due = {.intended_ns = next_due_ns(workload)};
         if (!draw_class(&workload->draw, writers != 0, &due.class))
             continue;
-        uint8_t place = draw_region(&workload->draw, draw_class_writes(due.class) ? writers : all);
-        push_due(workload, place, due);
+        uint8_t region_index =
+            draw_region(&workload->draw, draw_class_writes(due.class) ? writers : all);
+        push_due(workload, region_index, due);
         workload->load.due++;
     }
-    for (uint8_t place = 0; place < workload->data_count; place++)
-        serve(workload, place, now);
+    for (uint8_t region_index = 0; region_index < workload->data_count; region_index++)
+        serve(workload, region_index, now);
 }
 
 /* ---- Closed loop ---- */
@@ -91,9 +92,9 @@ static void begin_next(struct workload_client *client)
     struct workload *workload = client->workload;
     enum draw_class class;
     list_remove(&client->link);
-    list_append(&workload->regions[client->place].idle, &client->link);
+    list_append(&workload->regions[client->region].idle, &client->link);
     if (work_has_room(workload) &&
-        draw_class(&workload->draw, workload->writers >> client->place & 1, &class)) {
+        draw_class(&workload->draw, workload->writers >> client->region & 1, &class)) {
         work_begin(client, class, UINT64_MAX);
         workload->load.due++;
         workload->load.begun++;
@@ -190,13 +191,13 @@ void pace_stop(struct workload *workload)
     workload_load(workload, &workload->load);
     workload->running = false;
     uv_timer_stop(&workload->pace_timer);
-    for (uint8_t place = 0; place < workload->data_count; place++)
-        workload->regions[place].due_count = 0;
+    for (uint8_t region_index = 0; region_index < workload->data_count; region_index++)
+        workload->regions[region_index].due_count = 0;
     list_each(link, spare, &workload->resting)
     {
         struct workload_client *client = container_of(link, struct workload_client, link);
         list_remove(&client->link);
-        list_append(&workload->regions[client->place].idle, &client->link);
+        list_append(&workload->regions[client->region].idle, &client->link);
     }
 }
 
@@ -207,7 +208,7 @@ void pace_next(struct workload_client *client, bool failed)
         return;
     uint64_t now = uv_hrtime();
     if (workload->settings->open_loop) {
-        serve(workload, client->place, now);
+        serve(workload, client->region, now);
         return;
     }
     double rate = workload->settings->rate;

@@ -23,11 +23,12 @@ static const struct scenario_cluster *cluster_of(const struct workload *workload
     return &workload->config.scenario->cluster;
 }
 
-static void ask(struct workload *workload, uint8_t place, const char *operation, const char *body,
-                void (*done)(void *context, const struct http_answer *answer))
+static void ask(struct workload *workload, uint8_t region_index, const char *operation,
+                const char *body, void (*done)(void *context, const struct http_answer *answer))
 {
-    workload->retry.request = workload_ask(workload, workload->regions[place].admin, place,
-                                           operation, bytes_text(body), 10000, done, workload);
+    workload->retry.request =
+        workload_ask(workload, workload->regions[region_index].admin, region_index, operation,
+                     bytes_text(body), 10000, done, workload);
 }
 
 /* Whether the answer counts: not when the workload goes. */
@@ -61,12 +62,12 @@ static void read_replicas(const struct workload *workload, const json_t *table, 
     *ret_all = *ret_active = 0;
     for (size_t i = 0; i < json_array_size(replicas); i++) {
         const json_t *replica = json_array_get(replicas, i);
-        for (uint8_t place = 0; place < workload->data_count; place++) {
-            if (!json_has_text(replica, "RegionName", cluster->region[place].name))
+        for (uint8_t region_index = 0; region_index < workload->data_count; region_index++) {
+            if (!json_has_text(replica, "RegionName", cluster->region[region_index].name))
                 continue;
-            *ret_all |= (uint8_t)(1u << place);
+            *ret_all |= (uint8_t)(1u << region_index);
             if (json_has_text(replica, "ReplicaStatus", "ACTIVE"))
-                *ret_active |= (uint8_t)(1u << place);
+                *ret_active |= (uint8_t)(1u << region_index);
         }
     }
 }
@@ -89,10 +90,11 @@ static void add_replicas(struct workload *workload)
     if (workload->strong)
         buf_append_text(&body, ",\"MultiRegionConsistency\":\"STRONG\"");
     buf_append_text(&body, ",\"ReplicaUpdates\":[");
-    for (uint8_t place = 1; place < workload->data_count; place++)
-        if (workload->strong || place == workload->prepare.adding)
+    for (uint8_t region_index = 1; region_index < workload->data_count; region_index++)
+        if (workload->strong || region_index == workload->prepare.adding)
             buf_printf(&body, "%s{\"Create\":{\"RegionName\":\"%s\"}}",
-                       workload->strong && place > 1 ? "," : "", cluster->region[place].name);
+                       workload->strong && region_index > 1 ? "," : "",
+                       cluster->region[region_index].name);
     buf_append_u8(&body, ']');
     if (workload->strong && scenario_has_witness(cluster))
         buf_printf(&body, ",\"GlobalTableWitnessUpdates\":[{\"Create\":{\"RegionName\":\"%s\"}}]",
@@ -111,19 +113,19 @@ static void on_described(void *context, const struct http_answer *answer)
     json_t *root cleanup(answer_json_free) = answer_json(answer->body);
     const json_t *table = json_object_get(root, "Table");
     if (answer->status == 200)
-        retry_trouble(workload, prepare->place, "the table or a replica is not ACTIVE", NULL);
+        retry_trouble(workload, prepare->region, "the table or a replica is not ACTIVE", NULL);
     else
-        retry_trouble(workload, prepare->place, "DescribeTable", answer);
+        retry_trouble(workload, prepare->region, "DescribeTable", answer);
     if (answer->status != 200 || !json_has_text(table, "TableStatus", "ACTIVE"))
         return;
     uint8_t all, active;
-    uint8_t wanted = (uint8_t)(((1u << workload->data_count) - 1) & ~(1u << prepare->place));
+    uint8_t wanted = (uint8_t)(((1u << workload->data_count) - 1) & ~(1u << prepare->region));
     read_replicas(workload, table, &all, &active);
     if ((wanted & ~active) == 0) {
-        prepare->place = prepare->step == PREPARE_SPREAD ? 1 : (uint8_t)(prepare->place + 1);
+        prepare->region = prepare->step == PREPARE_SPREAD ? 1 : (uint8_t)(prepare->region + 1);
         prepare->step = PREPARE_WAIT;
-        if (prepare->place >= workload->data_count) {
-            prepare->place = 0;
+        if (prepare->region >= workload->data_count) {
+            prepare->region = 0;
             prepare->step = PREPARE_PROBE;
         }
         prepare_tick(workload);
@@ -140,10 +142,10 @@ static void on_probed(void *context, const struct http_answer *answer)
     if (!heard(workload))
         return;
     if (answer->status != 200) {
-        retry_trouble(workload, workload->prepare.place, "GetItem", answer);
+        retry_trouble(workload, workload->prepare.region, "GetItem", answer);
         return;
     }
-    workload->prepare.place++;
+    workload->prepare.region++;
     prepare_tick(workload);
 }
 
@@ -159,18 +161,18 @@ static void prepare_tick(struct workload *workload)
         ask(workload, 0, "CreateTable", buf_text(&body), on_created);
         return;
     case PREPARE_SPREAD:
-        prepare->place = 0;
+        prepare->region = 0;
         ask(workload, 0, "DescribeTable", "{\"TableName\":\"" REQUEST_TABLE "\"}", on_described);
         return;
     case PREPARE_ADD:
         add_replicas(workload);
         return;
     case PREPARE_WAIT:
-        ask(workload, prepare->place, "DescribeTable", "{\"TableName\":\"" REQUEST_TABLE "\"}",
+        ask(workload, prepare->region, "DescribeTable", "{\"TableName\":\"" REQUEST_TABLE "\"}",
             on_described);
         return;
     case PREPARE_PROBE: {
-        if (!workload->strong || prepare->place >= workload->data_count) {
+        if (!workload->strong || prepare->region >= workload->data_count) {
             retry_end(workload, true);
             return;
         }
@@ -178,7 +180,7 @@ static void prepare_tick(struct workload *workload)
         if (workload->style.shape == REQUEST_SET)
             probe.kind = HISTORY_SCAN; /* its key has two parts */
         const char *operation = request_write(&workload->style, &probe, BYTES_NONE, &body);
-        ask(workload, prepare->place, operation, buf_text(&body), on_probed);
+        ask(workload, prepare->region, operation, buf_text(&body), on_probed);
         return;
     }
     }
@@ -190,6 +192,6 @@ void workload_prepare(struct workload *workload, uint64_t timeout_ns, workload_d
 {
     workload->prepare = (struct prepare){.step = PREPARE_CREATE};
     if (workload->settings->kind == SCENARIO_EXEC) /* the program makes its own */
-        workload->prepare = (struct prepare){.step = PREPARE_PROBE, .place = SCENARIO_REGIONS_MAX};
+        workload->prepare = (struct prepare){.step = PREPARE_PROBE, .region = SCENARIO_REGIONS_MAX};
     retry_begin(workload, timeout_ns, prepare_tick, done, context);
 }

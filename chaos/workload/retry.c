@@ -15,8 +15,9 @@ uint64_t workload_timeout_ms(const struct workload *workload)
     return ms > 0 ? ms : 1;
 }
 
-struct client_request *workload_ask(struct workload *workload, struct client *client, uint8_t place,
-                                    const char *operation, struct bytes body, uint64_t timeout_ms,
+struct client_request *workload_ask(struct workload *workload, struct client *client,
+                                    uint8_t region_index, const char *operation, struct bytes body,
+                                    uint64_t timeout_ms,
                                     void (*done)(void *context, const struct http_answer *answer),
                                     void *context)
 {
@@ -27,14 +28,14 @@ struct client_request *workload_ask(struct workload *workload, struct client *cl
         {bytes_literal("content-type"), bytes_literal("application/x-amz-json-1.0")},
         {bytes_literal("x-amz-target"), bytes_make(target, (size_t)len)},
         {bytes_literal("x-amz-date"), bytes_literal("20260101T000000Z")},
-        {bytes_literal("authorization"), bytes_text(workload->regions[place].authorization)},
+        {bytes_literal("authorization"), bytes_text(workload->regions[region_index].authorization)},
     };
     uint32_t count = 4;
     if (key != NULL)
         headers[count++] = (struct http_header){bytes_literal(CLUSTER_KEY_HEADER), bytes_text(key)};
     /* Preparing and checking are no part of the workload. With the loader's header they wait for no
      * transition, take no capacity and appear in no metric. */
-    if (client == workload->regions[place].admin)
+    if (client == workload->regions[region_index].admin)
         headers[count++] =
             (struct http_header){bytes_literal("x-tidemark-load"), bytes_literal("1")};
     const struct client_call call = {.method = bytes_literal("POST"),
@@ -95,12 +96,13 @@ void retry_end(struct workload *workload, bool good)
     loop_soon(workload->config.loop, &workload->tell);
 }
 
-void retry_trouble(struct workload *workload, uint8_t place, const char *doing,
+void retry_trouble(struct workload *workload, uint8_t region_index, const char *doing,
                    const struct http_answer *answer)
 {
     struct buf *error = &workload->retry.error;
     buf_reset(error);
-    buf_printf(error, "%s: %s", workload->config.scenario->cluster.region[place].name, doing);
+    buf_printf(error, "%s: %s", workload->config.scenario->cluster.region[region_index].name,
+               doing);
     if (answer == NULL)
         return;
     buf_append_text(error, ": ");
@@ -118,12 +120,12 @@ void retry_free_lanes(struct workload *workload)
     workload->lane_count = 0;
 }
 
-void workload_probe(struct workload *workload, struct client *client, uint8_t place,
+void workload_probe(struct workload *workload, struct client *client, uint8_t region_index,
                     enum workload_probe probe,
                     void (*done)(void *context, const struct http_answer *answer), void *context)
 {
     if (probe == WORKLOAD_PROBE_DESCRIBE) {
-        workload_ask(workload, client, place, "DescribeTable",
+        workload_ask(workload, client, region_index, "DescribeTable",
                      bytes_literal("{\"TableName\":\"" REQUEST_TABLE "\"}"), 0, done, context);
         return;
     }
@@ -135,5 +137,6 @@ void workload_probe(struct workload *workload, struct client *client, uint8_t pl
                                  .written = 1};
     buf_reset(&workload->body);
     const char *operation = request_write(&workload->style, &op, BYTES_NONE, &workload->body);
-    workload_ask(workload, client, place, operation, buf_view(&workload->body), 0, done, context);
+    workload_ask(workload, client, region_index, operation, buf_view(&workload->body), 0, done,
+                 context);
 }

@@ -24,8 +24,8 @@ static uint64_t digest_of(const json_t *item)
 
 void scan_free(struct workload *workload)
 {
-    for (uint8_t place = 0; place < workload->data_count; place++)
-        free(workload->scan_items[place].at);
+    for (uint8_t region_index = 0; region_index < workload->data_count; region_index++)
+        free(workload->scan_items[region_index].at);
 }
 
 /* What is not of our making gets a key of its own, so that it differs from everything. */
@@ -53,9 +53,10 @@ static void end_if_done(struct workload *workload)
         if (!workload->lanes[i].done)
             return;
     for (uint32_t i = 0; i < workload->lane_count; i++) {
-        uint8_t place = workload->lanes[i].place;
-        workload->scans[i] = (struct converge_scan){workload->scan_items[place].at,
-                                                    workload->scan_items[place].count, place};
+        uint8_t region_index = workload->lanes[i].region;
+        workload->scans[i] =
+            (struct converge_scan){workload->scan_items[region_index].at,
+                                   workload->scan_items[region_index].count, region_index};
     }
     workload->scan_count = workload->lane_count;
     retry_end(workload, true);
@@ -83,9 +84,9 @@ static void on_page(void *context, const struct http_answer *answer)
         json_loadb((const char *)answer->body.at, answer->body.len, JSON_ALLOW_NUL, NULL);
     const json_t *items = json_object_get(root, "Items");
     if (answer->status != 200 || !json_is_array(items)) {
-        retry_trouble(workload, lane->place, "Scan", answer); /* again at the next tick */
+        retry_trouble(workload, lane->region, "Scan", answer); /* again at the next tick */
     } else {
-        struct scan_result *result = &workload->scan_items[lane->place];
+        struct scan_result *result = &workload->scan_items[lane->region];
         for (size_t i = 0; i < json_array_size(items); i++)
             *array_add(result->at, result->count, result->cap) =
                 read_item(workload, json_array_get(items, i));
@@ -100,7 +101,7 @@ static void lane_ask(struct lane *lane)
     buf_reset(&workload->body);
     request_write_scan(start ? bytes_text(start) : BYTES_NONE, &workload->body);
     free(start);
-    lane->request = workload_ask(workload, workload->regions[lane->place].admin, lane->place,
+    lane->request = workload_ask(workload, workload->regions[lane->region].admin, lane->region,
                                  "Scan", buf_view(&workload->body),
                                  workload_timeout_ms(workload) + 1000, on_page, lane);
 }
@@ -119,11 +120,11 @@ void workload_scan(struct workload *workload, uint64_t regions, uint64_t timeout
     retry_free_lanes(workload);
     workload->scan_count = 0;
     workload->lanes = xcalloc(workload->data_count, sizeof(*workload->lanes));
-    for (uint8_t place = 0; place < workload->data_count; place++) {
-        workload->scan_items[place].count = 0;
-        if (regions >> place & 1)
+    for (uint8_t region_index = 0; region_index < workload->data_count; region_index++) {
+        workload->scan_items[region_index].count = 0;
+        if (regions >> region_index & 1)
             workload->lanes[workload->lane_count++] =
-                (struct lane){.workload = workload, .place = place};
+                (struct lane){.workload = workload, .region = region_index};
     }
     retry_begin(workload, timeout_ns, scan_tick, done, context);
 }

@@ -10,10 +10,11 @@
 
 static void send_page(struct workload_client *client, struct bytes start);
 
-static void client_init(struct workload *workload, struct workload_client *client, uint8_t place)
+static void client_init(struct workload *workload, struct workload_client *client,
+                        uint8_t region_index)
 {
     client->workload = workload;
-    client->place = place;
+    client->region = region_index;
     client->number = draw_client(&workload->draw);
     list_init(&client->link);
 }
@@ -24,26 +25,26 @@ void work_init(struct workload *workload)
     workload->client_count = each * workload->data_count;
     workload->clients = xcalloc(workload->client_count, sizeof(*workload->clients));
     for (uint32_t i = 0; i < workload->client_count; i++) {
-        uint8_t place = (uint8_t)(i % workload->data_count);
-        client_init(workload, &workload->clients[i], place);
-        list_append(&workload->regions[place].idle, &workload->clients[i].link);
+        uint8_t region_index = (uint8_t)(i % workload->data_count);
+        client_init(workload, &workload->clients[i], region_index);
+        list_append(&workload->regions[region_index].idle, &workload->clients[i].link);
     }
-    for (uint8_t place = 0; place < workload->data_count; place++)
-        client_init(workload, &workload->regions[place].away, place);
+    for (uint8_t region_index = 0; region_index < workload->data_count; region_index++)
+        client_init(workload, &workload->regions[region_index].away, region_index);
 }
 
 void work_deinit(struct workload *workload)
 {
     for (uint32_t i = 0; i < workload->client_count; i++)
         answer_list_deinit(&workload->clients[i].list);
-    for (uint8_t place = 0; place < workload->data_count; place++)
-        answer_list_deinit(&workload->regions[place].away.list);
+    for (uint8_t region_index = 0; region_index < workload->data_count; region_index++)
+        answer_list_deinit(&workload->regions[region_index].away.list);
     free(workload->clients);
 }
 
-struct workload_client *work_idle(struct workload *workload, uint8_t place)
+struct workload_client *work_idle(struct workload *workload, uint8_t region_index)
 {
-    struct list *idle = &workload->regions[place].idle;
+    struct list *idle = &workload->regions[region_index].idle;
     return list_empty(idle) ? NULL : container_of(idle->next, struct workload_client, link);
 }
 
@@ -88,7 +89,7 @@ static void draw_for(struct workload_client *client, enum draw_class class, stru
 {
     struct workload *workload = client->workload;
     uint8_t homes =
-        draw_homes_of(&workload->draw, client->place, workload->writers, workload->failing);
+        draw_homes_of(&workload->draw, client->region, workload->writers, workload->failing);
     draw_op_of_homes(&workload->draw, class, draw_value(client->number, ++client->values),
                      draw_class_writes(class) ? homes : 0, ret);
 }
@@ -98,7 +99,7 @@ static void begin_op(struct workload_client *client, const struct draw_op *drawn
 {
     client->drawn = *drawn;
     client->op = drawn->op;
-    client->op.region = client->place;
+    client->op.region = client->region;
     client->op.client = client->number;
     client->op.invoke_ns = uv_hrtime();
     client->op.intended_ns =
@@ -119,10 +120,10 @@ static void record(struct workload_client *client)
     client->values = 0;
 }
 
-void work_turn_away(struct workload *workload, uint8_t place, enum draw_class class,
+void work_turn_away(struct workload *workload, uint8_t region_index, enum draw_class class,
                     uint64_t intended_ns)
 {
-    struct workload_client *away = &workload->regions[place].away;
+    struct workload_client *away = &workload->regions[region_index].away;
     struct draw_op drawn;
     if (!work_has_room(workload))
         return;
@@ -140,12 +141,12 @@ static void finish(struct workload_client *client)
     struct workload *workload = client->workload;
     record(client);
     bool failed = !history_answered(&client->op);
-    uint8_t region = (uint8_t)(1u << client->place);
+    uint8_t region = (uint8_t)(1u << client->region);
     if (history_kind_writes((enum history_kind)client->op.kind) || (failed && client->drawn.modify))
         workload->failing =
             failed ? workload->failing | region : workload->failing & (uint8_t)~region;
     if (client->drawn.modify && !failed && !workload->stopping &&
-        workload->writers >> client->place & 1) {
+        workload->writers >> client->region & 1) {
         struct draw_op drawn;
         uint64_t value = draw_value(client->number, ++client->values);
         draw_modify(&workload->draw, &client->drawn, value, &drawn);
@@ -155,7 +156,7 @@ static void finish(struct workload_client *client)
     }
     client->busy = false;
     workload->under_way--;
-    list_append(&workload->regions[client->place].idle, &client->link);
+    list_append(&workload->regions[client->region].idle, &client->link);
     pace_next(client, failed);
     workload_check_stopped(workload);
 }
@@ -194,7 +195,7 @@ static void send_page(struct workload_client *client, struct bytes start)
     uint64_t timeout_ms = workload_timeout_ms(workload);
     buf_reset(&workload->body);
     const char *operation = request_write(&workload->style, &client->op, start, &workload->body);
-    workload_ask(workload, workload->regions[client->place].net, client->place, operation,
+    workload_ask(workload, workload->regions[client->region].net, client->region, operation,
                  buf_view(&workload->body), spent_ms < timeout_ms ? timeout_ms - spent_ms : 1,
                  on_answer, client);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* See workload.h and, for the parts, workload_internal.h. What is told to the owner is told by one task
- * at the end of the round, so never from within the call that began it. */
+/* See workload.h and, for the parts, workload_internal.h. What is told to the owner is told by one
+ * task at the end of the round, so never from within the call that began it. */
 
 #include "chaos/workload/workload.h"
 
@@ -64,16 +64,16 @@ static void make_filler(struct workload *workload)
     workload->style.filler = bytes_make(workload->filler, len);
 }
 
-static void make_region(struct workload *workload, uint8_t place)
+static void make_region(struct workload *workload, uint8_t region_index)
 {
-    struct workload_region *region = &workload->regions[place];
-    const char *address = workload->config.addresses[place];
+    struct workload_region *region = &workload->regions[region_index];
+    const char *address = workload->config.addresses[region_index];
     uint32_t clients = (uint32_t)workload->settings->clients_per_region;
     uint64_t timeout_ms = workload_timeout_ms(workload);
     snprintf(region->authorization, sizeof(region->authorization),
              "AWS4-HMAC-SHA256 Credential=tidemark/20260101/%s/dynamodb/aws4_request, "
              "SignedHeaders=content-type;host;x-amz-date;x-amz-target, Signature=%064d",
-             workload->config.scenario->cluster.region[place].name, 0);
+             workload->config.scenario->cluster.region[region_index].name, 0);
     list_init(&region->idle);
     const struct client_config net = {.address = address,
                                       .connections_max = clients > 0 ? clients : 1,
@@ -114,8 +114,8 @@ struct workload *workload_new(const struct workload_config *config)
     workload->child.data = workload;
     workload->handles++;
     draw_init(&workload->draw, config->scenario, config->seed);
-    for (uint8_t place = 0; place < workload->data_count; place++)
-        make_region(workload, place);
+    for (uint8_t region_index = 0; region_index < workload->data_count; region_index++)
+        make_region(workload, region_index);
     work_init(workload);
     return workload;
 }
@@ -133,10 +133,10 @@ void workload_free(struct workload *workload)
     workload->freeing = true;
     pace_stop(workload);
     loop_task_cancel(&workload->tell);
-    for (uint8_t place = 0; place < workload->data_count; place++) {
-        client_free(workload->regions[place].net);
-        client_free(workload->regions[place].admin);
-        free(workload->regions[place].due);
+    for (uint8_t region_index = 0; region_index < workload->data_count; region_index++) {
+        client_free(workload->regions[region_index].net);
+        client_free(workload->regions[region_index].admin);
+        free(workload->regions[region_index].due);
     }
     retry_free_lanes(workload);
     work_deinit(workload);
@@ -186,13 +186,13 @@ void workload_stop(struct workload *workload, workload_done *done, void *context
 void workload_figures(struct workload *workload, struct workload_figures *ret)
 {
     *ret = (struct workload_figures){.under_way = workload->under_way, .full = workload->full};
-    for (uint8_t place = 0; place < workload->data_count; place++) {
-        struct figures *figures = &workload->regions[place].figures;
-        ret->region[place].ok = figures->ok;
-        ret->region[place].failed = figures->failed;
-        ret->region[place].info = figures->info;
-        ret->region[place].p50_ns = figures_quantile_ns(figures, 50);
-        ret->region[place].p99_ns = figures_quantile_ns(figures, 99);
+    for (uint8_t region_index = 0; region_index < workload->data_count; region_index++) {
+        struct figures *figures = &workload->regions[region_index].figures;
+        ret->region[region_index].ok = figures->ok;
+        ret->region[region_index].failed = figures->failed;
+        ret->region[region_index].info = figures->info;
+        ret->region[region_index].p50_ns = figures_quantile_ns(figures, 50);
+        ret->region[region_index].p99_ns = figures_quantile_ns(figures, 99);
         *figures = (struct figures){0};
     }
 }

@@ -24,7 +24,7 @@ struct workload;
 struct workload_config {
     struct loop *loop;
     const struct scenario *scenario; /* outlives the workload */
-    const char *const *addresses;    /* "127.0.0.1:8001" of each data Region, by place */
+    const char *const *addresses;    /* "127.0.0.1:8001" of each data Region, by index */
     const char *door;                /* of the front door, for exec workloads */
     const char *control;             /* of the control API, likewise */
     const char *cluster_key; /* under --auth: for the requests of the workload itself; else NULL */
@@ -43,7 +43,8 @@ typedef void workload_done(void *context, bool good, const char *error);
 
 /* Makes the workload's tables: created in the first Region, made global (or strong) over all, and
  * waited for until every Region shows them ACTIVE. */
-void workload_prepare(struct workload *workload, uint64_t timeout_ns, workload_done *done, void *context);
+void workload_prepare(struct workload *workload, uint64_t timeout_ns, workload_done *done,
+                      void *context);
 /* Lets the clients work as the phase says (idle, writers). Returns at once. */
 void workload_phase(struct workload *workload, const struct scenario_phase *phase);
 /* Sends nothing new; done once every operation is answered or timed out. For exec: ends the program
@@ -52,22 +53,28 @@ void workload_stop(struct workload *workload, workload_done *done, void *context
 /* The last look, after healing and settling: every key read (and set scanned) in each of these
  * Regions, recorded as `final`; in strong mode with consistency. Retried while it fails, up to the
  * timeout. */
-void workload_final_read(struct workload *workload, uint64_t regions, uint64_t timeout_ns, workload_done *done,
-                      void *context);
+void workload_final_read(struct workload *workload, uint64_t regions, uint64_t timeout_ns,
+                         workload_done *done, void *context);
 /* Reads the whole table of a built-in workload in each of these Regions, by eventual Scans. */
-void workload_scan(struct workload *workload, uint64_t regions, uint64_t timeout_ns, workload_done *done,
-                void *context);
-/* One scan a Region, in order of place, owned by the workload until the next call. */
+void workload_scan(struct workload *workload, uint64_t regions, uint64_t timeout_ns,
+                   workload_done *done, void *context);
+/* One scan a Region, in the order of their indexes, owned by the workload until the next call. */
 const struct converge_scan *workload_scans(const struct workload *workload, uint32_t *ret_count);
 /* Item keys of the tables as the ledger and the API name them, to a history's (table, key). */
-bool workload_find_key(const struct workload *workload, struct bytes table_name, struct bytes key_json,
-                    uint16_t *ret_table, uint32_t *ret_key);
+bool workload_find_key(const struct workload *workload, struct bytes table_name,
+                       struct bytes key_json, uint16_t *ret_table, uint32_t *ret_key);
 
 /* Sends a request that is no part of the history through `client`, with no time limit. The write
  * makes an item that no client writes, so if it takes effect the last scans show a phantom. */
-enum workload_probe { WORKLOAD_PROBE_DESCRIBE, WORKLOAD_PROBE_READ, WORKLOAD_PROBE_WRITE, WORKLOAD_PROBE_COUNT };
-void workload_probe(struct workload *workload, struct client *client, uint8_t place, enum workload_probe probe,
-                 void (*done)(void *context, const struct http_answer *answer), void *context);
+enum workload_probe {
+    WORKLOAD_PROBE_DESCRIBE,
+    WORKLOAD_PROBE_READ,
+    WORKLOAD_PROBE_WRITE,
+    WORKLOAD_PROBE_COUNT
+};
+void workload_probe(struct workload *workload, struct client *client, uint8_t region_index,
+                    enum workload_probe probe,
+                    void (*done)(void *context, const struct http_answer *answer), void *context);
 
 /* For the live lines: since the last call. */
 struct workload_figures {

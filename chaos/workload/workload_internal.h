@@ -16,9 +16,9 @@
 #include "chaos/base/os/program_supervisor.h"
 #include "chaos/workload/answer.h"
 #include "chaos/workload/draw.h"
-#include "chaos/workload/workload.h"
 #include "chaos/workload/figures.h"
 #include "chaos/workload/request.h"
+#include "chaos/workload/workload.h"
 #include "conflict/base/list.h"
 #include "net/client.h"
 
@@ -33,7 +33,7 @@ enum {
 struct workload_client {
     struct list link; /* in idle of its Region or in resting; alone while under way */
     struct workload *workload;
-    uint8_t place;
+    uint8_t region;
     uint32_t number, values; /* values written under this number */
     bool busy;
     struct draw_op drawn;
@@ -55,7 +55,7 @@ struct workload_region {
     struct workload_due *due; /* ring: a power of two of room */
     uint32_t due_first, due_count, due_cap;
     struct workload_client away; /* records what was due and no client could take in time */
-    struct figures figures;   /* since they were last asked for */
+    struct figures figures;      /* since they were last asked for */
 };
 
 /* A list of calls beside the load, of which one kind is under way at a time. */
@@ -73,13 +73,13 @@ struct retry {
 /* prepare.c */
 struct prepare {
     enum { PREPARE_CREATE, PREPARE_SPREAD, PREPARE_ADD, PREPARE_WAIT, PREPARE_PROBE } step;
-    uint8_t place;  /* WAIT, PROBE: the Region that is asked */
+    uint8_t region; /* WAIT, PROBE: the Region that is asked */
     uint8_t adding; /* ADD: the Region that is to be added */
 };
 
 struct lane { /* of a look or a scan: one call at a time */
     struct workload *workload;
-    uint8_t place;
+    uint8_t region;
     struct client_request *request; /* while under way */
     bool done;
     uint32_t key, number; /* look: the item, and the client's number */
@@ -112,7 +112,7 @@ struct workload {
     uint32_t under_way;
     struct list resting;
     uint64_t pace_base_ns, pace_count; /* open loop: the next is due at base + count / rate */
-    struct workload_load load;            /* running_ns: up to load_since_ns */
+    struct workload_load load;         /* running_ns: up to load_since_ns */
     uint64_t load_since_ns;
     uv_timer_t pace_timer;
     struct buf body; /* scratch of one request */
@@ -150,11 +150,11 @@ struct workload {
 void work_init(struct workload *workload);
 void work_deinit(struct workload *workload);
 /* An idle client, or NULL. */
-struct workload_client *work_idle(struct workload *workload, uint8_t place);
+struct workload_client *work_idle(struct workload *workload, uint8_t region_index);
 /* Sends one operation. The client is idle. */
 void work_begin(struct workload_client *client, enum draw_class class, uint64_t intended_ns);
 /* One that was due at intended_ns and never sent. */
-void work_turn_away(struct workload *workload, uint8_t place, enum draw_class class,
+void work_turn_away(struct workload *workload, uint8_t region_index, enum draw_class class,
                     uint64_t intended_ns);
 /* Whether the history takes one more operation and the last look. */
 bool work_has_room(struct workload *workload);
@@ -167,19 +167,20 @@ void pace_next(struct workload_client *client, bool failed);
 void pace_on_timer(uv_timer_t *timer);
 
 /* retry.c */
-void retry_begin(struct workload *workload, uint64_t timeout_ns, void (*tick)(struct workload *workload),
-                 workload_done *done, void *context);
+void retry_begin(struct workload *workload, uint64_t timeout_ns,
+                 void (*tick)(struct workload *workload), workload_done *done, void *context);
 void retry_on_timer(uv_timer_t *timer);
 /* Told at the end of the round. What is under way is not waited for. */
 void retry_end(struct workload *workload, bool good);
 /* Why it is not done yet, for people: replaces the former reason. answer may be NULL. */
-void retry_trouble(struct workload *workload, uint8_t place, const char *doing,
+void retry_trouble(struct workload *workload, uint8_t region_index, const char *doing,
                    const struct http_answer *answer);
 /* One call of the API, signed for its Region. When the workload goes, done hears of a failure. */
-struct client_request *workload_ask(struct workload *workload, struct client *client, uint8_t place,
-                                 const char *operation, struct bytes body, uint64_t timeout_ms,
-                                 void (*done)(void *context, const struct http_answer *answer),
-                                 void *context);
+struct client_request *workload_ask(struct workload *workload, struct client *client,
+                                    uint8_t region_index, const char *operation, struct bytes body,
+                                    uint64_t timeout_ms,
+                                    void (*done)(void *context, const struct http_answer *answer),
+                                    void *context);
 uint64_t workload_timeout_ms(const struct workload *workload);
 
 void retry_free_lanes(struct workload *workload);

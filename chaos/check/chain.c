@@ -23,7 +23,6 @@
 #include "chaos/history/versions.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
-#include "conflict/base/check.h"
 
 struct chain {
     uint32_t end_op;     /* of the chain, what ended first; ABSENT: it begins with absence */

@@ -18,7 +18,6 @@
 
 #include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
-#include "conflict/base/check.h"
 
 enum { KINDS = 1 << HISTORY_ADD | 1 << HISTORY_READ };
 

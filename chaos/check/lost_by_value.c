@@ -11,7 +11,6 @@
 #include "chaos/history/lineage.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
-#include "conflict/base/check.h"
 
 enum {
     KINDS_SET = 1 << HISTORY_INSERT | 1 << HISTORY_SCAN,

@@ -22,7 +22,6 @@
 
 #include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
-#include "conflict/base/check.h"
 
 enum { KINDS = 1 << HISTORY_INSERT | 1 << HISTORY_SCAN };
 

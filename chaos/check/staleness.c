@@ -19,7 +19,6 @@
 #include "chaos/history/items.h"
 #include "chaos/history/lineage.h"
 #include "conflict/base/alloc.h"
-#include "conflict/base/check.h"
 
 struct sample {
     uint64_t stale_ns, age_ns;

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 
 #include "conflict/base/alloc.h"
-#include "conflict/base/check.h"
 
 enum {
     KINDS_REGISTER =

@@ -10,7 +10,6 @@
 #include "chaos/base/text/table_name.h"
 #include "chaos/tables/item_text.h"
 #include "conflict/base/alloc.h"
-#include "conflict/base/check.h"
 #include "conflict/region_id.h"
 #include "region/api/json/json_scan.h"
 

@@ -17,7 +17,6 @@
 #include <unistd.h>
 
 #include "conflict/base/alloc.h"
-#include "conflict/base/bytes.h"
 #include "conflict/base/check.h"
 
 #define NAME "TIDEMARK_RUN"

@@ -10,7 +10,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "chaos/base/text/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -5,7 +5,6 @@
 #include "chaos/base/os/signals.h"
 
 #include <signal.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "conflict/base/check.h"

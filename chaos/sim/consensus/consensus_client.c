@@ -5,7 +5,6 @@
 #include "chaos/sim/consensus/consensus_world.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "conflict/base/array.h"
 #include "conflict/base/plant.h"

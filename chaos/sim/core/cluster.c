@@ -7,7 +7,6 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "conflict/region_id.h"
 
 uint64_t sim_cluster_wall_ms(const struct sim_cluster *cluster, uint32_t node)
 {

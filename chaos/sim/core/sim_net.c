@@ -4,7 +4,6 @@
  * whole messages are harsher than TCP allows; the protocol is to survive them all the same. */
 
 #include "chaos/sim/core/cluster_internal.h"
-#include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
 #include "conflict/base/check.h"
 

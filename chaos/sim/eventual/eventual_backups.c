@@ -9,7 +9,6 @@
 #include <stdio.h>
 
 #include "chaos/sim/core/cluster.h"
-#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/op/op_backup.h"
 

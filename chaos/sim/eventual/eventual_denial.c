@@ -11,7 +11,6 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/op/op_policy.h"
-#include "region/store/keyspace.h"
 
 static const uint64_t ms = 1000000;
 

@@ -6,7 +6,6 @@
 
 #include "chaos/sim/eventual/eventual_internal.h"
 
-#include "conflict/base/check.h"
 #include "region/catalog/forgotten.h"
 
 enum { FAULT_TICKS = 25, TICKS_MAX = 1500 };

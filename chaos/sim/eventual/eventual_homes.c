@@ -8,7 +8,6 @@
 #include "chaos/sim/eventual/eventual_internal.h"
 #include "chaos/sim/eventual/home_mover.h"
 #include "conflict/base/alloc.h"
-#include "conflict/base/check.h"
 #include "region/op/transact.h"
 #include "region/store/keyspace.h"
 

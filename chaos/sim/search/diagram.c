@@ -5,7 +5,6 @@
 
 #include "chaos/sim/search/diagram.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 
 #include "conflict/base/alloc.h"

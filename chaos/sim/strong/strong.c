@@ -23,7 +23,6 @@
 
 #include "chaos/sim/strong/strong_internal.h"
 
-#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 

@@ -32,7 +32,7 @@ struct judge {
     struct verdict *verdict;
     struct answer *answers; /* of the item at hand, by sum */
     uint64_t *infos;        /* when each INFO was sent, rising */
-    uint64_t *ends;         /* by place in told: the first end from there on */
+    uint64_t *ends;         /* by place in answers: the first end from there on */
     uint32_t answer_count, info_count, without_sum;
     uint64_t items, acked, info, duplicates, final_min, final_max, lost;
 };

@@ -14,7 +14,8 @@
 
 enum { TEXT_MAX = 48 };
 
-void sim_workload_init(struct sim_workload *workload, struct rng *rng, const struct index_load *indexes)
+void sim_workload_init(struct sim_workload *workload, struct rng *rng,
+                       const struct index_load *indexes)
 {
     workload->indexes = indexes;
     workload->key_count = (uint32_t)rng_between(rng, 1, SIM_WORKLOAD_KEYS_MAX);
@@ -106,7 +107,8 @@ struct attribute sim_workload_text(struct arena *arena, const char *name, const 
     int len = vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
     check(len < TEXT_MAX);
-    return (struct attribute){bytes_text(name), sim_workload_value(arena, VALUE_S, bytes_text(text))};
+    return (struct attribute){bytes_text(name),
+                              sim_workload_value(arena, VALUE_S, bytes_text(text))};
 }
 
 struct op_key *sim_workload_give_keys(struct op *op, uint32_t count)
@@ -143,15 +145,16 @@ void sim_workload_give_update(struct op *op, const char *text)
     check(problem == NULL);
 }
 
-void sim_workload_draw(struct sim_workload *workload, struct rng *rng, struct arena *arena, uint64_t writer,
-                   struct sim_workload_op *ret)
+void sim_workload_draw(struct sim_workload *workload, struct rng *rng, struct arena *arena,
+                       uint64_t writer, struct sim_workload_op *ret)
 {
     static const enum op_kind kinds[SIM_WORKLOAD_KIND_COUNT] = {
         [SIM_WORKLOAD_PUT] = OP_PUT_ITEM,    [SIM_WORKLOAD_PUT_NEW] = OP_PUT_ITEM,
         [SIM_WORKLOAD_ADD] = OP_UPDATE_ITEM, [SIM_WORKLOAD_DELETE] = OP_DELETE_ITEM,
         [SIM_WORKLOAD_GET] = OP_GET_ITEM,
     };
-    enum sim_workload_kind kind = sim_workload_draw_weighted(rng, workload->weights, SIM_WORKLOAD_KIND_COUNT);
+    enum sim_workload_kind kind =
+        sim_workload_draw_weighted(rng, workload->weights, SIM_WORKLOAD_KIND_COUNT);
     uint32_t key_index = (uint32_t)rng_below(rng, workload->key_count);
     struct op *op = sim_workload_op_new(arena, kinds[kind]);
     struct value writer_value = sim_workload_number(arena, writer);
@@ -173,7 +176,8 @@ void sim_workload_draw(struct sim_workload *workload, struct rng *rng, struct ar
         sim_workload_give_value(op, ":one", sim_workload_number(arena, 1));
         sim_workload_give_update(op, "SET w = :w ADD n :one");
     }
-    *ret = (struct sim_workload_op){.kind = kind, .key_index = key_index, .writer = writer, .op = op};
+    *ret =
+        (struct sim_workload_op){.kind = kind, .key_index = key_index, .writer = writer, .op = op};
 }
 
 uint64_t sim_workload_read_number(struct bytes item, const char *name)

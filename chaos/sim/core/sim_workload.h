@@ -42,9 +42,10 @@ struct sim_workload_op {
     struct op *op;           /* in the arena */
 };
 
-void sim_workload_init(struct sim_workload *workload, struct rng *rng, const struct index_load *indexes);
-void sim_workload_draw(struct sim_workload *workload, struct rng *rng, struct arena *arena, uint64_t writer,
-                   struct sim_workload_op *ret);
+void sim_workload_init(struct sim_workload *workload, struct rng *rng,
+                       const struct index_load *indexes);
+void sim_workload_draw(struct sim_workload *workload, struct rng *rng, struct arena *arena,
+                       uint64_t writer, struct sim_workload_op *ret);
 /* A number attribute of an item; 0 if it has none of that name. */
 uint64_t sim_workload_read_number(struct bytes item, const char *name);
 /* The number of the operation that wrote an item; 0 for an empty run. */

@@ -9,9 +9,11 @@
 
 #include <netinet/in.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "conflict/base/bytes.h"
+#include "net/server.h"
 
 enum { ADDRESS_MAX = 300, ADDRESS_HOST_MAX = 256 };
 
@@ -48,5 +50,12 @@ struct address_hold {
  */
 int address_hold_both(struct address *address, struct address_hold *ret);
 void address_release(struct address_hold *hold);
+
+/* Opens the front door or the control API.
+ * As server_listen, for a numeric address, and on ::1 too where net/server.h says so.
+ * Warns on standard error if another program has the port on ::1. */
+struct server *address_listen(struct loop *loop, const char *address,
+                              const struct server_limits *limits, const struct server_tls *tls,
+                              const struct server_handler *handler, char *error, size_t error_len);
 
 #endif

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <strings.h>
 
-#include "chaos/base/os/listener.h"
+#include "chaos/base/os/address.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
 #include "chaos/live/control/console.h"
@@ -352,7 +352,7 @@ struct control *control_open(struct cluster *cluster, const char *address, struc
     list_init(&control->comparisons);
     check(address_parse(bytes_text(address), &control->address));
     control->server =
-        listener_open(cluster->loop, address, &limits, NULL, &handler, reason, sizeof(reason));
+        address_listen(cluster->loop, address, &limits, NULL, &handler, reason, sizeof(reason));
     if (control->server == NULL) {
         buf_printf(error,
                    "the control API can't listen on %s: %s; choose another --control HOST:PORT",

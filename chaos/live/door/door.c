@@ -11,8 +11,8 @@
 
 #include <stdio.h>
 
+#include "chaos/base/os/address.h"
 #include "chaos/base/os/backlog.h"
-#include "chaos/base/os/listener.h"
 #include "chaos/live/door/door_route.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/arena.h"
@@ -408,7 +408,7 @@ struct door *door_open(struct cluster *cluster, const char *address, struct buf 
     memcpy(door->word, cluster->door_word, DOOR_WORD_LEN);
     list_init(&door->calls);
     door->server =
-        listener_open(cluster->loop, address, &limits, &tls, &handler, reason, sizeof(reason));
+        address_listen(cluster->loop, address, &limits, &tls, &handler, reason, sizeof(reason));
     if (door->server == NULL) {
         buf_printf(error, "the front door can't listen on %s: %s; choose another --port", address,
                    reason);

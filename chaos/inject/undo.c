@@ -17,6 +17,7 @@
 #include <jansson.h>
 
 #include "chaos/base/os/identity.h"
+#include "chaos/base/text/file.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/shim/disk.h"
 #include "conflict/base/alloc.h"
@@ -125,16 +126,16 @@ static int undo_line(const char *line, size_t len)
 int undo_recover(const char *path, struct buf *error)
 {
     int count = 0, number = 0;
-    FILE *file = fopen(path, "re");
-    if (file == NULL && errno == ENOENT)
+    struct buf list cleanup(buf_deinit) = {0};
+    bool read = file_read(path, UNDO_BYTES_MAX, &list);
+    if (!read && errno == ENOENT)
         return 0;
-    if (file == NULL) {
+    if (!read) {
         buf_printf(error, "%s cannot be read: %s", path, strerror(errno));
         return -1;
     }
-    char *text = xmalloc(UNDO_BYTES_MAX);
-    size_t len = fread(text, 1, UNDO_BYTES_MAX, file);
-    fclose(file);
+    const char *text = buf_text(&list);
+    size_t len = list.len;
     for (size_t at = 0; at < len && count >= 0;) {
         const char *end = memchr(text + at, '\n', len - at);
         if (end == NULL) /* torn by the crash: what it tells of had not been done yet */
@@ -149,7 +150,6 @@ int undo_recover(const char *path, struct buf *error)
         count = undone < 0 ? -1 : count + undone;
         at += line_len + 1;
     }
-    free(text);
     if (count >= 0)
         unlink(path);
     return count;

@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -109,16 +110,13 @@ bool pg_programs_run(const struct pg_programs *programs, const char *const argv[
 
 size_t pg_children(pid_t parent, pid_t ret[PG_CHILDREN_MAX])
 {
-    char path[64], list[PG_CHILDREN_MAX * sizeof("4194304")];
+    char path[64];
+    struct buf list cleanup(buf_deinit) = {0};
     size_t count = 0;
     snprintf(path, sizeof(path), "/proc/%d/task/%d/children", (int)parent, (int)parent);
-    FILE *file = fopen(path, "re");
-    if (file == NULL)
-        return 0;
-    list[fread(list, 1, sizeof(list) - 1, file)] = 0;
-    fclose(file);
+    (void)file_read(path, PG_CHILDREN_MAX * sizeof("4194304"), &list);
     /* A space ends each number. A number without one was cut off, and is another process. */
-    for (char *at = list; count < PG_CHILDREN_MAX; at++) {
+    for (char *at = (char *)buf_text(&list); count < PG_CHILDREN_MAX; at++) {
         long pid = strtol(at, &at, 10);
         if (pid <= 1 || *at != ' ')
             break;

@@ -12,6 +12,7 @@
 #include "chaos/live/status/ledger_pairs.h"
 #include "chaos/workload/answer.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/array.h"
 #include "region/api/json/json.h"
 
 enum { PAGE_ROWS = 1000, STATUS_MS = 10000, ROWS_MAX = 2000000 };
@@ -46,11 +47,7 @@ static void keep_row(struct ledger_reading *reading, const struct ledgers_row *r
 {
     if (reading->count == ROWS_MAX)
         return;
-    if (reading->count == reading->cap) {
-        reading->cap = reading->cap == 0 ? 256 : reading->cap * 2;
-        reading->rows = xrealloc(reading->rows, reading->cap * sizeof(*reading->rows));
-    }
-    reading->rows[reading->count++] = *row;
+    *array_add(reading->rows, reading->count, reading->cap) = *row;
 }
 
 static const json_t *list_of(const json_t *side)

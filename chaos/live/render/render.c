@@ -13,6 +13,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/live/render/render.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/array.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
 #include "region/api/json/json.h"
@@ -29,12 +30,8 @@ static void cell(struct table *table, const char *format, ...)
 static void cell(struct table *table, const char *format, ...)
 {
     va_list args;
-    if (table->cells == table->cap) {
-        table->cap = table->cap * 2 + 64;
-        table->cell = xrealloc(table->cell, table->cap * sizeof(char *));
-    }
     va_start(args, format);
-    table->cell[table->cells++] = text_new_list(format, args);
+    *array_add(table->cell, table->cells, table->cap) = text_new_list(format, args);
     va_end(args);
 }
 

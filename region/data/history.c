@@ -190,6 +190,12 @@ void history_put(struct region *region, struct batch *batch, const struct histor
     region->history.bytes += key.len + value->len;
 }
 
+void history_note_gap(struct partition *partition)
+{
+    if (partition->table->stream != NULL)
+        partition->meta.history_aged = partition->meta.history_last + 1;
+}
+
 void history_add(struct region *region, struct batch *batch, struct bytes key, struct bytes before,
                  struct bytes after)
 {

@@ -51,6 +51,9 @@ void history_add(struct region *region, struct batch *batch, struct bytes key, s
                  struct bytes after);
 /* Adds a record that a snapshot has brought. */
 void history_put(struct region *region, struct batch *batch, const struct history_record *record);
+/* Records are missing before the next one. Numbers have no gaps, so streams take that next record
+ * for trimmed too, with all before it. A reader then gets an error, and skips nothing unseen. */
+void history_note_gap(struct partition *partition);
 /* A void batch gives its numbers and bytes back: the meta becomes what it was before. */
 void history_undo(struct region *region, struct partition *partition,
                   const struct partition_meta *before);

@@ -268,7 +268,9 @@ static void take_aging(struct region *region, const struct read *read,
             break;
         }
     }
-    if (count == 0) {
+    if (count == 0 ||
+        partition->meta.history_aged >= read->seq) { /* or a gap came since the read */
+        partition->history_aging_ms = count == 0 ? partition->history_aging_ms : 0;
         rest(region, true);
         return;
     }

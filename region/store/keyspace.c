@@ -339,7 +339,8 @@ bool ledger_counts_decode(struct bytes from, struct ledger_counts *ret)
 static bool has_window(const struct partition_meta *meta)
 {
     const struct partition_window *window = &meta->window;
-    return window->newest_ms > 0 || window->base > 0 || window->setback_from_ms > 0;
+    return window->newest_ms > 0 || window->base > 0 || window->setback_from_ms > 0 ||
+           meta->history_aged > 0;
 }
 
 static void put_window(const struct partition_meta *meta, struct buf *to)

@@ -188,7 +188,7 @@ struct partition_meta {
     uint64_t history_mark; /* strong: entries up to here make no record, as a snapshot brought it */
     uint64_t history_lost; /* strong: the records of entries up to here may be missing */
     bool history_torn;     /* strong: the snapshot that is coming in lacks some records */
-    uint64_t history_aged; /* records up to here are too old for streams, and kept for recovery */
+    uint64_t history_aged; /* streams show no record up to here: too old, or before a gap */
     struct partition_window window;
     /* Of the whole table, at one time; see home_tally.h. */
     uint64_t home_writes, home_since_ms, home_first_ms, home_last_ms;

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""A distant member of a strong table returns, and needs a snapshot while the table goes on taking writes.
+"""A distant member of a strong table returns, and needs a snapshot while the table goes on taking writes, or
+after its stream's records were trimmed.
 
 TIDEMARK_CATCH_UP is `megabytes in one partition, delay in ms each way, megabytes written a second`."""
 
@@ -56,6 +57,45 @@ class CatchUp(ClusterTest):
             near, far = (self.client(region).call("GetItem", TableName=self.table, Key=item(pk="one", sk=str(number)))
                          for region in (USA, JAPAN))
             self.assertTrue(near["Item"] == far["Item"], number)
+
+
+class Trimmed(ClusterTest):
+    options = ("--limits", "history-bytes-max=2000000")
+
+    def ask(self, operation, **members):
+        return self.client(JAPAN).call("DynamoDBStreams_20120810." + operation, **members)
+
+    def read(self, kind):
+        """An iterator for each shard."""
+        arn = self.client(JAPAN).describe(self.table)["LatestStreamArn"]
+        return [self.ask("GetShardIterator", StreamArn=arn, ShardId=shard["ShardId"], ShardIteratorType=kind)
+                ["ShardIterator"] for shard in self.ask("DescribeStream", StreamArn=arn)["StreamDescription"]["Shards"]]
+
+    def records(self, iterators):
+        return [record for at in iterators for record in self.ask("GetRecords", ShardIterator=at)["Records"]]
+
+    def put(self, number, size):
+        return self.client().call("PutItem", TableName=self.table, Item=item(pk="one", data=str(number).ljust(size)))
+
+    def test_a_reader_learns_of_records_that_were_trimmed_while_its_region_was_away(self):
+        self.cluster.make_strong(self.table)
+        self.client(JAPAN).call("UpdateTable", TableName=self.table,
+                                StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
+        reader = self.read("LATEST")
+        self.cluster.command("region", "kill", JAPAN)
+        wait_until("the other two serve", lambda: self.put(0, 1) is not None)
+        for number in range(50):
+            self.put(number, 390_000)
+        self.cluster.command("region", "restart", JAPAN)
+        wait_same_index(self.cluster, self.table)
+        self.refused("TrimmedDataAccessException", "", self.records, reader)
+        self.cluster.command("region", "kill", JAPAN)
+        self.cluster.command("region", "restart", JAPAN)
+        wait_same_index(self.cluster, self.table)
+        self.refused("TrimmedDataAccessException", "", self.records, reader)
+        reader = self.read("LATEST")
+        self.put(0, 1)
+        wait_until("a new record is read", lambda: len(self.records(reader)) == 1)
 
 
 if __name__ == "__main__":

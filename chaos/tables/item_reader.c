@@ -154,7 +154,7 @@ static const char *unwrap(const struct table_plan *plan, struct bytes *element)
         return NULL;
     for (size_t i = 0; i < array_len(others); i++)
         if (has(*element, others[i]))
-            return "this request puts no item: take out each Delete, Update, Get and "
+            return "an entry of this request puts no item: take out each Delete, Update, Get and "
                    "ConditionCheck";
     if (has(*element, "PutRequest") || has(*element, "Put"))
         *element = item_text_member(*element, has(*element, "Put") ? "Put" : "PutRequest");

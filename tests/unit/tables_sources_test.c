@@ -111,7 +111,7 @@ static const char *const forms[][2] = {
      "i:3: the file has items of several"},
     {"{\"x\": [" PUT("a") "]}\n{\"users\": [" PUT("b") "]}", "i:3: the file has items of"},
     {"{\"Responses\": [" LINE("a") ", { }, " LINE("b") "]}", ITEM("a") ITEM("b")},
-    {"{\"users\": [\n{\"DeleteRequest\": {}}]}", "i:2: this request puts no item"},
+    {"{\"users\": [\n{\"DeleteRequest\": {}}]}", "i:2: an entry of this request puts no item"},
     {"[{\"Put\": {\"TableName\": \"users\", \"Item\": " ITEM("a") "}}," LINE("b") "]",
      ITEM("a") ITEM("b")},
     {"[{\"Put\": {\"TableName\": \"arn:aws:dynamodb:a:1:table/users\", \"Item\": " ITEM("a") "}}]",
@@ -119,7 +119,7 @@ static const char *const forms[][2] = {
     {"[{\"Put\": {\"TableName\": \"arn:aws:dynamodb:a:1:table/x\", \"Item\": {}}}]",
      "i:1: this request names another"},
     {"{\"ConsumedCapacity\": [{}], \"Responses\": [" LINE("a") "]}", ITEM("a")},
-    {"[{\"Get\": {}}]", "i:1: this request puts no item"},
+    {"[{\"Get\": {}}]", "i:1: an entry of this request puts no item"},
     {"{\"users\": {\"Keys\": [" ITEM("a") "]}}", "i:1: this is a request of `batch-get-item`"},
     {"{\"a\": [" ITEM("a") "], \"Items\": [" ITEM("b") "]}",
      "t.yaml:1: users: i has further lists, which are not read\n" ITEM("b")},
@@ -391,6 +391,13 @@ static void the_manifest_of_a_stage_names_each_stack(void **state)
     assert_true(sources_read(&sources, &plans, &error));
     assert_string_equal(plans.first->name, "tidemark");
     assert_string_equal(plans.first->next->name, "Two");
+    assert_string_equal(plans.last->name, "One");
+    assert_int_equal(rename("two/s", "two/assembly-s"), 0);
+    write_file("two/assembly-s/cdk.out", bytes_literal("{}"), false);
+    json_array_set_new(sources.tables, 0, json_string("two/assembly-s/"));
+    plans_deinit(&plans);
+    plans_init(&plans, region_id_find(bytes_literal("us-east-1")));
+    assert_true(sources_read(&sources, &plans, &error));
     assert_string_equal(plans.last->name, "One");
     remove_directory("two");
 }

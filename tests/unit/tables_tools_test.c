@@ -80,7 +80,7 @@ static void assert_read(const char *text, const char *name, const char *value, c
     "service: shop\nprovider: {name: aws, region: \"${opt:region, 'eu-west-1'}\"}\n"               \
     "params: {default: {p: any}, prod: {p: live}}\n"                                               \
     "custom: {base: &b {dev: small}, size: {<<: *b}, loop: '${self:custom.loop}', "                \
-    "n: [1.0, 1.10, '1.0', 10], l: [aaa, "                                                         \
+    "n: [1.0, 1.10, '1.0', 010], l: [aaa, "                                                        \
     "bbb]}\n"
 #define NAMED(name)                                                                                \
     SERVICE "resources:\n  Resources:\n    Bell: {Properties: {Name: '${ssm:/bell}'}}\n"           \

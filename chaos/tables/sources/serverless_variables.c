@@ -177,8 +177,9 @@ static const char *meaning_of(struct service *service, const char *variable)
         return "${opt:stage, self:provider.stage}";
     if (strcmp(variable, "aws:region") == 0)
         return "${opt:region, self:provider.region}";
+    const char *account = scope_find_given(service->scope, "AWS::AccountId");
     if (strcmp(variable, "aws:accountId") == 0)
-        return IAM_ACCOUNT_ID;
+        return account != NULL ? account : IAM_ACCOUNT_ID;
     if (strncmp(variable, "param:", 6) != 0)
         return NULL;
     const char *name = variable + 6;
@@ -319,17 +320,18 @@ static const struct node *read_variable(struct service *service, const char **at
     return value;
 }
 
-/* The framework reads 1.10 as a number, and puts it into a text as 1.1. */
+/* The framework reads 01.10 as a number, and puts it into a text as 1.1. */
 static struct bytes printed(const struct node *scalar)
 {
     const char *text = scalar->text, *point = text + strspn(text, "0123456789");
-    size_t len = strlen(text);
-    if (scalar->quoted || scalar->parent == NULL || point == text || *point != '.' ||
-        point[1 + strspn(point + 1, "0123456789")] != 0)
+    const char *end = *point == '.' ? point + 1 + strspn(point + 1, "0123456789") : point;
+    if (scalar->quoted || scalar->parent == NULL || point == text || *end != 0)
         return bytes_text(text);
-    while (text[len - 1] == '0')
-        len--;
-    return bytes_make(text, len - (text[len - 1] == '.'));
+    while (*text == '0' && text + 1 < point)
+        text++;
+    while (end > point && (end[-1] == '0' || end[-1] == '.'))
+        end--;
+    return bytes_make(text, (size_t)(end - text));
 }
 
 static const struct node *substitute(struct service *service, const char *text)

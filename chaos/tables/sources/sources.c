@@ -147,7 +147,7 @@ static bool read_table_folder(struct table_plans *plans, const char *named, stru
     bool cdk = cdk_is_folder(plans, named), good = true;
     for (size_t i = 0; good && i < json_array_size(folders); i++) {
         const char *folder = text_at(folders, i);
-        struct cdk_manifest manifest = {.of_stage = i > 0};
+        struct cdk_manifest manifest = {.of_stage = i > 0 || cdk_is_stage(folder)};
         if (cdk && !cdk_read_manifest(plans, folder, &manifest, folders, error))
             return false;
         const json_t *paths = list_folder(plans, folder, cdk ? of_cdk : of_all, error);

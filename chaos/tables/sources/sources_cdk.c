@@ -14,6 +14,15 @@ bool cdk_is_folder(struct table_plans *plans, const char *folder)
     return sources_is_file(sources_join(plans, folder, "cdk.out"));
 }
 
+bool cdk_is_stage(const char *folder)
+{
+    size_t len = strlen(folder);
+    while (len > 1 && folder[len - 1] == '/')
+        len--;
+    const char *slash = memrchr(folder, '/', len);
+    return bytes_starts_with(bytes_text(slash ? slash + 1 : folder), bytes_literal("assembly-"));
+}
+
 /* *ret stays NULL if there is no such file. */
 static bool read_manifest(const char *path, json_t **ret, struct buf *error)
 {

@@ -18,6 +18,7 @@ struct cdk_manifest {
 };
 
 bool cdk_is_folder(struct table_plans *plans, const char *folder);
+bool cdk_is_stage(const char *folder);
 /* Appends the folder of each Stage to `stages`, which may be NULL. */
 bool cdk_read_manifest(struct table_plans *plans, const char *folder, struct cdk_manifest *ret,
                        json_t *stages, struct buf *error);

@@ -31,7 +31,8 @@ static void render_exchange(json_t *report, struct buf *to)
     if (json_get_flag(report, "complete")) {
         bool strong = json_array_size(json_object_get(report, "strong")) > 0;
         put_names("all of its writes that survive are in ", report, "survivors",
-                  strong ? "; this does not cover strong tables" : "", to);
+                  strong ? "; this does not cover strong tables" : " (each for its own tables)",
+                  to);
         return;
     }
     put_names("not confirmed by ", report, "unconfirmed",

@@ -359,7 +359,7 @@ static void say_unlimited(const struct outcome *outcome, struct buf *to)
     bool lost = is_unlimited(outcome, METRIC_RPO_COUNT),
          overwritten = is_unlimited(outcome, METRIC_LOST_UPDATES);
     if (outcome->exit == OUTCOME_PASS && (lost || overwritten))
-        buf_printf(to, "; the %s writes were not limited",
+        buf_printf(to, "; the %s writes were not limited by an expectation",
                    !lost         ? "overwritten"
                    : overwritten ? "lost and the overwritten"
                                  : "lost");

@@ -231,9 +231,10 @@ void findings_say(const struct outcome *outcome, bool brief, struct buf *to)
     static const struct {
         const char *noun, *one, *many, *perhaps, *why;
     } words[MISSING_FINDING_COUNT] = {
-        [MISSING_RESURRECTED] =
-            {"deleted item", "came back", "came back", "may have come back",
-             "The delete came before the item had reached its Region, so it deleted nothing."},
+        [MISSING_RESURRECTED] = {"deleted item", "came back", "came back", "may have come back",
+                                 "The delete came before the item had reached its Region, so it "
+                                 "deleted nothing. That Region "
+                                 "has the item, or will get it."},
         [MISSING_TORN] = {"transaction", "is torn", "are torn", "may be torn",
                           "A transaction is atomic only in its own Region."},
         [MISSING_GRANTED_TWICE] =

@@ -13,7 +13,8 @@ void report_home_counts(const struct outcome *outcome, struct buf *to)
 {
     static const char *const others[HOME_CLASS_COUNT] = {
         [HOME_FAILOVER] = " in a failover",
-        [HOME_SETTLING] = " settling (away from a home that had just returned or moved)",
+        [HOME_SETTLING] =
+            " settling (still sent elsewhere just after their home returned or moved)",
         [HOME_NO_RULE] = " with no rule or no replica in their home",
         [HOME_FORWARDED] = " forwarded"};
     uint64_t partial = outcome->homes.counts.partial;

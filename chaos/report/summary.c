@@ -298,8 +298,8 @@ static void say_repeated(const struct outcome *outcome, struct buf *to)
         findings_name_item(outcome, outcome->missing.first_repeated, to);
     }
     buf_append_text(
-        to, ". A request was carried out, then sent again with its token or after a timeout, and "
-            "carried out again. ");
+        to, ". A request was sent again, with its token or after a timeout, and both tries were "
+            "carried out. ");
 }
 
 static void summary_service(const struct outcome *outcome, struct buf *to)

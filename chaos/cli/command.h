@@ -50,6 +50,7 @@ struct command {
     const char *form;    /* "link cut|heal A B": a name, perhaps verbs, and words in capitals */
     const char *summary; /* NULL: the row is not listed */
     const char *help;
+    void (*help_end)(struct buf *to); /* appends to the help; may be NULL */
     const char *usage;                /* for the help; NULL: the forms */
     const struct option_row *options; /* besides --control and --json; may be NULL */
     /* In place of `options`: the names of those in shared_options.c that the help lists. */

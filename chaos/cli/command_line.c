@@ -204,8 +204,11 @@ static void describe_command(const struct command *head, struct syntax *ret)
         option_add_rows(ret->options, head->options);
         option_add_rows(ret->options, head->offline ? common + 1 : common);
     }
-    ret->command =
-        (struct option_command){buf_text(&ret->name), ret->options, usage, head->help, NULL};
+    buf_append_text(&ret->help, head->help);
+    if (head->help_end != NULL)
+        head->help_end(&ret->help);
+    ret->command = (struct option_command){buf_text(&ret->name), ret->options, usage,
+                                           buf_text(&ret->help), NULL};
 }
 
 static bool print_topic(const char *word)

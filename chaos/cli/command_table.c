@@ -106,6 +106,17 @@ const struct command command_table[] = {
      .shared = "control|json|since|out", .expected = "report [--since TIME] [--json] [--out FILE]",
      GET("/v1/live-report"), .run = report_command},
 
+    {"fault VERB KEY=VALUE...", "begin a fault of any kind" SEE_HELP("fault"),
+     "Begins a fault by the verb and the keys that it has in a scenario, and prints its id.\v"
+     "Example: tidemark fault client.block region=us-east-1 for=5s\n\n"
+     "Without `for`, a fault holds until `tidemark fault end` or `tidemark reset`.\n\n"
+     EXIT_CODES "\n\nVerbs and their keys:",
+     .help_end = fault_command_help, .run = fault_command},
+    {"fault list", "list the faults that were begun so", GET("/v1/faults"),
+     .render = render_faults},
+    {"fault end [ID]", "end one of them, or all", .render = render_faults,
+     .run = fault_end_command},
+
     {"link cut|heal A B", "cut or heal the link from A to B",
      "Cuts, heals or delays the link from Region A to Region B.\v"
      "The link from B to A is not changed. A delay of 0 ends the delay.\n\n" EXIT_CODES,

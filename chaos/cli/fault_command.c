@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `tidemark api` checks a fault, also against the Region's tables, and then sends it. */
+/* Sends faults. `tidemark api` first checks its fault, also against the Region's tables. `tidemark
+ * fault` leaves that to the cluster, which has the reader of scenarios. */
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
 #include "chaos/cli/command_table.h"
 #include "chaos/live/config/api_target.h"
+#include "chaos/scenario/verbs.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
@@ -25,6 +28,19 @@ static json_t *percent_json(const char *word)
     return number != NULL ? number : word_json(word, len);
 }
 
+static json_t *names_json(const char *list)
+{
+    json_t *names = json_array();
+    for (const char *at = list; *at != 0; at += strspn(at, ", ")) {
+        size_t len = strcspn(at, ", ");
+        json_array_append_new(names, word_json(at, len));
+        at += len;
+    }
+    return names;
+}
+
+/* ---- tidemark api ---- */
+
 static json_t *api_body(const struct invocation *invocation)
 {
     json_t *body = json_object();
@@ -38,15 +54,8 @@ static json_t *api_body(const struct invocation *invocation)
             json_object_set_new(body, texts[i][0], word_json(texts[i][1], strlen(texts[i][1])));
     if (invocation->percent != NULL)
         json_object_set_new(body, "percent", percent_json(invocation->percent));
-    if (invocation->operations == NULL)
-        return body;
-    json_t *names = json_array();
-    for (const char *at = invocation->operations; *at != 0; at += strspn(at, ", ")) {
-        size_t len = strcspn(at, ", ");
-        json_array_append_new(names, word_json(at, len));
-        at += len;
-    }
-    json_object_set_new(body, "operations", names);
+    if (invocation->operations != NULL)
+        json_object_set_new(body, "operations", names_json(invocation->operations));
     return body;
 }
 
@@ -78,4 +87,74 @@ int api_command(struct invocation *invocation)
     if (code == EXIT_DONE && why.len > 0)
         fprintf(stderr, "tidemark: note: %s\n", buf_text(&why));
     return code;
+}
+
+/* ---- tidemark fault ---- */
+
+void fault_command_help(struct buf *to)
+{
+#define PARAM(enumerator, key, ...) key,
+    static const char *const keys[] = {SCENARIO_PARAM_MAP(PARAM)};
+#undef PARAM
+    for (enum scenario_verb verb = 0; verb < SCENARIO_VERB_COUNT; verb++) {
+        const struct scenario_verb_info *info = scenario_verb_info(verb);
+        if (!scenario_verb_is_live(verb))
+            continue;
+        buf_printf(to, "\n\n%s", info->name);
+        for (uint32_t i = 0; i < SCENARIO_PARAM_COUNT; i++)
+            if ((info->required | info->optional) >> i & 1 && i != PARAM_LOSE_UNSYNCED)
+                buf_printf(to, info->required >> i & 1 ? " %s" : " [%s]", keys[i]);
+        buf_printf(to, "%s\n    %s.", info->lasting == VERB_ONCE ? "" : " [for]", info->help);
+    }
+}
+
+static int send_fault(struct invocation *invocation, const char *method, const char *path,
+                      const char *body, command_render_fn render)
+{
+    struct command_reply reply;
+    struct command_request request = invocation->request;
+    request.reply = &reply;
+    json_t *answer cleanup(json_release) = command_fetch(&request, method, path, body);
+    if (answer != NULL)
+        command_print(invocation, answer, render);
+    return reply.exit_code;
+}
+
+static void render_id(json_t *fault, struct buf *to)
+{
+    buf_printf(to, "%s\n", json_get_text_or(fault, "id", ""));
+}
+
+int fault_command(struct invocation *invocation)
+{
+    const struct option_words *words = &invocation->words;
+    struct buf text cleanup(buf_deinit) = {0};
+    if (words->count < 2)
+        return terminal_refuse("expected a verb, list or end: `tidemark fault --help` has them");
+    json_t *body cleanup(json_release) =
+        json_pack("{s:o}", "do", word_json(words->at[1], strlen(words->at[1])));
+    for (int i = 2; i < words->count; i++) {
+        const char *word = words->at[i];
+        size_t len = strcspn(word, "=");
+        if (word[len] == 0 || json_object_getn(body, word, len) != NULL)
+            return command_refuse_word("KEY=VALUE, with each key once", word);
+        const char *value = word + len + 1;
+        bool is_list = bytes_is(bytes_make(word, len), "operations");
+        if (json_object_setn_new(body, word, len, is_list ? names_json(value) : json_string(value)))
+            return command_refuse_word("text in UTF-8", word);
+    }
+    json_append(body, &text);
+    return send_fault(invocation, "POST", "/v1/faults", buf_text(&text), render_id);
+}
+
+int fault_end_command(struct invocation *invocation)
+{
+    const struct option_words *words = &invocation->words;
+    struct buf path cleanup(buf_deinit) = {0};
+    /* An empty id, as of a shell's unset variable, must not end all faults. */
+    if (words->count > 3 || (words->count == 3 && words->at[2][0] == 0))
+        return command_refuse_word("tidemark fault end [ID]", words->at[words->count - 1]);
+    buf_append_text(&path, "/v1/faults/");
+    text_percent_encode(words->count == 3 ? words->at[2] : "", &path);
+    return send_fault(invocation, "DELETE", buf_text(&path), "", NULL);
 }

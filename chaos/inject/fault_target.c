@@ -120,7 +120,6 @@ void fault_target_start(struct fault_target *target)
     if (failed && now_ns < target->start_ns)
         return;
     target->start_ns = now_ns + START_AGAIN_MS * NS_PER_MS;
-    target->region->clock = wanted_clock(target, now_ns);
     /* One that has not come up, or broke down by itself, may have met what is damaged: then it
      * begins empty, as its owner would have it do, and the others fill it. What that loses is told.
      */
@@ -289,9 +288,8 @@ static void ask(struct fault_target *target, enum topic topic, const char *path,
 static void ask_clock(struct fault_target *target, uint64_t now_ns)
 {
     uint8_t bit = bit_of(target);
-    struct clock clock = wanted_clock(target, now_ns);
-    target->asked_offset_ms = clock.offset_ms;
-    target->asked_rate_ppm = clock.rate_ppm;
+    target->asked_offset_ms = clock_ahead_ms(&target->region->clock, now_ns);
+    target->asked_rate_ppm = target->region->clock.rate_ppm;
     for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
         fault->asked &= (uint8_t)~bit;
         if (active_faults_moves_clock(&target->inject->faults, &fault->active, target->index))
@@ -311,7 +309,7 @@ static void ask_setting(struct fault_target *target, enum setting setting)
         if (&fault->active == by)
             fault->asked |= bit;
     }
-    target->asked_ms = fault_target_setting_ms(target, setting);
+    target->asked_ms = target->region->settings_ms[setting];
     ask(target, TOPIC_SETTING + setting, setting_info(setting)->route,
         json_pack("{s:I}", "ms", (json_int_t)target->asked_ms));
 }

@@ -132,9 +132,9 @@ void fault_note_state(struct fault *fault, const struct fault_target *target)
     fault_note(fault, "%s is %s", target->region->name, region_state_name(target->region->state));
 }
 
-static const char *keep(struct inject *inject, const struct buf *text)
+static const char *keep(struct fault *fault, const struct buf *text)
 {
-    return bytes_copy_text(&inject->config.outcome->arena, buf_view(text));
+    return bytes_copy_text(fault->arena, buf_view(text));
 }
 
 /* ---- The life of a fault ---- */
@@ -179,18 +179,13 @@ static void print_targets(const struct fault *fault, struct buf *to)
     }
 }
 
-static struct outcome_fault *record_fault(struct fault *fault)
+static void record_fault(struct fault *fault, struct outcome_fault *record)
 {
-    struct inject *inject = fault->inject;
-    struct outcome *outcome = inject->config.outcome;
-    if (outcome->faults == NULL)
-        outcome->faults = arena_array(&outcome->arena, struct outcome_fault, SCENARIO_FAULTS_MAX);
-    struct outcome_fault *record = &outcome->faults[outcome->fault_count++];
     struct buf target cleanup(buf_deinit) = {0};
     print_targets(fault, &target);
     *record = (struct outcome_fault){.id = fault->active.spec->id,
                                      .verb = fault->active.spec->verb,
-                                     .target = keep(inject, &target),
+                                     .target = keep(fault, &target),
                                      .regions = fault->active.regions,
                                      .from_ns = fault->active.began_ns,
                                      .evidence = ""};
@@ -199,9 +194,9 @@ static struct outcome_fault *record_fault(struct fault *fault)
         const struct throttle_aim aim = throttle_aim_make(spec->reason, spec->index, spec->key);
         struct buf scope cleanup(buf_deinit) = {0};
         api_fault_print_scope(spec->table == NULL ? "" : spec->table, &aim, &scope);
-        record->scope = keep(inject, &scope);
+        record->scope = keep(fault, &scope);
     }
-    return record;
+    fault->record = record;
 }
 
 static void free_fault(struct fault *fault)
@@ -219,27 +214,46 @@ static void refuse(struct fault *fault)
 {
     fault->record->refused = true;
     fault->record->to_ns = fault->active.began_ns;
-    fault->record->evidence = keep(fault->inject, &fault->note);
+    fault->record->evidence = keep(fault, &fault->note);
     free_fault(fault);
+}
+
+static void add_targets(struct inject *inject)
+{
+    for (; inject->target_count < inject->faults.cluster->region_count; inject->target_count++)
+        fault_target_init(&inject->targets[inject->target_count], inject,
+                          (uint8_t)inject->target_count);
 }
 
 void inject_begin(struct inject *inject, const struct scenario_fault *spec)
 {
+    struct outcome *outcome = inject->config.outcome;
     /* Where there is no room to tell of it, it does not happen. */
-    if (inject->config.outcome->fault_count == SCENARIO_FAULTS_MAX)
+    if (outcome->fault_count == SCENARIO_FAULTS_MAX)
         return;
+    if (outcome->faults == NULL)
+        outcome->faults = arena_array(&outcome->arena, struct outcome_fault, SCENARIO_FAULTS_MAX);
+    inject_begin_with(inject, spec, &outcome->faults[outcome->fault_count], &outcome->arena);
+    outcome->fault_count++;
+}
+
+void inject_begin_with(struct inject *inject, const struct scenario_fault *spec,
+                       struct outcome_fault *record, struct arena *arena)
+{
+    add_targets(inject);
     struct fault *fault = xcalloc(1, sizeof(*fault));
     fault->inject = inject;
+    fault->arena = arena;
     fault->active.spec = spec;
     fault->verb = verbs[spec->verb];
     fault->ends_ns = fault->next_ns = NEVER;
     for (uint32_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
         fault->rule[i] = -1;
-    bool good = aim(fault);
+    bool good = aim(fault) && (inject->config.ticked == NULL || manual_faults_allow(fault));
     active_faults_begin(&inject->faults, &fault->active, inject_now(inject));
     fault_set_outage(fault, good);
     good = good && fault->verb->begin(fault);
-    fault->record = record_fault(fault);
+    record_fault(fault, record);
     if (!good) {
         refuse(fault);
         return;
@@ -295,7 +309,7 @@ static void finish(struct fault *fault)
         fault->verb == &verb_transfer || fault->verb == &verb_split)
         fault->ended_ns = inject_now(fault->inject);
     fault->record->to_ns = fault->ended_ns;
-    fault->record->evidence = keep(fault->inject, &fault->note);
+    fault->record->evidence = keep(fault, &fault->note);
     fault->record->effective = fault->seen;
     free_fault(fault);
 }
@@ -391,14 +405,17 @@ static void on_timer(uv_timer_t *timer)
         return;
     inject->ticking = true;
     tick(inject);
+    if (inject->config.ticked != NULL)
+        inject->config.ticked(inject->config.context);
     inject->ticking = false;
-    inject_wake(inject);
+    uv_timer_start(timer, on_timer, next_tick_ms(inject), 0);
 }
 
 void inject_wake(struct inject *inject)
 {
+    bool awaited = inject->config.ticked != NULL; /* by a user's request */
     if (!inject->ticking)
-        uv_timer_start(inject->timer, on_timer, next_tick_ms(inject), 0);
+        uv_timer_start(inject->timer, on_timer, awaited ? 0 : next_tick_ms(inject), 0);
 }
 
 void inject_heal(struct inject *inject, uint64_t timeout_ns,
@@ -437,15 +454,14 @@ struct inject *inject_new(const struct inject_config *config)
 {
     struct inject *inject = xcalloc(1, sizeof(*inject));
     inject->config = *config;
-    inject->target_count = config->scenario->cluster.region_count;
-    check(inject->target_count == config->cluster->region_count);
+    check(config->scenario->cluster.region_count == config->cluster->region_count);
     active_faults_init(&inject->faults, &config->scenario->cluster);
     rng_init(&inject->rng, config->seed);
     inject->undo = config->undo == NULL ? NULL : undo_open(config->undo);
-    for (uint8_t i = 0; i < inject->target_count; i++)
-        fault_target_init(&inject->targets[i], inject, i);
+    add_targets(inject);
     inject_arm_disks(inject);
-    shape_links(inject);
+    if (config->ticked == NULL)
+        shape_links(inject);
     inject->timer = xcalloc(1, sizeof(*inject->timer));
     check(uv_timer_init(&config->loop->uv, inject->timer) == 0);
     inject->timer->data = inject;

@@ -34,7 +34,20 @@ struct inject_config {
     uint64_t seed;
     uint64_t (*leaders)(void *context); /* bits: Regions that lead a group now */
     uint8_t (*leader_of)(void *context, const char *table); /* NULL: of most groups */
+    /* Only for `tidemark up`, whose links keep their shapes and whose Regions may grow in number.
+     * It is called after each tick. */
+    void (*ticked)(void *context);
     void *context;
+};
+
+/* The parts of a cluster that both faults and the commands of the control API change. */
+enum inject_part {
+    INJECT_LINK = 1 << 0,
+    INJECT_KILL = 1 << 1,
+    INJECT_PAUSE = 1 << 2,
+    INJECT_CLOCK = 1 << 3,
+    INJECT_SETTINGS = 1 << 4,
+    INJECT_PROCESS = INJECT_KILL | INJECT_PAUSE
 };
 
 /* Between cluster_init and cluster_start: gives links the shapes that the scenario says, and, if
@@ -46,6 +59,16 @@ void inject_free(struct inject *inject);
 bool inject_needs_disk(const struct scenario *scenario);
 /* Begins one; it ends by itself after for_ns. Whatever happens is in outcome->faults. */
 void inject_begin(struct inject *inject, const struct scenario_fault *fault);
+/* The same, with the caller's record and an arena for its texts. All three must last until the
+ * record's to_ns is set. */
+void inject_begin_with(struct inject *inject, const struct scenario_fault *spec,
+                       struct outcome_fault *record, struct arena *arena);
+/* Whether the fault lasts, and has reached all its Regions that run. */
+bool inject_holds(const struct inject *inject, const char *id);
+/* The id of a fault that has one of these parts of the Region or, with `to`, of its link to that
+ * one. A fault has its parts until they are restored. NULL: none has. */
+const char *inject_holder(const struct inject *inject, unsigned parts,
+                          const struct region_process *region, const struct region_process *to);
 void inject_undo(struct inject *inject, const char *id);
 /* Ends all, also what somebody else has done to links and Regions by the control API, which is then
  * noted as an event. done once nothing holds any more and every Region that should run does, or the

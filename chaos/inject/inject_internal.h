@@ -39,6 +39,7 @@ struct fault {
     struct inject *inject;
     const struct verb *verb;
     struct outcome_fault *record;
+    struct arena *arena; /* of the record's texts */
     uint64_t ends_ns, next_ns;
     uint64_t ended_ns;    /* it was undone; told when the evidence is whole */
     uint64_t patience_ns; /* so long it may take to settle after its end */
@@ -203,6 +204,8 @@ void fault_target_ask_split(struct fault_target *target, struct fault *fault);
  */
 uint32_t manual_faults_count(struct inject *inject);
 void manual_faults_heal(struct inject *inject);
+/* Refuses a fault that would undo some of it. */
+bool manual_faults_allow(struct fault *fault);
 
 /* verbs_disk.c: gives the Regions the shim if the scenario needs it, or sets disk_trouble. */
 void inject_arm_disks(struct inject *inject);

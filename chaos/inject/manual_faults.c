@@ -4,7 +4,9 @@
  * fail requests. None of it is a fault of the scenario, and "all faults undone" has to be true when
  * a run heals. So healing undoes it, too, and says what it was: what it did before stays explained,
  * and the run comes to its end. Whoever wants a cut that outlasts healing wants a fault of the
- * scenario. */
+ * scenario.
+ *
+ * In `tidemark up` nothing of it is undone. A fault that would undo some of it is refused. */
 
 #include <string.h>
 
@@ -65,6 +67,78 @@ uint32_t manual_faults_count(struct inject *inject)
     }
     return count;
 }
+
+/* ---- `tidemark up`, where a part belongs either to faults or to the other commands ---- */
+
+static unsigned part_of(enum scenario_verb verb)
+{
+    const struct scenario_verb_info *info = scenario_verb_info(verb);
+    if (info->flags & (VERB_KILLS | VERB_PAUSES))
+        return info->flags & VERB_KILLS ? INJECT_KILL : INJECT_PAUSE;
+    if (info->lasting == VERB_ONCE)
+        return 0;
+    return info->target == TARGET_CLOCK     ? INJECT_CLOCK
+           : info->target == TARGET_ITEMS   ? INJECT_SETTINGS
+           : info->target == TARGET_CLIENTS ? 0 /* a Region keeps those of `tidemark api` apart */
+                                            : INJECT_LINK;
+}
+
+const char *inject_holder(const struct inject *inject, unsigned parts,
+                          const struct region_process *region, const struct region_process *to)
+{
+    if (inject == NULL || region->index >= inject->target_count)
+        return NULL;
+    for (struct fault *fault = NULL; inject_next_fault(inject, &fault);) {
+        uint64_t set = to != NULL ? fault->active.pairs[region->index] : fault->active.regions;
+        if ((part_of(fault->active.spec->verb) & parts) != 0 &&
+            (set >> (to != NULL ? to : region)->index & 1) != 0)
+            return fault->active.spec->id;
+    }
+    return NULL;
+}
+
+/* The command that ends what is in the verb's way; NULL: nothing is. */
+static const char *obstacle(const struct fault_target *target, enum scenario_verb verb)
+{
+    const struct region_process *region = target->region;
+    const struct inject *inject = target->inject;
+    if (part_of(verb) & INJECT_PROCESS || verb == VERB_PROCESS_RESUME) {
+        if (region->state == REGION_DEAD && !inject_holder(inject, INJECT_KILL, region, NULL))
+            return "region restart";
+        return is_stopped(target) && !fault_target_killed(target) ? "region resume" : NULL;
+    }
+    if (verb == VERB_PROCESS_START && region_is_forgotten(region))
+        return "region restart --empty";
+    if (scenario_verb_target(verb) == TARGET_CLOCK &&
+        (region->clock.offset_ms != 0 || region->clock.rate_ppm != 0))
+        return inject_holder(inject, INJECT_CLOCK, region, NULL) ? NULL : "clock reset";
+    if (part_of(verb) != INJECT_SETTINGS)
+        return NULL;
+    return is_set(target, SETTING_INDEX_DELAY)        ? "index delay"
+           : is_set(target, SETTING_TRANSACTION_HOLD) ? "transaction hold"
+                                                      : NULL;
+}
+
+bool manual_faults_allow(struct fault *fault)
+{
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
+        const char *name = target->region->name;
+        const char *command = obstacle(target, fault->active.spec->verb);
+        if (command != NULL)
+            return fault_refuse(fault,
+                                "%s has a fault that `tidemark fault` did not begin: end it first, "
+                                "with `tidemark %s`",
+                                name, command);
+        for (uint8_t to = 0; to < fault->inject->target_count; to++)
+            if (fault->active.pairs[target->index] >> to & 1 &&
+                is_cut(fault->inject, target->index, to))
+                return fault_refuse(fault, "a link is cut already: `tidemark link heal %s %s`",
+                                    name, inject_name(fault->inject, to));
+    }
+    return true;
+}
+
+/* ---- Healing ---- */
 
 static void heal_link(struct inject *inject, uint8_t from, uint8_t to)
 {

@@ -104,6 +104,18 @@ bool fault_targets_settled(struct fault *fault)
     return true;
 }
 
+bool inject_holds(const struct inject *inject, const char *id)
+{
+    struct fault *fault = NULL;
+    while (inject_next_fault(inject, &fault) && strcmp(fault->active.spec->id, id) != 0)
+        continue;
+    if (fault == NULL || !fault->active.lasts)
+        return false;
+    if (fault->verb->settled == fault_targets_settled)
+        return fault_targets_settled(fault);
+    return fault->seen_down == fault->down;
+}
+
 static void take_door_hits(struct fault *fault, struct fault_target *target)
 {
     const struct door *door = fault->inject->config.door;
@@ -233,18 +245,22 @@ enum { TRANSFER_MS_MAX = 10000, TRANSFER_AGAIN_MS = 200 };
 static bool transfer_begin(struct fault *fault)
 {
     struct inject *inject = fault->inject;
-    uint8_t count = inject->config.scenario->cluster.data_count, leader = 0;
+    const struct scenario_cluster *cluster = inject->faults.cluster;
+    uint8_t count = cluster->region_count, leader = 0;
     while ((fault->active.regions >> leader & 1) == 0)
         leader++;
     fault->to = fault->active.spec->to;
     if (fault->to == SCENARIO_REGION_NONE) { /* the next with data that runs */
-        for (uint8_t i = 1; i < count && fault->to == SCENARIO_REGION_NONE; i++)
-            if (fault_target_running(fault_target(inject, (uint8_t)((leader + i) % count))))
-                fault->to = (uint8_t)((leader + i) % count);
+        for (uint8_t i = 1; i < count && fault->to == SCENARIO_REGION_NONE; i++) {
+            uint8_t next = (uint8_t)((leader + i) % count);
+            if (scenario_has_data(cluster, next) &&
+                fault_target_running(fault_target(inject, next)))
+                fault->to = next;
+        }
     } else {
-        fault->active.regions = (uint8_t)(((1u << count) - 1) & ~(1u << fault->to));
+        fault->active.regions = (uint8_t)(scenario_data_places(cluster) & ~(1u << fault->to));
     }
-    if (fault->to >= count)
+    if (fault->to >= count || !scenario_has_data(cluster, fault->to))
         return fault_refuse(fault, "no Region with data is there to lead");
     fault->patience_ns = TRANSFER_MS_MAX * NS_PER_MS;
     fault->next_ns = fault->active.began_ns;

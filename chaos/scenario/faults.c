@@ -97,7 +97,7 @@ static void read_params(struct reader *reader, const struct node *node,
 
 static bool is_witness(const struct scenario_cluster *cluster, uint8_t region)
 {
-    return scenario_has_witness(cluster) && region == cluster->region_count - 1;
+    return region < cluster->region_count && !scenario_has_data(cluster, region);
 }
 
 static const char *fault_of_partition(const struct scenario_cluster *cluster,
@@ -262,6 +262,31 @@ static void read_fault(struct reader *reader, const struct node *node, struct sc
         reader_fail(reader, node, "%s: %s", info->name, wrong);
     check_whole_ms(reader, node, fault);
     scenario_check_api(reader, node, fault);
+}
+
+bool scenario_read_live_fault(struct scenario *scenario, struct bytes text, struct buf *error,
+                              struct scenario_fault *ret)
+{
+    struct node *documents[DOCUMENTS_MAX];
+    uint32_t count;
+    struct reader reader = {.arena = &scenario->arena, .error = error, .scenario = scenario};
+    if (!document_parse(reader.arena, "body", text, 0, documents, &count, error))
+        return false;
+    const struct node *node = documents[0];
+    enum scenario_verb verb = read_verb(&reader, node);
+    if (verb == SCENARIO_VERB_COUNT)
+        return false;
+    if (!scenario_verb_is_live(verb))
+        reader_fail(&reader, node, "%s is only for scenarios%s", scenario_verb_info(verb)->name,
+                    scenario_verb_target(verb) == TARGET_FAULTS ? ": use `tidemark fault end`"
+                                                                : "");
+    else if (node_find(node, "at") != NULL || node_find(node, "id") != NULL)
+        reader_fail(&reader, node, "'at' and 'id' are only for scenarios");
+    else
+        read_fault(&reader, node, ret);
+    if (reader.errors == 0 && ret->lose_unsynced)
+        reader_fail(&reader, node, "'lose_unsynced' acts on the disk, and is only for scenarios");
+    return reader.errors == 0;
 }
 
 static int compare_faults(const void *a, const void *b)

@@ -22,14 +22,15 @@ void reader_fail(struct reader *reader, const struct node *node, const char *for
     char reason[1024];
     va_list args;
     if (++reader->errors > ERRORS_MAX) {
-        if (reader->errors == ERRORS_MAX + 1)
+        if (reader->errors == ERRORS_MAX + 1 && reader->file != NULL)
             buf_printf(reader->error, "%s: and more\n", reader->file);
         return;
     }
     va_start(args, format);
     vsnprintf(reason, sizeof(reason), format, args);
     va_end(args);
-    buf_printf(reader->error, "%s:%u: ", reader->file, node->line);
+    if (reader->file != NULL)
+        buf_printf(reader->error, "%s:%u: ", reader->file, node->line);
     size_t start = reader->error->len;
     node_path(node, reader->error);
     buf_printf(reader->error, "%s%s", reader->error->len > start ? ": " : "", reason);

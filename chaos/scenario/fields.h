@@ -43,7 +43,7 @@ struct choice {
 };
 
 struct reader {
-    const char *file;
+    const char *file; /* NULL: refusals name no file and no line */
     struct arena *arena;
     struct buf *error;
     uint32_t errors;

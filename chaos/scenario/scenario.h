@@ -338,6 +338,10 @@ bool scenario_read(struct scenario *scenario, const char *file, struct bytes tex
                    struct buf *error);
 /* The same, from a file of at most SCENARIO_FILE_MAX bytes. */
 bool scenario_load(struct scenario *scenario, const char *path, struct buf *error);
+/* Reads one fault of `tidemark fault` for scenario->cluster. Its texts lie in the scenario's arena.
+ * False: each line of error is "field: what was expected". */
+bool scenario_read_live_fault(struct scenario *scenario, struct bytes text, struct buf *error,
+                              struct scenario_fault *ret);
 
 /* The published JSON Schema of scenario files, made from the tables that the reader goes by. */
 void scenario_schema_write(struct buf *to);

@@ -32,6 +32,12 @@ enum scenario_target scenario_verb_target(enum scenario_verb verb)
     return scenario_verb_info(verb)->target;
 }
 
+bool scenario_verb_is_live(enum scenario_verb verb)
+{
+    enum scenario_target target = scenario_verb_target(verb);
+    return target != TARGET_DISK && target != TARGET_STORE && target != TARGET_FAULTS;
+}
+
 bool scenario_verb_has(enum scenario_verb verb, uint32_t flags)
 {
     return (scenario_verb_info(verb)->flags & flags) != 0;

@@ -313,6 +313,8 @@ const struct scenario_verb_info *scenario_verb_info(enum scenario_verb verb);
 enum scenario_target scenario_verb_target(enum scenario_verb verb);
 /* Whether the verb has any of these flags. */
 bool scenario_verb_has(enum scenario_verb verb, uint32_t flags);
+/* Whether `tidemark fault` takes it. */
+bool scenario_verb_is_live(enum scenario_verb verb);
 /* SCENARIO_VERB_COUNT: there is none of that name. */
 enum scenario_verb scenario_verb_find(struct bytes name);
 

@@ -358,7 +358,8 @@ class Manual(unittest.TestCase):
     def test_both_languages_have_the_methods_of_its_table(self):
         declared = (CLIENTS / "node/index.d.ts").read_text().partition("interface Cluster ")[2].partition("\n}")[0]
         node = set(re.findall(r"^  (\w+)\(", declared, re.M))
-        python = set(re.findall(r"^    def ([a-z]\w+)\(", (CLIENTS / "python/tidemark/_cluster.py").read_text(), re.M))
+        defined = (CLIENTS / "python/tidemark/_cluster.py").read_text().partition("class Cluster:")[2]
+        python = set(re.findall(r"^    def ([a-z]\w+)\(", defined, re.M))
         self.assertEqual({re.sub("([A-Z])", r"_\1", name).lower() for name in node}, python - {"client", "resource"})
         self.assertEqual((node | python) - set(re.findall(r"`(\w+)\(", self.page)), set())
 

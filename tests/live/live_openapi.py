@@ -90,7 +90,7 @@ class OpenApi(ClusterTest):
         self.assertEqual(named, {re.match(r"(/v1)?/[^/]+", path)[0] for path in self.document["paths"]})
 
     def test_a_wrong_method_is_refused_with_the_right_ones(self):
-        names = {"region": USA, "from": USA, "to": EUROPE, "table": "orders", "name": "a", "time": "b"}
+        names = {"region": USA, "from": USA, "to": EUROPE, "table": "orders", "name": "a", "time": "b", "id": "c"}
         for path, item in self.document["paths"].items():
             if path.startswith("/v1/") and path != "/v1/console/homes":
                 named = re.findall(r"[A-Z]+", self.refusal("OPTIONS", path.format(**names), 405))

@@ -78,6 +78,13 @@ export interface AttachOptions extends CommonOptions {
   endpoint?: string;
 }
 
+/** With `await using`, the fault ends at the end of the block. */
+export interface HeldFault extends AsyncDisposable {
+  readonly id: string;
+  /** Resolves when the fault is over. It may be over already. */
+  end(): Promise<void>;
+}
+
 /** A method resolves when its effect holds, and rejects with a `TidemarkError`. */
 export interface Cluster extends AsyncDisposable {
   /** The URL for SDKs. It serves the Region that a request is signed for. */
@@ -92,6 +99,9 @@ export interface Cluster extends AsyncDisposable {
   readonly pid: number | undefined;
   /** The argument of `new DynamoDBClient()`. The default is the first Region. */
   clientConfig(region?: string): ClientConfig;
+
+  /** Begins a fault by the verb and the keys that it has in a scenario, such as `{ region, for: '5s' }`. */
+  fault(verb: string, keys?: Readonly<Record<string, string | number | readonly string[]>>): Promise<HeldFault>;
 
   /** Stops what `from` sends to `to`. */
   cut(from: string, to: string, options?: LinkOptions): Promise<void>;

@@ -11,6 +11,7 @@
 
 #include "chaos/base/os/backlog.h"
 #include "chaos/base/text/table_name.h"
+#include "chaos/inject/inject.h"
 #include "chaos/live/cluster/baseline.h"
 #include "chaos/live/cluster/cluster.h"
 #include "net/server.h"
@@ -38,7 +39,17 @@ struct control_monitor {
     void *context;
 };
 
+/* The faults of `tidemark fault`, which the monitor keeps too. */
+struct control_faults {
+    struct inject *inject;
+    void (*serve)(void *context, struct control_request *request); /* /v1/faults */
+    json_t *(*list)(void *context); /* as control_run's; the caller's */
+    void *context;
+};
+
 struct control {
+    struct control_faults faults;   /* zero: the cluster takes none */
+    uint64_t fault_count;           /* begun so far; a reset does not free their ids */
     struct control_monitor monitor; /* zero: none */
     struct cluster *cluster;
     const struct control_run *run; /* the runner's, who sets it; NULL: no chaos here */

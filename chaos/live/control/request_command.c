@@ -67,6 +67,28 @@ static void write_option(const json_t *body, struct bytes word, struct buf *to)
         write_value(value, to);
 }
 
+bool request_command_members(const struct control_request *request, struct buf *to)
+{
+    const char *key;
+    json_t *value;
+    json_object_foreach(request->body, key, value)
+    {
+        if (strcmp(key, "do") == 0)
+            continue;
+        struct buf text cleanup(buf_deinit) = {0};
+        for (size_t i = 0; i < (json_is_array(value) ? json_array_size(value) : 1); i++) {
+            json_t *one = json_is_array(value) ? json_array_get(value, i) : value;
+            char *plain = json_dumps(one, JSON_ENCODE_ANY | JSON_REAL_PRECISION(15));
+            buf_printf(&text, "%s%s", i > 0 ? "," : "",
+                       json_is_string(one) ? json_string_value(one) : plain);
+            free(plain);
+        }
+        buf_printf(to, " %s=", key);
+        text_append_shell_word(to, buf_text(&text));
+    }
+    return true;
+}
+
 static bool write_form(const struct control_request *request, struct buf *to)
 {
     const struct route *route = request->route;

@@ -247,6 +247,26 @@ static bool is_held(struct control_request *request)
     return monitor->hold(monitor->context, request);
 }
 
+/* Refuses a request that would undo a fault of `tidemark fault`, or be undone by its end. */
+static bool meets_fault(struct control_request *request)
+{
+    const struct cluster *cluster = request->control->cluster;
+    const struct inject *inject = request->control->faults.inject;
+    unsigned parts = request->route->parts;
+    const char *id = NULL;
+    if (parts != 0 && parts != INJECT_LINK)
+        id = inject_holder(inject, parts, request->region, NULL);
+    for (uint32_t i = 0; parts == INJECT_LINK && id == NULL && i < cluster->link_count; i++) {
+        const struct cluster_link *link = &cluster->links[i];
+        if (link == request->link || link->proxy == request->proxy || request->path_len == 1)
+            id = inject_holder(inject, parts, link->from, link->to);
+    }
+    if (id != NULL)
+        control_refuse(request, 409, "the fault %s holds there: `tidemark fault end %s` ends it",
+                       id, id);
+    return id != NULL;
+}
+
 void router_serve(struct control_request *request)
 {
     struct bytes method = exchange_request(request->exchange)->method;
@@ -267,6 +287,6 @@ void router_serve(struct control_request *request)
         refuse_method(request);
     else if (request->control->starting && route->flags & ROUTE_AFTER_START)
         control_refuse(request, 503, "the cluster is starting");
-    else if (!is_held(request))
+    else if (!is_held(request) && !meets_fault(request))
         route->serve(request);
 }

@@ -41,6 +41,7 @@ struct route {
     int variant;    /* tells apart the rows that share a function */
     int status;     /* of success; 0: 200 */
     unsigned flags; /* enum route_flag */
+    unsigned parts; /* enum inject_part: it is refused while a fault has these of its target */
 };
 
 extern const struct route routes[];
@@ -81,7 +82,7 @@ route_serve toxiproxy_api_version, toxiproxy_api_reset, toxiproxy_api_populate, 
     toxiproxy_api_update_toxic, toxiproxy_api_delete_toxic;
 
 route_command cluster_api_delay_command, moves_command, region_api_faults_command,
-    time_api_clock_command;
+    time_api_clock_command, request_command_members;
 
 /* The variants of cluster_api_act. */
 enum region_act { REGION_ACT_KILL, REGION_ACT_PAUSE, REGION_ACT_RESUME, REGION_ACT_RESTART };

@@ -90,8 +90,12 @@ static json_t *describe(const struct status_poll *poll, bool console)
     }
     for (uint32_t i = 0; i < poll->region_count * (poll->region_count - 1); i++)
         json_array_append_new(links, cluster_api_link(&cluster->links[i]));
-    if (console)
+    if (control->faults.list != NULL)
+        faults = control->faults.list(control->faults.context);
+    else if (console)
         faults = control->run == NULL ? json_array() : control->run->faults(control->run->context);
+    if (!console && json_array_size(faults) == 0)
+        json_decref(steal(&faults));
     return json_pack("{s:o, s:o, s:o, s:o, s:o*, s:o*, s:o*}", "regions", regions, "links", links,
                      "replication", replication, "groups", groups, "absent_replicas",
                      absent_replicas(cluster), "tables", tables, "faults", faults);

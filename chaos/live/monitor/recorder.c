@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "chaos/base/text/text.h"
+#include "chaos/live/monitor/fault_api.h"
 #include "chaos/live/monitor/live_report.h"
 #include "chaos/live/monitor/recorder_faults.h"
 #include "conflict/base/alloc.h"
@@ -34,7 +35,8 @@ struct recorder {
     struct scenario scenario;
     struct outcome record;
     struct recorder_faults faults;
-    struct watch *watch; /* NULL: the cluster has too many Regions */
+    struct watch *watch;         /* NULL: the cluster has too many Regions */
+    struct fault_api *fault_api; /* likewise */
     struct live_report *report;
     struct watch_wait wait;
     uv_timer_t timer;
@@ -164,7 +166,8 @@ static void on_event(void *context, const struct cluster_event *event)
     bool of_process = bytes_is(kind, "up") || bytes_is(kind, "down") || bytes_is(kind, "paused");
     if (bytes_is(kind, NEWCOMER_EVENT))
         add_region(recorder, event->region);
-    if (recorder->cluster->stopping || (event->command == NULL && !of_process))
+    if (recorder->cluster->stopping ||
+        (event->command == NULL && !of_process && !bytes_is(kind, "fault_over")))
         return;
     recorder_faults_update(&recorder->faults, event);
     live_report_forget(recorder->report, recorder->faults.forgotten_ns);
@@ -248,6 +251,8 @@ struct recorder *recorder_open(struct control *control, struct door *door)
         refusal = too_many;
     else
         begin_record(recorder);
+    if (recorder->watch != NULL)
+        recorder->fault_api = fault_api_open(control, door, recorder->watch, &recorder->faults);
     for (uint32_t i = 0; i < control->cluster->region_count && control->resets == 0; i++)
         recorder->record.resumed |= region_has_store(&control->cluster->regions[i]);
     recorder->report = live_report_new(
@@ -262,9 +267,10 @@ static void on_timer_closed(uv_handle_t *handle)
 
 void recorder_close(struct recorder *recorder)
 {
+    recorder->cluster->events.listener = NULL;
     live_report_close(recorder->report);
     if (recorder->watch != NULL) {
-        recorder->cluster->events.listener = NULL;
+        fault_api_close(recorder->fault_api);
         for (uint32_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
             if (recorder->stores[i] >= 0)
                 close(recorder->stores[i]);

@@ -40,17 +40,46 @@ static const char *cause_of(const struct cluster_event *event)
     return event->command != NULL ? event->command : event->text;
 }
 
-static void begin(struct recorder_faults *faults, const struct cluster_event *event,
-                  struct outcome_fault fault)
+/* Takes the id. */
+static void add(struct recorder_faults *faults, struct outcome_fault fault)
 {
     struct outcome *record = faults->record;
     if (record->fault_count == SCENARIO_FAULTS_MAX)
         make_room(faults);
-    fault.id = text_new("f%" PRIu64, ++faults->begun_count);
     fault.scope = fault.scope == NULL ? NULL : xstrdup(fault.scope);
-    fault.evidence = xstrdup(cause_of(event));
+    fault.evidence = xstrdup(fault.evidence);
     fault.effective = true;
     record->faults[record->fault_count++] = fault;
+}
+
+static void begin(struct recorder_faults *faults, const struct cluster_event *event,
+                  struct outcome_fault fault)
+{
+    fault.id = text_new("f%" PRIu64, ++faults->begun_count);
+    fault.evidence = cause_of(event);
+    add(faults, fault);
+}
+
+/* Other targets are borrowed, so this one lies in the block of the id. */
+void recorder_faults_begin(struct recorder_faults *faults, struct outcome_fault fault)
+{
+    size_t id_len = strlen(fault.id);
+    char *block = text_new("%s %s", fault.id, fault.target);
+    block[id_len] = 0;
+    fault.id = block;
+    fault.target = block + id_len + 1;
+    add(faults, fault);
+}
+
+void recorder_faults_end(struct recorder_faults *faults, const char *id, bool refused)
+{
+    for (uint32_t i = 0; i < faults->record->fault_count; i++) {
+        struct outcome_fault *fault = &faults->record->faults[i];
+        if (strcmp(fault->id, id) == 0) {
+            fault->to_ns = faults->cluster->loop->mono_ns;
+            fault->refused = refused;
+        }
+    }
 }
 
 /* Makes `verbs` the faults without a scope that hold at like.target. Targets are compared by their
@@ -124,6 +153,19 @@ static uint64_t verbs_of_region(const struct region_process *region)
            verb_if(region->settings_ms[SETTING_TRANSACTION_HOLD] > 0, VERB_TRANSACTION_HOLD);
 }
 
+/* The verbs whose state a fault of `tidemark fault` explains. */
+static uint64_t verbs_held(const struct inject *inject, const struct region_process *region)
+{
+    static const unsigned parts[SCENARIO_VERB_COUNT] = {
+        [VERB_PROCESS_KILL] = INJECT_KILL,    [VERB_PROCESS_PAUSE] = INJECT_PAUSE,
+        [VERB_CLOCK_OFFSET] = INJECT_CLOCK,   [VERB_CLOCK_RATE] = INJECT_CLOCK,
+        [VERB_INDEX_DELAY] = INJECT_SETTINGS, [VERB_TRANSACTION_HOLD] = INJECT_SETTINGS};
+    uint64_t verbs = 0;
+    for (enum scenario_verb verb = 0; verb < SCENARIO_VERB_COUNT; verb++)
+        verbs |= verb_if(parts[verb] && inject_holder(inject, parts[verb], region, NULL), verb);
+    return verbs;
+}
+
 static uint64_t verbs_of_link(const struct cluster_link *link, uint64_t usual_delay_ms)
 {
     static const enum scenario_verb nearest[TOXIC_TYPE_COUNT] = {
@@ -155,14 +197,17 @@ void recorder_faults_update(struct recorder_faults *faults, const struct cluster
         like.regions = UINT64_C(1) << i;
         if (cluster->regions[i].state == REGION_STARTING)
             continue;
-        keep_to(faults, event, like, verbs_of_region(&cluster->regions[i]));
+        keep_to(faults, event, like,
+                verbs_of_region(&cluster->regions[i]) &
+                    ~verbs_held(faults->inject, &cluster->regions[i]));
         keep_to_api(faults, event, like, &cluster->regions[i].api.faults);
     }
     for (uint32_t i = 0; i < cluster->link_count; i++) {
         const struct cluster_link *link = &cluster->links[i];
         like.target = link->proxy->name;
         like.regions = UINT64_C(1) << link->from->index | UINT64_C(1) << link->to->index;
-        keep_to(faults, event, like, verbs_of_link(link, faults->usual_delay_ms[i]));
+        if (inject_holder(faults->inject, INJECT_LINK, link->from, link->to) == NULL)
+            keep_to(faults, event, like, verbs_of_link(link, faults->usual_delay_ms[i]));
     }
 }
 

@@ -3,14 +3,17 @@
 #define LIVE_MONITOR_RECORDER_FAULTS_H
 
 /* The faults of `tidemark up`. They are read from the cluster's state after each event, so it does
- * not matter which command begins or ends one: /reset ends a cut just as `link heal` does. */
+ * not matter which command begins or ends one: /reset ends a cut just as `link heal` does. Those
+ * of `tidemark fault` are noted by their ids, and the state that they cause is left out. */
 
+#include "chaos/inject/inject.h"
 #include "chaos/judge/outcome.h"
 #include "chaos/live/cluster/cluster.h"
 
 struct recorder_faults {
     const struct cluster *cluster;
-    struct outcome *record; /* the texts of its faults are ours, and not in its arena */
+    struct outcome *record;      /* the texts of its faults are ours, and not in its arena */
+    const struct inject *inject; /* of `tidemark fault` */
     uint64_t begun_count;
     uint64_t forgotten_ns; /* the latest end of a fault that had to make room */
     /* The delays of the configuration are no faults. By the link's place in the cluster. */
@@ -25,5 +28,9 @@ void recorder_faults_add_links(struct recorder_faults *faults);
 void recorder_faults_deinit(struct recorder_faults *faults);
 /* Begins and ends faults in the record, as of this event. */
 void recorder_faults_update(struct recorder_faults *faults, const struct cluster_event *event);
+/* Notes a fault of `tidemark fault`, and copies its texts. */
+void recorder_faults_begin(struct recorder_faults *faults, struct outcome_fault fault);
+/* `refused`: it turned out that the fault did not happen. */
+void recorder_faults_end(struct recorder_faults *faults, const char *id, bool refused);
 
 #endif

@@ -457,6 +457,15 @@ static void render_notes(json_t *status, struct buf *to)
         buf_printf(to, "\nNOTES\n%.*s", (int)notes.len, (const char *)notes.at);
 }
 
+void render_faults(json_t *answer, struct buf *to)
+{
+    size_t i;
+    json_t *fault;
+    json_array_foreach(json_object_get(answer, "faults"), i, fault)
+        buf_printf(to, "%s  %s  %s\n", json_get_text_or(fault, "id", ""),
+                   json_get_text_or(fault, "verb", ""), json_get_text_or(fault, "target", ""));
+}
+
 void render_status(json_t *status, struct buf *to)
 {
     json_t *groups = json_object_get(status, "groups");
@@ -465,6 +474,9 @@ void render_status(json_t *status, struct buf *to)
     json_t *replication = json_object_get(status, "replication");
     render_regions(json_object_get(status, "regions"), to);
     render_notes(status, to);
+    if (json_object_get(status, "faults") != NULL)
+        buf_append_text(to, "\nFAULTS\n");
+    render_faults(status, to);
     render_failing(json_object_get(status, "regions"), to);
     render_denied(json_object_get(status, "regions"), to);
     if (json_array_size(links) > 0) {

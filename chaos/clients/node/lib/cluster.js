@@ -121,6 +121,17 @@ class Cluster {
     return (await this.#send(method, path, body)).body;
   }
 
+  // ---- Faults of any kind
+
+  /** @type {api.Cluster['fault']} */
+  async fault(verb, keys = {}) {
+    const { id } = await this.request('POST', route(['faults']), { ...keys, do: verb });
+    const end = async () => {
+      await this.request('DELETE', route(['faults', id]));
+    };
+    return { id, end, [ASYNC_DISPOSE]: end };
+  }
+
   // ---- Links
 
   /**

@@ -5,7 +5,7 @@
         cluster.kill("us-east-1")
 """
 
-from ._cluster import Cluster
+from ._cluster import Cluster, Fault
 from ._error import TidemarkError
 from ._lambda import LambdaContext
 from ._report import Report
@@ -13,4 +13,4 @@ from ._start import attach, start
 from ._trigger import Delivery, Trigger
 
 __version__ = "0.3.0"
-__all__ = ["Cluster", "Delivery", "LambdaContext", "Report", "TidemarkError", "Trigger", "attach", "start"]
+__all__ = ["Cluster", "Delivery", "Fault", "LambdaContext", "Report", "TidemarkError", "Trigger", "attach", "start"]

@@ -34,6 +34,23 @@ def _require_exact(answer: Json) -> None:
         raise TidemarkError(f"The counts of writes are incomplete ({reasons}).", answer=answer)
 
 
+class Fault:
+    """Comes from `Cluster.fault`. As a context manager, it ends the fault at the end of the block."""
+
+    def __init__(self, cluster: Cluster, fault_id: str) -> None:
+        self._cluster, self.id = cluster, fault_id
+
+    def __enter__(self) -> Fault:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.end()
+
+    def end(self) -> None:
+        """Returns when the fault is over. It may be over already."""
+        self._cluster.request("DELETE", _route("faults", self.id))
+
+
 class Cluster:
     """Comes from `start` or `attach`. A method returns when its effect holds, and raises TidemarkError otherwise.
 
@@ -125,6 +142,13 @@ class Cluster:
         # With the defaults mode `auto` in the user's settings, botocore would ask EC2's metadata service.
         direct = Config(proxies={}, defaults_mode="legacy").merge(config or Config())
         return getattr(self._session, kind)(service, config=direct, **self.client_config(region))
+
+    # ---- Faults of any kind
+
+    def fault(self, verb: str, **keys: str | float | list[str] | None) -> Fault:
+        """Begins a fault by the verb and the keys that it has in a scenario. Write `from_` and `for_` for those two."""
+        members = {key.rstrip("_"): value for key, value in given(**keys).items()}
+        return Fault(self, self.request("POST", _route("faults"), {**members, "do": verb})["id"])
 
     # ---- Links
 

@@ -1,0 +1,264 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Begins every verb of `tidemark fault` on a running cluster, and looks for its effect from outside."""
+
+import json
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+from cluster import (DEADLINE, EUROPE, REGIONS, ROOT, USA, ApiError, Client, Cluster, ClusterTest, Unknown, main,
+                     wait_until)
+
+sys.path.insert(0, f"{ROOT}/chaos/clients/python")
+import tidemark  # noqa: E402
+
+LINK = {"from": USA, "to": EUROPE}
+THIRD = REGIONS[2]
+
+
+class Faults(ClusterTest):
+    def setUp(self):
+        self.table = "orders"
+        self.helper = tidemark.attach(self.cluster.control)
+        self.fault = self.helper.fault
+        self.addCleanup(self.helper.reset)
+
+    def region(self, name=USA):
+        return next(region for region in self.helper.request("GET", "/v1/regions") if region["name"] == name)
+
+    def link(self):
+        return next(link for link in self.helper.request("GET", "/v1/links") if LINK.items() <= link.items())
+
+    def own(self, path, name=USA):
+        return json.loads(self.client(name).http("GET", f"/tidemark/{path}")[2])
+
+    def held(self):
+        return [fault["verb"] for fault in self.helper.request("GET", "/v1/faults")["faults"]]
+
+    def reported(self):
+        page = self.helper.request("GET", "/v1/live-report?format=both")["html"]
+        rows = re.findall(r">F\d+ ([^<]+)</th><td[^>]*>([^<]+)</td><td>([^<]*)<", page)
+        self.assertEqual("No fault was injected" in page, not rows)
+        return [dict(zip(("id", "verb", "target"), row)) for row in rows]
+
+    def refusal(self, status, text, function, *arguments, **keys):
+        with self.assertRaises(tidemark.TidemarkError) as caught:
+            function(*arguments, **keys)
+        self.assertEqual(caught.exception.status, status, caught.exception)
+        self.assertIn(text, str(caught.exception))
+
+    def write(self):
+        return self.client().put(self.table, pk="a") is not None
+
+    def fails(self, function):
+        try:
+            function()
+        except (ApiError, Unknown) as error:
+            return getattr(error, "type", "no answer")
+        return None
+
+    def test_every_verb_has_its_effect(self):
+        self.cluster.make_global(self.table, (USA, EUROPE))
+        self.client().create("streamed", StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
+        self.client().put("streamed", pk="a")
+        here, base = {"region": USA}, {}
+
+        def toxics():
+            proxies = self.helper.request("GET", "/proxies").values()
+            return {toxic["type"] for proxy in proxies for toxic in proxy["toxics"]}
+
+        def hits():
+            return self.write() and self.own("faults")["faults"][0]["hits"]
+
+        def grown(name):
+            return lambda: self.write() and self.link()[name] > base[name]
+
+        def state(name):
+            return lambda: self.region()["state"] == name
+
+        def clock(name, value):
+            return lambda: self.own("status")["clock"][name] == value
+
+        def new_process():
+            return self.region()["pid"] not in (None, base["pid"])
+
+        def shards():
+            arn = self.client().describe("streamed")["LatestStreamArn"]
+            return self.client().call("DynamoDBStreams_20120810.DescribeStream", StreamArn=arn)
+
+        cases = {
+            "link.reset": (LINK, grown("blocked_connections")),
+            "link.delay": ({**LINK, "delay": "30ms"}, lambda: self.link()["delay_ms"] == 30),
+            "link.jitter": ({**LINK, "jitter": "5ms"}, lambda: "latency" in toxics()),
+            "link.bandwidth": ({**LINK, "rate": "1MB/s"}, lambda: "bandwidth" in toxics()),
+            "link.duplicate": ({**LINK, "percent": 100}, hits),
+            "link.reorder": ({**LINK, "percent": 100}, hits),
+            "link.loss": ({**LINK, "percent": 100}, hits),
+            "link.corrupt": ({**LINK, "percent": 100}, hits),
+            "replication.pause": (here, lambda: self.client().put(self.table, pk="held") is not None and
+                                  self.client(EUROPE).get(self.table, pk="held") is None and toxics()),
+            "link.blackhole": (LINK, grown("blocked_bytes")),
+            "link.cut": (LINK, lambda: self.link()["state"] == "cut"),
+            "link.flap": ({**LINK, "period": "200ms"}, lambda: self.link()["state"] == "up"),
+            "partition": ({"shape": "one", **here}, lambda: self.link()["state"] == "cut"),
+            "client.block": (here, lambda: self.fails(self.write) == "no answer"),
+            "api.error": (here, lambda: self.fails(self.write) == "InternalServerError"),
+            "api.throttle": ({**here, "operations": ["PutItem"]}, lambda: "Throughput" in self.fails(self.write)),
+            "clock.offset": ({**here, "offset": "5s"}, clock("offset_ms", 5000)),
+            "clock.step": ({**here, "offset": "-2s"}, clock("offset_ms", -2000)),
+            "clock.rate": ({**here, "ppm": 100}, clock("rate_ppm", 100)),
+            "clock.strobe": ({**here, "offset": "1s", "period": "200ms"}, clock("offset_ms", 1000)),
+            "index.delay": ({**here, "delay": "7ms"}, lambda: self.region()["index_delay_ms"] == 7),
+            "transaction.hold": ({**here, "delay": "8ms"}, lambda: self.region()["transaction_hold_ms"] == 8),
+            "stream.split": ({**here, "table": "streamed"}, lambda: "ParentShardId" in str(shards())),
+            "process.pause": (here, state("paused")),
+            "process.hiccup": ({**here, "period": "200ms"}, state("paused")),
+            "process.kill": (here, state("dead")),
+            "process.restart": ({**here, "down": "1ms"}, new_process),
+            "process.restart-loop": ({**here, "period": "1h", "down": "1ms"}, new_process),
+        }
+        for verb, (keys, effect) in cases.items():
+            base.update(self.link(), pid=self.region()["pid"])
+            with self.subTest(verb), self.fault(verb, **keys):
+                wait_until(f"{verb} has an effect", effect)
+            self.assertEqual((self.held(), toxics(), self.link()["state"]), ([], set(), "up"), verb)
+            self.assertTrue(self.write() and clock("offset_ms", 0)(), verb)
+        self.assertEqual([fault["verb"] for fault in self.reported()], list(cases))
+
+        enders = {"process.start": "process.kill", "process.resume": "process.pause", "clock.reset": "clock.step"}
+        for verb, other in enders.items():
+            self.fault(other, **cases[other][0])
+            self.fault(verb, **here)
+            self.assertEqual(self.held(), [], verb)
+            self.assertTrue(self.write() and clock("offset_ms", 0)(), verb)
+        listed = re.findall(r"^([a-z._-]+) .*\n(?:\[.*\n)?    [A-Z]", self.cluster.command("fault", "--help"), re.M)
+        self.assertEqual(set(listed), {*cases, *enders, "leader.kill", "leader.transfer"})
+
+    def test_leaders(self):
+        self.refusal(409, "no Region is known to lead", self.fault, "leader.kill")
+        self.cluster.make_strong(self.table)
+        wait_until("the table is led", self.write)
+
+        def leaders():
+            return {group["region"] for group in self.helper.status()["groups"] if group["leads"]}
+        heir = next(name for name in REGIONS if {name} != wait_until("it has leaders", leaders))
+        self.fault("leader.transfer", to=heir)
+        wait_until(f"{heir} leads", lambda: leaders() == {heir})
+        self.fault("leader.kill", table=self.table)
+        self.assertEqual(self.region(heir)["state"], "dead")
+
+    def test_the_command_and_all_that_show_a_fault(self):
+        words = ("fault", "api.error", f"region={USA}", "operations=PutItem,Query", "percent=50")
+        name = self.cluster.command(*words).strip()
+        line = f"{name}  api.error  {USA}\n"
+        self.assertEqual(self.cluster.command("fault", "list"), line)
+        self.assertIn(line, self.cluster.command("status"))
+        self.assertEqual([fault["id"] for fault in self.helper.request("GET", "/v1/console")["faults"]], [name])
+        self.cluster.command("fault", "end", "", status=2)
+        self.cluster.command("fault", "client.block", USA, status=2)
+        self.assertEqual(self.cluster.command("fault", "end", name), line)
+        self.assertEqual([(event["kind"], shlex.split(event["command"])) for event in
+                          self.helper.request("GET", "/v1/events?newest=2")["events"]],
+                         [("fault", ["tidemark", *words]), ("fault_over", ["tidemark", "fault", "end", name])])
+        self.assertEqual([fault["id"] for fault in self.reported()], [name])
+        self.assertNotIn("faults", self.helper.status())
+        self.fault("link.cut", from_=USA, to=EUROPE, for_="50ms")
+        wait_until("its time is over", lambda: not self.held() and self.link()["state"] == "up")
+
+    def test_a_kill_is_judged_as_that_of_the_old_command(self):
+        def judge(kill):
+            self.cluster.make_global(self.table, (USA, EUROPE))
+            self.helper.isolate(USA)
+            self.cluster.client(USA, through_door=True).put(self.table, pk="alone")
+            kill()
+            seen = [(fault["verb"], fault["target"]) for fault in self.reported()]
+            lost = [write["key"] for write in self.helper.lost(partial=True)]
+            self.helper.reset()
+            return seen, lost
+        old = judge(lambda: self.helper.kill(USA))
+        self.assertEqual(len(old[1]), 1)
+        self.assertEqual(judge(lambda: self.fault("process.kill", region=USA)), old)
+
+    def test_refusals(self):
+        for verb, keys, text in (
+                ("client.blok", {}, "did you mean 'client.block'"), ("client.block", {}, "needs the key 'region'"),
+                ("disk.full", {"region": USA}, "only for scenarios"), ("heal-all", {}, "tidemark fault end"),
+                ("link.cut", {**LINK, "id": "x"}, "only for scenarios"), ("link.cut", {"a": "b" * 2048}, "2048 bytes"),
+                ("process.kill", {"region": USA, "lose_unsynced": True}, "only for scenarios"),
+                ("process.restart", {"region": USA, "down": "11s"}, "at most 10 s")):
+            self.refusal(400, text, self.fault, verb, **keys)
+        self.refusal(400, "expected", self.helper.request, "POST", "/v1/faults")
+        self.refusal(404, "no fault has this id", self.helper.request, "DELETE", "/v1/faults/live-99999")
+        self.refusal(409, "had no effect", self.fault, "stream.split", region=USA, table="absent")
+        self.assertEqual(self.reported(), [])
+        for _ in range(32):
+            self.fault("api.error", region=USA)
+        self.refusal(409, "the limit", self.fault, "api.error", region=USA)
+        self.assertEqual(len(self.helper.request("DELETE", "/v1/faults")["faults"]), 32)
+
+    def test_old_commands_and_faults_do_not_undo_each_other(self):
+        helper = self.helper
+        for verb, keys, old, undo in (
+                ("link.cut", LINK, lambda: helper.cut(USA, EUROPE), lambda: helper.heal(USA, EUROPE)),
+                ("process.kill", {"region": USA}, lambda: helper.kill(USA), lambda: helper.restart(USA)),
+                ("process.pause", {"region": USA}, lambda: helper.pause(USA), lambda: helper.resume(USA)),
+                ("clock.step", {"region": USA, "offset": "1s"}, lambda: helper.set_clock(USA, offset_ms=9),
+                 lambda: helper.set_clock(USA, offset_ms=0))):
+            with self.fault(verb, **keys) as fault:
+                self.refusal(409, f"tidemark fault end {fault.id}", undo)
+            old()
+            self.refusal(409, "`tidemark ", self.fault, verb, **keys)
+            undo()
+        with self.fault("link.blackhole", **LINK):
+            self.refusal(409, "holds there", helper.request, "POST", "/reset")
+            helper.cut(EUROPE, USA)
+        helper.set_clock(USA, offset_ms=9)
+        helper.fail_api(USA)
+        self.fault("process.restart", region=USA, down="1ms")
+        self.fault("api.throttle", region=USA).end()
+        self.assertEqual(self.own("status")["clock"]["offset_ms"], 9)
+        self.assertEqual(self.fails(self.write), "InternalServerError")
+
+    def test_a_reset_ends_them(self):
+        stale = self.fault("client.block", region=USA)
+        self.fault("process.hiccup", region=EUROPE, period="100ms")
+        self.fault("link.cut", **LINK)
+        with ThreadPoolExecutor() as pool:
+            waiting = pool.submit(self.fault, "process.restart", region=THIRD, down="10s")
+            wait_until("the restart has begun", lambda: "process.restart" in self.held())
+            self.helper.reset()
+            self.refusal(503, "reset", waiting.result)
+        self.assertEqual((self.held(), self.reported(), self.link()["state"]), ([], [], "up"))
+        for name in REGIONS:
+            self.cluster.client(name, through_door=True).call("ListTables")
+        self.fault("link.cut", **LINK)
+        stale.end()
+        self.assertEqual(self.held(), ["link.cut"])
+
+    def test_a_region_on_demand_and_a_stop(self):
+        with Cluster((USA,)) as cluster:
+            helper, late = tidemark.attach(cluster.control), Client(EUROPE, cluster.front)
+            helper.fault("process.hiccup", region=USA, period="100ms")
+            late.call("ListTables")
+            helper.fault("client.block", region=EUROPE)
+            self.assertIsNotNone(self.fails(lambda: late.call("ListTables")))
+
+    @unittest.skipUnless(shutil.which("node"), "node is not installed")
+    def test_the_helper_for_node(self):
+        script = """(async () => {
+            const cluster = await require(process.argv[1]).attach(process.argv[2]);
+            await cluster.fault('client.block', { region: 'us-east-1', for: '1h' });
+            await (await cluster.fault('api.error', { region: 'all', percent: 12.5 })).end();
+        })()"""
+        subprocess.run(["node", "-e", script, f"{ROOT}/chaos/clients/node", self.cluster.control], check=True,
+                       timeout=DEADLINE)
+        self.assertEqual((self.held(), len(self.reported())), (["client.block"], 2))
+
+
+if __name__ == "__main__":
+    main()

@@ -212,12 +212,13 @@ static void follow(struct fault_api *api, struct live_fault *fault)
 
 static bool is_awaited(struct fault_api *api, const struct ending *ending)
 {
-    list_each(
-        link, spare,
-        &api->faults) for (size_t i = 0; i < json_array_size(ending->faults);
-                           i++) if (strcmp(json_get_text(json_array_get(ending->faults, i), "id"),
-                                           container_of(link, struct live_fault, link)->id) ==
-                                    0) return true;
+    list_each(link, spare, &api->faults)
+    {
+        const char *id = container_of(link, struct live_fault, link)->id;
+        for (size_t i = 0; i < json_array_size(ending->faults); i++)
+            if (json_has_text(json_array_get(ending->faults, i), "id", id))
+                return true;
+    }
     return false;
 }
 

@@ -3,6 +3,7 @@
 #include "chaos/access/claim.h"
 
 #include <ctype.h>
+#include <strings.h>
 
 #include "chaos/access/option.h"
 #include "conflict/base/alloc.h"
@@ -158,6 +159,34 @@ static bool has_word(const char *cell, const char *words)
     return false;
 }
 
+/* Whether the cell has a test without a name, as in "SK > a AND < b", or one without a value, as in
+ * "PK = any". */
+static bool has_loose_test(const char *cell)
+{
+    for (const char *at = cell; *at != 0; at++) {
+        bool joined = strncasecmp(at, " and ", 5) == 0;
+        if (!joined && *at != '=')
+            continue;
+        char word[PATTERN_WORD_MAX];
+        const char *next = joined ? at + 5 : at + 1 + (at[1] == ' ');
+        size_t len = 0;
+        while (len < PATTERN_WORD_MAX && next[len] != 0 && !strchr(" ,;(", next[len]))
+            len++;
+        pattern_fold(bytes_make(next, len), word);
+        if (!joined && (strncasecmp(next, "n/a", 3) == 0 ||
+                        (isalpha((unsigned char)*next) && islower((unsigned char)next[1]) &&
+                         len == 3 && pattern_among(word, " any all "))))
+            return true;
+        if (joined &&
+            (*next == '>' || (*next == '<' && !isalpha((unsigned char)next[1])) ||
+             (next[len] == ' ' &&
+              pattern_among(
+                  word, " begins beginswith starts startswith ends endswith contains between "))))
+            return true;
+    }
+    return false;
+}
+
 static void read_key(const char *cell, const char *role, struct arena *arena,
                      struct key_condition *to)
 {
@@ -165,7 +194,7 @@ static void read_key(const char *cell, const char *role, struct arena *arena,
         return;
     size_t len = strlen(cell);
     bool wildcard = len > 1 && (strchr("*%", *cell) || cell[len - 1] == '%');
-    to->has_foreign_test |= wildcard || has_word(cell, FOREIGN_TESTS);
+    to->has_foreign_test |= wildcard || has_word(cell, FOREIGN_TESTS) || has_loose_test(cell);
     to->has_or |= has_word(cell, " or ");
     condition_read_key(cell, role, arena, to);
 }
@@ -207,8 +236,10 @@ struct claim claim_read(const struct access_pattern *pattern, struct arena *aren
         read_words(table, arena, &claim);
     if (!pattern_is_blank(cells[COLUMN_KEY_CONDITION]))
         condition_read(cells[COLUMN_KEY_CONDITION], arena, &claim.condition);
-    if (claim.condition.count > 0 && claim.condition.has_prose && !claim.condition.of_select)
-        claim.condition.has_foreign_test = has_word(cells[COLUMN_KEY_CONDITION], FOREIGN_TESTS);
+    if (claim.condition.count > 0 && !claim.condition.of_select)
+        claim.condition.has_foreign_test =
+            has_loose_test(cells[COLUMN_KEY_CONDITION]) ||
+            (claim.condition.has_prose && has_word(cells[COLUMN_KEY_CONDITION], FOREIGN_TESTS));
     read_key(cells[COLUMN_PARTITION_KEY], "PK", arena, &claim.condition);
     read_key(cells[COLUMN_SORT_KEY], "SK", arena, &claim.condition);
     if (claim.search && is_filled(cells[COLUMN_FILTER], arena))

@@ -174,7 +174,8 @@ static enum term_test take_operands(const char **at, const struct test_spelling 
 {
     const char *after = *at;
     const struct test_spelling *second = spelling->test == TERM_EQUAL ? take_test(&after) : NULL;
-    if (second && isalpha((unsigned char)second->text[0])) {
+    if (second && isalpha((unsigned char)second->text[0]) &&
+        (second->test != TERM_IN || *skip_spaces(after) == '(')) {
         spelling = second;
         *at = after;
     }
@@ -459,8 +460,6 @@ void condition_read_key(const char *text, const char *role, struct arena *arena,
     to->terms[to->count - 1].optional = negated;
     to->has_not |= negated;
 }
-
-/* ---- Writing ---- */
 
 void condition_write_json(struct bytes json, struct buf *to)
 {

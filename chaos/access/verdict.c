@@ -94,7 +94,8 @@ static struct fit fit_words(const struct access_pattern *pattern, const struct c
     if (condition->has_foreign_test)
         return (struct fit){
             .served = BY_UNKNOWN,
-            "A key is tested in words that DynamoDB lacks; use =, <, >, BETWEEN or begins_with."};
+            "A test of a key is not understood; write it as name = value, with <, >, "
+            "BETWEEN or begins_with."};
     if (claim->search)
         return fit_search_words(condition);
     if (claim_is_of_item(claim) && !claim->item_write && claim->of_index && !claim->of_table)

@@ -327,6 +327,14 @@ static void the_manifest_of_the_cdk_gives_each_stack_its_region(void **state)
     write_file("out/B.assets.json", bytes_literal("{}"), false);
     assert_tables("out", NULL, "eu-central-1 eu-central-1 ");
     assert_tables("out/Old.template.json", NULL, "us-east-1 ");
+    write_file(
+        "out/manifest.json",
+        bytes_literal(
+            "{\"artifacts\": {\"B\": {\"environment\": \"aws://1/eu-west-1\", \"properties\": "
+            "{\"templateFile\": \"B.template.json\"}, \"metadata\": {\"/B\": [{\"type\": "
+            "\"aws:cdk:asset\", \"data\": {\"path\": \"Z.nested.template.json\"}}]}}}}"),
+        false);
+    assert_tables("out", NULL, "eu-west-1 ");
     write_file("out/manifest.json", bytes_literal("{"), false);
     assert_tables("out", NULL,
                   "out/manifest.json: cannot be read: it is not JSON of at most 16 MiB\n");

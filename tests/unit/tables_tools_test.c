@@ -261,6 +261,7 @@ static void states_and_plans_of_terraform_are_read(void **state)
         {TF_OWN_PROVIDER("r: {references: [var.s]}", "{references: [var.r]}"), "<dogs eu-west-1>"},
         {TF_OWN_PROVIDER("r: {references: [each.key]}", "{}"), "does not tell its region"},
         {TF_OWN_PROVIDER("r: {constant_value: prod}", "{}"), "does not tell its region"},
+        {TF_STATE(TF_TABLE("restore_source_name: cats")), "left out: the items of the table"},
         {TF_OWN_PROVIDER("", "{}"), "<dogs us-east-2>"},
         {TF_PLAN("local.r", TF_TABLE("")), "'module.m[0].aws_dynamodb_table.x.region=VALUE'"},
         {TF_PLAN("var.r", TF("table", TF_KEY)), "does not tell its name"},

@@ -63,6 +63,14 @@ static bool add_stack(struct table_plans *plans, const char *folder, const char 
     {
         json_object_set(to->stacks, text_in(asset, "source", "path"), nested);
     }
+    json_t *entries; /* the CDK 1 has its assets in the manifest */
+    json_object_foreach(json_object_get(stack, "metadata"), hash, entries)
+    {
+        for (size_t i = 0; i < json_array_size(entries); i++)
+            if (json_has_text(json_array_get(entries, i), "type", "aws:cdk:asset"))
+                json_object_set(to->stacks, text_in(json_array_get(entries, i), "data", "path"),
+                                nested);
+    }
     json_object_set_new(to->stacks, file,
                         json_pack("{s:s*, s:s*}", "name",
                                   !to->of_stage ? NULL

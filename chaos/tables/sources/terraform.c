@@ -284,6 +284,9 @@ static struct resource *find_owner(struct terraform *terraform, const struct res
 static void translate_table(struct terraform *terraform, struct resource *resource)
 {
     const char *name = find_value(terraform, resource, "name");
+    if (*json_get_text_or(resource->values, "restore_source_name", "") != 0 ||
+        *json_get_text_or(resource->values, "restore_source_table_arn", "") != 0)
+        note(terraform, resource, "left out: the items of the table that it is restored from");
     if (name == NULL || resource->region == NULL) {
         fail_unknown(terraform, resource, name == NULL ? "name" : "region");
         return;

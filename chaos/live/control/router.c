@@ -206,7 +206,8 @@ void router_refuse_verb(struct control_request *request)
     uint32_t last = request->path_len - 1;
     json_t *choices = json_object();
     for (const struct route *route = routes; route < request->route; route++)
-        if (bytes_is(router_segment(route, 1), nouns) && router_segment(route, last).at != NULL)
+        if (bytes_is(router_segment(route, 1), nouns) && router_segment(route, last).at != NULL &&
+            strcmp(route->method, request->route->method) == 0)
             add_choice(choices, router_segment(route, last));
     control_refuse(request, 404, "'%.32s' can't be done to a %.*s: expected %s",
                    request->path[last], (int)strlen(nouns) - 1, nouns,
@@ -222,7 +223,8 @@ static void refuse_method(struct control_request *request)
     }
     json_t *choices = json_object();
     for (const struct route *route = routes; route < routes + route_count; route++)
-        if (matches(route, request))
+        if (matches(route, request) &&
+            (route == request->route || !(route->flags & ROUTE_UNLISTED)))
             add_choice(choices, bytes_text(route->method));
     control_refuse(request, 405, "method not allowed: expected %s", join_choices(choices, &text));
 }

@@ -8,8 +8,8 @@
  *
  *     aim -> begin -> step, step, ... -> end -> remove
  *
- * A kill or a pause strikes a process, so it holds only the Regions where it found one. A Region
- * stays dead, or paused, until the last fault that holds it has released it. */
+ * A kill or a pause strikes a process, so it holds only the Regions where it found one. A second
+ * kill finds none. A Region stays paused until the last pause has released it. */
 
 #include "chaos/scenario/scenario.h"
 #include "conflict/base/list.h"

@@ -15,7 +15,8 @@
  *      strong_apply.c  entries into items, in order
  *      strong_read.c   barriers before strong reads
  *      strong_history.c  the entry that begins the history
- *      strong_snapshot.c
+ *      strong_outgoing.c  sends a snapshot
+ *      strong_snapshot.c  receives one
  *      strong_net.c    streams, relay, bundles of frames */
 
 #include "region/data/batch.h"

@@ -47,6 +47,7 @@ enum inject_part {
     INJECT_PAUSE = 1 << 2,
     INJECT_CLOCK = 1 << 3,
     INJECT_SETTINGS = 1 << 4,
+    INJECT_CLIENTS = 1 << 5, /* no obstacle: a Region keeps the rules of `tidemark api` apart */
     INJECT_PROCESS = INJECT_KILL | INJECT_PAUSE
 };
 

@@ -79,7 +79,7 @@ static unsigned part_of(enum scenario_verb verb)
         return 0;
     return info->target == TARGET_CLOCK     ? INJECT_CLOCK
            : info->target == TARGET_ITEMS   ? INJECT_SETTINGS
-           : info->target == TARGET_CLIENTS ? 0 /* a Region keeps those of `tidemark api` apart */
+           : info->target == TARGET_CLIENTS ? INJECT_CLIENTS
                                             : INJECT_LINK;
 }
 

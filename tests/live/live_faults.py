@@ -224,6 +224,16 @@ class Faults(ClusterTest):
         self.assertEqual(self.own("status")["clock"]["offset_ms"], 9)
         self.assertEqual(self.fails(self.write), "InternalServerError")
 
+    def test_old_commands_name_a_fault_that_goes_on(self):
+        errors, cut = self.fault("api.error", region=USA), self.fault("link.cut", **LINK)
+        self.assertIn(f"`tidemark fault end {errors.id}`", self.cluster.command("api", "heal", USA))
+        self.assertIn(f"`tidemark fault end {cut.id}`", self.cluster.command("region", "rejoin", USA))
+
+    def test_a_pause_ends_with_its_process(self):
+        self.fault("process.pause", region=USA)
+        self.fault("process.restart", region=USA, down="1ms")
+        wait_until("no fault is listed", lambda: self.held() == [])
+
     def test_a_reset_ends_them(self):
         stale = self.fault("client.block", region=USA)
         self.fault("process.hiccup", region=EUROPE, period="100ms")
@@ -245,6 +255,9 @@ class Faults(ClusterTest):
             helper, late = tidemark.attach(cluster.control), Client(EUROPE, cluster.front)
             helper.fault("process.hiccup", region=USA, period="100ms")
             late.call("ListTables")
+            with helper.fault("replication.pause", region=USA) as pause:
+                self.refused("UnrecognizedClientException", f"fault end {pause.id}", Client("us-west-2", cluster.front).call, "ListTables")
+            Client("us-west-2", cluster.front).call("ListTables")
             helper.fault("client.block", region=EUROPE)
             self.assertIsNotNone(self.fails(lambda: late.call("ListTables")))
 

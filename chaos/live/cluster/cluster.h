@@ -126,6 +126,7 @@ struct cluster {
     bool keeps_rows;            /* a baseline has been begun (store_action.h) */
     struct survey *survey;      /* access_api.h; NULL: no watch runs */
     uint64_t survey_began_ns;
+    const char *closed_by; /* the id of a fault that a new Region would get around; NULL: none */
     bool stopping, killing, resetting;
     bool before_ready; /* of `up`, which then ends if a Region can't start */
     uv_timer_t stop_timer;

@@ -187,6 +187,10 @@ static bool may_add(const struct cluster *cluster, uint16_t region, struct buf *
                    "it is forgotten; to use it again, name it in --regions and run `tidemark "
                    "region restart %s --empty`",
                    region_id_name(region));
+    else if (cluster->closed_by != NULL)
+        buf_printf(error,
+                   "the fault %s would not hold on its links: `tidemark fault end %s` ends it",
+                   cluster->closed_by, cluster->closed_by);
     else if (cluster->region_count == CLUSTER_MAX)
         buf_printf(error, "a cluster has at most %d Regions, witnesses included", CLUSTER_MAX);
     else

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/inject/inject.h"
 #include "chaos/live/cluster/traffic.h"
 #include "chaos/live/control/console.h"
 #include "chaos/live/control/routes.h"
@@ -168,7 +169,7 @@ void cluster_api_wipe(struct control_request *request)
 }
 
 /* Rejoining undoes isolating and nothing else, so it says what else keeps links cut. */
-static json_t *cut_links(const struct region_process *region)
+static json_t *cut_links(const struct region_process *region, const struct inject *inject)
 {
     const struct cluster *cluster = region->cluster;
     json_t *cut = json_array();
@@ -176,8 +177,10 @@ static json_t *cut_links(const struct region_process *region)
         const struct cluster_link *link = &cluster->links[i];
         if ((link->from != region && link->to != region) || link_is_up(link))
             continue;
-        json_array_append_new(cut, json_pack("{s:s, s:s, s:o}", "from", link->from->name, "to",
-                                             link->to->name, "held_by", held_by(link)));
+        json_array_append_new(cut,
+                              json_pack("{s:s, s:s, s:o, s:s*}", "from", link->from->name, "to",
+                                        link->to->name, "held_by", held_by(link), "fault",
+                                        inject_holder(inject, INJECT_LINK, link->from, link->to)));
     }
     return cut;
 }
@@ -195,7 +198,7 @@ void cluster_api_isolate(struct control_request *request)
     json_object_set_new(json, "effective_ms", json_integer((json_int_t)loop->wall_ms));
     json_object_set_new(json, "effective_mono_ns", json_integer((json_int_t)loop->mono_ns));
     if (!isolated)
-        json_object_set_new(json, "cut", cut_links(region));
+        json_object_set_new(json, "cut", cut_links(region, request->control->faults.inject));
     control_reply(request, json);
 }
 

@@ -6,6 +6,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
 #include "chaos/base/text/text.h"
+#include "chaos/inject/inject.h"
 #include "chaos/live/control/region_ask.h"
 #include "chaos/live/control/routes.h"
 #include "chaos/live/render/render.h"
@@ -74,11 +75,21 @@ void region_api_setting(struct control_request *request)
 
 /* ---- Errors of the API ---- */
 
+/* `tidemark fault` may strike the same requests. */
+static json_t *describe_faults(const struct control_request *request)
+{
+    const char *id =
+        inject_holder(request->control->faults.inject, INJECT_CLIENTS, request->region, NULL);
+    json_t *json = cluster_api_region(request->region);
+    json_object_set_new(json, "fault", json_string(id));
+    return json;
+}
+
 static void on_faults_sent(struct cluster_wait *wait, bool answered)
 {
     struct control_request *request = container_of(wait, struct control_request, region_wait);
     if (answered)
-        control_reply(request, cluster_api_region(request->region));
+        control_reply(request, describe_faults(request));
     else
         control_refuse(request, 503,
                        "region %s gave no answer, so the change may not hold yet: ask again",
@@ -106,7 +117,7 @@ static void note_faults(const struct control_request *request, const struct regi
         return;
     }
     struct buf lines cleanup(buf_deinit) = {0};
-    json_t *json cleanup(json_release) = cluster_api_region(region);
+    json_t *json cleanup(json_release) = describe_faults(request);
     render_api_faults(json, &lines);
     const char *text = buf_text(&lines);
     control_note(request, "api", region, "%.*s.", (int)strcspn(text, "\n"), text);

@@ -83,6 +83,19 @@ static void note(struct fault_api *api, const struct live_fault *fault, bool ove
                fault->record.target);
 }
 
+/* A fault has the links that there were at its start. These two kinds speak of all links. */
+static void close_to_new_regions(struct fault_api *api)
+{
+    api->control->cluster->closed_by = NULL;
+    list_each(link, spare, &api->faults)
+    {
+        const struct live_fault *fault = container_of(link, struct live_fault, link);
+        enum scenario_target target = scenario_verb_target(fault->spec.verb);
+        if (target == TARGET_REPLICATION || target == TARGET_PARTITION)
+            api->control->cluster->closed_by = fault->id;
+    }
+}
+
 /* ---- Beginning ---- */
 
 /* False: the request has been refused. */
@@ -135,6 +148,7 @@ static void begin(struct fault_api *api, struct control_request *request)
     api->control->fault_count++;
     api->count++;
     list_append(&api->faults, &fault->link);
+    close_to_new_regions(api);
     fault->request = request;
     fault->command = request_command_write(request);
     fault->since_ms = api->control->cluster->loop->wall_ms;
@@ -180,6 +194,7 @@ static void finish(struct fault_api *api, struct live_fault *fault)
     bool failed = verb->lasting == VERB_ONCE && !fault->record.effective;
     recorder_faults_end(api->recorder, fault->id, failed && !(verb->flags & VERB_KILLS));
     list_remove(&fault->link);
+    close_to_new_regions(api);
     api->count--;
     note(api, fault, true);
     if (fault->request != NULL && failed)
@@ -192,6 +207,15 @@ static void finish(struct fault_api *api, struct live_fault *fault)
 
 /* ---- Waiting ---- */
 
+/* A pause ends with the processes that it has stopped. */
+static bool is_spent(const struct cluster *cluster, const struct live_fault *fault)
+{
+    for (uint64_t rest = fault->record.regions; rest != 0; rest &= rest - 1)
+        if (cluster->regions[__builtin_ctzll(rest)].state == REGION_PAUSED)
+            return false;
+    return fault->spec.verb == VERB_PROCESS_PAUSE && fault->request == NULL;
+}
+
 static void follow(struct fault_api *api, struct live_fault *fault)
 {
     const struct cluster *cluster = api->control->cluster;
@@ -200,6 +224,8 @@ static void follow(struct fault_api *api, struct live_fault *fault)
         inject_undo(api->inject, fault->id); /* fault_api_close answers */
     } else if (fault->record.to_ns != 0) {
         finish(api, fault);
+    } else if (is_spent(cluster, fault)) {
+        inject_undo(api->inject, fault->id);
     } else if (fault->request != NULL && inject_holds(api->inject, fault->id)) {
         control_reply(steal(&fault->request), describe(fault));
     } else if (fault->request != NULL && late &&
@@ -293,6 +319,7 @@ struct fault_api *fault_api_open(struct control *control, struct door *door, str
 void fault_api_close(struct fault_api *api)
 {
     api->control->faults = (struct control_faults){0};
+    api->control->cluster->closed_by = NULL;
     api->recorder->inject = NULL;
     inject_free(api->inject);
     for (struct list *link; (link = list_take(&api->faults)) != NULL;) {

@@ -125,6 +125,8 @@ static void render_cut(json_t *links, struct buf *to)
         buf_printf(to, "  %s -> %s is still cut: `tidemark ", from, other);
         if (held_by != NULL)
             buf_printf(to, "region rejoin %s", held_by);
+        else if (json_get_text(link, "fault") != NULL)
+            buf_printf(to, "fault end %s", text(link, "fault"));
         else
             buf_printf(to, "link heal %s %s", from, other);
         buf_append_text(to, "` ends that\n");
@@ -167,7 +169,11 @@ void render_api_faults(json_t *region, struct buf *to)
 {
     size_t i, j;
     json_t *faults = json_object_get(region, "api_faults"), *fault, *operation;
-    if (json_array_size(faults) == 0)
+    if (json_get_text(region, "fault") != NULL)
+        buf_printf(to,
+                   "%s: the fault %s still strikes its clients: `tidemark fault end %s` ends it\n",
+                   text(region, "name"), text(region, "fault"), text(region, "fault"));
+    else if (json_array_size(faults) == 0)
         buf_printf(to, "%s: no API errors are set\n", text(region, "name"));
     json_array_foreach(faults, i, fault)
     {

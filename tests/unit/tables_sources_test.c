@@ -398,6 +398,7 @@ static void the_manifest_of_a_stage_names_each_stack(void **state)
     plans_init(&plans, region_id_find(bytes_literal("us-east-1")));
     assert_true(sources_read(&sources, &plans, &error));
     assert_string_equal(plans.first->name, "tidemark");
+    assert_non_null(strstr(buf_text(&plans.notes), "Top.template.json:1: AWS::StackName: it is"));
     assert_string_equal(plans.first->next->name, "Two");
     assert_string_equal(plans.last->name, "One");
     assert_int_equal(rename("two/s", "two/assembly-s"), 0);

@@ -454,9 +454,21 @@ static void a_short_logical_id_makes_a_valid_name(void **state)
     assert_string_equal(plan->next->logical_id, "Db");
 }
 
+static void a_simple_table_takes_its_encryption_from_the_globals(void **state)
+{
+    (void)state;
+    struct reading reading cleanup(reading_deinit);
+    const struct table_plan *plan =
+        read_good(&reading, "Globals: {SimpleTable: {SSESpecification: {SSEEnabled: true}}}\n"
+                            "Resources: {Simple: {Type: 'AWS::Serverless::SimpleTable'}}\n");
+    assert_json(json_object_get(plan->create, "SSESpecification"),
+                "{'Enabled':true,'SSEType':'KMS'}");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_simple_table_takes_its_encryption_from_the_globals),
         cmocka_unit_test(a_description_becomes_a_request),
         cmocka_unit_test(descriptions_of_replicas_are_one_table),
         cmocka_unit_test(functions_are_evaluated),

@@ -119,6 +119,15 @@ static void read_recovery(struct definition *definition, const struct node *map,
         replica->recovery_days = (uint32_t)days;
 }
 
+/* SAM's Globals give each SimpleTable its default. */
+static const struct node *find_encryption(struct definition *definition, const struct node *map)
+{
+    if (node_find(map, "SSESpecification") == NULL &&
+        node_has_text(node_find(definition->resource, "Type"), "AWS::Serverless::SimpleTable"))
+        map = node_find(node_find(definition->scope->root, "Globals"), "SimpleTable");
+    return definition_member(definition, map, "SSESpecification", NODE_MAP);
+}
+
 /* Reads the table's members for its own Region, and a replica's members for that replica. */
 static void read_own_settings(struct definition *definition, const struct node *map,
                               struct replica_plan *replica)
@@ -137,8 +146,7 @@ static void read_own_settings(struct definition *definition, const struct node *
                   replica);
     definition_read_policies(definition, map, replica);
     definition_read_insights(definition, map, replica);
-    const struct node *encryption =
-        definition_member(definition, map, "SSESpecification", NODE_MAP);
+    const struct node *encryption = find_encryption(definition, map);
     definition_check_keys(definition, encryption, of_encryption, array_len(of_encryption));
     const struct node *const keys[] = {
         node_find(map, "KMSMasterKeyId"), node_find(encryption, "KMSMasterKeyId"),
@@ -286,7 +294,7 @@ void definition_read_encryption(struct definition *definition)
 {
     struct table_plan *plan = definition->plan;
     const struct node *table = definition->table;
-    const struct node *wanted = definition_member(definition, table, "SSESpecification", NODE_MAP);
+    const struct node *wanted = find_encryption(definition, table);
     const char *status = definition_text(definition, node_find(table, "SSEDescription"), "Status");
     uint32_t keys = 0;
     for (uint32_t i = 0; i < plan->replica_count; i++)

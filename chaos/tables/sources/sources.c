@@ -123,7 +123,8 @@ static bool read_table_file(struct table_plans *plans, const char *path, const j
 {
     struct buf text cleanup(buf_deinit) = {0};
     const json_t *known = json_object_get(stacks, name_of(path));
-    const struct table_stack stack = {json_get_text(known, "name"), json_get_text(known, "region")};
+    const struct table_stack stack = {json_get_text(known, "name"), json_get_text(known, "region"),
+                                      known != NULL};
     return text_file_read(path, TABLE_FILE_BYTES_MAX, &text, error) &&
            table_file_read(plans, path, buf_view(&text), &stack, error);
 }

@@ -112,7 +112,8 @@ static void check_other_resource(struct reader *reader, struct table_plans *plan
     const struct node *type = node_find(resource, "Type");
     if ((node_has_text(type, "AWS::CloudFormation::Stack") ||
          node_has_text(type, "AWS::Serverless::Application")) &&
-        node_find(node_find(resource, "Properties"), "Parameters") != NULL)
+        node_find(node_find(resource, "Properties"), "Parameters") != NULL &&
+        strstr(resource->key, "awscdk") == NULL) /* the CDK's own helpers have no tables */
         plans_note_at(plans, reader->file, resource->line, resource->key,
                       "a nested stack's Parameters are not passed on: give them with --parameters");
     const char *meant =
@@ -267,6 +268,9 @@ bool table_file_read(struct table_plans *plans, const char *file, struct bytes t
     }
     for (uint32_t i = 0; i < count; i++)
         read_document(&reader, &scope, documents[i]);
+    if (scope.named_stack && stack != NULL && stack->of_cdk && stack->name == NULL)
+        plans_note_at(plans, file, documents[0]->line, "AWS::StackName",
+                      "it is \"tidemark\" here: give the stack's name with --parameters");
     if (reader.errors == 0 && template_exhausted(&scope))
         reader_fail(&reader, documents[0], TEMPLATE_EXHAUSTED);
     return reader.errors == 0;

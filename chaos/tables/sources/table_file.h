@@ -13,6 +13,7 @@ enum { TABLE_FILE_BYTES_MAX = 16 << 20 }; /* CloudFormation takes 1 MB */
 /* The stack that a template is deployed as. NULL: that is not known. */
 struct table_stack {
     const char *name, *region;
+    bool of_cdk;
 };
 
 /* Adds the file's tables, which may be none. `stack` may be NULL. False: each line of `error` is

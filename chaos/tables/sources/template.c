@@ -241,8 +241,9 @@ static const struct node *parameter_value(struct template_scope *scope, const st
 }
 
 /* NULL: the name is no pseudo parameter with a fixed value. */
-static const char *pseudo_value(const struct template_scope *scope, const char *name)
+static const char *pseudo_value(struct template_scope *scope, const char *name)
 {
+    scope->named_stack |= strcmp(name, "AWS::StackName") == 0;
     const struct region_partition *partition = region_id_partition(scope->region);
     const char *const pseudo[][2] = {
         {"AWS::Region", region_id_name(scope->region)}, {"AWS::Partition", partition->name},

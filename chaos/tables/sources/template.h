@@ -25,6 +25,7 @@ struct template_scope {
     const struct node *root;   /* NULL: the document is no template, and has no functions */
     uint16_t region;           /* AWS::Region */
     const char *stack_region;  /* AWS::Region unless the user gives one; may be NULL */
+    bool named_stack;          /* stack_name has been used */
     const char *stack_name;    /* AWS::StackName likewise */
     const struct node *stack_parameters; /* of ParameterKey and ParameterValue; may be NULL */
     uint32_t depth, steps;

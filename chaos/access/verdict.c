@@ -100,7 +100,8 @@ static struct fit fit_words(const struct access_pattern *pattern, const struct c
         return fit_search_words(condition);
     if (claim_is_of_item(claim) && !claim->item_write && claim->of_index && !claim->of_table)
         return (struct fit){.served = BY_NOTHING, "GetItem cannot read an index; use Query."};
-    if (claim_is_of_item(claim) && claim->index && !claim->of_table && cells[COLUMN_PARTITION_KEY])
+    if (claim_is_of_item(claim) && claim->item_write && claim->index && !claim->of_table &&
+        cells[COLUMN_PARTITION_KEY])
         return (struct fit){.served = BY_UNKNOWN,
                             "Only a Query or Scan can use an index; name the table, and its key."};
     if (claim->consistent && claim->global && !claim->local && !claim_is_of_item(claim))

@@ -210,6 +210,7 @@ static const char *const rows_by_key[][2] = {
     {"Base table | GetItem | PK=a | SK=N/A", "unknown"},
     {"Base table | Query | PK = any", "unknown"},
     {"Base table | Query | PK=IN PROGRESS", "key"},
+    {"GSI-1 | GetItem | a | b", "nothing!"},
     {"GSI-1 | DeleteItem | a | b", "unknown"},
     {"Base table | Query | a | | Select=COUNT, PageSize=20, Order = DESC", "key"},
     {"Base table | Query | a | | Select: ALL_ATTRIBUTES", "key"},

@@ -253,11 +253,12 @@ class Faults(ClusterTest):
     def test_a_region_on_demand_and_a_stop(self):
         with Cluster((USA,)) as cluster:
             helper, late = tidemark.attach(cluster.control), Client(EUROPE, cluster.front)
+            later = Client("us-west-2", cluster.front)
             helper.fault("process.hiccup", region=USA, period="100ms")
             late.call("ListTables")
             with helper.fault("replication.pause", region=USA) as pause:
-                self.refused("UnrecognizedClientException", f"fault end {pause.id}", Client("us-west-2", cluster.front).call, "ListTables")
-            Client("us-west-2", cluster.front).call("ListTables")
+                self.refused("UnrecognizedClientException", f"fault end {pause.id}", later.call, "ListTables")
+            later.call("ListTables")
             helper.fault("client.block", region=EUROPE)
             self.assertIsNotNone(self.fails(lambda: late.call("ListTables")))
 

@@ -191,6 +191,11 @@ const struct command command_table[] = {
              {"regions", "A,B", "Only among these Regions, such as the survivors", MEMBER(regions)},
              {"timeout", "TIME", "Give up after it (default: 30s); 0s looks once", MEMBER(wait)}),
      .run = wait_command},
+    {"wait writes", "wait until a program writes",
+     "Waits until the front door has acknowledged a write in a second that began after the call.\v"
+     "Exit code: 0 a write came, 1 none came in time, 2 not understood or no cluster.",
+     OPTIONS({"timeout", "TIME", "Give up after it (default: 30s)", MEMBER(wait)}),
+     .sentence = "$writes writes in the last second\n", .run = wait_writes_command},
 
     {"rpo", "tell what a region's loss would cost, or has cost",
      "Tells what the loss of each Region would cost now, and which acknowledged writes are "

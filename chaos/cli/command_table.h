@@ -50,6 +50,7 @@ int tables_command(struct invocation *invocation);
 int ttl_command(struct invocation *invocation);
 int up_command(struct invocation *invocation);
 int wait_command(struct invocation *invocation);
+int wait_writes_command(struct invocation *invocation);
 
 int chaos_command(int argc, char **argv);
 int drill_command(int argc, char **argv);

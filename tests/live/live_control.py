@@ -9,6 +9,7 @@ import select
 import socket
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import DEADLINE, EUROPE, JAPAN, REGIONS, USA, Client, Cluster, ClusterTest, main, wait_until
 
@@ -20,6 +21,19 @@ def begin_wait(cluster):
     connection = socket.create_connection(("127.0.0.1", cluster.control_port), DEADLINE)
     connection.sendall(b"GET /v1/converged?timeout_ms=3600000 HTTP/1.1\r\nHost: localhost\r\n\r\n")
     return connection
+
+
+class WaitWrites(ClusterTest):
+    regions = (USA,)
+
+    def test_only_writes_after_the_call_count(self):
+        door = self.client(USA, through_door=True)
+        door.put(door.create(self.table), pk="before")
+        self.assertEqual(self.cluster.command("wait", "writes", "--timeout", "2s", "--json", status=1), {"writes": 0})
+        with ThreadPoolExecutor() as pool:
+            waiting = pool.submit(self.cluster.command, "wait", "writes", "--json")
+            wait_until("the command returns", lambda: (door.put(self.table, pk="after"), waiting.done())[1])
+        self.assertGreater(waiting.result()["writes"], 0)
 
 
 class SlowLink(ClusterTest):

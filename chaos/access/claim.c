@@ -160,11 +160,18 @@ static bool has_word(const char *cell, const char *words)
 }
 
 /* Whether the cell has a test without a name, as in "SK > a AND < b", or one without a value, as in
- * "PK = any". */
+ * "PK = any", or a wildcard before the end of a value. */
 static bool has_loose_test(const char *cell)
 {
+    bool quoted = false;
     for (const char *at = cell; *at != 0; at++) {
+        quoted ^= *at == '"';
+        at += quoted && *at == '\\' && at[1] != 0;
+        if (quoted)
+            continue;
         bool joined = strncasecmp(at, " and ", 5) == 0;
+        if (*at == '*' && at[1] != 0 && !strchr(" ,;)*\"'", at[1]))
+            return true;
         if (!joined && *at != '=')
             continue;
         char word[PATTERN_WORD_MAX];
@@ -244,6 +251,8 @@ struct claim claim_read(const struct access_pattern *pattern, struct arena *aren
     read_key(cells[COLUMN_SORT_KEY], "SK", arena, &claim.condition);
     if (claim.search && is_filled(cells[COLUMN_FILTER], arena))
         condition_read(cells[COLUMN_FILTER], arena, &claim.condition);
+    else if (is_filled(cells[COLUMN_FILTER], arena))
+        condition_read_remark(cells[COLUMN_FILTER], arena, &claim.filter_terms);
     if (claim.condition.of_select) {
         claim.partiql = true;
         claim.table = claim.condition.table;

@@ -22,8 +22,9 @@ struct claim {
     uint32_t name_count;
     const char *served_by; /* the cell */
     bool has_condition_column;
-    bool may_filter;                /* its other conditions are not understood */
-    struct key_condition condition; /* of a search, with the terms of its filter */
+    bool may_filter;                   /* its other conditions are not understood */
+    struct key_condition filter_terms; /* of the column Filter */
+    struct key_condition condition;    /* of a search, with the terms of its filter */
 };
 
 struct claim claim_read(const struct access_pattern *pattern, struct arena *arena);

@@ -339,6 +339,10 @@ static struct fit fit_candidates(const struct claim *claim, const struct catalog
         if (fit.served < BY_NOTHING && claim->consistent && !claim->search &&
             json_get_text(target, "index") && !catalog_is_local(target))
             fit = refuse(&match, FIT_NOT_CONSISTENT, NULL);
+        for (uint32_t j = 0; j < claim->filter_terms.count && fit.served < BY_NOTHING; j++)
+            if (claim->query && find_attribute(target, &claim->filter_terms.terms[j]))
+                fit = refuse(&match, "A filter cannot test the key %s.",
+                             claim->filter_terms.terms[j].name);
         if (!first || fit.served < best.served ||
             (fit.served == best.served && match.closeness > closeness)) {
             best = fit;

@@ -211,6 +211,7 @@ static const char *const rows_by_key[][2] = {
     {"Base table | Query | PK = any", "unknown"},
     {"Base table | Query | PK=IN PROGRESS", "key"},
     {"GSI-1 | GetItem | a | b", "nothing!"},
+    {"Base table | Query | a | SK = ORDER#*#2024", "unknown"},
     {"GSI-1 | DeleteItem | a | b", "unknown"},
     {"Base table | Query | a | | Select=COUNT, PageSize=20, Order = DESC", "key"},
     {"Base table | Query | a | | Select: ALL_ATTRIBUTES", "key"},
@@ -243,6 +244,10 @@ static void test_a_column_for_each_key(void **state)
                                          "|b|PK = 1|(age > 3)|\n|c|PK = 1|size(name) > 3|\n"
                                          "|d|PK = 1|No filter|\n|e|PK = 1 where dog is old||");
     assert_string_equal(verdicts(filters, keys, &said), "key filter! filter! key unknown");
+    filters = bytes_literal("|Pattern|Operation|Key|Filter|Items kept|\n|-|-|-|-|-|\n"
+                            "|a|Query the table|PK = 1|contains(SK, :b)|30 of 40|\n"
+                            "|b|Query GSI-1|vet = 1|contains(SK, :b)|30 of 40|");
+    assert_string_equal(verdicts(filters, keys, &said), "nothing! filter");
     struct bytes plain = bytes_literal(
         "|Operation|Partition key value|Sort key condition|\n|-|-|-|\n|GetItem|a|PROFILE|");
     assert_string_equal(verdicts(plain, keys, &said), "key");

@@ -266,7 +266,8 @@ static void options_must_fit_the_files(void **state)
 }
 
 /* The outcome is the errors, or the first Region of each table. */
-static void assert_tables(const char *path, const char *parameter, const char *wanted)
+/* Returns whether a note tells of a nested stack. */
+static bool assert_tables(const char *path, const char *parameter, const char *wanted)
 {
     struct table_sources sources cleanup(sources_deinit) = {json_pack("[s]", path), NULL,
                                                             json_pack("[s*]", parameter)};
@@ -278,6 +279,7 @@ static void assert_tables(const char *path, const char *parameter, const char *w
             buf_printf(&outcome, "%s ", region_id_name(plan->replicas[0].region));
     buf_append_u8(&outcome, 0);
     assert_string_equal(outcome.at, wanted);
+    return strstr(buf_text(&plans.notes), "this nested stack") != NULL;
 }
 
 #define NAMED_BY_STAGE "{Type: AWS::Serverless::SimpleTable, Properties: {TableName: !Ref Stage}}"
@@ -317,13 +319,13 @@ static void the_manifest_of_the_cdk_gives_each_stack_its_region(void **state)
     assert_int_equal(mkdir("out", 0700), 0);
     for (size_t i = 0; i < array_len(files); i++)
         write_file(files[i][0], bytes_text(files[i][1]), false);
-    assert_tables("out", NULL, "eu-central-1 us-east-1 eu-central-1 ");
+    assert_false(assert_tables("out", NULL, "eu-central-1 us-east-1 eu-central-1 "));
     assert_tables("out/A.template.json", NULL, "eu-central-1 ");
     assert_tables("out", "AWS::Region=us-west-2", "us-west-2 us-west-2 us-west-2 ");
     write_file("out/B.template.json", bytes_literal("Parameters: {BootstrapVersion: {}}"), false);
     write_file("out/Old.template.json", bytes_literal(TEMPLATE("aaa")), false);
     write_file("out/Z.nested.template.json", bytes_literal(TEMPLATE("zzz")), false);
-    assert_tables("out", NULL, "eu-central-1 eu-central-1 us-east-1 ");
+    assert_true(assert_tables("out", NULL, "eu-central-1 eu-central-1 us-east-1 "));
     write_file("out/B.assets.json", bytes_literal("{}"), false);
     assert_tables("out", NULL, "eu-central-1 eu-central-1 ");
     assert_tables("out/Old.template.json", NULL, "us-east-1 ");

@@ -262,6 +262,10 @@ static void states_and_plans_of_terraform_are_read(void **state)
         {TF_OWN_PROVIDER("r: {references: [each.key]}", "{}"), "does not tell its region"},
         {TF_OWN_PROVIDER("r: {constant_value: prod}", "{}"), "does not tell its region"},
         {TF_STATE(TF_TABLE("restore_source_name: cats")), "left out: the items of the table"},
+        {TF_PLAN("var.r", TF_TABLE("")) "resource_changes: [{type: aws_dynamodb_table, change: "
+                                        "{after: {ttl: [{enabled: true}]}, after_unknown: {ttl: "
+                                        "[{attribute_name: true}]}}}]",
+         "only an apply knows the attribute of ttl"},
         {TF_OWN_PROVIDER("", "{}"), "<dogs us-east-2>"},
         {TF_PLAN("local.r", TF_TABLE("")), "'module.m[0].aws_dynamodb_table.x.region=VALUE'"},
         {TF_PLAN("var.r", TF("table", TF_KEY)), "does not tell its name"},

@@ -129,6 +129,22 @@ static bool read_table_file(struct table_plans *plans, const char *path, const j
            table_file_read(plans, path, buf_view(&text), &stack, error);
 }
 
+static bool read_of_folder(struct table_plans *plans, const char *path,
+                           const struct cdk_manifest *manifest, struct buf *error)
+{
+    if (cdk_is_stale(manifest, name_of(path))) {
+        plans_note_at(
+            plans, path, 1, "Resources",
+            "left out: manifest.json no longer has this stack; to load it, name the file");
+        return true;
+    }
+    if (manifest->stacks != NULL && json_object_get(manifest->stacks, name_of(path)) == NULL)
+        plans_note_at(plans, path, 1, "Resources",
+                      "no list of assets names this nested stack, so it may be an old one, and its "
+                      "Region is not known: it is loaded as a template of its own");
+    return read_table_file(plans, path, manifest->stacks, error);
+}
+
 static bool read_named_file(struct table_plans *plans, const char *path, struct buf *error)
 {
     struct cdk_manifest manifest = {0};
@@ -154,12 +170,7 @@ static bool read_table_folder(struct table_plans *plans, const char *named, stru
         const json_t *paths = list_folder(plans, folder, cdk ? of_cdk : of_all, error);
         good = paths != NULL;
         for (size_t j = 0; j < json_array_size(paths); j++)
-            if (cdk_is_stale(&manifest, name_of(text_at(paths, j))))
-                plans_note_at(plans, text_at(paths, j), 1, "Resources",
-                              "left out: manifest.json no longer has this stack; to load it, name "
-                              "the file");
-            else
-                good &= read_table_file(plans, text_at(paths, j), manifest.stacks, error);
+            good &= read_of_folder(plans, text_at(paths, j), &manifest, error);
         if (!good && i > 0)
             buf_printf(error, "%s: to load only one Stage, name its folder, such as %s\n", named,
                        text_at(folders, 1));

@@ -410,6 +410,12 @@ static void check_unknowns(struct terraform *terraform, const struct node *chang
     if (node_has_text(node_find(unknown, "replica"), "true"))
         reader_fail(terraform->reader, change,
                     "only an apply knows the replicas: give the state after it");
+    if (has_unknown(node_find(first_of(unknown, "ttl"), "attribute_name")) &&
+        node_has_text(
+            node_find(first_of(node_find(node_find(change, "change"), "after"), "ttl"), "enabled"),
+            "true"))
+        reader_fail(terraform->reader, change,
+                    "only an apply knows the attribute of ttl: give the state after it");
     for (const struct node *at = first_of(unknown, "global_secondary_index"); at; at = at->next)
         if (has_unknown(node_find(at, "range_key")))
             note(terraform, &resource, "left out: what only an apply knows of an index's key");

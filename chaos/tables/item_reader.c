@@ -156,6 +156,9 @@ static const char *unwrap(const struct table_plan *plan, struct bytes *element)
         if (has(*element, others[i]))
             return "an entry of this request puts no item: take out each Delete, Update, Get and "
                    "ConditionCheck";
+    if (item_text_count_members(*element) > 1 &&
+        (has(*element, "PutRequest") || has(*element, "Put")))
+        return "this entry has more than one request: is a },{ missing?";
     if (has(*element, "PutRequest") || has(*element, "Put"))
         *element = item_text_member(*element, has(*element, "Put") ? "Put" : "PutRequest");
     if (!has(*element, "Item"))

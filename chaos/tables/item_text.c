@@ -35,6 +35,18 @@ struct bytes item_text_member(struct bytes object, const char *name)
     return BYTES_NONE;
 }
 
+size_t item_text_count_members(struct bytes object)
+{
+    size_t count = 0;
+    for (char before = '{'; json_take(&object, before) && json_is_next(&object, '"');
+         before = ',', count++) {
+        json_take_value(&object);
+        if (json_take(&object, ':'))
+            json_take_value(&object);
+    }
+    return count;
+}
+
 static bool is_type(struct bytes string)
 {
     static const char *const types[] = {"S", "N", "B", "SS", "NS", "BS", "M", "L", "BOOL", "NULL"};

@@ -127,6 +127,8 @@ static const char *const forms[][2] = {
      "t.yaml:1: users: i has only a part of a scan or batch\n"},
     {LINE("a") "\xef\xbb\xbf" LINE("b"), "i:2: this is a byte order mark within"},
     {"{\"id\": {\"s\": \"a\"}}", "i:1: the types are in lower case"},
+    {"[{\"PutRequest\": " LINE("a") ", \"PutRequest\": " LINE("b") "}]",
+     "i:1: this entry has more than one request"},
     {"// users\n[]", "i:1: this is not valid JSON: remove the comment"},
     {"[{\"Put\": {\"TableName\": \"x\", \"Item\": {}}}]", "i:1: this request names another"},
     {"{\"Items\": [{\"id\": \"part\"}], \"\\u0069d\": \"a\"}",
@@ -440,9 +442,25 @@ static void source_code_is_refused_with_a_way_on(void **state)
                   "requests in JSON\n");
 }
 
+static void a_folder_within_the_items_is_noted(void **state)
+{
+    (void)state;
+    struct table_sources sources cleanup(sources_deinit) = {json_pack("[s]", "t.yaml"),
+                                                            json_pack("[s]", "users=seeds"), NULL};
+    struct table_plans plans cleanup(plans_deinit);
+    struct buf error cleanup(buf_deinit) = {0};
+    assert_int_equal(mkdir("seeds", 0700) | mkdir("seeds/more", 0700), 0);
+    write_file("seeds/a.json", bytes_literal(LINE("a")), false);
+    plans_init(&plans, region_id_find(bytes_literal("us-east-1")));
+    assert_true(sources_read(&sources, &plans, &error));
+    assert_non_null(strstr(buf_text(&plans.notes), "seeds/more:1: --items: left out"));
+    remove_directory("seeds");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_folder_within_the_items_is_noted),
         cmocka_unit_test(each_form_is_read_and_each_mistake_has_its_line),
         cmocka_unit_test(pages_and_requests_may_be_listed_and_name_other_tables),
         cmocka_unit_test(utf16_is_converted),

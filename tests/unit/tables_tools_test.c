@@ -325,9 +325,38 @@ static void a_model_of_workbench_is_read_with_its_items(void **state)
         assert_read(cases[i][0], NULL, NULL, cases[i][1]);
 }
 
+#define BARE "{Type: AWS::Serverless::SimpleTable}"
+#define IF_MAKE(standard, word)                                                                    \
+    "Parameters: {Make: {Default: " standard "}}\nConditions: {C: !Equals [!Ref Make, " word       \
+    "]}\n"                                                                                         \
+    "Resources: {Dogs: {Type: AWS::Serverless::SimpleTable, Properties: {TableName: !If [C, "      \
+    "equal, other]}}}"
+
+static void no_table_of_a_template_is_passed_over(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {IF_MAKE("True", "'true'"), "<equal "},
+        {IF_MAKE("yes", "'true'"), "<equal "},
+        {IF_MAKE("yes", "yes"), "<equal "},
+        {IF_MAKE("'yes'", "'true'"), "<other "},
+        {"Resources: {Dogs: " BARE "}\nCats: " BARE,
+         "Cats: left out: this table belongs directly under"},
+        {"Resources: {Bell: {Type: AWS::SNS::Topic, Cats: " BARE "}}",
+         "Cats: left out: this table belongs"},
+        {SERVICE "resources: [{Cats: " BARE "}]", "this table belongs"},
+        {"Resources: {Db: {Type: AWS::CloudFormation::Stack}}",
+         "Db: a nested stack is not followed"},
+        {"Resources: {Fn::Transform: {Name: AWS::Include}}", "left out: Tidemark runs no macro"},
+    };
+    for (size_t i = 0; i < array_len(cases); i++)
+        assert_read(cases[i][0], NULL, NULL, cases[i][1]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(no_table_of_a_template_is_passed_over),
         cmocka_unit_test(variables_of_the_serverless_framework_are_resolved),
         cmocka_unit_test(the_parts_of_resources_are_merged),
         cmocka_unit_test(the_provider_describes_the_stack),

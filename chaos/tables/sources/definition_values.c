@@ -56,7 +56,8 @@ bool definition_truth(struct definition *definition, const struct node *map, con
 {
     const struct node *value = definition_member(definition, map, key, NODE_SCALAR);
     bool truth = false;
-    if (value != NULL && !template_read_truth(value->text, &truth))
+    if (value != NULL &&
+        !template_read_truth(template_scalar_text(definition->scope, value), &truth))
         reader_fail(definition->reader, value, "expected true or false, but this is '%.64s'",
                     value->text);
     return truth;

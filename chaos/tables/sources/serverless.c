@@ -151,6 +151,7 @@ static void merge_part(struct reader *reader, struct service *service, struct no
     if (node_is_null(part) || !is_resolved(reader, part) ||
         !reader_wants(reader, part, NODE_MAP, "a mapping"))
         return;
+    template_note_misplaced(service->scope, reader->file, part);
     for (size_t i = 0; i < array_len(keys); i++) {
         const struct node *from = node_find(part, keys[i]);
         struct node *to = find_section(service, template, keys[i]);

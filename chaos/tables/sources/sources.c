@@ -347,6 +347,12 @@ static bool add_item_folder(struct table_plans *plans, const char *named, json_t
         return false;
     json_t *paths =
         list_folder(plans, export || is_of_kind(data, S_IFDIR) ? data : folder, endings, error);
+    const json_t *all = paths && !export
+                            ? list_folder(plans, folder, (const char *const[]){"", NULL}, error)
+                            : NULL;
+    for (size_t i = 0; i < json_array_size(all); i++)
+        if (is_of_kind(text_at(all, i), S_IFDIR) && strcmp(text_at(all, i), data) != 0)
+            plans_note_at(plans, text_at(all, i), 1, "--items", "left out: name this folder too");
     if (paths != NULL && json_array_size(paths) == 0)
         buf_printf(error, "%s: has no .json or .json.gz file\n", named);
     return json_array_size(paths) > 0 && json_array_extend(files, paths) == 0;

@@ -106,16 +106,23 @@ static void read_resource(struct reader *reader, struct template_scope *scope,
 }
 
 /* A resource that is no table is ignored, unless it was meant to be one. */
-static void check_other_resource(struct reader *reader, struct table_plans *plans,
+static void check_other_resource(struct reader *reader, struct template_scope *scope,
                                  const struct node *resource)
 {
     const struct node *type = node_find(resource, "Type");
-    if ((node_has_text(type, "AWS::CloudFormation::Stack") ||
-         node_has_text(type, "AWS::Serverless::Application")) &&
-        node_find(node_find(resource, "Properties"), "Parameters") != NULL &&
-        strstr(resource->key, "awscdk") == NULL) /* the CDK's own helpers have no tables */
-        plans_note_at(plans, reader->file, resource->line, resource->key,
+    bool nested = node_has_text(type, "AWS::CloudFormation::Stack") ||
+                  node_has_text(type, "AWS::Serverless::Application");
+    if (nested && !scope->of_cdk) /* the CDK's folder has its nested templates */
+        plans_note_at(scope->plans, reader->file, resource->line, resource->key,
+                      "a nested stack is not followed: name its template too, and give its "
+                      "Parameters with --parameters");
+    else if (nested && node_find(node_find(resource, "Properties"), "Parameters") != NULL &&
+             strstr(resource->key, "awscdk") == NULL) /* the CDK's own helpers have no tables */
+        plans_note_at(scope->plans, reader->file, resource->line, resource->key,
                       "a nested stack's Parameters are not passed on: give them with --parameters");
+    else if (strcmp(resource->key, "Fn::Transform") == 0)
+        plans_note_at(scope->plans, reader->file, resource->line, resource->key,
+                      "left out: Tidemark runs no macro, so name an included template too");
     const char *meant =
         type != NULL && type->text != NULL ? template_nearest_type(type->text) : NULL;
     if (meant != NULL)
@@ -143,8 +150,10 @@ static void read_template(struct reader *reader, struct template_scope *scope,
     }
     for (const struct node *at = parameters ? parameters->first : NULL; at; at = at->next)
         json_object_set_new(plans->used_parameters, at->key, json_true());
+    template_note_misplaced(scope, reader->file, root);
     for (const struct node *at = node_find(root, "Resources")->first;
          at != NULL && reader->errors <= MISTAKES_MAX; at = at->next) {
+        template_note_misplaced(scope, reader->file, at);
         if (template_is_table(at))
             read_resource(reader, scope, at);
         else if (strncmp(at->key, "Fn::ForEach", 11) == 0 && holds_table(at))
@@ -152,7 +161,7 @@ static void read_template(struct reader *reader, struct template_scope *scope,
                         "Tidemark does not evaluate Fn::ForEach: give the output of `aws "
                         "cloudformation get-template --template-stage Processed`");
         else
-            check_other_resource(reader, plans, at);
+            check_other_resource(reader, scope, at);
     }
 }
 
@@ -160,12 +169,14 @@ static void read_service(struct reader *reader, struct template_scope *scope,
                          const struct node *document)
 {
     const char *name = scope->stack_name, *region = scope->stack_region;
+    scope->of_service = true;
     const struct node *template = serverless_template(reader, scope, document);
     if (template != NULL)
         read_template(reader, scope, template);
     scope->stack_name = name;
     scope->stack_region = region;
     scope->stack_parameters = NULL;
+    scope->of_service = false;
 }
 
 /* What to give in place of a file that only its own tool can evaluate. NULL: it is no such file. */
@@ -253,6 +264,7 @@ bool table_file_read(struct table_plans *plans, const char *file, struct bytes t
                                    .arena = &arena,
                                    .stack_region = stack ? stack->region : NULL,
                                    .stack_name = stack && stack->name ? stack->name : "tidemark",
+                                   .of_cdk = stack && stack->of_cdk,
                                    .told = told};
     struct node *documents[DOCUMENTS_MAX];
     uint32_t count;
@@ -268,7 +280,7 @@ bool table_file_read(struct table_plans *plans, const char *file, struct bytes t
     }
     for (uint32_t i = 0; i < count; i++)
         read_document(&reader, &scope, documents[i]);
-    if (scope.named_stack && stack != NULL && stack->of_cdk && stack->name == NULL)
+    if (scope.named_stack && scope.of_cdk && stack->name == NULL)
         plans_note_at(plans, file, documents[0]->line, "AWS::StackName",
                       "it is \"tidemark\" here: give the stack's name with --parameters");
     if (reader.errors == 0 && template_exhausted(&scope))

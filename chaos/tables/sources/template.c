@@ -125,6 +125,16 @@ bool template_read_truth(const char *text, bool *ret)
     return *ret || strcasecmp(text, "false") == 0;
 }
 
+const char *template_scalar_text(const struct template_scope *scope, const struct node *scalar)
+{
+    static const char *const words[][2] = {{"true", "false"}, {"yes", "no"}, {"on", "off"}};
+    for (size_t i = 0; i < (scope->of_service ? 1 : array_len(words)) && !scalar->quoted; i++)
+        for (size_t j = 0; j < 2; j++)
+            if (strcasecmp(scalar->text, words[i][j]) == 0)
+                return words[0][j];
+    return scalar->text;
+}
+
 bool scope_truth_of(struct template_scope *scope, const struct node *node, bool *ret)
 {
     const char *text = scope_text_of(scope, node);
@@ -136,6 +146,14 @@ bool scope_truth_of(struct template_scope *scope, const struct node *node, bool 
 
 static const char *const table_types[] = {"AWS::DynamoDB::Table", "AWS::DynamoDB::GlobalTable",
                                           "AWS::Serverless::SimpleTable"};
+
+void template_note_misplaced(struct template_scope *scope, const char *file, const struct node *map)
+{
+    for (const struct node *at = map->kind == NODE_MAP ? map->first : NULL; at; at = at->next)
+        if (template_is_table(at))
+            plans_note_at(scope->plans, file, at->line, at->key,
+                          "left out: this table belongs directly under Resources");
+}
 
 bool template_is_table(const struct node *resource)
 {
@@ -235,7 +253,7 @@ static const struct node *parameter_value(struct template_scope *scope, const st
         return fail_not_allowed(scope, parameter, value);
     if (value == NULL && (standard == NULL || standard->text == NULL))
         return scope_fail(scope, at, "parameter %.80s has no default" GIVE_IT, name, name);
-    value = value != NULL ? value : standard->text;
+    value = value != NULL ? value : template_scalar_text(scope, standard);
     return list ? scope_make_list(scope, at, value, ",", true)
                 : scope_make_text(scope, at, bytes_text(value));
 }

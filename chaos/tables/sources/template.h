@@ -25,8 +25,10 @@ struct template_scope {
     const struct node *root;   /* NULL: the document is no template, and has no functions */
     uint16_t region;           /* AWS::Region */
     const char *stack_region;  /* AWS::Region unless the user gives one; may be NULL */
-    bool named_stack;          /* stack_name has been used */
-    const char *stack_name;    /* AWS::StackName likewise */
+    bool of_cdk;
+    bool of_service;        /* the Serverless Framework reads YAML 1.2, where `yes` is a text */
+    bool named_stack;       /* stack_name has been used */
+    const char *stack_name; /* AWS::StackName likewise */
     const struct node *stack_parameters; /* of ParameterKey and ParameterValue; may be NULL */
     uint32_t depth, steps;
     const struct node *failed; /* the value that could not be evaluated last */
@@ -49,6 +51,11 @@ bool template_is_table(const struct node *resource);
 /* The type of table that the text is, or is a misspelling of. NULL: it is none of them. */
 const char *template_nearest_type(const char *text);
 /* Reads true or false, in any case. False: the text is neither. */
+/* Notes each table that is a member of this mapping, which is not Resources. */
+void template_note_misplaced(struct template_scope *scope, const char *file,
+                             const struct node *map);
 bool template_read_truth(const char *text, bool *ret);
+/* The scalar's text, or "true" or "false" for a bare word that the file's YAML takes for one. */
+const char *template_scalar_text(const struct template_scope *scope, const struct node *scalar);
 
 #endif

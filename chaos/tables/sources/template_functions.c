@@ -148,11 +148,11 @@ static const struct node *call_equals(struct template_scope *scope, const struct
     const char *b = a != NULL ? scope_text_of(scope, arguments->last) : NULL;
     if (b == NULL)
         return NULL;
-    bool truth; /* YAML reads a bare True as true */
-    bool bare = (!arguments->first->quoted && arguments->first->text == a) ||
-                (!arguments->last->quoted && arguments->last->text == b);
-    bool folds = bare && template_read_truth(a, &truth);
-    return scope_make_truth(scope, arguments, (folds ? strcasecmp(a, b) : strcmp(a, b)) == 0);
+    const char *first =
+        arguments->first->text == a ? template_scalar_text(scope, arguments->first) : a;
+    const char *last =
+        arguments->last->text == b ? template_scalar_text(scope, arguments->last) : b;
+    return scope_make_truth(scope, arguments, strcmp(a, b) == 0 || strcmp(first, last) == 0);
 }
 
 /* Whether one of the conditions is `wanted`. Those after it are not evaluated. */

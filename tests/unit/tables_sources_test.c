@@ -281,7 +281,7 @@ static bool assert_tables(const char *path, const char *parameter, const char *w
             buf_printf(&outcome, "%s ", region_id_name(plan->replicas[0].region));
     buf_append_u8(&outcome, 0);
     assert_string_equal(outcome.at, wanted);
-    return strstr(buf_text(&plans.notes), "this nested stack") != NULL;
+    return strstr(buf_text(&plans.notes), "nested stack") != NULL;
 }
 
 #define NAMED_BY_STAGE "{Type: AWS::Serverless::SimpleTable, Properties: {TableName: !Ref Stage}}"
@@ -314,7 +314,8 @@ static void the_manifest_of_the_cdk_gives_each_stack_its_region(void **state)
          "{\"artifacts\": {" STACK("A", "eu-central-1") ", " STACK("B", "unknown-region") "}}"},
         {"out/A.assets.json",
          "{\"files\": {\"1f\": {\"source\": {\"path\": \"C.nested.template.json\"}}}}"},
-        {"out/A.template.json", TEMPLATE("aaa")},
+        {"out/A.template.json", "Resources: {aaa: {Type: AWS::Serverless::SimpleTable}, C: {Type: "
+                                "AWS::CloudFormation::Stack}}"},
         {"out/B.template.json", TEMPLATE("bbb")},
         {"out/C.nested.template.json", TEMPLATE("ccc")},
     };
@@ -322,7 +323,7 @@ static void the_manifest_of_the_cdk_gives_each_stack_its_region(void **state)
     for (size_t i = 0; i < array_len(files); i++)
         write_file(files[i][0], bytes_text(files[i][1]), false);
     assert_false(assert_tables("out", NULL, "eu-central-1 us-east-1 eu-central-1 "));
-    assert_tables("out/A.template.json", NULL, "eu-central-1 ");
+    assert_true(assert_tables("out/A.template.json", NULL, "eu-central-1 "));
     assert_tables("out", "AWS::Region=us-west-2", "us-west-2 us-west-2 us-west-2 ");
     write_file("out/B.template.json", bytes_literal("Parameters: {BootstrapVersion: {}}"), false);
     write_file("out/Old.template.json", bytes_literal(TEMPLATE("aaa")), false);

@@ -119,12 +119,12 @@ static bool read_included(const char *path, struct buf *to, struct buf *error)
 }
 
 static bool read_table_file(struct table_plans *plans, const char *path, const json_t *stacks,
-                            struct buf *error)
+                            bool of_folder, struct buf *error)
 {
     struct buf text cleanup(buf_deinit) = {0};
     const json_t *known = json_object_get(stacks, name_of(path));
     const struct table_stack stack = {json_get_text(known, "name"), json_get_text(known, "region"),
-                                      known != NULL};
+                                      known != NULL, known != NULL && of_folder};
     return text_file_read(path, TABLE_FILE_BYTES_MAX, &text, error) &&
            table_file_read(plans, path, buf_view(&text), &stack, error);
 }
@@ -142,7 +142,7 @@ static bool read_of_folder(struct table_plans *plans, const char *path,
         plans_note_at(plans, path, 1, "Resources",
                       "no list of assets names this nested stack, so it may be an old one, and its "
                       "Region is not known: it is loaded as a template of its own");
-    return read_table_file(plans, path, manifest->stacks, error);
+    return read_table_file(plans, path, manifest->stacks, true, error);
 }
 
 static bool read_named_file(struct table_plans *plans, const char *path, struct buf *error)
@@ -152,7 +152,7 @@ static bool read_named_file(struct table_plans *plans, const char *path, struct 
     const char *folder = len > 0 ? bytes_copy_text(&plans->arena, bytes_make(path, len)) : ".";
     return (!cdk_is_folder(plans, folder) ||
             cdk_read_manifest(plans, folder, &manifest, NULL, error)) &&
-           read_table_file(plans, path, manifest.stacks, error);
+           read_table_file(plans, path, manifest.stacks, false, error);
 }
 
 /* The CDK's output folder has other JSON files beside its templates. Its Stages join `folders`. */

@@ -112,12 +112,12 @@ static void check_other_resource(struct reader *reader, struct template_scope *s
     const struct node *type = node_find(resource, "Type");
     bool nested = node_has_text(type, "AWS::CloudFormation::Stack") ||
                   node_has_text(type, "AWS::Serverless::Application");
-    if (nested && !scope->of_cdk) /* the CDK's folder has its nested templates */
+    nested &= strstr(resource->key, "awscdk") == NULL; /* the CDK's own helpers have no tables */
+    if (nested && !scope->with_nested)
         plans_note_at(scope->plans, reader->file, resource->line, resource->key,
                       "a nested stack is not followed: name its template too, and give its "
                       "Parameters with --parameters");
-    else if (nested && node_find(node_find(resource, "Properties"), "Parameters") != NULL &&
-             strstr(resource->key, "awscdk") == NULL) /* the CDK's own helpers have no tables */
+    else if (nested && node_find(node_find(resource, "Properties"), "Parameters") != NULL)
         plans_note_at(scope->plans, reader->file, resource->line, resource->key,
                       "a nested stack's Parameters are not passed on: give them with --parameters");
     else if (strcmp(resource->key, "Fn::Transform") == 0)
@@ -265,6 +265,7 @@ bool table_file_read(struct table_plans *plans, const char *file, struct bytes t
                                    .stack_region = stack ? stack->region : NULL,
                                    .stack_name = stack && stack->name ? stack->name : "tidemark",
                                    .of_cdk = stack && stack->of_cdk,
+                                   .with_nested = stack && stack->with_nested,
                                    .told = told};
     struct node *documents[DOCUMENTS_MAX];
     uint32_t count;

@@ -14,6 +14,7 @@ enum { TABLE_FILE_BYTES_MAX = 16 << 20 }; /* CloudFormation takes 1 MB */
 struct table_stack {
     const char *name, *region;
     bool of_cdk;
+    bool with_nested; /* its nested templates are read too */
 };
 
 /* Adds the file's tables, which may be none. `stack` may be NULL. False: each line of `error` is

@@ -25,10 +25,10 @@ struct template_scope {
     const struct node *root;   /* NULL: the document is no template, and has no functions */
     uint16_t region;           /* AWS::Region */
     const char *stack_region;  /* AWS::Region unless the user gives one; may be NULL */
-    bool of_cdk;
-    bool of_service;        /* the Serverless Framework reads YAML 1.2, where `yes` is a text */
-    bool named_stack;       /* stack_name has been used */
-    const char *stack_name; /* AWS::StackName likewise */
+    bool of_cdk, with_nested;  /* as in struct table_stack */
+    bool of_service;           /* the Serverless Framework reads YAML 1.2, where `yes` is a text */
+    bool named_stack;          /* stack_name has been used */
+    const char *stack_name;    /* AWS::StackName likewise */
     const struct node *stack_parameters; /* of ParameterKey and ParameterValue; may be NULL */
     uint32_t depth, steps;
     const struct node *failed; /* the value that could not be evaluated last */

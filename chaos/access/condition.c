@@ -71,7 +71,7 @@ static const struct test_spelling *take_test(const char **at)
     for (size_t i = 0; i < array_len(spellings); i++) {
         size_t len = strlen(spellings[i].text);
         if (strncasecmp(start, spellings[i].text, len) == 0 &&
-            !(isalpha((unsigned char)*start) && is_name_byte(start[len]))) {
+            !(isalpha((unsigned char)*start) && (is_name_byte(start[len]) || start[len] == '#'))) {
             *at = start + len;
             return &spellings[i];
         }

@@ -212,6 +212,7 @@ static const char *const rows_by_key[][2] = {
     {"Base table | Query | PK=IN PROGRESS", "key"},
     {"GSI-1 | GetItem | a | b", "nothing!"},
     {"Base table | Query | a | SK = ORDER#*#2024", "unknown"},
+    {"Base table | GetItem | IN#<id> | META", "key"},
     {"GSI-1 | DeleteItem | a | b", "unknown"},
     {"Base table | Query | a | | Select=COUNT, PageSize=20, Order = DESC", "key"},
     {"Base table | Query | a | | Select: ALL_ATTRIBUTES", "key"},

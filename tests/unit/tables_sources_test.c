@@ -407,7 +407,6 @@ static void the_manifest_of_a_stage_names_each_stack(void **state)
     assert_string_equal(plans.first->next->name, "Two");
     assert_string_equal(plans.last->name, "One");
     assert_int_equal(rename("two/s", "two/assembly-s"), 0);
-    write_file("two/assembly-s/cdk.out", bytes_literal("{}"), false);
     json_array_set_new(sources.tables, 0, json_string("two/assembly-s/"));
     plans_deinit(&plans);
     plans_init(&plans, region_id_find(bytes_literal("us-east-1")));

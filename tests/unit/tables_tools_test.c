@@ -214,6 +214,14 @@ static void the_provider_describes_the_stack(void **state)
             "    resources: [{address: aws_dynamodb_table.x, type: aws_dynamodb_table,\n"          \
             "      provider_config_key: p}], module_calls: {n: {expressions: {" inner "},\n"       \
             "      module: {variables: {r: {default: us-east-2}}}}}}}}}\n"
+#define TF_NAMESAKE(provider, region)                                                              \
+    "{type: aws_dynamodb_table, provider: " provider ", instances: [{attributes: {name: dogs, "    \
+    "arn: 'arn:aws:dynamodb:" region ":1:table/dogs', " TF_KEY "}}]}, "
+#define TF_NAMESAKES(provider)                                                                     \
+    "terraform_version: 1\nresources: [" TF_NAMESAKE("us", "us-east-1")                            \
+        TF_NAMESAKE("eu", "eu-west-1") "{type: aws_dynamodb_table_item" provider                   \
+                                       ", instances: [{attributes: "                               \
+                                       "{table_name: dogs, item: '{\"id\": {\"S\": \"a\"}}'}}]}]"
 #define TF_INDEXED                                                                                 \
     TF_STATE(TF("table",                                                                           \
                 "name: dogs, hash_key: id, range_key: a, read_capacity: 2, write_capacity: 3, "    \
@@ -283,6 +291,8 @@ static void states_and_plans_of_terraform_are_read(void **state)
          "{type: aws_dynamodb_table, instances: [{deposed: a}, {attributes: {name: dogs, " TF_KEY
          "}}]}]",
          "<dogs us-east-1>"},
+        {TF_NAMESAKES(", provider: eu"), "<dogs eu-west-1{'id':{'S':'a'}}>"},
+        {TF_NAMESAKES(""), "left out: the file has no table of that name, or several"},
         {"resource: {aws_dynamodb_table: {}}", "this is Terraform's source"},
     };
     for (size_t i = 0; i < array_len(cases); i++)

@@ -9,11 +9,6 @@
 #include "chaos/tables/text_file.h"
 #include "conflict/base/alloc.h"
 
-bool cdk_is_folder(struct table_plans *plans, const char *folder)
-{
-    return sources_is_file(sources_join(plans, folder, "cdk.out"));
-}
-
 bool cdk_is_stage(const char *folder)
 {
     size_t len = strlen(folder);
@@ -33,6 +28,16 @@ static bool read_manifest(const char *path, json_t **ret, struct buf *error)
         return false;
     *ret = json_loadb((const char *)text.at, text.len, 0, NULL);
     return *ret != NULL || sources_cannot_read(path, "it is not JSON of at most 16 MiB", error);
+}
+
+/* A copy of the folder may lack the small file cdk.out. */
+bool cdk_is_folder(struct table_plans *plans, const char *folder)
+{
+    json_t *manifest cleanup(json_release) = NULL;
+    struct buf ignored cleanup(buf_deinit) = {0};
+    return sources_is_file(sources_join(plans, folder, "cdk.out")) ||
+           (read_manifest(sources_join(plans, folder, "manifest.json"), &manifest, &ignored) &&
+            json_is_object(json_object_get(manifest, "artifacts")));
 }
 
 static const char *text_in(const json_t *object, const char *outer, const char *inner)

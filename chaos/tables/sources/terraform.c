@@ -15,6 +15,7 @@
 
 struct resource {
     const char *type, *address;
+    const char *provider; /* as a state file names it, with its alias; else empty */
     uint32_t line;
     json_t *values;
     const char *region;      /* NULL: it is not known */
@@ -29,7 +30,8 @@ struct terraform {
     struct resource *resources; /* those of DynamoDB */
     uint32_t count, cap;
     json_t *configured; /* the configuration of each, by its address without indexes */
-    json_t *tables;     /* indexes of `resources`, by address, by name, and by "NAME REGION" */
+    json_t
+        *tables; /* indexes of `resources`, by address, name, "NAME REGION" and "NAME PROVIDER" */
 };
 
 bool terraform_is(const struct node *document)
@@ -81,6 +83,7 @@ static void add_resource(struct terraform *terraform, const struct node *resourc
     terraform->resources[terraform->count++] =
         (struct resource){.type = type,
                           .address = address,
+                          .provider = text_of(resource, "provider"),
                           .line = (values != NULL ? values : resource)->line,
                           .values = translate_node(values)};
 }
@@ -247,6 +250,13 @@ static struct resource *find_table(struct terraform *terraform, const char *key)
     return json_is_integer(index) ? &terraform->resources[json_integer_value(index)] : NULL;
 }
 
+/* The state of an item has no Region before version 6 of the provider. */
+static bool tells_region(struct terraform *terraform, const struct resource *resource)
+{
+    return find_value(terraform, resource, "region") != NULL ||
+           find_configured(terraform, resource) != NULL;
+}
+
 /* The table whose name or ARN is the attribute `key`. NULL: the user has been told. */
 static struct resource *find_owner(struct terraform *terraform, const struct resource *resource,
                                    const char *key)
@@ -256,6 +266,8 @@ static struct resource *find_owner(struct terraform *terraform, const struct res
     if (value != NULL) {
         const char *name = strchr(value, '/') != NULL ? strchr(value, '/') + 1 : value;
         const char *region = name != value ? region_in(terraform, value) : resource->region;
+        if (name == value && !tells_region(terraform, resource))
+            region = resource->provider;
         owner = find_table(terraform, join(terraform, name, " ", region != NULL ? region : ""));
         if (owner == NULL && (owner = find_table(terraform, name)) == NULL)
             note(terraform, resource, "left out: the file has no table of that name, or several");
@@ -297,6 +309,8 @@ static void translate_table(struct terraform *terraform, struct resource *resour
     json_object_set(terraform->tables, name,
                     json_object_get(terraform->tables, name) != NULL ? json_null() : index);
     json_object_set(terraform->tables, join(terraform, name, " ", resource->region), index);
+    if (*resource->provider != 0)
+        json_object_set(terraform->tables, join(terraform, name, " ", resource->provider), index);
     json_object_set(terraform->tables, resource->address, index);
 }
 

@@ -300,10 +300,10 @@ plant() { # plant RULE, in the scratch copy that is the working directory
         build=$PWD/planted
         ;;
     upward)
-        mkdir -p planted/CMakeFiles/core.dir/region/{data,core}
+        mkdir -p planted/CMakeFiles/core.dir/region/{state,core}
         echo 'void call(void); void start_begin(void); void call(void) { start_begin(); }' >planted/lane.c
         echo 'void start_begin(void); void start_begin(void) {}' >planted/start.c
-        gcc -c planted/lane.c -o planted/CMakeFiles/core.dir/region/data/lane.c.o
+        gcc -c planted/lane.c -o planted/CMakeFiles/core.dir/region/state/lane.c.o
         gcc -c planted/start.c -o planted/CMakeFiles/core.dir/region/core/start.c.o
         build=$PWD/planted
         ;;

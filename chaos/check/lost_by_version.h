@@ -141,9 +141,9 @@ struct missing_options {
     bool ongoing;      /* a Region that is down may come back */
 };
 
-/* Figures: those of rpo.h, rpo_items, repeated_writes, unjudged_lww and unjudged_items. WRONG if a
- * loss is unexplained, or in a strong table. It may be called again with more evidence. The texts
- * of ret_losses belong to `versions` and `options`. */
+/* Figures: those of lost_by_value.h, rpo_items, repeated_writes, unjudged_lww and unjudged_items.
+ * WRONG if a loss is unexplained, or in a strong table. It may be called again with more evidence.
+ * The texts of ret_losses belong to `versions` and `options`. */
 void check_lost_by_version(const struct history *history, struct versions *versions,
                            const struct missing_options *options, struct missing_writes *ret_losses,
                            struct verdict *ret);

@@ -2,7 +2,7 @@
 #ifndef RUN_RUN_INTERNAL_H
 #define RUN_RUN_INTERNAL_H
 
-/* run.c is a run's beginning and end, stages.c what comes between, timeline.c the phases, guard.c
+/* run.c is a run's beginning and end, stages.c what comes between, timeline.c the phases, stop_if.c
  * what can stop them, load.c how much was asked of the clients, program.c the workload that is a
  * program, progress.c what people see of it meanwhile. */
 
@@ -194,7 +194,7 @@ enum { AGE_S = 3 * 3600 }; /* clocks are moved by less */
 void tombstone_expiry_begin(struct run *run);
 void tombstone_expiry_tick(struct run *run);
 
-/* guard.c */
+/* stop_if.c */
 /* What stop_if says is broken for as long as it asks; NULL: nothing. */
 const struct scenario_expect *stop_if_tick(struct guard *guard, const struct outcome *outcome,
                                            uint64_t now_ns);

@@ -32,7 +32,7 @@ struct region_store { /* a reset keeps it */
     bool used;                     /* this cluster may have changed the rows */
     bool kept;                     /* the server has the copy that belongs to the baseline */
     enum store_action_kind action; /* that region->process or the eraser performs */
-    struct process *eraser;        /* wipe_api.h; NULL: none runs */
+    struct process *eraser;        /* wipe_api.c; NULL: none runs */
     struct process *keeper;        /* baseline_rows.h; NULL: none runs */
     enum keeper_stage keeper_stage;
     /* What its processes have told (store_line.h). */

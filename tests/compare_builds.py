@@ -221,8 +221,8 @@ class Reference:
         """Gives each command in the help, such as `link cut`, with good values for its other words."""
         lines = self.listed(parent)
         if not lines:  # the overview has a line for each name, and the help of a name with several forms lists them
-            lines = [form for line in re.findall(FORM, self.help([]))
-                     for form in (line.split()[0] != "chaos" and self.listed(line.split()[:1])) or [line]]
+            lines = [form for line in re.findall(FORM, self.help([])) for name in line.split()[0].split("|")
+                     for form in (name != "chaos" and self.listed([name])) or [line]]
         for line in lines:
             words = re.split(r"\[| \.\.\.", line)[0].replace("...", "").split()
             names = list(itertools.takewhile(lambda word: word[0].islower(), words))

@@ -53,8 +53,8 @@ struct command {
     const char *help;
     void (*help_end)(struct buf *to); /* appends to the help; may be NULL */
     const char *group; /* the heading of `tidemark help` above this row; NULL: none */
-    /* `tidemark help` has one line for each name. This is that of a name with several rows, which
-     * the command's own help lists. */
+    /* The line in `tidemark help` for a name with several rows, or for several names, as in
+     * "read|index delay". The help of each name then lists its rows. */
     struct {
         const char *form, *summary;
     } overview;

@@ -187,12 +187,25 @@ static void syntax_deinit(struct syntax *syntax)
     buf_deinit(&syntax->help);
 }
 
-/* If the name has several forms, they are listed after the options. */
+/* The row whose overview stands for the name of this one. NULL: the name's form is its line. */
+static const struct command *find_overview(const struct command *head)
+{
+    struct buf name cleanup(buf_deinit) = {0};
+    buf_append_bytes(&name, form_word(head, 0));
+    for (const struct command *row = command_table; row->form != NULL; row++) {
+        const char *form = row->overview.form;
+        if (form != NULL && option_is_among(buf_text(&name), bytes_make(form, strcspn(form, " "))))
+            return row;
+    }
+    return NULL;
+}
+
+/* The forms that `tidemark help` sums up are listed after the options. */
 static void write_help(const struct command *head, struct buf *to)
 {
     size_t len = strcspn(head->help, "\v");
     buf_append(to, head->help, len);
-    if (head->overview.form != NULL) {
+    if (head == find_name(form_word(head, 0)) && find_overview(head) != NULL) {
         buf_append_text(to, "\vCommands:\n");
         for (const struct command *row = head; row->form != NULL; row++)
             if (row->summary != NULL && find_name(form_word(row, 0)) == head)
@@ -249,7 +262,7 @@ static void print_overview(FILE *to)
             buf_printf(&text, "\n%s:\n", row->group);
         if (row->overview.form != NULL)
             option_list_command(row->overview.form, row->overview.summary, &text);
-        else if (row == find_name(form_word(row, 0)))
+        else if (row == find_name(form_word(row, 0)) && find_overview(row) == NULL)
             option_list_command(row->form, row->summary, &text);
     }
     fprintf(to,

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* This file is one table in the order of the help, so it may have more than 500 lines. */
 
 #include "chaos/cli/command_table.h"
 
@@ -94,7 +95,8 @@ const struct command command_table[] = {
 
     {"status", "show Regions, links, lag and conflicts",
      "Shows the Regions, their links, the lag of replication and the conflicts.\v" EXIT_CODES,
-     .shared = "control|json", GET("/v1/status"), .render = render_status},
+     .shared = "control|json", GET("/v1/status"), .render = render_status,
+     .overview = {"status|health", "show Regions, links and lag; tell if it is ready"}},
 
     {"tables load PATH...", "make tables from files, with their items",
      "Makes tables from files, or writes the cluster's tables and items into a directory.\v"
@@ -177,7 +179,8 @@ const struct command command_table[] = {
               .low = 1, .high = 100, .initial = 100}),
      POST("/v1/regions/$R/read-delay"), .run = read_delay_command,
      .body = "{\"ms\":$TIME,\"percent\":$P}",
-     .sentence = "$R: $P% of eventually consistent reads lag by $TIME ms\n"},
+     .sentence = "$R: $P% of eventually consistent reads lag by $TIME ms\n",
+     .overview = {"read|index delay R TIME", "make the reads or the global indexes of R lag"}},
 
     {"index delay R TIME", "make the global indexes of R lag; 0 ends it",
      "Makes a Region's global secondary indexes follow their tables TIME late.\v"
@@ -334,7 +337,7 @@ const struct command command_table[] = {
              {"off", NULL, "Stop judging the table, and drop its counts", MEMBER(off)}),
      .run = home_command,
      .group = "Homes, keys and access patterns",
-     .overview = {"home [move] [TABLE]", "show, set or move the home Regions of items"}},
+     .overview = {"home|strays [TABLE]", "set home Regions; list the writes outside them"}},
 
     {"home move TABLE --to R", "give items another home Region",
      "Gives items a new home Region, once the writes of their old home have arrived.\v"

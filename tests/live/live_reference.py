@@ -31,11 +31,11 @@ def own_forms(name):
 
 
 def listed_forms():
-    """The overview has a line for each name. The help of a name with several forms lists them."""
+    """A line of the overview may stand for several names or forms. The help of each name then lists its forms."""
     forms = []
     for form in forms_in(run("help").stdout):
-        name = form.split()[0]
-        forms += [f"chaos {own}" for own in own_forms(name)] if name == "chaos" else own_forms(name) or [form]
+        for name in form.split()[0].split("|"):
+            forms += [f"chaos {own}" for own in own_forms(name)] if name == "chaos" else own_forms(name) or [form]
     return forms
 
 

@@ -108,6 +108,8 @@
     PLANT(SNAPSHOT_NO_BEGIN, "snapshot-no-begin")     /* nor that the history has begun */         \
     PLANT(HISTORY_UNASKED, "history-unasked")         /* one member's stream begins no history */  \
     PLANT(HORIZON_FLOATS, "horizon-floats")           /* an empty shard's iterator has no place */ \
+    PLANT(CUT_IN_OPEN_SHARD, "cut-in-open-shard")     /* a cut changes the open generation */      \
+    PLANT(CUT_KEY_TWICE, "cut-key-twice")             /* the key of a cut is in both shards */     \
     PLANT(GAP_UNTOLD, "gap-untold") /* readers pass records that a snapshot lacked */              \
     PLANT(TTL_UNSEEN, "ttl-unseen") /* TTL deletes what the index says, unseen */                  \
     PLANT(TRANSACTION_HALVES, "transaction-halves") /* one batch for each partition */             \

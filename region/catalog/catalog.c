@@ -18,6 +18,7 @@
 #include "region/catalog/transition.h"
 #include "region/catalog/upward.h"
 #include "region/data/change.h"
+#include "region/data/cut.h"
 #include "region/data/meta.h"
 #include "region/data/stream.h"
 #include "region/data/window.h"
@@ -195,6 +196,7 @@ void table_free(struct table_state *table)
 {
     check(table->lanes == 0);
     streams_free(table);
+    cuts_free(table);
     restore_free(table->restore);
     list_each(link, spare, &table->parked)
     {

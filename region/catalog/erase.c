@@ -5,11 +5,12 @@
  * table that lives on looks for leavings once in each life of the Region.
  *
  *      dropped   users and batches gone -> items, log, groups' rows -> the history, when no stream
- *                shows it any more -> metas, description -> freed
+ *                shows it any more -> metas, cuts, description -> freed
  *      shedding  the groups' last batches done -> their rows, partition by partition */
 
 #include "region/catalog/catalog.h"
 #include "region/data/batch.h"
+#include "region/data/cut.h"
 #include "region/data/history.h"
 #include "region/state/fetch.h"
 
@@ -132,6 +133,7 @@ static void erase_description(struct region *region, struct table_state *table)
     uint32_t number = table->d.table.number;
     for (uint32_t i = 0; i < table->d.table.partition_count; i++)
         store_batch_delete(&batch->bytes, keyspace_partition(&region->key_scratch, number, i));
+    cut_erase(region, batch, table);
     store_batch_delete(&batch->bytes, keyspace_table(&region->key_scratch, number));
     table->erase_step = array_len(erase_order);
     batch_emit(region, batch);

@@ -9,6 +9,7 @@
 #include "region/item/number.h"
 #include "region/op/transact.h"
 #include "region/state/meter.h"
+#include "region/state/range.h"
 #include "region/state/request.h"
 
 /* ---- Faults ---- */
@@ -187,10 +188,12 @@ static bool admit_page(struct region *region, struct op *op)
     struct op_throttle *throttle = op->throttle;
     const struct index_definition *index = op->range.index;
     uint64_t half_units = capacity_read(0, op->consistent_read); /* of each 4 KB */
+    if (region->config.capacity_ranges)
+        throttle->page_key = range_page_key(op);
     const struct meter_use use = {catalog_find(region, op->table_name),
                                   false,
                                   THROTTLE_NO_KEY,
-                                  {index, op->range.partition, half_units, BYTES_NONE}};
+                                  {index, op->range.partition, half_units, throttle->page_key}};
     const struct throttle_event *event = ask(region, op, &use);
     if (event)
         return throttle_fail(op, event, false);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The door of the region core: takes an input apart, hands it to the file that knows its kind, and
  * collects effects. Everything an effect points to lives in one arena that is emptied when the next
- * step begins, or in batches and tables that outlive the step. */
+ * step begins, or in batches and tables that outlive the step. The file has more than 500 lines,
+ * because it names every part and every input. */
 
 #include "region/core/region.h"
 
@@ -12,6 +13,7 @@
 #include "region/catalog/index_life.h"
 #include "region/catalog/membership.h"
 #include "region/catalog/refill.h"
+#include "region/catalog/splitter.h"
 #include "region/control/control.h"
 #include "region/control/newcomer.h"
 #include "region/control/restore.h"
@@ -20,6 +22,7 @@
 #include "region/core/core.h"
 #include "region/core/forward.h"
 #include "region/core/transaction.h"
+#include "region/data/cut.h"
 #include "region/data/history.h"
 #include "region/data/ledger_rows.h"
 #include "region/data/overlay.h"
@@ -71,6 +74,7 @@ struct region *region_new(const struct region_config *config)
     newcomer_init(region);
     backups_init(region);
     overlay_configure(region);
+    splitter_init(region);
     return region;
 }
 
@@ -148,6 +152,7 @@ struct region *region_free(struct region *region)
     overlay_free(region);
     transaction_free_all(region);
     s3_jobs_free(region);
+    splitter_free(region);
     free_tables(region);
     backups_free(region);
     free_lists(region);
@@ -163,6 +168,7 @@ struct region *region_free(struct region *region)
     buf_deinit(&region->index.delayed);
     buf_deinit(&region->index.apart);
     buf_deinit(&region->tokens.begin);
+    buf_deinit(&region->orphan_cuts);
     buf_deinit(&region->key_scratch);
     buf_deinit(&region->end_scratch);
     buf_deinit(&region->body_scratch);
@@ -418,6 +424,9 @@ static void dispatch(struct region *region, const struct region_input *in)
     case REGION_SPLIT:
         streams_split(region, in->bytes);
         return;
+    case REGION_CUT:
+        cut_take_order(region, catalog_find_number(region, in->cut->table), in->cut);
+        return;
     case REGION_EXPIRY:
         expiry_take_order(region, in->order, in->bytes);
         return;
@@ -464,6 +473,8 @@ void region_step(struct region *region, const struct region_input *in, struct re
     if (region->ready) {
         if (region->s3_jobs)
             s3_jobs_advance(region);
+        if (region->splitter)
+            splitter_advance(region, in->kind);
         strong_flush(region, in->more);
         replicate_dirty(region);
         group_tell_peers(region);
@@ -482,9 +493,12 @@ uint64_t region_deadline(const struct region *region)
 {
     if (!region->ready)
         return region->retry_at_ns;
-    const uint64_t all[] = {replicator_deadline(region->replicator), strong_deadline(region),
-                            history_deadline(region), transaction_deadline(region),
-                            region->s3_jobs ? s3_jobs_deadline(region) : UINT64_MAX};
+    const uint64_t all[] = {replicator_deadline(region->replicator),
+                            strong_deadline(region),
+                            history_deadline(region),
+                            transaction_deadline(region),
+                            region->s3_jobs ? s3_jobs_deadline(region) : UINT64_MAX,
+                            region->splitter ? splitter_deadline(region) : UINT64_MAX};
     uint64_t deadline = region->retry_at_ns;
     for (size_t i = 0; i < array_len(all); i++)
         deadline = all[i] < deadline ? all[i] : deadline;

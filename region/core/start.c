@@ -11,6 +11,7 @@
 #include "region/control/backup.h"
 #include "region/control/s3_jobs.h"
 #include "region/core/core.h"
+#include "region/data/cut.h"
 #include "region/data/epoch.h"
 #include "region/data/history.h"
 #include "region/data/ledger_rows.h"
@@ -100,6 +101,7 @@ static bool take_row(struct region *region, const struct store_row *row)
 {
     struct bytes key = row->key;
     uint8_t tag;
+    uint32_t number;
     uint64_t reserved;
     cleanup(description_deinit) struct description description = {0};
     if (!bytes_take_u8(&key, &tag))
@@ -140,7 +142,9 @@ static bool take_row(struct region *region, const struct store_row *row)
         return forgotten_take_row(region, key, row->value);
     case KEYSPACE_HOME_TALLY:
         return home_take_row(region, key, row->value);
-    case KEYSPACE_START_END:
+    case KEYSPACE_CUT:
+        return bytes_take_be32(&key, &number) &&
+               cut_take_row(region, catalog_find_number(region, number), row);
     case KEYSPACE_WRITES:
     case KEYSPACE_ITEM:
     case KEYSPACE_INDEX:
@@ -215,6 +219,7 @@ static void serve(struct region *region)
         table_erase(region, container_of(link, struct table_state, link));
     }
     ledger_trim(region);
+    cut_start(region);
     trace_emit(&region->config.trace, TRACE_INFO, "ready tables=%u epoch=%llu", region->table_count,
                (unsigned long long)region->meta.epoch);
 }

@@ -9,21 +9,23 @@
 #include "conflict/base/plant.h"
 #include "region/catalog/catalog.h"
 #include "region/core/core.h"
+#include "region/core/records.h"
 #include "region/data/history.h"
 #include "region/data/stream.h"
 #include "region/op/op_stream.h"
 #include "region/state/fetch.h"
+#include "region/state/range.h"
 
-static read_rows take_records, take_times;
+static read_rows take_times;
 
 static const uint64_t ITERATOR_MS_MAX = (uint64_t)15 * 60 * 1000;
 
 /* ---- Finding ---- */
 
-/* A bijection for each Region, so that partitions have unlike marks. */
-static uint32_t mark_of(const struct region *region, uint32_t partition)
+/* A bijection for each Region, so that key ranges have unlike marks. */
+static uint32_t mark_of(const struct region *region, uint32_t partition, uint32_t ordinal)
 {
-    return ((uint32_t)region->config.region << 16 | partition) * 0x9e3779b1U;
+    return ((uint32_t)region->config.region << 16 | ordinal << 8 | partition) * 0x9e3779b1U;
 }
 
 static bool same_shard(struct shard_name a, struct shard_name b)
@@ -61,14 +63,26 @@ static struct stream *find_stream(struct region *region, struct op *op)
 
 struct place {
     struct stream *stream;
-    uint32_t partition, index;
+    uint32_t partition, ordinal, range_count;
     struct shard_view view;
 };
 
-static struct shard_name name_of(const struct region *region, const struct shard *shard,
-                                 uint32_t partition)
+static bool find_in_partition(const struct region *region, struct shard_name name,
+                              struct place *place)
 {
-    return (struct shard_name){shard->opened_ms, mark_of(region, partition)};
+    const struct stream_part *part = &place->stream->parts[place->partition];
+    const struct partition *partition = &place->stream->table->partitions[place->partition];
+    while (name.mark != mark_of(region, place->partition, place->ordinal))
+        if (++place->ordinal == range_count_in(partition))
+            return false;
+    for (uint32_t i = 0; i < part->count; i++) {
+        if (part->shards[i].opened_ms != name.opened_ms)
+            continue;
+        place->range_count = stream_range_count(partition, part->shards[i].first);
+        return place->ordinal < place->range_count &&
+               stream_shard_view(region, place->stream, place->partition, i, &place->view);
+    }
+    return false;
 }
 
 static bool find_shard(struct region *region, struct op *op, struct shard_name name,
@@ -78,11 +92,8 @@ static bool find_shard(struct region *region, struct op *op, struct shard_name n
     if (!stream)
         return false;
     for (uint32_t i = 0; i < stream->table->d.table.partition_count; i++) {
-        for (uint32_t j = 0; name.mark == mark_of(region, i) && j < stream->parts[i].count; j++) {
-            struct place place = {.stream = stream, .partition = i, .index = j};
-            if (!same_shard(name, name_of(region, &stream->parts[i].shards[j], i)) ||
-                !stream_shard_view(region, stream, i, j, &place.view))
-                continue;
+        struct place place = {.stream = stream, .partition = i};
+        if (find_in_partition(region, name, &place)) {
             *ret = place;
             return true;
         }
@@ -160,26 +171,35 @@ static int compare_shards(const void *a, const void *b)
     return left->name.mark < right->name.mark ? -1 : left->name.mark > right->name.mark;
 }
 
-static void list_shards(const struct region *region, struct op *op, const struct stream *stream)
+/* The shard of a generation that has the first key of a range. */
+static struct shard_name name_of(const struct region *region, const struct partition *partition,
+                                 const struct shard *generation, uint32_t ordinal)
+{
+    ordinal = range_ordinal(partition, stream_range_count(partition, generation->first),
+                            range_first_key(partition, ordinal));
+    return (struct shard_name){generation->opened_ms, mark_of(region, partition->index, ordinal)};
+}
+
+static void list_shards(const struct region *region, struct op *op, const struct stream *stream,
+                        const struct partition *partition, uint32_t *cap)
 {
     struct op_stream *ask = op->stream;
-    uint32_t cap = 0;
-    for (uint32_t i = 0; i < stream->table->d.table.partition_count; i++) {
-        uint64_t base = i * STREAM_SEQUENCE_SPAN;
-        for (uint32_t j = 0; j < stream->parts[i].count; j++) {
-            struct shard_view view;
-            if (!stream_shard_view(region, stream, i, j, &view))
-                continue;
-            struct op_shard shard = {.name = name_of(region, view.shard, i),
-                                     .has_parent = j > 0,
+    uint64_t base = partition->index * STREAM_SEQUENCE_SPAN;
+    for (uint32_t i = 0; i < stream->parts[partition->index].count; i++) {
+        struct shard_view view;
+        if (!stream_shard_view(region, stream, partition->index, i, &view))
+            continue;
+        for (uint32_t j = 0; j < stream_range_count(partition, view.shard->first); j++) {
+            struct op_shard shard = {.name = name_of(region, partition, view.shard, j),
+                                     .has_parent = i > 0,
                                      .closed = view.closed,
                                      .first = base + view.shard->first,
                                      .last = base + view.last};
             if (shard.has_parent)
-                shard.parent = name_of(region, &stream->parts[i].shards[j - 1], i);
+                shard.parent = name_of(region, partition, view.shard - 1, j);
             if (ask->children && !(shard.has_parent && same_shard(shard.parent, ask->shard)))
                 continue;
-            ask->shards = arena_grow(op->arena, ask->shards, ask->shard_count, &cap, sizeof(shard));
+            ask->shards = arena_grow(op->arena, ask->shards, ask->shard_count, cap, sizeof(shard));
             ask->shards[ask->shard_count++] = shard;
         }
     }
@@ -218,31 +238,13 @@ static bool describe_stream(struct region *region, struct op *op, uint64_t token
     if (!stream)
         return false;
     describe(op, stream);
-    list_shards(region, op, stream);
+    for (uint32_t i = 0, cap = 0; i < stream->table->d.table.partition_count; i++)
+        list_shards(region, op, stream, &stream->table->partitions[i], &cap);
     cut_page(op->stream);
     return false;
 }
 
 /* ---- GetShardIterator ---- */
-
-static const char trimmed[] = "The data you are trying to access has been trimmed.";
-
-/* Reads the shard's records from `first` on. The read's owner_id is the shard's last record if the
- * shard is closed, and 0 if it is open. */
-static void read_records(struct region *region, struct request *request, const struct place *place,
-                         uint64_t first, uint32_t count_max, read_rows *take)
-{
-    uint64_t id, last = place->view.last;
-    struct read *read = read_new(region, take, request, request->table, &id);
-    read->index = place->partition;
-    read->seq = first;
-    read->owner_id = place->view.closed ? last : 0;
-    uint32_t number = request->table->d.table.number;
-    read_emit_numbered(region, id,
-                       keyspace_history(&region->key_scratch, number, place->partition, first),
-                       keyspace_history(&region->end_scratch, number, place->partition, last + 1),
-                       first, last, count_max, STREAM_BYTES_MAX);
-}
 
 static struct request *begin_reading(struct region *region, struct op *op, uint64_t token,
                                      const struct place *place)
@@ -264,7 +266,8 @@ static void seek_time(struct region *region, struct request *request)
         uint64_t horizon = horizon_of(&place), *next = &ask->iterator.next;
         *next = *next > horizon ? *next : horizon;
         if (*next <= place.view.last) {
-            read_records(region, request, &place, *next, STREAM_RECORDS_MAX, take_times);
+            records_read(region, request, place.partition, place.view.last, STREAM_RECORDS_MAX,
+                         take_times);
             return;
         }
     }
@@ -330,7 +333,7 @@ static bool get_iterator(struct region *region, struct op *op, uint64_t token)
         number > place.view.last + 1)
         return op_fail(op, API_VALIDATION, "Invalid SequenceNumber");
     if (number < horizon_of(&place))
-        return op_fail(op, API_TRIMMED_DATA, "%s", trimmed);
+        return op_fail(op, API_TRIMMED_DATA, "%s", RECORDS_TRIMMED);
     iterator->next = number + (ask->type == ITERATOR_AFTER_SEQUENCE_NUMBER);
     return false;
 }
@@ -353,83 +356,16 @@ static bool get_records(struct region *region, struct op *op, uint64_t token)
     if (iterator->next == 0)
         iterator->next = horizon;
     else if (iterator->next < horizon)
-        return op_fail(op, API_TRIMMED_DATA, "%s", trimmed);
+        return op_fail(op, API_TRIMMED_DATA, "%s", RECORDS_TRIMMED);
     iterator->born_ms = region->wall_ms;
     if (iterator->next > last) {
         ask->ended = place.view.closed;
         return false;
     }
-    read_records(region, begin_reading(region, op, token, &place), &place, iterator->next,
-                 ask->limit, take_records);
+    ask->reading = (struct shard_reading){place.partition, place.ordinal, place.range_count, last,
+                                          place.view.closed};
+    records_begin(region, begin_reading(region, op, token, &place));
     return true;
-}
-
-static size_t keys_size(const struct key_schema *key, struct bytes item)
-{
-    struct value value;
-    size_t size = 0;
-    if (item_find(item, bytes_text(key->hash_name), &value))
-        size += strlen(key->hash_name) + value_size(value);
-    if (key->has_range && item_find(item, bytes_text(key->range_name), &value))
-        size += strlen(key->range_name) + value_size(value);
-    return size;
-}
-
-/* Leaves what the stream's view does not show out of the count, but not out of the record: the keys
- * are taken from there. */
-static size_t shown_size(const struct op_stream *ask, const struct op_record *record)
-{
-    size_t size = keys_size(&ask->schema->key, record->new.len > 0 ? record->new : record->old);
-    if (record->new.len > 0 && (ask->view == STREAM_NEW_IMAGE || ask->view == STREAM_BOTH))
-        size += item_size(record->new);
-    if (record->old.len > 0 && (ask->view == STREAM_OLD_IMAGE || ask->view == STREAM_BOTH))
-        size += item_size(record->old);
-    return size;
-}
-
-/* False: a row is damaged. */
-static bool collect(struct op *op, const struct store_rows *rows, uint64_t first)
-{
-    struct op_stream *ask = op->stream;
-    size_t bytes = 0;
-    ask->records = arena_array(op->arena, struct op_record, rows->count);
-    for (uint32_t i = 0; i < rows->count; i++) {
-        struct history_record row;
-        if (!history_decode(rows->at[i].value, op->arena, &row))
-            return false;
-        struct op_record record = {.number = first + i,
-                                   .ms = row.ms,
-                                   .expired = row.kind == HISTORY_EXPIRY,
-                                   .new = row.new,
-                                   .old = row.old};
-        record.size = shown_size(ask, &record);
-        bytes += record.size;
-        if (i > 0 && bytes > STREAM_BYTES_MAX)
-            break;
-        record.new = bytes_copy(op->arena, row.new);
-        ask->records[ask->record_count++] = record;
-    }
-    return true;
-}
-
-static void take_records(struct region *region, const struct read *read,
-                         const struct region_input *in)
-{
-    struct request *request = read->owner;
-    struct op_stream *ask = request->op->stream;
-    uint64_t number;
-    if (in->outcome != STORE_OK) {
-        request_fail(request, API_INTERNAL, read_failure(in->outcome));
-    } else if (in->rows->count == 0 || !keyspace_history_number(in->rows->at[0].key, &number) ||
-               number != read->seq) {
-        request_fail(request, API_TRIMMED_DATA, trimmed); /* since it was asked for */
-    } else if (!collect(request->op, in->rows, read->index * STREAM_SEQUENCE_SPAN + read->seq)) {
-        request_fail(request, API_INTERNAL, read_failure(STORE_CORRUPT));
-    } else {
-        ask->iterator.next = read->seq + ask->record_count;
-        ask->ended = read->owner_id > 0 && ask->iterator.next > read->owner_id;
-    }
-    request_settle(region, request);
 }
 
 /* ---- Other requests ---- */
@@ -447,8 +383,11 @@ bool region_stream_shards(const struct region *region, struct bytes table_name, 
     if (!table || table->hidden || !table->stream)
         return false;
     *ret = 0;
-    for (uint32_t i = 0; i < table->d.table.partition_count; i++)
-        *ret += stream_can_split(table->stream, i);
+    for (uint32_t i = 0; i < table->d.table.partition_count; i++) {
+        const struct stream_part *part = &table->stream->parts[i];
+        if (stream_can_split(table->stream, i))
+            *ret += stream_range_count(&table->partitions[i], part->shards[part->count - 1].first);
+    }
     return true;
 }
 

@@ -11,8 +11,10 @@
 
 #include "region/data/stream.h"
 
+#include "conflict/base/plant.h"
 #include "region/data/change.h"
 #include "region/data/history.h"
+#include "region/state/range.h"
 
 enum { ROW_FORMAT = 1 };
 static const uint64_t SHARD_MS = (uint64_t)4 * 3600 * 1000;
@@ -276,6 +278,40 @@ static bool can_follow(const struct stream_part *part, uint64_t number)
     return part->count < STREAM_SHARDS_MAX && number > part->shards[part->count - 1].first;
 }
 
+uint64_t stream_cut_since(const struct partition *partition)
+{
+    const struct list *streams = &partition->table->streams;
+    uint64_t since = partition->meta.history_last + 1;
+    for (const struct list *link = streams->next; link != streams; link = link->next) {
+        const struct stream_part *part =
+            &container_of(link, struct stream, link)->parts[partition->index];
+        uint64_t first = part->shards[part->count - 1].first;
+        if (first >= since && !planted(PLANT_CUT_IN_OPEN_SHARD))
+            since = first + 1;
+    }
+    return since;
+}
+
+uint32_t stream_range_count(const struct partition *partition, uint64_t first)
+{
+    const struct cuts *cuts = partition->cuts;
+    uint32_t count = 1;
+    while (cuts && count < cuts->emitted && cuts->at[count].since <= first)
+        count++;
+    return count;
+}
+
+void stream_fork(struct region *region, struct batch *batch, struct partition *partition,
+                 uint64_t first)
+{
+    struct stream *stream = partition->table->stream;
+    const struct stream_part *part = &stream->parts[partition->index];
+    if (can_follow(part, first) &&
+        stream_range_count(partition, first) >
+            stream_range_count(partition, part->shards[part->count - 1].first))
+        open_shard(region, batch, stream, partition->index, first);
+}
+
 void stream_advance(struct region *region, struct batch *batch, struct partition *partition,
                     uint64_t number)
 {
@@ -285,6 +321,8 @@ void stream_advance(struct region *region, struct batch *batch, struct partition
     if (region->wall_ms >= SHARD_MS && region->wall_ms - SHARD_MS >= opened_ms &&
         can_follow(part, number))
         open_shard(region, batch, stream, partition->index, number);
+    if (partition->cuts)
+        stream_fork(region, batch, partition, number + 1);
 }
 
 bool stream_can_split(const struct stream *stream, uint32_t partition)

@@ -10,6 +10,10 @@
  *      stream                       [3 ................ on
  *      its shards                   [3 4 5] [6 7 8 9] [10 ...
  *
+ * A `struct shard` is a generation: clients see it as one shard for each key range (state/range.h),
+ * by the cuts whose `since` is not above its first record. A generation never changes, so a cut
+ * begins a new one.
+ *
  * Streams and shards move in memory when the batch that says so is emitted, so that later batches
  * go by them. Clients see that once the batch is durable; a void batch moves them back. */
 
@@ -48,9 +52,16 @@ struct stream {
 void stream_switch(struct region *region, struct batch *batch, struct table_state *table,
                    struct description *next);
 /* The partition is about to get a record of this number: a shard of a certain age ends before it.
- */
+ * A generation that was empty when a cut was made ends behind it. */
 void stream_advance(struct region *region, struct batch *batch, struct partition *partition,
                     uint64_t number);
+/* The `since` of a new cut: it lies above the first record of every generation. */
+uint64_t stream_cut_since(const struct partition *partition);
+/* How many ranges a generation has that begins at this record. */
+uint32_t stream_range_count(const struct partition *partition, uint64_t first);
+/* Begins a generation at this record, if it would have more ranges than the open one. */
+void stream_fork(struct region *region, struct batch *batch, struct partition *partition,
+                 uint64_t first);
 /* Whether the open shard has a record, and so may be followed by another. */
 bool stream_can_split(const struct stream *stream, uint32_t partition);
 /* Ends all open shards that may be followed, and opens those that follow them. */

@@ -34,7 +34,7 @@ struct stream_name {
     uint64_t label_ms;
 };
 
-/* A shard is known by when it was opened, and by a mark of its partition, which is another in each
+/* A shard is known by when it was opened, and by a mark of its key range, which is another in each
  * Region. */
 struct shard_name {
     uint64_t opened_ms;
@@ -76,6 +76,13 @@ struct op_stream {
     uint64_t number;  /* SequenceNumber */
     uint64_t time_ms; /* Timestamp */
     struct shard_iterator iterator;
+
+    struct shard_reading { /* GetRecords: the shard, as it was when the request came */
+        uint32_t partition;
+        uint32_t ordinal, range_count; /* its key range, among those of its generation */
+        uint64_t last;
+        bool closed;
+    } reading;
 
     /* The answer. */
     struct stream_name *streams;

@@ -62,6 +62,7 @@ struct op_throttle {
      * were not asked. When the operation ends, the charges take their place. */
     uint64_t *reserved;
     bool itemised;                   /* the monitor wants the charges too */
+    struct bytes page_key;           /* the page pays in the key range of this key */
     struct throttle_event page_end;  /* the event if the page ends at op.page_bytes_max */
     struct throttle_charge *charges; /* of the keys that were executed in this Region */
     uint32_t charge_count, charge_cap;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* See meter.h. Rates are looked up at each use, so a change of throughput holds at once. */
+/* See meter.h. Rates are looked up at each use, so a change of throughput holds at once. The file
+ * has more than 500 lines, because clients and replication draw on the same buckets. */
 
 #include "region/state/meter.h"
 
@@ -7,6 +8,7 @@
 #include "region/monitor/monitor.h"
 #include "region/op/transact.h"
 #include "region/state/bucket.h"
+#include "region/state/range_load.h"
 #include "region/table/throughput.h"
 
 enum { MS_PER_S = 1000, KEY_DEBT_MS_MAX = 1000 /* up to which replication goes on */ };
@@ -175,10 +177,34 @@ static struct bucket_rate key_rate(bool write)
     return (struct bucket_rate){write ? METER_KEY_WRITE_UNITS : METER_KEY_READ_UNITS, 1};
 }
 
-/* Valid until the next call. */
+static bool pays_in_range(const struct region *region, const struct meter_use *use)
+{
+    return region->config.capacity_ranges && !is_global(use->charge.index);
+}
+
+/* An entry of a local index has no row key, but its item collection is never cut. */
+static struct bytes range_key(const struct meter_use *use)
+{
+    return use->charge.item.len > 0 ? use->charge.item : use->charge.partition;
+}
+
+static struct range_load *get_load(const struct meter_use *use)
+{
+    return range_load_get(use->table, range_of(use->table, range_key(use)));
+}
+
+/* The bucket of the key range or the partition key; NULL if the use has neither. It is valid until
+ * the next call. */
 static struct bucket *get_key_bucket(struct region *region, const struct meter_use *use,
                                      const struct supply *supply, struct bytes partition)
 {
+    if (pays_in_range(region, use)) {
+        struct bucket *bucket = &get_load(use)->buckets[use->write];
+        bucket_fill(bucket, key_rate(use->write), region->wall_ms);
+        return bucket;
+    }
+    if (partition.len == 0)
+        return NULL;
     struct bucket_cache **cache = &get_meters(region)->keys[use->write];
     if (!*cache)
         *cache = xcalloc(1, sizeof(**cache));
@@ -214,9 +240,11 @@ static void take(struct region *region, const struct meter_use *use, int64_t hal
     bucket_take(&supply.flow->bucket, supply.rate, half_units);
     if (half_units > 0)
         note_use(&supply.flow->peak, supply.rate, (uint64_t)half_units, region->wall_ms);
-    if (partition.len == 0)
-        return;
+    if (half_units > 0 && pays_in_range(region, use))
+        range_load_note(region, use->table, range_key(use), use->write, (uint64_t)half_units);
     struct bucket *bucket = get_key_bucket(region, use, &supply, partition);
+    if (!bucket)
+        return;
     bucket_take(bucket, key_rate(use->write), half_units);
     if (use->write && is_global(use->charge.index) && bucket->level < 0) {
         buf_reset(&supply.meter->hot_key);
@@ -233,8 +261,10 @@ static void settle_page(struct region *region, struct op *op, struct table_state
 {
     const struct op_throttle *throttle = op->throttle;
     const struct op_capacity *capacity = op->result.capacity;
-    const struct meter_use use = {
-        .table = table, .charge = {.index = op->range.index, .partition = op->range.partition}};
+    const struct meter_use use = {.table = table,
+                                  .charge = {.index = op->range.index,
+                                             .partition = op->range.partition,
+                                             .item = throttle->page_key}};
     uint64_t half_units = capacity->half_units;
     for (uint32_t i = 0; i < capacity->index_count; i++)
         half_units += capacity->indexes[i].half_units;
@@ -259,7 +289,8 @@ static void settle_keys(struct region *region, struct op *op)
     /* These keys were not executed here: they met a conflict, or were sent to their home. */
     for (uint32_t i = 0; i < op->key_count; i++) {
         use.table = table_of(op->keys[i].table);
-        use.charge = (struct capacity_charge){.partition = key_hash_part(op->keys[i].key, 1)};
+        use.charge = (struct capacity_charge){.partition = key_hash_part(op->keys[i].key, 1),
+                                              .item = op->keys[i].key};
         take(region, &use, -(int64_t)throttle->reserved[i]);
     }
 }
@@ -270,7 +301,8 @@ static void settle_repetition(struct region *region, const struct op *op)
     bool settled[TRANSACT_ACTIONS_MAX] = {0};
     for (uint32_t i = 0; i < op->key_count; i++) {
         uint32_t group = op->keys[i].group;
-        const struct meter_use use = {.table = table_of(op->keys[i].table)};
+        const struct meter_use use = {.table = table_of(op->keys[i].table),
+                                      .charge.item = op->keys[i].key};
         if (op->result.capacity[group].read && !settled[group] && !op_key_is_forwarded(op, i))
             take(region, &use, (int64_t)op->result.capacity[group].half_units);
         settled[group] = true;
@@ -327,10 +359,12 @@ static bool has_capacity(struct region *region, struct op *op, struct meter_use 
         use.charge.partition = buf_view(&supply.meter->hot_key);
         return refuse(region, op, &use, THROTTLE_KEY_RANGE, true);
     }
-    return use.charge.partition.len == 0 ||
-           bucket_covers(get_key_bucket(region, &use, &supply, use.charge.partition),
-                         key_rate(use.write), use.charge.half_units) ||
-           refuse(region, op, &use, THROTTLE_KEY_RANGE, true);
+    const struct bucket *bucket = get_key_bucket(region, &use, &supply, use.charge.partition);
+    if (!bucket || bucket_covers(bucket, key_rate(use.write), use.charge.half_units))
+        return true;
+    if (pays_in_range(region, &use))
+        range_load_note(region, use.table, range_key(&use), use.write, use.charge.half_units);
+    return refuse(region, op, &use, THROTTLE_KEY_RANGE, true);
 }
 
 bool meter_admits(struct region *region, struct op *op, const struct meter_use *use)
@@ -353,9 +387,9 @@ uint64_t meter_page_half_units(struct region *region, const struct meter_use *us
     struct supply supply;
     bool found = find_supply(region, use, &supply);
     check(found);
-    int64_t left = bucket_half_units(&supply.flow->bucket), of_key = left;
-    if (use->charge.partition.len > 0)
-        of_key = bucket_half_units(get_key_bucket(region, use, &supply, use->charge.partition));
+    int64_t left = bucket_half_units(&supply.flow->bucket);
+    const struct bucket *bucket = get_key_bucket(region, use, &supply, use->charge.partition);
+    int64_t of_key = bucket ? bucket_half_units(bucket) : left;
     *ret_end = meter_event(region, use, of_key < left ? THROTTLE_KEY_RANGE : supply.limit);
     left = of_key < left ? of_key : left;
     return left > 0 ? (uint64_t)left : 0;
@@ -384,18 +418,32 @@ static bool visit_charges(struct region *region, const struct meter_write *write
     return replicated.admitted;
 }
 
-/* Whether the write would take from the clients' reserve, the units of half a second. */
-static bool needs_share(const struct supply *supply, const struct capacity_charge *charge)
+/* A bucket that replication shares with clients. */
+struct share {
+    const struct bucket *common;
+    struct bucket *own;
+    struct bucket_rate rate;
+};
+
+/* Fills the table's or the index's, and perhaps the key range's. Returns their number. */
+static uint32_t fill_shares(struct region *region, const struct meter_use *use,
+                            const struct supply *supply, struct share ret[2])
 {
-    return bucket_half_units(&supply->flow->bucket) <
-           (int64_t)(charge->half_units + supply->rate.units);
+    uint32_t count = 1;
+    ret[0] =
+        (struct share){&supply->flow->bucket, &supply->meter->replication, {supply->rate.units, 1}};
+    if (pays_in_range(region, use))
+        ret[count++] = (struct share){get_key_bucket(region, use, supply, BYTES_NONE),
+                                      &get_load(use)->replication, key_rate(true)};
+    for (uint32_t i = 0; i < count; i++)
+        bucket_fill(ret[i].own, ret[i].rate, region->wall_ms);
+    return count;
 }
 
-static struct bucket_rate fill_share(const struct region *region, const struct supply *supply)
+/* Whether the write would take from the clients' reserve, the units of half a second. */
+static bool needs_share(const struct share *share, const struct capacity_charge *charge)
 {
-    const struct bucket_rate rate = {supply->rate.units, 1};
-    bucket_fill(&supply->meter->replication, rate, region->wall_ms);
-    return rate;
+    return bucket_half_units(share->common) < (int64_t)(charge->half_units + share->rate.units);
 }
 
 static void ask_for_charge(void *context, const struct capacity_charge *charge)
@@ -403,16 +451,18 @@ static void ask_for_charge(void *context, const struct capacity_charge *charge)
     struct replicated *replicated = context;
     struct region *region = replicated->region;
     struct supply supply;
+    struct share shares[2];
     replicated->use.charge = *charge;
     if (!find_supply(region, &replicated->use, &supply))
         return;
-    struct bucket_rate rate = fill_share(region, &supply);
     const struct bucket *of_key =
         get_key_bucket(region, &replicated->use, &supply, charge->partition);
-    if (bucket_debt_ms(of_key, key_rate(true)) > KEY_DEBT_MS_MAX ||
-        (needs_share(&supply, charge) &&
-         !bucket_covers(&supply.meter->replication, rate, 2 * charge->half_units)))
+    if (bucket_debt_ms(of_key, key_rate(true)) > KEY_DEBT_MS_MAX)
         replicated->admitted = false;
+    for (uint32_t i = fill_shares(region, &replicated->use, &supply, shares); i-- > 0;)
+        if (needs_share(&shares[i], charge) &&
+            !bucket_covers(shares[i].own, shares[i].rate, 2 * charge->half_units))
+            replicated->admitted = false;
 }
 
 static bool is_being_loaded(const struct table *table)
@@ -435,9 +485,10 @@ static void take_charge(void *context, const struct capacity_charge *charge)
     replicated->use.charge = *charge;
     if (!find_supply(replicated->region, &replicated->use, &supply))
         return;
-    if (needs_share(&supply, charge))
-        bucket_take(&supply.meter->replication, fill_share(replicated->region, &supply),
-                    2 * (int64_t)charge->half_units);
+    struct share shares[2];
+    for (uint32_t i = fill_shares(replicated->region, &replicated->use, &supply, shares); i-- > 0;)
+        if (needs_share(&shares[i], charge))
+            bucket_take(shares[i].own, shares[i].rate, 2 * (int64_t)charge->half_units);
     meter_take(replicated->region, &replicated->use);
 }
 

@@ -5,6 +5,7 @@
 /* The capacity that tables have left. With config.capacity_declared, each table and each global
  * index has a bucket for reads and one for writes, and so has each partition key in them. Local
  * indexes use the buckets of their table. All run on the Region's wall clock, and none is stored.
+ * With config.capacity_ranges, the buckets of key ranges replace those of a table's partition keys.
  *
  *      admission: meter_admits, meter_take an estimate -> execution -> meter_settle the real cost
  *

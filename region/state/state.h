@@ -74,6 +74,9 @@ struct partition {
     uint64_t history_durable; /* number of the last durable record of the history */
     uint64_t history_front_ms; /* when the oldest record was made; 0: not known */
     uint64_t history_aging_ms; /* likewise, the first record behind meta.history_aged */
+    struct cuts *cuts;         /* range.h; NULL: it is one range */
+    struct range_load *loads;  /* range_load.h, by ordinal; NULL: nothing was measured yet */
+    uint64_t sized_bytes;      /* the least meta.bytes since its ranges were last weighed */
 };
 
 /* A secondary index (index.h). Phase and cursor are those of the newest batch that was emitted.
@@ -177,6 +180,7 @@ struct table_state {
     struct list index_drops;   /* struct index_drop */
     struct expiry expiry;
     struct meter *meter; /* meter.c; NULL: nothing was measured yet */
+    uint32_t cut_count;  /* durable ones; range.h */
     struct loss_counts losses;
     uint64_t direct_writes;        /* see struct region_unrecorded */
     struct table_state *free_next; /* region.freed */
@@ -375,6 +379,9 @@ struct region {
 
     struct overlay *overlay;     /* data/overlay.h; NULL: all reads show the present */
     struct meter_region *meters; /* meter.c; NULL: nothing was measured yet */
+
+    struct splitter *splitter; /* catalog/splitter.h; NULL: ranges split only by command */
+    struct buf orphan_cuts;    /* data/cut.c: their deletions, until the Region serves */
 
     struct history_region {      /* history.c */
         uint64_t bytes;          /* of all records, batches in flight included */

@@ -77,6 +77,8 @@ struct region_config {
     uint64_t history_bytes_max; /* the oldest records of histories are dropped beyond it, whatever
                                    their age; 1 GiB. 0: no limit */
     bool capacity_declared;     /* tables serve only the throughput that they declare (meter.h) */
+    bool capacity_ranges;       /* with capacity_declared: key ranges have limits, and split */
+    uint64_t range_bytes_max;   /* a larger key range is then split; 10 GiB. 0: no limit */
     uint32_t transitions_speed; /* 0: tables, replicas and indexes change their states at once.
                                    N: N times as fast as on AWS, and its quotas hold; 0 */
     struct replicator_config replication;
@@ -111,6 +113,7 @@ enum region_input_kind {
                               are led here shall be led there. A hint: it may not come to pass */
     REGION_INDEX_DELAY,    /* ms: from now on config.index_delay_ms */
     REGION_SPLIT,          /* bytes: a table, whose stream shall go on in new shards */
+    REGION_CUT,            /* cut: key ranges are to be split; after READY */
     REGION_HOLD,           /* ms: from now on config.transaction_hold_ms */
     REGION_EXPIRY_DELAY,   /* ms: from now on config.expiry_delay_ms */
     REGION_READ_DELAY,     /* ms, percent: from now on config.read_delay_ms and _percent */
@@ -160,6 +163,7 @@ struct region_input {
     uint32_t percent;              /* READ_DELAY */
     struct generation generation;  /* FORGET */
     struct s3_task *task;          /* S3_DONE */
+    struct cut_order *cut;         /* CUT (data/cut.h): lent until it has an outcome */
     const struct home_view *homes; /* HOMES (home_view.h): lent until the next one */
 };
 

@@ -127,6 +127,14 @@ struct bytes keyspace_stream(struct buf *to, uint32_t table, uint64_t label_ms)
     return buf_view(to);
 }
 
+struct bytes keyspace_cut(struct buf *to, uint32_t table, uint32_t partition, uint32_t ordinal)
+{
+    buf_append_be32(start(to, KEYSPACE_CUT), table);
+    buf_append_be16(to, (uint16_t)partition);
+    buf_append_u8(to, (uint8_t)ordinal);
+    return buf_view(to);
+}
+
 struct bytes keyspace_shard(struct buf *to, uint32_t table, uint32_t partition, uint64_t first)
 {
     buf_append_be32(start(to, KEYSPACE_SHARD), table);

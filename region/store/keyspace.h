@@ -22,6 +22,7 @@
  *   0d | number 8                               export, import or bulk put (op/s3_job_row.h)
  *   0e | region 2                               generation of a Region's store (forgotten.h)
  *   0f | table's name | kind 1 | home 2 | number 8   writes by their homes (home_tally.c)
+ *   10 | table 4 | partition 2 | ordinal 1      cut between two key ranges (data/cut.c)
  *   ---- all of the above is read at the start, in one range ----
  *   11                                          count of writes to the store (epoch_file.h)
  *   20 | table 4 | row key                      item or tombstone: record.h's body
@@ -42,7 +43,7 @@
  * a format byte. Values without a checksum of their own are under the store's.
  *
  * Formats of the whole store, as the region meta says: 1 = release 0.1.0; 2 adds tags 09 to
- * 0f, 11, 21, 22, 32 to 35, 41 and 42, the feeds in tag 03, and format 2 of the ledger counts, of
+ * 11, 21, 22, 32 to 35, 41 and 42, the feeds in tag 03, and format 2 of the ledger counts, of
  * partition metas, of table descriptors and of tag 31. Every format is read. The first batch that
  * is written to a store of an earlier format raises it, and holds all that is new since; a store to
  * which nothing was written stays as it was. */
@@ -69,7 +70,8 @@ enum keyspace_tag {
     KEYSPACE_S3_JOB = 0x0d,
     KEYSPACE_GENERATION = 0x0e,
     KEYSPACE_HOME_TALLY = 0x0f,
-    KEYSPACE_START_END = 0x10, /* end of what is read at the start */
+    KEYSPACE_CUT = 0x10,
+    KEYSPACE_START_END = 0x11, /* end of what is read at the start */
     KEYSPACE_WRITES = 0x11,
     KEYSPACE_ITEM = 0x20,
     KEYSPACE_INDEX = 0x21,
@@ -109,6 +111,7 @@ bool keyspace_strong_index(struct bytes key, uint64_t *ret);
 struct bytes keyspace_index_state(struct buf *to, uint32_t table, uint32_t index);
 struct bytes keyspace_stream(struct buf *to, uint32_t table, uint64_t label_ms);
 struct bytes keyspace_shard(struct buf *to, uint32_t table, uint32_t partition, uint64_t first);
+struct bytes keyspace_cut(struct buf *to, uint32_t table, uint32_t partition, uint32_t ordinal);
 /* key: what index_entry (schema.h) makes, or a part of it from the front. */
 struct bytes keyspace_index(struct buf *to, uint32_t table, uint32_t index, struct bytes key);
 struct bytes keyspace_delayed(struct buf *to, uint32_t table, uint64_t number);

@@ -283,6 +283,7 @@ static void step_input(struct driver *driver)
     case REGION_TRANSFER:
     case REGION_INDEX_DELAY:
     case REGION_SPLIT:
+    case REGION_CUT:
     case REGION_HOLD:
     case REGION_EXPIRY_DELAY:
     case REGION_READ_DELAY:

@@ -15,7 +15,7 @@
 #include "chaos/live/control/console.h"
 #include "chaos/live/control/forget.h"
 #include "chaos/live/control/routes.h"
-#include "chaos/live/control/runs.h"
+#include "chaos/live/status/runs.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "net/http.h"

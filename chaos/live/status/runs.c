@@ -3,7 +3,7 @@
  * result.json only the beginning is read, where the verdict stands: the whole can be megabytes, and
  * the loop that asks also moves the bytes of every link. */
 
-#include "chaos/live/control/runs.h"
+#include "chaos/live/status/runs.h"
 
 #include <dirent.h>
 #include <fcntl.h>

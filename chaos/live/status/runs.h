@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef LIVE_CONTROL_RUNS_H
-#define LIVE_CONTROL_RUNS_H
+#ifndef LIVE_STATUS_RUNS_H
+#define LIVE_STATUS_RUNS_H
 
 /* The runs that `tidemark chaos run` has left in a directory of its own layout,
  * DIRECTORY/NAME/TIME/{result.json,report.html}, for the console to show. The directory is the

@@ -11,6 +11,7 @@
 #include "chaos/live/config/setting.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/zone.h"
 
 /* ---- Forms ---- */
 
@@ -85,6 +86,11 @@ static bool is_region_name(const char *word)
            strspn(word, "abcdefghijklmnopqrstuvwxyz0123456789-") == strlen(word);
 }
 
+static bool is_zone_name(const char *word)
+{
+    return zone_find(word) != 0;
+}
+
 static bool read_ms(const char *word, uint64_t *ret)
 {
     uint64_t ns;
@@ -102,6 +108,7 @@ static const struct word_type {
 } word_types[] = {
     {"R|A|B", "the name of a region, such as us-east-1", .allowed = is_region_name},
     {"TABLE", TABLE_NAME_EXPECTED, .allowed = table_name_allowed},
+    {"ZONE", "a zone: a, b or c", .allowed = is_zone_name},
     {"TIME", "a time such as 500ms or 2s, or whole milliseconds, at most 3600000", NULL},
 };
 

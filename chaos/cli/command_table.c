@@ -172,6 +172,19 @@ const struct command command_table[] = {
     {"api heal R", "end these errors, or those that match the options",
      POST("/v1/regions/$R/api-heal"), .render = render_api_faults, .run = api_command},
 
+    {"zone stop|start R ZONE", "stop the zone a, b or c of R; start it",
+     "Stops or starts one of a Region's zones a, b and c.\v"
+     "Writes and consistent reads of the key ranges that the zone leads wait 2 s for a new leader. "
+     "They fail while two zones are stopped. Eventually consistent reads go on.\n" EXIT_CODES,
+     POST("/v1/regions/$R/zone-$VERB"), .body = "{\"zone\":\"$ZONE\"}", .render = render_zones,
+     .overview = {"zone|metadata VERB R", "stop or start a zone of R, or its metadata"}},
+
+    {"metadata stop|start R", "stop the metadata service of R; start it",
+     "Stops or starts the service from which a Region's routers learn where tables are.\v"
+     "Tables in use go on. Other tables, and calls such as DescribeTable, get "
+     "InternalServerError.\n" EXIT_CODES,
+     POST("/v1/regions/$R/metadata-$VERB"), .render = render_zones},
+
     {"read delay R TIME", "make the reads of R lag, unless they are consistent",
      "Makes a Region's eventually consistent reads show its tables and local indexes of TIME ago.\v"
      "A read can miss only writes that come after this command. " TIME_HELP EXIT_CODES,

@@ -104,6 +104,9 @@ void fault_target_changed(struct fault_target *target, enum topic topic)
     target->retry_ns = 0;
     if (topic == TOPIC_CLOCK)
         region_set_clock(target->region, wanted_clock(target, inject_now(target->inject)));
+    else if (topic == TOPIC_ZONES)
+        region_set_stopped(target->region,
+                           active_faults_stopped(&target->inject->faults, target->index));
     else if (topic < TOPIC_RULES)
         target->region->settings[topic - TOPIC_SETTING] =
             fault_target_setting(target, topic - TOPIC_SETTING);
@@ -218,6 +221,16 @@ static void take_setting(struct fault_target *target, const json_t *body)
     target->known[target->topic] = target->asked_version;
 }
 
+static void take_zones(struct fault_target *target, const json_t *body)
+{
+    uint64_t stopped = json_get_whole(body, "stopped");
+    for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);)
+        if (fault->verb == &verb_zones && fault->active.regions & bit_of(target))
+            fault->seen |= stopped >> active_fault_part(&fault->active) & 1;
+    region_keep_stop_effects(target->region, body, (uint8_t) ~(stopped ^ target->region->stopped));
+    target->known[TOPIC_ZONES] = target->asked_version;
+}
+
 /* A Region that refuses says why, and would refuse again. */
 static void take_split(struct fault_target *target, int status, const json_t *body)
 {
@@ -246,6 +259,8 @@ static void on_answer(void *context, const struct http_answer *answer)
         json_loadb((const char *)answer->body.at, answer->body.len, 0, NULL);
     if (topic == TOPIC_CLOCK) {
         take_clock(target, body);
+    } else if (topic == TOPIC_ZONES) {
+        take_zones(target, body);
     } else if (topic < TOPIC_RULES) {
         take_setting(target, body);
     } else if (topic == TOPIC_SPLIT) {
@@ -352,6 +367,10 @@ void fault_target_tick(struct fault_target *target, uint64_t now_ns)
     bool any = json_array_size(json_object_get(faults, "faults")) > 0;
     if (topic == TOPIC_CLOCK)
         ask_clock(target, now_ns);
+    else if (topic == TOPIC_ZONES)
+        ask(target, topic, "/tidemark/zones",
+            json_pack("{s:i, s:i}", "stop", target->region->stopped, "start",
+                      (ZONES_ALL | ZONES_METADATA) & ~target->region->stopped));
     else if (topic < TOPIC_RULES)
         ask_setting(target, topic - TOPIC_SETTING);
     else if (topic == TOPIC_RULES)

@@ -54,6 +54,8 @@ static const struct verb *const verbs[SCENARIO_VERB_COUNT] = {
     [VERB_API_ERROR] = &verb_rule,
     [VERB_API_THROTTLE] = &verb_rule,
     [VERB_STREAM_SPLIT] = &verb_split,
+    [VERB_ZONE_STOP] = &verb_zones,
+    [VERB_METADATA_STOP] = &verb_zones,
     [VERB_STORE_CUT] = &verb_store_cut,
     [VERB_STORE_SLOW] = &verb_delay,
     [VERB_STORE_KILL_PRIMARY] = &verb_store_strike,
@@ -187,6 +189,8 @@ static void record_fault(struct fault *fault, struct outcome_fault *record)
         request_print_scope(fault->active.spec, &scope);
         record->scope = keep(fault, &scope);
     }
+    if (fault->verb == &verb_zones)
+        record->scope = zone_part_name(active_fault_part(&fault->active));
     fault->record = record;
 }
 

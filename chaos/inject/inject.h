@@ -48,6 +48,7 @@ enum inject_part {
     INJECT_CLOCK = 1 << 3,
     INJECT_SETTINGS = 1 << 4,
     INJECT_CLIENTS = 1 << 5, /* no obstacle: a Region keeps the rules of `tidemark api` apart */
+    INJECT_ZONES = 1 << 6,   /* and metadata */
     INJECT_PROCESS = INJECT_KILL | INJECT_PAUSE
 };
 

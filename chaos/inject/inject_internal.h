@@ -84,6 +84,7 @@ struct verb {
  * in the order in which they are sent. */
 enum topic {
     TOPIC_CLOCK,
+    TOPIC_ZONES,
     TOPIC_SETTING, /* plus an enum setting */
     TOPIC_RULES = TOPIC_SETTING + SETTING_COUNT,
     TOPIC_COUNT,
@@ -211,7 +212,7 @@ void inject_arm_disks(struct inject *inject);
 /* The verbs, by file. */
 extern const struct verb verb_cut, verb_blackhole, verb_reset, verb_delay, verb_bandwidth,
     verb_pause_replication, verb_store_cut; /* verbs_link.c */
-extern const struct verb verb_rule, verb_clock, verb_setting, verb_transfer,
+extern const struct verb verb_rule, verb_clock, verb_setting, verb_zones, verb_transfer,
     verb_split; /* verbs_region.c */
 extern const struct verb verb_kill, verb_start, verb_restart, verb_restart_loop, verb_pause,
     verb_resume;                                                 /* verbs_process.c */

@@ -56,6 +56,12 @@ static bool is_set(const struct fault_target *target, enum setting setting)
     return actual.ms != wanted.ms || actual.percent != wanted.percent;
 }
 
+static uint32_t parts_stopped(const struct fault_target *target)
+{
+    return target->region->stopped &
+           ~(uint32_t)active_faults_stopped(&target->inject->faults, target->index);
+}
+
 static bool is_moved(const struct fault_target *target)
 {
     return target->region->clock.offset_ms != 0 || target->region->clock.rate_ppm != 0;
@@ -67,6 +73,7 @@ uint32_t manual_faults_count(struct inject *inject)
     for (uint32_t i = 0; i < inject->target_count; i++) {
         count += inject->targets[i].region->isolated || is_stopped(&inject->targets[i]);
         count += inject->targets[i].region->api.faults.count;
+        count += (uint32_t)__builtin_popcount(parts_stopped(&inject->targets[i]));
         for (uint32_t j = 0; j < SETTING_COUNT; j++)
             count += is_set(&inject->targets[i], j);
         for (uint32_t j = 0; j < inject->target_count; j++)
@@ -83,6 +90,8 @@ static unsigned part_of(enum scenario_verb verb)
     const struct scenario_verb_info *info = scenario_verb_info(verb);
     if (info->flags & (VERB_KILLS | VERB_PAUSES))
         return info->flags & VERB_KILLS ? INJECT_KILL : INJECT_PAUSE;
+    if (info->flags & VERB_STOPS_PART)
+        return INJECT_ZONES;
     if (info->lasting == VERB_ONCE)
         return 0;
     return info->target == TARGET_CLOCK     ? INJECT_CLOCK
@@ -121,6 +130,8 @@ static const char *obstacle(const struct fault_target *target, enum scenario_ver
         return "region restart --empty";
     if (scenario_verb_target(verb) == TARGET_CLOCK && is_moved(target))
         return inject_holder(inject, INJECT_CLOCK, region, NULL) ? NULL : "clock reset";
+    if (part_of(verb) == INJECT_ZONES && parts_stopped(target) != 0)
+        return parts_stopped(target) & ZONES_ALL ? "zone start" : "metadata start";
     for (enum setting i = 0; i < SETTING_COUNT && part_of(verb) == INJECT_SETTINGS; i++)
         if (is_set(target, i))
             return setting_info(i)->command;
@@ -193,6 +204,10 @@ void manual_faults_heal(struct inject *inject)
         }
         if (inject->config.ticked != NULL && is_moved(target)) /* a run refuses to move it */
             fault_target_changed(target, TOPIC_CLOCK);
+        if (parts_stopped(target) != 0) {
+            note(inject, i, "%s was told %s", target->region->name, "to stop a zone or metadata");
+            fault_target_changed(target, TOPIC_ZONES);
+        }
         for (uint32_t j = 0; j < SETTING_COUNT; j++) {
             if (!is_set(target, j))
                 continue;

@@ -298,6 +298,26 @@ static void setting_evidence(struct fault *fault)
 const struct verb verb_setting = {
     .apply = setting_changed, .settled = fault_targets_settled, .evidence = setting_evidence};
 
+/* ---- zone.stop and metadata.stop, which add up ---- */
+
+static void zones_changed(struct fault *fault)
+{
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
+        fault_target_changed(target, TOPIC_ZONES);
+}
+
+static void zones_evidence(struct fault *fault)
+{
+    if (fault->seen)
+        cluster_print_stop_effects(fault->inject->config.cluster, fault->active.regions,
+                                   active_fault_part(&fault->active), &fault->note);
+    else
+        fault_note(fault, "no Region has said that it is stopped");
+}
+
+const struct verb verb_zones = {
+    .apply = zones_changed, .settled = fault_targets_settled, .evidence = zones_evidence};
+
 /* ---- stream.split: done once, by each Region that the fault names ---- */
 
 static bool split_begin(struct fault *fault)

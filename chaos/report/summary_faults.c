@@ -86,6 +86,17 @@ static bool is_one_way(const struct outcome_fault *fault)
            strchr(fault->target, ',') == NULL;
 }
 
+/* The evidence of a stopped zone is the Region's own account of its effect. */
+static void say_stop(const struct outcome *outcome, const struct outcome_fault *fault,
+                     struct buf *to)
+{
+    bool told = fault->evidence != NULL && fault->evidence[0] != 0;
+    buf_printf(to, ", %s of ", fault->scope);
+    facts_regions(outcome, fault->regions, to);
+    buf_printf(to, " was stopped: %s. ", told ? fault->evidence : "its effect is unknown");
+    say_end(outcome, fault, to);
+}
+
 static void say_fault(const struct outcome *outcome, const struct outcome_fault *fault,
                       struct buf *to)
 {
@@ -94,6 +105,10 @@ static void say_fault(const struct outcome *outcome, const struct outcome_fault 
     const struct scenario_phrase *phrase = alone && outcome->ongoing ? &isolated : phrase_of(fault);
     bool worded = phrase->before != NULL && fault->regions != 0;
     buf_printf(to, "At %s", summary_moment(outcome, fault->from_ns).text);
+    if (scenario_verb_has(fault->verb, VERB_STOPS_PART) && fault->scope != NULL) {
+        say_stop(outcome, fault, to);
+        return;
+    }
     if (worded)
         buf_printf(to, ", %s", phrase->before);
     else

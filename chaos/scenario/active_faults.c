@@ -66,6 +66,21 @@ static bool name_leader(struct scenario_fault *spec, uint8_t leader, uint8_t lea
     return spec->shape != SCENARIO_PRIMARIES || leader_set != 0;
 }
 
+uint8_t active_fault_part(const struct active_fault *fault)
+{
+    const struct scenario_fault *spec = fault->spec;
+    return (uint8_t)(spec->verb == VERB_ZONE_STOP ? __builtin_ctz(spec->zone) : ZONE_PART_METADATA);
+}
+
+uint8_t active_faults_stopped(const struct active_faults *faults, uint32_t index)
+{
+    uint8_t stopped = 0;
+    for (const struct active_fault *at = NULL; (at = active_faults_next(faults, at)) != NULL;)
+        if (active_fault_on_region(at, index) && scenario_verb_has(at->spec->verb, VERB_STOPS_PART))
+            stopped |= (uint8_t)(1u << active_fault_part(at));
+    return stopped;
+}
+
 bool active_faults_aim(const struct active_faults *faults, struct active_fault *fault,
                        uint8_t leader, uint8_t leader_set, struct buf *refusal)
 {
@@ -108,6 +123,11 @@ bool active_faults_aim(const struct active_faults *faults, struct active_fault *
     case TARGET_LEADER:
         break;
     }
+    for (uint8_t i = 0; spec.verb == VERB_ZONE_STOP && i < count; i++)
+        if (fault->regions >> i & 1 &&
+            !zones_any_runs(active_faults_stopped(faults, i) | spec.zone))
+            return text_fail(refusal, "the last zone of %s cannot be stopped: use process.kill",
+                             scenario_region_name(cluster, i));
     if (fault->regions == 0)
         buf_append_text(refusal, "it names no Region of this cluster");
     return fault->regions != 0;

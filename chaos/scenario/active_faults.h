@@ -13,6 +13,7 @@
 
 #include "chaos/scenario/scenario.h"
 #include "conflict/base/list.h"
+#include "conflict/zone.h"
 
 struct active_fault {
     struct list link;
@@ -101,6 +102,9 @@ bool active_faults_paused(const struct active_faults *faults, uint32_t index);
 /* Of several offsets, rates or settings on a Region, the latest counts. NULL: there is none. */
 const struct active_fault *active_faults_latest(const struct active_faults *faults,
                                                 enum scenario_verb verb, uint32_t index);
+/* The part (conflict/zone.h) of a fault with VERB_STOPS_PART, and the set that all of them stop. */
+uint8_t active_fault_part(const struct active_fault *fault);
+uint8_t active_faults_stopped(const struct active_faults *faults, uint32_t index);
 /* Whether the fault has a part in the Region's wanted clock. */
 bool active_faults_moves_clock(const struct active_faults *faults, const struct active_fault *fault,
                                uint32_t index);

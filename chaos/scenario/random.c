@@ -114,6 +114,14 @@ static uint8_t draw_how(struct rng *rng, uint8_t shape)
     return silent && shape != SCENARIO_SWIZZLE ? SCENARIO_BLACKHOLE : SCENARIO_CUT;
 }
 
+/* Only a and b, so that no draw stops the last zone. An optional zone is left out. */
+static bool draw_zone(struct rng *rng, struct scenario_fault *fault)
+{
+    if (scenario_verb_info(fault->verb)->required & PARAM_BIT(ZONE))
+        fault->zone = (uint8_t)(1u << rng_below(rng, 2));
+    return fault->zone != 0;
+}
+
 /* True: the parameter is set. Those that name tables and operations stay as they are. */
 static bool draw_param(struct rng *rng, const struct scenario_cluster *cluster,
                        enum scenario_param param, uint64_t hold_ns, struct scenario_fault *fault)
@@ -173,6 +181,8 @@ static bool draw_param(struct rng *rng, const struct scenario_cluster *cluster,
     case PARAM_BITS:
         fault->bits = rng_between(rng, 1, 8);
         return true;
+    case PARAM_ZONE:
+        return draw_zone(rng, fault);
     default:
         return false;
     }

@@ -228,6 +228,7 @@ struct scenario_fault {
     uint8_t how;              /* enum scenario_how */
     uint8_t files;            /* enum scenario_files */
     uint8_t calls;            /* enum scenario_calls */
+    uint8_t zone;             /* a set of one (conflict/zone.h); 0: not given */
     bool lose_unsynced;
     uint8_t signal; /* of signal.h */
     uint64_t delay_ns, jitter_ns, period_ns, down_ns;

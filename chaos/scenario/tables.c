@@ -36,6 +36,7 @@ const struct choice scenario_files[] = {{"any", SCENARIO_FILES_ANY},
                                         {"tables", SCENARIO_FILES_TABLES},
                                         {"manifest", SCENARIO_FILES_MANIFEST},
                                         {NULL, 0}};
+const struct choice scenario_zones[] = {{"a", 1}, {"b", 2}, {"c", 4}, {NULL, 0}};
 const struct choice scenario_calls[] = {{"any", SCENARIO_CALLS_ANY},
                                         {"read", SCENARIO_CALLS_READ},
                                         {"write", SCENARIO_CALLS_WRITE},

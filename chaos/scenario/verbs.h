@@ -81,7 +81,8 @@
     PARAM(EVERY, "every", BOOL, every, 0, 0, NULL, "false", "Strike each such call")               \
     PARAM(UNREPLICATED, "unreplicated", WHOLE, unreplicated, 0, REQUEST_UNREPLICATED_MAX, NULL,    \
           "0", "So many of the lost Region's last writes have not replicated")                     \
-    PARAM(KEEP, "keep", BOOL, keep, 0, 0, NULL, "false", "The fault outlasts `tidemark reset`")
+    PARAM(KEEP, "keep", BOOL, keep, 0, 0, NULL, "false", "The fault outlasts `tidemark reset`")    \
+    PARAM(ZONE, "zone", CHOICE, zone, 0, 0, scenario_zones, NULL, "A zone of the Region: a, b or c")
 
 enum scenario_param {
 #define PARAM(enumerator, key, type, member, min, max, names, standard, help) PARAM_##enumerator,
@@ -127,7 +128,8 @@ enum scenario_verb_flag {
     VERB_COUNTS_HITS = 1 << 4,     /* it has no effect unless it meets a message, request or call */
     VERB_DELAY_IN_MS = 1 << 5,     /* a Region times `delay`, in whole milliseconds */
     VERB_WHOLE_PERCENT = 1 << 6,   /* a Region takes `percent` as a whole number */
-    VERB_AFTER_0_1_0 = 1 << 7      /* every new verb, so that old seeds draw the same faults */
+    VERB_STOPS_PART = 1 << 7,      /* of conflict/zone.h */
+    VERB_AFTER_0_1_0 = 1 << 8      /* every new verb, so that old seeds draw the same faults */
 };
 
 /* Of many faults, the summary of a run names the gravest. */
@@ -294,6 +296,12 @@ struct scenario_phrase {
          "Makes a Region's eventually consistent reads lag by `delay`",                            \
          .flags = VERB_COUNTS_HITS | VERB_DELAY_IN_MS | VERB_WHOLE_PERCENT | VERB_AFTER_0_1_0,     \
          .phrase = {"reads began to lag in ", "", SEVERITY_OTHER})                                 \
+    VERB(ZONE_STOP, "zone.stop", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(ZONE), 0, HEAL_ALL,   \
+         "Stops a zone; the key ranges that it leads stall until their lease ends",                \
+         .flags = VERB_COUNTS_HITS | VERB_STOPS_PART | VERB_AFTER_0_1_0)                           \
+    VERB(METADATA_STOP, "metadata.stop", HOLDS, ITEMS, PARAM_BIT(REGION), 0, HEAL_ALL,             \
+         "Fails the control plane, and the tables that a Region's routers do not know",            \
+         .flags = VERB_COUNTS_HITS | VERB_STOPS_PART | VERB_AFTER_0_1_0)                           \
     VERB(STORE_CUT, "store.cut", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL,                     \
          "Resets a Region's connections to its PostgreSQL servers and refuses new ones",           \
          .flags = VERB_REFUSES_CLIENTS | VERB_COUNTS_HITS | VERB_AFTER_0_1_0,                      \

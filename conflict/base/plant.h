@@ -93,6 +93,9 @@
     /* Stale reads. */                                                                             \
     PLANT(DELAY_CONSISTENT, "delay-consistent") /* a read delay applies to ConsistentRead */       \
     PLANT(DELAY_KEEPS_VOID, "delay-keeps-void") /* the notes of a void batch stay */               \
+    /* Zones and routers. */                                                                       \
+    PLANT(LEASE_SKIPPED, "lease-skipped") /* a new leader does not wait for the old lease */       \
+    PLANT(TOKEN_TWICE, "token-twice")     /* a router keeps the tokens that it gives back */       \
     /* Indexes, streams, expiry, transactions. */                                                  \
     PLANT(ENTRY_KEPT, "entry-kept")   /* the old entry stays when an index key moves */            \
     PLANT(ENTRY_APART, "entry-apart") /* index rows go in a batch after the item's */              \

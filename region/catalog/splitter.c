@@ -127,7 +127,7 @@ static void end_pass(struct region *region, struct sizing *sizing)
 static void take_page(struct region *region, const struct read *read, const struct region_input *in)
 {
     struct sizing *sizing = read->owner;
-    if (in->outcome != STORE_OK || read->table->d.dropped ||
+    if (in->outcome != STORE_OK || read->table->d.dropped || region->config.metadata_stopped ||
         cut_ranges_emitted(sizing->partition) != sizing->range_count) {
         end_sizing(region, sizing, in->outcome == STORE_CORRUPT);
         return;
@@ -228,6 +228,8 @@ void splitter_advance(struct region *region, enum region_input_kind input)
         return;
     splitter->awake = false;
     splitter->look_ns = region->mono_ns + LOOK_NS;
+    if (region->config.metadata_stopped) /* its start is an input, and wakes the splitter */
+        return;
     for (uint32_t i = 0; i < region->named_count; i++) {
         struct table_state *table = region->tables[i];
         if (table->hidden)

@@ -11,6 +11,10 @@
 
 /* REGION_REQUEST; also for a request that the core makes itself. */
 void region_take_request(struct region *region, const struct region_input *in);
+/* Its second half, for an operation on items that has been authorised. */
+void region_plan_request(struct region *region, struct op *op, uint64_t token);
+/* Answers a request that has not begun. */
+void region_reply_now(struct region *region, struct op *op, uint64_t token);
 
 /* ---- delays.c ---- */
 

@@ -1,26 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The door of the region core: takes an input apart, hands it to the file that knows its kind, and
  * collects effects. Everything an effect points to lives in one arena that is emptied when the next
- * step begins, or in batches and tables that outlive the step. The file has more than 500 lines,
- * because it names every part and every input. */
+ * step begins, or in batches and tables that outlive the step. */
 
 #include "region/core/region.h"
 
 #include "conflict/base/plant.h"
 #include "conflict/region_id.h"
-#include "region/catalog/denial.h"
 #include "region/catalog/expiry_sweep.h"
 #include "region/catalog/index_life.h"
 #include "region/catalog/membership.h"
-#include "region/catalog/refill.h"
 #include "region/catalog/splitter.h"
 #include "region/control/control.h"
 #include "region/control/newcomer.h"
 #include "region/control/restore.h"
 #include "region/control/s3_jobs.h"
-#include "region/core/admission.h"
 #include "region/core/core.h"
 #include "region/core/forward.h"
+#include "region/core/router.h"
 #include "region/core/transaction.h"
 #include "region/data/cut.h"
 #include "region/data/history.h"
@@ -30,9 +27,6 @@
 #include "region/data/purge.h"
 #include "region/data/replicate.h"
 #include "region/data/window.h"
-#include "region/monitor/monitor.h"
-#include "region/op/authorize.h"
-#include "region/op/statement.h"
 #include "region/state/fetch.h"
 #include "region/state/home_tally.h"
 #include "region/state/log_figures.h"
@@ -75,6 +69,7 @@ struct region *region_new(const struct region_config *config)
     backups_init(region);
     overlay_configure(region);
     splitter_init(region);
+    router_init(region);
     return region;
 }
 
@@ -150,6 +145,7 @@ struct region *region_free(struct region *region)
         batch_drop(region, container_of(link, struct batch, link));
     }
     overlay_free(region);
+    router_free(region);
     transaction_free_all(region);
     s3_jobs_free(region);
     splitter_free(region);
@@ -188,95 +184,6 @@ struct region *region_free(struct region *region)
         buf_deinit(&region->owed[i]);
     free(region);
     return NULL;
-}
-
-/* ---- Requests ---- */
-
-static void reply_now(struct region *region, struct op *op, uint64_t token)
-{
-    struct region_effect *effect = effect_add(region, REGION_REPLY);
-    effect->token = token;
-    effect->op = op;
-}
-
-static bool refuse_early(struct region *region, struct op *op)
-{
-    if (!region->ready) {
-        op_fail(op, API_UNAVAILABLE, "The Region is still starting. Please try again shortly.");
-        return true;
-    }
-    bool full = region->request_count >= region->config.operations_in_flight_max ||
-                (op_writes(op->kind) && op_shape(op->kind) != OP_SHAPE_CONTROL &&
-                 op_shape(op->kind) != OP_SHAPE_STATEMENT &&
-                 region->persist_bytes >= region->config.persist_bytes_max);
-    if (!full)
-        return false;
-    region->counters.throttled++;
-    op_fail(op, API_THROTTLING,
-            "Throughput exceeds the current capacity of your table or index. DynamoDB is "
-            "automatically scaling your table or index so please try again shortly.");
-    return true;
-}
-
-static bool is_authorized(struct region *region, struct op *op)
-{
-    if (!op->caller)
-        return true;
-    if (op->statement) /* its keys are not known before */
-        statement_lower(op, catalog_find_usable, region);
-    return op_authorize(&(struct authorizer){op, region->wall_ms, policies_find_table, region});
-}
-
-void region_take_request(struct region *region, const struct region_input *in)
-{
-    struct op *op = in->op;
-    if (op->result.error != API_OK || op->answered || refuse_early(region, op) ||
-        !is_authorized(region, op)) {
-        reply_now(region, op, in->token);
-        return;
-    }
-    if (op_shape(op->kind) == OP_SHAPE_CONTROL) {
-        control_begin(region, op, in->token);
-        return;
-    }
-    if (op_shape(op->kind) == OP_SHAPE_STREAM) {
-        streams_begin(region, op, in->token);
-        return;
-    }
-    if (op->statement)
-        statement_lower(op, catalog_find_usable, region);
-    if (op->detail != OP_DETAIL_NONE)
-        op_note_tables(op, catalog_find_usable, region);
-    if (!op_plan(op, catalog_find_usable, region) ||
-        (region->has_denied_strong && !denial_admits_items(region, op))) {
-        if (op->result.error == API_RESOURCE_NOT_FOUND)
-            control_name_new_replica(region, op);
-        /* Clients take a missing table for final, and try this again. */
-        if (op->result.error == API_RESOURCE_NOT_FOUND && refill_may_bring(region, op))
-            op_fail(op, API_UNAVAILABLE,
-                    "The Region is getting its tables back from the others. Please try again "
-                    "shortly.");
-        reply_now(region, op, in->token);
-        return;
-    }
-    if (op_shape(op->kind) == OP_SHAPE_STATEMENT) {
-        statements_begin(region, op, in->token);
-        return;
-    }
-    if (region->config.monitor)
-        monitor_begin(region->config.monitor, op);
-    if ((region->config.capacity_declared || op->throttle) && !admission_grant(region, op)) {
-        reply_now(region, op, in->token);
-        return;
-    }
-    if (op_writes(op->kind) && collection_begin(region, op, in->token))
-        return;
-    if (op_shape(op->kind) == OP_SHAPE_TRANSACTION)
-        transaction_begin(region, op, in->token);
-    else if (op_writes(op->kind))
-        write_begin(region, op, in->token);
-    else
-        read_begin(region, op, in->token);
 }
 
 /* ---- Peers ---- */
@@ -350,8 +257,9 @@ static void keep_promise(struct region *region)
         batch_emit(region, batch_begin(region, NULL, NULL, NULL));
 }
 
-static void take_timeout(struct region *region)
+static void take_timeout(struct region *region, const struct region_input *in)
 {
+    router_step(region, in);
     if (!region->ready) {
         start_retry(region);
         return;
@@ -376,13 +284,37 @@ static void take_timeout(struct region *region)
     }
 }
 
+static void take_start(struct region *region)
+{
+    check(!region->started);
+    region->started = true;
+    start_begin(region);
+}
+
+static void take_persisted(struct region *region, const struct region_input *in)
+{
+    home_tallies_durable(region, in->id);
+    batches_durable(region, in->id);
+}
+
+static void take_persist_failed(struct region *region, const struct region_input *in)
+{
+    check(in->outcome == STORE_FULL);
+    home_tallies_void(region, in->id);
+    batches_failed(region, in->id);
+}
+
+static void take_call_done(struct region *region, const struct region_input *in)
+{
+    if (!forward_call_done(region, in) && !restore_peer_call_done(region, in))
+        call_answered(region, in);
+}
+
 static void dispatch(struct region *region, const struct region_input *in)
 {
     switch (in->kind) {
     case REGION_START:
-        check(!region->started);
-        region->started = true;
-        start_begin(region);
+        take_start(region);
         return;
     case REGION_REQUEST:
         region_take_request(region, in);
@@ -391,13 +323,10 @@ static void dispatch(struct region *region, const struct region_input *in)
         read_done(region, in);
         return;
     case REGION_PERSISTED:
-        home_tallies_durable(region, in->id);
-        batches_durable(region, in->id);
+        take_persisted(region, in);
         return;
     case REGION_PERSIST_FAILED:
-        check(in->outcome == STORE_FULL);
-        home_tallies_void(region, in->id);
-        batches_failed(region, in->id);
+        take_persist_failed(region, in);
         return;
     case REGION_PEER_UP:
     case REGION_PEER_DOWN:
@@ -408,8 +337,7 @@ static void dispatch(struct region *region, const struct region_input *in)
         take_call(region, in);
         return;
     case REGION_CALL_DONE:
-        if (!forward_call_done(region, in) && !restore_peer_call_done(region, in))
-            call_answered(region, in);
+        take_call_done(region, in);
         return;
     case REGION_TRANSFER:
         strong_transfer(region, in->peer, in->bytes);
@@ -420,6 +348,10 @@ static void dispatch(struct region *region, const struct region_input *in)
     case REGION_READ_DELAY:
     case REGION_STALE_WINDOW:
         delays_set(region, in);
+        return;
+    case REGION_ZONES:
+    case REGION_LOG_REPLICA:
+        router_step(region, in);
         return;
     case REGION_SPLIT:
         streams_split(region, in->bytes);
@@ -446,7 +378,7 @@ static void dispatch(struct region *region, const struct region_input *in)
         s3_jobs_take_task(region, in->task);
         return;
     case REGION_TIMEOUT:
-        take_timeout(region);
+        take_timeout(region, in);
         return;
     }
     unreachable();
@@ -502,5 +434,7 @@ uint64_t region_deadline(const struct region *region)
     uint64_t deadline = region->retry_at_ns;
     for (size_t i = 0; i < array_len(all); i++)
         deadline = all[i] < deadline ? all[i] : deadline;
+    if (region->zones && router_deadline(region) < deadline)
+        return router_deadline(region);
     return deadline;
 }

@@ -16,7 +16,7 @@
  * function, the build fails. No other place lists operations.
  *
  * An operation that no shape fits brings a shape of its own: a block here, an enumerator in op.h,
- * and a branch in region_take_request (region/core/region.c). */
+ * and a branch in region_take_request (region/core/intake.c). */
 
 /* clang-format off */
 

@@ -378,12 +378,14 @@ uint64_t node_round(struct node *node)
     forgotten_watch_before_round(&node->forgotten, node->driver, node->log);
     home_watch_before_round(&node->homes, node->driver, node->log);
     admin_expiry_before_round(&node->admin);
+    if (node->admin.zones.count > 0)
+        admin_zones_before_round(&node->admin);
     monitoring_before_round(&node->monitoring, driver_core(node->driver));
     driver_round(node->driver);
     admin_pages_after_round(&node->admin);
     admin_replication_after_round(&node->admin);
     uint64_t minute_ns = monitoring_after_round(&node->monitoring);
-    bool order_waits = admin_expiry_after_round(&node->admin);
+    bool order_waits = admin_expiry_after_round(&node->admin) || node->admin.zones.count > 0;
     home_watch_after_round(&node->homes, driver_core(node->driver));
     node->is_forgotten =
         forgotten_watch_must_end(driver_core(node->driver), node->core.region, node->log);
@@ -412,6 +414,9 @@ void node_drain(struct node *node)
         return;
     node->drain = DRAINING;
     log_line(node->log, TRACE_INFO, "stopping: finishing %u requests", serve_pending(node->serve));
+    /* All zones start, or the drain would wait for their leases. */
+    if (node->admin.ready)
+        driver_push(node->driver, &(struct region_input){.kind = REGION_ZONES}, 0);
     peers_stop(node->peers);
     if (node->peer_server)
         server_close(steal(&node->peer_server));
@@ -425,6 +430,7 @@ void node_close(struct node *node)
     peers_stop(node->peers);
     serve_abort(node->serve);
     admin_expiry_abort(&node->admin);
+    admin_zones_abort(&node->admin);
     admin_pages_abort(&node->admin);
     admin_replication_abort(&node->admin);
     if (node->peer_server)

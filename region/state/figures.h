@@ -124,6 +124,8 @@ struct region_counters {
     uint64_t clock_ahead;
     uint64_t batches, batch_bytes, batches_in_flight;
     uint64_t operations_in_flight, throttled;
+    /* Requests that waited for a lease, that a router refused, and that met an old map. */
+    uint64_t lease_waits, router_refusals, router_redirects;
     uint64_t
         transaction_conflicts; /* items that were refused to a client for a transaction's sake */
     uint64_t applied_records, duplicate_records, dropped_records; /* from peers */

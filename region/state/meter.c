@@ -8,6 +8,7 @@
 #include "region/monitor/monitor.h"
 #include "region/op/transact.h"
 #include "region/state/bucket.h"
+#include "region/state/portion.h"
 #include "region/state/range_load.h"
 #include "region/table/throughput.h"
 
@@ -26,6 +27,7 @@ struct flow {
     bool begun;
     struct bucket bucket;
     struct peak peak;
+    struct portion portions[ZONE_COUNT]; /* of the routers */
 };
 
 struct meter {
@@ -44,6 +46,7 @@ struct meter_region {
 struct supply {
     struct meter *meter;
     struct flow *flow;
+    struct portion *portion; /* of the router whose turn it is; NULL: the bucket alone pays */
     struct bucket_rate rate;
     enum throttle_limit limit; /* that sets the rate */
     uint32_t index_number;     /* 0: the table */
@@ -168,6 +171,12 @@ static bool find_supply(struct region *region, const struct meter_use *use, stru
         supply.flow->bucket = bucket_make(supply.rate, table->created_wall_ms);
     supply.flow->begun = true;
     bucket_fill(&supply.flow->bucket, supply.rate, region->wall_ms);
+    if (region->config.capacity_ranges && !is_global(use->charge.index)) {
+        for (uint32_t zone = 0; zone < ZONE_COUNT; zone++)
+            portion_expire(&supply.flow->portions[zone], &supply.flow->bucket, supply.rate,
+                           region->config.zones_stopped >> zone & 1);
+        supply.portion = &supply.flow->portions[state->routing.turn];
+    }
     *ret = supply;
     return true;
 }
@@ -237,7 +246,7 @@ static void take(struct region *region, const struct meter_use *use, int64_t hal
     struct supply supply;
     if (half_units == 0 || !find_supply(region, use, &supply))
         return;
-    bucket_take(&supply.flow->bucket, supply.rate, half_units);
+    portion_take(supply.portion, &supply.flow->bucket, supply.rate, half_units);
     if (half_units > 0)
         note_use(&supply.flow->peak, supply.rate, (uint64_t)half_units, region->wall_ms);
     if (half_units > 0 && pays_in_range(region, use))
@@ -353,7 +362,7 @@ static bool has_capacity(struct region *region, struct op *op, struct meter_use 
     struct supply supply;
     if (!find_supply(region, &use, &supply))
         return true;
-    if (!bucket_covers(&supply.flow->bucket, supply.rate, use.charge.half_units))
+    if (!portion_covers(supply.portion, &supply.flow->bucket, supply.rate, use.charge.half_units))
         return refuse(region, op, &use, supply.limit, false);
     if (use.write && hot_key_debt_ms(region, &use, &supply) > 0) {
         use.charge.partition = buf_view(&supply.meter->hot_key);
@@ -388,6 +397,8 @@ uint64_t meter_page_half_units(struct region *region, const struct meter_use *us
     bool found = find_supply(region, use, &supply);
     check(found);
     int64_t left = bucket_half_units(&supply.flow->bucket);
+    if (supply.portion) /* a router may spend its own tokens while the bucket is in debt */
+        left = (left > 0 ? left : 0) + supply.portion->half_units;
     const struct bucket *bucket = get_key_bucket(region, use, &supply, use->charge.partition);
     int64_t of_key = bucket ? bucket_half_units(bucket) : left;
     *ret_end = meter_event(region, use, of_key < left ? THROTTLE_KEY_RANGE : supply.limit);

@@ -32,6 +32,7 @@
 #include "conflict/base/check.h"
 #include "conflict/base/list.h"
 #include "conflict/base/rng.h"
+#include "conflict/zone.h"
 #include "region/item/key.h"
 #include "region/state/figures.h"
 #include "region/state/step.h"
@@ -139,6 +140,12 @@ struct split_watch {
     uint64_t ask_ns;  /* when the other peers are asked next */
 };
 
+/* What the routers know of one table; see core/router.h. */
+struct table_routing {
+    uint32_t turn;                 /* the zone whose router took the last request */
+    uint32_t versions[ZONE_COUNT]; /* of the table's map, plus one; 0: not known there */
+};
+
 struct table_state {
     struct description d; /* d.table is what everyone sees */
     struct partition *partitions;
@@ -182,6 +189,7 @@ struct table_state {
     struct meter *meter; /* meter.c; NULL: nothing was measured yet */
     uint32_t cut_count;  /* durable ones; range.h */
     struct loss_counts losses;
+    struct table_routing routing;
     uint64_t direct_writes;        /* see struct region_unrecorded */
     struct table_state *free_next; /* region.freed */
     struct list
@@ -378,6 +386,7 @@ struct region {
     uint32_t statement_count;          /* core/statements.c: operations that wait for their parts */
 
     struct overlay *overlay;     /* data/overlay.h; NULL: all reads show the present */
+    struct zones *zones;         /* core/router_zones.c; NULL: nothing was ever stopped */
     struct meter_region *meters; /* meter.c; NULL: nothing was measured yet */
 
     struct splitter *splitter; /* catalog/splitter.h; NULL: ranges split only by command */

@@ -67,6 +67,9 @@ struct region_config {
     uint32_t read_delay_percent;   /* of those reads; 100 */
     uint64_t read_delay_bytes_max; /* of the overlay (data/overlay.h); 64 MiB */
     uint64_t stale_window_ms;      /* for so long OP_STRIKE_STALE can hide a write; 0 */
+    uint32_t zones_stopped;        /* a set (conflict/zone.h), never of all three; 0 */
+    uint32_t metadata_stopped;     /* 1: routers learn no table, and no range splits; 0 */
+    uint64_t lease_ms;             /* for so long a stopped zone's ranges have no leader; 2000 */
     uint64_t index_allocation_ms;  /* from UpdateTable to the first entries of older items */
     uint64_t collection_bytes_max; /* of the items of one partition key in a table with local
                                       indexes, and their entries there; 0: no limit */
@@ -118,6 +121,8 @@ enum region_input_kind {
     REGION_EXPIRY_DELAY,   /* ms: from now on config.expiry_delay_ms */
     REGION_READ_DELAY,     /* ms, percent: from now on config.read_delay_ms and _percent */
     REGION_STALE_WINDOW,   /* ms: from now on config.stale_window_ms */
+    REGION_ZONES,          /* stopped: from now on config.zones_stopped and metadata_stopped */
+    REGION_LOG_REPLICA,    /* stands_in: whether a single zone has a quorum from now on */
     REGION_EXPIRY,         /* order, bytes: the table to sweep, or empty for all; after READY */
     REGION_FORGET,         /* peer, generation: its older stores are refused; may precede START */
     REGION_HOMES,          /* homes: by which writes are judged from now on; may precede START */
@@ -159,6 +164,8 @@ struct region_input {
     bool failed;                   /* CALL_DONE: no answer, for whatever reason */
     bool unsent;                   /* CALL_DONE, failed: the call never left this Region */
     enum expiry_order order;       /* EXPIRY */
+    uint8_t stopped;               /* ZONES: a set of parts (conflict/zone.h) */
+    bool stands_in;                /* LOG_REPLICA */
     uint64_t ms;                   /* the delays, HOLD, STALE_WINDOW */
     uint32_t percent;              /* READ_DELAY */
     struct generation generation;  /* FORGET */

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""How many units a second a table of 1,000 WCU serves under `--capacity declared`, once its burst is used up."""
+"""How many units a second a table of 1,000 WCU serves in each mode of `--capacity`, once its burst is used up."""
 
 import itertools
 import tempfile
@@ -12,8 +12,12 @@ UNITS, ITEM_UNITS = 1000, 4
 
 
 def capacity(seconds: int) -> list[Verdict]:
+    return measure(seconds, "declared") + measure(seconds, "ranges")
+
+
+def measure(seconds: int, mode: str) -> list[Verdict]:
     with tempfile.TemporaryDirectory(dir=WORK) as data, \
-            Cluster([USA], data=data, options=("--capacity", "declared")) as cluster:
+            Cluster([USA], data=data, options=("--capacity", mode)) as cluster:
         client = cluster.client(USA, through_door=True)
         client.call("CreateTable", TableName="orders", KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}],
                     AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}],
@@ -41,4 +45,4 @@ def capacity(seconds: int) -> list[Verdict]:
         rate = sum(units) / (time.monotonic() - began)
     print(f"A table of {UNITS} WCU, items of {ITEM_UNITS} units, {seconds} s: {rate:.1f} units a second, "
           f"{units.count(0)} of {len(units)} requests throttled")
-    return show([Verdict("deviation from the table's units, %", abs(rate / UNITS - 1) * 100, -5)])
+    return show([Verdict(f"{mode}: deviation from the table's units, %", abs(rate / UNITS - 1) * 100, -5)])

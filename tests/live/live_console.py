@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The console in a real browser: what it shows agrees with the status, a keyboard alone can cut a link and bring
 down a region, and the page asks nobody else for anything. With TIDEMARK_SHOTS=FOLDER it leaves pictures there.
+The file has more than 500 lines, because all its tests share one browser and one cluster.
 """
 
 import http.client
@@ -317,6 +318,16 @@ class Console(ClusterTest):
         self.tab_to("Heal everything")
         self.browser.press(ENTER)
         wait_until("the delay has ended", lambda: "read_delay_ms" not in self.region(USA))
+        self.assert_quiet()
+
+    def test_shows_and_heals_zones_and_metadata(self):
+        self.cluster.command("zone", "stop", USA, "b")
+        self.cluster.command("metadata", "stop", USA)
+        self.see(self.card(USA), "a up · b stopped · c up · metadata stopped")
+        self.tab_to("Heal everything")
+        self.browser.press(ENTER)
+        wait_until("all parts run", lambda: not {"zones_stopped", "metadata_stopped"} & set(self.region(USA)))
+        self.see(self.card(USA), "a up · b up · c up")
         self.assert_quiet()
 
     def test_wipes_only_after_asking(self):

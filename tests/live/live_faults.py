@@ -119,6 +119,8 @@ class Faults(ClusterTest):
             "transaction.hold": ({**here, "delay": "8ms"}, lambda: self.region()["transaction_hold_ms"] == 8),
             "ttl.delay": ({**here, "delay": "9ms"}, lambda: self.region()["ttl_delay_ms"] == 9),
             "read.delay": ({**here, "delay": "6ms"}, lambda: self.region()["read_delay_ms"] == 6),
+            "zone.stop": ({**here, "zone": "b"}, lambda: self.own("status")["zones"]["stopped"] == 2),
+            "metadata.stop": (here, lambda: self.fails(shards) == "InternalServerError"),
             "stream.split": ({**here, "table": "streamed"}, lambda: "ParentShardId" in str(shards())),
             "request": ({"kind": "refused"}, lambda: self.fails(
                 lambda: self.cluster.client(USA, through_door=True).get(self.table, pk="a")) == "ThrottlingException"),

@@ -104,6 +104,9 @@ class Answers(unittest.TestCase):
         self.act(USA, "api-throttle", {"index": "by-day", "reason": "IndexReadProvisionedThroughputExceeded"})
         with self.assertRaises(ApiError):
             self.put(USA, "hot")
+        for verb in ("stop", "start"):
+            self.act(USA, f"zone-{verb}", {"zone": "a"})
+            self.act(USA, f"metadata-{verb}")
         for verb in ("index-delay", "read-delay", "transaction-hold"):
             self.act(USA, verb, {"ms": 5})
         self.act(USA, "stream-split", {"table": "orders"})

@@ -97,7 +97,7 @@ endif()
 # these; the target `mutations` runs them all and prints a table.
 set(bugs_eventual ttl-unseen skip-tie-break forget-tombstone ack-early reply-early drop-batch one-stamp loser-recorded
     record-not-undone leave-early split-early forgotten-let-in ledger-late home-new-image image-fuzzy restore-skips
-    delay-consistent delay-keeps-void horizon-floats)
+    delay-consistent delay-keeps-void horizon-floats lease-skipped token-twice)
 set(bugs_moves late-mark-early drain-durable)
 set(bugs_transactions transaction-halves token-apart get-torn)
 set(bugs_indexes entry-kept entry-apart backfill-early backfill-page cursor-ahead)
@@ -109,7 +109,7 @@ set(bugs_consensus read-own-term read-commit nonce-reused mark-early claim-unsyn
     turn-ungated)
 set(bugs_strong persisted-early stable-early read-unstable evaluate-on-lane index-apart install-keeps
     seal-ignored seal-ahead first-again batch-undone reply-early snapshot-no-records walk-beside-install lanes-stale
-    snapshot-no-begin history-unasked delay-consistent gap-untold)
+    snapshot-no-begin history-unasked delay-consistent gap-untold lease-skipped)
 set(bugs_rules read-no-round read-own-term read-commit read-old-term nonce-reused round-reused mark-early mark-kept
     mark-old-term claim-unsynced leader-unsynced figure-8 vote-not-persisted cut-matching damage-as-torn old-life
     turn-ungated)
@@ -117,6 +117,8 @@ set(bugs_rules read-no-round read-own-term read-commit read-old-term nonce-reuse
 # Some bugs need many seeds: the search for them begins shortly before one that is known.
 set(first_restore-skips 121)
 set(first_one-stamp 44)
+set(first_lease-skipped 8)
+set(first_token-twice 53)
 set(first_get-torn 32)
 set(first_split-early 29)
 set(first_known-kept 2200)

@@ -100,6 +100,7 @@ static void write_param(enum scenario_param param, char *to, size_t size)
         [PARAM_SHAPE] = "shape: one",
         [PARAM_OFFSET] = "offset: 100ms",
         [PARAM_PPM] = "ppm: 1000",
+        [PARAM_ZONE] = "zone: b",
         [PARAM_FAULT] = "fault: first",
     };
     if (values[param])
@@ -530,6 +531,29 @@ static void a_read_delay_makes_reads_stale(void **state)
     assert_true(count_stale("strong", DELAY "}") > count_stale("strong", ""));
 }
 
+#define STOP(at, zone) "{at: " at ", do: zone.stop, region: us-east-1, zone: " zone "}"
+
+static void stopped_zones_stall_and_refuse(void **state)
+{
+    (void)state;
+    struct played played;
+    play(&played, "strong", "swap-register",
+         STOP("0s", "a") "," STOP("1s", "b") "," STOP("1500ms", "c"));
+    const struct outcome_fault *faults = played.outcome.faults;
+    assert_non_null(strstr(faults[0].evidence, "no leader for 1.0 s, and 3 requests waited"));
+    assert_non_null(strstr(faults[1].evidence, "no quorum for 1.0 s"));
+    assert_true(faults[2].refused);
+    drop(&played);
+    play(&played, "eventual", "lww-conflict", "{at: 0s, do: metadata.stop, region: us-east-1}");
+    assert_string_equal(played.outcome.faults[0].evidence, "0 requests failed");
+    drop(&played);
+    play(&played, "eventual", "lww-conflict",
+         "{at: 0s, do: metadata.stop, region: us-east-1}," RESTART);
+    assert_non_null(strstr(played.outcome.faults[0].evidence, "restart is unknown"));
+    assert_null(strstr(played.outcome.faults[0].evidence, " 0 requests"));
+    drop(&played);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -540,6 +564,7 @@ int main(void)
         cmocka_unit_test(a_clock_is_off_and_right_again),
         cmocka_unit_test(clocks_add_up),
         cmocka_unit_test(a_read_delay_makes_reads_stale),
+        cmocka_unit_test(stopped_zones_stall_and_refuse),
         cmocka_unit_test(an_end_of_nothing_is_ineffective),
         cmocka_unit_test(what_comes_and_goes_does_so),
         cmocka_unit_test(a_region_is_down_and_up_again),

@@ -27,6 +27,7 @@
 #include "chaos/live/proxy/proxy.h"
 #include "chaos/live/status/status.h"
 #include "conflict/base/list.h"
+#include "conflict/zone.h"
 #include "net/client.h"
 #include "net/loop.h"
 #include "region/api/harness/clock.h"
@@ -39,6 +40,8 @@ struct region_seat {
     struct address address, peer_address;
     const char *suffix;
 };
+
+enum { STOP_EFFECT_MAX = 640 }; /* holds the longest name of a table and all figures */
 
 /* One region as the harness sees it: a process, a port, two clients. */
 struct region_process {
@@ -71,11 +74,13 @@ struct region_process {
     uint64_t clock_high_ms; /* the latest time that it showed before a change */
     bool ttl_held;
     struct setting_value settings[SETTING_COUNT];
-    uint64_t starts;      /* of processes, so far */
-    struct client *door;  /* for clients' requests */
-    struct client *admin; /* for our own, never behind theirs */
-    struct list waits;    /* struct cluster_wait */
-    struct {              /* `tidemark api` */
+    uint8_t stopped; /* zones and metadata; see region_set_stopped */
+    char stop_effects[ZONE_PART_COUNT][STOP_EFFECT_MAX]; /* as it told them; empty: unknown */
+    uint64_t starts;                                     /* of processes, so far */
+    struct client *door;                                 /* for clients' requests */
+    struct client *admin;                                /* for our own, never behind theirs */
+    struct list waits;                                   /* struct cluster_wait */
+    struct {                                             /* `tidemark api` */
         struct api_fault_list faults;
         bool untold; /* set by whoever changes the list, who then calls region_api_tell */
         bool telling;
@@ -203,6 +208,14 @@ bool region_resume(struct region_process *region, struct buf *error);
 /* Keeps the clock for its next process. Versions never go back, so the Region's may stay as late as
  * clock_high_ms after the clock was put back. */
 void region_set_clock(struct region_process *region, struct clock clock);
+/* Notes the set of parts (conflict/zone.h) that shall be stopped, also for the next process. The
+ * effects of their stops are unknown until the Region tells them. */
+void region_set_stopped(struct region_process *region, uint8_t stopped);
+/* Keeps the effects of these parts from the Region's `zones`. */
+void region_keep_stop_effects(struct region_process *region, const json_t *zones, uint8_t parts);
+/* Appends what the latest stop of a part has done in a set of Regions. */
+void cluster_print_stop_effects(const struct cluster *cluster, uint64_t regions, uint32_t part,
+                                struct buf *to);
 bool region_restart(struct region_process *region, struct buf *error);
 /* For spare.c: starts a process of the Region that is not region->process. NULL: errno. */
 struct process *region_spawn(struct region_process *region, const struct region_seat *seat,

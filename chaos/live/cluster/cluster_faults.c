@@ -102,3 +102,36 @@ bool stale_window_is_settled(const struct cluster *cluster)
 {
     return cluster->stale_window.calls == 0;
 }
+
+/* ---- Zones and metadata ---- */
+
+void region_set_stopped(struct region_process *region, uint8_t stopped)
+{
+    for (uint32_t part = 0; part < ZONE_PART_COUNT; part++)
+        if ((region->stopped ^ stopped) >> part & 1)
+            region->stop_effects[part][0] = 0;
+    region->stopped = stopped;
+    outages_update(region);
+}
+
+void region_keep_stop_effects(struct region_process *region, const json_t *zones, uint8_t parts)
+{
+    for (uint32_t part = 0; part < ZONE_PART_COUNT; part++) {
+        const char *text =
+            json_string_value(json_array_get(json_object_get(zones, "effects"), part));
+        if (parts >> part & 1 && text != NULL)
+            snprintf(region->stop_effects[part], STOP_EFFECT_MAX, "%s", text);
+    }
+}
+
+void cluster_print_stop_effects(const struct cluster *cluster, uint64_t regions, uint32_t part,
+                                struct buf *to)
+{
+    for (uint64_t left = regions; left != 0; left &= left - 1) {
+        const struct region_process *region = &cluster->regions[__builtin_ctzll(left)];
+        bool known = region->state == REGION_RUNNING && region->stop_effects[part][0] != 0;
+        if (__builtin_popcountll(regions) > 1)
+            buf_printf(to, "%sin %s, ", left == regions ? "" : "; ", region->name);
+        buf_append_text(to, known ? region->stop_effects[part] : "its effect is unknown");
+    }
+}

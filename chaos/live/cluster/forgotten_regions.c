@@ -9,6 +9,7 @@
 
 #include "chaos/base/text/document.h"
 #include "chaos/base/text/file.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/cluster/cluster.h"
 #include "chaos/live/cluster/store_action.h"
@@ -50,6 +51,10 @@ void region_keep_status(struct region_process *region, struct region_status *sta
     status_release(&region->last_status);
     region->last_status = status_ref(status);
     region->last_status_ms = region->cluster->loop->wall_ms;
+    /* A status may be older than the end of a stop, whose answer had the last word. */
+    const json_t *zones = json_object_get(status->json, "zones");
+    region_keep_stop_effects(region, zones,
+                             (uint8_t)(region->stopped & json_get_whole(zones, "stopped")));
 }
 
 /* ---- The file ---- */

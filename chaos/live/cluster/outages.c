@@ -104,7 +104,7 @@ static bool has_cause(const struct region_process *region, const char *table)
             return true;
     }
     return *table == 0 && (region->state != REGION_RUNNING || region->service.leaving ||
-                           region->service.faults > 0);
+                           region->service.faults > 0 || !zones_majority_runs(region->stopped));
 }
 
 static void begin_if_caused(struct region_process *process, uint16_t region, const char *table)

@@ -90,6 +90,10 @@ static void add_state(const struct region_process *region, struct text_list *arg
         text_list_add(argv, "--set=stale-window-ms=%d", STALE_WINDOW_MS);
     if (region->ttl_held)
         text_list_add(argv, "--set=ttl-hold=1");
+    if (region->stopped & ZONES_ALL)
+        text_list_add(argv, "--set=zones-stopped=%d", region->stopped & ZONES_ALL);
+    if (region->stopped & ZONES_METADATA)
+        text_list_add(argv, "--set=metadata-stopped=1");
     for (uint32_t i = 0; i < SETTING_COUNT; i++) {
         struct setting_value value = region->settings[i];
         if (value.ms != 0)

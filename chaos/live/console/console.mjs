@@ -215,6 +215,8 @@ function makeRegion(region) {
       regionAction(card, 1, name, (now) => (now.state === "paused" ? "Resume" : "Pause")),
       regionAction(card, 2, name, (now) => (now.isolated ? "Rejoin" : "Isolate")), wipeButton(name)));
   card.errors = make("p", { class: "soft errors" });
+  card.zones = make("p", { class: "soft address" });
+  if (region.kind === "region") list.before(card.zones);
   if (region.kind === "region") card.node.append(apiButtons(name), card.errors);
   regionCards.set(name, card);
   $("regions").append(card.node);
@@ -225,6 +227,7 @@ function showRegion(region) {
   const card = regionCards.get(region.name);
   mark(card.node, "data-tone", region.tone);
   say(card.state, region.condition);
+  say(card.zones, `zones: ${region.zones.join(" · ")}${region.metadata_stopped ? " · metadata stopped" : ""}`);
   say(card.errors, `${region.lateReads} ${region.errors || "No API errors are set."}`.trim());
   const said = region.stale ? "values as last heard" : region.pid ? `process ${region.pid}` : "no process";
   say(card.address, `${region.kind === "witness" ? "witness · " : ""}${region.address} · ${said}`);
@@ -438,7 +441,10 @@ $("heal-all").addEventListener("click", () => {
     if (region.state === "paused") requests.push([regionPath(region.name, "resume")]);
     if (region.isolated) requests.push([regionPath(region.name, "rejoin")]);
     if (region.errors) requests.push([regionPath(region.name, "api-heal")]);
-    if (region.lateReads && !region.forgotten) requests.push([regionPath(region.name, "read-delay"), { ms: 0 }]);
+    if (region.forgotten) continue;
+    for (const zone of region.zones_stopped ?? []) requests.push([regionPath(region.name, "zone-start"), { zone }]);
+    if (region.metadata_stopped) requests.push([regionPath(region.name, "metadata-start")]);
+    if (region.lateReads) requests.push([regionPath(region.name, "read-delay"), { ms: 0 }]);
   }
   for (const link of view.links.values()) {
     if (link.state === "cut") requests.push([linkPath(link, "heal")]);

@@ -79,6 +79,10 @@ function regionOf(status, region, before) {
   if (region.state === "running" && !heard) view.condition = "running, silent";
   view.errors = (region.api_faults ?? []).map(apiFaultText).join("; ");
   if (view.condition === "running" && view.errors) view.condition = "running, API errors";
+  const stopped = region.zones_stopped ?? [];
+  view.zones = ["a", "b", "c"].map((zone) => `${zone} ${stopped.includes(zone) ? "stopped" : heard ? "up" : "?"}`);
+  if (view.condition === "running" && stopped.length > 0) view.condition = "running, zone stopped";
+  if (view.condition === "running" && region.metadata_stopped) view.condition = "running, no metadata";
   view.lateReads = region.read_delay_ms
     ? `${region.read_delay_percent}% of eventually consistent reads are ${formatMs(region.read_delay_ms)} late.` : "";
   if (view.condition === "running" && view.lateReads) view.condition = "running, late reads";

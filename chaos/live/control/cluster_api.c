@@ -31,6 +31,14 @@ json_t *cluster_api_region(const struct region_process *region)
         if (value.percent > 0)
             json_object_set_new(json, setting_info(i)->percent_field, json_integer(value.percent));
     }
+    json_t *zones cleanup(json_release) = json_array();
+    for (uint32_t zone = 0; zone < ZONE_COUNT; zone++)
+        if (region->stopped >> zone & 1)
+            json_array_append_new(zones, json_string(zone_name(zone)));
+    if (json_array_size(zones) > 0)
+        json_object_set(json, "zones_stopped", zones);
+    if (region->stopped & ZONES_METADATA)
+        json_object_set_new(json, "metadata_stopped", json_true());
     if (region->api.faults.count > 0)
         json_object_set_new(json, "api_faults", api_fault_json(&region->api.faults));
     if (region->clock.offset_ms != 0 || region->clock.rate_ppm != 0)

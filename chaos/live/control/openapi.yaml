@@ -455,6 +455,36 @@ routes:
     errors:
       409: The Region is not running, or is a witness.
 
+  POST /v1/regions/{region}/zone-stop:
+    body:
+      type: object
+      required: [zone]
+      properties:
+        zone: {type: string, enum: [a, b, c], description: The zone.}
+    answer: {$ref: "#/components/schemas/Region"}
+    errors:
+      409: The Region is not running, or is a witness. Or this is its last zone.
+
+  POST /v1/regions/{region}/zone-start:
+    body:
+      type: object
+      required: [zone]
+      properties:
+        zone: {type: string, enum: [a, b, c], description: The zone.}
+    answer: {$ref: "#/components/schemas/Region"}
+    errors:
+      409: The Region is not running, or is a witness.
+
+  POST /v1/regions/{region}/metadata-stop:
+    answer: {$ref: "#/components/schemas/Region"}
+    errors:
+      409: The Region is not running, or is a witness.
+
+  POST /v1/regions/{region}/metadata-start:
+    answer: {$ref: "#/components/schemas/Region"}
+    errors:
+      409: The Region is not running, or is a witness.
+
   POST /v1/regions/{region}/read-delay:
     body:
       type: object
@@ -1031,6 +1061,11 @@ components:
           description: How far its eventually consistent reads lag. Present while above 0, and in the answer of
             `read-delay`.
         read_delay_percent: {type: integer, description: The share of these reads that lag. Present while they do.}
+        zones_stopped:
+          type: array
+          items: {type: string, enum: [a, b, c]}
+          description: Its stopped zones. Present while there are any.
+        metadata_stopped: {type: boolean, description: Present while its metadata service is stopped.}
         transaction_hold_ms:
           type: integer
           description: How long its transactions keep their items at least. Present while above 0, and in the answer of

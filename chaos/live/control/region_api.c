@@ -83,6 +83,52 @@ void region_api_setting(struct control_request *request)
         region_ask(request, (struct region_ask){info->route, request->body, .done = on_set});
 }
 
+/* ---- Zones and metadata: the route's variant is true for a stop ---- */
+
+static uint8_t named_parts(const struct control_request *request)
+{
+    uint8_t zone = zone_find(json_get_text(request->body, "zone"));
+    return zone != 0 ? zone : ZONES_METADATA;
+}
+
+static json_t *on_zones(struct control_request *request, const json_t *response)
+{
+    struct region_process *region = request->region;
+    uint8_t parts = named_parts(request);
+    bool stops = request->route->variant;
+    uint8_t stopped = (uint8_t)(stops ? region->stopped | parts : region->stopped & ~parts);
+    /* Answers to two commands may cross. Even then no process is started without a zone. */
+    region_set_stopped(
+        region, zones_any_runs(stopped) ? stopped : (uint8_t)json_get_whole(response, "stopped"));
+    region_keep_stop_effects(region, response, parts);
+    control_note(request, "setting", region, "In %s, %s %s.", region->name,
+                 zone_part_name((uint32_t)__builtin_ctz(parts)), stops ? "is stopped" : "runs");
+    return cluster_api_region(region);
+}
+
+static void ask_zones(struct control_request *request)
+{
+    json_t *body cleanup(json_release) =
+        json_pack("{s:i}", request->route->variant ? "stop" : "start", named_parts(request));
+    region_ask(request, (struct region_ask){"/tidemark/zones", body, .done = on_zones});
+}
+
+void region_api_zone(struct control_request *request)
+{
+    if (zone_find(json_string_value(only_member(request, "zone"))) == 0)
+        control_refuse(request, 400, "expected {\"zone\": Z} with a, b or c");
+    else
+        ask_zones(request);
+}
+
+void region_api_metadata(struct control_request *request)
+{
+    if (json_object_size(request->body) > 0)
+        control_refuse(request, 400, "expected no members: the zones share their metadata");
+    else
+        ask_zones(request);
+}
+
 /* ---- Errors of the API ---- */
 
 /* `tidemark fault` may strike the same requests. */

@@ -145,6 +145,16 @@ const struct route routes[] = {
      .variant = SETTING_TRANSACTION_HOLD, .command = "transaction hold {region} {ms}",
      .summary = "Makes a Region's transactions keep their items for longer.",
      .parts = INJECT_SETTINGS},
+    {"POST", "/v1/regions/{region}/zone-stop", region_api_zone, .variant = true,
+     .command = "zone stop {region} {zone}", .summary = "Stops one of a Region's three zones.",
+     .parts = INJECT_ZONES},
+    {"POST", "/v1/regions/{region}/zone-start", region_api_zone, .parts = INJECT_ZONES,
+     .command = "zone start {region} {zone}", .summary = "Starts a stopped zone."},
+    {"POST", "/v1/regions/{region}/metadata-stop", region_api_metadata, .variant = true,
+     .command = "metadata stop {region}", .summary = "Stops a Region's metadata service.",
+     .parts = INJECT_ZONES},
+    {"POST", "/v1/regions/{region}/metadata-start", region_api_metadata, .parts = INJECT_ZONES,
+     .command = "metadata start {region}", .summary = "Starts a Region's metadata service."},
     {"POST", "/v1/regions/{region}/{verb}", router_refuse_verb, .flags = ROUTE_UNLISTED},
 
     /* Home Regions */

@@ -3,8 +3,11 @@
  * change is copied, because the outcome is judged on another thread while the cluster goes on. */
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
 #include "chaos/live/monitor/live_report_internal.h"
+#include "chaos/live/monitor/recorder_faults.h"
 #include "chaos/live/status/status.h"
+#include "conflict/base/alloc.h"
 
 /* ---- The timeline ---- */
 
@@ -14,7 +17,8 @@ static const char *copy_text(struct outcome *outcome, const char *text)
 }
 
 /* A fault that began before the span keeps its true beginning. */
-static void copy_faults(const struct outcome *record, struct outcome *outcome)
+static void copy_faults(const struct cluster *cluster, const struct outcome *record,
+                        struct outcome *outcome)
 {
     for (uint32_t i = 0; i < record->fault_count; i++) {
         const struct outcome_fault *fault = &record->faults[i];
@@ -25,7 +29,8 @@ static void copy_faults(const struct outcome *record, struct outcome *outcome)
         copy->id = copy_text(outcome, fault->id);
         copy->target = copy_text(outcome, fault->target);
         copy->scope = copy_text(outcome, fault->scope);
-        copy->evidence = copy_text(outcome, fault->evidence);
+        char *evidence cleanup(text_release) = recorder_faults_copy_evidence(cluster, fault);
+        copy->evidence = copy_text(outcome, evidence);
         copy->effective |= fault->to_ns == 0; /* a run finds that out at the fault's end */
     }
 }
@@ -193,7 +198,7 @@ void live_report_outcome(const struct live_report_config *config, uint64_t whole
     outcome->ended_ns = ended_ns > outcome->began_ns ? ended_ns : outcome->began_ns;
     outcome->began_wall_ms =
         loop->wall_ms - (loop->mono_ns - outcome->began_ns) / LIVE_REPORT_MS_NS;
-    copy_faults(record, outcome);
+    copy_faults(config->control->cluster, record, outcome);
     copy_events(config, outcome);
     note_moves_under_way(config->control->cluster, outcome);
     note_lasting_denials(config->control->cluster, outcome);

@@ -71,12 +71,33 @@ void recorder_faults_begin(struct recorder_faults *faults, struct outcome_fault 
     add(faults, fault);
 }
 
+char *recorder_faults_copy_evidence(const struct cluster *cluster,
+                                    const struct outcome_fault *fault)
+{
+    if (fault->to_ns != 0 || !scenario_verb_has(fault->verb, VERB_STOPS_PART))
+        return fault->evidence == NULL ? NULL : xstrdup(fault->evidence);
+    struct buf effects cleanup(buf_deinit) = {0};
+    for (uint32_t part = 0; part < ZONE_PART_COUNT; part++)
+        if (strcmp(fault->scope, zone_part_name(part)) == 0)
+            cluster_print_stop_effects(cluster, fault->regions, part, &effects);
+    return xstrdup(buf_text(&effects));
+}
+
+static void end_fault(const struct recorder_faults *faults, struct outcome_fault *fault,
+                      uint64_t at_ns)
+{
+    char *evidence = recorder_faults_copy_evidence(faults->cluster, fault);
+    free((char *)fault->evidence);
+    fault->evidence = evidence;
+    fault->to_ns = at_ns;
+}
+
 void recorder_faults_end(struct recorder_faults *faults, const char *id, bool refused)
 {
     for (uint32_t i = 0; i < faults->record->fault_count; i++) {
         struct outcome_fault *fault = &faults->record->faults[i];
         if (strcmp(fault->id, id) == 0) {
-            fault->to_ns = faults->cluster->loop->mono_ns;
+            end_fault(faults, fault, faults->cluster->loop->mono_ns);
             fault->refused = refused;
         }
     }
@@ -111,32 +132,44 @@ static bool is_like(const struct outcome_fault *fault, const struct outcome_faul
            strcmp(fault->scope, like->scope) == 0;
 }
 
-/* The same for the Region's API faults. They always have a scope, which may be empty. */
-static void keep_to_api(struct recorder_faults *faults, const struct cluster_event *event,
-                        struct outcome_fault like, const struct api_fault_list *list)
+/* The same for the Region's API faults and stopped parts. They always have a scope, which may be
+ * empty. */
+static void keep_to_scoped(struct recorder_faults *faults, const struct cluster_event *event,
+                           struct outcome_fault like, const struct region_process *region)
 {
+    const struct api_fault_list *list = &region->api.faults;
     struct outcome *record = faults->record;
-    struct outcome_fault held[FAULTS_STANDING_MAX];
+    struct outcome_fault held[FAULTS_STANDING_MAX + ZONE_PART_COUNT];
+    uint32_t count = 0;
     struct arena arena cleanup(arena_deinit) = {0};
     for (uint32_t i = 0; i < list->count; i++) {
         struct buf scope cleanup(buf_deinit) = {0};
         api_fault_print_scope(list->at[i].table, &list->at[i].aim, &scope);
         like.verb = api_error_throttles(list->at[i].error) ? VERB_API_THROTTLE : VERB_API_ERROR;
         like.scope = bytes_copy_text(&arena, buf_view(&scope));
-        held[i] = like;
+        held[count++] = like;
+    }
+    for (uint32_t part = 0; part < ZONE_PART_COUNT; part++) {
+        like.verb = part < ZONE_COUNT ? VERB_ZONE_STOP : VERB_METADATA_STOP;
+        like.scope = zone_part_name(part);
+        if (region->stopped >> part & 1 &&
+            !inject_holder(faults->inject, INJECT_ZONES, region, NULL))
+            held[count++] = like;
+    }
+    for (uint32_t i = 0; i < count; i++) {
         bool known = false;
         for (uint32_t j = 0; j < record->fault_count && !known; j++)
-            known = is_like(&record->faults[j], &like);
+            known = is_like(&record->faults[j], &held[i]);
         if (!known)
-            begin(faults, event, like);
+            begin(faults, event, held[i]);
     }
     for (uint32_t j = 0; j < record->fault_count; j++) {
         struct outcome_fault *fault = &record->faults[j];
         bool stays = fault->to_ns != 0 || fault->target != like.target || fault->scope == NULL;
-        for (uint32_t i = 0; i < list->count && !stays; i++)
+        for (uint32_t i = 0; i < count && !stays; i++)
             stays = is_like(fault, &held[i]);
         if (!stays)
-            fault->to_ns = event->at_ns;
+            end_fault(faults, fault, event->at_ns);
     }
 }
 
@@ -201,7 +234,7 @@ void recorder_faults_update(struct recorder_faults *faults, const struct cluster
         keep_to(faults, event, like,
                 verbs_of_region(&cluster->regions[i]) &
                     ~verbs_held(faults->inject, &cluster->regions[i]));
-        keep_to_api(faults, event, like, &cluster->regions[i].api.faults);
+        keep_to_scoped(faults, event, like, &cluster->regions[i]);
     }
     for (uint32_t i = 0; i < cluster->link_count; i++) {
         const struct cluster_link *link = &cluster->links[i];

@@ -34,6 +34,9 @@ void recorder_faults_update(struct recorder_faults *faults, const struct cluster
 void recorder_faults_begin(struct recorder_faults *faults, struct outcome_fault fault);
 /* `refused`: it turned out that the fault did not happen. */
 void recorder_faults_end(struct recorder_faults *faults, const char *id, bool refused);
+/* The evidence of a stop that still lasts is its effect so far. The caller frees the text. */
+char *recorder_faults_copy_evidence(const struct cluster *cluster,
+                                    const struct outcome_fault *fault);
 
 /* fault_api.c serves /v1/faults for `tidemark up`. The reader of scenarios checks each fault and
  * chaos/inject carries it out, so it has no code for any one verb. */

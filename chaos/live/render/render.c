@@ -12,6 +12,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
+#include "conflict/zone.h"
 #include "region/api/json/json.h"
 
 enum { COLUMNS_MAX = 8 };
@@ -75,6 +76,27 @@ static struct buf *next_entry(struct buf *list)
     return list;
 }
 
+static void write_zones(json_t *region, struct buf *notes)
+{
+    uint32_t stopped = 0;
+    json_each(zone, json_object_get(region, "zones_stopped"))
+        stopped |= zone_find(json_string_value(zone));
+    if (stopped != 0)
+        buf_append_text(next_entry(notes), "zones");
+    for (uint32_t zone = 0; stopped != 0 && zone < ZONE_COUNT; zone++)
+        buf_printf(notes, " %s:%s", zone_name(zone), stopped >> zone & 1 ? "stopped" : "up");
+    if (json_get_flag(region, "metadata_stopped"))
+        buf_append_text(next_entry(notes), "metadata stopped");
+}
+
+void render_zones(json_t *region, struct buf *to)
+{
+    struct buf notes cleanup(buf_deinit) = {0};
+    write_zones(region, &notes);
+    buf_printf(to, "%s: %s\n", text(region, "name"),
+               notes.len > 0 ? buf_text(&notes) : "all zones and metadata are up");
+}
+
 /* What is special about a region, for the last column. */
 static void write_notes(json_t *region, struct buf *notes)
 {
@@ -94,6 +116,7 @@ static void write_notes(json_t *region, struct buf *notes)
     if (left_ms != NULL)
         buf_printf(next_entry(notes), "starts again in %lld s",
                    (json_integer_value(left_ms) + 999) / 1000);
+    write_zones(region, notes);
     for (enum setting i = 0; i < SETTING_COUNT; i++) {
         const struct setting_info *setting = setting_info(i);
         json_int_t ms = json_get_integer(region, setting->field);

@@ -8,8 +8,10 @@
 #include "chaos/sim/core/cluster_internal.h"
 
 #include "chaos/sim/core/readers.h"
+#include "chaos/sim/core/zone_load.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/zone.h"
 
 uint64_t sim_cluster_wall_ms(const struct sim_cluster *cluster, uint32_t node)
 {
@@ -76,6 +78,8 @@ void sim_cluster_input(struct sim_cluster *cluster, uint32_t index, struct regio
     in->mono_ns = cluster->sim.now_ns;
     in->wall_ms = sim_cluster_wall_ms(cluster, index);
     in->ahead_ms = (int64_t)(in->wall_ms - sim_clock_wall_ms(&(struct sim_clock){0}, in->mono_ns));
+    if (cluster->zones)
+        zone_load_see_clock(cluster->zones, index, in->wall_ms);
     struct region_output out;
     cluster->stepping = index;
     region_step(node->core, in, &out);
@@ -93,7 +97,8 @@ void sim_cluster_input(struct sim_cluster *cluster, uint32_t index, struct regio
             sim_persist_take(cluster, index, effect);
             break;
         case REGION_REPLY:
-            if (!readers_answered(cluster, index, effect->token, effect->op))
+            if (!readers_answered(cluster, index, effect->token, effect->op) &&
+                !zone_load_answered(cluster, index, effect->token, effect->op))
                 cluster->replied(cluster->context, index, effect->token, effect->op);
             break;
         case REGION_SEND:
@@ -161,6 +166,7 @@ void sim_cluster_deinit(struct sim_cluster *cluster)
         free(node->calls);
     }
     readers_free(cluster->readers);
+    zone_load_free(cluster->zones);
     sim_deinit(&cluster->sim);
 }
 
@@ -175,6 +181,8 @@ void sim_cluster_start(struct sim_cluster *cluster, uint32_t index)
         config.history_bytes_max = 0;
     config.epoch_floor = node->epoch_floor;
     config.rewound = node->rewound;
+    config.zones_stopped = node->stopped & ZONES_ALL;
+    config.metadata_stopped = (node->stopped & ZONES_METADATA) != 0;
     config.peer_count = 0;
     for (uint32_t i = 0; i < cluster->node_count; i++)
         if (i != index && sim_node_is_known(cluster, i))
@@ -296,7 +304,7 @@ static void event_run(struct sim_cluster *cluster, const struct sim_event *event
         [EVENT_TIMER] = timer_run,           [EVENT_CALL] = sim_call_arrive,
         [EVENT_CALL_REPLY] = sim_call_done,  [EVENT_CALL_LATE] = sim_call_done,
         [EVENT_LISTED] = sim_on_demand_list, [EVENT_STARTED] = sim_on_demand_started,
-        [EVENT_READER] = readers_run,
+        [EVENT_READER] = readers_run,        [EVENT_ZONES] = zone_load_run,
     };
     if (event->kind >= SIM_USER) {
         cluster->event(cluster->context, event);

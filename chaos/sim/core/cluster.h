@@ -66,10 +66,11 @@ struct sim_node {
     uint64_t generation; /* counts starts: events of an earlier life are void */
     bool ready;          /* implies a core */
     bool disk_full;
-    bool keeps_history;                     /* whatever config.history_bytes_max is */
-    bool witness_only;                      /* for its whole life */
-    uint64_t resume_ns;                     /* it stands still until then */
-    uint64_t sync_slow;                     /* times; 0: not */
+    uint8_t stopped;    /* the parts (conflict/zone.h) without which it starts */
+    bool keeps_history; /* whatever config.history_bytes_max is */
+    bool witness_only;  /* for its whole life */
+    uint64_t resume_ns; /* it stands still until then */
+    uint64_t sync_slow; /* times; 0: not */
     uint64_t sync_extra_ns, sync_jitter_ns; /* each takes longer by extra, plus or minus jitter */
     bool sync_fails;                        /* which the process does not survive: sync_failed() */
     bool syncing;
@@ -100,6 +101,7 @@ struct sim_cluster {
     struct sim_conditions conditions;
     struct sim_turns turns;
     struct sim_readers *readers; /* readers.h; NULL: the run has none */
+    struct zone_load *zones;     /* zone_load.h; likewise */
     struct region_config config; /* for every node; region, peers and seed are set per node */
     uint32_t node_count;
     bool newcomer_unknown; /* no other core knows of the last node yet */

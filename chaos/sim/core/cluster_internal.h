@@ -13,6 +13,7 @@ enum {
     EVENT_CALL,    /* other calls node; id = caller's id; generation of the caller */
     EVENT_LISTED,  /* node has wished for the newcomer */
     EVENT_READER,  /* node; id: the kind of its reader */
+    EVENT_ZONES,   /* node */
     EVENT_OF_PROCESS, /* the rest have the node's generation, and are void once that process has
                          ended */
     EVENT_SYNCED = EVENT_OF_PROCESS,

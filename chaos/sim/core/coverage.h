@@ -84,6 +84,8 @@ enum { WORLD_EVENTUAL = 1, WORLD_STRONG = 2, WORLD_CONSENSUS = 4 };
           "a replica took a write while a policy denied its replication")                          \
     POINT(READ_DELAYED, WORLD_EVENTUAL | WORLD_STRONG, "read-delayed",                             \
           "a read delay hid a durable write")                                                      \
+    POINT(LEASE_WAITED, WORLD_EVENTUAL | WORLD_STRONG, "lease-waited",                             \
+          "a read waited for the lease of a stopped zone")                                         \
     POINT(READER_TRIMMED, WORLD_EVENTUAL | WORLD_STRONG, "reader-trimmed",                         \
           "the trimming of a stream overtook its reader")                                          \
     POINT(DISSOLVED, WORLD_STRONG, "dissolved", "a strong table became regional")                  \

@@ -30,6 +30,7 @@
 
 #include "chaos/sim/core/low_capacity.h"
 #include "chaos/sim/core/readers.h"
+#include "chaos/sim/core/zone_load.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
@@ -395,6 +396,7 @@ static void run_init(struct run *run, const struct sim_replay *replay, struct si
     eventual_bank_init(run, seed);
     if (seed % READER_SEEDS_APART == READER_SEED_FIRST)
         readers_init(&run->cluster, seed);
+    zone_load_init(&run->cluster, seed);
 }
 
 static void run_deinit(struct run *run)
@@ -434,6 +436,7 @@ static void run_faults(struct run *run)
     eventual_bank_begin(run);
     eventual_denial_begin(run);
     readers_start(&run->cluster, end);
+    zone_load_start(&run->cluster, end);
     sim_cluster_run(&run->cluster, end + 1, violated);
 }
 

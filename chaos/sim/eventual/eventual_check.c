@@ -8,6 +8,7 @@
 #include <inttypes.h>
 
 #include "chaos/sim/core/cluster.h"
+#include "chaos/sim/core/zone_load.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
 #include "region/item/key.h"
@@ -40,7 +41,8 @@ bool eventual_row_record(struct bytes key, struct bytes value, struct record *re
 /* What a node's disk says of one partition; all zero when it has none. There is one table. */
 static struct partition_meta node_partition(struct run *run, uint32_t node, uint32_t partition)
 {
-    struct store_rows rows = sim_store_rows(run->cluster.nodes[node].store, KEYSPACE_PARTITION);
+    struct store_rows rows =
+        zone_load_other_rows(run->cluster.nodes[node].store, KEYSPACE_PARTITION);
     struct partition_meta meta = {0};
     for (uint32_t i = 0; i < rows.count; i++)
         if (sim_store_parse_key(rows.at[i].key).partition == partition)

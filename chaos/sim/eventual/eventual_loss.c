@@ -7,6 +7,7 @@
 #include "chaos/sim/eventual/eventual_internal.h"
 
 #include "chaos/sim/core/cluster.h"
+#include "chaos/sim/core/zone_load.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/store/keyspace.h"
@@ -47,7 +48,7 @@ void eventual_losses_draw(struct run *run, struct rng *rng, uint64_t from_ns, ui
 
 bool eventual_disk_has_table(const struct sim_node *node)
 {
-    return sim_store_rows(node->store, KEYSPACE_TABLE).count > 0;
+    return zone_load_other_rows(node->store, KEYSPACE_TABLE).count > 0;
 }
 
 bool eventual_loss_survivable(struct run *run, uint32_t node)

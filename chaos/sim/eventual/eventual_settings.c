@@ -12,6 +12,7 @@
 
 #include "chaos/sim/core/cluster.h"
 #include "chaos/sim/core/low_capacity.h"
+#include "chaos/sim/core/zone_load.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
@@ -176,7 +177,7 @@ static const char *registers_difference(const struct run *run, const struct desc
 /* The caller owns it. False: the node has no table. */
 static bool node_description(struct run *run, uint32_t node, struct description *ret)
 {
-    struct store_rows rows = sim_store_rows(run->cluster.nodes[node].store, KEYSPACE_TABLE);
+    struct store_rows rows = zone_load_other_rows(run->cluster.nodes[node].store, KEYSPACE_TABLE);
     return rows.count > 0 && description_decode(rows.at[0].value, true, ret);
 }
 

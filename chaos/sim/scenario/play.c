@@ -106,6 +106,7 @@ static void configure(struct play *play)
         .persist_bytes_max = 64 * MIB,
         .item_cache_bytes_max = 8 * MIB,
         .read_delay_bytes_max = 64 * MIB,
+        .lease_ms = ZONE_LEASE_MS,
         .call_timeout_ms = 2000,
         .ledger_rows_max = 1000000,
         .capacity_declared = cluster->capacity == SCENARIO_CAPACITY_DECLARED,

@@ -194,6 +194,12 @@ const char *play_verb_refusal(const struct scenario_fault *fault);
 /* A batch has come to the disk of a node, or is durable there. */
 void play_disk_used(void *context, uint32_t node, struct bytes batch, bool durable);
 
+/* play_settings.c */
+/* A dead or paused process takes no input, so call this again when it runs. */
+void play_settings_tell(struct play *play, uint32_t node);
+/* Records the effect of a zone.stop or metadata.stop that is about to end. */
+void play_settings_note_stop(struct play *play, struct play_fault *fault);
+
 /* play_links.c */
 struct sim_travel play_travel(void *context, uint32_t from, uint32_t to, size_t len);
 /* What the active faults come to: cuts and holes are made and undone. */

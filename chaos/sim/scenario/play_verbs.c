@@ -52,23 +52,6 @@ static void schedule(struct play *play, const struct play_fault *fault, uint64_t
 
 /* ---- Processes ---- */
 
-/* A dead or paused process takes no input, so it is told when it runs again. */
-static void tell_read_delay(struct play *play, uint32_t node)
-{
-    const struct active_fault *by = active_faults_latest(&play->active, VERB_READ_DELAY, node);
-    if (by == play->read_delays[node] || !play->cluster.nodes[node].core ||
-        active_faults_paused(&play->active, node))
-        return;
-    struct region_input in = {.kind = REGION_READ_DELAY};
-    if (by != NULL) {
-        in.ms = by->spec->delay_ns / ms;
-        in.percent = scenario_fault_percent(by->spec);
-        container_of(by, struct play_fault, active)->hits++;
-    }
-    play->read_delays[node] = by;
-    sim_cluster_input(&play->cluster, node, &in);
-}
-
 static void kill(struct play *play, uint32_t node, bool lose_unsynced)
 {
     outcome_event(play->outcome, now_of(play), (uint8_t)node, "down", "its process has ended");
@@ -85,9 +68,10 @@ static void start(struct play *play, uint32_t node)
     if (play->cluster.nodes[node].core || active_faults_dead(&play->active, node))
         return;
     outcome_event(play->outcome, now_of(play), (uint8_t)node, "up", "it serves");
+    play->cluster.nodes[node].stopped = active_faults_stopped(&play->active, node);
     sim_cluster_start(&play->cluster, node);
     play->read_delays[node] = NULL;
-    tell_read_delay(play, node);
+    play_settings_tell(play, node);
 }
 
 static void hold(struct play *play, struct play_fault *fault, uint32_t node)
@@ -105,7 +89,7 @@ void play_fault_release(struct play *play, struct play_fault *fault, uint32_t no
         start(play, node);
     else if (!active_faults_paused(&play->active, node))
         play->cluster.nodes[node].resume_ns = now_of(play);
-    tell_read_delay(play, node);
+    play_settings_tell(play, node);
     if (!fault->active.lasts && fault->active.held == 0)
         active_fault_remove(&fault->active);
 }
@@ -190,7 +174,7 @@ static void node_apply(struct play *play, uint32_t node)
             at->sync_jitter_ns += fault->active.spec->jitter_ns;
         }
     }
-    tell_read_delay(play, node);
+    play_settings_tell(play, node);
 }
 
 static void apply(struct play *play)
@@ -390,7 +374,9 @@ void play_fault_begin(struct play *play, struct play_fault *fault)
     active_faults_print_target(&play->active, &fault->active, &target);
     fault->record->target = outcome_text(play->outcome, "%s", buf_text(&target));
     if (!found)
-        fault->record->evidence = "nobody was there to hit";
+        fault->record->evidence = spec->verb == VERB_ZONE_STOP
+                                      ? outcome_text(play->outcome, "%s", buf_text(&refusal))
+                                      : "nobody was there to hit";
     else if (!fault->record->effective)
         fault->record->evidence = scenario_verb_has(spec->verb, VERB_ENDS_OTHERS)
                                       ? "there was nothing to end"
@@ -423,6 +409,8 @@ void play_fault_end(struct play *play, struct play_fault *fault)
     if (!fault->active.lasts)
         return;
     count_hits(play, fault);
+    if (scenario_verb_has(spec->verb, VERB_STOPS_PART))
+        play_settings_note_stop(play, fault);
     if (fault->hits == 0 && scenario_verb_has(spec->verb, VERB_COUNTS_HITS) &&
         spec->how != SCENARIO_RESET) {
         fault->record->effective = false;

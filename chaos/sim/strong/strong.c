@@ -28,6 +28,7 @@
 
 #include "chaos/sim/core/low_capacity.h"
 #include "chaos/sim/core/readers.h"
+#include "chaos/sim/core/zone_load.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -230,6 +231,7 @@ static void run_init(struct strong_run *run, const struct sim_replay *replay,
     index_load_init(&run->indexes, replay->seed, &run->cluster.config);
     if (replay->seed % READER_SEEDS_APART == 0 && replay->seed != SEAL_AHEAD_SEED)
         readers_init(&run->cluster, replay->seed);
+    zone_load_init(&run->cluster, replay->seed);
     run->workload.indexes = &run->indexes;
     sim_strong_workload_init(&run->workload, rng);
     run->client_count = (uint32_t)rng_between(rng, run->data_count, CLIENTS_MAX);
@@ -361,6 +363,7 @@ static void faults(struct strong_run *run)
     clients_go(run);
     index_load_run(&run->indexes, &run->cluster, EVENT_INDEX, false);
     readers_start(&run->cluster, end + 2 * second); /* snapshots follow the healing */
+    zone_load_start(&run->cluster, end);
     sim_cluster_run(&run->cluster, end + 1, violated);
     sim_heal(&run->cluster);
 }

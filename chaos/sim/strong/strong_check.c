@@ -6,6 +6,7 @@
 
 #include "chaos/sim/core/cluster.h"
 #include "chaos/sim/core/derived.h"
+#include "chaos/sim/core/zone_load.h"
 #include "chaos/sim/strong/strong_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
@@ -191,6 +192,8 @@ static void note_partition(struct strong_run *run, uint32_t node, struct bytes r
     struct partition_meta meta;
     check(key.whole && partition_meta_decode(value, &meta));
     check(partition < PARTITIONS_MAX);
+    if (run->cluster.zones && table == zone_load_find_probed(run->cluster.nodes[node].store))
+        return;
     if (table < run->numbers[node])
         return; /* a deleted table's row is still written while its history is kept */
     if (table != run->numbers[node]) { /* made anew */

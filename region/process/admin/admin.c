@@ -271,6 +271,7 @@ bool admin_handle(struct admin *admin, struct exchange *exchange)
             "/tidemark/stream-split, PUT /tidemark/transaction-hold, PUT /tidemark/index-delay, "
             "PUT /tidemark/ttl-sweep, PUT /tidemark/ttl-hold, PUT /tidemark/ttl-release, "
             "PUT /tidemark/replication-hold, PUT /tidemark/replication-wait, PUT "
-            "/tidemark/read-delay, PUT /tidemark/stale-window, PUT /tidemark/flush");
+            "/tidemark/read-delay, PUT /tidemark/stale-window, PUT /tidemark/zones, PUT "
+            "/tidemark/flush");
     return true;
 }

@@ -51,6 +51,14 @@ struct admin_expiry { /* requests about Time to Live, oldest first */
     bool given; /* the core has the first */
 };
 
+struct admin_zones { /* requests that wait for the next round */
+    struct admin_zone_order {
+        struct exchange *exchange;
+        uint8_t stop, start; /* sets of parts (conflict/zone.h) */
+    } at[ADMIN_ORDERS_MAX];
+    uint32_t count;
+};
+
 struct admin_waits { /* requests that wait for writes to arrive */
     struct write_list *at[ADMIN_WAITS_MAX];
     uint32_t count;
@@ -72,6 +80,7 @@ struct admin {
     const struct metrics *metrics;
     const struct server *server;
     struct admin_expiry expiry;
+    struct admin_zones zones;
     struct admin_pages pages;
     struct admin_waits waits;
     bool ready;
@@ -102,6 +111,12 @@ bool admin_handle_expiry(struct admin *admin, struct exchange *exchange, struct 
 void admin_expiry_before_round(struct admin *admin);
 bool admin_expiry_after_round(struct admin *admin);
 void admin_expiry_abort(struct admin *admin);
+
+/* admin_zones.c */
+void admin_put_zones(struct admin *admin, struct exchange *exchange);
+void admin_write_zones(const struct admin *admin, struct buf *to);
+void admin_zones_before_round(struct admin *admin);
+void admin_zones_abort(struct admin *admin);
 
 /* admin_replication.c */
 bool admin_handle_replication(struct admin *admin, struct exchange *exchange, struct bytes path);

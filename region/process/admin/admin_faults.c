@@ -199,6 +199,8 @@ bool admin_handle_faults(struct admin *admin, struct exchange *exchange, struct 
         put_ms(admin, exchange, REGION_READ_DELAY, "eventually consistent reads lag by");
     else if (bytes_is(path, "/tidemark/stale-window") && put)
         put_ms(admin, exchange, REGION_STALE_WINDOW, "a struck read can miss a write for");
+    else if (bytes_is(path, "/tidemark/zones") && put)
+        admin_put_zones(admin, exchange);
     else if (bytes_is(path, "/tidemark/flush") && put)
         put_flush(admin, exchange);
     else

@@ -216,6 +216,8 @@ void admin_write_status(const struct admin *admin, uint64_t removed_from, struct
         buf_append_text(to, ",\"store\":");
         store_postgresql_describe(admin->postgresql, to);
     }
+    buf_append_text(to, ",\"zones\":");
+    admin_write_zones(admin, to);
     write_removed(core, removed_from, to);
     forgotten_watch_write_status(core, config->core.region, to);
     struct region_counters counters = region_counters(core);
@@ -391,6 +393,13 @@ static void write_core_counters(const struct region_counters *counters, struct b
     write_number(to, "tidemark_read_delay_dropped_total", "counter",
                  "Writes that delayed reads saw early, because of read-delay-bytes-max.",
                  counters->read_delay_dropped);
+    write_number(to, "tidemark_lease_waits_total", "counter",
+                 "Requests that waited for the lease of a stopped zone.", counters->lease_waits);
+    write_number(to, "tidemark_router_refusals_total", "counter",
+                 "Requests that failed because zones or metadata were stopped.",
+                 counters->router_refusals);
+    write_number(to, "tidemark_router_redirects_total", "counter",
+                 "Requests whose router had an old map of the table.", counters->router_redirects);
     write_number(to, "tidemark_clock_ahead_total", "counter",
                  "Times of peers that were too far ahead of this Region's clock.",
                  counters->clock_ahead);

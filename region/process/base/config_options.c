@@ -11,6 +11,7 @@
 #include "conflict/base/check.h"
 #include "conflict/base/transitions.h"
 #include "conflict/region_id.h"
+#include "conflict/zone.h"
 #include "region/api/harness/clock.h"
 #include "region/process/base/config_internal.h"
 #include "region/process/base/log.h"
@@ -49,6 +50,9 @@ static const struct limit limits[] = {
     LIMIT("read-delay-percent", core.read_delay_percent, 1, 100, 100),
     LIMIT("read-delay-bytes-max", core.read_delay_bytes_max, 64 * KIB, 64 * GIB, 64 * MIB),
     LIMIT("stale-window-ms", core.stale_window_ms, 0, SETTABLE_MS_MAX, 0),
+    LIMIT("zones-stopped", core.zones_stopped, 0, ZONES_ALL - 1, 0),
+    LIMIT("metadata-stopped", core.metadata_stopped, 0, 1, 0),
+    LIMIT("lease-ms", core.lease_ms, 1, HOUR_MS, ZONE_LEASE_MS),
     LIMIT("index-allocation-ms", core.index_allocation_ms, 0, HOUR_MS, 200),
     LIMIT("collection-bytes-max", core.collection_bytes_max, 0, 1024 * GIB, 0),
     LIMIT("ttl-change-ms", core.expiry_change_ms, 0, 24 * HOUR_MS, 0),

@@ -288,6 +288,8 @@ static void step_input(struct driver *driver)
     case REGION_EXPIRY_DELAY:
     case REGION_READ_DELAY:
     case REGION_STALE_WINDOW:
+    case REGION_ZONES:
+    case REGION_LOG_REPLICA:
     case REGION_EXPIRY:
     case REGION_FORGET:
     case REGION_HOMES:

@@ -99,6 +99,8 @@ static void format_request(const struct client *client, const struct client_call
     }
     if (!has_host)
         append_header(to, bytes_literal("host"), bytes_text(client->config.address));
+    if (call->own_connection)
+        buf_append_text(to, "connection: close\r\n");
     if (call->body.len || bytes_is(call->method, "POST") || bytes_is(call->method, "PUT"))
         buf_printf(to, "content-length: %zu\r\n", call->body.len);
     buf_append_text(to, "\r\n");
@@ -227,6 +229,8 @@ struct client_request *client_send(struct client *client, const struct client_ca
     request->context = context;
     request->is_head = bytes_is(call->method, "HEAD");
     request->once = call->once;
+    request->own_connection = call->own_connection;
+    request->connect_only = call->connect_only;
     request->deadline_ms = call->timeout_ms ? client_now_ms(client) + call->timeout_ms : UINT64_MAX;
     format_request(client, call, &request->bytes);
     if (client->waiting_count >= client->config.waiting_max) {

@@ -52,6 +52,8 @@ struct client_call {
     struct bytes body;
     uint64_t timeout_ms; /* 0: none */
     bool once;           /* never sent again, as it must not be carried out twice */
+    bool own_connection; /* which is closed after the answer */
+    bool connect_only;   /* nothing is sent; the status is 200 if the port accepts */
 };
 /* Copies all it needs. done comes exactly once, never from within this call. A request that met a
  * kept-alive connection closed by the other side before any byte of an answer is sent again, once,

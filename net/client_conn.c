@@ -151,7 +151,7 @@ static int answer_complete(struct http_parser *parser)
     if (parser->status_code < 200)
         return 0; /* 100 Continue and its like: the answer is yet to come */
     conn->complete = true;
-    conn->keep_alive = http_should_keep_alive(parser);
+    conn->keep_alive = http_should_keep_alive(parser) && !conn->request->own_connection;
     http_parser_pause(parser, 1);
     return 0;
 }
@@ -244,10 +244,14 @@ static void connected(struct tcp *tcp)
     struct client_conn *conn = conn_of(tcp);
     conn->connect_ms = UINT64_MAX;
     conn->idle_since_ms = client_now_ms(conn->client);
-    if (conn->request)
+    if (conn->request && conn->request->connect_only) {
+        conn->parser.status_code = 200;
+        finish_answer(conn);
+    } else if (conn->request) {
         client_conn_carry(conn, conn->request);
-    else
+    } else {
         list_append(&conn->client->idle, &conn->idle);
+    }
 }
 
 static void fill(struct tcp *tcp)

@@ -19,7 +19,7 @@ struct client_request {
     struct client_conn *conn; /* while active */
     struct buf bytes;         /* the whole request: it may have to be sent twice */
     uint64_t deadline_ms;     /* UINT64_MAX: none */
-    bool is_head, retried, once;
+    bool is_head, retried, once, own_connection, connect_only;
     bool sent, timed_out; /* see http_answer */
     const char *failure;
     void (*done)(void *context, const struct http_answer *answer);

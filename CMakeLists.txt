@@ -130,7 +130,7 @@ tm_library(region_api DIRS ${api_rooms} region/api region/cloudwatch
 tm_library(region_format DIRS region/format LINKS region_api PkgConfig::ZSTD)
 set(leveldb_sources region/process/store/store_leveldb.c region/process/base/directories.c)
 tm_library(region_leveldb FILES ${leveldb_sources} LINKS region_core ${LEVELDB} pthread)
-tm_library(net DIRS net/tls net
+tm_library(net DIRS net/tls net/relay net
            LINKS base PkgConfig::UV PkgConfig::NGHTTP2 PkgConfig::SSL PkgConfig::ZLIB ${HTTP_PARSER})
 set(process_rooms base store s3 driver peers admin)
 list(TRANSFORM process_rooms PREPEND region/process/)
@@ -152,9 +152,9 @@ tm_library(tables DIRS chaos/tables chaos/tables/sources LINKS scenario net regi
 tm_library(access DIRS chaos/access LINKS scenario region_format)
 tm_library(workload DIRS chaos/workload LINKS os check scenario)
 tm_library(explore DIRS chaos/explore LINKS report)
-set(live_rooms proxy config status render cluster door)
+set(live_rooms proxy config status render cluster stack door)
 list(TRANSFORM live_rooms PREPEND chaos/live/)
-tm_library(live DIRS ${live_rooms} LINKS os access tables explore)
+tm_library(live DIRS ${live_rooms} LINKS os access tables explore workload)
 tm_library(postgresql DIRS chaos/postgresql LINKS live)
 tm_library(inject DIRS chaos/inject LINKS postgresql)
 tm_library(control DIRS chaos/live/control chaos/live/monitor LINKS inject workload)

@@ -89,10 +89,10 @@ struct invocation {
     bool json;
 
     const char *table, *index, *region, *regions, *endpoint, *since, *wait, *out;
-    const char *error, *operations, *percent, *reason, *key; /* api */
-    const char *rpo, *missing_max, *failover;                /* report */
-    const char *mode, *settle, *to, *from, *only;            /* home */
-    bool every;                                              /* request */
+    const char *error, *operations, *percent, *reason, *key;             /* api */
+    const char *rpo, *missing_max, *failover, *user_outage, *both_wrote; /* report */
+    const char *mode, *settle, *to, *from, *only;                        /* home */
+    bool every;                                                          /* request */
     json_t *maps;
     uint64_t limit, count;
     bool missing, discard_damaged_store, empty, off, now, follow, reset, enable, disable,
@@ -101,7 +101,7 @@ struct invocation {
 
     struct config_options settings; /* up */
     const char *config;
-    json_t *stores;
+    json_t *stores, *services;
     bool detach, with_parent;
 
     struct explore_arguments explore;

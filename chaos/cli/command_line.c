@@ -322,6 +322,7 @@ static void invocation_deinit(struct invocation *invocation)
     json_decref(invocation->values);
     json_decref(invocation->maps);
     json_decref(invocation->stores);
+    json_decref(invocation->services);
     free(invocation->explore.faults);
     sources_deinit(&invocation->sources);
     config_options_deinit(&invocation->settings);

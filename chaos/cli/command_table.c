@@ -230,6 +230,18 @@ const struct command command_table[] = {
      "no cluster, 3 no selected table has TTL.",
      OPTIONS({"table", "NAME", "Sweep only this table", MEMBER(table)}), .run = ttl_command},
 
+    {"service kill|restart R", "kill your service in R; start it again",
+     "Kills or restarts one Region's copy of the service of `tidemark up --service`. The Region "
+     "itself runs on.\v`restart` returns when the copy answers.\n\n" EXIT_CODES,
+     POST("/v1/regions/$R/service-$VERB"), .sentence = "the service in $R is $state\n",
+     .overview = {"service|route VERB R", "kill your service in R; move its users away"}},
+
+    {"route on|off R", "set the routing control of R",
+     "Switches a Region's routing control on or off. Users of the service follow within the time "
+     "to live.\vThe last Region that is on cannot be switched off. `tidemark heal` leaves the "
+     "controls as they are.\n\n" EXIT_CODES,
+     POST("/v1/regions/$R/route-$VERB"), .sentence = "the routing control of $R is $route\n"},
+
     {"request KIND", "strike one call of a program, or every call",
      "Sets a fault for single calls at the front door, and prints its id.\v"
      "Example: tidemark request lost-answer --operation UpdateItem --nth 2\n\n"
@@ -296,13 +308,17 @@ const struct command command_table[] = {
      "Judges the running cluster: its faults, what clients noticed, and the missing writes.\v"
      "Without an expectation, missing writes do not change the exit code.\n\n"
      "Exit code: 0 done, 1 over --rpo or --missing, 2 not understood or no cluster, 3 nothing to "
-     "judge by, or an expectation cannot be judged, 4 over --failover.",
+     "judge by, or an expectation cannot be judged, 4 over a limit of time.",
      OPTIONS({"rpo", "N", "Expect at most N acknowledged writes that are lost with a Region",
               MEMBER(rpo)},
              {"missing", "N", "Expect at most N acknowledged writes that are lost or overwritten",
               MEMBER(missing_max)},
              {"failover", "TIME", "Expect no longer wait for a successful write",
-              MEMBER(failover)}),
+              MEMBER(failover)},
+             {"user-outage", "TIME", "Expect no longer time of errors for the service's users",
+              MEMBER(user_outage)},
+             {"both-wrote", "TIME", "Expect no longer time of writes in two Regions at once",
+              MEMBER(both_wrote)}),
      .shared = "control|json|since|out", .expected = "report [OPTION...]",
      GET("/v1/live-report"), .run = report_command},
 

@@ -20,7 +20,10 @@
 struct arguments {
     struct drill_plan plan;
     struct command_request cluster;
-    const char *homes, *out;
+    const char *homes, *out, *regions, *health;
+    char *routing;
+    json_t *services;
+    struct table_sources sources;
     bool print, quiet;
 };
 
@@ -28,34 +31,46 @@ struct arguments {
 // clang-format off
 static const struct option_row options[] = {
     {.help = "The outage:", .group = 1},
-    {"lose", "REGION", "The home Region to take away", MEMBER(plan.region)},
+    {"lose", "REGION", "The Region to take away", MEMBER(plan.region)},
     {"disk", NULL, "The Region loses its disk too, and comes back empty", MEMBER(plan.disk)},
     {"for", "TIME", "How long the Region is down", MEMBER(plan.down)},
     {"before", "TIME",
-     "The time from the first write of the Region's items to the loss (default: 5s)",
-     MEMBER(plan.before)},
+     "The time to the loss from the first write of the Region's items, or from the service's first "
+     "answer (default: 5s)",
+     MEMBER(plan.before), .abbreviations = {"b"}},
     {"after", "TIME", "How long the program may go on afterwards (default: 15s)",
      MEMBER(plan.after)},
     {.help = "Rules, Regions and link delays:", .group = 2},
     {"homes", "FILE", "Take them from a file of `tidemark up --config`", MEMBER(homes)},
+    {"config", "FILE", "The same as --homes", MEMBER(homes)},
     {"mode", "MODE", "Use this mode for all tables: " HOME_MODES_EXPECTED, MEMBER(plan.mode),
      .abbreviations = {"m"}},
     {"control", "URL", "Without --homes, take them from this cluster (default: $TIDEMARK_CONTROL, "
-     "else 127.0.0.1:8474)", MEMBER(cluster.control), .letter = 'c'},
-    {.help = "Expectations (at most):", .group = 3},
+     "else 127.0.0.1:8474)", MEMBER(cluster.control), .letter = 'c',
+     .abbreviations = {"c", "co", "con"}},
+    {"regions", "A,B", "Use these Regions", MEMBER(regions)},
+    {.help = "A service, whose users are your program; it needs no rules:", .group = 3},
+    {CONFIG_SERVICE_OPTION, .offset = offsetof(struct arguments, services)},
+    {CONFIG_HEALTH_OPTION, MEMBER(health)},
+    {CONFIG_ROUTING_OPTION, MEMBER(routing)},
+    {"tables", "PATH", "Make the tables of this file first; repeatable", MEMBER(sources.tables)},
+    {.help = "Expectations (at most):", .group = 4},
     {"strays", "N", "Writes outside a home that serves (default: 0)", MEMBER(plan.strays),
      .high = UINT32_MAX},
     {"rpo", "N", "Acknowledged writes that are lost with the Region", MEMBER(plan.rpo),
-     .high = UINT32_MAX, .initial = UINT64_MAX},
+     .high = UINT32_MAX, .initial = UINT64_MAX, .abbreviations = {"r"}},
     {"missing", "N", "Acknowledged writes that are lost or overwritten", MEMBER(plan.missing),
      .high = UINT32_MAX, .initial = UINT64_MAX},
     {"failover", "TIME", "The failover time: the longest wait for a write", MEMBER(plan.failover)},
-    {"takeover", "TIME", "From the loss to the first write elsewhere", MEMBER(plan.takeover)},
+    {"takeover", "TIME", "From the loss to the first write elsewhere", MEMBER(plan.takeover),
+     .abbreviations = {"t", "ta"}},
     {"failback", "TIME", "From the return to the last write elsewhere", MEMBER(plan.failback)},
-    {.help = "The run:", .group = 4},
+    {"user-outage", "TIME", "From the users' first error to their last", MEMBER(plan.user_outage)},
+    {"both-wrote", "TIME", "The time of writes in two Regions at once", MEMBER(plan.both_wrote)},
+    {.help = "The run:", .group = 5},
     {"print", NULL, "Only print the scenario, for `tidemark chaos run`", MEMBER(print)},
     {"seed", "N", "The seed of jitter, and the program's TIDEMARK_SEED (default: 1)",
-     MEMBER(plan.seed), .high = INT64_MAX, .initial = 1, .letter = 's'},
+     MEMBER(plan.seed), .high = INT64_MAX, .initial = 1, .letter = 's', .abbreviations = {"se"}},
     {"out", "DIR", "Write the reports here (default: runs/drill/TIME)", MEMBER(out), .letter = 'o'},
     {"quiet", NULL, "Print no progress", MEMBER(quiet), .letter = 'q'},
     {0},
@@ -67,7 +82,8 @@ static const struct option_command command = {
     "tidemark drill", options, USAGE,
     .help = "Runs your program on a cluster of its own, takes a home Region away, and tells the "
             "takeover time, the missing writes and the strays.\v"
-            "The program makes its own tables. It finds the cluster at AWS_ENDPOINT_URL_DYNAMODB. "
+            "Without --tables, the program makes its own. It finds a service at "
+            "TIDEMARK_SERVICE_URL, and the cluster at AWS_ENDPOINT_URL_DYNAMODB. "
             "An older SDK ignores that variable: pass it the value as its endpoint.\n\n"
             "Exit code: 0 pass, 1 strays or wrong data, 2 not understood or an error of the run, 3 "
             "unknown, 4 too slow."};
@@ -104,6 +120,8 @@ static bool read_arguments(int argc, char **argv, struct arguments *arguments, s
            check_time("after", plan->after, false, error) &&
            check_time("failover", plan->failover, true, error) &&
            check_time("takeover", plan->takeover, true, error) &&
+           check_time("user-outage", plan->user_outage, true, error) &&
+           check_time("both-wrote", plan->both_wrote, true, error) &&
            check_time("failback", plan->failback, true, error);
 }
 
@@ -170,6 +188,8 @@ static bool read_settings(const struct arguments *arguments, struct config *conf
         {"/v1/regions", take_regions}, {"/v1/links", take_links}, {"/v1/homes", take_homes}};
     if (arguments->homes != NULL)
         return config_load(config, arguments->homes, error) && config_check(config, error);
+    if (arguments->services != NULL && arguments->cluster.control == NULL)
+        return true;
     bool good = true;
     for (size_t i = 0; i < array_len(routes) && good; i++) {
         json_t *answer cleanup(json_release) =
@@ -180,6 +200,22 @@ static bool read_settings(const struct arguments *arguments, struct config *conf
         good = answer != NULL && routes[i].take(answer, config, error);
     }
     return good;
+}
+
+/* Without a service, the tables of a file are not made: the program makes its own. */
+static bool apply_options(const struct arguments *given, struct config *config, struct buf *error)
+{
+    if ((given->regions != NULL && !config_set(config, "regions", given->regions, error)) ||
+        (given->health != NULL && !config_set_health(config, given->health, error)) ||
+        (given->routing != NULL && !config_set_routing(config, given->routing, error)) ||
+        !config_set_services(config, given->services, error) || !config_read_service(config, error))
+        return false;
+    if (config->service.settings.regions == 0) {
+        sources_deinit(&config->sources);
+        config->sources = (struct table_sources){0};
+    }
+    sources_override(&config->sources, &given->sources);
+    return true;
 }
 
 /* ---- The run ---- */
@@ -235,8 +271,14 @@ static bool is_unlimited(const struct outcome *outcome, enum scenario_metric met
 static void print_timeline(const struct outcome *outcome)
 {
     struct buf lines cleanup(buf_deinit) = {0};
-    uint8_t lost = (uint8_t)__builtin_ctz(outcome->scenario->phases[0].until.homes_written);
-    report_home_timeline(outcome, lost, &lines);
+    uint8_t homes = outcome->scenario->phases[0].until.homes_written;
+    if (homes != 0) {
+        report_home_timeline(outcome, (uint8_t)__builtin_ctz(homes), &lines);
+    } else if (measure_any_write(outcome)) {
+        buf_append_text(&lines, "result: ");
+        report_headline(outcome, &lines);
+        buf_append_text(&lines, "\n");
+    }
     if (is_unlimited(outcome, METRIC_RPO_COUNT))
         buf_append_text(&lines, "--rpo was not given, so the lost writes do not fail the drill\n");
     if (is_unlimited(outcome, METRIC_LOST_UPDATES))
@@ -262,12 +304,14 @@ static enum outcome_exit play(const struct arguments *arguments, struct scenario
                                     .quiet = arguments->quiet,
                                     .print_more = print_timeline};
     setvbuf(stdout, NULL, _IOLBF, 0);
-    printf("rules, Regions and link delays are from %s\n",
-           arguments->homes != NULL ? arguments->homes : "the running cluster");
+    if (arguments->homes != NULL || arguments->services == NULL ||
+        arguments->cluster.control != NULL)
+        printf("rules, Regions and link delays are from %s\n",
+               arguments->homes != NULL ? arguments->homes : "the running cluster");
     return run_scenario(&run);
 }
 
-static enum outcome_exit drill(const struct arguments *arguments, struct buf *error)
+static enum outcome_exit drill(struct arguments *arguments, struct buf *error)
 {
     struct config config cleanup(config_deinit);
     struct scenario scenario cleanup(scenario_deinit);
@@ -276,10 +320,11 @@ static enum outcome_exit drill(const struct arguments *arguments, struct buf *er
     config_init(&config);
     config.only_regions = true;
     scenario_init(&scenario);
-    if (!read_settings(arguments, &config, error) ||
+    if (!read_settings(arguments, &config, error) || !apply_options(arguments, &config, error) ||
         !find_lost(arguments->plan.region, &config, &lost, error))
         return OUTCOME_HARNESS;
-    if (!may_be_home(&config, lost)) {
+    arguments->plan.of_home = may_be_home(&config, lost);
+    if (!arguments->plan.of_home && config.service.settings.regions == 0) {
         buf_printf(error,
                    "unknown: no rule gives an item its home in %s; see `tidemark home --help`",
                    region_id_name(lost));
@@ -305,5 +350,8 @@ int drill_command(int argc, char **argv)
                                                               : EXIT_USAGE;
     terminal_print_lines(buf_view(&error));
     json_decref(arguments.plan.program);
+    json_decref(arguments.services);
+    free(arguments.routing);
+    sources_deinit(&arguments.sources);
     return code;
 }

@@ -12,8 +12,9 @@ struct drill_plan {
     const char *region;
     const char *mode; /* of all tables; NULL: each keeps its own */
     bool disk;
+    bool of_home; /* a rule makes the Region a home; else there is a service */
     const char *before, *down, *after;
-    const char *failover, *takeover, *failback;
+    const char *failover, *takeover, *failback, *user_outage, *both_wrote;
     uint64_t rpo, missing, strays, seed;
     json_t *program; /* its words */
 };

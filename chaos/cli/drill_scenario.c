@@ -16,6 +16,12 @@ static json_t *time_of(uint64_t ms)
     return json_sprintf("%" PRIu64 "ms", ms);
 }
 
+static void set_list(json_t *object, const char *key, json_t *list)
+{
+    if (json_array_size(list) > 0)
+        json_object_set(object, key, list);
+}
+
 static json_t *cluster_of(const struct config *config)
 {
     json_t *regions = json_array(), *links = json_object();
@@ -39,6 +45,9 @@ static json_t *cluster_of(const struct config *config)
                   config->clock == CLOCK_WALL ? "wall" : "hybrid", "links", links);
     if (config->transitions_speed > 0)
         json_object_set_new(cluster, "transitions", json_sprintf("x%u", config->transitions_speed));
+    set_list(cluster, "tables", config->sources.tables);
+    set_list(cluster, "items", config->sources.items);
+    set_list(cluster, "parameters", config->sources.parameters);
     return cluster;
 }
 
@@ -62,14 +71,22 @@ static json_t *at_most(const char *time)
     return time == NULL ? NULL : json_sprintf("<=%s", time);
 }
 
-/* There is always a limit on `takeover`. It is unknown if the program did not try to write during
- * the outage, and such a drill must not pass. */
-static json_t *limits_of(const struct drill_plan *plan)
+/* A home always has a limit on `takeover`, and a service one on `user_outage`. They are unknown if
+ * the program did not try during the outage, and such a drill must not pass. */
+static json_t *limit_of(const char *time, bool always)
+{
+    return time == NULL && always ? json_string(">=0s") : at_most(time);
+}
+
+static json_t *limits_of(const struct drill_plan *plan, const struct config *config)
 {
     return json_pack(
-        "{s:o, s:o, s:o*, s:o*, s:o*, s:o*}", "strays", json_sprintf("<=%" PRIu64, plan->strays),
-        "takeover", plan->takeover != NULL ? at_most(plan->takeover) : json_string(">=0s"),
-        "failback", at_most(plan->failback), "failover", at_most(plan->failover), "rpo_count",
+        "{s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "strays",
+        json_object_size(config->homes) > 0 ? json_sprintf("<=%" PRIu64, plan->strays) : NULL,
+        "takeover", limit_of(plan->takeover, plan->of_home), "user_outage",
+        limit_of(plan->user_outage, config->service.settings.regions != 0), "both_wrote",
+        at_most(plan->both_wrote), "failback", at_most(plan->failback), "failover",
+        at_most(plan->failover), "rpo_count",
         plan->rpo == UINT64_MAX ? NULL : json_sprintf("<=%" PRIu64, plan->rpo), "missing",
         plan->missing == UINT64_MAX ? NULL : json_sprintf("<=%" PRIu64, plan->missing));
 }
@@ -87,11 +104,15 @@ void drill_write_scenario(const struct drill_plan *plan, const struct config *co
     static const char next_phase[] = ",\n    ";
     buf_printf(to, "{\n  \"name\": \"drill\",\n  \"seed\": %" PRIu64, plan->seed);
     put(",\n  \"cluster\": ", cluster_of(config), to);
-    put(",\n  \"homes\": ", homes_of(config, plan->mode), to);
+    if (config->service.settings.regions != 0)
+        put(",\n  \"service\": ", json_incref(config->service.mapping), to);
+    if (json_object_size(config->homes) > 0)
+        put(",\n  \"homes\": ", homes_of(config, plan->mode), to);
     put(",\n  \"workload\": ", json_pack("{s:O}", "exec", plan->program), to);
     put(",\n  \"phases\": [\n    ",
-        json_pack("{s:s, s:{s:[s], s:s}}", "name", "start", "until", "homes_written", plan->region,
-                  "timeout", "60s"),
+        json_pack("{s:s, s:{s:o, s:s}}", "name", "start", "until",
+                  plan->of_home ? "homes_written" : "served",
+                  plan->of_home ? json_pack("[s]", plan->region) : json_true(), "timeout", "60s"),
         to);
     put(next_phase, json_pack("{s:s, s:s}", "name", "before", "for", plan->before), to);
     put(next_phase,
@@ -101,6 +122,6 @@ void drill_write_scenario(const struct drill_plan *plan, const struct config *co
         to);
     put(next_phase,
         json_pack("{s:s, s:s, s:s}", "name", "after", "do", "heal-all", "for", plan->after), to);
-    put("\n  ],\n  \"expect\": ", limits_of(plan), to);
+    put("\n  ],\n  \"expect\": ", limits_of(plan, config), to);
     buf_append_text(to, "\n}\n");
 }

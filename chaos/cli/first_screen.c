@@ -9,6 +9,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/live/control/control.h"
 #include "chaos/live/render/render.h"
+#include "chaos/live/stack/stacks.h"
 #include "conflict/base/alloc.h"
 
 void first_screen_print_json(const struct first_screen *screen)
@@ -25,6 +26,8 @@ void first_screen_print_json(const struct first_screen *screen)
     json_object_set_new(all, "pid", json_integer(getpid()));
     if (screen->log != NULL)
         json_object_set_new(all, "log", json_string(screen->log));
+    if (cluster->stacks != NULL)
+        json_object_set_new(all, "service_url", json_string(stacks_url(cluster->stacks)));
     cluster_tls_describe(&cluster->tls, all);
     json_dumpf(all, stdout, JSON_COMPACT);
     fputc('\n', stdout);
@@ -95,6 +98,9 @@ void first_screen_print(const struct first_screen *screen)
                                            : "");
     printf("  %-16s http://%s   a page for your browser, and the control API\n", "console",
            control);
+    if (cluster->stacks != NULL)
+        printf("  %-16s %s   for the users of your service\n", "switch",
+               stacks_url(cluster->stacks));
     if (ca_file != NULL)
         printf("  %-16s %s   for AWS_CA_BUNDLE and NODE_EXTRA_CA_CERTS\n", "CA", ca_file);
     if (screen->log != NULL)

@@ -104,6 +104,8 @@ static int show(const struct invocation *invocation, json_t *answer)
     } else {
         if (headline != NULL) /* a cluster of an earlier release has none */
             printf("%s\n", headline);
+        json_each(line, json_object_get(json_object_get(answer, "users"), "summary"))
+            printf("%s\n", json_string_value(line));
         printf("%s\n%s\n%s\nreport: %s\n", faults, service, missing, path);
         if (why != NULL)
             fprintf(stderr, "tidemark: the report is not complete: %s\n", why);
@@ -119,7 +121,9 @@ int report_command(struct invocation *invocation)
                                             .reply = &reply};
     struct limit limits[] = {{"rpo", invocation->rpo, .metric = METRIC_RPO_COUNT},
                              {"missing", invocation->missing_max, .metric = METRIC_MISSING},
-                             {"failover", invocation->failover, .metric = METRIC_FAILOVER}};
+                             {"failover", invocation->failover, .metric = METRIC_FAILOVER},
+                             {"user-outage", invocation->user_outage, .metric = METRIC_USER_OUTAGE},
+                             {"both-wrote", invocation->both_wrote, .metric = METRIC_BOTH_WROTE}};
     for (size_t i = 0; i < array_len(limits); i++)
         if (limits[i].text != NULL && !read_limit(&limits[i]))
             return EXIT_USAGE;

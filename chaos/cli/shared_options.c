@@ -70,6 +70,7 @@ static const struct option_row after_settings[] = {
      MEMBER(sources.items)},
     {"parameters", "NAME=VALUE", "A parameter of the CloudFormation templates; repeatable",
      MEMBER(sources.parameters)},
+    {CONFIG_SERVICE_OPTION, .offset = offsetof(struct invocation, services)},
     {"detach", NULL, "Return when the cluster is ready; `tidemark stop` ends it", MEMBER(detach)},
     {"with-parent", NULL, "End when the process that started this one ends", MEMBER(with_parent)},
     {"config", "FILE", "Read settings and link delays from this YAML file; options win",
@@ -164,7 +165,8 @@ static bool configure(struct invocation *invocation, struct config *config, stru
     config->discard_damaged_store = invocation->discard_damaged_store;
     return config_options_apply(&invocation->settings, config, error) &&
            config_set_stores(config, invocation->stores, error) && config_check(config, error) &&
-           config_load_users(config, error);
+           config_set_services(config, invocation->services, error) &&
+           config_read_service(config, error) && config_load_users(config, error);
 }
 
 int up_command(struct invocation *invocation)
@@ -194,7 +196,8 @@ void shared_options_add_cluster(struct option_row table[OPTION_ROWS_MAX])
     select_of_up(all);
     for (const struct option_row *row = all; row->name != NULL; row++) {
         struct option_row rows[2] = {*row};
-        rows->hidden = !option_is_among(row->name, bytes_literal("tables|items|regions|config"));
+        rows->hidden = !option_is_among(
+            row->name, bytes_literal("tables|items|regions|config|service|health|routing"));
         if (!option_is_among(row->name, bytes_literal("json|detach|with-parent")))
             option_add_rows(table, rows);
     }
@@ -207,7 +210,7 @@ static json_t *write_cluster_options(const struct invocation *invocation, bool p
     json_t *words = json_array();
     shared_options_add_cluster(rows);
     for (const struct option_row *row = rows; row->name != NULL; row++)
-        if (option_is_among(row->name, bytes_literal("port|control|data")) == places)
+        if (option_is_among(row->name, bytes_literal("port|control|data|switch")) == places)
             option_write(row, invocation, words);
     return words;
 }

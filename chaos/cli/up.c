@@ -32,7 +32,9 @@
 #include "chaos/live/door/door.h"
 #include "chaos/live/monitor/explore_api.h"
 #include "chaos/live/monitor/recorder.h"
+#include "chaos/live/stack/stacks.h"
 #include "chaos/tables/load.h"
+#include "chaos/workload/exec.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "net/notify.h"
@@ -57,6 +59,7 @@ struct up {
     struct table_plans *plans;
     struct table_load *load; /* NULL: none has begun */
     struct baseline_wait first_baseline;
+    struct cluster_wait service_wait;
     char *data;
     bool data_is_ours; /* temporary: removed at the end */
     int lock_fd;
@@ -161,7 +164,13 @@ static void announce(struct up *up)
 
 /* ---- The life of the cluster ---- */
 
-/* A second call kills the Regions. */
+static void end_if_stopped(struct up *up)
+{
+    if (up->cluster.stopping && cluster_stopped(&up->cluster) && stacks_stopped(up->cluster.stacks))
+        loop_stop(&up->loop);
+}
+
+/* A second call kills the Regions and the service. */
 static void stop(struct up *up)
 {
     load_cancel(up->load);
@@ -169,8 +178,8 @@ static void stop(struct up *up)
     if (up->control != NULL)
         tables_api_stop(up->control);
     baseline_stop(&up->cluster);
-    if (cluster_stopped(&up->cluster))
-        loop_stop(&up->loop);
+    stacks_stop(up->cluster.stacks);
+    end_if_stopped(up);
 }
 
 static void on_stop_timer(uv_timer_t *timer)
@@ -204,6 +213,41 @@ static bool hand_over(struct up *up)
     return !up->options.detach || detach_release(&up->detach);
 }
 
+static void on_service_started(struct cluster_wait *wait, bool reached)
+{
+    struct up *up = container_of(wait, struct up, service_wait);
+    if (up->cluster.stopping)
+        return;
+    if (!up->control->starting) {
+        baseline_finish(&up->cluster, reached ? NULL : stacks_failure(up->cluster.stacks));
+        return;
+    }
+    if (reached)
+        announce(up);
+    if (!reached || !hand_over(up))
+        stop(up);
+}
+
+/* The baseline is from before the service's start, so a reset repeats that start. */
+static void start_service(struct up *up)
+{
+    up->service_wait.done = on_service_started;
+    stacks_start(up->cluster.stacks);
+    stacks_wait(up->cluster.stacks, &up->service_wait);
+}
+
+static void on_service_changed(void *context, const char *line)
+{
+    struct up *up = context;
+    if (line != NULL)
+        terminal_print_lines(bytes_text(line));
+    if (up->control->starting && !up->cluster.stopping && stacks_failure(up->cluster.stacks)) {
+        up->exit_code = EXIT_FAILED;
+        stop_soon(up);
+    }
+    end_if_stopped(up);
+}
+
 /* A cluster without a baseline still serves. */
 static void on_first_baseline(struct baseline_wait *wait, const char *error)
 {
@@ -212,9 +256,7 @@ static void on_first_baseline(struct baseline_wait *wait, const char *error)
         return;
     if (error != NULL)
         fprintf(stderr, "tidemark: `tidemark reset` will fail: %s\n", error);
-    announce(up);
-    if (!hand_over(up))
-        stop(up);
+    start_service(up);
 }
 
 static void on_tables_heard(void *context, const struct positions_result *result)
@@ -265,8 +307,7 @@ static void on_changed(void *context, struct region_process *region, const char 
     if (line != NULL)
         fprintf(stderr, "tidemark: %s\n", line);
     if (up->cluster.stopping) {
-        if (cluster_stopped(&up->cluster))
-            loop_stop(&up->loop);
+        end_if_stopped(up);
         return;
     }
     baseline_notice_change(&up->cluster);
@@ -317,6 +358,7 @@ static void on_reset_began(void *context)
 {
     struct up *up = context;
     recorder_close(steal(&up->recorder));
+    stacks_reset(up->cluster.stacks);
     diff_api_stop(up->control);
     tables_api_stop(up->control);
     door_suspend(up->door);
@@ -332,6 +374,8 @@ static void on_restored(void *context)
 static void on_reset_ended(void *context)
 {
     struct up *up = context;
+    if (!up->cluster.stopping)
+        start_service(up);
     door_resume(up->door);
     control_serve_backlog(up->control);
 }
@@ -350,6 +394,16 @@ static bool keep_journal(struct up *up, struct buf *error)
     char *path cleanup(text_release) = text_new("%s/" JOURNAL_DIRECTORY, up->data);
     const struct journal_config ring = {path, up->config->journal_bytes, .ring = true};
     return ring.bytes_max == 0 || door_keep_journal(up->door, &ring, error);
+}
+
+static bool open_service(struct up *up, struct buf *error)
+{
+    char door[ADDRESS_MAX], control[ADDRESS_MAX];
+    control_find_addresses(up->control, door, control);
+    const struct exec_cluster programs = {door, control, .ca_file = up->cluster.tls.ca_file,
+                                          .tls = up->config->tls != NULL};
+    return stacks_open(
+        &(struct stacks_config){&up->cluster, &programs, up->data, on_service_changed, up}, error);
 }
 
 static bool start(struct up *up, struct buf *error)
@@ -377,7 +431,7 @@ static bool start(struct up *up, struct buf *error)
     up->explore = explore_api_open(up->control, up->door);
     baseline_open(&up->cluster, &(struct baseline_events){on_reset_began, on_restored,
                                                           on_reset_ended, on_reset_broken, up});
-    return cluster_start(&up->cluster, error);
+    return open_service(up, error) && cluster_start(&up->cluster, error);
 }
 
 static void serve(struct up *up, struct buf *error)
@@ -397,6 +451,7 @@ static void serve(struct up *up, struct buf *error)
     if (!up->cluster.stopping || !cluster_stopped(&up->cluster))
         loop_run(&up->loop);
     load_free(up->load);
+    stacks_close(up->cluster.stacks);
     if (up->explore != NULL)
         explore_api_close(up->explore);
     if (up->recorder != NULL)

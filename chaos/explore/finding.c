@@ -215,7 +215,9 @@ static void tell(const struct trace *trace, const struct trace *plain, struct bu
             continue;
         enum request_fault kind = call->struck->kind;
         const char *remedy = tellings[kind].remedy;
-        buf_printf(text, "%s%s", text->len > 0 ? " " : "", tellings[kind].before);
+        buf_printf(text, "%s%s", text->len > 0 ? " " : "",
+                   kind == REQUEST_CRASH && trace->service_crashed ? "The service was killed after "
+                                                                   : tellings[kind].before);
         name_call(call, several_regions || request_fault_info(kind)->group == REQUEST_GROUP_REGIONS,
                   text);
         buf_append_text(text, tellings[kind].after);

@@ -54,6 +54,7 @@ struct trace {
     uint64_t omitted;     /* calls beyond TRACE_CALLS_MAX */
     uint64_t requests;    /* all that the program has sent, also of the control plane */
     uint64_t retrying_ns; /* time between the tries of calls on a dead Region, counted once */
+    bool service_crashed; /* in place of the program */
     bool erased; /* after a crash, the program has reset the cluster before its first call */
     /* Tables of the program's calls that have no replica in another Region, with commas. */
     const char *single_tables;

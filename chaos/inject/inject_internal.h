@@ -209,7 +209,9 @@ bool manual_faults_allow(struct fault *fault);
 /* verbs_disk.c: gives the Regions the shim if the scenario needs it, or sets disk_trouble. */
 void inject_arm_disks(struct inject *inject);
 
-/* The verbs, by file. */
+/* verbs.c chooses among the verbs, which follow by file. */
+const struct verb *verb_of(const struct scenario_fault *spec);
+extern const struct verb verb_stack, verb_route_on; /* verbs_service.c */
 extern const struct verb verb_cut, verb_blackhole, verb_reset, verb_delay, verb_bandwidth,
     verb_pause_replication, verb_store_cut; /* verbs_link.c */
 extern const struct verb verb_rule, verb_clock, verb_setting, verb_zones, verb_transfer,

@@ -92,7 +92,7 @@ static unsigned part_of(enum scenario_verb verb)
         return info->flags & VERB_KILLS ? INJECT_KILL : INJECT_PAUSE;
     if (info->flags & VERB_STOPS_PART)
         return INJECT_ZONES;
-    if (info->lasting == VERB_ONCE)
+    if (info->target == TARGET_SERVICE || info->lasting == VERB_ONCE)
         return 0;
     return info->target == TARGET_CLOCK     ? INJECT_CLOCK
            : info->target == TARGET_ITEMS   ? INJECT_SETTINGS

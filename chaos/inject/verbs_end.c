@@ -2,6 +2,7 @@
 /* The verbs that only end others: undo, heal-all, clock.reset. */
 
 #include "chaos/inject/inject_internal.h"
+#include "chaos/live/stack/stacks.h"
 
 static bool end_others(struct fault *fault)
 {
@@ -12,6 +13,7 @@ static bool end_others(struct fault *fault)
 static bool heal_begin(struct fault *fault)
 {
     fault_end_others(fault);
+    stacks_heal(fault->inject->config.cluster->stacks);
     for (uint8_t i = 0; i < fault->inject->target_count; i++) /* also what has died by itself */
         fault_target_start(fault_target(fault->inject, i));
     return true;

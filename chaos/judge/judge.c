@@ -428,6 +428,7 @@ void outcome_judge(struct outcome *outcome, uint64_t (*now_ns)(void))
     (void)try_check(&judge, "homes", judge_homes);
     measure_service(outcome);
     measure_homes(outcome);
+    measure_users(outcome);
     measure_expects(outcome);
     outcome->exit = exit_of(outcome);
     outcome->verdict = judge_sentence(outcome);

@@ -110,12 +110,27 @@ static void say_failover(const struct outcome *outcome, struct buf *to)
                    plural(failover->given_up));
 }
 
+static void say_users(const struct outcome *outcome, struct buf *to)
+{
+    const struct user_figures *users = &outcome->users;
+    bool sure = measure_user_doubt(outcome) == NULL;
+    if (users->bad > 0)
+        say_time(sure ? ", users' outage " : ", users' outage at least ",
+                 users->outage.to_ns - users->outage.from_ns, to);
+    else
+        buf_append_text(to, sure ? ", users had no errors" : ", users' outage not known");
+    if (users->crashed != 0)
+        buf_append_text(to, ", a copy of the service failed by itself");
+}
+
 /* Built-in clients stay with their Region, so the slowest write alone would hide their outage. */
 void judge_say_service(const struct outcome *outcome, struct buf *to)
 {
     const struct scenario_expect rto = {.metric = METRIC_RTO, .region = SCENARIO_REGION_ALL};
     uint64_t rto_ns = measure_bounds(outcome, &rto).most_ns;
     say_failover(outcome, to);
+    if (outcome_has_service(outcome))
+        say_users(outcome, to);
     if (outcome_is_program(outcome))
         return;
     if (rto_ns == RTO_NEVER)
@@ -140,6 +155,10 @@ bool judge_say_bounds(const struct outcome *outcome, const struct scenario_expec
     buf_append_text(to, ": ");
     if (expect->metric == METRIC_FAILOVER)
         judge_say_failover_doubt(outcome, to);
+    else if (expect->metric == METRIC_USER_OUTAGE)
+        buf_append_text(to, measure_user_doubt(outcome));
+    else if (expect->metric == METRIC_BOTH_WROTE)
+        buf_append_text(to, "not all writes could be judged");
     else if (expect->metric == METRIC_ITEM_FAILOVER)
         say_item_doubt(outcome, to);
     else

@@ -104,6 +104,12 @@ bool measure_decides(struct measure_bounds bounds, const struct scenario_expect 
 /* INFINITY for RTO_NEVER and RTO_UNKNOWN. */
 double measure_time(uint64_t ns);
 
+/* measure_users.c, and its part in measure_stacks.c: they fill outcome->users. */
+void measure_users(struct outcome *outcome);
+void measure_stacks(struct outcome *outcome);
+/* Why the users' outage is not known exactly, as a clause; NULL: it is. */
+const char *measure_user_doubt(const struct outcome *outcome);
+
 /* measure_homes.c */
 /* Fills outcome->homes.times. */
 void measure_homes(struct outcome *outcome);

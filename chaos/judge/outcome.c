@@ -38,6 +38,7 @@ void outcome_deinit(struct outcome *outcome)
     rto_table_deinit(&outcome->rto);
     staleness_table_deinit(&outcome->staleness);
     chain_forks_deinit(&outcome->forks);
+    user_log_deinit(&outcome->user_log);
     history_deinit(&outcome->history);
     arena_deinit(&outcome->arena);
     *outcome = (struct outcome){0};

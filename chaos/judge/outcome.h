@@ -25,6 +25,7 @@
 #include "chaos/history/history.h"
 #include "chaos/history/verdict.h"
 #include "chaos/journal/tally.h"
+#include "chaos/judge/user_figures.h"
 #include "chaos/scenario/scenario.h"
 #include "conflict/base/arena.h"
 
@@ -220,6 +221,7 @@ struct outcome {
     uint32_t reading_count;
 
     struct outcome_homes homes;
+    struct user_log user_log;
 
     struct ledgers_row *ledger; /* of all Regions that were alive at the end (eventual) */
     uint32_t ledger_count;
@@ -252,6 +254,7 @@ struct outcome {
     struct missing_writes missing; /* of exec; `losses` has those that are not doubtful, too */
     struct rto_table rto;
     struct failover_figures failover;
+    struct user_figures users;
     struct staleness_table staleness;
     struct chain_forks forks;
     enum outcome_exit exit;
@@ -270,6 +273,10 @@ void outcome_event(struct outcome *outcome, uint64_t at_ns, uint8_t region, cons
 static inline bool outcome_is_program(const struct outcome *outcome)
 {
     return outcome->scenario->workload.kind == SCENARIO_EXEC;
+}
+static inline bool outcome_has_service(const struct outcome *outcome)
+{
+    return outcome->scenario->service.regions != 0;
 }
 /* Whether clients began clearly less than the scenario asked for. */
 bool outcome_fell_short(const struct outcome *outcome);

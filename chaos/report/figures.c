@@ -109,11 +109,11 @@ void report_figures(const struct outcome *outcome, struct buf *to)
     json_t *figures = figures_of(outcome, SCENARIO_REGION_ALL, bounds);
     bool complete = measure_any_write(outcome) && outcome->direct_writes == 0;
     json_t *findings = outcome_is_program(outcome) ? findings_json(outcome, complete) : json_null();
-    text_document_take(json_pack("{si,ss,so,ss,so,so,so,so,so,so,so}", "version", FIGURES_VERSION,
-                                 "result", facts_exit(outcome->exit), "verdict",
-                                 text_json_new(outcome->verdict), "headline", buf_text(&headline),
-                                 "summary", summary_of(outcome), "figures", figures, "bounds",
-                                 bounds, "findings", findings, "waits", waits_of(outcome), "homes",
-                                 homes_of(outcome), "regions", regions),
-                       to);
+    text_document_take(
+        json_pack("{si,ss,so,ss,so,so,so,so,so,so,so,so*}", "version", FIGURES_VERSION, "result",
+                  facts_exit(outcome->exit), "verdict", text_json_new(outcome->verdict), "headline",
+                  buf_text(&headline), "summary", summary_of(outcome), "figures", figures, "bounds",
+                  bounds, "findings", findings, "waits", waits_of(outcome), "homes",
+                  homes_of(outcome), "regions", regions, "users", report_users_json(outcome)),
+        to);
 }

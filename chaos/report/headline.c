@@ -13,8 +13,7 @@
 #include "chaos/report/summary.h"
 #include "conflict/base/alloc.h"
 
-/* A headline has fewer digits than measure_text gives. */
-static struct phrase rounded(enum scenario_metric metric, double value)
+struct phrase summary_rounded(enum scenario_metric metric, double value)
 {
     if (scenario_metric_info(metric)->unit != METRIC_UNIT_TIME)
         return text_count((uint64_t)value);
@@ -43,7 +42,7 @@ static struct phrase lost_text(const struct outcome *outcome)
 {
     const struct facts_range count = without(outcome, METRIC_RPO_COUNT, LOST_DOWN);
     const struct facts_range age = facts_figure(outcome, METRIC_RPO_TIME, SCENARIO_REGION_ALL);
-    const struct phrase number = facts_range_in(rounded, METRIC_RPO_COUNT, count);
+    const struct phrase number = facts_range_in(summary_rounded, METRIC_RPO_COUNT, count);
     const char *noun = (isfinite(count.most) ? count.most : count.least) == 1 ? "write" : "writes";
     uint64_t oldest_ns = 0;
     if (count.most == 0 && outcome->ongoing && findings_find_emptied(outcome) != NULL)
@@ -57,7 +56,7 @@ static struct phrase lost_text(const struct outcome *outcome)
             numbers_raise(&oldest_ns, outcome->missing.at[i].age_ns);
     return text_phrase(
         "%s %s (RPO %s%s)", number.text, noun, age.least == age.most ? "" : "at least ",
-        rounded(METRIC_RPO_TIME, outcome->ongoing ? (double)oldest_ns : age.least).text);
+        summary_rounded(METRIC_RPO_TIME, outcome->ongoing ? (double)oldest_ns : age.least).text);
 }
 
 struct phrase report_figure(const struct outcome *outcome, enum report_figure figure)
@@ -69,11 +68,11 @@ struct phrase report_figure(const struct outcome *outcome, enum report_figure fi
         outcome->failover.outage_ns == 0)
         return text_phrase("not measured");
     if (figure == REPORT_OVERWRITTEN)
-        return facts_range_in(rounded, METRIC_LOST_UPDATES,
+        return facts_range_in(summary_rounded, METRIC_LOST_UPDATES,
                               without(outcome, METRIC_LOST_UPDATES, LOST_PENDING));
     const struct facts_range failover = facts_figure(outcome, METRIC_FAILOVER, SCENARIO_REGION_ALL);
     return isinf(failover.least) ? text_phrase("did not end")
-                                 : facts_range_in(rounded, METRIC_FAILOVER, failover);
+                                 : facts_range_in(summary_rounded, METRIC_FAILOVER, failover);
 }
 
 static void say_count(uint32_t count, const char *one, const char *many, struct buf *to)

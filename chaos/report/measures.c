@@ -127,6 +127,24 @@ static void count_ops(struct measures *measures, const struct history *history)
     }
 }
 
+static void count_users(struct measures *measures, const struct outcome *outcome)
+{
+    for (uint32_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
+        if (outcome->scenario->service.regions >> i & 1)
+            measures->user_bins[i] = xcalloc(measures->bin_count, sizeof(struct measures_bin));
+    user_log_each(row, &outcome->user_log) {
+        if (!(user_is_good(row->kind) || user_is_bad(row->kind)) ||
+            measures->user_bins[row->region] == NULL)
+            continue;
+        /* Rows end in steps of the clock, and bins in steps of the run. */
+        struct measures_bin *bin = &measures->user_bins[row->region][bin_at(
+            measures, row->to_ns - row->to_ns % USER_BIN_NS + USER_BIN_NS / 2)];
+        *(user_is_good(row->kind)    ? &bin->answered
+          : row->kind == USER_FAILED ? &bin->failed
+                                     : &bin->info) += row->count;
+    }
+}
+
 static void time_classes(struct measures *measures, const struct history *history)
 {
     struct runs runs cleanup(runs_free) =
@@ -169,6 +187,9 @@ static uint64_t find_start_ns(const struct outcome *outcome)
         numbers_lower(&first_ns, outcome->history.ops[i].intended_ns);
     for (uint32_t i = 0; i < outcome->fault_count; i++)
         numbers_lower(&first_ns, outcome->faults[i].from_ns);
+    user_log_each(row, &outcome->user_log)
+        if (user_is_request(row->kind))
+            numbers_lower(&first_ns, row->from_ns);
     uint64_t lead_ns = (outcome->ended_ns - first_ns) / 20 + BIN_NS;
     bool idle =
         outcome->ongoing && first_ns < outcome->ended_ns && first_ns > outcome->began_ns + lead_ns;
@@ -190,13 +211,16 @@ void measures_init(struct measures *measures, const struct outcome *outcome, uin
     for (uint32_t i = 0; i < region_count; i++)
         measures->bins[i] = xcalloc(measures->bin_count, sizeof(struct measures_bin));
     count_ops(measures, &outcome->history);
+    count_users(measures, outcome);
     time_classes(measures, &outcome->history);
     time_bins(measures, &outcome->history, region_count);
 }
 
 void measures_deinit(struct measures *measures)
 {
-    for (uint32_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
+    for (uint32_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
         free(measures->bins[i]);
+        free(measures->user_bins[i]);
+    }
     *measures = (struct measures){0};
 }

@@ -29,6 +29,11 @@ void report_remarks(const struct outcome *outcome, struct buf *to);
 /* The figures and the remarks on one line, without a newline. */
 void report_headline(const struct outcome *outcome, struct buf *to);
 
+/* users.c: the lines after the headline, and the member `users` of figures.json. Without a service
+ * they are nothing and NULL. */
+void report_users(const struct outcome *outcome, struct buf *to);
+json_t *report_users_json(const struct outcome *outcome);
+
 /* The summary: what happened, what clients noticed, and which writes are missing. */
 enum report_topic { REPORT_FAULTS, REPORT_SERVICE, REPORT_MISSING, REPORT_TOPIC_COUNT };
 /* One topic as plain text, without a newline or another control character. */

@@ -12,6 +12,8 @@ void summary_missing(const struct outcome *outcome, struct buf *to);
 /* Which acknowledged writes were not judged; nothing if all were. */
 void summary_scope(const struct outcome *outcome, struct buf *to);
 
+/* With fewer digits than measure_text gives. */
+struct phrase summary_rounded(enum scenario_metric metric, double value);
 /* "5.0 s" of a run; "12:00:05 UTC" of a running cluster. */
 struct phrase summary_moment(const struct outcome *outcome, uint64_t at_ns);
 /* " (limit <=1s: kept)" for the scenario's limits of the metric; nothing if it has none. */

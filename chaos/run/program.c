@@ -6,16 +6,15 @@
 
 #include <signal.h>
 #include <stdio.h>
-#include <string.h>
+#include <unistd.h>
 
 #include "chaos/base/text/text.h"
-#include "chaos/base/text/text_output.h"
 #include "chaos/journal/writer.h"
 #include "chaos/judge/judge.h"
 #include "chaos/run/run_internal.h"
 #include "conflict/base/alloc.h"
 
-enum { TAIL_BYTES = 4096, TAIL_LINES = 12, SILENCE_S = 10 };
+enum { SILENCE_S = 10 };
 
 bool program_keep_journal(struct run *run, struct buf *error)
 {
@@ -103,47 +102,16 @@ void program_end(struct run *run)
                        (outcome->exit_code == 128 + SIGTERM || outcome->exit_code == 128 + SIGKILL);
 }
 
-/* ---- The end of what it printed ---- */
-
-static const char *last_lines(const char *text, size_t len)
-{
-    const char *at = text + len;
-    if (len > 0 && at[-1] == '\n')
-        at--;
-    for (int lines = 0; at > text; at--)
-        if (at[-1] == '\n' && ++lines == TAIL_LINES)
-            break;
-    return at;
-}
-
-/* It may print anything, so it is not let at the terminal as it is. */
-static void print_tail(FILE *from)
-{
-    char text[TAIL_BYTES];
-    struct buf clean cleanup(buf_deinit) = {0};
-    if (fseek(from, -TAIL_BYTES, SEEK_END) != 0)
-        rewind(from); /* it is shorter */
-    size_t len = fread(text, 1, sizeof(text), from);
-    const char *at = last_lines(text, len);
-    text_clean(bytes_make(at, (size_t)(text + len - at)), &clean);
-    if (clean.len == 0)
-        buf_append_text(&clean, "nothing");
-    for (char *line, *lines = (char *)buf_text(&clean); (line = strsep(&lines, "\n")) != NULL;)
-        if (lines != NULL || *line != 0)
-            fprintf(stderr, "  | %s\n", line);
-}
-
 void program_conclude(const struct run *run)
 {
-    FILE *file = run->program_log == NULL ? NULL : fopen(run->program_log, "re");
-    if (file == NULL)
+    struct buf tail cleanup(buf_deinit) = {0};
+    if (run->program_log == NULL || access(run->program_log, R_OK) != 0)
         return;
     if (run->program_told && run->outcome.exit_code != 0 && run->outcome.exit != OUTCOME_PASS) {
         fflush(stdout);
-        fprintf(stderr, "the program ended with exit code %d; the last it printed:\n",
-                run->outcome.exit_code);
-        print_tail(file);
+        program_output_tail(run->program_log, 0, &tail);
+        fprintf(stderr, "the program ended with exit code %d; the last it printed:\n%s",
+                run->outcome.exit_code, buf_text(&tail));
     }
     printf("output: %s\n", run->program_log);
-    fclose(file);
 }

@@ -20,6 +20,7 @@
 #include "chaos/run/output_guard.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/scenario/random.h"
+#include "chaos/tables/load.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -158,7 +159,7 @@ static bool configure(struct run *run, struct buf *error)
     to->clock = from->clock == SCENARIO_HYBRID ? CLOCK_HYBRID : CLOCK_WALL;
     return config_set(to, "port", "0", error) && config_set(to, "control", "127.0.0.1:0", error) &&
            (from->auth == NULL || config_set(to, "auth", from->auth, error)) &&
-           config_check(to, error) && config_load_users(to, error);
+           config_check(to, error) && config_load_users(to, error) && service_configure(run, error);
 }
 
 static bool open_cluster(struct run *run, struct buf *error)
@@ -188,7 +189,7 @@ static bool open_cluster(struct run *run, struct buf *error)
         return false;
     run->control->door_port = address.port;
     address_print(&run->control->address, run->control_address);
-    return true;
+    return service_open(run, error);
 }
 
 static uint64_t leaders(void *context)
@@ -210,6 +211,7 @@ static void open_parts(struct run *run)
                                              .addresses = run->addresses,
                                              .door = run->door_address,
                                              .control = run->control_address,
+                                             .service = stacks_url(run->cluster.stacks),
                                              .cluster_key = cluster_auth_key(&run->cluster.auth),
                                              .output = run->program_log,
                                              .history = &run->outcome.history,
@@ -274,6 +276,8 @@ static void close_all(struct run *run)
     live_report_close(run->feed.report);
     watch_free(run->watch);
     inject_free(run->inject);
+    load_free(run->table_load);
+    stacks_close(run->cluster.stacks);
     if (run->workload != NULL)
         workload_free(run->workload);
     timeline_deinit(run);
@@ -304,7 +308,10 @@ static void print_verdict(struct run *run, const struct buf *error)
         if (outcome->exit == OUTCOME_PASS)
             return; /* its files may not stay */
     } else if (written) {
-        printf("%s: %s\n", run->scenario->name, outcome->verdict);
+        struct buf users cleanup(buf_deinit) = {0};
+        if (outcome->began_ns != 0)
+            report_users(outcome, &users);
+        printf("%s%s: %s\n", buf_text(&users), run->scenario->name, outcome->verdict);
         report_print_paths(outcome, run->output.directory);
     } else {
         printf("%s: harness error: the report could not be written, so this is all there is of it "
@@ -383,6 +390,7 @@ enum outcome_exit run_scenario(const struct run_options *options)
     run->outcome.seed = options->seed;
     run->outcome.scenario_file = options->file;
     run->outcome.scenario_text = bytes_copy_text(&run->outcome.arena, options->text);
+    plans_init(&run->plans, run->scenario->cluster.region[0].id);
     progress_init(&run->progress, options->quiet);
     if (run_has_program(run))
         run->program_log = text_new("%s/exec.log", options->directory);
@@ -398,6 +406,7 @@ enum outcome_exit run_scenario(const struct run_options *options)
     signals_release();
     free(run->program_log);
     free(run->journal);
+    plans_deinit(&run->plans);
     config_deinit(&run->config);
     outcome_deinit(&run->outcome);
     free(run);

@@ -19,6 +19,7 @@
 #include "chaos/live/monitor/live_report.h"
 #include "chaos/live/monitor/recount.h"
 #include "chaos/live/monitor/watch.h"
+#include "chaos/live/stack/stacks.h"
 #include "chaos/run/output.h"
 #include "chaos/run/run.h"
 #include "chaos/workload/workload.h"
@@ -123,6 +124,9 @@ struct run {
     char door_address[ADDRESS_MAX], control_address[ADDRESS_MAX];
     const char *addresses[SCENARIO_REGIONS_MAX];
     struct workload *workload;
+    struct table_plans plans;
+    struct table_load *table_load;
+    struct cluster_wait service_wait;
     struct inject *inject;
     struct watch *watch;
     struct ledger_reading *ledger;
@@ -175,6 +179,12 @@ bool stores_begin(struct run *run, struct buf *error);
 bool stores_loss_is_explained(const struct run *run, uint8_t region_index);
 /* When no Region runs any more. */
 void stores_end(struct run *run);
+
+/* service.c */
+bool service_configure(struct run *run, struct buf *error);
+bool service_open(struct run *run, struct buf *error);
+/* Makes the tables, starts the service, and then begins the phases. */
+void service_prepare(struct run *run);
 
 /* stages.c */
 void stage_enter(struct run *run, enum run_stage stage);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "chaos/run/run_internal.h"
+#include "chaos/tables/load.h"
 #include "conflict/base/check.h"
 
 #define PREPARE_NS (60 * RUN_SECOND_NS)
@@ -39,7 +40,7 @@ static void on_prepared(void *context, bool good, const char *error)
     if (run->stage != STAGE_PREPARE)
         return;
     if (good)
-        stage_enter(run, STAGE_PHASES);
+        service_prepare(run);
     else
         run_fail(run, "the tables could not be made: %s",
                  error == NULL ? "no reason given" : error);
@@ -48,7 +49,8 @@ static void on_prepared(void *context, bool good, const char *error)
 static void on_drained(void *context, bool good, const char *error)
 {
     struct run *run = context;
-    (void)good, (void)error; /* what was not answered is recorded so */
+    (void)good, (void)error;          /* what was not answered is recorded so */
+    stacks_stop(run->cluster.stacks); /* it must not write while the Regions are compared */
     if (run->stage == STAGE_DRAIN)
         stage_enter(run, STAGE_HEAL);
 }
@@ -214,6 +216,8 @@ static void end(struct run *run)
     run->inject = NULL;
     listing_end(run);
     recount_stop(run->recount);
+    load_cancel(run->table_load);
+    stacks_stop(run->cluster.stacks);
     cluster_stop(&run->cluster);
     run_end_loop(run);
 }
@@ -283,6 +287,7 @@ void stage_enter(struct run *run, enum run_stage stage)
         progress_stage(run, "waiting for the last answers");
         program_tick(run);
         timeline_end(run);
+        stacks_copy_log(run->cluster.stacks, 0, &run->outcome.user_log); /* the stop is no error */
         workload_stop(run->workload, on_drained, run);
         return;
     case STAGE_HOMES:
@@ -420,7 +425,7 @@ void stage_tick(struct run *run)
             stage_enter(run, STAGE_RECOUNT);
         return;
     case STAGE_HEAL:
-        if (!run->entered && !run->timeline.healing) {
+        if (!run->entered && !run->timeline.healing && stacks_stopped(run->cluster.stacks)) {
             run->entered = true;
             begin_healing(run);
         }

@@ -173,11 +173,21 @@ static void watch_program_converge(struct run *run)
         outcome->converged_ns = now_of(run);
 }
 
-/* Without such a write the later phases would test nothing, so the run ends. */
-static void await_homes(struct run *run, uint64_t waited_ns)
+static enum home_wait look_for_user(struct run *run)
+{
+    int code;
+    if (stacks_have_served(run->cluster.stacks, run->timeline.from_ns))
+        return HOME_WAIT_OVER;
+    return workload_exited(run->workload, &code) ? HOME_WAIT_IN_VAIN : HOME_WAIT_ON;
+}
+
+/* Without such a write or user the later phases would test nothing, so the run ends. */
+static void await_load(struct run *run, uint64_t waited_ns)
 {
     const struct scenario_until *until = &phase_of(run)->until;
-    enum home_wait wait = home_counts_wait(run, until->homes_written, run->timeline.from_ns);
+    enum home_wait wait = until->served
+                              ? look_for_user(run)
+                              : home_counts_wait(run, until->homes_written, run->timeline.from_ns);
     if (wait == HOME_WAIT_OVER) {
         next_phase(run);
     } else if (wait == HOME_WAIT_IN_VAIN || waited_ns >= until->timeout_ns) {
@@ -207,8 +217,8 @@ void timeline_tick(struct run *run)
         next_phase(run);
         return;
     }
-    if (until->homes_written != 0) {
-        await_homes(run, into_ns - phase->for_ns);
+    if (until->homes_written != 0 || until->served) {
+        await_load(run, into_ns - phase->for_ns);
         return;
     }
     if ((until->converged || until->caught_up) && run->timeline.paused_ns == 0)

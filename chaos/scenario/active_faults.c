@@ -109,6 +109,7 @@ bool active_faults_aim(const struct active_faults *faults, struct active_fault *
         aim_at_links(fault, fault->regions, set_of(count, SCENARIO_REGION_ALL), true);
         break;
     case TARGET_CLIENTS:
+    case TARGET_SERVICE:
     case TARGET_ITEMS:
         fault->regions &= (uint8_t)scenario_data_index_set(cluster);
         break;

@@ -128,9 +128,10 @@ static const char *fault_of_link(const struct scenario_cluster *cluster,
 }
 
 /* NULL, or what is wrong with this verb in this cluster. */
-static const char *fault_of_cluster(const struct scenario_cluster *cluster,
+static const char *fault_of_cluster(const struct scenario *scenario,
                                     const struct scenario_fault *fault)
 {
+    const struct scenario_cluster *cluster = &scenario->cluster;
     switch (scenario_verb_target(fault->verb)) {
     case TARGET_LEADER:
         if (cluster->mode != SCENARIO_STRONG)
@@ -147,6 +148,13 @@ static const char *fault_of_cluster(const struct scenario_cluster *cluster,
     case TARGET_ITEMS:
         return is_witness(cluster, fault->region)
                    ? "a witness has no items, indexes or streams: name a Region that has data"
+                   : NULL;
+    case TARGET_SERVICE:
+        if (scenario->service.regions == 0)
+            return SERVICE_ABSENT;
+        return fault->region < cluster->region_count &&
+                       !(scenario->service.regions >> fault->region & 1)
+                   ? "this Region has no copy of the service"
                    : NULL;
     case TARGET_REPLICATION:
         return cluster->region_count < 2 ? "one Region alone replicates to nobody" : NULL;
@@ -280,7 +288,7 @@ static void read_fault(struct reader *reader, const struct node *node, struct sc
         fault->down_ns = fault->period_ns / 2;
     if (verb == VERB_REQUEST && (fault->given & PARAM_BIT(REGION)) == 0)
         fault->region = SCENARIO_REGION_ALL;
-    const char *wrong = reader->lost ? NULL : fault_of_cluster(&reader->scenario->cluster, fault);
+    const char *wrong = reader->lost ? NULL : fault_of_cluster(reader->scenario, fault);
     if (wrong == NULL)
         wrong = fault_of_values(fault);
     if (wrong == NULL && verb == VERB_REQUEST)

@@ -123,7 +123,7 @@ json_t *field_schema(const struct field *field);
 /* The tables (tables.c). */
 extern const struct shape scenario_shape_top, scenario_shape_cluster, scenario_shape_link,
     scenario_shape_workload, scenario_shape_phase, scenario_shape_until, scenario_shape_random,
-    scenario_shape_fault;
+    scenario_shape_fault, scenario_shape_service;
 extern const struct shape scenario_shape_params; /* of a fault, by enum scenario_param */
 extern const struct choice scenario_modes[], scenario_distributions[], scenario_directions[],
     scenario_shapes[], scenario_hows[], scenario_files[], scenario_calls[], scenario_signals[],
@@ -179,6 +179,7 @@ void scenario_read_faults(struct reader *reader, const struct node *node, void *
 void scenario_read_weights(struct reader *reader, const struct node *node, void *into);
 void scenario_read_cluster(struct reader *reader, const struct node *node, void *into);
 void scenario_read_workload(struct reader *reader, const struct node *node, void *into);
+void scenario_read_service(struct reader *reader, const struct node *node, void *into);
 void scenario_read_homes(struct reader *reader, const struct node *node, void *into);
 void scenario_read_phases(struct reader *reader, const struct node *node, void *into);
 void scenario_read_expect(struct reader *reader, const struct node *node, void *into);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Tells which metrics exist for each workload and mode. A program has them all, whatever
  * `cluster.mode` says, because it makes its own tables. Only those of home Regions need `homes` and
- * eventual mode. The test of chaos/sim plays each built-in workload in each mode and compares what
- * was measured with this table. */
+ * eventual mode, and those of users a `service`. The test of chaos/sim plays each built-in workload
+ * in each mode and compares what was measured with this table. */
 
 #include "chaos/scenario/metric.h"
 
@@ -27,6 +27,7 @@
 #define KNOWN_ITEMS ONLY(CHECKED, CHECKED, "nobody knows what its items should hold")
 #define KNOWN_AGES ONLY(REGISTERS, REGISTERS, "the age of a read is known only " IN_REGISTERS)
 #define HOMES .of_homes = true
+#define SERVICE .of_service = true
 
 enum { BY_REGION = 1, TIMING = 2 };
 enum { FORM_run, FORM_keyed, FORM_bounds, FORM_live };
@@ -35,7 +36,7 @@ static const struct row {
     struct metric_info info;
     uint32_t eventual, strong; /* sets of built-in workloads */
     const char *why;           /* the workload is in none of those */
-    bool of_homes;
+    bool of_homes, of_service;
 } rows[] = {
 #define PAGE(...) .page = {__VA_ARGS__}
 #define METRIC(enumerator, key, in, flags, form, function, runs, ...)                              \
@@ -75,6 +76,8 @@ const char *scenario_never_measured(const struct scenario *scenario, enum scenar
         return scenario->homes == NULL ? "no item has a home Region: add the key `homes`" : NULL;
     }
     const struct row *row = &rows[metric];
+    if (row->of_service)
+        return scenario->service.regions == 0 ? SERVICE_ABSENT : NULL;
     uint32_t kind = 1u << scenario->workload.kind;
     uint32_t kinds = scenario->cluster.mode == SCENARIO_STRONG ? row->strong : row->eventual;
     return kind == KIND(EXEC) || (kinds & kind) != 0 ? NULL : row->why;

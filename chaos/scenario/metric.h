@@ -132,7 +132,13 @@
            "The reads that missed a write of their Region under `read.delay`, or that "            \
            "`stale-read` struck",                                                                  \
            PAGE(18, "Stale reads",                                                                 \
-                "by a read delay or stale-read; not by the lag of indexes or other Regions"))
+                "by a read delay or stale-read; not by the lag of indexes or other Regions"))      \
+    METRIC(USER_OUTAGE, "user_outage", TIME, TIMING, bounds, user_outage, SERVICE,                 \
+           "The time from the first bad request of the service's users to the end of the last")    \
+    METRIC(USER_ERROR_RATE, "user_error_rate", NUMBER, TIMING, run, user_errors, SERVICE,          \
+           "The share of the users' requests that got a 5xx or no answer")                         \
+    METRIC(BOTH_WROTE, "both_wrote", TIME, TIMING, bounds, both_wrote, SERVICE,                    \
+           "The total time in which a table took the service's writes in two Regions or more")
 
 enum scenario_metric {
 #define METRIC(enumerator, ...) METRIC_##enumerator,

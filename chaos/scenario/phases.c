@@ -29,13 +29,19 @@ void scenario_read_until(struct reader *reader, const struct node *node, void *i
     shape_read(reader, node, &scenario_shape_until, until);
     if (reader->errors > before)
         return;
-    if (!until->converged && !until->caught_up && !until->leaders && until->homes_written == 0)
+    if (!until->converged && !until->caught_up && !until->leaders && until->homes_written == 0 &&
+        !until->served)
         reader_fail(reader, node,
                     "nothing to wait for: expected converged, caught_up, leaders or homes_written");
     if (until->homes_written != 0 && (until->converged || until->caught_up))
         reader_fail(reader, node,
                     "clients rest while a phase waits for equal Regions: give homes_written a "
                     "phase of its own");
+    if (until->served && reader->scenario->service.regions == 0)
+        reader_fail(reader, node_find(node, "served"), SERVICE_ABSENT);
+    if (until->served &&
+        (until->converged || until->caught_up || until->leaders || until->homes_written != 0))
+        reader_fail(reader, node, "give `served` a phase of its own");
     const char *no_homes = scenario_never_measured(reader->scenario, METRIC_STRAYS);
     if (until->homes_written != 0 && no_homes != NULL)
         reader_fail(reader, node_find(node, "homes_written"), "%s", no_homes);

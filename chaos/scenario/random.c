@@ -15,9 +15,10 @@ bool random_can_draw(enum scenario_verb verb, bool strong)
 {
     bool ends_others = scenario_verb_has(verb, VERB_ENDS_OTHERS);
     bool of_leaders = scenario_verb_target(verb) == TARGET_LEADER;
-    /* A draw knows no table, and no call that a kind would fit. */
+    /* A draw knows no table, no service, and no call that a kind would fit. */
     bool is_aimed = scenario_verb_info(verb)->required & (PARAM_BIT(TABLE) | PARAM_BIT(KIND));
-    return !ends_others && !is_aimed && (strong || !of_leaders);
+    return !ends_others && !is_aimed && scenario_verb_target(verb) != TARGET_SERVICE &&
+           (strong || !of_leaders);
 }
 
 /* In whole milliseconds, for people to read. */

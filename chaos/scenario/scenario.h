@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 #include "chaos/scenario/metric.h"
+#include "chaos/scenario/service.h"
 #include "chaos/scenario/verbs.h"
 #include "conflict/base/arena.h"
 #include "conflict/base/bytes.h"
@@ -98,6 +99,11 @@ struct scenario_region {
     const char *name;
 };
 
+struct scenario_texts {
+    const char *const *at;
+    uint32_t count;
+};
+
 struct scenario_cluster {
     uint8_t mode;         /* enum scenario_mode */
     uint8_t durability;   /* enum scenario_durability */
@@ -113,6 +119,7 @@ struct scenario_cluster {
     uint8_t spares;             /* bits: those of them that have a second process */
     uint64_t store_members;     /* servers of each of them */
     uint32_t transitions_speed; /* conflict/base/transitions.h */
+    struct scenario_texts tables, items, parameters;     /* as the options of `up` */
     struct scenario_region region[SCENARIO_REGIONS_MAX]; /* as the file lists them */
     struct scenario_link link[SCENARIO_REGIONS_MAX][SCENARIO_REGIONS_MAX]; /* [from][to] */
 };
@@ -188,11 +195,6 @@ struct scenario_mix { /* sums to 1 */
     double write, read_strong, read_eventual, erase, scan;
 };
 
-struct scenario_texts {
-    const char *const *at;
-    uint32_t count;
-};
-
 struct scenario_workload {
     uint8_t kind;        /* enum scenario_workload_kind */
     uint8_t keys_chosen; /* enum scenario_key_choice */
@@ -255,6 +257,7 @@ struct scenario_until {
     bool converged;        /* all Regions hold the same and have nothing to send (eventual mode) */
     bool caught_up;        /* every member serves and has applied all (strong mode) */
     bool leaders;          /* every group has a serving leader (strong mode) */
+    bool served;           /* a user of the service gets a good answer in the phase */
     uint8_t homes_written; /* bits: an item of each of these homes is written in the phase */
     uint64_t timeout_ns;
 };
@@ -330,6 +333,7 @@ struct scenario {
     uint64_t seed;
     struct scenario_cluster cluster;
     struct scenario_workload workload;
+    struct service_settings service;
     const char *homes; /* the rule sets by table (homes_file.h), as JSON; NULL: none */
     struct scenario_phase *phases;
     uint32_t phase_count;

@@ -29,7 +29,8 @@ static bool is_count(enum scenario_metric metric)
 
 static struct range range_of(enum scenario_metric metric)
 {
-    bool share = metric == METRIC_ERROR_RATE || metric == METRIC_UNKNOWN_RATE;
+    bool share = metric == METRIC_ERROR_RATE || metric == METRIC_UNKNOWN_RATE ||
+                 metric == METRIC_USER_ERROR_RATE;
     bool truth = metric == METRIC_LINEARIZABLE || metric == METRIC_CONVERGED ||
                  metric == METRIC_LEDGER_COMPLETE;
     double high = share || truth ? 1 : metric == METRIC_EXIT_CODE ? 255 : INFINITY;
@@ -297,6 +298,10 @@ void scenario_validate(struct reader *reader, const struct node *root)
     }
     if (stop_if != NULL && scenario->stop_if.at != NULL)
         check_limits(reader, stop_if, &scenario->stop_if, false);
+    if (reader->errors == 0 && scenario->cluster.tables.count > 0 &&
+        scenario->workload.kind != SCENARIO_EXEC)
+        reader_fail(reader, node_find(node_find(root, "cluster"), "tables"),
+                    "these are for a program: a built-in workload makes its own table");
     if (reader->errors == 0)
         check_untils(reader, node_find(root, "phases"));
 }

@@ -117,6 +117,7 @@ enum scenario_target {
     TARGET_DISK,        /* of a Region that uses LevelDB */
     TARGET_STORE,       /* the servers of a Region that uses PostgreSQL */
     TARGET_LEADER,      /* of `table`, in strong mode */
+    TARGET_SERVICE,     /* the user's, in a Region that has a copy of it */
     TARGET_FAULTS       /* other faults, whatever they act on */
 };
 
@@ -323,6 +324,15 @@ struct scenario_phrase {
          REQUEST_AIM | PARAM_BIT(UNREPLICATED) | PARAM_BIT(KEEP), HEAL_ALL,                        \
          "Strikes single calls at the front door", .flags = VERB_COUNTS_HITS | VERB_AFTER_0_1_0,   \
          .phrase = {"a fault was set for single calls to ", "", SEVERITY_OTHER})                   \
+    VERB(SERVICE_KILL, "service.kill", HOLDS, SERVICE, PARAM_BIT(REGION), 0, HEAL_ALL,             \
+         "Kills a Region's copy of your service",                                                  \
+         .flags = VERB_REFUSES_CLIENTS | VERB_AFTER_0_1_0,                                         \
+         .phrase = {"the service in ", " was killed", SEVERITY_CUT_OFF})                           \
+    VERB(ROUTE_OFF, "route.off", HOLDS, SERVICE, PARAM_BIT(REGION), 0, ROUTE_ON,                   \
+         "Switches a Region's routing control off", .flags = VERB_AFTER_0_1_0,                     \
+         .phrase = {"the routing control of ", " was switched off", SEVERITY_OTHER})               \
+    VERB(ROUTE_ON, "route.on", ONCE, SERVICE, PARAM_BIT(REGION), 0, HEAL_ALL, "Switches it on",    \
+         .flags = VERB_ENDS_OTHERS | VERB_AFTER_0_1_0)                                             \
     VERB(UNDO, "undo", ONCE, FAULTS, PARAM_BIT(FAULT), 0, HEAL_ALL,                                \
          "Ends the fault that has this id", .flags = VERB_ENDS_OTHERS)                             \
     VERB(HEAL_ALL, "heal-all", ONCE, FAULTS, 0, 0, HEAL_ALL, "Ends all faults",                    \

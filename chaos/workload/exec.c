@@ -58,6 +58,10 @@ static void set_endpoints(const struct exec_cluster *cluster, struct text_list *
     set(environment, "TIDEMARK_ENDPOINT", url);
     set(environment, "AWS_ENDPOINT_URL_DYNAMODB", url);
     set(environment, "AWS_ENDPOINT_URL_DYNAMODB_STREAMS", url);
+    if (cluster->service != NULL) {
+        set(environment, "TIDEMARK_SERVICE_URL", cluster->service);
+        set(environment, "AWS_ENDPOINT_URL_ROUTE53_RECOVERY_CLUSTER", url);
+    }
     /* With `true` here or in the AWS config file, an SDK would go to the real AWS. */
     set(environment, "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "false");
     if (cluster->endpoint == SCENARIO_ENDPOINT_ALL && !user_has("AWS_ENDPOINT_URL"))
@@ -81,6 +85,14 @@ static void set_credentials(const struct exec_cluster *cluster, struct text_list
     set_default(environment, "AWS_SECRET_ACCESS_KEY", "tidemark");
 }
 
+void exec_place(struct text_list *environment, const char *region, const char *port)
+{
+    set(environment, "AWS_REGION", region);
+    set(environment, "AWS_DEFAULT_REGION", region); /* older SDKs */
+    if (port != NULL)
+        set(environment, "PORT", port);
+}
+
 void exec_environment(const struct exec_cluster *cluster, struct text_list *environment)
 {
     char *first cleanup(text_release) = xstrndup(cluster->regions, strcspn(cluster->regions, ","));
@@ -94,8 +106,7 @@ void exec_environment(const struct exec_cluster *cluster, struct text_list *envi
     }
     set_endpoints(cluster, environment);
     set_credentials(cluster, environment);
-    set(environment, "AWS_REGION", first);
-    set(environment, "AWS_DEFAULT_REGION", first); /* older SDKs */
+    exec_place(environment, first, NULL);
     set(environment, "TIDEMARK_REGIONS", cluster->regions);
     snprintf(seed, sizeof(seed), "%" PRIu64, cluster->seed);
     set(environment, "TIDEMARK_SEED", seed);
@@ -112,6 +123,7 @@ static void build(const struct workload *workload, struct text_list *environment
     exec_environment(&(struct exec_cluster){.door = config->door ? config->door : "",
                                             .control = config->control ? config->control : "",
                                             .regions = buf_text(&names),
+                                            .service = config->service,
                                             .seed = config->seed,
                                             .endpoint = workload->settings->endpoint},
                      environment);
@@ -136,12 +148,9 @@ static void on_child(uv_signal_t *handle, int number)
 {
     (void)number;
     struct workload *workload = handle->data;
-    int status;
-    if (!workload->process_runs ||
-        waitpid(workload->supervisor.pid, &status, WNOHANG) != workload->supervisor.pid)
-        return;
-    program_supervisor_close(&workload->supervisor);
-    ended(workload, WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status));
+    int code;
+    if (workload->process_runs && program_supervisor_reap(&workload->supervisor, WNOHANG, &code))
+        ended(workload, code);
 }
 
 void exec_start(struct workload *workload)
@@ -196,8 +205,7 @@ void exec_free(struct workload *workload)
     if (!workload->process_runs)
         return;
     program_supervisor_kill(&workload->supervisor);
-    waitpid(workload->supervisor.pid, NULL, 0);
-    program_supervisor_close(&workload->supervisor);
+    (void)program_supervisor_reap(&workload->supervisor, 0, &workload->exit_code);
 }
 
 bool workload_exited(const struct workload *workload, int *ret_code)

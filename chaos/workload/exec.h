@@ -11,6 +11,7 @@ struct exec_cluster {
     const char *door, *control; /* HOST:PORT */
     const char *regions;        /* with commas between them */
     const char *ca_file;        /* may be NULL */
+    const char *service;        /* the URL of the switch; NULL: there is none */
     uint64_t seed;
     enum scenario_endpoint endpoint;
     bool tls, explores;
@@ -18,5 +19,7 @@ struct exec_cluster {
 
 /* Fills an empty list with our own variables and those of the cluster. */
 void exec_environment(const struct exec_cluster *cluster, struct text_list *environment);
+/* Gives a program its Region, and its port unless that is NULL. */
+void exec_place(struct text_list *environment, const char *region, const char *port);
 
 #endif

@@ -145,7 +145,8 @@ class Faults(ClusterTest):
             self.assertEqual(self.held(), [], verb)
             self.assertTrue(self.write() and clock("offset_ms", 0)(), verb)
         listed = re.findall(r"^([a-z._-]+) .*\n(?:\[.*\n)?    [A-Z]", self.cluster.command("fault", "--help"), re.M)
-        self.assertEqual(set(listed), {*cases, *enders, "leader.kill", "leader.transfer"})
+        of_services = "service.kill", "route.off", "route.on"  # live_stacks.py has their effects
+        self.assertEqual(set(listed), {*cases, *enders, *of_services, "leader.kill", "leader.transfer"})
 
     def test_leaders(self):
         self.refusal(409, "no Region is known to lead", self.fault, "leader.kill")

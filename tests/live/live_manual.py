@@ -80,7 +80,7 @@ class Clone:
         (self.folder / "up").chmod(0o755)
 
     def with_ports(self, text):
-        ports = {8000 + n: self.port + n for n in range(PORTS - 1)} | {8474: self.port + PORTS - 1}
+        ports = {8000 + n: self.port + n for n in (*range(PORTS - 1), 80)} | {8474: self.port + PORTS - 1}
         return re.sub(r"(localhost:|127\.0\.0\.1:|\[::1\]:)(\d+)",
                       lambda found: f"{found[1]}{ports.get(int(found[2]), found[2])}", text)
 

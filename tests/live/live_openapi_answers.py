@@ -12,6 +12,7 @@ from pathlib import Path
 from cluster import (DEADLINE, EUROPE, JAPAN, REGIONS, ROOT, TIDEMARK, USA, ApiError, Client, Cluster, Unknown,
                      item, main, wait_until)
 from openapi_check import OpenApiCheck
+from stacks import SERVICE
 
 WITNESS = "us-west-2"
 TABLE = {
@@ -273,6 +274,15 @@ class Answers(unittest.TestCase):
         self.check.component("Health", json.loads(self.tidemark("stop", "--json", "--control", started["control"])))
         self.check.component("UpOutput", started)
 
+    def run_a_service(self):
+        self.cluster = self.enterContext(Cluster([USA, EUROPE], options=["--service", SERVICE, "--switch", "0"]))
+        self.control = Client(None, self.cluster.control_port)
+        self.addCleanup(self.control.close)
+        for verb in "service-kill", "service-restart", "route-off", "route-on":
+            self.act(USA, verb)
+        for name in "status", "console", "events", "health", "live-report?format=json":
+            self.ask("GET", f"/v1/{name}")
+
     def test_every_route_and_schema_agrees_with_real_answers(self):
         self.cluster = self.enterContext(Cluster(witnesses=[WITNESS], home=self.directory))
         self.control = Client(None, self.cluster.control_port)
@@ -289,6 +299,7 @@ class Answers(unittest.TestCase):
         self.start_in_the_background()
         self.ask("POST", "/v1/stop")
         self.cluster.process.wait(DEADLINE)
+        self.run_a_service()
         self.assertEqual(self.check.unmet_routes, set())
         self.assertLessEqual(self.check.unmet_schemas, {"Store"})  # live_up_store.py validates it
 

@@ -171,6 +171,9 @@ static const char *const shortcuts[SCENARIO_VERB_COUNT] = {
     [VERB_INDEX_DELAY] = "`index delay`",
     [VERB_STREAM_SPLIT] = "`stream split`",
     [VERB_TRANSACTION_HOLD] = "`transaction hold`",
+    [VERB_SERVICE_KILL] = "`service kill`",
+    [VERB_ROUTE_OFF] = "`route off`",
+    [VERB_ROUTE_ON] = "`route on`",
     [VERB_REQUEST] = "`request`",
     [VERB_HEAL_ALL] = "`heal`",
 };

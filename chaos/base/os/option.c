@@ -119,7 +119,7 @@ void option_write(const struct option_row *row, const void *arguments, json_t *w
 {
     const void *member = (const char *)arguments + row->offset;
     check(row->kind != OPTION_NUMBER && row->kind != OPTION_REFUSED && row->take == NULL);
-    if (row->kind == OPTION_ARRAY || row->kind == OPTION_URLS) {
+    if (row->kind == OPTION_ARRAY || row->kind == OPTION_URLS || row->kind == OPTION_COMMANDS) {
         json_each(value, *(json_t *const *)member)
             write_option(row->name, json_string_value(value), words);
     } else if (row->kind == OPTION_TRUTH) {
@@ -152,6 +152,7 @@ static void take(const struct option_row *row, void *member, char *value, struct
     }
     case OPTION_ARRAY:
     case OPTION_URLS:
+    case OPTION_COMMANDS:
         option_append(member, value, strlen(value));
         return;
     case OPTION_REFUSED:
@@ -236,7 +237,11 @@ static error_t parse_help(int key, char *value, struct argp_state *state)
     exit(EXIT_DONE);
 }
 
-static const struct argp_option helps[] = {{"help", 'h', NULL, OPTION_HIDDEN, NULL, 0}, {0}};
+/* --health would make the two abbreviations ambiguous. */
+static const struct argp_option helps[] = {{"help", 'h', NULL, OPTION_HIDDEN, NULL, 0},
+                                           {"he", 'h', .flags = OPTION_HIDDEN},
+                                           {"h", 'h', .flags = OPTION_HIDDEN},
+                                           {0}};
 static const struct argp argp_helps = {helps, parse_help, NULL, NULL, NULL, NULL, NULL};
 static const struct argp_child children[] = {
     {&argp_helps, 0, NULL, 0}, {&argp_digits, 0, NULL, 0}, {0}};

@@ -17,13 +17,14 @@
 enum { OPTION_WORDS_MAX = 64, OPTION_ROWS_MAX = 96, OPTION_ABBREVIATIONS_MAX = 3 };
 
 enum option_kind {
-    OPTION_TEXT,   /* const char *, borrowed of argv */
-    OPTION_TRUTH,  /* bool: it was given */
-    OPTION_NUMBER, /* uint64_t */
-    OPTION_LIST,   /* char *, owned: the values of a repeated option, with commas between them */
-    OPTION_ARRAY,  /* json_t *, owned: an array of the values of a repeated option */
-    OPTION_URLS,   /* the same, for values that are URLs and may hold commas */
-    OPTION_REFUSED /* an option of another command; `help` is the refusal */
+    OPTION_TEXT,     /* const char *, borrowed of argv */
+    OPTION_TRUTH,    /* bool: it was given */
+    OPTION_NUMBER,   /* uint64_t */
+    OPTION_LIST,     /* char *, owned: the values of a repeated option, with commas between them */
+    OPTION_ARRAY,    /* json_t *, owned: an array of the values of a repeated option */
+    OPTION_URLS,     /* the same, for values that are URLs and may hold commas */
+    OPTION_COMMANDS, /* the same, but a variable holds only one value */
+    OPTION_REFUSED   /* an option of another command; `help` is the refusal */
 };
 
 /* A row without a name is the heading of a group. A table ends with {0}. */

@@ -20,12 +20,18 @@
 #include <unistd.h>
 
 #include "chaos/base/text/file.h"
+#include "chaos/base/text/text_output.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/bytes.h"
 #include "conflict/base/check.h"
 
 enum {
     ORDER_ASK = 'a',
     ORDER_KILL = 'k',
+    ORDER_PAUSE = 'p',
+    ORDER_RESUME = 'r',
+    TAIL_BYTES = 4096,
+    TAIL_LINES = 12,
     KILL_ROUNDS_MAX = 100, /* of a descendant that does not die, as one in the kernel may not */
     KILL_ROUND_MS = 50
 };
@@ -41,6 +47,7 @@ struct keeping {
     pid_t program;
     int orders, failure, output, children; /* children: a signalfd */
     bool ended;
+    bool lingers; /* for the children of a program that was asked to end */
     int status;
     struct kept kept;
 };
@@ -191,26 +198,29 @@ static void obey(struct keeping *keeping)
     ssize_t len = read(keeping->orders, &order, 1);
     if (len < 0 && errno == EINTR)
         return;
-    if (len == 1 && order == ORDER_ASK)
-        kill(-keeping->program, SIGTERM);
-    else
+    keeping->lingers = order == ORDER_ASK && keeping->config->waits_for_all;
+    if (order == ORDER_KILL)
         kill_all(keeping);
+    else if (!keeping->ended)
+        kill(-keeping->program, order == ORDER_ASK     ? SIGTERM
+                                : order == ORDER_PAUSE ? SIGSTOP
+                                                       : SIGCONT);
 }
 
 static void watch(struct keeping *keeping)
 {
     struct signalfd_siginfo info;
-    while (!keeping->ended) {
+    while (!keeping->ended || keeping->lingers) {
         struct pollfd at[] = {{.fd = keeping->orders, .events = POLLIN},
                               {.fd = keeping->children, .events = POLLIN},
                               {.fd = keeping->output, .events = POLLIN}};
         if (poll(at, array_len(at), -1) < 0)
             continue;
         if (at[1].revents != 0 && read(keeping->children, &info, sizeof(info)) > 0)
-            reap(keeping);
+            keeping->lingers &= reap(keeping);
         if (at[2].revents != 0)
             read_output(keeping);
-        if (at[0].revents != 0 && !keeping->ended)
+        if (at[0].revents != 0 && (!keeping->ended || keeping->lingers))
             obey(keeping);
     }
 }
@@ -315,8 +325,46 @@ void program_supervisor_kill(const struct program_supervisor *supervisor)
     file_write_all(supervisor->orders, &(char){ORDER_KILL}, 1);
 }
 
-void program_supervisor_close(struct program_supervisor *supervisor)
+void program_supervisor_pause(const struct program_supervisor *supervisor, bool paused)
 {
+    file_write_all(supervisor->orders, &(char){paused ? ORDER_PAUSE : ORDER_RESUME}, 1);
+}
+
+bool program_supervisor_reap(struct program_supervisor *supervisor, int flags, int *ret_code)
+{
+    int status;
+    if (waitpid(supervisor->pid, &status, flags) != supervisor->pid)
+        return false;
     close(supervisor->orders);
     supervisor->orders = -1;
+    *ret_code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+    return true;
+}
+
+/* ---- The end of the output ---- */
+
+static const char *last_lines(const char *text, size_t len)
+{
+    const char *at = text + len;
+    if (len > 0 && at[-1] == '\n')
+        at--;
+    for (int lines = 0; at > text; at--)
+        if (at[-1] == '\n' && ++lines == TAIL_LINES)
+            break;
+    return at;
+}
+
+void program_output_tail(const char *path, off_t from, struct buf *to)
+{
+    char text[TAIL_BYTES];
+    struct buf clean cleanup(buf_deinit) = {0};
+    int fd cleanup(file_close) = open(path, O_RDONLY | O_CLOEXEC);
+    off_t start = fd < 0 ? 0 : lseek(fd, 0, SEEK_END) - TAIL_BYTES;
+    ssize_t len = fd < 0 ? 0 : pread(fd, text, sizeof(text), start > from ? start : from);
+    const char *at = len > 0 ? last_lines(text, (size_t)len) : NULL;
+    text_clean(at != NULL ? bytes_make(at, (size_t)(text + len - at)) : bytes_literal("nothing"),
+               &clean);
+    for (char *line, *lines = (char *)buf_text(&clean); (line = strsep(&lines, "\n")) != NULL;)
+        if (lines != NULL || *line != 0)
+            buf_printf(to, "  | %s\n", line);
 }

@@ -15,6 +15,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "conflict/base/bytes.h"
+
 enum { SUPERVISOR_TAIL_BYTES = 1 << 14 }; /* of the output's end, kept in any case */
 #define SUPERVISOR_OUTPUT_MAX (UINT64_C(16) << 20)
 
@@ -23,6 +25,7 @@ struct program_supervisor_config {
     char *const *environment;
     int output;          /* descriptor */
     uint64_t output_max; /* of bytes from the beginning */
+    bool waits_for_all;  /* after SIGTERM, which ends a shell at once, its children may finish */
 };
 
 struct program_supervisor {
@@ -36,7 +39,12 @@ int program_supervisor_start(const struct program_supervisor_config *config,
 /* Asks the program and its process group to end (SIGTERM), or ends all at once. */
 void program_supervisor_ask(const struct program_supervisor *supervisor);
 void program_supervisor_kill(const struct program_supervisor *supervisor);
-/* Once it has been reaped. */
-void program_supervisor_close(struct program_supervisor *supervisor);
+/* Stops its process group, or lets it run on. */
+void program_supervisor_pause(const struct program_supervisor *supervisor, bool paused);
+/* False: it still runs. `flags` are those of waitpid. */
+bool program_supervisor_reap(struct program_supervisor *supervisor, int flags, int *ret_code);
+
+/* Appends the last lines that a file of output has from an offset on, fit for a terminal. */
+void program_output_tail(const char *path, off_t from, struct buf *to);
 
 #endif

@@ -58,8 +58,10 @@ static bool fill(enum option_kind kind, void *member, char *value)
         *given = *given || strcmp(value, "1") == 0 || strcasecmp(value, "true") == 0;
         return *given || strcmp(value, "0") == 0 || strcasecmp(value, "false") == 0;
     }
-    if (kind == OPTION_ARRAY || kind == OPTION_URLS) {
-        if (*(json_t **)member == NULL)
+    if (kind == OPTION_ARRAY || kind == OPTION_URLS || kind == OPTION_COMMANDS) {
+        if (*(json_t **)member == NULL && kind == OPTION_COMMANDS)
+            option_append(member, value, strlen(value));
+        else if (*(json_t **)member == NULL)
             split(member, value, kind == OPTION_URLS);
         return true;
     }

@@ -100,8 +100,8 @@ static void ask(struct job *job, const char *method, const char *path, json_t *b
     const struct http_header type = {bytes_literal("content-type"),
                                      bytes_literal("application/json")};
     char *text cleanup(text_release) = body != NULL ? json_dumps(body, JSON_COMPACT) : xstrdup("");
-    const struct client_call call = {bytes_text(method), bytes_text(path), &type, 1,
-                                     bytes_text(text),   ANSWER_MS_MAX,    false};
+    const struct client_call call = {bytes_text(method), bytes_text(path),           &type, 1,
+                                     bytes_text(text),   .timeout_ms = ANSWER_MS_MAX};
     json_decref(body);
     check(job->request == NULL);
     job->stage = JOB_ASKING;
@@ -327,6 +327,7 @@ static void on_line(void *context, struct bytes line)
                                             .control = control,
                                             .regions = buf_text(&regions),
                                             .ca_file = json_get_text(tls, "ca_file"),
+                                            .service = json_get_text(screen, "service_url"),
                                             .seed = config->seed,
                                             .tls = tls != NULL,
                                             .explores = true},
@@ -377,6 +378,8 @@ static void write_command(const struct job *job, const char *data, struct text_l
     char *self cleanup(text_release) = realpath("/proc/self/exe", NULL);
     text_list_extend(to, self != NULL ? self : "/proc/self/exe", "up", "--json", "--port", "0",
                      "--control", "127.0.0.1:0", "--data", data, NULL);
+    if (setting->config->service.settings.regions != 0)
+        text_list_extend(to, "--switch", "0", NULL);
     json_each(word, setting->options)
         text_list_extend(to, json_string_value(word), NULL);
     json_each(word, setting->places)

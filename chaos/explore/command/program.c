@@ -80,14 +80,12 @@ static void on_child(uv_signal_t *handle, int number)
 {
     (void)number;
     struct program *program = handle->data;
-    int status;
-    if (!program->runs ||
-        waitpid(program->supervisor.pid, &status, WNOHANG) != program->supervisor.pid)
+    int code;
+    if (!program->runs || !program_supervisor_reap(&program->supervisor, WNOHANG, &code))
         return;
-    program_supervisor_close(&program->supervisor);
     program->runs = false;
     program_read(program);
-    program->ended(program, WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status));
+    program->ended(program, code);
 }
 
 void program_init(struct program *program, struct loop *loop, FILE *echo_to,
@@ -114,7 +112,7 @@ bool program_start(struct program *program, char *const *argv, char *const *envi
     if (program->fd < 0)
         program->fd = memfd_create("output", MFD_CLOEXEC);
     const struct program_supervisor_config config = {argv, environment, program->fd,
-                                                     PROGRAM_HEAD_BYTES};
+                                                     .output_max = PROGRAM_HEAD_BYTES};
     int reason = program->fd < 0 ? errno : program_supervisor_start(&config, &program->supervisor);
     program->runs = reason == 0;
     program->newest = program->output.len;

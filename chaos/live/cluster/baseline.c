@@ -33,7 +33,8 @@ enum baseline_stage {
     BASELINE_FROZEN,
     BASELINE_COPYING,
     BASELINE_ENDING,
-    BASELINE_STARTING
+    BASELINE_STARTING,
+    BASELINE_FINISHING
 };
 
 struct baseline {
@@ -45,7 +46,7 @@ struct baseline {
     struct baseline_wait *served; /* NULL while idle, and after an early answer */
     uint32_t flush_count;         /* of requests without an answer */
     struct list waits;
-    struct buf failure;  /* of the take that is under way; empty: none */
+    struct buf failure;  /* of the job that is under way; empty: none */
     uint64_t started_ns; /* of a stage that has a time limit */
     uv_timer_t timer;
 };
@@ -244,13 +245,27 @@ static void begin_reset(struct baseline *baseline, struct baseline_wait *wait)
 static void end_reset(struct baseline *baseline, struct buf *error)
 {
     struct cluster *cluster = baseline->cluster;
-    baseline->stage = BASELINE_IDLE;
+    baseline->stage = BASELINE_FINISHING;
     cluster->resetting = false;
     cluster_renew_end(cluster);
     baseline_files_release(&baseline->files, cluster->loop);
-    step_soon(baseline);
-    end_wait(steal(&baseline->served), error);
+    buf_reset(&baseline->failure);
+    buf_append_bytes(&baseline->failure, buf_view(error));
     baseline->events.ended(baseline->events.context);
+}
+
+void baseline_finish(struct cluster *cluster, const char *failure)
+{
+    struct baseline *baseline = cluster->baseline;
+    if (baseline == NULL || baseline->stage != BASELINE_FINISHING)
+        return;
+    struct buf error cleanup(buf_deinit) = baseline->failure;
+    baseline->failure = (struct buf){0};
+    if (error.len == 0 && failure != NULL)
+        buf_printf(&error, "the data is reset, but %s", failure);
+    baseline->stage = BASELINE_IDLE;
+    step_soon(baseline);
+    end_wait(steal(&baseline->served), &error);
 }
 
 static void put_back(struct baseline *baseline)
@@ -346,6 +361,8 @@ static void step(uv_timer_t *timer)
         return;
     case BASELINE_STARTING:
         await_regions(baseline);
+        return;
+    case BASELINE_FINISHING:
         return;
     }
 }

@@ -48,12 +48,15 @@ void baseline_pop(struct cluster *cluster);
 struct baseline_events {
     void (*began)(void *context);    /* the Regions are being killed: end the work under way */
     void (*restored)(void *context); /* the cluster is as new, and its Regions start next */
-    void (*ended)(void *context);    /* after `began`, whatever the outcome */
+    void (*ended)(void *context);    /* after `began`, whatever the outcome; see baseline_finish */
     void (*broken)(void *context);   /* only some files are back: the cluster must stop */
     void *context;
 };
 
 void baseline_open(struct cluster *cluster, const struct baseline_events *events);
+/* To be called after `ended`, at once or when the owner's parts serve again. Only then is the
+ * reset done. `failure` may be NULL. */
+void baseline_finish(struct cluster *cluster, const char *failure);
 /* To be called whenever cluster->changed is. */
 void baseline_notice_change(struct cluster *cluster);
 /* After cluster_stop: fails all waits. */

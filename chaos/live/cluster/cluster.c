@@ -150,6 +150,8 @@ bool region_signal(struct region_process *region, int signal, struct buf *error)
     process_signal(region->process, signal);
     if (signal != SIGTERM && signal != SIGINT) /* these ask for an orderly end */
         drop_sent_bytes(region);
+    if (region->cluster->stacks != NULL)
+        region->cluster->update_stacks(region->cluster->stacks);
     return true;
 }
 
@@ -425,6 +427,8 @@ void region_changed(struct region_process *region, enum region_state state, cons
         region->dead_ns = uv_hrtime();
     note_change(region, before, line);
     spare_follow_state(region);
+    if (region->cluster->stacks != NULL)
+        region->cluster->update_stacks(region->cluster->stacks);
     region_end_waits(region);
     region->cluster->changed(region->cluster->changed_context, region, line);
 }

@@ -146,6 +146,9 @@ struct cluster {
     uint64_t survey_began_ns;
     const char *closed_by; /* the id of a fault that a new Region would get around; NULL: none */
     struct stale_window stale_window;
+    struct stacks *stacks; /* chaos/live/stack; NULL: the user has no service */
+    void (*update_stacks)(
+        struct stacks *stacks); /* when a Region is killed, or changes its state */
     bool stopping, resetting;
     bool before_ready; /* of `up`, which then ends if a Region can't start */
     uv_timer_t stop_timer;

@@ -39,6 +39,7 @@ void config_init(struct config *config)
         config->regions[config->region_count++] = region_id_find(bytes_text(default_regions[i]));
     config->control = xstrdup("127.0.0.1:8474");
     config->listen = xstrdup("127.0.0.1");
+    config->service.mapping = json_object();
 }
 
 void config_deinit(struct config *config)
@@ -56,6 +57,8 @@ void config_deinit(struct config *config)
     config_clear_store_urls(config);
     buf_deinit(&config->users);
     json_decref(config->homes);
+    json_decref(config->service.mapping);
+    arena_deinit(&config->service.arena);
     sources_deinit(&config->sources);
 }
 

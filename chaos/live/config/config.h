@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "chaos/scenario/service.h"
 #include "chaos/tables/sources/sources.h"
 #include "conflict/base/bytes.h"
 #include "conflict/region_id.h"
@@ -36,6 +37,14 @@ struct config_store { /* owns its texts */
     /* By Region id. The URL at REGION_ID_NONE is for each Region that has none of its own. */
     char *urls[REGION_ID_MAX + 1];
     char *name; /* NULL: the default of tidemark-region */
+};
+
+struct config_service {
+    json_t *mapping;                  /* as a scenario's `service`; empty: there is none */
+    struct service_settings settings; /* after config_read_service */
+    struct arena arena;
+    bool has_port;
+    uint16_t port; /* of the switch */
 };
 
 struct config {
@@ -70,6 +79,7 @@ struct config {
     bool mrsc_serialize;        /* mrsc.conflict */
     bool discard_damaged_store; /* at the first start of each region */
     struct config_store store;
+    struct config_service service;
     bool baseline_off; /* `up` takes no baseline */
     struct link_config *links;
     uint32_t link_count;
@@ -106,6 +116,18 @@ bool config_add_region(uint16_t *list, uint32_t *count, struct bytes name, struc
 bool config_set_mrsc(struct config *config, uint32_t index, uint64_t value, struct buf *error);
 /* The name of a number of strong tables, as tidemark-region knows it. */
 const char *config_mrsc_name(uint32_t index);
+
+/* ---- config_service.c ---- */
+
+/* Takes COMMAND or REGION=URL[,...]. */
+bool config_add_service(struct config *config, const char *text, struct buf *error);
+/* The same for each value of the option, over what the file says. */
+bool config_set_services(struct config *config, const json_t *values, struct buf *error);
+bool config_set_health(struct config *config, const char *text, struct buf *error);
+bool config_set_routing(struct config *config, const char *text, struct buf *error);
+bool config_set_switch(struct config *config, const char *text, struct buf *error);
+/* When all else is set. Each line of `error` is a mistake. */
+bool config_read_service(struct config *config, struct buf *error);
 
 /* ---- config_store.c. An `error` of these never quotes a URL ---- */
 

@@ -231,21 +231,45 @@ static void read_store(struct config_reader *file, const struct node *node)
     }
 }
 
+static json_t *to_json(const struct node *node)
+{
+    if (node->kind == NODE_SCALAR)
+        return node_is_null(node) ? json_null() : json_string(node->text);
+    json_t *json = node->kind == NODE_LIST ? json_array() : json_object();
+    for (const struct node *at = node->first; at != NULL; at = at->next)
+        (void)(at->key != NULL ? json_object_set_new(json, at->key, to_json(at))
+                               : json_array_append_new(json, to_json(at)));
+    return json;
+}
+
+/* Options may still add to the mapping and change the Regions, so only its values are checked. */
+static void read_service(struct config_reader *file, const struct node *node)
+{
+    if (node->kind == NODE_SCALAR) {
+        if (wants_text(file, node) && !config_add_service(file->config, node->text, &file->reason))
+            tell_reason(file, node);
+        return;
+    }
+    struct scenario scenario = {0};
+    struct reader reader = file->reader;
+    reader.scenario = &scenario;
+    reader.lost = true;
+    scenario_read_service(&reader, node, &scenario);
+    file->reader.errors = reader.errors;
+    json_object_update_new(file->config->service.mapping, to_json(node));
+}
+
 static void read_setting(struct config_reader *file, const struct node *node, const char *option)
 {
     static const struct {
         const char *key;
         void (*read)(struct config_reader *, const struct node *);
     } readers[] = {
-        {"regions", read_regions},
-        {"witness", read_witnesses},
-        {"store", read_store},
-        {"links", read_links},
-        {"mrsc", read_mrsc},
-        {"homes", read_homes},
-        {"allow_host", read_allowed_hosts},
-        {"tables", read_tables},
-        {"items", read_items},
+        {"regions", read_regions},       {"witness", read_witnesses},
+        {"store", read_store},           {"service", read_service},
+        {"links", read_links},           {"mrsc", read_mrsc},
+        {"homes", read_homes},           {"allow_host", read_allowed_hosts},
+        {"tables", read_tables},         {"items", read_items},
         {"parameters", read_parameters},
     };
     for (size_t i = 0; i < array_len(readers); i++) {

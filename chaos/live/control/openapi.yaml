@@ -441,6 +441,31 @@ routes:
     errors:
       409: The Region is paused or starting, or is a witness.
 
+  POST /v1/regions/{region}/service-kill:
+    answer: {$ref: "#/components/schemas/ServiceCopy"}
+    errors:
+      400: There is a body.
+      409: The Region has no copy of a service.
+
+  POST /v1/regions/{region}/service-restart:
+    answer: {$ref: "#/components/schemas/ServiceCopy"}
+    errors:
+      400: There is a body.
+      409: The Region has no copy of a service or does not run, or the fault service.kill holds.
+      500: The copy ended, or did not answer in time.
+
+  POST /v1/regions/{region}/route-on:
+    answer: {$ref: "#/components/schemas/ServiceCopy"}
+    errors:
+      400: There is a body.
+      409: The Region has no copy of a service, or the fault route.off holds.
+
+  POST /v1/regions/{region}/route-off:
+    answer: {$ref: "#/components/schemas/ServiceCopy"}
+    errors:
+      400: There is a body.
+      409: The Region has no copy of a service, or is the last that is on.
+
   POST /v1/regions/{region}/index-delay:
     body:
       type: object
@@ -1285,6 +1310,17 @@ components:
           type: array
           items: {$ref: "#/components/schemas/Group"}
           description: An entry for each partition of a strong table, and each member that has answered.
+        service:
+          type: object
+          description: The user's service, if the cluster has one.
+          required: [url, policy, regions]
+          properties:
+            url: {type: string, description: "The switch, where users send their requests."}
+            policy: {type: string, enum: [failover, nearest, manual], description: How users are routed.}
+            regions:
+              type: array
+              description: The Regions that have a copy.
+              items: {$ref: "#/components/schemas/ServiceCopy"}
         absent_replicas:
           type: array
           items: {$ref: "#/components/schemas/Replica"}
@@ -1294,6 +1330,22 @@ components:
           items: {$ref: "#/components/schemas/Fault"}
           description: The faults that hold. The status has those of `/v1/faults`, while there are any. The console
             always has the list, and in a run it has the scenario's faults.
+
+    ServiceCopy:
+      type: object
+      description: One Region's copy of the user's service.
+      required: [name, state, health, route, users_percent, good, bad, address, log, failure]
+      properties:
+        name: {type: string, description: The Region.}
+        state: {type: string, enum: [dead, starting, running, paused], description: It runs once it has answered.}
+        health: {type: string, enum: [healthy, unhealthy], description: By the health checks so far.}
+        route: {type: string, enum: ["on", "off"], description: Its routing control.}
+        users_percent: {type: number, description: The share of new users that the switch sends here now.}
+        good: {type: integer, description: "Requests of users with an answer below 500, since the last reset."}
+        bad: {type: integer, description: "Their other requests, including all that they gave up."}
+        address: {type: string, description: Where the copy listens.}
+        log: {type: [string, "null"], description: The file with its output. Null for a copy that the user runs.}
+        failure: {type: [string, "null"], description: Why it is dead although it should run.}
 
     Group:
       description: One partition of a strong table, as one member sees it.
@@ -1390,7 +1442,7 @@ components:
         kind:
           type: string
           enum: [up, down, paused, wipe, forget, added, loss, link, homes, proxy, api, setting, stream, clock, ttl,
-            move, denied, allowed, leader, follower, reset, conflict, fault, fault_over, heal, note]
+            move, denied, allowed, leader, follower, reset, conflict, fault, fault_over, heal, note, service, route]
           description: |-
             - `up`, `down`, `paused`: a Region serves, has ended, or is frozen.
             - `wipe`, `forget`: a Region has lost its data, or is given up.
@@ -1407,6 +1459,8 @@ components:
             - `fault`, `fault_over`: a fault of a scenario or of `/v1/faults` has begun, or is over.
             - `heal`: `POST /v1/heal` has ended all faults.
             - `note`: a note of a run.
+            - `service`: a copy of the user's service has changed its state or health, or gets or loses its users.
+            - `route`: a command or a call of ARC has set a routing control.
         region: {type: [string, "null"], description: "The Region that it is about, if it is about one."}
         text: {type: string, description: The event in words.}
         command:
@@ -1916,6 +1970,14 @@ components:
         findings:
           anyOf: [$ref: "#/components/schemas/Findings", {type: "null"}]
           description: Null for a built-in workload.
+        users:
+          type: object
+          description: The users of the service, if the cluster has one.
+          required: [summary, good, bad]
+          properties:
+            summary: {type: array, items: {type: string}, description: The lines that follow the headline.}
+            good: {type: integer, description: Their requests with an answer below 500.}
+            bad: {type: integer, description: Those with a 5xx or without an answer.}
         waits:
           description: Details of `failover` and `item_failover`. Null if no write was tried, or the journal has a gap.
           type: [object, "null"]
@@ -2600,6 +2662,7 @@ components:
         start_ticks:
           type: integer
           description: When that process began, in the kernel's clock ticks. With `pid`, it identifies the process.
+        service_url: {type: string, description: "With `--service`, the URL of the switch."}
         endpoint_port: {type: integer, description: The front door's port.}
         resets: {type: integer, description: The number of resets so far.}
         tls: {$ref: "#/components/schemas/Tls"}
@@ -2723,6 +2786,7 @@ components:
           description: All Regions, witnesses included.
         tables: {type: array, items: {$ref: "#/components/schemas/LoadedTable"}, description: The tables of `--tables`.}
         pid: {type: integer, description: The id of the process of `tidemark up`.}
+        service_url: {type: string, description: "With `--service`, the URL of the switch."}
         log: {type: string, description: "With `--detach`, the path of the log."}
         tls: {$ref: "#/components/schemas/Tls"}
 

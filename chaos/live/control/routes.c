@@ -155,6 +155,15 @@ const struct route routes[] = {
      .parts = INJECT_ZONES},
     {"POST", "/v1/regions/{region}/metadata-start", region_api_metadata, .parts = INJECT_ZONES,
      .command = "metadata start {region}", .summary = "Starts a Region's metadata service."},
+    {"POST", "/v1/regions/{region}/service-kill", service_api_kill, .flags = ROUTE_AFTER_START,
+     .command = "service kill {region}", .summary = "Kills a Region's copy of the service."},
+    {"POST", "/v1/regions/{region}/service-restart", service_api_restart,
+     .flags = ROUTE_AFTER_START, .command = "service restart {region}",
+     .summary = "Starts a Region's copy of the service again, and waits until it answers."},
+    {"POST", "/v1/regions/{region}/route-on", service_api_route, .variant = true,
+     .command = "route on {region}", .summary = "Switches a Region's routing control on."},
+    {"POST", "/v1/regions/{region}/route-off", service_api_route, .command = "route off {region}",
+     .summary = "Switches a Region's routing control off."},
     {"POST", "/v1/regions/{region}/{verb}", router_refuse_verb, .flags = ROUTE_UNLISTED},
 
     /* Home Regions */

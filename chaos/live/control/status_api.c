@@ -7,6 +7,7 @@
 #include "chaos/live/cluster/cluster.h"
 #include "chaos/live/cluster/region_call.h"
 #include "chaos/live/control/routes.h"
+#include "chaos/live/stack/stacks.h"
 #include "conflict/base/alloc.h"
 
 enum { STATUS_MS = 1000 };
@@ -93,9 +94,10 @@ static json_t *describe(const struct status_poll *poll, bool console)
         faults = control->run == NULL ? json_array() : control->run->faults(control->run->context);
     if (!console && json_array_size(faults) == 0)
         json_decref(steal(&faults));
-    return json_pack("{s:o, s:o, s:o, s:o, s:o*, s:o*, s:o*}", "regions", regions, "links", links,
-                     "replication", replication, "groups", groups, "absent_replicas",
-                     absent_replicas(cluster), "tables", tables, "faults", faults);
+    return json_pack("{s:o, s:o, s:o, s:o, s:o*, s:o*, s:o*, s:o*}", "regions", regions, "links",
+                     links, "replication", replication, "groups", groups, "absent_replicas",
+                     absent_replicas(cluster), "tables", tables, "faults", faults, "service",
+                     stacks_describe(cluster->stacks));
 }
 
 static void take_status(void *context, struct region_process *region,

@@ -8,6 +8,7 @@
 #include "chaos/journal/line.h"
 #include "chaos/live/door/door_internal.h"
 #include "chaos/live/door/door_regions.h"
+#include "chaos/live/stack/stacks.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
 
@@ -186,6 +187,19 @@ static bool strikes_answer(struct door_try *attempt, enum request_fault kind)
     return true;
 }
 
+/* With a service, the Region's copy crashes in place of the program, which is its user. */
+static void crash(struct door_call *call)
+{
+    const struct door_run *run = &call->door->faults.run;
+    if (stacks_find(call->region) == NULL) {
+        run->crash(run->context);
+        return;
+    }
+    call->door->faults.trace.trace.service_crashed = true;
+    stack_restart(stacks_find(call->region));
+    door_call_drop(call);
+}
+
 /* Does the work of the try's stage. False: the try waits, or door.c has taken it over. */
 static bool pass_stage(struct door_try *attempt)
 {
@@ -218,7 +232,7 @@ static bool pass_stage(struct door_try *attempt)
     case DOOR_CRASHED:
         if (exchange_abandoned(call->exchange) || !strikes_answer(attempt, REQUEST_CRASH))
             return true;
-        faults->run.crash(faults->run.context);
+        crash(call);
         return false;
     case DOOR_OVER:
         if (strikes_answer(attempt, REQUEST_LOST_ANSWER))

@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "chaos/live/stack/stacks.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/crc32c.h"
@@ -236,7 +237,8 @@ struct region_process *door_route(struct door_route *route, struct exchange *exc
         answer_admin(route, exchange);
         return NULL;
     case DOOR_SERVICE:
-        refuse_service(route, exchange);
+        if (!arc_serve(route->cluster, exchange))
+            refuse_service(route, exchange);
         return NULL;
     case DOOR_ASSUMED:
     case DOOR_FOUND:

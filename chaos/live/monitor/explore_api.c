@@ -10,6 +10,7 @@
 #include "chaos/live/cluster/positions_wait.h"
 #include "chaos/live/control/routes.h"
 #include "chaos/live/door/door_faults.h"
+#include "chaos/live/stack/stacks.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -202,6 +203,7 @@ static void on_reset(struct baseline_wait *wait, const char *error)
     }
     api->run.number++;
     api->run.began_ms = now_ms();
+    stacks_set_quiet(api->control->cluster->stacks, true);
     door_run_begin(api->door,
                    &(struct door_run){*api->run.story, api->search.options.kinds, on_crash, api});
     uv_timer_start(&api->timer, on_run_timer, run_ms_max(api), 0);

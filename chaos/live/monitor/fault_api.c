@@ -13,6 +13,7 @@
 #include "chaos/base/text/text_output.h"
 #include "chaos/live/cluster/positions_wait.h"
 #include "chaos/live/control/routes.h"
+#include "chaos/live/stack/stacks.h"
 #include "conflict/base/alloc.h"
 
 #define ID_STEM "live-"
@@ -28,7 +29,7 @@ enum {
 
 struct live_fault {
     struct list link;
-    struct scenario scenario; /* only its cluster and its arena are used */
+    struct scenario scenario; /* only its cluster, service and arena are used */
     struct scenario_fault spec;
     struct outcome_fault record;
     char id[32];
@@ -132,6 +133,7 @@ static struct live_fault *new_fault(const struct fault_api *api, json_t *body)
     struct live_fault *fault = xcalloc(1, sizeof(*fault));
     scenario_init(&fault->scenario);
     fault->scenario.cluster = api->recorder->record->scenario->cluster;
+    fault->scenario.service = api->recorder->record->scenario->service;
     fault->scenario.cluster.mode = SCENARIO_STRONG; /* any table may be a strong one */
     fault->body = json_incref(body);
     return fault;
@@ -301,6 +303,7 @@ static json_t *list_leftovers(const struct cluster *cluster)
         if (region_is_forgotten(region))
             json_array_append_new(notes,
                                   json_sprintf("%s was forgotten, so it stays dead", region->name));
+        stacks_note_leftovers(region, notes);
         if (region->ttl_held)
             json_array_append_new(notes, json_sprintf("%s keeps its hold of TTL", region->name));
         if (region->clock_high_ms > now_ms)

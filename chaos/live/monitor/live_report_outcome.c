@@ -6,6 +6,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/live/monitor/live_report_internal.h"
 #include "chaos/live/monitor/recorder_faults.h"
+#include "chaos/live/stack/stacks.h"
 #include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
 
@@ -203,6 +204,7 @@ void live_report_outcome(const struct live_report_config *config, uint64_t whole
     note_moves_under_way(config->control->cluster, outcome);
     note_lasting_denials(config->control->cluster, outcome);
     copy_samples(record, outcome);
+    stacks_copy_log(config->control->cluster->stacks, outcome->began_ns, &outcome->user_log);
 
     /* The replica history needs all losses to explain its tables. The judge gets those of the span.
      */

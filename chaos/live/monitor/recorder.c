@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "chaos/base/os/handle.h"
+#include "chaos/base/os/option.h"
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/monitor/live_report.h"
@@ -167,7 +168,8 @@ static void on_event(void *context, const struct cluster_event *event)
     if (bytes_is(kind, NEWCOMER_EVENT))
         add_region(recorder, event->region);
     if (recorder->cluster->stopping ||
-        (event->command == NULL && !of_process && !bytes_is(kind, "fault_over")))
+        (event->command == NULL && !of_process &&
+         !option_is_among(event->kind, bytes_literal("fault_over|service|route"))))
         return;
     recorder_faults_update(&recorder->faults, event);
     live_report_forget(recorder->report, recorder->faults.forgotten_ns);
@@ -208,6 +210,8 @@ static void describe(const struct cluster *cluster, struct scenario *ret)
         .cluster = {.durability =
                         config->durability == DURABILITY_FSYNC ? SCENARIO_FSYNC : SCENARIO_OS,
                     .clock = config->clock == CLOCK_HYBRID ? SCENARIO_HYBRID : SCENARIO_WALL},
+        .service = {.regions = config->service.settings.regions,
+                    .policy = config->service.settings.policy},
         .workload = usual.workload,
         .budgets = usual.budgets};
     ret->workload.exec = NULL;

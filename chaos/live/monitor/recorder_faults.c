@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "chaos/base/text/text.h"
+#include "chaos/live/stack/stacks.h"
 #include "conflict/base/alloc.h"
 
 _Static_assert(SCENARIO_VERB_COUNT <= 64, "a set of verbs is one word");
@@ -178,6 +179,13 @@ static uint64_t verbs_of_region(const struct region_process *region)
     uint64_t settings = 0;
     for (enum setting i = 0; i < SETTING_COUNT; i++)
         settings |= verb_if(region->settings[i].ms > 0, setting_info(i)->verb);
+    const struct stack *stack = stacks_find(region);
+    if (stack != NULL) /* a Region that begins off is a standby, and has no fault */
+        settings |=
+            verb_if(stack->killed, VERB_SERVICE_KILL) |
+            verb_if(stack->off &&
+                        !(region->cluster->config->service.settings.off >> region->index & 1),
+                    VERB_ROUTE_OFF);
     return verb_if(region->state == REGION_DEAD,
                    region->wiped ? VERB_DISK_WIPE : VERB_PROCESS_KILL) |
            verb_if(region->state == REGION_PAUSED, VERB_PROCESS_PAUSE) |

@@ -386,6 +386,26 @@ void render_faults(json_t *answer, struct buf *to)
     }
 }
 
+static void render_service(json_t *service, struct buf *to)
+{
+    static const struct column columns[] = {
+        {"SERVICE IN", .member = "name"},
+        {"STATE", .member = "state"},
+        {"HEALTH", .member = "health"},
+        {"ROUTE", .member = "route"},
+        {"USERS", "users_percent", .unit = " %"},
+        {"GOOD", "good", .unit = ""},
+        {"BAD", "bad", .unit = ""},
+        {"ADDRESS", .member = "address"},
+    };
+    buf_printf(to, "\nThe switch is at %s, with the policy %s.\n", text(service, "url"),
+               text(service, "policy"));
+    render_table(columns, array_len(columns), json_object_get(service, "regions"), to);
+    json_each(copy, json_object_get(service, "regions"))
+        if (json_get_text(copy, "failure") != NULL)
+            buf_printf(to, "  %s\n", text(copy, "failure"));
+}
+
 void render_status(json_t *status, struct buf *to)
 {
     json_t *groups = json_object_get(status, "groups");
@@ -399,6 +419,8 @@ void render_status(json_t *status, struct buf *to)
     render_faults(status, to);
     render_failing(json_object_get(status, "regions"), to);
     render_denied(json_object_get(status, "regions"), to);
+    if (json_object_get(status, "service") != NULL)
+        render_service(json_object_get(status, "service"), to);
     if (json_array_size(links) > 0) {
         buf_append_text(to, "\n");
         render_table(link_columns, array_len(link_columns), links, to);

@@ -65,6 +65,9 @@ static void put_headline(struct page *page)
     report_remarks(page->outcome, &text);
     if (text.len > 0)
         page_put(page, "<p id=\"remarks\">%s</p>\n", page_keep(page, &text));
+    report_users(page->outcome, &text);
+    if (text.len > 0)
+        page_put(page, "<p id=\"users\">%s</p>\n", page_keep(page, &text));
 }
 
 static void put_summary(struct page *page)

@@ -57,33 +57,53 @@ static void path_open(struct page *page, const char *class, const char *name, do
 
 enum pile { PILE_ANSWERED, PILE_INFO, PILE_FAILED, PILE_COUNT }; /* from the ground up */
 
-static void put_rate(struct page *page, uint8_t region, const struct scales *scales, enum pile pile)
+/* A drawing of stacked rates. */
+struct piles {
+    const struct measures_bin *bins;
+    double top;     /* a second */
+    uint8_t number; /* on the page */
+};
+
+static void put_rate(struct page *page, const struct piles *piles, enum pile pile)
 {
     static const char *const classes[] = {"answered", "info-edge", "failed-edge"};
     static const char *const names[] = {"answered", "and unknown", "and failed"};
     const struct measures *measures = page->measures;
     double seconds = (double)measures->bin_ns / 1e9;
     struct steps steps = {page, true, 0, PAGE_Y_MAX}; /* from the corner, for the area */
-    path_open(page, classes[pile], names[pile], 0, scales->rate, false, "/s");
+    path_open(page, classes[pile], names[pile], 0, piles->top, false, "/s");
     page_put(page, "M0 %d", PAGE_Y_MAX);
     for (uint32_t i = 0; i < measures->bin_count; i++) {
-        const struct measures_bin *bin = &measures->bins[region][i];
+        const struct measures_bin *bin = &piles->bins[i];
         double count = (double)bin->answered + (pile >= PILE_INFO ? bin->info : 0) +
                        (pile >= PILE_FAILED ? bin->failed : 0);
-        step(&steps, bin_x(page, i), bin_x(page, i + 1), y_at(count / seconds / scales->rate));
+        step(&steps, bin_x(page, i), bin_x(page, i + 1), y_at(count / seconds / piles->top));
     }
-    page_put(page, "V%d\" id=\"pile-%u-%u\"/>\n", PAGE_Y_MAX, region, pile);
+    page_put(page, "V%d\" id=\"pile-%u-%u\"/>\n", PAGE_Y_MAX, piles->number, pile);
 }
 
 /* A pattern within a curve would be stretched with it, so it fills the outer drawing, cut out by
  * the curve. */
-static void put_fill(struct page *page, uint8_t region, enum pile pile, const char *class)
+static void put_fill(struct page *page, uint8_t number, enum pile pile, const char *class)
 {
     page_put(page,
              "<clipPath id=\"cut-%u-%u\" clipPathUnits=\"objectBoundingBox\"><use "
              "href=\"#pile-%u-%u\" transform=\"scale(.0001 .001)\"/></clipPath><rect class=\"%s\" "
              "width=\"100%%\" height=\"100%%\" clip-path=\"url(#cut-%u-%u)\"/>\n",
-             region, pile, region, pile, class, region, pile);
+             number, pile, number, pile, class, number, pile);
+}
+
+static void put_piles(struct page *page, uint8_t region, const struct piles *piles)
+{
+    lane_bands(page, region);
+    /* From the back to the front: what is higher in the pile is painted first. */
+    put_fill(page, piles->number, PILE_FAILED, "failed");
+    put_fill(page, piles->number, PILE_INFO, "info");
+    page_curves(page);
+    for (int pile = PILE_COUNT - 1; pile >= PILE_ANSWERED; pile--)
+        put_rate(page, piles, (enum pile)pile);
+    page_put(page, "</svg><text class=\"quiet halo\" x=\"4\" y=\"12\">%.0f/s</text>", piles->top);
+    lane_end(page);
 }
 
 static void put_rates(struct page *page, uint8_t region, const struct scales *scales)
@@ -95,15 +115,20 @@ static void put_rates(struct page *page, uint8_t region, const struct scales *sc
     lane_plot(page, region, 72, "requests per second",
               "Answered, unknown and failed requests, stacked, by the moment when they "
               "were due.");
-    lane_bands(page, region);
-    /* From the back to the front: what is higher in the pile is painted first. */
-    put_fill(page, region, PILE_FAILED, "failed");
-    put_fill(page, region, PILE_INFO, "info");
-    page_curves(page);
-    for (int pile = PILE_COUNT - 1; pile >= PILE_ANSWERED; pile--)
-        put_rate(page, region, scales, (enum pile)pile);
-    page_put(page, "</svg><text class=\"quiet halo\" x=\"4\" y=\"12\">%.0f/s</text>", scales->rate);
-    lane_end(page);
+    put_piles(page, region, &(struct piles){page->measures->bins[region], scales->rate, region});
+}
+
+static void put_users(struct page *page, uint8_t region, const struct scales *scales)
+{
+    lane_figure(page, "Users of the service");
+    page_legend(page, "answered", "good");
+    page_legend(page, "info", "no answer");
+    page_legend(page, "failed", "5xx");
+    lane_plot(page, region, 72, "users of the service",
+              "The requests a second that the switch sent here, by the moment when they ended.");
+    put_piles(page, region,
+              &(struct piles){page->measures->user_bins[region], scales->user_rate,
+                              (uint8_t)(SCENARIO_REGIONS_MAX + region)});
 }
 
 /* ---- Latencies ---- */
@@ -244,17 +269,22 @@ static void put_clock(struct page *page, uint8_t region, const struct scales *sc
 static void scale_bins(const struct page *page, struct scales *scales)
 {
     const struct measures *measures = page->measures;
-    double least = INFINITY, most = 0, peak = 1;
+    double least = INFINITY, most = 0, peak = 1, user_peak = 1;
     for (uint8_t region = 0; region < page->outcome->scenario->cluster.region_count; region++)
         for (uint32_t i = 0; i < measures->bin_count; i++) {
             const struct measures_bin *bin = &measures->bins[region][i];
             peak = fmax(peak, (double)bin->answered + bin->failed + bin->info);
+            const struct measures_bin *users = measures->user_bins[region];
+            if (users != NULL)
+                user_peak =
+                    fmax(user_peak, (double)users[i].answered + users[i].failed + users[i].info);
             if (bin->answered == 0)
                 continue;
             least = fmin(least, (double)bin->p50_ns / 1e6);
             most = fmax(most, (double)bin->p99_ns / 1e6);
         }
     scales->rate = ceil(peak / ((double)measures->bin_ns / 1e9));
+    scales->user_rate = ceil(user_peak / ((double)measures->bin_ns / 1e9));
     scales->fastest = pow(10, floor(log10(fmin(fmax(least, 0.01), 100))));
     scales->slowest = pow(10, ceil(log10(fmax(most, scales->fastest * 10))));
 }
@@ -287,6 +317,8 @@ void curves_put(struct page *page, uint8_t region, const struct scales *scales)
 {
     bool data = scenario_has_data(&page->outcome->scenario->cluster, region);
     double off_ms = fabs(sample_peak(page, region, 0, page->outcome->sample_count, true));
+    if (page->measures->user_bins[region] != NULL)
+        put_users(page, region, scales);
     if (data) {
         put_rates(page, region, scales);
         put_latencies(page, region, scales);

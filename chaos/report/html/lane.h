@@ -9,7 +9,7 @@
 
 /* What all lanes have in common, so that they can be compared. */
 struct scales {
-    double rate;              /* operations a second */
+    double rate, user_rate;   /* operations a second */
     double fastest, slowest;  /* ms; powers of ten */
     double lag_ms, offset_ms; /* the greatest; 0: not drawn */
     uint32_t groups;          /* samples that go into one step */

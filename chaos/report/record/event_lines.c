@@ -19,6 +19,7 @@ enum { SAMPLES_MAX = 1 << 20, LOSSES_MAX = 4096, LEDGER_MAX = 1 << 23, ITEMS_MAX
 #define NAME_OF(enumerator, name) name,
 static const char *const verbs[] = {SCENARIO_VERB_MAP(NAME_OF_VERB) NULL};
 static const char *const classes[] = {HOME_CLASS_MAP(NAME_OF) NULL};
+static const char *const user_kinds[] = {USER_KINDS(NAME_OF) NULL};
 static const char *const fates[] = {"kept", "deleted", "gone", "gone_alone", "unexplained", NULL};
 
 static const struct line_field run_fields[] = {
@@ -52,6 +53,7 @@ static const struct line_field run_fields[] = {
     {LINE_OF(outcome, exit_code), .type = LINE_INT},
     {LINE_OF(outcome, cut_off), .type = LINE_BOOL},
     {LINE_OF(outcome, marks_stale), .type = LINE_BOOL},
+    {LINE_OF(outcome, user_log.forgotten_ns), .type = LINE_MOMENT},
     {0},
 };
 
@@ -178,6 +180,16 @@ static const struct line_field stray_fields[] = {
     {0},
 };
 
+static const struct line_field user_fields[] = {
+    {LINE_OF(user_row, kind), .type = LINE_NAME, .names = user_kinds, .required = true},
+    {LINE_OF(user_row, region), .type = LINE_REGION, .required = true},
+    {LINE_OF(user_row, count), .type = LINE_U32, .none = 1},
+    {LINE_OF(user_row, from_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(user_row, last_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(user_row, to_ns), .type = LINE_MOMENT, .required = true},
+    {0},
+};
+
 /* ---- Adding a line to the outcome. Each function returns NULL, or what is wrong. ---- */
 
 union row {
@@ -194,9 +206,10 @@ union row {
     struct takeover_tally tally;
     struct takeover_outage outage;
     struct outcome_stray stray;
+    struct user_row user;
 };
 
-static const char homes_full[] = "more lines of this type than a run notes";
+static const char too_many[] = "more lines of this type than a run notes";
 
 static const char *add_phase(struct saved_reader *reader, const union row *row)
 {
@@ -329,19 +342,28 @@ static const char *add_tally(struct saved_reader *reader, const union row *row)
 {
     if (row->tally.count > UINT64_MAX / OUTCOME_TALLIES_MAX)
         return "count: too large";
-    return outcome_add_tally(reader->outcome, row->tally) ? NULL : homes_full;
+    return outcome_add_tally(reader->outcome, row->tally) ? NULL : too_many;
 }
 
 static const char *add_outage(struct saved_reader *reader, const union row *row)
 {
     if (row->outage.back_ns != 0 && row->outage.back_ns < row->outage.down_ns)
         return "back_ns: is before down_ns";
-    return outcome_add_outage(reader->outcome, row->outage) ? NULL : homes_full;
+    return outcome_add_outage(reader->outcome, row->outage) ? NULL : too_many;
 }
 
 static const char *add_stray(struct saved_reader *reader, const union row *row)
 {
-    return outcome_add_stray(reader->outcome, row->stray) ? NULL : homes_full;
+    return outcome_add_stray(reader->outcome, row->stray) ? NULL : too_many;
+}
+
+static const char *add_user(struct saved_reader *reader, const union row *row)
+{
+    struct user_log *log = &reader->outcome->user_log;
+    if (log->count == USER_ROWS_MAX)
+        return too_many;
+    *array_add(log->rows, log->count, log->cap) = row->user;
+    return row->user.from_ns > row->user.to_ns ? "to_ns: is before from_ns" : NULL;
 }
 
 enum kind {
@@ -355,6 +377,7 @@ enum kind {
     SCAN,
     RESCAN,
     ITEM,
+    SWITCH,
     COUNTS,
     TALLY,
     OUTAGE,
@@ -376,6 +399,7 @@ static const struct {
     [SCAN] = {"scan", scan_fields, add_scan},
     [RESCAN] = {"rescan", scan_fields, add_rescan},
     [ITEM] = {"item", item_fields, add_item},
+    [SWITCH] = {"switch", user_fields, add_user},
     [COUNTS] = {"home_counts", counts_fields, add_counts},
     [TALLY] = {"home_tally", tally_fields, add_tally},
     [OUTAGE] = {"home_outage", outage_fields, add_outage},
@@ -426,6 +450,7 @@ void event_lines_write(const struct outcome *outcome, struct saved_sink *sink)
     WRITE_ROWS(sink, EVENT, outcome->events, outcome->event_count);
     WRITE_ROWS(sink, LOSS, outcome->disk_losses, outcome->disk_loss_count);
     WRITE_ROWS(sink, TABLE, outcome->tables, outcome->table_count);
+    WRITE_ROWS(sink, SWITCH, outcome->user_log.rows, outcome->user_log.count);
     WRITE_ROWS(sink, COUNTS, &homes->counts, homes->counted);
     WRITE_ROWS(sink, TALLY, homes->counts.tallies, homes->counts.tally_count);
     WRITE_ROWS(sink, OUTAGE, homes->outages, homes->outage_count);

@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Measures the outage of a service's users from the switch's log. The outage has an upper bound
+ * only if its end was seen: each Region with errors has served again, or has lost all its users. */
+
+#include "chaos/history/items.h"
+#include "chaos/judge/measure.h"
+
+#define CALM_NS UINT64_C(1000000000) /* so long without an error ends a period */
+#define QUICK_NS UINT64_C(250000000)
+
+/* ---- Requests ---- */
+
+static bool is_struck(const struct outcome *outcome, uint8_t region, uint64_t at_ns)
+{
+    for (uint32_t i = 0; i < outcome->fault_count; i++) {
+        const struct outcome_fault *fault = &outcome->faults[i];
+        if (measure_may_hurt(fault) && fault->regions >> region & 1 && fault->from_ns <= at_ns &&
+            (fault->to_ns == 0 || fault->to_ns > at_ns))
+            return true;
+    }
+    return false;
+}
+
+/* A load generator that ends drops its open requests, and these are no errors. A user who gives up
+ * looks the same to the switch. But then the load goes on, or a fault has made the user wait. */
+static bool has_given_up(const struct outcome *outcome, const struct user_row *left)
+{
+    const struct user_row *end = outcome->user_log.rows + outcome->user_log.count;
+    if (left->to_ns - left->from_ns >= QUICK_NS && is_struck(outcome, left->region, left->to_ns))
+        return true;
+    for (const struct user_row *row = left; row < end && row->to_ns < left->to_ns + 2 * CALM_NS;
+         row++)
+        if (user_is_request(row->kind) && row->last_ns > left->to_ns + QUICK_NS &&
+            row->from_ns < left->to_ns + CALM_NS)
+            return true;
+    return false;
+}
+
+static void count_rows(struct outcome *outcome)
+{
+    struct user_figures *users = &outcome->users;
+    user_log_each(row, &outcome->user_log) {
+        if (row->kind == USER_LEFT && has_given_up(outcome, row))
+            row->kind = USER_UNANSWERED;
+        users->counts[row->kind] += row->count;
+        users->crashed |= (uint64_t)(row->kind == USER_CRASHED) << row->region;
+        users->bad += user_is_bad(row->kind) ? row->count : 0;
+        users->good += user_is_good(row->kind) ? row->count : 0;
+        if (user_is_good(row->kind))
+            numbers_raise(&users->slowest_ns, row->to_ns - row->from_ns);
+    }
+}
+
+/* ---- Periods of errors ---- */
+
+static uint64_t length_of(struct user_span span)
+{
+    return span.to_ns - span.from_ns;
+}
+
+static void extend(struct user_span *span, const struct user_row *row)
+{
+    span->from_ns = span->to_ns == 0 || row->from_ns < span->from_ns ? row->from_ns : span->from_ns;
+    numbers_raise(&span->to_ns, row->to_ns);
+}
+
+/* A bad request begins a new period after a calm, if its Region has served meanwhile. So the last
+ * stragglers belong to the period of the others. */
+static void find_periods(const struct user_log *log, struct user_figures *users)
+{
+    uint64_t good_ns[SCENARIO_REGIONS_MAX] = {0};
+    struct user_period period = {0};
+    user_log_each(row, log) {
+        if (user_is_good(row->kind))
+            numbers_raise(&good_ns[row->region], row->last_ns);
+        if (!user_is_bad(row->kind))
+            continue;
+        bool served =
+            good_ns[row->region] > period.span.to_ns || !(period.regions >> row->region & 1);
+        if (users->period_count == 0 || (served && row->from_ns > period.span.to_ns + CALM_NS)) {
+            users->period_count++;
+            period = (struct user_period){.region = row->region};
+        }
+        period.regions |= UINT64_C(1) << row->region;
+        extend(&period.span, row);
+        extend(&users->outage, row);
+        if (length_of(period.span) >= length_of(users->longest.span))
+            users->longest = period;
+    }
+}
+
+static void explain(const struct outcome *outcome, struct user_period *period)
+{
+    bool by_health = outcome->scenario->service.policy != SERVICE_MANUAL;
+    bool healthy = true, on = true, served = false, drained = false;
+    period->stayed_healthy = true;
+    user_log_each(row, &outcome->user_log) {
+        bool before = row->to_ns <= period->span.from_ns, after = row->to_ns > period->span.to_ns;
+        if (row->region != period->region || (after && (drained || served)))
+            continue;
+        bool gives_up = row->kind == USER_OFF || (row->kind == USER_UNHEALTHY && by_health);
+        if (gives_up && on && (healthy || !by_health) && !before && !after &&
+            period->reaction == USER_GOOD) {
+            period->reaction = row->kind;
+            period->reaction_ns = row->to_ns;
+        }
+        healthy = row->kind == USER_HEALTHY || (healthy && row->kind != USER_UNHEALTHY);
+        on = row->kind == USER_ON || (on && row->kind != USER_OFF);
+        drained = row->kind == USER_DRAINED || (drained && row->kind != USER_ROUTED);
+        if (!after)
+            period->stayed_healthy = healthy && (before || period->stayed_healthy);
+        /* A Region that fails only some requests serves to the last. */
+        served |= !before && !drained &&
+                  (row->kind == USER_UP || row->kind == USER_HEALTHY ||
+                   (user_is_good(row->kind) && row->last_ns > period->span.to_ns + QUICK_NS));
+    }
+    period->moved = drained && !served && __builtin_popcountll(period->regions) == 1;
+}
+
+/* ---- Doubts ---- */
+
+static bool has_recovered(const struct outcome *outcome, uint8_t region)
+{
+    uint64_t bad_ns = 0, good_ns = 0, elsewhere_ns = 0, drained_ns = 0, routed_ns = 0;
+    user_log_each(row, &outcome->user_log) {
+        if (user_is_good(row->kind))
+            numbers_raise(row->region == region ? &good_ns : &elsewhere_ns, row->last_ns);
+        else if (row->region == region && user_is_bad(row->kind))
+            numbers_raise(&bad_ns, row->last_ns);
+        else if (row->region == region && row->kind == USER_DRAINED)
+            drained_ns = row->to_ns;
+        else if (row->region == region && row->kind == USER_ROUTED)
+            routed_ns = row->to_ns;
+    }
+    bool left = drained_ns > bad_ns || drained_ns > routed_ns || routed_ns > bad_ns;
+    return bad_ns == 0 || good_ns >= bad_ns + CALM_NS ||
+           (good_ns > bad_ns && !is_struck(outcome, region, good_ns)) ||
+           (left && elsewhere_ns > bad_ns && elsewhere_ns > drained_ns);
+}
+
+/* Whether the users' requests had ended before a fault began, or began only after its end. */
+static bool is_untried(const struct outcome *outcome)
+{
+    struct user_span load = {0};
+    user_log_each(row, &outcome->user_log)
+        if (user_is_request(row->kind))
+            extend(&load, row);
+    for (uint32_t i = 0; i < outcome->fault_count; i++) {
+        const struct outcome_fault *fault = &outcome->faults[i];
+        bool lasted = fault->to_ns == 0 || fault->to_ns - fault->from_ns > QUICK_NS;
+        if (measure_may_hurt(fault) && !scenario_verb_has(fault->verb, VERB_ENDS_OTHERS) &&
+            lasted &&
+            (fault->from_ns > load.to_ns ||
+             (!outcome->ongoing && fault->to_ns != 0 && fault->to_ns < load.from_ns)))
+            return true;
+    }
+    return false;
+}
+
+static enum user_doubt find_doubt(const struct outcome *outcome)
+{
+    const struct user_figures *users = &outcome->users;
+    if (outcome->user_log.forgotten_ns != 0 || outcome->shortened)
+        return USER_DOUBT_EARLIER;
+    if (users->counts[USER_WAITING] > 0)
+        return USER_DOUBT_WAITING;
+    if (is_untried(outcome))
+        return USER_DOUBT_UNTRIED;
+    for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
+        if (!has_recovered(outcome, i))
+            return USER_DOUBT_UNENDED;
+    return users->bad > 0 && outcome->user_log.bad_before_ns + CALM_NS > users->outage.from_ns
+               ? USER_DOUBT_EARLIER
+               : USER_SURE;
+}
+
+const char *measure_user_doubt(const struct outcome *outcome)
+{
+    static const char *const texts[] = {
+        [USER_DOUBT_EARLIER] = "errors may have begun before the time that was judged",
+        [USER_DOUBT_WAITING] = "requests of users were still waiting for their answers",
+        [USER_DOUBT_UNENDED] = "the errors were not seen to end",
+        [USER_DOUBT_UNTRIED] = "no user sent a request during a fault"};
+    const struct user_figures *users = &outcome->users;
+    if (users->good + users->bad + users->counts[USER_WAITING] + users->counts[USER_LEFT] == 0)
+        return "no request reached the switch, which is at $TIDEMARK_SERVICE_URL";
+    return users->good + users->bad == 0 && users->doubt == USER_SURE
+               ? "no user waited for an answer"
+               : texts[users->doubt];
+}
+
+/* ---- The figures ---- */
+
+void measure_users(struct outcome *outcome)
+{
+    if (!outcome_has_service(outcome))
+        return;
+    count_rows(outcome);
+    find_periods(&outcome->user_log, &outcome->users);
+    explain(outcome, &outcome->users.longest);
+    outcome->users.doubt = find_doubt(outcome);
+    measure_stacks(outcome);
+}
+
+void measure_of_user_outage(const struct outcome *outcome, const struct scenario_expect *expect,
+                            struct measure_bounds *bounds)
+{
+    (void)expect;
+    bool sure = measure_user_doubt(outcome) == NULL;
+    uint64_t ns = length_of(outcome->users.outage);
+    ns += ns == 0 && outcome->users.bad > 0; /* a refusal takes no time, but must not pass as 0 */
+    *bounds = (struct measure_bounds){sure || outcome->users.bad > 0, ns, sure ? ns : RTO_UNKNOWN};
+}
+
+bool measure_of_user_errors(const struct outcome *outcome, double *ret)
+{
+    const struct user_figures *users = &outcome->users;
+    if (users->good + users->bad == 0 ||
+        (users->doubt != USER_SURE && users->doubt != USER_DOUBT_UNENDED))
+        return false;
+    *ret = (double)users->bad / (double)(users->good + users->bad);
+    return true;
+}

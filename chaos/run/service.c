@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a program finds when it starts: the tables of `cluster.tables`, and then the service. */
+
+#include "chaos/base/os/option.h"
+#include "chaos/base/os/terminal.h"
+#include "chaos/base/text/text.h"
+#include "chaos/run/run_internal.h"
+#include "chaos/tables/load.h"
+#include "chaos/workload/exec.h"
+#include "conflict/base/alloc.h"
+
+static void list(const struct scenario_texts *texts, json_t **to)
+{
+    for (uint32_t i = 0; i < texts->count; i++)
+        option_append(to, texts->at[i], strlen(texts->at[i]));
+}
+
+bool service_configure(struct run *run, struct buf *error)
+{
+    const struct scenario_cluster *cluster = &run->scenario->cluster;
+    struct table_sources *sources = &run->config.sources;
+    run->config.service.settings = run->scenario->service;
+    list(&cluster->tables, &sources->tables);
+    list(&cluster->items, &sources->items);
+    list(&cluster->parameters, &sources->parameters);
+    return sources_read(sources, &run->plans, error);
+}
+
+static void on_changed(void *context, const char *line)
+{
+    struct run *run = context;
+    if (line == NULL)
+        return;
+    progress_clear(run);
+    fflush(stdout);
+    terminal_print_lines(bytes_text(line));
+}
+
+bool service_open(struct run *run, struct buf *error)
+{
+    const struct exec_cluster programs = {.door = run->door_address,
+                                          .control = run->control_address,
+                                          .endpoint = run->scenario->workload.endpoint};
+    return stacks_open(
+        &(struct stacks_config){&run->cluster, &programs, run->output.directory, on_changed, run},
+        error);
+}
+
+static void on_started(struct cluster_wait *wait, bool reached)
+{
+    struct run *run = container_of(wait, struct run, service_wait);
+    if (run->stage == STAGE_PREPARE && reached)
+        stage_enter(run, STAGE_PHASES);
+    else if (run->stage == STAGE_PREPARE)
+        run_fail(run, "%s", stacks_failure(run->cluster.stacks));
+}
+
+static void on_loaded(void *context, const char *error)
+{
+    struct run *run = context;
+    terminal_print_lines(buf_view(&run->plans.notes));
+    if (run->stage != STAGE_PREPARE)
+        return;
+    if (error != NULL) {
+        run_fail(run, "the tables could not be made: %.*s", (int)strcspn(error, "\n"), error);
+        return;
+    }
+    if (run->cluster.stacks != NULL)
+        progress_stage(run, "starting the service");
+    run->service_wait.done = on_started;
+    stacks_start(run->cluster.stacks);
+    stacks_wait(run->cluster.stacks, &run->service_wait);
+}
+
+void service_prepare(struct run *run)
+{
+    const struct caller_addresses addresses = {run->door_address, run->control_address,
+                                               run->cluster.auth.key};
+    if (run->plans.count == 0)
+        on_loaded(run, NULL);
+    else
+        run->table_load = load_start(&run->loop, addresses, &run->plans, on_loaded, run);
+}

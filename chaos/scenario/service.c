@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "chaos/scenario/service.h"
+
+#include "chaos/base/text/text.h"
+#include "chaos/scenario/fields.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+#include "conflict/region_id.h"
+
+#define SECOND_NS INT64_C(1000000000)
+#define LETTERS_AND_DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+enum { HOST_BYTES_MAX = 253 };
+_Static_assert((int)SERVICE_REGIONS_MAX == (int)SCENARIO_REGIONS_MAX, "a set of Regions is a byte");
+
+static const struct choice policies[] = {
+    {"failover", SERVICE_FAILOVER}, {"nearest", SERVICE_NEAREST}, {"manual", SERVICE_MANUAL}, {0}};
+static const struct choice presets[] = {{"quick", false}, {"route53", true}, {0}};
+
+/* ---- Copies that the user runs ---- */
+
+/* http://HOST[:PORT][/] as HOST:PORT. NULL: it is anything else. */
+static const char *read_url(struct arena *arena, const char *url)
+{
+    static const char scheme[] = "http://";
+    if (url == NULL || strncmp(url, scheme, strlen(scheme)) != 0)
+        return NULL;
+    const char *host = url + strlen(scheme), *at = host + strspn(host, LETTERS_AND_DIGITS ".-_");
+    size_t inner = *host == '[' ? strspn(host + 1, "0123456789abcdefABCDEF:.") : 0;
+    if (inner > 0 && host[1 + inner] == ']')
+        at = host + inner + 2;
+    size_t len = strcspn(at, "/");
+    uint64_t port = 80;
+    if (at == host || at - host > HOST_BYTES_MAX || (at[len] != 0 && at[len + 1] != 0) ||
+        (len > 0 && (*at != ':' || !decimal_decode(bytes_make(at + 1, len - 1), 5, &port))) ||
+        port == 0 || port > UINT16_MAX)
+        return NULL;
+    char *address cleanup(text_release) = text_new("%.*s:%d", (int)(at - host), host, (int)port);
+    return bytes_copy_text(arena, bytes_text(address));
+}
+
+static void read_urls(struct reader *reader, const struct node *map, void *into)
+{
+    const struct scenario_cluster *cluster = &reader->scenario->cluster;
+    struct service_settings *service = into;
+    if (!reader_wants(reader, map, NODE_MAP, "lines such as 'us-east-1: http://127.0.0.1:3000'"))
+        return;
+    for (const struct node *at = map->first; at != NULL; at = at->next) {
+        const char *address = read_url(reader->arena, at->text);
+        uint8_t i = 0;
+        while (i < cluster->data_count && strcmp(cluster->region[i].name, at->key) != 0)
+            i++;
+        if (address == NULL)
+            reader_fail(reader, at, "expected http://HOST:PORT, without a path");
+        else if (i < cluster->data_count)
+            service->addresses[i] = address;
+        else if (!reader->lost)
+            reader_fail(reader, at, "this is none of the cluster's `regions`");
+    }
+}
+
+static json_t *urls_schema(void)
+{
+    return json_pack("{s:s, s:{s:s, s:s}}", "type", "object", "additionalProperties", "type",
+                     "string", "pattern", "^http://");
+}
+
+/* ---- The table ---- */
+
+static void read_exec(struct reader *reader, const struct node *node, void *into)
+{
+    struct scenario_workload program = {0};
+    scenario_read_exec(reader, node, &program);
+    ((struct service_settings *)into)->exec = program.exec;
+}
+
+// clang-format off
+#define OF(member) .offset = offsetof(struct service_settings, member)
+#define TIME(member, least) .type = FIELD_TIME, OF(member), .min = (least), .max = SCENARIO_HOUR_NS
+static const struct field fields[] = {
+    {"exec", FIELD_CUSTOM, .read = read_exec, .schema = scenario_schema_exec,
+     .help = "The command that runs once in each Region, and listens on $PORT"},
+    {"urls", FIELD_CUSTOM, .read = read_urls, .schema = urls_schema,
+     .help = "By Region, the URL of a copy that you run yourself"},
+    {"start_timeout", TIME(start_ns, SECOND_NS / 10), .standard = "60s",
+     .help = "How long a copy may take to answer for the first time"},
+    {"health", FIELD_TEXT, OF(health), .min = 1, .max = 2048,
+     .help = "The path of the health check; without one, the port must accept"},
+    {"policy", FIELD_CHOICE, OF(policy), .choices = policies, .standard = "failover",
+     .help = "Users go to the first healthy Region, to their own, or to those that are on"},
+    {"off", FIELD_REGIONS, OF(off), .help = "The Regions whose routing control begins off"},
+    {"preset", FIELD_CHOICE, OF(preset), .choices = presets, .standard = "quick",
+     .help = "route53 makes the defaults an interval of 30s, a timeout of 2s and a ttl of 60s"},
+    {"interval", TIME(interval_ns, SECOND_NS / 100), .standard = "1s",
+     .help = "The time from one health check to the next"},
+    {"timeout", TIME(timeout_ns, SECOND_NS / 100),
+     .help = "How long a health check may take; at most the interval, which is the default"},
+    {"threshold", FIELD_WHOLE, OF(threshold), .min = 1, .max = 100, .standard = "3",
+     .help = "So many checks in a row make a Region unhealthy, or healthy again"},
+    {"ttl", TIME(ttl_ns, 0), .standard = "2s", .help = "How long a resolver keeps its answer"},
+    {"stragglers", FIELD_SHARE, OF(stragglers), .standard = "0",
+     .help = "The share of the users who keep an old answer for `straggle` longer"},
+    {"straggle", TIME(straggle_ns, 0), .standard = "10s",
+     .help = "How much later than their resolver stragglers move"},
+    {"user_header", FIELD_TEXT, OF(user_header), .min = 1, .max = 128,
+     .help = "The header whose value tells users apart; without it, each connection is a user"},
+};
+// clang-format on
+const struct shape scenario_shape_service = {fields, array_len(fields)};
+
+static void fill_times(const struct node *node, struct service_settings *service)
+{
+    if (service->preset && node_find(node, "interval") == NULL)
+        service->interval_ns = 30 * SECOND_NS;
+    if (service->preset && node_find(node, "ttl") == NULL)
+        service->ttl_ns = 60 * SECOND_NS;
+    if (service->timeout_ns == 0)
+        service->timeout_ns = service->preset && service->interval_ns > 2 * SECOND_NS
+                                  ? 2 * SECOND_NS
+                                  : service->interval_ns;
+}
+
+static bool consists_of(const char *text, const char *characters)
+{
+    return text[strspn(text, characters)] == 0;
+}
+
+void scenario_read_service(struct reader *reader, const struct node *node, void *into)
+{
+    struct scenario *scenario = into;
+    struct service_settings *service = &scenario->service;
+    uint32_t before = reader->errors;
+    shape_read(reader, node, &scenario_shape_service, service);
+    for (uint8_t i = 0; i < scenario->cluster.data_count; i++)
+        if (service->exec != NULL || service->addresses[i] != NULL || reader->errors > before)
+            service->regions |= (uint8_t)(1u << i);
+    if (reader->errors > before)
+        return;
+    fill_times(node, service);
+    if (service->timeout_ns > service->interval_ns)
+        reader_fail(reader, node_find(node, "timeout"), "expected at most the interval");
+    if (service->health != NULL &&
+        (*service->health != '/' ||
+         !consists_of(service->health, LETTERS_AND_DIGITS "-._~%!$&'()*+,;=:@/?")))
+        reader_fail(reader, node_find(node, "health"), "expected a URL's path, such as /health");
+    if (service->user_header != NULL && !consists_of(service->user_header, LETTERS_AND_DIGITS "-_"))
+        reader_fail(reader, node_find(node, "user_header"), "expected a name, such as x-user");
+    if (reader->lost)
+        return;
+    if (service->regions == 0)
+        reader_fail(reader, node, "name its command or its URLs: --service, `exec` or `urls`");
+    else if ((service->regions & ~service->off) == 0)
+        reader_fail(reader, node_find(node, "off"), "leave at least one Region on");
+    if (scenario->workload.kind != SCENARIO_EXEC && before == 0)
+        reader_fail(reader, node, "it needs a program as its users: `workload: {exec: ...}`");
+}
+
+bool service_read(struct bytes json, const uint16_t *regions, uint32_t region_count,
+                  struct arena *arena, struct buf *error, struct service_settings *ret)
+{
+    struct scenario scenario = {.workload.kind = SCENARIO_EXEC};
+    struct reader reader = {.arena = arena, .error = error, .scenario = &scenario};
+    struct node *documents[DOCUMENTS_MAX];
+    uint32_t count;
+    if (region_count > SERVICE_REGIONS_MAX)
+        return text_fail(error, "a service runs in at most %d Regions\n", SERVICE_REGIONS_MAX);
+    scenario.cluster.region_count = scenario.cluster.data_count = (uint8_t)region_count;
+    for (uint32_t i = 0; i < region_count; i++)
+        scenario.cluster.region[i] =
+            (struct scenario_region){regions[i], region_id_name(regions[i])};
+    if (!document_parse(arena, "service", json, 0, documents, &count, error))
+        return false;
+    scenario_read_service(&reader, node_find(documents[0], "service"), &scenario);
+    *ret = scenario.service;
+    return reader.errors == 0;
+}
+
+const char *service_policy_name(enum service_policy policy)
+{
+    return policies[policy].name;
+}
+
+const char *service_key_of(const char *word)
+{
+    const struct node node = {.kind = NODE_SCALAR, .text = word};
+    return field_is_choice(policies, &node)  ? "policy"
+           : field_is_choice(presets, &node) ? "preset"
+                                             : NULL;
+}

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef SCENARIO_SERVICE_H
+#define SCENARIO_SERVICE_H
+
+/* The key `service` of a scenario or of a cluster's file: the user's service, and how the switch
+ * routes users to its copies. Options are put into the same mapping, so one table reads them all.
+ */
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "conflict/base/arena.h"
+#include "conflict/base/bytes.h"
+
+enum { SERVICE_REGIONS_MAX = 8 };
+#define SERVICE_ABSENT                                                                             \
+    "this cluster has no service: start it with --service, or add the key `service`"
+
+enum service_policy { SERVICE_FAILOVER, SERVICE_NEAREST, SERVICE_MANUAL };
+
+/* A Region is its index in the cluster, and a set of Regions has a bit for each index. */
+struct service_settings {
+    const char *const *exec;                    /* NULL: only `addresses` have a copy */
+    const char *addresses[SERVICE_REGIONS_MAX]; /* HOST:PORT of a copy that the user runs */
+    uint8_t regions;                            /* that have a copy; 0: there is no service */
+    uint8_t off;                                /* whose routing control begins off */
+    uint8_t policy;                             /* enum service_policy */
+    uint8_t preset;
+    const char *health;      /* a path; NULL: the port must accept */
+    const char *user_header; /* NULL: each connection is a user */
+    uint64_t interval_ns, timeout_ns, threshold;
+    uint64_t ttl_ns, straggle_ns;
+    double stragglers;
+    uint64_t start_ns;
+};
+
+/* Reads {"service": ...} for a cluster of these Regions. Each line of `error` is a mistake. */
+bool service_read(struct bytes json, const uint16_t *regions, uint32_t region_count,
+                  struct arena *arena, struct buf *error, struct service_settings *ret);
+const char *service_policy_name(enum service_policy policy);
+/* "policy" or "preset", if the word is one of their values; else NULL. */
+const char *service_key_of(const char *word);
+
+#endif

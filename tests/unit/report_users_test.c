@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a report says of a service's users. A case draws two Regions over time, with a character
+ * for each half second: one line for the switch's log, and one for the requests to DynamoDB. */
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "chaos/judge/measure.h"
+#include "chaos/report/report.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+#define STEP_NS UINT64_C(500000000)
+#define ZERO_NS (100 * STEP_NS)
+
+/* By enum user_kind. Beside these, ! begins a fault that lasts. */
+static const char letters[USER_KIND_COUNT + 1] = "g^5x#lwpfHU+-RDudc";
+
+static const struct drawing {
+    const char *told; /* or, after a !, not told */
+    const char *users[2];
+    const char *table[2]; /* w: a write; v: one to another table; e: an error */
+} drawings[] = {
+    {"for 3.0 s: 2.0 s until the health check of us-east-1 failed, and 1.0 s until the last user "
+     "had moved. 6 of their 10",
+     {"g!xxxxUxxD", "       gg g"},
+     {0}},
+    {"1.0 s until us-east-1 was switched off, and 500 ms after that",
+     {"g55-5ggggD", "          g"},
+     {0}},
+    {"These errors were in us-east-1 and eu-west-1", {"xxUxD", "    55ggg"}, {0}},
+    {"took us-east-1 for healthy", {"g55g"}, {0}},
+    {"!for healthy", {"U55g"}, {0}},
+    {"in 2 periods within 3.5 s. The longest lasted 1.0 s", {"55ggg555g"}, {0}},
+    {"errors for 4.0 s", {"xU      xD", "  gggggg  g"}, {0}}, /* a straggler */
+    {"not seen to end", {"g!xxUx", "      g"}, {0}},
+    {"not seen to end", {"g!5g5g"}, {0}},
+    {"not known: no user sent a request during a fault", {"gg!"}, {0}},
+    {"still waiting", {"ggw"}, {0}},
+    {"Users had no errors", {"ggl"}, {0}},
+    {"1 of their 4", {"gglg"}, {0}},
+
+    {"Both us-east-1 and eu-west-1 took writes for 1.0 s.", {"g"}, {"wwww", " w www"}},
+    {"No table took writes", {"g"}, {"wwww", " vvv"}},
+    {"No table took writes", {"R D  R"}, {" w    w", "   ww"}},
+    {"No table took writes", {"R 5"}, {" w    w", "   ww"}},
+    {"took writes for 500 ms", {"R"}, {" w    w", "   ww"}},
+
+    {"stayed green for 1.5 s while 100 %", {"pppppp"}, {"weeeew"}},
+    {"stayed green for 2.0 s while 60 %", {"pppppp"}, {"ewewe"}},
+    {"!green", {"pppfpp"}, {"weeeew"}},
+    {"!green", {"pppppp"}, {"wewwww"}},
+};
+
+static char letter_at(const char *line, size_t step)
+{
+    return line != NULL && step < strlen(line) ? line[step] : ' ';
+}
+
+static void draw(struct outcome *outcome, const struct drawing *drawing, uint8_t region,
+                 size_t step)
+{
+    uint64_t at_ns = ZERO_NS + step * STEP_NS;
+    char user = letter_at(drawing->users[region], step),
+         call = letter_at(drawing->table[region], step);
+    const struct history_op op = {at_ns,
+                                  at_ns,
+                                  at_ns,
+                                  .table = call == 'v',
+                                  .region = region,
+                                  .action = HISTORY_ACTION_REPLACES,
+                                  .outcome = call == 'e' ? HISTORY_INFO : HISTORY_OK};
+    if (user == '!')
+        *outcome_fault(outcome) = (struct outcome_fault){
+            .verb = VERB_PROCESS_KILL, .regions = 1u << region, .from_ns = at_ns};
+    else if (user != ' ')
+        user_log_add(&outcome->user_log, (enum user_kind)(strchr(letters, user) - letters), region,
+                     at_ns, at_ns);
+    if (call != ' ')
+        history_append(&outcome->history, &op, NULL);
+}
+
+static void each_drawing_is_told_as_it_was(void **state)
+{
+    (void)state;
+    struct scenario scenario cleanup(scenario_deinit);
+    struct buf text cleanup(buf_deinit) = {0};
+    scenario_init(&scenario);
+    assert_true(scenario_read(
+        &scenario, "",
+        bytes_literal("{name: a, workload: {exec: a}, service: {exec: a}, phases: [{for: 1s}]}"),
+        &text));
+    for (const struct drawing *at = drawings; at < drawings + array_len(drawings); at++) {
+        struct outcome outcome cleanup(outcome_deinit);
+        outcome_init(&outcome, &scenario);
+        for (size_t i = 0; i < 64; i++)
+            draw(&outcome, at, i % 2, i / 2);
+        measure_users(&outcome);
+        buf_reset(&text);
+        report_users(&outcome, &text);
+        if ((strstr(buf_text(&text), at->told + (*at->told == '!')) == NULL) != (*at->told == '!'))
+            fail_msg("%s: expected '%s', came: %s", at->users[0], at->told, buf_text(&text));
+    }
+}
+
+static void a_full_log_forgets_requests_but_not_states(void **state)
+{
+    (void)state;
+    struct user_log log cleanup(user_log_deinit) = {0}, recent cleanup(user_log_deinit) = {0};
+    user_log_add(&log, USER_UNHEALTHY, 1, 0, 0);
+    for (uint64_t i = 0; i < UINT64_C(2) * USER_ROWS_MAX; i++)
+        user_log_add(&log, USER_GOOD, 0, i * USER_BIN_NS / 2, i * USER_BIN_NS / 2);
+    assert_in_range(log.count, USER_ROWS_MAX / 2, USER_ROWS_MAX / 2 + 2);
+    assert_true(log.forgotten_ns > 0);
+    user_log_copy(&log, (USER_ROWS_MAX - 1) * USER_BIN_NS, &recent);
+    assert_int_equal(recent.forgotten_ns, 0);
+    assert_int_equal(recent.count, 2);
+    assert_int_equal(recent.rows[0].kind, USER_UNHEALTHY);
+    assert_int_equal(recent.rows[1].count, 2);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_drawing_is_told_as_it_was),
+        cmocka_unit_test(a_full_log_forgets_requests_but_not_states),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

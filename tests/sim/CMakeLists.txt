@@ -118,7 +118,7 @@ set(bugs_rules read-no-round read-own-term read-commit read-old-term nonce-reuse
 set(first_restore-skips 121)
 set(first_one-stamp 44)
 set(first_lease-skipped 8)
-set(first_token-twice 53)
+set(first_token-twice 293)
 set(first_get-torn 32)
 set(first_split-early 29)
 set(first_known-kept 2200)

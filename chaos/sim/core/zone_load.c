@@ -14,7 +14,7 @@
 
 enum { SEEDS_APART = 15, SEED_FIRST = 8 }; /* no seed of tests/sim is among them */
 enum { PROBE_TOKEN = 0xe0 };               /* no other client's token ends in this byte */
-enum { KEYS = 6, READ_UNITS = 40, BURST_MAX = 48 };
+enum { KEYS = 6, READ_UNITS = 40, BURST_MAX = 160 };
 
 struct prober {
     uint64_t generation; /* of the node, for the rest of these members */

@@ -273,6 +273,11 @@ static void timer_closed(uv_handle_t *handle)
     client_release(handle->data);
 }
 
+void client_set_connections_max(struct client *client, uint32_t connections_max)
+{
+    client->config.connections_max = connections_max;
+}
+
 void client_abort(struct client *client, const char *failure)
 {
     loop_task_cancel(&client->report);

@@ -38,6 +38,8 @@ struct http_answer {     /* borrowed for the callback */
 struct bytes http_answer_header(const struct http_answer *answer, const char *name);
 
 struct client *client_new(struct loop *loop, const struct client_config *config);
+/* Holds from the next request on. Connections beyond a lower limit stay until they end. */
+void client_set_connections_max(struct client *client, uint32_t connections_max);
 /* Closes all connections, and fails what is under way from within this call. `failure` is static.
  */
 void client_abort(struct client *client, const char *failure);

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Stopped zones and metadata on real processes. Most leases last an hour here, so that no result depends on speed."""
 
+import contextlib
 import json
 import re
 import subprocess
@@ -76,6 +77,21 @@ class Zones(Orders):
             put.result(DEADLINE)
         self.assertRegex(self.report(), rf"zone a of {USA} was stopped: [12] of 4 ranges of orders had no leader for "
                          rf"[\d.]+ s, and {len(stalled)} requests waited; batches left {len(stalled)} keys unprocessed")
+
+    def test_many_waiters_do_not_block_the_front_door(self):
+        self.command("zone", "stop", USA, "a")
+        stalled, count = self.stalled_keys(), 300
+
+        def put(key):
+            with contextlib.closing(Client(USA, self.db.port)) as client:
+                client.put("orders", pk=key)
+
+        with ThreadPoolExecutor(count) as pool:
+            puts = pool.map(put, stalled[:1] * count)
+            wait_until("all wait", lambda: self.waits() == count)
+            put(min(set(KEYS) - set(stalled)))
+            self.command("zone", "start", USA, "a")
+            self.assertEqual(len(list(puts)), count)
 
     def test_a_table_that_is_deleted_meanwhile_is_not_found(self):
         self.command("fault", "zone.stop", f"region={USA}", "zone=c")

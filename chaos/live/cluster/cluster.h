@@ -42,6 +42,10 @@ struct region_seat {
 };
 
 enum { STOP_EFFECT_MAX = 640 }; /* holds the longest name of a table and all figures */
+/* From the front door to a Region. Each request that waits for a lease keeps its connection, so
+ * more are allowed while a zone is stopped. Otherwise requests of other ranges would wait behind
+ * them. */
+enum { REGION_CONNECTIONS_MAX = 256, REGION_STALLED_CONNECTIONS_MAX = 3000 /* it accepts 4096 */ };
 
 /* One region as the harness sees it: a process, a port, two clients. */
 struct region_process {

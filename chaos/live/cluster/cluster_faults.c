@@ -111,6 +111,8 @@ void region_set_stopped(struct region_process *region, uint8_t stopped)
         if ((region->stopped ^ stopped) >> part & 1)
             region->stop_effects[part][0] = 0;
     region->stopped = stopped;
+    client_set_connections_max(region->door, stopped & ZONES_ALL ? REGION_STALLED_CONNECTIONS_MAX
+                                                                 : REGION_CONNECTIONS_MAX);
     outages_update(region);
 }
 

@@ -51,7 +51,7 @@ int region_hold_port(struct region_process *region, uint16_t port)
     address_make_dialled(&dial);
     address_print(&dial, region->dial);
     struct client_config client = {.address = region->dial,
-                                   .connections_max = 256,
+                                   .connections_max = REGION_CONNECTIONS_MAX,
                                    .waiting_max = 10000,
                                    .connect_ms_max = 2000,
                                    .answer_bytes_max = 32 * 1024 * 1024};

@@ -54,6 +54,7 @@ static void renew_region(struct region_process *region)
                                      .admin = region->admin};
     memcpy(renewed.dial, region->dial, sizeof(renewed.dial));
     *region = renewed;
+    client_set_connections_max(region->door, REGION_CONNECTIONS_MAX);
     list_init(&region->waits);
     list_init(&region->api.waits);
     list_init(&region->arrival.waits);

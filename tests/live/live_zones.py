@@ -51,8 +51,9 @@ class Orders(ClusterTest):
         self.assertIn(words, caught.exception.message)
 
     def report(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())  # for its page
         done = subprocess.run([TIDEMARK, "report", "--control", f"127.0.0.1:{self.cluster.control_port}"], text=True,
-                              capture_output=True, check=False, timeout=DEADLINE)
+                              capture_output=True, check=False, timeout=DEADLINE, cwd=folder)
         self.assertIn(done.returncode, (0, 3), done)  # 3: some figure is unknown
         return done.stdout
 

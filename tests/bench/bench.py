@@ -54,6 +54,7 @@ import door
 import growth
 import homes
 import metrics
+import moves
 import on_demand
 import peer_tls
 import reset
@@ -338,6 +339,9 @@ class Bench:
     def catchup(self) -> list[Verdict]:
         return catch_up.catch_up(self.options.beside, self.options.runs or RUNS)
 
+    def moves(self) -> list[Verdict]:
+        return moves.moves()
+
     def beside(self) -> list[Verdict]:
         return compare.beside(self.options.beside, self.options.runs or TURNS, self.options.seconds)
 
@@ -350,7 +354,7 @@ class Bench:
 
 COST_PARTS = ("cost", *cost.PARTS)
 PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "door", "homes", "demand", "reset",
-         "explore", "tables", "metrics", "capacity", "tls", "store", "store-hour", *COST_PARTS)
+         "explore", "tables", "metrics", "capacity", "tls", "store", "store-hour", "moves", *COST_PARTS)
 
 
 def read_options() -> argparse.Namespace:
@@ -390,7 +394,7 @@ def main() -> None:
     os.makedirs(WORK, exist_ok=True)
     tools = ["wrk", "taskset"] + (["h2load", "nginx", "npm"] if "single" in options.parts else [])
     tools += ["valgrind"] if {"door", "homes", "metrics", "explore"} & set(options.parts) else []
-    tools += ["nginx"] if {"cost", "cost-plain"} & set(options.parts) else []
+    tools += ["nginx"] if {"cost", "cost-plain", "cost-switch"} & set(options.parts) else []
     missing = [tool for tool in tools if not shutil.which(tool)]
     if missing or not os.access(f"{BUILD}/tidemark", os.X_OK):
         sys.exit(f"Missing: {', '.join(missing) or 'a release build'}. apt-get install wrk nghttp2-client "

@@ -220,6 +220,19 @@ class Costs:
                      *beside_other(figures, "GetItem", 1), *beside_other(figures, "PutItem, os", 0.92),
                      *beside_other(figures, "PutItem, fsync", 0.85)])
 
+    def switch(self) -> list[Verdict]:
+        """Both proxies stand before one nginx, which shares the core of the load."""
+        def run(servers: contextlib.ExitStack) -> Run:
+            service, _ = servers.enter_context(nginx(LOAD_CORE))
+            cluster = PinnedCluster([USA], "os")
+            cluster.options += ("--service", f"{USA}=http://127.0.0.1:{service}", "--switch", "0")
+            port = int(servers.enter_context(cluster).status()["service"]["url"].rpartition(":")[2])
+            return self.warm_costs({"switch": plain_case((port, cluster.process.pid), "get"),
+                                    "nginx": plain_case(servers.enter_context(nginx(upstream=service)), "get")})
+
+        figures = self.measure(f"us a request in a proxy, {CONNECTIONS} connections", run)
+        return show([ratio("switch / nginx", figures["switch"], figures["nginx"], -1.2)])
+
     def strong(self) -> list[Verdict]:
         return [verdict for goal in STRONG_GOALS for verdict in self.strong_with(*goal)]
 
@@ -287,7 +300,7 @@ class Costs:
 
 
 PARTS = {"cost-plain": Costs.plain, "cost-strong": Costs.strong, "cost-latency": Costs.latency,
-         "cost-idle": Costs.idle}
+         "cost-idle": Costs.idle, "cost-switch": Costs.switch}
 
 
 def cost(part: str, other_build: str | None, runs: int, seconds: int) -> list[Verdict]:

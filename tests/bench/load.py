@@ -168,16 +168,20 @@ def leader(cluster: Cluster) -> str:
 
 
 @contextlib.contextmanager
-def nginx() -> Iterator[tuple[int, int]]:
-    """nginx on the server's core, with a static answer of 200 bytes: its port and its process."""
+def nginx(core: str = SERVER_CORE, upstream: int | None = None) -> Iterator[tuple[int, int]]:
+    """nginx with a static answer of 200 bytes, or as a proxy before a port: its port and its process."""
+    pool = f"upstream pool {{ server 127.0.0.1:{upstream}; keepalive 64; keepalive_requests 100000000; }}"
+    proxy = 'proxy_pass http://pool; proxy_http_version 1.1; proxy_set_header Connection "";'
+    static = f"return 200 {'x' * 200};"
     port = free_ports(1)
     configuration = os.path.join(WORK, "nginx.conf")
     with open(configuration, "w", encoding="ascii") as file:
         file.write(f"""daemon off; master_process off; pid {WORK}/nginx.pid; error_log {WORK}/nginx.log;
             events {{ worker_connections 1024; }}
             http {{ access_log off; keepalive_requests 100000000; client_body_temp_path {WORK}/body;
-            server {{ listen 127.0.0.1:{port}; location / {{ return 200 "{'x' * 200}"; }} }} }}""")
-    with subprocess.Popen(pinned(SERVER_CORE, "nginx", "-p", WORK, "-c", configuration),
+            {pool if upstream else ""}
+            server {{ listen 127.0.0.1:{port}; location / {{ {proxy if upstream else static} }} }} }}""")
+    with subprocess.Popen(pinned(core, "nginx", "-p", WORK, "-c", configuration),
                           stderr=subprocess.DEVNULL) as server:
         try:
             wait_until("nginx serves", lambda: Client(USA, port).http("GET", "/")[0] == 200)

@@ -10,6 +10,7 @@ import { HomePanels } from "./homes.mjs";
 import { ClusterMap } from "./map.mjs";
 import { MissingPanel } from "./missing.mjs";
 import { TRAFFIC_SECONDS, TrafficChart, writesOf } from "./traffic.mjs";
+import { UsersPanel } from "./users.mjs";
 
 const POLL_MS = 1000;
 const POLL_HIDDEN_MS = 15000;
@@ -70,6 +71,7 @@ async function poll() {
     failures = 0;
     showEvents(events);
     homes.show(homeRules, performance.now());
+    users.show(status.service);
     show(viewOf(status, view), seconds);
     await showConflicts();
     await showRuns();
@@ -408,7 +410,8 @@ function makeRun(run) {
 const map = new ClusterMap($("map"));
 const homes = new HomePanels($);
 const missing = new MissingPanel($, () => ask("GET", "/v1/live-report?format=json", undefined, REPORT_PATIENCE_MS));
-const traffic = new TrafficChart($("traffic"), $("traffic-note"));
+const traffic = new TrafficChart($("traffic"), $("traffic-note"), "Write");
+const users = new UsersPanel($, act);
 
 function show(next, seconds) {
   const before = view;

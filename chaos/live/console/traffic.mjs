@@ -27,8 +27,9 @@ function bars(counts, peak, height) {
 }
 
 export class TrafficChart {
-  /** @param {Element} holder @param {Element} note */
-  constructor(holder, note) {
+  /** @param {Element} holder @param {Element} note @param {string} noun */
+  constructor(holder, note, noun) {
+    this.noun = noun;
     this.holder = holder;
     this.note = note;
     /** @type {Map<string, Record<string, Element>>} */
@@ -44,7 +45,7 @@ export class TrafficChart {
     shape(svg, "path", { class: "zero", d: `M0 0H${TRAFFIC_SECONDS}` });
     const [good, bad] = ["good", "bad"].map((kind) => shape(svg, "path", { class: kind }));
     this.holder.append(row);
-    this.strips.set(name, { rate, failed, svg, good, bad });
+    this.strips.set(name, { row, rate, failed, svg, good, bad });
   }
 
   /** @param {{name: string, writes: Writes[]}[]} regions */
@@ -59,8 +60,9 @@ export class TrafficChart {
       mark(strip.good, "d", bars(good, peak, -ABOVE));
       mark(strip.bad, "d", bars(bad, peak, BELOW));
       const [done, failed] = [good, bad].map((counts) => counts.reduce((sum, count) => sum + count, 0));
-      mark(strip.svg, "aria-label", `Writes to ${name} in the last minute: ${done} succeeded, ${failed} failed`);
+      mark(strip.svg, "aria-label", `${this.noun}s to ${name} in the last minute: ${done} succeeded, ${failed} failed`);
     }
-    say(this.note, peak ? `The last minute. Tallest bar: ${formatCount(peak)}/s.` : "No write in the last minute.");
+    say(this.note, peak ? `The last minute. Tallest bar: ${formatCount(peak)}/s.`
+      : `No ${this.noun.toLowerCase()} in the last minute.`);
   }
 }

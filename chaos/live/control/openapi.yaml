@@ -1346,6 +1346,15 @@ components:
         address: {type: string, description: Where the copy listens.}
         log: {type: [string, "null"], description: The file with its output. Null for a copy that the user runs.}
         failure: {type: [string, "null"], description: Why it is dead although it should run.}
+        seconds:
+          type: array
+          description: "Only in `/v1/console`: the last 60 whole seconds, the oldest first."
+          items:
+            type: object
+            required: [good, bad]
+            properties:
+              good: {type: integer, description: The good requests that ended in it.}
+              bad: {type: integer, description: The others.}
 
     Group:
       description: One partition of a strong table, as one member sees it.

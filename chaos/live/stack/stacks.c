@@ -9,7 +9,7 @@
 #include "chaos/workload/exec.h"
 #include "conflict/base/alloc.h"
 
-enum { STOP_GRACE_MS = 5000 };
+enum { STOP_GRACE_MS = 5000, CONSOLE_SECONDS = 60 };
 
 struct stack *stacks_find(const struct region_process *region)
 {
@@ -154,13 +154,38 @@ json_t *stack_describe(const struct stack *stack)
                      text_json_new(stack->log), "failure", stack->failure);
 }
 
-json_t *stacks_describe(struct stacks *stacks)
+/* The last whole seconds, the oldest first. */
+static json_t *list_seconds(const struct stack *stack)
+{
+    const struct user_log *log = &stack->stacks->log;
+    const uint64_t second_ns = 1000 * STACKS_MS_NS, now = uv_hrtime() / second_ns;
+    json_int_t counts[CONSOLE_SECONDS + 1][2] = {0};
+    for (uint32_t i = log->count; i > 0; i--) {
+        const struct user_row *row = &log->rows[i - 1];
+        uint64_t age = now - row->to_ns / second_ns;
+        if (age > CONSOLE_SECONDS)
+            break;
+        if (row->region == stack_index(stack) && user_is_request(row->kind))
+            counts[age][user_is_good(row->kind)] += row->count;
+    }
+    json_t *seconds = json_array();
+    for (int age = CONSOLE_SECONDS; age > 0; age--)
+        json_array_append_new(
+            seconds, json_pack("{s:I, s:I}", "good", counts[age][1], "bad", counts[age][0]));
+    return seconds;
+}
+
+json_t *stacks_describe(struct stacks *stacks, bool console)
 {
     if (stacks == NULL)
         return NULL;
     json_t *regions = json_array();
-    stacks_each(stack, stacks)
-        json_array_append_new(regions, stack_describe(stack));
+    stacks_each(stack, stacks) {
+        json_t *copy = stack_describe(stack);
+        if (console)
+            json_object_set_new(copy, "seconds", list_seconds(stack));
+        json_array_append_new(regions, copy);
+    }
     return json_pack("{s:s, s:s, s:o}", "url", stacks->url, "policy",
                      service_policy_name(stacks->settings->policy), "regions", regions);
 }

@@ -110,7 +110,10 @@ static int show(const struct invocation *invocation, json_t *answer)
         if (why != NULL)
             fprintf(stderr, "tidemark: the report is not complete: %s\n", why);
     }
-    return writes > 0 ? EXIT_DONE : EXIT_UNKNOWN;
+    const json_t *users = json_object_get(answer, "users");
+    return writes + json_get_integer(users, "good") + json_get_integer(users, "bad") > 0
+               ? EXIT_DONE
+               : EXIT_UNKNOWN;
 }
 
 int report_command(struct invocation *invocation)

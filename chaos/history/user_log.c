@@ -49,6 +49,7 @@ void user_log_add(struct user_log *log, enum user_kind kind, uint8_t region, uin
         if (row->kind != kind || row->region != region)
             continue;
         row->count++;
+        numbers_raise(&row->slowest_ns, to_ns - from_ns);
         numbers_lower(&row->from_ns, from_ns);
         numbers_raise(&row->last_ns, from_ns);
         numbers_raise(&row->to_ns, to_ns);
@@ -57,5 +58,5 @@ void user_log_add(struct user_log *log, enum user_kind kind, uint8_t region, uin
     if (log->count == USER_ROWS_MAX)
         forget_older_half(log);
     *array_add(log->rows, log->count, log->cap) =
-        (struct user_row){from_ns, from_ns, to_ns, 1, region, (uint8_t)kind};
+        (struct user_row){from_ns, from_ns, to_ns, to_ns - from_ns, 1, region, (uint8_t)kind};
 }

@@ -39,6 +39,7 @@ enum { USER_ROWS_MAX = 1 << 20 };
 struct user_row {
     uint64_t from_ns, last_ns; /* the start of its first and of its last request */
     uint64_t to_ns;            /* the end of the last. All three are equal in other rows. */
+    uint64_t slowest_ns;       /* the longest that one of them took */
     uint32_t count;
     uint8_t region, kind;
 };

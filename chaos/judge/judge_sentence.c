@@ -34,7 +34,8 @@ static void say_unknown(const struct outcome *outcome, enum scenario_metric metr
     double doubt = measure_doubt(outcome, metric);
     if (metric == METRIC_STALE_READS && doubt > 0)
         buf_append_text(to, "some reads cannot be judged");
-    else if (metric == METRIC_USER_OUTAGE || metric == METRIC_USER_ERROR_RATE)
+    else if (metric == METRIC_USER_OUTAGE || metric == METRIC_USER_ERROR_RATE ||
+             (metric == METRIC_FAILOVER && outcome_has_service(outcome)))
         buf_append_text(to, measure_user_doubt(outcome));
     else if (!measure_any_write(outcome) && outcome->tally.left_out == 0)
         buf_append_text(to, "no write was acknowledged to measure it by");

@@ -153,9 +153,9 @@ bool judge_say_bounds(const struct outcome *outcome, const struct scenario_expec
         return true;
     }
     buf_append_text(to, ": ");
-    if (expect->metric == METRIC_FAILOVER)
+    if (expect->metric == METRIC_FAILOVER && !outcome_has_service(outcome))
         judge_say_failover_doubt(outcome, to);
-    else if (expect->metric == METRIC_USER_OUTAGE)
+    else if (expect->metric == METRIC_FAILOVER || expect->metric == METRIC_USER_OUTAGE)
         buf_append_text(to, measure_user_doubt(outcome));
     else if (expect->metric == METRIC_BOTH_WROTE)
         buf_append_text(to, "not all writes could be judged");

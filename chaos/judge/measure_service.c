@@ -87,9 +87,11 @@ static bool is_untried(const struct outcome *outcome, const struct failover_opti
     return true;
 }
 
+/* A copy of the user's service that is dead or paused sends no request that could fail. So the
+ * front door cannot time its outages, and the switch does. */
 void measure_service(struct outcome *outcome)
 {
-    if (!measure_has_all_requests(outcome))
+    if (!measure_has_all_requests(outcome) || outcome_has_service(outcome))
         return;
     uint32_t phases = outcome->phase_count;
     struct rto_options rto = {
@@ -165,7 +167,8 @@ void measure_of_outages(const struct outcome *outcome, const struct scenario_exp
 void measure_of_failover(const struct outcome *outcome, const struct scenario_expect *expect,
                          struct measure_bounds *bounds)
 {
-    (void)expect;
+    if (outcome_has_service(outcome))
+        measure_of_user_outage(outcome, expect, bounds);
     if (outcome->failover.tries == 0)
         return;
     widen(bounds, outcome->failover.surely_ns, outcome->failover.slowest_ns);
@@ -247,7 +250,7 @@ void measure_of_catch_up(const struct outcome *outcome, const struct scenario_ex
                          struct measure_bounds *bounds)
 {
     const struct scenario_cluster *cluster = &outcome->scenario->cluster;
-    if (!measure_has_all_requests(outcome))
+    if (!measure_has_all_requests(outcome) || outcome_has_service(outcome))
         return;
     for (uint8_t i = 0; i < cluster->region_count; i = scenario_next_data(cluster, i))
         if (expect->region == SCENARIO_REGION_ALL || expect->region == i)

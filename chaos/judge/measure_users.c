@@ -26,7 +26,7 @@ static bool is_struck(const struct outcome *outcome, uint8_t region, uint64_t at
 static bool has_given_up(const struct outcome *outcome, const struct user_row *left)
 {
     const struct user_row *end = outcome->user_log.rows + outcome->user_log.count;
-    if (left->to_ns - left->from_ns >= QUICK_NS && is_struck(outcome, left->region, left->to_ns))
+    if (left->slowest_ns >= QUICK_NS && is_struck(outcome, left->region, left->to_ns))
         return true;
     for (const struct user_row *row = left; row < end && row->to_ns < left->to_ns + 2 * CALM_NS;
          row++)
@@ -47,7 +47,9 @@ static void count_rows(struct outcome *outcome)
         users->bad += user_is_bad(row->kind) ? row->count : 0;
         users->good += user_is_good(row->kind) ? row->count : 0;
         if (user_is_good(row->kind))
-            numbers_raise(&users->slowest_ns, row->to_ns - row->from_ns);
+            numbers_raise(&users->slowest_ns, row->slowest_ns);
+        if (row->kind == USER_WAITING)
+            numbers_raise(&users->waiting_ns, row->slowest_ns);
     }
 }
 
@@ -89,6 +91,27 @@ static void find_periods(const struct user_log *log, struct user_figures *users)
     }
 }
 
+static bool had_nowhere(const struct outcome *outcome, struct user_span span)
+{
+    const struct service_settings *service = &outcome->scenario->service;
+    unsigned sick = 0, off = 0;
+    uint64_t since_ns = span.from_ns;
+    user_log_each(row, &outcome->user_log) {
+        if (row->to_ns > span.to_ns)
+            break;
+        if ((service->regions & ~sick & ~off) != 0)
+            numbers_raise(&since_ns, row->to_ns);
+        else if (row->to_ns > since_ns + USER_BIN_NS) /* not between the steps of one change */
+            return true;
+        unsigned bit = 1u << row->region;
+        sick = row->kind == USER_UNHEALTHY ? sick | bit
+               : row->kind == USER_HEALTHY ? sick & ~bit
+                                           : sick;
+        off = row->kind == USER_OFF ? off | bit : row->kind == USER_ON ? off & ~bit : off;
+    }
+    return false;
+}
+
 static void explain(const struct outcome *outcome, struct user_period *period)
 {
     bool by_health = outcome->scenario->service.policy != SERVICE_MANUAL;
@@ -114,6 +137,7 @@ static void explain(const struct outcome *outcome, struct user_period *period)
                   (row->kind == USER_UP || row->kind == USER_HEALTHY ||
                    (user_is_good(row->kind) && row->last_ns > period->span.to_ns + QUICK_NS));
     }
+    period->nowhere = had_nowhere(outcome, period->span);
     period->moved = drained && !served && __builtin_popcountll(period->regions) == 1;
 }
 
@@ -202,14 +226,18 @@ void measure_users(struct outcome *outcome)
     measure_stacks(outcome);
 }
 
+/* Also the failover time of a service: the longest period of errors, or wait for an answer. */
 void measure_of_user_outage(const struct outcome *outcome, const struct scenario_expect *expect,
                             struct measure_bounds *bounds)
 {
-    (void)expect;
-    bool sure = measure_user_doubt(outcome) == NULL;
-    uint64_t ns = length_of(outcome->users.outage);
-    ns += ns == 0 && outcome->users.bad > 0; /* a refusal takes no time, but must not pass as 0 */
-    *bounds = (struct measure_bounds){sure || outcome->users.bad > 0, ns, sure ? ns : RTO_UNKNOWN};
+    const struct user_figures *users = &outcome->users;
+    bool sure = measure_user_doubt(outcome) == NULL, of_wait = expect->metric == METRIC_FAILOVER;
+    uint64_t ns = length_of(of_wait ? users->longest.span : users->outage);
+    ns += ns == 0 && users->bad > 0; /* a refusal takes no time, but must not pass as 0 */
+    numbers_raise(&ns, of_wait ? users->slowest_ns : 0);
+    numbers_raise(&ns, of_wait ? users->waiting_ns : 0);
+    *bounds = (struct measure_bounds){sure || users->bad > 0 || ns >= USER_PATIENCE_NS, ns,
+                                      sure ? ns : RTO_UNKNOWN};
 }
 
 bool measure_of_user_errors(const struct outcome *outcome, double *ret)

@@ -21,6 +21,7 @@ struct user_period {
     uint8_t reaction;
     uint64_t reaction_ns;
     bool moved;          /* the errors ended because all users had left that Region */
+    bool nowhere;        /* for a part of it, no Region was both healthy and on */
     bool stayed_healthy; /* all the time */
 };
 
@@ -42,7 +43,7 @@ struct user_green {
 struct user_figures {
     uint64_t counts[USER_KIND_COUNT];
     uint64_t good, bad;
-    uint64_t slowest_ns; /* of the good requests, within USER_BIN_NS */
+    uint64_t slowest_ns, waiting_ns; /* the longest of the good requests, and of those that wait */
     struct user_span outage;
     enum user_doubt doubt;
     uint32_t period_count;

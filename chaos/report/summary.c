@@ -303,6 +303,8 @@ static void say_stale(const struct outcome *outcome, struct buf *to)
 static void summary_service(const struct outcome *outcome, struct buf *to)
 {
     struct requests requests = count_requests(outcome);
+    if (requests.count > 0 && outcome_has_service(outcome))
+        buf_append_text(to, "At DynamoDB, ");
     if (requests.count > 0)
         say_requests(&requests, outcome->tally.unprocessed, to);
     if (requests.count > 0 && requests.bad == 0 && outcome->tally.promised == 0 &&

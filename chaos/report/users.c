@@ -36,6 +36,8 @@ static void say_cause(const struct outcome *outcome, const struct user_period *p
         facts_regions(outcome, period->regions, to);
         buf_append_text(to, ". ");
     }
+    if (period->nowhere)
+        buf_append_text(to, "For a time, no Region was both healthy and switched on. ");
     if (period->reaction == USER_GOOD && period->stayed_healthy)
         buf_printf(to, "The switch took %s for healthy all that time. ", region);
     else if (period->reaction == USER_GOOD && outcome->scenario->service.policy == SERVICE_MANUAL)
@@ -76,8 +78,7 @@ static void say_requests(const struct user_figures *users, struct buf *to)
         buf_printf(to, "%s of their %s got a 5xx or no answer. ", text_count(users->bad).text,
                    text_counted(users->good + users->bad, "request").text);
     if (users->slowest_ns >= USER_PATIENCE_NS)
-        buf_printf(to, "The slowest good answer took about %s. ",
-                   time_text(0, users->slowest_ns).text);
+        buf_printf(to, "The slowest good answer took %s. ", time_text(0, users->slowest_ns).text);
     for (enum user_kind kind = 0; kind < USER_KIND_COUNT; kind++)
         if (remarks[kind] != NULL && users->counts[kind] > 0)
             buf_printf(to, "%s: %s. ", remarks[kind],
@@ -151,8 +152,12 @@ static void say_copy(const struct outcome *outcome, uint8_t region, struct buf *
                    "The health check of %s stayed green for %s while %u %% of its requests to "
                    "DynamoDB failed. ",
                    name, time_text(green->span.from_ns, green->span.to_ns).text, (unsigned)percent);
-    if (outcome->users.crashed >> region & 1)
-        buf_printf(to, "The service in %s ended by itself, or did not start. ", name);
+    const struct user_row *crash = NULL;
+    user_log_each(row, &outcome->user_log)
+        crash = row->kind == USER_CRASHED && row->region == region ? row : crash;
+    if (crash != NULL)
+        buf_printf(to, "The service in %s ended by itself or failed to start, last at %s. ", name,
+                   summary_moment(outcome, crash->to_ns).text);
 }
 
 static void end_line(struct buf *to)

@@ -28,6 +28,7 @@
 #define KNOWN_AGES ONLY(REGISTERS, REGISTERS, "the age of a read is known only " IN_REGISTERS)
 #define HOMES .of_homes = true
 #define SERVICE .of_service = true
+#define NO_SERVICE EVERY_RUN, .without_service = true
 
 enum { BY_REGION = 1, TIMING = 2 };
 enum { FORM_run, FORM_keyed, FORM_bounds, FORM_live };
@@ -36,7 +37,7 @@ static const struct row {
     struct metric_info info;
     uint32_t eventual, strong; /* sets of built-in workloads */
     const char *why;           /* the workload is in none of those */
-    bool of_homes, of_service;
+    bool of_homes, of_service, without_service;
 } rows[] = {
 #define PAGE(...) .page = {__VA_ARGS__}
 #define METRIC(enumerator, key, in, flags, form, function, runs, ...)                              \
@@ -76,6 +77,8 @@ const char *scenario_never_measured(const struct scenario *scenario, enum scenar
         return scenario->homes == NULL ? "no item has a home Region: add the key `homes`" : NULL;
     }
     const struct row *row = &rows[metric];
+    if (row->without_service && scenario->service.regions != 0)
+        return "a dead copy of the service sends no request to time: use failover or user_outage";
     if (row->of_service)
         return scenario->service.regions == 0 ? SERVICE_ABSENT : NULL;
     uint32_t kind = 1u << scenario->workload.kind;

@@ -27,11 +27,11 @@
     METRIC(RPO_BYTES, "rpo_bytes", BYTES, 0, keyed, rpo, EVERY_RUN,                                \
            "The size of the lost writes' items",                                                   \
            PAGE(5, "RPO in bytes", "the size of the lost writes"))                                 \
-    METRIC(RTO, "rto", TIME, BY_REGION | TIMING, bounds, outages, EVERY_RUN,                       \
+    METRIC(RTO, "rto", TIME, BY_REGION | TIMING, bounds, outages, NO_SERVICE,                      \
            "The recovery time: from the fault until the Region serves normally")                   \
-    METRIC(FIRST_SUCCESS, "first_success", TIME, BY_REGION | TIMING, bounds, outages, EVERY_RUN,   \
+    METRIC(FIRST_SUCCESS, "first_success", TIME, BY_REGION | TIMING, bounds, outages, NO_SERVICE,  \
            "The time from the fault to the Region's first good answer")                            \
-    METRIC(UNAVAILABLE, "unavailable", TIME, BY_REGION | TIMING, bounds, outages, EVERY_RUN,       \
+    METRIC(UNAVAILABLE, "unavailable", TIME, BY_REGION | TIMING, bounds, outages, NO_SERVICE,      \
            "The total time in which less than half of the Region's requests succeeded")            \
     METRIC(LINEARIZABLE, "linearizable", BOOL, 0, run, linearizable,                               \
            ONLY(CHECKED, CHECKED, "no checker judges the order of such operations"),               \
@@ -57,7 +57,7 @@
            PAGE(17, "Convergence",                                                                 \
                 "from the end of the faults until all Regions are equal, including any time in "   \
                 "which writes went on"))                                                           \
-    METRIC(CATCH_UP, "catch_up", TIME, BY_REGION | TIMING, bounds, catch_up, EVERY_RUN,            \
+    METRIC(CATCH_UP, "catch_up", TIME, BY_REGION | TIMING, bounds, catch_up, NO_SERVICE,           \
            "The time from the end of the Region's last fault to its first good answer")            \
     METRIC(LEDGER_COMPLETE, "ledger_complete", BOOL, 0, run, ledger_complete,                      \
            ONLY(REGISTERS, 0, "ledgers are of eventual tables, and judged " IN_REGISTERS),         \
@@ -101,7 +101,7 @@
     METRIC(FAILOVER, "failover", TIME, TIMING, bounds, failover, EVERY_RUN,                        \
            "The failover time: the longest wait from a bad request to a good write anywhere",      \
            PAGE(6, "Failover time", "the longest wait for a successful write, in any Region"))     \
-    METRIC(ITEM_FAILOVER, "item_failover", TIME, TIMING, bounds, item_failover, EVERY_RUN,         \
+    METRIC(ITEM_FAILOVER, "item_failover", TIME, TIMING, bounds, item_failover, NO_SERVICE,        \
            "The failover time of the items whose last write was in the failed Region",             \
            PAGE(7, "Failover time of an item",                                                     \
                 "the longest wait to write an item of a failed Region again"))                     \

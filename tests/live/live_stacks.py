@@ -96,6 +96,9 @@ class Fate(unittest.TestCase):
         self.assertIn("| last words", self.cluster.log_tail())
         self.assertNotIn("\x1b", self.cluster.log_tail())
         self.assertIn("The service in us-east-1 ended by itself", self.cluster.told())
+        self.cluster.act(USA, "service-restart")
+        self.users_go_to(USA)
+        self.assertEqual(self.cluster.command("report", "--json")["summary"][0], "No fault was injected.")
 
     def test_no_route_takes_a_command_or_an_address(self):
         for verb in "service-kill", "service-restart", "route-on", "route-off":

@@ -118,7 +118,7 @@ class Switch(unittest.TestCase):
         self.assertIsNone(self.cluster.report()["figures"]["user_outage"])
         self.user.http("GET", "/go")
         self.read(connection)
-        self.assertIn("The slowest good answer took about", self.cluster.told())
+        self.assertIn("The slowest good answer took", self.cluster.told())
 
 
 if __name__ == "__main__":

@@ -41,6 +41,10 @@ static const struct drawing {
     {"not seen to end", {"g!5g5g"}, {0}},
     {"not known: no user sent a request during a fault", {"gg!"}, {0}},
     {"still waiting", {"ggw"}, {0}},
+    {"Failover 1.0 s.", {"55ggg555g"}, {"wwwwwwwww"}},
+    {"Failover at least 1.5 s.", {"g!xxxx"}, {"w"}},
+    {"no Region was both healthy and switched on", {"xUxx", "-"}, {0}},
+    {"!no Region was", {"xUxx", "-+"}, {0}},
     {"Users had no errors", {"ggl"}, {0}},
     {"1 of their 4", {"gglg"}, {0}},
 
@@ -92,15 +96,18 @@ static void each_drawing_is_told_as_it_was(void **state)
     scenario_init(&scenario);
     assert_true(scenario_read(
         &scenario, "",
-        bytes_literal("{name: a, workload: {exec: a}, service: {exec: a}, phases: [{for: 1s}]}"),
+        bytes_literal("{name: a, cluster: {regions: [us-east-1, eu-west-1]}, "
+                      "workload: {exec: a}, service: {exec: a}, phases: [{for: 1s}]}"),
         &text));
     for (const struct drawing *at = drawings; at < drawings + array_len(drawings); at++) {
         struct outcome outcome cleanup(outcome_deinit);
         outcome_init(&outcome, &scenario);
         for (size_t i = 0; i < 64; i++)
             draw(&outcome, at, i % 2, i / 2);
+        measure_service(&outcome);
         measure_users(&outcome);
         buf_reset(&text);
+        report_headline(&outcome, &text);
         report_users(&outcome, &text);
         if ((strstr(buf_text(&text), at->told + (*at->told == '!')) == NULL) != (*at->told == '!'))
             fail_msg("%s: expected '%s', came: %s", at->users[0], at->told, buf_text(&text));

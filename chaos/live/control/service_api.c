@@ -48,7 +48,8 @@ void service_api_restart(struct control_request *request)
         control_refuse(request, 409, "the fault service.kill holds in %s: end that fault first",
                        region->name);
     } else {
-        stack->killed = true; /* so that the report has the restart as a fault */
+        stack->killed |=
+            stack->state != COPY_DEAD; /* so that the report has the restart as a fault */
         control_note(request, "service", region, "The service in %s is restarted.", region->name);
         stack_restart(stack);
         request->region_wait.done = on_settled;

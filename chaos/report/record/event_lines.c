@@ -184,6 +184,7 @@ static const struct line_field user_fields[] = {
     {LINE_OF(user_row, kind), .type = LINE_NAME, .names = user_kinds, .required = true},
     {LINE_OF(user_row, region), .type = LINE_REGION, .required = true},
     {LINE_OF(user_row, count), .type = LINE_U32, .none = 1},
+    {LINE_OF(user_row, slowest_ns), .type = LINE_U64},
     {LINE_OF(user_row, from_ns), .type = LINE_MOMENT, .required = true},
     {LINE_OF(user_row, last_ns), .type = LINE_MOMENT, .required = true},
     {LINE_OF(user_row, to_ns), .type = LINE_MOMENT, .required = true},

@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "chaos/aws/all/all.h"
 #include "chaos/base/os/identity.h"
 #include "chaos/base/os/paths.h"
 #include "chaos/base/os/process.h"
@@ -124,9 +125,8 @@ static bool open_data(struct up *up, struct buf *error)
             return text_fail(error, "--with-parent: no process can be started: %s",
                              strerror(errno));
     }
-    if (!lock_data(up, error) || !baseline_files_recover(up->data, error))
-        return false;
-    return make_data(up, up->config->regions, up->config->region_count, error) &&
+    return lock_data(up, error) && baseline_files_recover(up->data, error) &&
+           make_data(up, up->config->regions, up->config->region_count, error) &&
            make_data(up, up->config->witnesses, up->config->witness_count, error);
 }
 
@@ -323,9 +323,8 @@ static void on_changed(void *context, struct region_process *region, const char 
         stop(up);
         return;
     }
-    for (uint32_t i = 0; i < up->cluster.region_count; i++)
-        if (up->cluster.regions[i].state != REGION_RUNNING &&
-            !region_is_forgotten(&up->cluster.regions[i]))
+    cluster_each(other, &up->cluster)
+        if (other->state != REGION_RUNNING && !region_is_forgotten(other))
             return;
     if (up->plans->count == 0)
         finish_start(up);
@@ -431,7 +430,8 @@ static bool start(struct up *up, struct buf *error)
     up->explore = explore_api_open(up->control, up->door);
     baseline_open(&up->cluster, &(struct baseline_events){on_reset_began, on_restored,
                                                           on_reset_ended, on_reset_broken, up});
-    return open_service(up, error) && cluster_start(&up->cluster, error);
+    return aws_open(&up->cluster, up->door, aws_services, error) && open_service(up, error) &&
+           cluster_start(&up->cluster, error);
 }
 
 static void serve(struct up *up, struct buf *error)
@@ -457,6 +457,7 @@ static void serve(struct up *up, struct buf *error)
     if (up->recorder != NULL)
         recorder_close(up->recorder);
     baseline_close(&up->cluster);
+    aws_close(&up->cluster);
     if (up->door != NULL)
         door_close(up->door);
     cluster_deinit(&up->cluster);

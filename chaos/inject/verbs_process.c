@@ -85,6 +85,7 @@ static void wipe(struct fault *fault, struct fault_target *target)
     else
         fault_note(fault, "%d files of %s removed", removed, target->region->name);
     fault->seen = removed > 0;
+    region_notify(target->region, NOTICE_WIPED);
     if (removed > 0)
         fault_target_note_loss(target, OUTCOME_LOSS_WIPED, true);
     target->damaged = target->kept = false; /* there is nothing any more to be damaged */

@@ -401,6 +401,17 @@ static void say_load(const struct outcome *outcome, struct buf *to)
         buf_printf(to, ", writes in %u of %u Regions", writers, all);
 }
 
+/* A verdict has no full stop at its end. */
+static void say_aws(const struct outcome *outcome, struct buf *to)
+{
+    for (uint32_t i = 0; i < outcome->event_count; i++) {
+        if (strcmp(outcome->events[i].kind, OUTCOME_AWS_TROUBLE) != 0)
+            continue;
+        buf_printf(to, ". %s", outcome->events[i].text);
+        to->len -= to->at[to->len - 1] == '.';
+    }
+}
+
 const char *judge_exit_text(enum outcome_exit exit)
 {
     static const char *const words[] = {[OUTCOME_PASS] = "pass",
@@ -433,5 +444,6 @@ const char *judge_sentence(struct outcome *outcome)
     judge_say_direct(outcome, &all);
     say_load(outcome, &all);
     judge_say_served(outcome, &all);
+    say_aws(outcome, &all);
     return bytes_copy_text(&outcome->arena, buf_view(&all));
 }

@@ -64,6 +64,12 @@ struct outcome_event {
 #define OUTCOME_FENCED "fenced"         /* the old owner was asked, and did not answer */
 #define OUTCOME_TWO_OWNERS "two-owners" /* it answered */
 
+/* Kinds of events of chaos/aws: one of the timeline, a sentence of the summary, and a sentence that
+ * the verdict has too. */
+#define OUTCOME_AWS "aws"
+#define OUTCOME_AWS_SUMMARY "aws-summary"
+#define OUTCOME_AWS_TROUBLE "aws-trouble"
+
 /* Why a Region has less than it had. */
 enum outcome_loss_why {
     OUTCOME_LOSS_WIPED,     /* disk.wipe */

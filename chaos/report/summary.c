@@ -323,6 +323,12 @@ static void summary_service(const struct outcome *outcome, struct buf *to)
     say_recovery(outcome, to);
     say_repeated(outcome, to);
     say_stale(outcome, to);
+    for (uint32_t i = 0; i < outcome->event_count; i++) {
+        const struct outcome_event *event = &outcome->events[i];
+        if (strcmp(event->kind, OUTCOME_AWS_SUMMARY) == 0 ||
+            strcmp(event->kind, OUTCOME_AWS_TROUBLE) == 0)
+            buf_printf(to, "%s ", event->text);
+    }
 }
 
 void report_sentence(const struct outcome *outcome, enum report_topic topic, struct buf *to)

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "chaos/aws/all/all.h"
 #include "chaos/base/os/paths.h"
 #include "chaos/base/os/process.h"
 #include "chaos/base/os/terminal.h"
@@ -189,7 +190,7 @@ static bool open_cluster(struct run *run, struct buf *error)
         return false;
     run->control->door_port = address.port;
     address_print(&run->control->address, run->control_address);
-    return service_open(run, error);
+    return aws_open(&run->cluster, run->door, aws_services, error) && service_open(run, error);
 }
 
 static uint64_t leaders(void *context)
@@ -278,6 +279,7 @@ static void close_all(struct run *run)
     inject_free(run->inject);
     load_free(run->table_load);
     stacks_close(run->cluster.stacks);
+    aws_close(&run->cluster);
     if (run->workload != NULL)
         workload_free(run->workload);
     timeline_deinit(run);

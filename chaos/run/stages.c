@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "chaos/aws/host.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/tables/load.h"
 #include "conflict/base/check.h"
@@ -281,6 +282,7 @@ void stage_enter(struct run *run, enum run_stage stage)
         workload_prepare(run->workload, PREPARE_NS, on_prepared, run);
         return;
     case STAGE_PHASES:
+        aws_record(&run->cluster, &run->outcome);
         begin_phases(run);
         return;
     case STAGE_DRAIN:
@@ -400,6 +402,8 @@ static void tick_settle(struct run *run)
         run->outcome.converged_ns = 0; /* they may have been equal for a while before */
     if (!there)
         run_note(run, "the Regions did not become equal within a minute");
+    aws_record(&run->cluster, NULL);
+    aws_report(&run->cluster, &run->outcome, now_ns);
     stage_enter(run, STAGE_LOOK);
 }
 

@@ -10,6 +10,9 @@
 
 enum { CALLER_PATIENCE_MS = 30000 }; /* for one answer, and for the repetitions of one request */
 
+/* The operation that makes a resource of chaos/aws from {Type, LogicalId, Properties}. */
+#define CALLER_RESOURCE "TidemarkCreateResource"
+
 struct caller;
 
 struct caller_addresses { /* HOST:PORT; copied */

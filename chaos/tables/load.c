@@ -16,7 +16,7 @@ static void survey(struct load_job *job);
 
 /* ---- Jobs ---- */
 
-static void finish(struct table_load *load, const char *error)
+void load_finish(struct table_load *load, const char *error)
 {
     load->over = true;
     caller_cancel(load->caller);
@@ -43,8 +43,10 @@ static void begin_jobs(struct table_load *load)
     load->beginning = true;
     while (!load->over) {
         if (load->ended == count && load->building) {
-            finish(load, NULL);
-        } else if (load->ended == count) {
+            load_make_resources(load);
+            break;
+        }
+        if (load->ended == count) {
             load->building = true;
             load->begun = load->ended = 0;
         } else if (load->begun < count && load->begun - load->ended < JOBS_AT_ONCE) {
@@ -67,7 +69,7 @@ void job_fail(struct load_job *job, const char *reason)
 {
     struct buf text cleanup(buf_deinit) = {0};
     buf_printf(&text, "%s: %s: %s", job->plan->origin, job->plan->name, reason);
-    finish(job->load, buf_text(&text));
+    load_finish(job->load, buf_text(&text));
 }
 
 bool job_heard(struct load_job *job, const struct caller_reply *reply)
@@ -137,8 +139,7 @@ static bool is_forgotten(const struct table_load *load, uint16_t region)
     return json_get_flag(find_region(load, region), "forgotten");
 }
 
-/* Why the Region cannot take part now, or NULL. */
-static const char *find_obstacle(const struct table_load *load, uint16_t region, bool as_witness)
+const char *load_find_obstacle(const struct table_load *load, uint16_t region, bool as_witness)
 {
     const json_t *process = find_region(load, region);
     struct bytes state = json_text(json_object_get(process, "state"));
@@ -215,7 +216,7 @@ static bool check_regions(struct load_job *job)
     for (uint32_t i = 0; i < plan->replica_count + (plan->witness != REGION_ID_NONE); i++) {
         bool witness = i == plan->replica_count;
         uint16_t region = witness ? plan->witness : plan->replicas[i].region;
-        const char *obstacle = find_obstacle(job->load, region, witness);
+        const char *obstacle = load_find_obstacle(job->load, region, witness);
         char reason[128];
         if (obstacle == NULL)
             continue;
@@ -317,7 +318,7 @@ static void on_surveyed(void *context, const struct caller_reply *reply)
 static void survey(struct load_job *job)
 {
     uint32_t count = job->plan->replica_count;
-    while (job->replica < count && find_obstacle(job->load, job_region(job), false) != NULL)
+    while (job->replica < count && load_find_obstacle(job->load, job_region(job), false) != NULL)
         job->replica++;
     if (job->replica < count)
         job_ask(job, "DescribeTable", on_surveyed);
@@ -330,7 +331,7 @@ static void on_regions(void *context, const struct caller_reply *reply)
     struct table_load *load = context;
     load->regions = json_incref(reply->json);
     if (reply->failure != NULL)
-        finish(load, reply->failure);
+        load_finish(load, reply->failure);
     else
         begin_jobs(load);
 }

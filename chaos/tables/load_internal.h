@@ -29,15 +29,22 @@ struct table_load {
     struct loop *loop;
     struct caller *caller;
     struct table_plans *plans;
-    struct load_job *jobs; /* one for each plan */
-    uint32_t begun, ended; /* jobs, in the present phase */
-    bool building;         /* the second phase */
-    bool beginning;        /* begin_jobs is running */
-    bool over;             /* `done` has come */
-    json_t *regions;       /* GET /v1/regions */
+    struct load_job *jobs;          /* one for each plan */
+    uint32_t begun, ended;          /* jobs, in the present phase */
+    bool building;                  /* the second phase */
+    bool beginning;                 /* begin_jobs is running */
+    bool over;                      /* `done` has come */
+    json_t *regions;                /* GET /v1/regions */
+    struct resource_plan *resource; /* that is being made */
     void (*done)(void *context, const char *error);
     void *context;
 };
+
+void load_finish(struct table_load *load, const char *error);
+/* Why the Region cannot take part now, or NULL. */
+const char *load_find_obstacle(const struct table_load *load, uint16_t region, bool as_witness);
+/* After the last job. Finishes the load. */
+void load_make_resources(struct table_load *load);
 
 static inline uint16_t job_region(const struct load_job *job)
 {

@@ -55,10 +55,27 @@ struct table_plan {
     struct table_plan *next;
 };
 
+enum { RESOURCE_PLANS_MAX = 2000 };
+/* In a text of a resource, it stands on both sides of a name such as "Orders.StreamArn". */
+#define PLAN_REFERENCE "\037"
+
+/* A template's resource of another service, or a table that such a resource may refer to. */
+struct resource_plan {
+    const char *logical_id, *file;
+    uint32_t line;
+    uint16_t region;
+    bool is_table;
+    bool ended;      /* the load has made it, or has left it out */
+    json_t *request; /* of CALLER_RESOURCE, or of DescribeTable */
+    json_t *values;  /* of the names that are known so far; one template shares them */
+};
+
 struct table_plans {
     struct arena arena; /* owns the plans and all that they point to */
     struct table_plan *first, *last;
     uint32_t count;
+    struct resource_plan *resources;
+    uint32_t resource_count, resource_cap, resource_steps;
     uint16_t region;         /* of a table whose file names none */
     json_t *parameters;      /* values for templates, by name */
     json_t *used_parameters; /* those of the names that a template knows */

@@ -14,7 +14,6 @@
 
 #define TARGET_PREFIX CLOUDWATCH_SERVICE "."
 #define PATH_PREFIX "/service/" CLOUDWATCH_SERVICE "/operation/"
-#define XML_NAMESPACE "xmlns=\"http://monitoring.amazonaws.com/doc/" CLOUDWATCH_VERSION "/\""
 
 static const struct operation {
     const char *name;
@@ -103,23 +102,6 @@ static json_t *describe_error(const struct cloudwatch_call *call, enum wire_prot
                      "message", call->message);
 }
 
-/* `operation` is NULL for an error. */
-static void write_xml(const char *operation, const json_t *tree, const char *request_id,
-                      struct buf *to)
-{
-    if (!operation) {
-        buf_append_text(to, "<ErrorResponse " XML_NAMESPACE ">");
-        xml_write("Error", tree, to);
-        buf_printf(to, "<RequestId>%s</RequestId></ErrorResponse>", request_id);
-        return;
-    }
-    json_t *result cleanup(json_release) = json_sprintf("%sResult", operation);
-    buf_printf(to, "<%sResponse " XML_NAMESPACE ">", operation);
-    xml_write(json_string_value(result), tree, to);
-    buf_printf(to, "<ResponseMetadata><RequestId>%s</RequestId></ResponseMetadata></%sResponse>",
-               request_id, operation);
-}
-
 /* Only a rule is a resource of its own. */
 static void authorize(struct cloudwatch_call *call, struct op *op,
                       const struct operation *operation, uint64_t wall_ms)
@@ -198,7 +180,8 @@ struct cloudwatch_answer cloudwatch_serve(const struct region *core,
         answer.query_error = protocol == WIRE_QUERY ? NULL : errors[call.error].header;
     }
     if (protocol == WIRE_QUERY)
-        write_xml(operation && !failed ? operation->name : NULL, tree, request_id, body);
+        xml_write_answer(CLOUDWATCH_XML_NAMESPACE, operation && !failed ? operation->name : NULL,
+                         tree, request_id, body);
     else if (protocol == WIRE_CBOR)
         cbor_write(tree, body);
     else

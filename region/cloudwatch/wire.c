@@ -150,6 +150,8 @@ static void write_element(const char *name, const json_t *tree, bool is_time, st
             write_element("member", json_array_get(tree, i), is_time, to);
     } else if (json_is_string(tree)) {
         write_text(json_text(tree), to);
+    } else if (json_is_boolean(tree)) {
+        buf_append_text(to, json_is_true(tree) ? "true" : "false");
     } else if (is_time) {
         calendar_write(to, (uint64_t)json_integer_value(tree) * 1000);
         to->len -= strlen(".000");
@@ -163,4 +165,19 @@ static void write_element(const char *name, const json_t *tree, bool is_time, st
 void xml_write(const char *name, const json_t *tree, struct buf *to)
 {
     write_element(name, tree, false, to);
+}
+
+void xml_write_answer(const char *space, const char *operation, const json_t *tree,
+                      const char *request_id, struct buf *to)
+{
+    buf_printf(to, "<%sResponse xmlns=\"%s\">", operation ? operation : "Error", space);
+    if (!operation) {
+        xml_write("Error", tree, to);
+        buf_printf(to, "<RequestId>%s</RequestId></ErrorResponse>", request_id);
+        return;
+    }
+    json_t *result cleanup(json_release) = json_sprintf("%sResult", operation);
+    xml_write(json_string_value(result), tree, to);
+    buf_printf(to, "<ResponseMetadata><RequestId>%s</RequestId></ResponseMetadata></%sResponse>",
+               request_id, operation);
 }

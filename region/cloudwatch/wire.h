@@ -12,6 +12,7 @@
 
 #define CLOUDWATCH_SERVICE "GraniteServiceVersion20100801"
 #define CLOUDWATCH_VERSION "2010-08-01"
+#define CLOUDWATCH_XML_NAMESPACE "http://monitoring.amazonaws.com/doc/" CLOUDWATCH_VERSION "/"
 
 enum wire_protocol {
     WIRE_QUERY, /* a form, answered in XML */
@@ -28,7 +29,7 @@ enum {
 /* In an answer, the integers of a member with this name are seconds since 1970. */
 static inline bool wire_is_time(const char *name)
 {
-    return strcmp(name, "Timestamp") == 0 || strcmp(name, "Timestamps") == 0;
+    return strstr(name, "Timestamp") != NULL;
 }
 
 /* `A.member.1.B=x` becomes {"A": [{"B": "x"}]}. NULL: the form is malformed, is not UTF-8, names
@@ -36,5 +37,8 @@ static inline bool wire_is_time(const char *name)
 json_t *form_read(struct bytes body);
 /* Appends <name>tree</name>. */
 void xml_write(const char *name, const json_t *tree, struct buf *to);
+/* Appends a whole answer. `operation` is NULL for an error. */
+void xml_write_answer(const char *space, const char *operation, const json_t *tree,
+                      const char *request_id, struct buf *to);
 
 #endif

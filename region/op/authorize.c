@@ -7,6 +7,7 @@
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
 #include "region/op/op_scaling.h"
+#include "region/table/description.h"
 #include "region/table/policies.h"
 
 enum { RESOURCE_SHOWN_BYTES_MAX = 1024 };
@@ -69,16 +70,14 @@ static enum policy_verdict decide(const struct authorizer *authorizer,
     return policy_decide(&request, of_resource, &caller->steps);
 }
 
-/* A role acts in a session, which messages name. */
-static void write_caller(struct buf *to, const struct op *op)
+void op_caller_arn_write(struct buf *to, const struct op_caller *caller, uint16_t region)
 {
-    const struct op_caller *caller = op->caller;
     if (!caller->principal->is_role) {
-        principal_arn_write(to, caller->principal, op->region);
+        principal_arn_write(to, caller->principal, region);
         return;
     }
     buf_printf(to, "arn:%s:sts::" IAM_ACCOUNT_ID ":assumed-role/",
-               region_id_partition(op->region)->name);
+               region_id_partition(region)->name);
     buf_append_bytes(to, caller->principal->name);
     buf_append_u8(to, '/');
     buf_append_bytes(to, caller->session);
@@ -88,7 +87,7 @@ static bool refuse(struct op *op, const struct permission *need, enum policy_ver
 {
     struct buf text cleanup(buf_deinit) = {0};
     buf_append_text(&text, "User: ");
-    write_caller(&text, op);
+    op_caller_arn_write(&text, op->caller, op->region);
     buf_append_text(&text, " is not authorized to perform: ");
     buf_append_bytes(&text, need->action);
     if (!bytes_is(need->resource, "*")) {

@@ -12,7 +12,8 @@
 
 #include "region/iam/policy.h"
 #include "region/op/op.h"
-#include "region/table/description.h"
+
+struct description;
 
 /* One action on one resource. */
 struct permission {
@@ -33,6 +34,9 @@ struct op_caller {
     uint32_t need_count, need_cap;
     uint64_t steps; /* of policy_decide, so far */
 };
+
+/* The ARN of a role names its session. */
+void op_caller_arn_write(struct buf *to, const struct op_caller *caller, uint16_t region);
 
 /* The table of that name, or the one that has that stream if stream_ms is not 0. NULL: none. */
 typedef const struct description *authorize_find(void *context, struct bytes table,

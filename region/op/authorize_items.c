@@ -16,6 +16,7 @@
 #include "region/op/statement.h"
 #include "region/op/transact.h"
 #include "region/table/arn.h"
+#include "region/table/description.h"
 
 /* What one permission covers. */
 struct item_access {

@@ -69,7 +69,7 @@ class Door(ClusterTest):
         self.refused("AccessDeniedException", "", self.door.call, "BatchWriteItem", RequestItems=both)
 
     def test_other_services_are_told_what_to_change(self):
-        for service, call in (("s3", "list_buckets"), ("sts", "get_caller_identity"), ("sqs", "list_queues"),
+        for service, call in (("s3", "list_buckets"), ("sns", "list_topics"), ("sqs", "list_queues"),
                               ("kinesis", "list_streams"), ("lambda", "list_functions")):
             client = boto3.client(service, USA, endpoint_url=self.cluster.endpoint(), aws_access_key_id="any",
                                   aws_secret_access_key="any", config=Config(proxies={}))

@@ -112,6 +112,8 @@ static void freeze(struct baseline *baseline)
     cluster_each(region, cluster)
         if (region->process != NULL)
             process_pause(region->process);
+    cluster_each(region, cluster)
+        region_notify(region, NOTICE_BASELINE);
     if (baseline_files_take(&baseline->files, baseline->taking, &baseline->failure))
         baseline_rows_fix(cluster);
     baseline->started_ns = uv_hrtime();

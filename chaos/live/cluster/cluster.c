@@ -142,6 +142,7 @@ bool region_signal(struct region_process *region, int signal, struct buf *error)
         return refuse_dead(region, "killed", error);
     region->end_expected = true;
     region->signalled_ns = uv_hrtime();
+    region_notify(region, NOTICE_ENDING);
     if (region->process == NULL) {
         restart_cancel(region);
         return true;
@@ -162,6 +163,7 @@ void region_set_clock(struct region_process *region, struct clock clock)
     if (shown_ms > region->clock_high_ms)
         region->clock_high_ms = shown_ms;
     region->clock = clock;
+    region_notify(region, NOTICE_CLOCK);
 }
 
 bool region_pause(struct region_process *region, struct buf *error)
@@ -427,6 +429,7 @@ void region_changed(struct region_process *region, enum region_state state, cons
         region->dead_ns = uv_hrtime();
     note_change(region, before, line);
     spare_follow_state(region);
+    region_notify(region, NOTICE_STATE);
     if (region->cluster->stacks != NULL)
         region->cluster->update_stacks(region->cluster->stacks);
     region_end_waits(region);

@@ -120,6 +120,23 @@ struct stale_window {
     void *context;
 };
 
+enum region_notice {
+    NOTICE_STATE,
+    NOTICE_ENDING, /* its process was told to end */
+    NOTICE_CLOCK,
+    NOTICE_BASELINE, /* the files are about to be copied */
+    NOTICE_WIPED,
+    NOTICE_RESET /* the baseline's files are back */
+};
+
+/* How the cluster and the front door reach chaos/aws, which lies above them. */
+struct aws_hooks {
+    bool (*claims)(const struct cluster *cluster, const struct http_request *request);
+    /* False: it does not claim the request. */
+    bool (*serve)(struct region_process *region, struct exchange *exchange);
+    void (*notice)(struct region_process *region, enum region_notice notice);
+};
+
 struct cluster {
     struct loop *loop;
     const struct config *config;
@@ -153,6 +170,7 @@ struct cluster {
     struct stacks *stacks; /* chaos/live/stack; NULL: the user has no service */
     void (*update_stacks)(
         struct stacks *stacks); /* when a Region is killed, or changes its state */
+    struct aws_hooks *aws;      /* may be NULL */
     bool stopping, resetting;
     bool before_ready; /* of `up`, which then ends if a Region can't start */
     uv_timer_t stop_timer;
@@ -170,6 +188,12 @@ struct cluster {
 #define cluster_each_link(link, cluster)                                                           \
     for (struct cluster_link *link = (cluster)->links;                                             \
          link != NULL && link < (cluster)->links + (cluster)->link_count; link++)
+
+static inline void region_notify(struct region_process *region, enum region_notice notice)
+{
+    if (region->cluster->aws != NULL)
+        region->cluster->aws->notice(region, notice);
+}
 
 /* Told once the region is dead or running, as asked, or can't become so. */
 struct cluster_wait {

@@ -16,6 +16,7 @@ void cluster_renew_begin(struct cluster *cluster)
     cluster_each(region, cluster) {
         region->restarting = false;
         region->end_expected = true;
+        region_notify(region, NOTICE_ENDING);
         if (region->process != NULL)
             process_signal(region->process, SIGKILL);
     }
@@ -86,6 +87,8 @@ bool cluster_renew(struct cluster *cluster, struct buf *error)
     events_clear(&cluster->events);
     events_add(cluster, "reset", NULL, "tidemark reset", "The cluster is reset to its baseline.");
     outages_clear(cluster);
+    cluster_each(region, cluster)
+        region_notify(region, NOTICE_RESET);
     homes_deinit(cluster);
     forgotten_regions_deinit(cluster);
     cluster->forgotten = (struct forgotten_regions){0};

@@ -160,6 +160,7 @@ bool region_restart_empty(struct region_process *region, struct buf *error)
                              : "it is not forgotten; `tidemark region wipe` deletes its data");
     if (region_has_store(region) && !set_store_aside(region, error))
         return false;
+    region_notify(region, NOTICE_WIPED);
     struct forgotten_list list = cluster->forgotten.list;
     list.away &= ~(UINT64_C(1) << region->id);
     status_release(&region->last_status);

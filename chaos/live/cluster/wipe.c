@@ -24,6 +24,7 @@ static void finish(struct wipe *wipe, const char *failure)
     struct region_process *region = wipe->region;
     if (failure == NULL) {
         region->wiped = true;
+        region_notify(region, NOTICE_WIPED);
         events_add(region->cluster, "wipe", region, wipe->command, "The data of %s is deleted.",
                    region->name);
     }

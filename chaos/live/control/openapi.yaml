@@ -1321,6 +1321,17 @@ components:
               type: array
               description: The Regions that have a copy.
               items: {$ref: "#/components/schemas/ServiceCopy"}
+        aws:
+          type: array
+          description: What the AWS services around the tables tell of themselves, while any is in use.
+          items:
+            type: object
+            required: [region, service, text, trouble]
+            properties:
+              region: {type: string, description: The Region of the service.}
+              service: {type: string, description: "The name that requests are signed for, such as `monitoring`."}
+              text: {type: string, description: One or more sentences.}
+              trouble: {type: boolean, description: Whether the text tells of a problem.}
         absent_replicas:
           type: array
           items: {$ref: "#/components/schemas/Replica"}
@@ -1451,7 +1462,7 @@ components:
         kind:
           type: string
           enum: [up, down, paused, wipe, forget, added, loss, link, homes, proxy, api, setting, stream, clock, ttl,
-            move, denied, allowed, leader, follower, reset, conflict, fault, fault_over, heal, note, service, route]
+            move, denied, allowed, leader, follower, reset, conflict, fault, fault_over, heal, note, aws, service, route]
           description: |-
             - `up`, `down`, `paused`: a Region serves, has ended, or is frozen.
             - `wipe`, `forget`: a Region has lost its data, or is given up.
@@ -1468,6 +1479,7 @@ components:
             - `fault`, `fault_over`: a fault of a scenario or of `/v1/faults` has begun, or is over.
             - `heal`: `POST /v1/heal` has ended all faults.
             - `note`: a note of a run.
+            - `aws`: an AWS service around the tables has acted, such as an alarm that has changed its state.
             - `service`: a copy of the user's service has changed its state or health, or gets or loses its users.
             - `route`: a command or a call of ARC has set a routing control.
         region: {type: [string, "null"], description: "The Region that it is about, if it is about one."}

@@ -3,6 +3,7 @@
  * paused, or silent for a second is shown without figures. The Regions' members are passed on as
  * they came, so that an absent one is null and not 0. */
 
+#include "chaos/aws/host.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/live/cluster/cluster.h"
 #include "chaos/live/cluster/region_call.h"
@@ -94,10 +95,10 @@ static json_t *describe(const struct status_poll *poll, bool console)
         faults = control->run == NULL ? json_array() : control->run->faults(control->run->context);
     if (!console && json_array_size(faults) == 0)
         json_decref(steal(&faults));
-    return json_pack("{s:o, s:o, s:o, s:o, s:o*, s:o*, s:o*, s:o*}", "regions", regions, "links",
-                     links, "replication", replication, "groups", groups, "absent_replicas",
-                     absent_replicas(cluster), "tables", tables, "faults", faults, "service",
-                     stacks_describe(cluster->stacks, console));
+    return json_pack("{s:o, s:o, s:o, s:o, s:o*, s:o*, s:o*, s:o*, s:o*}", "regions", regions,
+                     "links", links, "replication", replication, "groups", groups,
+                     "absent_replicas", absent_replicas(cluster), "tables", tables, "faults",
+                     faults, "service", stacks_describe(cluster->stacks, console));
 }
 
 static void take_status(void *context, struct region_process *region,

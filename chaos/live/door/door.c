@@ -278,7 +278,8 @@ static void on_request(void *context, struct exchange *exchange)
     }
     bool assumed;
     struct region_process *region = door_route(&door->route, exchange, &assumed);
-    if (region == NULL)
+    const struct aws_hooks *aws = door->route.cluster->aws;
+    if (region == NULL || (aws != NULL && aws->serve(region, exchange)))
         return;
     struct door_call *call = xmalloc(sizeof(*call));
     *call = (struct door_call){
@@ -299,7 +300,7 @@ static void on_abandoned(void *context, struct exchange *exchange)
 {
     (void)context;
     struct door_call *call = exchange_user(exchange);
-    if (call == NULL) /* it is in the backlog */
+    if (call == NULL) /* it is in the backlog, or chaos/aws has it */
         return;
     door_record_leave(&call->record);
     bool goes_on = call->awaits_arrival || (call->request != NULL && !client_waits(call->request));

@@ -158,8 +158,8 @@ static void answer_admin(struct door_route *route, struct exchange *exchange)
 static void refuse_service(struct door_route *route, struct exchange *exchange)
 {
     static const char text[] =
-        "This is Tidemark, which serves only DynamoDB, with its streams, its metrics and its auto "
-        "scaling. AWS_ENDPOINT_URL sends all AWS services here: use AWS_ENDPOINT_URL_DYNAMODB "
+        "This is Tidemark, which serves only DynamoDB, with the services around a table. "
+        "AWS_ENDPOINT_URL sends all AWS services here: use AWS_ENDPOINT_URL_DYNAMODB "
         "instead. In a scenario, say "
         "`workload: {endpoint: dynamodb}`, or set AWS_ENDPOINT_URL yourself.";
     const struct http_request *request = exchange_request(exchange);
@@ -192,7 +192,8 @@ enum door_choice door_choose(struct cluster *cluster, const struct http_request 
         signed_for = bytes_text(cluster->regions[0].name);
     if (bytes_starts_with(request->path, bytes_literal("/tidemark/")))
         return DOOR_ADMIN;
-    if (other_service(request).len > 0 && !door_is_for_cloudwatch(request))
+    if (other_service(request).len > 0 && !door_is_for_cloudwatch(request) &&
+        (cluster->aws == NULL || !cluster->aws->claims(cluster, request)))
         return DOOR_SERVICE;
     if (signed_for.len == 0 && named.len == 0) {
         *ret = &cluster->regions[0];

@@ -2,6 +2,7 @@
 /* Makes the outcome of a span of time from the record and the replica history. Everything that may
  * change is copied, because the outcome is judged on another thread while the cluster goes on. */
 
+#include "chaos/aws/host.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/monitor/live_report_internal.h"
@@ -203,6 +204,7 @@ void live_report_outcome(const struct live_report_config *config, uint64_t whole
     copy_events(config, outcome);
     note_moves_under_way(config->control->cluster, outcome);
     note_lasting_denials(config->control->cluster, outcome);
+    aws_report(config->control->cluster, outcome, outcome->ended_ns);
     copy_samples(record, outcome);
     stacks_copy_log(config->control->cluster->stacks, outcome->began_ns, &outcome->user_log);
 

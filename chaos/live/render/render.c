@@ -421,6 +421,8 @@ void render_status(json_t *status, struct buf *to)
     render_denied(json_object_get(status, "regions"), to);
     if (json_object_get(status, "service") != NULL)
         render_service(json_object_get(status, "service"), to);
+    json_each(line, json_object_get(status, "aws"))
+        buf_printf(to, "%s  %s\n", line_at == 0 ? "\nAWS SERVICES\n" : "", text(line, "text"));
     if (json_array_size(links) > 0) {
         buf_append_text(to, "\n");
         render_table(link_columns, array_len(link_columns), links, to);

@@ -7,6 +7,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/scenario/fields.h"
 #include "chaos/tables/sources/definition.h"
+#include "chaos/tables/sources/resources.h"
 #include "chaos/tables/sources/serverless.h"
 #include "chaos/tables/sources/translate.h"
 #include "conflict/base/alloc.h"
@@ -163,6 +164,7 @@ static void read_template(struct reader *reader, struct template_scope *scope,
         else
             check_other_resource(reader, scope, at);
     }
+    resources_read(scope, reader->file);
 }
 
 static void read_service(struct reader *reader, struct template_scope *scope,

@@ -280,6 +280,9 @@ const struct node *scope_given_value(struct template_scope *scope, const struct 
     const char *value = scope_find_given(scope, name);
     if (value == NULL)
         value = pseudo_value(scope, name);
+    struct buf reference cleanup(buf_deinit) = {0};
+    if (value == NULL && scope->refer != NULL && scope->refer(scope, name, &reference))
+        value = buf_text(&reference);
     if (value == NULL)
         return scope_fail(scope, at, "only a deployment knows %.80s" GIVE_IT, name, name);
     return scope_make_text(scope, at, bytes_text(value));

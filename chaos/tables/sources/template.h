@@ -34,6 +34,8 @@ struct template_scope {
     const struct node *failed; /* the value that could not be evaluated last */
     char reason[400];
     json_t *told; /* its keys are the reasons that the user has been told */
+    /* Writes a text for a name that only a deployment knows, or is false. May be NULL. */
+    bool (*refer)(const struct template_scope *scope, const char *name, struct buf *to);
 };
 
 /* The node's value, whose children may still be functions. It has the node's key and line. *ret is

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef AWS_HOST_H
+#define AWS_HOST_H
+
+/* The services of chaos/aws as the owner of a cluster sees them. Each function but the first does
+ * nothing for a cluster that has none. */
+
+#include "chaos/live/cluster/cluster.h"
+
+struct aws_service;
+struct door;
+struct outcome;
+
+/* Before the Regions start. `services` ends with NULL. False: error says why. */
+bool aws_open(struct cluster *cluster, struct door *door, const struct aws_service *const *services,
+              struct buf *error);
+/* Before the door closes. */
+void aws_close(struct cluster *cluster);
+
+/* [{region, service, text, trouble}]; NULL if there is no line. */
+json_t *aws_status(struct cluster *cluster);
+/* Later events go into this outcome too; NULL: into none. */
+void aws_record(struct cluster *cluster, struct outcome *outcome);
+/* Adds the services' sentences about the outcome's time, as events at `at_ns`. */
+void aws_report(struct cluster *cluster, struct outcome *outcome, uint64_t at_ns);
+
+#endif

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The last phase of a load makes the resources of other services, one at a time. A resource waits
+ * until all that it refers to are made. */
+
+#include "chaos/tables/load_internal.h"
+
+#include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
+#include "conflict/base/alloc.h"
+#include "conflict/region_id.h"
+
+static json_t *resolve_text(const char *text, const json_t *values, struct buf *missing)
+{
+    struct buf result cleanup(buf_deinit) = {0};
+    for (bool is_name = false; *text != 0; is_name = !is_name) {
+        size_t len = strcspn(text, PLAN_REFERENCE);
+        const json_t *value = json_object_getn(values, text, len);
+        if (!is_name)
+            buf_append(&result, text, len);
+        else if (json_is_string(value))
+            buf_append_bytes(&result, json_text(value));
+        else if (missing->len == 0)
+            buf_append(missing, text, len);
+        text += len + (text[len] != 0);
+    }
+    return json_string(buf_text(&result));
+}
+
+/* A copy with values in place of references. `missing` gets the first that has no value. */
+static json_t *resolve(json_t *tree, const json_t *values, struct buf *missing)
+{
+    if (json_is_string(tree))
+        return resolve_text(json_string_value(tree), values, missing);
+    json_t *copy = json_copy(tree);
+    json_each(element, tree)
+        json_array_set_new(copy, element_at, resolve(element, values, missing));
+    json_each_member(name, member, tree)
+        json_object_set_new(copy, name, resolve(member, values, missing));
+    return copy;
+}
+
+/* Takes `note`. */
+static void leave_out(struct table_load *load, struct resource_plan *plan, char *note)
+{
+    plan->ended = true;
+    if (!plan->is_table)
+        plans_note_at(load->plans, plan->file, plan->line, plan->logical_id, note);
+    free(note);
+}
+
+static void keep_value(struct resource_plan *plan, const char *attribute, json_t *value)
+{
+    char *name cleanup(text_release) = text_new("%s.%s", plan->logical_id, attribute);
+    json_object_set(plan->values, name, value);
+}
+
+static void on_made(void *context, const struct caller_reply *reply)
+{
+    struct table_load *load = context;
+    struct resource_plan *plan = load->resource;
+    const json_t *table = json_object_get(reply->json, "Table");
+    plan->ended = true;
+    if (reply->failure != NULL) {
+        leave_out(load, plan, text_new("left out%s", strchr(reply->failure, ' ')));
+    } else if (plan->is_table) {
+        keep_value(plan, "Arn", json_object_get(table, "TableArn"));
+        keep_value(plan, "StreamArn", json_object_get(table, "LatestStreamArn"));
+        keep_value(plan, "TableId", json_object_get(table, "TableId"));
+    } else {
+        json_each_member(attribute, value, reply->json)
+            keep_value(plan, attribute, value);
+        if (json_get_text(reply->json, "Note") != NULL)
+            plans_note_at(load->plans, plan->file, plan->line, plan->logical_id,
+                          json_get_text(reply->json, "Note"));
+    }
+    load_make_resources(load);
+}
+
+/* Whether a request was sent. `last`: no other resource will be made any more. */
+static bool try_resource(struct table_load *load, struct resource_plan *plan, bool last)
+{
+    struct buf missing cleanup(buf_deinit) = {0};
+    json_t *body cleanup(json_release) = resolve(plan->request, plan->values, &missing);
+    const char *obstacle = load_find_obstacle(load, plan->region, false);
+    if (obstacle != NULL)
+        leave_out(load, plan,
+                  text_new("left out: Region %s %s", region_id_name(plan->region), obstacle));
+    else if (last)
+        leave_out(load, plan, text_new("left out: %s has no value here", buf_text(&missing)));
+    if (plan->ended || missing.len > 0)
+        return false;
+    const struct caller_request request = {
+        plan->region, plan->is_table ? "DescribeTable" : CALLER_RESOURCE, .once = !plan->is_table};
+    json_object_del(body, "DependsOn");
+    load->resource = plan;
+    caller_send_json(load->caller, request, steal(&body), on_made, load);
+    return true;
+}
+
+void load_make_resources(struct table_load *load)
+{
+    struct table_plans *plans = load->plans;
+    for (int pass = 0; pass < 2; pass++)
+        for (uint32_t i = 0; i < plans->resource_count; i++)
+            if (!plans->resources[i].ended && try_resource(load, &plans->resources[i], pass == 1))
+                return;
+    load_finish(load, NULL);
+}

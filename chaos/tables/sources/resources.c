@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "chaos/tables/sources/resources.h"
+
+#include "chaos/base/text/text.h"
+#include "chaos/tables/sources/template_internal.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/array.h"
+#include "conflict/base/check.h"
+#include "conflict/region_id.h"
+#include "region/iam/principal.h"
+
+static const struct resource_type {
+    const char *name;
+    const char *properties; /* the only ones that are read, as in " A B "; NULL: all */
+} types[] = {
+    {"AWS::CloudWatch::Alarm", NULL},
+};
+
+/* Tidemark never uses these resources, so a name that is made of the logical ID will do. */
+static const struct {
+    const char *type, *service, *prefix;
+    bool regional, ref_is_arn;
+} stand_ins[] = {{"AWS::IAM::Role", "iam", "role/", false, false},
+                 {"AWS::SNS::Topic", "sns", "", true, true},
+                 {"AWS::SQS::Queue", "sqs", "", true, false},
+                 {"AWS::EC2::Subnet", "ec2", "subnet/", true, false},
+                 {"AWS::EC2::SecurityGroup", "ec2", "security-group/", true, false}};
+
+static const struct resource_type *type_of(const struct node *resource)
+{
+    for (size_t i = 0; i < array_len(types); i++)
+        if (node_has_text(node_find(resource, "Type"), types[i].name))
+            return &types[i];
+    return NULL;
+}
+
+/* template_scope.refer */
+static bool refer(const struct template_scope *scope, const char *name, struct buf *to)
+{
+    char *id cleanup(text_release) = xstrndup(name, strcspn(name, "."));
+    const char *attribute = name + strlen(id);
+    const struct node *resource = scope_find_in(scope, "Resources", id);
+    if (type_of(resource) != NULL || template_is_table(resource))
+        buf_printf(to, PLAN_REFERENCE "%s%s" PLAN_REFERENCE, name, *attribute == 0 ? ".Ref" : "");
+    for (size_t i = 0; i < array_len(stand_ins); i++) {
+        if (!node_has_text(node_find(resource, "Type"), stand_ins[i].type))
+            continue;
+        if (*attribute == 0 ? stand_ins[i].ref_is_arn : strstr(attribute, "Arn") != NULL)
+            buf_printf(to, "arn:%s:%s:%s:" IAM_ACCOUNT_ID ":%s",
+                       region_id_partition(scope->region)->name, stand_ins[i].service,
+                       stand_ins[i].regional ? region_id_name(scope->region) : "",
+                       stand_ins[i].prefix);
+        buf_append_text(to, id);
+    }
+    return to->len > 0;
+}
+
+/* JSON's null stands for no value. NULL: scope->reason says why. */
+static json_t *evaluate(struct template_scope *scope, const struct node *node, const char *only,
+                        uint32_t depth)
+{
+    const struct node *value;
+    if (depth == TEMPLATE_DEPTH_MAX) {
+        scope_fail(scope, node, TEMPLATE_TOO_DEEP);
+        return NULL;
+    }
+    if (!template_evaluate(scope, node, &value))
+        return NULL;
+    if (value == NULL || value->kind == NODE_SCALAR)
+        return value == NULL ? json_null() : json_string(template_scalar_text(scope, value));
+    json_t *tree cleanup(json_release) = value->kind == NODE_MAP ? json_object() : json_array();
+    for (const struct node *at = value->first; at != NULL; at = at->next) {
+        char *word cleanup(text_release) = text_new(" %s ", at->key != NULL ? at->key : "");
+        json_t *child = only == NULL || strstr(only, word) != NULL
+                            ? evaluate(scope, at, NULL, depth + 1)
+                            : json_null();
+        if (!json_is_null(child) &&
+            (value->kind == NODE_MAP ? json_object_set_new(tree, at->key, child)
+                                     : json_array_append_new(tree, child)) != 0)
+            return NULL;
+    }
+    return steal(&tree);
+}
+
+/* References to the resources of DependsOn that Tidemark makes. */
+static json_t *dependencies(const struct template_scope *scope, const struct node *resource)
+{
+    const struct node *names = node_find(resource, "DependsOn");
+    bool many = names != NULL && names->kind == NODE_LIST;
+    json_t *list = json_array();
+    for (const struct node *at = many ? names->first : names; at; at = many ? at->next : NULL)
+        if (at->text != NULL && type_of(scope_find_in(scope, "Resources", at->text)) != NULL)
+            json_array_append_new(list,
+                                  json_sprintf(PLAN_REFERENCE "%s.Ref" PLAN_REFERENCE, at->text));
+    return list;
+}
+
+/* NULL: it is left out. */
+static json_t *read_request(struct template_scope *scope, const char *file,
+                            const struct node *resource)
+{
+    const struct resource_type *type = type_of(resource);
+    json_t *properties = NULL;
+    bool included = true;
+    scope_fail(scope, resource, "a text is not UTF-8");
+    if (scope->plans->resource_count == RESOURCE_PLANS_MAX)
+        scope_fail(scope, resource, "a load makes at most %d resources", RESOURCE_PLANS_MAX);
+    else if (!template_includes(scope, resource, &included))
+        included = true;
+    else if (included)
+        properties = evaluate(scope, node_find(resource, "Properties"), type->properties, 0);
+    if (properties != NULL)
+        return json_pack("{s:s, s:s, s:o, s:o}", "Type", type->name, "LogicalId", resource->key,
+                         "Properties", json_is_null(properties) ? json_object() : properties,
+                         "DependsOn", dependencies(scope, resource));
+    char *note cleanup(text_release) = text_new("left out: %s", scope->reason);
+    if (included)
+        plans_note_at(scope->plans, file, resource->line, resource->key, note);
+    return NULL;
+}
+
+static json_t *read_table(struct template_scope *scope, const struct node *resource)
+{
+    const struct node *name = scope_named_value(scope, resource, resource->key);
+    return name != NULL ? json_pack("{s:s}", "TableName", name->text) : NULL;
+}
+
+/* Has steps and memory of its own, so that the tables' limits stay theirs. */
+void resources_read(const struct template_scope *of_tables, const char *file)
+{
+    struct table_plans *plans = of_tables->plans;
+    const struct node *first = node_find(of_tables->root, "Resources")->first, *at = first;
+    while (at != NULL && type_of(at) == NULL)
+        at = at->next;
+    if (at == NULL)
+        return;
+    struct arena arena cleanup(arena_deinit);
+    arena_init(&arena);
+    struct template_scope scope = *of_tables;
+    scope.arena = &arena;
+    scope.steps = plans->resource_steps;
+    scope.refer = refer;
+    json_t *values = plans_own(plans, json_object());
+    file = bytes_copy_text(&plans->arena, bytes_text(file));
+    for (at = first; at != NULL; at = at->next) {
+        bool is_table = template_is_table(at) && plans->resource_count < RESOURCE_PLANS_MAX;
+        json_t *request = is_table              ? read_table(&scope, at)
+                          : type_of(at) != NULL ? read_request(&scope, file, at)
+                                                : NULL;
+        if (request != NULL)
+            *arena_add(&plans->arena, plans->resources, plans->resource_count,
+                       plans->resource_cap) = (struct resource_plan){
+                .logical_id = bytes_copy_text(&plans->arena, bytes_text(at->key)),
+                .file = file,
+                .line = at->line,
+                .region = scope.region,
+                .is_table = is_table,
+                .request = plans_own(plans, request),
+                .values = values};
+    }
+    plans->resource_steps = scope.steps;
+}

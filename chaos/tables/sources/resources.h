@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef TABLES_SOURCES_RESOURCES_H
+#define TABLES_SOURCES_RESOURCES_H
+
+/* Reads a template's resources of the services around a table (chaos/aws) into plans->resources.
+ * None of them can fail the template: one that can't be evaluated is left out with a note. */
+
+#include "chaos/tables/sources/template.h"
+
+void resources_read(const struct template_scope *of_tables, const char *file);
+
+#endif

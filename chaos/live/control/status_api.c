@@ -98,7 +98,8 @@ static json_t *describe(const struct status_poll *poll, bool console)
     return json_pack("{s:o, s:o, s:o, s:o, s:o*, s:o*, s:o*, s:o*, s:o*}", "regions", regions,
                      "links", links, "replication", replication, "groups", groups,
                      "absent_replicas", absent_replicas(cluster), "tables", tables, "faults",
-                     faults, "service", stacks_describe(cluster->stacks, console));
+                     faults, "service", stacks_describe(cluster->stacks, console), "aws",
+                     aws_status(control->cluster));
 }
 
 static void take_status(void *context, struct region_process *region,

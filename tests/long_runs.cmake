@@ -16,6 +16,7 @@ long_run(tenants TIDEMARK_REQUESTS=10000 $<TARGET_FILE:api_tenants_test>)
 long_run(access-rows TIDEMARK_ACCESS_ROWS=50000 $<TARGET_FILE:access_region_test>)
 
 # Killed Regions and lost machines, under load.
+long_run(ranges TIDEMARK_RANGES_FULL=1 ${live}/live_ranges.py)
 long_run(kill TIDEMARK_KILL_ROUNDS=50 TIDEMARK_KILL_WRITES=20000 ${live}/live_kill.py)
 long_run(bank TIDEMARK_BANK_ROUNDS=20 TIDEMARK_BANK_TRANSFERS=1000 ${live}/live_bank.py) # transfers between accounts
 long_run(machines TIDEMARK_MACHINE_ROUNDS=20 ${live}/live_machines.py Losses)

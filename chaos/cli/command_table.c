@@ -3,12 +3,14 @@
 
 #include "chaos/cli/command_table.h"
 
+#include "chaos/base/text/text.h"
 #include "chaos/campaign/worker.h"
 #include "chaos/explore/search.h"
 #include "chaos/live/control/control.h"
 #include "chaos/live/render/render.h"
 #include "chaos/live/status/diff.h"
 #include "chaos/scenario/request_fault.h"
+#include "conflict/base/alloc.h"
 #include "conflict/home.h"
 #include "region/monitor/key_tally.h"
 
@@ -30,6 +32,17 @@ static int restart_command(struct invocation *invocation)
     if (invocation->empty)
         return command_send(invocation, "{\"empty\":true}", render_emptied);
     const char *body = invocation->discard_damaged_store ? "{\"discard_damaged_store\":true}" : "";
+    return command_send(invocation, body, NULL);
+}
+
+static int range_split_command(struct invocation *invocation)
+{
+    json_t *json cleanup(json_decrefp) =
+        json_pack("{s:O}", "table", json_object_get(invocation->values, "TABLE"));
+    if (invocation->key != NULL &&
+        json_object_set_new(json, "key", json_string(invocation->key)) != 0)
+        return command_refuse_word("a partition key in UTF-8", invocation->key);
+    char *body cleanup(text_release) = json_dumps(json, JSON_COMPACT);
     return command_send(invocation, body, NULL);
 }
 
@@ -206,6 +219,17 @@ const struct command command_table[] = {
      EXIT_CODES,
      .shared = "control|json", POST("/v1/regions/$R/stream-split"),
      .body = "{\"table\":\"$TABLE\"}", .render = render_stream_split},
+
+    {"range split R TABLE", "halve the key ranges of the table in R",
+     "Halves each key range of a table in one Region. The shards of its stream fork.\v" EXIT_CODES,
+     OPTIONS({"key", "K", "Cut only before this partition key; binary in base64", MEMBER(key)}),
+     POST("/v1/regions/$R/range-split"), .run = range_split_command, .render = render_range_split,
+     .overview = {"range|ranges ...", "split or list the key ranges of a table"}},
+
+    {"ranges R TABLE", "list the key ranges of the table in R",
+     "Lists the key ranges of a table in one Region. Their load is measured only under "
+     "`up --capacity ranges`.\v" EXIT_CODES,
+     .method = "GET", .route = "/v1/regions/$R/ranges/$TABLE", .render = render_ranges},
 
     {"transaction hold R TIME", "make transactions in R last TIME; 0 ends it",
      "Makes a Region's transactions hold their items for at least TIME, so that other writes "

@@ -38,11 +38,10 @@ static json_t *cluster_of(const struct config *config)
                             json_pack("{s:o, s:o*}", "delay", time_of(link->delay_ms), "jitter",
                                       link->jitter_ms > 0 ? time_of(link->jitter_ms) : NULL));
     }
-    json_t *cluster =
-        json_pack("{s:o, s:s*, s:s*, s:s, s:s, s:o}", "regions", regions, "auth", config->auth,
-                  "capacity", config->capacity_declared ? "declared" : NULL, "durability",
-                  config->durability == DURABILITY_OS ? "os" : "fsync", "clock",
-                  config->clock == CLOCK_WALL ? "wall" : "hybrid", "links", links);
+    json_t *cluster = json_pack("{s:o, s:s*, s:s*, s:s, s:s, s:o}", "regions", regions, "auth",
+                                config->auth, "capacity", config->capacity, "durability",
+                                config->durability == DURABILITY_OS ? "os" : "fsync", "clock",
+                                config->clock == CLOCK_WALL ? "wall" : "hybrid", "links", links);
     if (config->transitions_speed > 0)
         json_object_set_new(cluster, "transitions", json_sprintf("x%u", config->transitions_speed));
     set_list(cluster, "tables", config->sources.tables);

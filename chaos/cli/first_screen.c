@@ -7,6 +7,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/live/control/control.h"
 #include "chaos/live/render/render.h"
 #include "chaos/live/stack/stacks.h"
@@ -88,7 +89,9 @@ void first_screen_print(const struct first_screen *screen)
            count == 1 ? "" : "s", witnesses,
            config->durability == DURABILITY_FSYNC ? "fsync" : "os",
            config->clock == CLOCK_HYBRID ? "hybrid" : "wall",
-           config->capacity_declared ? ", capacity declared" : "");
+           config->capacity != NULL && strcmp(config->capacity, "off") != 0
+               ? text_phrase(", capacity %s", config->capacity).text
+               : "");
     printf("  %-16s %s://%s   picks the region that a request is signed for\n", "front door",
            scheme, door);
     cluster_each(region, cluster)

@@ -17,7 +17,7 @@
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
 
-enum { ASK_MS_MAX = 2000, RETRY_MS = 100, START_AGAIN_MS = 1000 };
+enum { CUT_MS_MAX = 9000, ASK_MS_MAX = 2000, RETRY_MS = 100, START_AGAIN_MS = 1000 };
 
 /* A Region gives what it sets aside the first free name (region/process/store/store_open.c). */
 static bool was_set_aside(const struct fault_target *target)
@@ -239,7 +239,11 @@ static void take_split(struct fault_target *target, int status, const json_t *bo
         return;
     fault->answered |= bit_of(target);
     if (status == 200)
-        fault->hits[target->index].now = (uint64_t)json_get_integer(body, "shards");
+        fault->hits[target->index].now =
+            (uint64_t)json_get_integer(body, target->topic == TOPIC_CUT ? "split" : "shards");
+    else if (status == 0)
+        fault_note(fault, "%s gave no answer: it may have split ranges or not",
+                   target->region->name);
     else
         fault_note(fault, "%s refuses: %s", target->region->name,
                    json_get_text_or(body, "error", ""));
@@ -251,7 +255,9 @@ static void on_answer(void *context, const struct http_answer *answer)
     enum topic topic = target->topic;
     target->request = NULL;
     bool refused = topic == TOPIC_SPLIT && answer->status >= 400 && answer->status < 500;
-    if (answer->status != 200 && !refused) {
+    /* A repeated request would halve the ranges again. */
+    bool final = topic == TOPIC_CUT && answer->status < 500;
+    if (answer->status != 200 && !refused && !final) {
         target->retry_ns = inject_now(target->inject) + RETRY_MS * NS_PER_MS;
         return;
     }
@@ -263,7 +269,7 @@ static void on_answer(void *context, const struct http_answer *answer)
         take_zones(target, body);
     } else if (topic < TOPIC_RULES) {
         take_setting(target, body);
-    } else if (topic == TOPIC_SPLIT) {
+    } else if (topic == TOPIC_SPLIT || topic == TOPIC_CUT) {
         take_split(target, answer->status, body);
     } else if (topic == TOPIC_RULES) {
         take_hits(target, json_object_get(body, "faults"));
@@ -287,7 +293,8 @@ static void on_answer(void *context, const struct http_answer *answer)
 static void ask(struct fault_target *target, enum topic topic, const char *path, json_t *body)
 {
     char *text cleanup(text_release) = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
-    const struct region_call call = {path, ASK_MS_MAX, .put = body != NULL,
+    const struct region_call call = {path, topic == TOPIC_CUT ? CUT_MS_MAX : ASK_MS_MAX,
+                                     .put = body != NULL, .once = topic == TOPIC_CUT,
                                      .body = text == NULL ? BYTES_NONE : bytes_text(text)};
     target->topic = topic;
     target->asked_version = topic < TOPIC_COUNT ? target->version[topic] : 0;
@@ -332,7 +339,10 @@ void fault_target_ask(struct fault_target *target, struct fault *fault)
     if (target->request != NULL || !fault_target_running(target))
         return;
     target->asking = fault;
-    if (fault->verb == &verb_split)
+    if (fault->active.spec->verb == VERB_RANGE_SPLIT)
+        ask(target, TOPIC_CUT, "/tidemark/range-split",
+            json_pack("{s:s, s:s*}", "table", table, "key", fault->active.spec->key));
+    else if (fault->verb == &verb_split)
         ask(target, TOPIC_SPLIT, "/tidemark/stream-split", json_pack("{s:s}", "table", table));
     else
         ask(target, TOPIC_TRANSFER, "/tidemark/transfer",

@@ -89,7 +89,8 @@ enum topic {
     TOPIC_RULES = TOPIC_SETTING + SETTING_COUNT,
     TOPIC_COUNT,
     TOPIC_TRANSFER = TOPIC_COUNT,
-    TOPIC_SPLIT
+    TOPIC_SPLIT,
+    TOPIC_CUT
 };
 
 struct fault_target {
@@ -110,7 +111,7 @@ struct fault_target {
     int64_t asked_offset_ms, asked_rate_ppm;
     uint64_t asked_ms;      /* of a setting */
     int64_t read_offset_ms; /* as the process that runs has last told it */
-    struct fault *asking;   /* leader.transfer, stream.split */
+    struct fault *asking;   /* leader.transfer, stream.split, range.split */
     bool flipped;           /* its files were damaged: it may refuse them, and must start anew */
     bool damaged;           /* and since it last began to serve */
     bool kept;              /* what it had before that damage is kept (DISK_ASIDE) */

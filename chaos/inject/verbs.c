@@ -44,6 +44,7 @@ static const struct verb *const verbs[SCENARIO_VERB_COUNT] = {
     [VERB_API_ERROR] = &verb_rule,
     [VERB_API_THROTTLE] = &verb_rule,
     [VERB_STREAM_SPLIT] = &verb_split,
+    [VERB_RANGE_SPLIT] = &verb_split,
     [VERB_STORE_CUT] = &verb_store_cut,
     [VERB_STORE_SLOW] = &verb_delay,
     [VERB_STORE_KILL_PRIMARY] = &verb_store_strike,

@@ -318,12 +318,13 @@ static void zones_evidence(struct fault *fault)
 const struct verb verb_zones = {
     .apply = zones_changed, .settled = fault_targets_settled, .evidence = zones_evidence};
 
-/* ---- stream.split: done once, by each Region that the fault names ---- */
+/* ---- stream.split, range.split: done once, by each Region that the fault names ---- */
 
 static bool split_begin(struct fault *fault)
 {
     if (all_answered(fault))
-        return fault_refuse(fault, "no Region that could split the stream is running");
+        return fault_refuse(fault, "no Region that could split the %s is running",
+                            fault->active.spec->verb == VERB_RANGE_SPLIT ? "ranges" : "stream");
     fault->patience_ns = ASKING_MS_MAX * NS_PER_MS;
     fault->next_ns = fault->active.began_ns;
     return true;
@@ -331,10 +332,14 @@ static bool split_begin(struct fault *fault)
 
 static void split_evidence(struct fault *fault)
 {
-    uint64_t shards = hits_now(fault);
-    if (shards > 0 || fault->note.len == 0) /* else it was refused, and the note says why */
-        fault_note(fault, "%" PRIu64 " shard%s closed, each with a child", shards, plural(shards));
-    fault->seen = shards > 0;
+    uint64_t count = hits_now(fault);
+    bool ranges = fault->active.spec->verb == VERB_RANGE_SPLIT;
+    if (count > 0 || fault->note.len == 0) /* else it was refused, and the note says why */
+        fault_note(fault,
+                   ranges ? "%" PRIu64 " range%s split"
+                          : "%" PRIu64 " shard%s closed, each with a child",
+                   count, plural(count));
+    fault->seen = count > 0;
 }
 
 const struct verb verb_split = {

@@ -300,6 +300,28 @@ static void say_stale(const struct outcome *outcome, struct buf *to)
         ". ConsistentRead sees all writes of its Region, but a global index does not take it. ");
 }
 
+/* The latest event of each table and Region, which stand before its colon. */
+static void say_ranges(const struct outcome *outcome, struct buf *to)
+{
+    enum { TABLES_NAMED_MAX = 4 };
+    const char *said[TABLES_NAMED_MAX];
+    uint32_t count = 0;
+    for (uint32_t i = outcome->event_count; i-- > 0;) {
+        const char *text = outcome->events[i].text;
+        bool wanted = strcmp(outcome->events[i].kind, "ranges") == 0;
+        for (uint32_t j = 0; wanted && j < count; j++)
+            wanted = strncmp(text, said[j], strcspn(text, ":") + 1) != 0;
+        if (!wanted)
+            continue;
+        if (count == TABLES_NAMED_MAX) {
+            buf_append_text(to, "Only the latest changes of key ranges are named here. ");
+            return;
+        }
+        said[count++] = text;
+        buf_printf(to, "%s ", text);
+    }
+}
+
 static void summary_service(const struct outcome *outcome, struct buf *to)
 {
     struct requests requests = count_requests(outcome);
@@ -321,6 +343,7 @@ static void summary_service(const struct outcome *outcome, struct buf *to)
         say_retries(outcome, to);
     }
     say_recovery(outcome, to);
+    say_ranges(outcome, to);
     say_repeated(outcome, to);
     say_stale(outcome, to);
     for (uint32_t i = 0; i < outcome->event_count; i++) {

@@ -156,7 +156,7 @@ static bool configure(struct run *run, struct buf *error)
     if (run->scenario->homes != NULL)
         to->homes = json_loads(run->scenario->homes, 0, NULL);
     to->durability = from->durability == SCENARIO_FSYNC ? DURABILITY_FSYNC : DURABILITY_OS;
-    to->capacity_declared = from->capacity == SCENARIO_CAPACITY_DECLARED;
+    to->capacity = scenario_capacity_name(from->capacity);
     to->clock = from->clock == SCENARIO_HYBRID ? CLOCK_HYBRID : CLOCK_WALL;
     return config_set(to, "port", "0", error) && config_set(to, "control", "127.0.0.1:0", error) &&
            (from->auth == NULL || config_set(to, "auth", from->auth, error)) &&

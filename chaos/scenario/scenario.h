@@ -34,7 +34,12 @@ enum {
 };
 
 enum scenario_mode { SCENARIO_EVENTUAL, SCENARIO_STRONG };
-enum scenario_capacity { SCENARIO_CAPACITY_OFF, SCENARIO_CAPACITY_DECLARED };
+enum scenario_capacity {
+    SCENARIO_CAPACITY_OFF,
+    SCENARIO_CAPACITY_DECLARED,
+    SCENARIO_CAPACITY_RANGES
+};
+const char *scenario_capacity_name(enum scenario_capacity capacity);
 enum scenario_durability { SCENARIO_FSYNC, SCENARIO_OS };
 enum scenario_store { SCENARIO_LEVELDB, SCENARIO_POSTGRESQL };
 enum scenario_clock { SCENARIO_HYBRID, SCENARIO_WALL };

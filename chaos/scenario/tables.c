@@ -55,8 +55,10 @@ const struct choice scenario_modes[] = {{"eventual", SCENARIO_EVENTUAL},
                                         {NULL, 0}};
 static const struct choice durabilities[] = {
     {"fsync", SCENARIO_FSYNC}, {"os", SCENARIO_OS}, {NULL, 0}};
-static const struct choice capacities[] = {
-    {"off", SCENARIO_CAPACITY_OFF}, {"declared", SCENARIO_CAPACITY_DECLARED}, {NULL, 0}};
+static const struct choice capacities[] = {{"off", SCENARIO_CAPACITY_OFF},
+                                           {"declared", SCENARIO_CAPACITY_DECLARED},
+                                           {"ranges", SCENARIO_CAPACITY_RANGES},
+                                           {NULL, 0}};
 static const struct choice stores[] = {
     {"leveldb", SCENARIO_LEVELDB}, {"postgresql", SCENARIO_POSTGRESQL}, {NULL, 0}};
 static const struct choice clocks[] = {
@@ -114,7 +116,8 @@ static const struct field cluster_fields[] = {
      OF(scenario_cluster, capacity),
      .choices = capacities,
      .standard = "off",
-     .help = "declared throttles requests beyond a table's throughput, as AWS does"},
+     .help = "declared throttles requests beyond a table's throughput, as AWS does; ranges also "
+             "limits and splits its key ranges"},
     {.key = "peer_tls",
      .type = FIELD_BOOL,
      OF(scenario_cluster, peer_tls),
@@ -597,3 +600,8 @@ static const struct field top_fields[] = {
      .help = "Bounds of the run and its checkers"},
 };
 const struct shape scenario_shape_top = {top_fields, array_len(top_fields)};
+
+const char *scenario_capacity_name(enum scenario_capacity capacity)
+{
+    return capacities[capacity].name;
+}

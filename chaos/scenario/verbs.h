@@ -286,6 +286,9 @@ struct scenario_phrase {
     VERB(STREAM_SPLIT, "stream.split", ONCE, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(TABLE), 0,       \
          HEAL_ALL, "Closes the open shards of the table's stream; each gets a child",              \
          .flags = VERB_AFTER_0_1_0)                                                                \
+    VERB(RANGE_SPLIT, "range.split", ONCE, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(TABLE),            \
+         PARAM_BIT(KEY), HEAL_ALL, "Halves each key range of the table, or cuts before `key`",     \
+         .flags = VERB_AFTER_0_1_0)                                                                \
     VERB(TRANSACTION_HOLD, "transaction.hold", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY), \
          0, HEAL_ALL, "Makes a Region's transactions keep their items for at least `delay`",       \
          .flags = VERB_DELAY_IN_MS | VERB_AFTER_0_1_0)                                             \

@@ -5,6 +5,7 @@
 
 #include "region/data/cut.h"
 
+#include "conflict/base/plant.h"
 #include "region/data/stream.h"
 #include "region/state/range_load.h"
 
@@ -70,6 +71,21 @@ static void take_end(struct region *region, const struct batch *batch, bool dura
     end_cuts(region, batch->owner, batch->id, durable);
 }
 
+/* The `since` of a new cut: it lies above the first record of every generation. */
+static uint64_t next_since(const struct partition *partition)
+{
+    const struct list *streams = &partition->table->streams;
+    uint64_t since = partition->meta.history_last + 1;
+    for (const struct list *link = streams->next; link != streams; link = link->next) {
+        const struct stream_part *part =
+            &container_of(link, struct stream, link)->parts[partition->index];
+        uint64_t first = part->shards[part->count - 1].first;
+        if (first >= since && !planted(PLANT_CUT_IN_OPEN_SHARD))
+            since = first + 1;
+    }
+    return since;
+}
+
 bool cut_add(struct region *region, struct cutting *cutting, struct bytes key)
 {
     struct table_state *table = cutting->table;
@@ -80,7 +96,7 @@ bool cut_add(struct region *region, struct cutting *cutting, struct bytes key)
         cutting->batch = batch_begin(region, NULL, take_end, table);
         table->users++;
     }
-    uint64_t since = stream_cut_since(partition);
+    uint64_t since = next_since(partition);
     struct buf *value = &region->log_scratch;
     buf_reset(value);
     buf_append_u8(value, ROW_FORMAT);
@@ -135,8 +151,9 @@ static void take_order_end(struct region *region, const struct batch *batch, boo
     end_cuts(region, order->state, batch->id, durable);
 }
 
-void cut_take_order(struct region *region, struct table_state *table, struct cut_order *order)
+void cut_take_order(struct region *region, struct table_state *table, const struct region_input *in)
 {
+    struct cut_order *order = in->cut;
     if (!table || table->d.dropped || table->hidden || table->witness) {
         order->outcome = CUT_NO_TABLE;
         return;
@@ -146,8 +163,8 @@ void cut_take_order(struct region *region, struct table_state *table, struct cut
                               .cause = CUT_COMMAND,
                               .batch = batch_begin(region, NULL, take_order_end, order)};
     table->users++;
-    if (order->key.len > 0)
-        cut_add(region, &cutting, order->key);
+    if (in->bytes.len > 0)
+        cut_add(region, &cutting, in->bytes);
     else
         cut_halve(region, &cutting, UINT64_MAX);
     order->state = table;

@@ -15,10 +15,9 @@ enum cut_outcome {
     CUT_DISK_FULL
 };
 
-/* REGION_CUT */
+/* REGION_CUT. The input's bytes are the cut. If they are empty, every range is halved. */
 struct cut_order {
-    uint32_t table;   /* its number */
-    struct bytes key; /* the cut; empty: every range is halved */
+    uint32_t table; /* its number */
     enum cut_outcome outcome;
     uint32_t made;
     struct table_state *state; /* the core's */
@@ -42,7 +41,8 @@ bool cut_add(struct region *region, struct cutting *cutting, struct bytes key);
 bool cut_halve(struct region *region, struct cutting *cutting, uint64_t shares);
 void cut_emit(struct region *region, struct cutting *cutting);
 /* `table` is the one of the order's number, or NULL. */
-void cut_take_order(struct region *region, struct table_state *table, struct cut_order *order);
+void cut_take_order(struct region *region, struct table_state *table,
+                    const struct region_input *in);
 
 /* At the start: the rows of the store, in their order. A build that knows no cuts leaves those of a
  * deleted table behind. Their `table` is NULL, and cut_start deletes them. */

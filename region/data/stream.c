@@ -11,7 +11,6 @@
 
 #include "region/data/stream.h"
 
-#include "conflict/base/plant.h"
 #include "region/data/change.h"
 #include "region/data/history.h"
 #include "region/state/range.h"
@@ -276,20 +275,6 @@ static void open_shard(struct region *region, struct batch *batch, struct stream
 static bool can_follow(const struct stream_part *part, uint64_t number)
 {
     return part->count < STREAM_SHARDS_MAX && number > part->shards[part->count - 1].first;
-}
-
-uint64_t stream_cut_since(const struct partition *partition)
-{
-    const struct list *streams = &partition->table->streams;
-    uint64_t since = partition->meta.history_last + 1;
-    for (const struct list *link = streams->next; link != streams; link = link->next) {
-        const struct stream_part *part =
-            &container_of(link, struct stream, link)->parts[partition->index];
-        uint64_t first = part->shards[part->count - 1].first;
-        if (first >= since && !planted(PLANT_CUT_IN_OPEN_SHARD))
-            since = first + 1;
-    }
-    return since;
 }
 
 uint32_t stream_range_count(const struct partition *partition, uint64_t first)

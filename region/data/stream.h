@@ -55,8 +55,6 @@ void stream_switch(struct region *region, struct batch *batch, struct table_stat
  * A generation that was empty when a cut was made ends behind it. */
 void stream_advance(struct region *region, struct batch *batch, struct partition *partition,
                     uint64_t number);
-/* The `since` of a new cut: it lies above the first record of every generation. */
-uint64_t stream_cut_since(const struct partition *partition);
 /* How many ranges a generation has that begins at this record. */
 uint32_t stream_range_count(const struct partition *partition, uint64_t first);
 /* Begins a generation at this record, if it would have more ranges than the open one. */

@@ -382,6 +382,7 @@ uint64_t node_round(struct node *node)
         admin_zones_before_round(&node->admin);
     monitoring_before_round(&node->monitoring, driver_core(node->driver));
     driver_round(node->driver);
+    admin_ranges_after_round(&node->admin);
     admin_pages_after_round(&node->admin);
     admin_replication_after_round(&node->admin);
     uint64_t minute_ns = monitoring_after_round(&node->monitoring);
@@ -431,6 +432,7 @@ void node_close(struct node *node)
     serve_abort(node->serve);
     admin_expiry_abort(&node->admin);
     admin_zones_abort(&node->admin);
+    admin_ranges_abort(&node->admin);
     admin_pages_abort(&node->admin);
     admin_replication_abort(&node->admin);
     if (node->peer_server)

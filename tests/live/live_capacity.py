@@ -208,7 +208,7 @@ class Capacity(ClusterTest):
 
     def test_wrong_options_are_refused(self):
         for expected, *arguments in (
-                ("off or declared", "up", "--capacity", "on"),
+                ("off, declared or ranges", "up", "--capacity", "on"),
                 ("us-east-9", "up", "--r", "us-east-9"),  # these two abbreviations are released
                 ("us-east-9", "up", "--re", "us-east-9"),
                 ("Table or Index", "api", "throttle", USA, "--reason", "Hot"),

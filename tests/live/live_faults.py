@@ -122,6 +122,8 @@ class Faults(ClusterTest):
             "zone.stop": ({**here, "zone": "b"}, lambda: self.own("status")["zones"]["stopped"] == 2),
             "metadata.stop": (here, lambda: self.fails(shards) == "InternalServerError"),
             "stream.split": ({**here, "table": "streamed"}, lambda: "ParentShardId" in str(shards())),
+            "range.split": ({**here, "table": "streamed", "key": "a"},
+                            lambda: self.cluster.status()["splits"][0]["ranges"] == 5),
             "request": ({"kind": "refused"}, lambda: self.fails(
                 lambda: self.cluster.client(USA, through_door=True).get(self.table, pk="a")) == "ThrottlingException"),
             "process.pause": (here, state("paused")),

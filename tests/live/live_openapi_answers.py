@@ -112,6 +112,8 @@ class Answers(unittest.TestCase):
             self.act(USA, verb, {"ms": 5})
         self.act(USA, "stream-split", {"table": "orders"})
         self.act(USA, "stream-split", {"table": "absent"}, status=404)
+        self.act(USA, "range-split", {"table": "orders", "key": "a"})
+        self.ask("GET", f"/v1/regions/{USA}/ranges/orders")
         self.act(WITNESS, "ttl-hold", status=409)
         self.act(USA, "ttl-hold")
         self.call(USA, "UpdateTimeToLive", TableName="orders",

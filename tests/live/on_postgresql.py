@@ -13,7 +13,7 @@ import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 API = """api cases indexes transactions streams expiry partiql backups exports vectors boto3 cli js go libraries
-    backfill settings capacity insights table_files status strong_sdk read_delay zones""".split()
+    backfill settings capacity insights table_files status strong_sdk ranges read_delay zones""".split()
 REPLICATION = "replication ledger diff versions homes home_modes moves split any_region control".split()
 KILLED = "kill bank epochs forget lost rpo witness strong_faults strong_rounds reset baseline".split()
 ARGUMENTS = {"live_strong_rounds": ["--rounds", "4"]}

@@ -79,6 +79,7 @@ if(TIDEMARK_POSTGRESQL)
   live_test(live_store_engine 15 asan)
   live_test(live_store_faults 10 asan)
   live_test(live_api_postgresql 5 asan RUN live_api.py ${on_postgresql})
+  live_test(live_ranges_postgresql 10 asan RUN live_ranges.py Forks Splits ${on_postgresql})
   live_test(live_read_delay_postgresql 10 asan RUN live_read_delay.py Reads ${on_postgresql})
   live_test(live_kill_postgresql 5 asan RUN live_kill.py KillFsync.test_kill_any_region_at_any_time ${on_postgresql})
   live_test(live_replication_postgresql 5 asan ${on_postgresql}

@@ -97,7 +97,7 @@ endif()
 # these; the target `mutations` runs them all and prints a table.
 set(bugs_eventual ttl-unseen skip-tie-break forget-tombstone ack-early reply-early drop-batch one-stamp loser-recorded
     record-not-undone leave-early split-early forgotten-let-in ledger-late home-new-image image-fuzzy restore-skips
-    delay-consistent delay-keeps-void horizon-floats lease-skipped token-twice)
+    delay-consistent delay-keeps-void horizon-floats lease-skipped token-twice cut-in-open-shard cut-key-twice)
 set(bugs_moves late-mark-early drain-durable)
 set(bugs_transactions transaction-halves token-apart get-torn)
 set(bugs_indexes entry-kept entry-apart backfill-early backfill-page cursor-ahead)
@@ -130,6 +130,8 @@ set(first_seal-ahead 775)
 set(first_walk-beside-install 4742)
 set(first_drain-durable 241)
 set(first_horizon-floats 50)
+set(first_cut-in-open-shard 430)
+set(first_cut-key-twice 115)
 set(first_gap-untold 1660)
 foreach(bug ${bugs_eventual} ${bugs_transactions} ${bugs_indexes} ${bugs_disks} ${bugs_moves})
   set(first 1)

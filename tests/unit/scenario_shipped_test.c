@@ -170,6 +170,7 @@ static const char *const shortcuts[SCENARIO_VERB_COUNT] = {
     [VERB_METADATA_STOP] = "`metadata stop`",
     [VERB_INDEX_DELAY] = "`index delay`",
     [VERB_STREAM_SPLIT] = "`stream split`",
+    [VERB_RANGE_SPLIT] = "`range split`",
     [VERB_TRANSACTION_HOLD] = "`transaction hold`",
     [VERB_SERVICE_KILL] = "`service kill`",
     [VERB_ROUTE_OFF] = "`route off`",

@@ -65,8 +65,8 @@ export interface StartOptions extends CommonOptions, TableOptions {
   limits?: Readonly<Record<string, number>>;
   durability?: 'fsync' | 'os';
   clock?: 'hybrid' | 'wall';
-  /** `declared`: requests beyond a table's throughput are throttled, as on AWS. */
-  capacity?: 'off' | 'declared';
+  /** `declared`: requests beyond a table's throughput are throttled, as on AWS. `ranges`: key ranges are limited. */
+  capacity?: 'off' | 'declared' | 'ranges';
   /** A file of users: signatures are verified, and IAM policies apply. Give your clients a user's credentials. */
   auth?: Path;
   seed?: number;

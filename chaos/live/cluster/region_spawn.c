@@ -54,7 +54,7 @@ static void add_config(const struct config *config, struct text_list *argv)
     else
         text_list_add(argv, "--transitions=instant");
     text_list_add(argv, "--durability=%s", config->durability == DURABILITY_OS ? "os" : "fsync");
-    text_list_add(argv, "--capacity=%s", config->capacity_declared ? "declared" : "off");
+    text_list_add(argv, "--capacity=%s", config->capacity != NULL ? config->capacity : "off");
     text_list_add(argv, "--allow-host=%s",
                   config->allowed_hosts ? config->allowed_hosts : "localhost");
     text_list_extend(argv, "--log-level", config->log_level, NULL);

@@ -66,7 +66,7 @@ struct config {
     bool peer_tls; /* mutual TLS between the regions */
     enum durability durability;
     enum clock_mode clock;
-    bool capacity_declared;
+    const char *capacity;       /* "off", "declared" or "ranges"; NULL: off */
     uint32_t transitions_speed; /* conflict/base/transitions.h */
     const char *log_level;      /* of the regions; static */
     uint64_t seed;              /* of jitter and toxicity */

@@ -200,10 +200,11 @@ const struct config_setting config_table[] = {
      MEMBER(clock), .choices = {[CLOCK_HYBRID] = "hybrid", [CLOCK_WALL] = "wall"},
      .refusal = "clock '%.64s' is unknown: expected hybrid (never behind a write it has seen) or "
                 "wall (the plain clock, so that skew shows)"},
-    {"capacity", {"capacity", "off|declared",
-     .help = "declared: throttle requests beyond a table's throughput, as AWS does (default: off)"},
-     MEMBER(capacity_declared), .choices = {"off", "declared"},
-     .refusal = "capacity '%.64s' is unknown: expected off or declared"},
+    {"capacity", {"capacity", "off|declared|ranges",
+     .help = "declared: throttle requests beyond a table's throughput, as AWS does. "
+             "ranges: also limit and split its key ranges (default: off)"},
+     MEMBER(capacity), .choices = {"off", "declared", "ranges"},
+     .refusal = "capacity '%.64s' is unknown: expected off, declared or ranges"},
     {"transitions", {"transitions", "instant|real|xN",
      .help = "Tables change state at once (default), as on AWS, or N times as fast"},
      .set = set_transitions},

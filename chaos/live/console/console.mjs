@@ -308,13 +308,15 @@ function showTables(tables) {
   while (body.rows.length > shown.length) body.deleteRow(-1);
   while (body.rows.length < shown.length)
     body.append(make("tr", { role: "row" }, make("th", { scope: "row", role: "rowheader" }), cell("Mode"),
-      cell("Regions"), cell("Items", { class: "number" }), cell("Led by")));
+      cell("Regions"), cell("Items", { class: "number" }), cell("Led by"), cell("Key ranges", { class: "number" })));
   shown.forEach((table, i) => {
     const leaders = table.regions.map((region) => `${region} ${table.leaders.get(region) ?? 0}`); // room for each
     const where = table.onlyIn ? `At risk: only in ${table.onlyIn}` : table.regions.join(", ");
     mark(body.rows[i].cells[2], "data-tone", table.onlyIn ? "warn" : "");
+    const ranges = [...new Set(table.ranges)].sort((a, b) => a - b); // each Region has its own
     const texts = [table.name, table.onlyIn ? "no replica" : table.mode ?? "–", where, formatCount(table.items),
-      table.mode === "strong" ? leaders.join(", ") : "–"];
+      table.mode === "strong" ? leaders.join(", ") : "–", ranges.length > 1 ? `${ranges[0]} to ${ranges.at(-1)}` :
+        `${ranges[0] ?? "–"}`];
     texts.forEach((text, j) => say(body.rows[i].cells[j], text));
   });
   $("tables").hidden = shown.length === 0;

@@ -121,10 +121,11 @@ function tablesOf(status, regions, before) {
     const named = (line.replicas ?? []).map((replica) => replica.region);
     const onlyIn = named.every((name) => name === line.region) ? line.region : null;
     const key = onlyIn ? `${line.name} ${onlyIn}` : line.name;
-    const table = tables.get(key) ?? { name: line.name, items: 0, leaders: new Map(), mode: null, onlyIn };
+    const table = tables.get(key) ?? { name: line.name, items: 0, ranges: [], leaders: new Map(), mode: null, onlyIn };
     const members = new Set([...(table.regions ?? []), line.region, ...named]);
     table.regions = [...regions.keys()].filter((name) => members.has(name));
     table.items = Math.max(table.items, line.items);
+    if (line.ranges) table.ranges.push(line.ranges);
     tables.set(key, table);
   }
   for (const group of status.groups) {

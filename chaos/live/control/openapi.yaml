@@ -546,6 +546,66 @@ routes:
       404: The Region has no such table, or its stream is off.
       409: The Region is not running, or is a witness.
 
+  POST /v1/regions/{region}/range-split:
+    description: The answer comes when the cuts are durable. A partition has at most 16 ranges.
+    body:
+      type: object
+      required: [table]
+      properties:
+        table: {type: string, description: The table's name.}
+        key:
+          type: string
+          description: The partition key before which to cut; binary in base64. Without it, each range is halved.
+    answer:
+      type: object
+      required: [region, table, split]
+      properties:
+        region: {type: string, description: The Region's name.}
+        table: {type: string, description: The table's name.}
+        split: {type: integer, description: The number of ranges that were split.}
+    errors:
+      404: The Region has no such table.
+      409: The Region is not running or is a witness, its disk is full, or its metadata service is stopped.
+
+  GET /v1/regions/{region}/ranges/{table}:
+    answer:
+      type: object
+      required: [region, table, ranges]
+      properties:
+        region: {type: string, description: The Region's name.}
+        table: {type: string, description: The table's name.}
+        ranges:
+          description: In the order of a Scan.
+          type: array
+          items:
+            type: object
+            required: [id, hash]
+            properties:
+              id: {type: string, description: "The partition and the range's ordinal in it, such as `2.1`."}
+              leader: {type: string, description: The zone that leads it. Absent while none does.}
+              hash: {type: string, description: "The hash at which the range begins, in hexadecimal."}
+              key:
+                type: object
+                additionalProperties: true
+                description: The partition key before or within which it begins, if any, in DynamoDB JSON.
+              cause:
+                type: string
+                enum: [command, throughput, heat, size]
+                description: Why it was split off. The first range of a partition has none.
+              read_units:
+                type: integer
+                description: The units a second that it served or throttled in the last window. Only under
+                  `--capacity ranges`.
+              write_units: {type: integer, description: The same for writes.}
+              unsplit:
+                type: string
+                enum: [one_item, local_index, moving, limit]
+                description: Why it was not split when it was last hot.
+              why: {type: string, description: That reason in words.}
+    errors:
+      404: The Region has no such table.
+      409: The Region is not running, or is a witness.
+
   POST /v1/regions/{region}/transaction-hold:
     body:
       type: object
@@ -1332,6 +1392,17 @@ components:
               service: {type: string, description: "The name that requests are signed for, such as `monitoring`."}
               text: {type: string, description: One or more sentences.}
               trouble: {type: boolean, description: Whether the text tells of a problem.}
+        splits:
+          description: An entry for each table and Region with a key range that was split or hot, while there are any.
+          type: array
+          items:
+            type: object
+            required: [table, region, ranges, text]
+            properties:
+              table: {type: string, description: The table's name.}
+              region: {type: string, description: The Region's name.}
+              ranges: {type: integer, description: The number of its key ranges.}
+              text: {type: string, description: "Why ranges were split, and why hot ones were not."}
         absent_replicas:
           type: array
           items: {$ref: "#/components/schemas/Replica"}
@@ -1439,6 +1510,7 @@ components:
                 description: The table's state there.
               items: {type: integer, description: The number of its items.}
               bytes: {type: integer, description: Their size.}
+              ranges: {type: integer, description: The number of its key ranges there.}
               replicas:
                 description: The replicas of a global table.
                 type: array
@@ -1462,7 +1534,8 @@ components:
         kind:
           type: string
           enum: [up, down, paused, wipe, forget, added, loss, link, homes, proxy, api, setting, stream, clock, ttl,
-            move, denied, allowed, leader, follower, reset, conflict, fault, fault_over, heal, note, aws, service, route]
+            move, denied, allowed, leader, follower, reset, conflict, fault, fault_over, heal, note, aws, service,
+            route, split, ranges]
           description: |-
             - `up`, `down`, `paused`: a Region serves, has ended, or is frozen.
             - `wipe`, `forget`: a Region has lost its data, or is given up.
@@ -1471,6 +1544,7 @@ components:
               are doubtful. All requests since the start are judged for it, so it comes later when the journal is large.
             - `link`, `homes`, `proxy`, `api`, `setting`, `stream`, `clock`, `ttl`: a command has changed that.
             - `move`: a move of a home has ended, with or without success.
+            - `split`, `ranges`: key ranges were split by command; a table's ranges have changed, or one is too hot.
             - `denied`, `allowed`: a resource policy denies a replica's replication, or no longer does.
             - `leader`, `follower`: a Region leads more, or fewer, partitions of strong tables.
             - `reset`: a reset has dropped all earlier events.

@@ -6,6 +6,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
 #include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/inject/inject.h"
 #include "chaos/live/control/region_ask.h"
 #include "chaos/live/control/routes.h"
@@ -13,6 +14,8 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
+
+enum { SPLIT_MS_MAX = 60000 }; /* a split waits for the disk */
 
 /* The body's only member is `name`; NULL: it is not. */
 static json_t *only_member(const struct control_request *request, const char *name)
@@ -41,6 +44,44 @@ void region_api_split(struct control_request *request)
     else
         region_ask(request, (struct region_ask){"/tidemark/stream-split", request->body, on_split,
                                                 .once = true});
+}
+
+/* ---- Key ranges ---- */
+
+static json_t *on_ranges(struct control_request *request, const json_t *response)
+{
+    return status_api_copy(
+        json_pack("{s:s, s:s}", "region", request->region->name, "table", control_table(request)),
+        response, "ranges");
+}
+
+void region_api_ranges(struct control_request *request)
+{
+    char *path cleanup(text_release) =
+        text_new("/tidemark/ranges?table=%s", control_table(request));
+    region_ask(request, (struct region_ask){path, .done = on_ranges, .get = true});
+}
+
+static json_t *on_range_split(struct control_request *request, const json_t *response)
+{
+    const char *table = json_get_text(request->body, "table"), *name = request->region->name;
+    control_note(request, "split", request->region, "%s has split %s of table %s.", name,
+                 text_counted(json_get_whole(response, "split"), "key range").text, table);
+    return status_api_copy(json_pack("{s:s, s:s}", "region", name, "table", table), response,
+                           "split");
+}
+
+void region_api_range_split(struct control_request *request)
+{
+    const char *table, *key;
+    if (json_unpack(request->body, "{s:s, s?s !}", "table", &table, "key", &key) != 0 ||
+        !table_name_allowed(table))
+        control_refuse(
+            request, 400,
+            "expected {\"table\": T}, and perhaps a text as \"key\", with " TABLE_NAME_EXPECTED);
+    else
+        region_ask(request, (struct region_ask){"/tidemark/range-split", request->body,
+                                                on_range_split, SPLIT_MS_MAX, .once = true});
 }
 
 /* ---- Settings ---- */

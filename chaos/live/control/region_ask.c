@@ -63,7 +63,7 @@ void region_ask(struct control_request *request, struct region_ask ask)
     request->region_done = ask.done;
     char *text cleanup(text_release) = json_dumps(ask.body, JSON_COMPACT);
     const struct region_call call = {ask.path, ask.timeout_ms > 0 ? ask.timeout_ms : ANSWER_MS_MAX,
-                                     .put = true, .body = bytes_text(text != NULL ? text : ""),
+                                     .put = !ask.get, .body = bytes_text(text != NULL ? text : ""),
                                      .once = ask.once};
     region_call_send(request->region, call, on_answer, request);
 }

@@ -10,12 +10,13 @@
 enum { REGION_SWEEP_MS_MAX = 600000 };
 
 struct region_ask {
-    const char *path;   /* of the Region, which takes PUT */
+    const char *path;   /* of the Region */
     const json_t *body; /* NULL: none */
     /* The Region has done it. Notes the change and its event, and returns the client's answer. */
     json_t *(*done)(struct control_request *request, const json_t *response);
     uint64_t timeout_ms; /* 0: five seconds */
     bool once;           /* as in client_call */
+    bool get;            /* else PUT */
 };
 
 /* Whether the request's Region runs and is no witness. False: the request has been refused. */

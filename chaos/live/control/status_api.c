@@ -63,6 +63,22 @@ static json_t *describe_region(const struct region_process *region,
     return json;
 }
 
+/* NULL: no range has split, or was too hot. */
+static json_t *describe_splits(const struct status_poll *poll)
+{
+    json_t *lines = json_array();
+    for (uint32_t i = 0; i < poll->region_count; i++)
+        status_each(table, poll->statuses[i]->tables)
+            if (*table->splits != 0)
+                json_array_append_new(
+                    lines, json_pack("{s:s, s:s, s:I, s:s}", "table", table->name, "region",
+                                     poll->request->control->cluster->regions[i].name, "ranges",
+                                     (json_int_t)table->ranges, "text", table->splits));
+    if (json_array_size(lines) == 0)
+        json_decref(steal(&lines));
+    return lines;
+}
+
 static json_t *describe(const struct status_poll *poll, bool console)
 {
     const struct control *control = poll->request->control;
@@ -85,7 +101,7 @@ static json_t *describe(const struct status_poll *poll, bool console)
                   "pending");
         if (console)
             add_lines(tables, json_pack("{s:s}", "region", name), own,
-                      "name status items bytes replicas");
+                      "name status items bytes replicas ranges");
     }
     for (uint32_t i = 0; i < poll->region_count * (poll->region_count - 1); i++)
         json_array_append_new(links, cluster_api_link(&cluster->links[i]));
@@ -95,11 +111,11 @@ static json_t *describe(const struct status_poll *poll, bool console)
         faults = control->run == NULL ? json_array() : control->run->faults(control->run->context);
     if (!console && json_array_size(faults) == 0)
         json_decref(steal(&faults));
-    return json_pack("{s:o, s:o, s:o, s:o, s:o*, s:o*, s:o*, s:o*, s:o*}", "regions", regions,
+    return json_pack("{s:o, s:o, s:o, s:o, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "regions", regions,
                      "links", links, "replication", replication, "groups", groups,
                      "absent_replicas", absent_replicas(cluster), "tables", tables, "faults",
-                     faults, "service", stacks_describe(cluster->stacks, console), "aws",
-                     aws_status(control->cluster));
+                     faults, "service", stacks_describe(cluster->stacks, console), "splits",
+                     describe_splits(poll), "aws", aws_status(control->cluster));
 }
 
 static void take_status(void *context, struct region_process *region,

@@ -62,6 +62,35 @@ static bool is_settled(const struct watched *region)
     return true;
 }
 
+static void tell(const struct watched *region, const char *kind, const char *text)
+{
+    const struct watch *watch = region->watch;
+    events_add(watch->cluster, kind, region->region, NULL, "%s", text);
+    if (!watch->outcome->ongoing) /* a live report copies the cluster's events */
+        outcome_event(watch->outcome, watch->cluster->loop->mono_ns, (uint8_t)region->region->index,
+                      kind, "%s", text);
+}
+
+/* ---- Key ranges ---- */
+
+static void tell_splits(struct watched *region)
+{
+    if (!region->status->ready)
+        return;
+    json_t *before cleanup(json_release) = region->splits;
+    region->splits = json_object();
+    status_each(table, region->status->tables) {
+        if (*table->splits == 0 || !watch_counts(region->watch, table->name))
+            continue;
+        json_object_set_new(region->splits, table->id, json_string(table->splits));
+        if (json_has_text(before, table->id, table->splits))
+            continue;
+        char *text cleanup(text_release) =
+            text_new("Table %s in %s: %s.", table->name, region->region->name, table->splits);
+        tell(region, "ranges", text);
+    }
+}
+
 /* ---- Denials of replication ---- */
 
 /* A program can stop replication with a resource policy. No command of the harness is involved, so
@@ -70,14 +99,10 @@ static bool is_settled(const struct watched *region)
 static void tell_denial(const struct watched *region, const char *kind, const char *table,
                         const char *what)
 {
-    const struct watch *watch = region->watch;
     char *text cleanup(text_release) =
         text_new("A resource policy in %s %s the replication of table %s.", region->region->name,
                  what, table);
-    events_add(watch->cluster, kind, region->region, NULL, "%s", text);
-    if (!watch->outcome->ongoing) /* a live report copies the cluster's events */
-        outcome_event(watch->outcome, watch->cluster->loop->mono_ns, (uint8_t)region->region->index,
-                      kind, "%s", text);
+    tell(region, kind, text);
 }
 
 /* Tells of each denial that has begun or ended since the Region's last answer. */
@@ -154,6 +179,7 @@ static void take_answer(struct watched *region, const struct http_answer *answer
     region->had_tables |= status->tables.count > 0;
     remember(region);
     tell_denials(region);
+    tell_splits(region);
     region->settled = is_settled(region) ? region->settled + 1 : 0;
 }
 
@@ -360,6 +386,7 @@ void watch_free(struct watch *watch)
     for (uint32_t i = 0; i < watch->count; i++) {
         status_release(&watch->regions[i].status);
         json_decref(watch->regions[i].denied);
+        json_decref(watch->regions[i].splits);
     }
     for (struct list *link; (link = list_take(&watch->waits)) != NULL;) {
         struct watch_wait *wait = container_of(link, struct watch_wait, link);

@@ -175,6 +175,50 @@ static const struct column replication_columns[] = {
     {"LAG P99", "lag_p99_ms", " ms", .zero_is_unknown = true},
 };
 
+/* ---- Key ranges ---- */
+
+static const struct column split_columns[] = {
+    {"TABLE", .member = "table"},
+    {"REGION", .member = "region"},
+    {"RANGES", "ranges", .unit = ""},
+    {"SPLITS", .member = "text"},
+};
+
+static const struct column range_columns[] = {
+    {"RANGE", .member = "id"},
+    {"LEADER", .member = "leader"},
+    {"READ UNITS", "read_units", .unit = "/s"},
+    {"WRITE UNITS", "write_units", .unit = "/s"},
+    {"CAUSE", .member = "cause"},
+    {"BEGINS AT", .member = "hash"},
+    {"", .member = "key"},
+};
+
+void render_ranges(json_t *answer, struct buf *to)
+{
+    json_t *rows cleanup(json_release) = json_deep_copy(json_object_get(answer, "ranges"));
+    json_each(row, rows) {
+        struct buf key cleanup(buf_deinit) = {0};
+        if (json_object_get(row, "key") != NULL)
+            render_value(json_object_get(row, "key"), "", true, &key);
+        json_object_set_new(row, "key", json_string(buf_text(&key)));
+    }
+    render_table(range_columns, array_len(range_columns), rows, to);
+    json_each(row, rows)
+        if (json_object_get(row, "why") != NULL)
+            buf_printf(to, "range %s was hot and was not split, because %s\n", text(row, "id"),
+                       text(row, "why"));
+}
+
+void render_range_split(json_t *answer, struct buf *to)
+{
+    buf_printf(to, "%s: %s of %s split%s\n", text(answer, "region"),
+               render_count(answer, "split", "range").text, text(answer, "table"),
+               json_get_whole(answer, "split") > 0
+                   ? ""
+                   : ": the cut exists, or its partition has all the ranges that it can have");
+}
+
 /* ---- Strong tables ---- */
 
 enum { PARTITIONS_MAX = 64, MEMBERS_MAX = REGION_ID_MAX }; /* a table has no more */
@@ -430,6 +474,11 @@ void render_status(json_t *status, struct buf *to)
     if (json_array_size(replication) > 0) {
         buf_append_text(to, "\n");
         render_table(replication_columns, array_len(replication_columns), replication, to);
+    }
+    if (json_object_get(status, "splits") != NULL) {
+        buf_append_text(to, "\n");
+        render_table(split_columns, array_len(split_columns), json_object_get(status, "splits"),
+                     to);
     }
     if (json_array_size(groups) > 0) {
         buf_append_text(to, "\n");

@@ -24,6 +24,8 @@ void render_region(json_t *region, struct buf *to);
 void render_index_delay(json_t *region, struct buf *to);
 void render_zones(json_t *region, struct buf *to);
 void render_transaction_hold(json_t *region, struct buf *to);
+void render_ranges(json_t *answer, struct buf *to);
+void render_range_split(json_t *answer, struct buf *to);
 void render_stream_split(json_t *region, struct buf *to);
 void render_clock(json_t *region, struct buf *to);
 void render_healed(json_t *answer, struct buf *to);

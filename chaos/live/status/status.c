@@ -71,6 +71,8 @@ static struct status_table read_table(struct arena *arena, const json_t *from)
                                  .disassociated = json_get_flag(from, "disassociated"),
                                  .denied = json_get_flag(from, "denied"),
                                  .partitions = json_get_whole(from, "partitions"),
+                                 .ranges = json_get_whole(from, "ranges"),
+                                 .splits = text(from, "splits"),
                                  .items = json_get_whole(from, "items"),
                                  .tombstones = json_get_whole(from, "tombstones"),
                                  .direct_writes = json_get_whole(from, "direct_writes"),

@@ -88,6 +88,8 @@ enum { WORLD_EVENTUAL = 1, WORLD_STRONG = 2, WORLD_CONSENSUS = 4 };
           "a read waited for the lease of a stopped zone")                                         \
     POINT(READER_TRIMMED, WORLD_EVENTUAL | WORLD_STRONG, "reader-trimmed",                         \
           "the trimming of a stream overtook its reader")                                          \
+    POINT(SHARD_FORKED, WORLD_EVENTUAL | WORLD_STRONG, "shard-forked",                             \
+          "a reader got records from a shard that has siblings")                                   \
     POINT(DISSOLVED, WORLD_STRONG, "dissolved", "a strong table became regional")                  \
     POINT(MADE_AGAIN, WORLD_STRONG, "made-again", "and strong again")
 

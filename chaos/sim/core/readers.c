@@ -8,6 +8,8 @@
 #include "conflict/base/array.h"
 #include "region/data/history.h"
 
+enum { FORK_SEEDS_APART = 5, FORK_SEED_FIRST = 4 }; /* no older kept seed is among these */
+
 void readers_init(struct sim_cluster *cluster, uint64_t seed)
 {
     cluster->readers = xcalloc(1, sizeof(*cluster->readers));
@@ -17,6 +19,11 @@ void readers_init(struct sim_cluster *cluster, uint64_t seed)
     cluster->config.history_bytes_max = rng_one_in(rng, 4) ? 0 : rng_between(rng, 200, 2000);
     /* A member's own trimming would hide most gaps that a snapshot leaves. */
     cluster->nodes[rng_below(rng, cluster->node_count)].keeps_history = true;
+    cluster->readers->forks = seed % FORK_SEEDS_APART == FORK_SEED_FIRST;
+    if (!cluster->readers->forks)
+        return;
+    cluster->config.capacity_ranges = rng_one_in(rng, 3);
+    cluster->config.range_bytes_max = rng_between(rng, 20, 200);
 }
 
 void readers_free(struct sim_readers *readers)
@@ -65,7 +72,9 @@ void readers_run(struct sim_cluster *cluster, const struct sim_event *event)
     if (!table || reader->busy_in == node->generation)
         return;
     arena_reset(&reader->arena);
-    struct op *op = (items ? readers_items_ask : readers_stream_ask)(cluster, reader, table);
+    struct op *op = (items                     ? readers_items_ask
+                     : cluster->readers->forks ? readers_forks_ask
+                                               : readers_stream_ask)(cluster, reader, table);
     if (!op)
         return;
     reader->busy_in = node->generation;
@@ -82,8 +91,9 @@ bool readers_answered(struct sim_cluster *cluster, uint32_t node, uint64_t token
     reader->busy_in = 0;
     sim_log_mark(cluster->sim.log, cluster->sim.now_ns, node, "%s: %s", op_name(op->kind),
                  op->result.error ? api_error_name(op->result.error) : "done");
-    const char *wrong =
-        (kind == READER_ITEMS ? readers_items_judge : readers_stream_judge)(cluster, reader, op);
+    const char *wrong = (kind == READER_ITEMS      ? readers_items_judge
+                         : cluster->readers->forks ? readers_forks_judge
+                                                   : readers_stream_judge)(cluster, reader, op);
     if (wrong && cluster->underived)
         cluster->underived(cluster->context, node, wrong);
     return true;
@@ -109,6 +119,7 @@ const char *derived_readers(struct derived_batch *batch)
             kept.number += key.partition * STREAM_SEQUENCE_SPAN;
             kept.epoch = record.epoch;
             kept.log_index = record.log_index;
+            kept.key = record.key;
             kept.old = record.old;
             kept.new = record.new;
             *arena_add(memory, all->records, all->record_count, all->record_cap) = kept;

@@ -43,11 +43,11 @@ struct op *readers_stream_ask(struct sim_cluster *cluster, struct reader *reader
     return op;
 }
 
-static const struct readers_row *find_record(const struct sim_readers *all,
-                                             const struct reader *reader, uint64_t number)
+struct readers_row *readers_find_record(const struct sim_readers *all, const struct reader *reader,
+                                        uint64_t number)
 {
     for (uint32_t i = all->record_count; i-- > 0;) {
-        const struct readers_row *row = &all->records[i];
+        struct readers_row *row = &all->records[i];
         if (row->number == number && row->node == reader->node && row->table == reader->table)
             return row;
     }
@@ -59,11 +59,11 @@ static const char *judge_record(const struct sim_readers *all, const struct read
 {
     if (reader->next != 0 && record->number != reader->next)
         return record->number > reader->next ? skipped : "a stream's reader is taken back";
-    const struct readers_row *row = find_record(all, reader, record->number);
+    const struct readers_row *row = readers_find_record(all, reader, record->number);
     if (!row || !bytes_equal(row->old, record->old) || !bytes_equal(row->new, record->new))
         return "a stream shows a record that is not durable";
     /* A strong member gives no numbers to records that it never got. Other members had them. */
-    const struct readers_row *before = find_record(all, reader, record->number - 1);
+    const struct readers_row *before = readers_find_record(all, reader, record->number - 1);
     if (row->epoch == 0 || record->number == reader->shard.first || !before ||
         before->epoch != row->epoch)
         return NULL;

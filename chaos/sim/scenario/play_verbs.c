@@ -279,6 +279,7 @@ static const struct {
     [VERB_LEADER_TRANSFER] = {.perform = transfer},
     [VERB_INDEX_DELAY] = {.refusal = "the table of a simulated workload has no index"},
     [VERB_STREAM_SPLIT] = {.refusal = "nobody reads a stream of the table of a simulated workload"},
+    [VERB_RANGE_SPLIT] = {.refusal = "the ranges of a simulated table split only by themselves"},
     [VERB_TRANSACTION_HOLD] = {.refusal = "a simulated workload makes no transactions"},
     [VERB_TTL_DELAY] = {.refusal = "the table of a simulated workload has no TTL"},
     [VERB_STORE_CUT] = {.refusal = NO_STORE},

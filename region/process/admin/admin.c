@@ -259,6 +259,7 @@ bool admin_handle(struct admin *admin, struct exchange *exchange)
     else if (bytes_is(request->method, "PUT") && bytes_is(path, "/tidemark/clock"))
         handle_clock(admin, exchange);
     else if (!(get && admin_handle_keys(admin, exchange, path)) &&
+             !admin_handle_ranges(admin, exchange, path) &&
              !admin_handle_faults(admin, exchange, path) &&
              !admin_handle_replication(admin, exchange, path) &&
              !admin_handle_expiry(admin, exchange, path))
@@ -267,6 +268,7 @@ bool admin_handle(struct admin *admin, struct exchange *exchange)
             "no such route: GET /metrics, GET /tidemark/status, GET /tidemark/conflicts, "
             "GET /tidemark/items, GET /tidemark/range, GET /tidemark/keys, GET /tidemark/schemas, "
             "GET /tidemark/homes, GET /tidemark/strays, PUT /tidemark/look, PUT /tidemark/clock, "
+            "GET /tidemark/ranges, PUT /tidemark/range-split, "
             "GET or PUT /tidemark/faults, PUT /tidemark/transfer, PUT "
             "/tidemark/stream-split, PUT /tidemark/transaction-hold, PUT /tidemark/index-delay, "
             "PUT /tidemark/ttl-sweep, PUT /tidemark/ttl-hold, PUT /tidemark/ttl-release, "

@@ -12,6 +12,7 @@
 #include "net/server.h"
 #include "region/api/harness/clock.h"
 #include "region/api/harness/faults.h"
+#include "region/data/cut.h"
 #include "region/process/base/config.h"
 #include "region/process/base/log.h"
 #include "region/process/base/metrics.h"
@@ -39,6 +40,14 @@ struct admin_pages { /* requests that wait for store_readers */
         admin_page_writer *write;
         struct store_recall *recall;
     } at[ADMIN_PAGES_MAX];
+    uint32_t count;
+};
+
+struct admin_splits { /* requests that wait for their cuts; the core has each order on loan */
+    struct admin_split {
+        struct exchange *exchange; /* NULL: the place is free */
+        struct cut_order order;
+    } at[ADMIN_ORDERS_MAX];
     uint32_t count;
 };
 
@@ -81,6 +90,7 @@ struct admin {
     const struct server *server;
     struct admin_expiry expiry;
     struct admin_zones zones;
+    struct admin_splits splits;
     struct admin_pages pages;
     struct admin_waits waits;
     bool ready;
@@ -100,6 +110,13 @@ void admin_write_home_metrics(const struct admin *admin, struct buf *to);
 
 /* admin_look.c: PUT /tidemark/look. */
 admin_page_writer admin_write_look;
+
+/* admin_ranges.c */
+bool admin_handle_ranges(struct admin *admin, struct exchange *exchange, struct bytes path);
+void admin_ranges_after_round(struct admin *admin);
+void admin_ranges_abort(struct admin *admin);
+/* The members "ranges" and perhaps "splits" of a table, after a comma. */
+void admin_write_range_status(const struct table *table, struct buf *to);
 
 /* admin_keys.c; for a GET. */
 bool admin_handle_keys(const struct admin *admin, struct exchange *exchange, struct bytes path);

@@ -169,6 +169,7 @@ static void write_table(const struct admin *admin, const struct table *table, st
     if (region_is_loading(table))
         buf_append_text(to, ",\"loading\":true");
     write_unrecorded(region_unrecorded(table), to);
+    admin_write_range_status(table, to);
     write_logs(admin, table, to);
     buf_append_u8(to, '}');
 }

@@ -48,6 +48,7 @@ static const struct limit limits[] = {
     LIMIT("index-delay-ms", core.index_delay_ms, 0, SETTABLE_MS_MAX, 0),
     LIMIT("read-delay-ms", core.read_delay_ms, 0, SETTABLE_MS_MAX, 0),
     LIMIT("read-delay-percent", core.read_delay_percent, 1, 100, 100),
+    LIMIT("range-bytes-max", core.range_bytes_max, 64 * KIB, 64 * GIB, 10 * GIB),
     LIMIT("read-delay-bytes-max", core.read_delay_bytes_max, 64 * KIB, 64 * GIB, 64 * MIB),
     LIMIT("stale-window-ms", core.stale_window_ms, 0, SETTABLE_MS_MAX, 0),
     LIMIT("zones-stopped", core.zones_stopped, 0, ZONES_ALL - 1, 0),
@@ -270,7 +271,11 @@ static bool set_strong_conflict(struct config *config, const char *text, struct 
 
 static bool set_capacity(struct config *config, const char *text, struct buf *expected)
 {
-    return set_word(&config->core.capacity_declared, text, "declared", "off", expected);
+    buf_append_text(expected, "ranges, ");
+    bool good = set_word(&config->core.capacity_declared, text, "declared", "off", expected);
+    config->core.capacity_ranges = strcmp(text, "ranges") == 0;
+    config->core.capacity_declared |= config->core.capacity_ranges;
+    return good || config->core.capacity_ranges;
 }
 
 static bool set_transitions(struct config *config, const char *text, struct buf *expected)
@@ -403,8 +408,9 @@ static const struct {
     {"clock", "hybrid|wall", "The clock of versions: hybrid, or the plain wall clock", set_clock},
     {"clock-offset-ms", "N", "Moves this Region's wall clock", set_clock_offset},
     {"clock-rate-ppm", "N", "Makes it run fast, or slow", set_clock_rate},
-    {"capacity", "off|declared",
-     "declared: throttle requests beyond a table's throughput, as AWS does (default: off)",
+    {"capacity", "off|declared|ranges",
+     "declared: throttle requests beyond a table's throughput, as AWS does. "
+     "ranges: also limit and split its key ranges (default: off)",
      set_capacity},
     {"strict-credentials", NULL, "Refuse unsigned requests", set_strict},
     {"auth", "FILE", "Users, access keys and IAM policies: verify signatures, and apply policies",

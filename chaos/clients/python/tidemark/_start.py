@@ -26,7 +26,7 @@ def start(*, regions: Iterable[str] = (), witnesses: Iterable[str] = (), only_re
           auth: StrPath | None = None, store: str | Mapping[str, str] | None = None, store_name: str | None = None,
           limits: Mapping[str, int] | None = None, durability: Literal["fsync", "os"] | None = None,
           clock: Literal["hybrid", "wall"] | None = None, seed: int | None = None,
-          capacity: Literal["off", "declared"] | None = None, transitions: str | None = None,
+          capacity: Literal["off", "declared", "ranges"] | None = None, transitions: str | None = None,
           log_level: Literal["debug", "info", "warn", "error"] | None = None, args: Iterable[str] = (),
           tls: bool | StrPath = False, peer_tls: bool = False, restart_crashed: bool = False,
           programs: StrPath | None = None, timeout: float = TIMEOUT) -> Cluster:

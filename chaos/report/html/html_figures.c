@@ -181,7 +181,8 @@ void page_figures(struct page *page)
     put_expects(page);
     page_fold(page, "figures", "Measurements", false);
     put_totals(page);
-    put_rto(page);
+    if (!outcome_has_service(page->outcome))
+        put_rto(page);
     put_staleness(page);
     put_latency(page);
     page_fold_end(page);

@@ -308,12 +308,15 @@ static bool lost_to_greater(const struct oracle_key *key, const struct oracle_re
     return lost;
 }
 
-/* Whether a deletion that agrees with this one took its place, and is itself accounted for. */
+/* Whether a deletion that agrees with this one took its place, and is itself accounted for. Two
+ * deletions by clients do not agree, but one by TTL may stand between them. */
 static bool accounted_by_agreement(const struct oracle_key *key, const struct oracle_record *record)
 {
     for (const struct oracle_record *at = key->records; at; at = at->next_of_key) {
         if (at != record && resolve_agree(&at->record, &record->record) &&
-            (at->ledgered || at == key->last || resolve_seen(&at->record, &key->last->record)))
+            (at->ledgered || at == key->last || resolve_seen(&at->record, &key->last->record) ||
+             (version_compare(at->record.version, record->record.version) > 0 &&
+              accounted_by_agreement(key, at))))
             return true;
     }
     return false;

@@ -59,7 +59,10 @@ static void put_figure(struct page *page, enum scenario_metric metric)
 {
     const struct metric_info *info = scenario_metric_info(metric);
     page_put(page, "<tr><th scope=\"row\">%s<br/><span class=\"muted\">%s</span></th>",
-             info->page.label, info->page.note);
+             info->page.label,
+             metric == METRIC_FAILOVER && outcome_has_service(page->outcome)
+                 ? "the users' longest period of errors, or wait for an answer"
+                 : info->page.note);
     struct facts_range range = facts_figure(page->outcome, metric, SCENARIO_REGION_ALL);
     page_numbers(page, facts_range_text(metric, range).text, NULL);
 }

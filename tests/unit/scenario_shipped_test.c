@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is in chaos/scenarios: each file is read, says what it teaches, and is short enough for a
  * laptop; and the published schema is the one that the reader's tables make. With REWRITE=1 in the
- * environment the schema and the tables of docs/faults.md are written anew. */
+ * environment the schema and the manual's lists of verbs and keys are written anew. */
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -22,6 +22,7 @@
 #define SCHEMA "chaos/scenario/scenario.schema.json"
 #define EXPECT_KEYS "docs/measurements.md"
 #define VERBS "docs/faults.md"
+#define PARAMETERS "docs/scenario-files.md"
 
 static const char *const must_ship[] = {"region-loss-eventual",
                                         "region-loss-strong",
@@ -186,15 +187,27 @@ static void put_params(uint64_t set, const char *emphasis, struct buf *to)
             buf_printf(to, " %s`%s`%s", emphasis, params[i][0], emphasis);
 }
 
-/* The page is written by hand up to its first table, and made here from there on. */
+/* A page is written by hand up to `mark`, and made here from there on. Empties `made`. */
+static void compare_page(const char *path, const char *mark, struct buf *made)
+{
+    struct buf page cleanup(buf_deinit) = {0};
+    read_file(path, &page);
+    const char *text = buf_text(&page), *rest = strstr(text, mark);
+    assert_non_null(rest);
+    FILE *file = getenv("REWRITE") == NULL ? NULL : fopen(path, "we");
+    if (file != NULL) {
+        fprintf(file, "%.*s%s", (int)(rest - text), text, buf_text(made));
+        assert_int_equal(fclose(file), 0);
+    } else if (!bytes_is(buf_view(made), rest)) {
+        fail_msg("%s is out of date: run this test with REWRITE=1", path);
+    }
+    buf_reset(made);
+}
+
 static void the_page_of_verbs_is_up_to_date(void **state)
 {
     (void)state;
-    struct buf made = {0}, page = {0};
-    read_file(VERBS, &made);
-    const char *text = buf_text(&made), *table = strstr(text, "\n| verb |");
-    assert_non_null(table);
-    made.len = (size_t)(table - text);
+    struct buf made cleanup(buf_deinit) = {0};
     buf_append_text(&made, "\n| verb | effect | keys | command; helper |\n|---|---|---|---|\n");
     for (enum scenario_verb verb = 0; verb < SCENARIO_VERB_COUNT; verb++) {
         const struct scenario_verb_info *info = scenario_verb_info(verb);
@@ -206,19 +219,11 @@ static void the_page_of_verbs_is_up_to_date(void **state)
             buf_printf(&made, " | %s", shortcuts[verb]);
         buf_append_text(&made, " |\n");
     }
-    buf_append_text(&made, "\n## Parameters\n\n");
+    compare_page(VERBS, "\n| verb |", &made);
+    buf_append_text(&made, "\n## Keys of faults\n\n");
     for (uint32_t i = 0; i < SCENARIO_PARAM_COUNT; i++)
         buf_printf(&made, "- `%s`: %s\n", params[i][0], params[i][1]);
-    FILE *file = getenv("REWRITE") == NULL ? NULL : fopen(VERBS, "we");
-    if (file != NULL) {
-        assert_int_equal(fwrite(made.at, 1, made.len, file), made.len);
-        fclose(file);
-    }
-    read_file(VERBS, &page);
-    if (!bytes_equal(buf_view(&made), buf_view(&page)))
-        fail_msg("%s is out of date: run this test with REWRITE=1", VERBS);
-    buf_deinit(&made);
-    buf_deinit(&page);
+    compare_page(PARAMETERS, "\n## Keys of faults", &made);
 }
 
 /* The first columns of the page's tables have each key of `expect` once, and no other word. */

@@ -6,6 +6,7 @@
 #include "chaos/sim/core/cluster.h"
 #include "chaos/sim/core/cluster_internal.h"
 #include "chaos/sim/core/derived.h"
+#include "chaos/sim/core/readers.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
 #include "conflict/base/check.h"
@@ -43,9 +44,11 @@ void sim_queue_apply(struct sim_cluster *cluster, uint32_t index, uint32_t count
     struct sim_node *node = &cluster->nodes[index];
     for (uint32_t i = 0; i < count; i++) {
         struct buf *batch = &node->queue[i].batch;
-        const char *violation =
-            cluster->underived ? derived_check(cluster, index, buf_view(batch)) : NULL;
-        if (violation)
+        /* A reader of forks acts on the rows that the check keeps, also in a run that is not
+         * judged. */
+        bool checks = cluster->underived || (cluster->readers && cluster->readers->forks);
+        const char *violation = checks ? derived_check(cluster, index, buf_view(batch)) : NULL;
+        if (violation && cluster->underived)
             cluster->underived(cluster->context, index, violation);
         check(node->store->ops->write(node->store, buf_view(batch), true) == STORE_OK);
         uint64_t epoch = region_meta_epoch_in(buf_view(batch));

@@ -4,6 +4,7 @@
 #include "chaos/sim/core/zone_load.h"
 
 #include "chaos/sim/core/cluster_internal.h"
+#include "chaos/sim/core/readers.h"
 #include "chaos/sim/core/sim_workload.h"
 #include "region/core/router.h"
 #include "region/item/key.h"
@@ -45,8 +46,9 @@ void zone_load_init(struct sim_cluster *cluster, uint64_t seed)
     cluster->zones = xcalloc(1, sizeof(*cluster->zones));
     rng_init(&cluster->zones->rng, seed * 0x9e3779b97f4a7c15U + PROBE_TOKEN);
     cluster->config.lease_ms = rng_between(&cluster->zones->rng, 50, ZONE_LEASE_MS);
-    /* A reader of a stream expects shards that do not fork. */
-    cluster->config.capacity_ranges |= cluster->config.capacity_declared && !cluster->readers;
+    cluster->config.capacity_ranges |= cluster->config.capacity_declared;
+    if (cluster->readers) /* ranges may split now */
+        cluster->readers->forks |= cluster->config.capacity_ranges;
 }
 
 void zone_load_free(struct zone_load *load)

@@ -9,7 +9,7 @@
 
 #include "chaos/sim/core/cluster.h"
 
-/* Before the first start, and after the configuration is drawn. */
+/* Before the first start, and after the configuration and the readers are drawn. */
 void zone_load_init(struct sim_cluster *cluster, uint64_t seed);
 /* If the run has the load, it goes on until then. Afterwards all parts run. */
 void zone_load_start(struct sim_cluster *cluster, uint64_t until_ns);

@@ -9,6 +9,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/value.h"
 #include "chaos/cli/command_table.h"
+#include "chaos/judge/judge.h"
 #include "chaos/report/facts.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -62,18 +63,46 @@ static struct facts_range find_range(const struct limit *limit, const json_t *an
     return range;
 }
 
-static enum outcome_exit judge_limit(const struct limit *limit, const json_t *answer)
+static enum outcome_exit judge_limit(const struct limit *limit, const json_t *answer,
+                                     struct buf *to)
 {
     struct facts_range range = find_range(limit, answer);
     if (range.most <= limit->most)
         return OUTCOME_PASS;
     bool exceeded = range.least > limit->most;
-    fprintf(stderr, "tidemark: expected --%s at most %s, but %sit is %s\n", limit->option,
-            limit->text,
-            exceeded ? "" : "that cannot be judged: ", facts_range_text(limit->metric, range).text);
+    buf_printf(
+        to, "expected --%s at most %s, but %sit is %s\n", limit->option, limit->text,
+        exceeded ? "" : "that cannot be judged: ", facts_range_text(limit->metric, range).text);
     if (exceeded)
         return is_time(limit) ? OUTCOME_SLOW : OUTCOME_WRONG;
     return OUTCOME_UNKNOWN;
+}
+
+/* As in a run, wrong data comes before unknown, and that before too slow. */
+static int graver(int a, int b)
+{
+    return a == EXIT_DONE || (b != EXIT_DONE && b < a) ? b : a;
+}
+
+/* The cluster knows no limits, so its verdict must not stay a pass. `broken` gets a line for each.
+ */
+static int judge_limits(const struct limit *limits, size_t count, json_t *answer,
+                        struct buf *broken)
+{
+    bool passed = json_has_text(answer, "result", facts_exit(OUTCOME_PASS));
+    int code = EXIT_DONE;
+    for (size_t i = 0; i < count; i++) {
+        size_t from = broken->len;
+        enum outcome_exit own =
+            limits[i].text != NULL ? judge_limit(&limits[i], answer, broken) : OUTCOME_PASS;
+        if (passed && graver(code, (int)own) != code)
+            json_object_update_new(
+                answer, json_pack("{s:s, s:o}", "result", facts_exit(own), "verdict",
+                                  json_sprintf("%s: %.*s", judge_exit_text(own),
+                                               (int)(broken->len - from - 1), broken->at + from)));
+        code = graver(code, (int)own);
+    }
+    return code;
 }
 
 /* ---- The report ---- */
@@ -140,13 +169,12 @@ int report_command(struct invocation *invocation)
     json_t *answer cleanup(json_release) = command_fetch(&request, "GET", buf_text(&path), "");
     if (answer == NULL)
         return reply.status == 409 ? EXIT_UNKNOWN : EXIT_USAGE;
-    int code = show(invocation, answer);
+    struct buf broken cleanup(buf_deinit) = {0};
+    int judged = judge_limits(limits, array_len(limits), answer, &broken);
+    int shown = show(invocation, answer);
+    if (shown == EXIT_USAGE)
+        return shown;
     fflush(stdout);
-    for (size_t i = 0; i < array_len(limits) && code != EXIT_USAGE; i++) {
-        int own = limits[i].text != NULL ? (int)judge_limit(&limits[i], answer) : EXIT_DONE;
-        /* As in a run, wrong data comes before unknown, and that before too slow. */
-        if (own != EXIT_DONE && (code == EXIT_DONE || own < code))
-            code = own;
-    }
-    return code;
+    terminal_print_lines(buf_view(&broken));
+    return graver(shown, judged);
 }

@@ -125,7 +125,10 @@ void judge_say_no_write(const struct outcome *outcome, struct buf *to)
     else if (bypassed_door(outcome))
         say_bypassed(outcome, to);
     else if (tally->requests == 0)
-        buf_append_text(to, JUDGE_NO_REQUEST);
+        buf_append_text(to,
+                        outcome->recent
+                            ? "no request reached Tidemark's front door in the time that was judged"
+                            : JUDGE_NO_REQUEST);
     else
         say_requests(tally, to);
 }

@@ -95,6 +95,8 @@ bool measure_selects(const struct scenario_expect *expect, uint8_t region, enum 
 /* Fills outcome->rto and outcome->failover. */
 void measure_service(struct outcome *outcome);
 bool measure_may_hurt(const struct outcome_fault *fault);
+/* Whether the fault keeps its Region from answering clients. */
+bool measure_stops_region(const struct outcome_fault *fault);
 /* False: some of a program's requests are missing, so no figure of its service is known. */
 bool measure_has_all_requests(const struct outcome *outcome);
 

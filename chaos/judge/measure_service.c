@@ -24,8 +24,7 @@ bool measure_has_all_requests(const struct outcome *outcome)
     return !outcome->tally.has_gap;
 }
 
-/* Whether the fault keeps its Region from answering clients. */
-static bool stops_region(const struct outcome_fault *fault)
+bool measure_stops_region(const struct outcome_fault *fault)
 {
     return scenario_verb_has(fault->verb, VERB_KILLS | VERB_PAUSES | VERB_REFUSES_CLIENTS) &&
            !fault->refused;
@@ -105,7 +104,7 @@ void measure_service(struct outcome *outcome)
     struct rto_fault *faults cleanup(array_free) =
         list_faults(outcome, measure_may_hurt, rto.to_ns, &rto.fault_count);
     struct rto_fault *stops cleanup(array_free) =
-        list_faults(outcome, stops_region, rto.to_ns, &failover.stop_count);
+        list_faults(outcome, measure_stops_region, rto.to_ns, &failover.stop_count);
     rto.faults = failover.faults = faults;
     failover.fault_count = rto.fault_count;
     failover.stops = stops;
@@ -138,7 +137,8 @@ static bool left_a_stopped_region(const struct outcome *outcome,
     for (uint32_t i = 0; i < outcome->fault_count; i++) {
         const struct outcome_fault *fault = &outcome->faults[i];
         uint64_t judged = fault->regions & (outcome->ongoing ? UINT64_MAX : ~outcome->down_regions);
-        for (uint8_t region = 0; region < HISTORY_REGIONS_MAX && stops_region(fault); region++)
+        for (uint8_t region = 0; region < HISTORY_REGIONS_MAX && measure_stops_region(fault);
+             region++)
             if (judged >> region & 1 && last_ns[region] > 0 && last_ns[region] < fault->from_ns)
                 return true;
     }

@@ -138,7 +138,8 @@ static void explain(const struct outcome *outcome, struct user_period *period)
                    (user_is_good(row->kind) && row->last_ns > period->span.to_ns + QUICK_NS));
     }
     period->nowhere = had_nowhere(outcome, period->span);
-    period->moved = drained && !served && __builtin_popcountll(period->regions) == 1;
+    period->moved =
+        drained && !served && !period->nowhere && __builtin_popcountll(period->regions) == 1;
 }
 
 /* ---- Doubts ---- */
@@ -162,52 +163,67 @@ static bool has_recovered(const struct outcome *outcome, uint8_t region)
            (left && elsewhere_ns > bad_ns && elsewhere_ns > drained_ns);
 }
 
-/* Whether the users' requests had ended before a fault began, or began only after its end. */
-static bool is_untried(const struct outcome *outcome)
+/* Users who come late to a fault that stops their Region miss a part of the failover, so they must
+ * meet its first second. Any other fault they must meet at some time. Not so if it only prepared a
+ * running cluster, and was over before the first user came. */
+static bool is_untried(const struct outcome *outcome, const struct outcome_fault *fault)
 {
-    struct user_span load = {0};
-    user_log_each(row, &outcome->user_log)
-        if (user_is_request(row->kind))
-            extend(&load, row);
-    for (uint32_t i = 0; i < outcome->fault_count; i++) {
-        const struct outcome_fault *fault = &outcome->faults[i];
-        bool lasted = fault->to_ns == 0 || fault->to_ns - fault->from_ns > QUICK_NS;
-        if (measure_may_hurt(fault) && !scenario_verb_has(fault->verb, VERB_ENDS_OTHERS) &&
-            lasted &&
-            (fault->from_ns > load.to_ns ||
-             (!outcome->ongoing && fault->to_ns != 0 && fault->to_ns < load.from_ns)))
-            return true;
+    bool stops = (measure_stops_region(fault) || fault->verb == VERB_API_ERROR) &&
+                 fault->from_ns >= outcome->began_ns;
+    uint64_t end_ns = fault->to_ns != 0 ? fault->to_ns : UINT64_MAX, routed = 0;
+    bool had_users = !outcome->ongoing || fault->to_ns == 0;
+    if (!measure_may_hurt(fault) || scenario_verb_has(fault->verb, VERB_ENDS_OTHERS) ||
+        end_ns - fault->from_ns <= QUICK_NS)
+        return false;
+    user_log_each(row, &outcome->user_log) {
+        if (row->to_ns < fault->from_ns) {
+            routed |= (uint64_t)(row->kind == USER_ROUTED) << row->region;
+            routed &= ~((uint64_t)(row->kind == USER_DRAINED) << row->region);
+            had_users |= user_is_request(row->kind);
+        } else if (user_is_request(row->kind) && row->from_ns <= end_ns) {
+            had_users = true;
+            if (!stops || (routed & fault->regions) == 0 ||
+                row->from_ns <= fault->from_ns + CALM_NS)
+                return false;
+        }
     }
-    return false;
+    return had_users;
 }
 
-static enum user_doubt find_doubt(const struct outcome *outcome)
+static enum user_doubt find_doubt(struct outcome *outcome)
 {
-    const struct user_figures *users = &outcome->users;
-    if (outcome->user_log.forgotten_ns != 0 || outcome->shortened)
+    struct user_figures *users = &outcome->users;
+    if (outcome->user_log.forgotten_ns != 0 || outcome->shortened ||
+        (users->bad > 0 && outcome->user_log.bad_before_ns + CALM_NS > users->outage.from_ns))
         return USER_DOUBT_EARLIER;
     if (users->counts[USER_WAITING] > 0)
         return USER_DOUBT_WAITING;
-    if (is_untried(outcome))
+    for (uint32_t i = 0; i < outcome->fault_count; i++) {
+        const struct outcome_fault *fault = &outcome->faults[i];
+        if (!is_untried(outcome, fault))
+            continue;
+        users->untried = outcome_text(outcome, "no user sent a request when %s struck %s",
+                                      scenario_verb_info(fault->verb)->name,
+                                      outcome_regions_text(outcome, fault->regions));
         return USER_DOUBT_UNTRIED;
+    }
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
         if (!has_recovered(outcome, i))
             return USER_DOUBT_UNENDED;
-    return users->bad > 0 && outcome->user_log.bad_before_ns + CALM_NS > users->outage.from_ns
-               ? USER_DOUBT_EARLIER
-               : USER_SURE;
+    return USER_SURE;
 }
 
 const char *measure_user_doubt(const struct outcome *outcome)
 {
-    static const char *const texts[] = {
+    const char *const texts[] = {
         [USER_DOUBT_EARLIER] = "errors may have begun before the time that was judged",
         [USER_DOUBT_WAITING] = "requests of users were still waiting for their answers",
         [USER_DOUBT_UNENDED] = "the errors were not seen to end",
-        [USER_DOUBT_UNTRIED] = "no user sent a request during a fault"};
+        [USER_DOUBT_UNTRIED] = outcome->users.untried};
     const struct user_figures *users = &outcome->users;
     if (users->good + users->bad + users->counts[USER_WAITING] + users->counts[USER_LEFT] == 0)
-        return "no request reached the switch, which is at $TIDEMARK_SERVICE_URL";
+        return outcome->recent ? "no request reached the switch in the time that was judged"
+                               : "no request reached the switch, which is at $TIDEMARK_SERVICE_URL";
     return users->good + users->bad == 0 && users->doubt == USER_SURE
                ? "no user waited for an answer"
                : texts[users->doubt];

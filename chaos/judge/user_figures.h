@@ -46,6 +46,7 @@ struct user_figures {
     uint64_t slowest_ns, waiting_ns; /* the longest of the good requests, and of those that wait */
     struct user_span outage;
     enum user_doubt doubt;
+    const char *untried; /* that doubt as a clause */
     uint32_t period_count;
     struct user_period longest;
     uint64_t crashed; /* bits: Regions whose copy ended by itself, or did not start */

@@ -22,7 +22,9 @@ static void say_cause(const struct outcome *outcome, const struct user_period *p
 {
     const char *region = facts_region(outcome, period->region);
     if (period->reaction != USER_GOOD) {
-        buf_printf(to, ": %s until ", time_text(period->span.from_ns, period->reaction_ns).text);
+        buf_printf(to, ": %s%s until ",
+                   outcome->users.doubt == USER_DOUBT_EARLIER ? "at least " : "",
+                   time_text(period->span.from_ns, period->reaction_ns).text);
         buf_printf(to,
                    period->reaction == USER_OFF ? "%s was switched off"
                                                 : "the health check of %s failed",

@@ -117,7 +117,8 @@ class Routing(unittest.TestCase):
             self.assertRegex(cluster.command("report", "--user-outage", "1h", "--out", os.devnull, status=3),
                              r"\nUsers had errors for at least (?s:.*)\nThe health check of us-east-1 stayed green for "
                              r".* while 100 % of its requests to DynamoDB failed")
-            cluster.command("report", "--user-outage", "1ms", "--json", status=4)
+            judged = cluster.command("report", "--user-outage", "1ms", "--json", status=4)
+            self.assertRegex(f"{judged['result']}, {judged['verdict']}", "^slow, too slow: expected --user-outage")
 
     def test_a_check_of_the_table_moves_the_users(self):
         with Stacks("--health", "/get/health", "--routing", "threshold=2,ttl=0s") as cluster:
@@ -155,6 +156,7 @@ class Routing(unittest.TestCase):
                                                  env={"PORT": str(port), "AWS_DEFAULT_REGION": USA}))
         self.addCleanup(own.kill)
         with Stacks("--service", f"{USA}=http://localhost:{port}/", "--routing", f"manual,off={EUROPE}") as cluster:
+            self.assertEqual(cluster.copy(USA)["state"], "external")
             for strike, mend in ("kill", "restart"), ("pause", "resume"):
                 cluster.act(USA, strike)
                 self.assertIsNone(cluster.visit("/status/201", timeout=0.2))

@@ -39,7 +39,9 @@ static const struct drawing {
     {"errors for 4.0 s", {"xU      xD", "  gggggg  g"}, {0}}, /* a straggler */
     {"not seen to end", {"g!xxUx", "      g"}, {0}},
     {"not seen to end", {"g!5g5g"}, {0}},
-    {"not known: no user sent a request during a fault", {"gg!"}, {0}},
+    {"not known: no user sent a request when process.kill struck us-east-1", {"gg!"}, {0}},
+    {"Failover unknown", {"Rg! UD", "      g"}, {0}},
+    {"Users had no errors", {"Rg    g", "  !"}, {0}}, /* a standby */
     {"still waiting", {"ggw"}, {0}},
     {"Failover 1.0 s.", {"55ggg555g"}, {"wwwwwwwww"}},
     {"Failover at least 1.5 s.", {"g!xxxx"}, {"w"}},

@@ -1419,7 +1419,11 @@ components:
       required: [name, state, health, route, users_percent, good, bad, address, log, failure]
       properties:
         name: {type: string, description: The Region.}
-        state: {type: string, enum: [dead, starting, running, paused], description: It runs once it has answered.}
+        state:
+          type: string
+          enum: [dead, starting, running, paused, external]
+          description: It runs once it has answered. A copy that the user runs is then `external`, and only its health
+            tells whether it lives.
         health: {type: string, enum: [healthy, unhealthy], description: By the health checks so far.}
         route: {type: string, enum: ["on", "off"], description: Its routing control.}
         users_percent: {type: number, description: The share of new users that the switch sends here now.}

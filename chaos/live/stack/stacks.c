@@ -145,13 +145,14 @@ json_t *stack_describe(const struct stack *stack)
     static const char *const states[] = {"dead", "starting", "running", "paused"};
     const struct routing *routing = &stack->stacks->routing;
     uint8_t index = stack_index(stack);
-    return json_pack("{s:s, s:s, s:s, s:s, s:f, s:I, s:I, s:s, s:o, s:s?}", "name",
-                     stack->region->name, "state", states[stack->state], "health",
-                     routing->healthy >> index & 1 ? "healthy" : "unhealthy", "route",
-                     routing->on >> index & 1 ? "on" : "off", "users_percent",
-                     100 * routing_share(routing, index), "good", (json_int_t)stack->good, "bad",
-                     (json_int_t)stack->bad, "address", stack->address, "log",
-                     text_json_new(stack->log), "failure", stack->failure);
+    return json_pack(
+        "{s:s, s:s, s:s, s:s, s:f, s:I, s:I, s:s, s:o, s:s?}", "name", stack->region->name, "state",
+        stack->external && stack->state == COPY_RUNNING ? "external" : states[stack->state],
+        "health", routing->healthy >> index & 1 ? "healthy" : "unhealthy", "route",
+        routing->on >> index & 1 ? "on" : "off", "users_percent",
+        100 * routing_share(routing, index), "good", (json_int_t)stack->good, "bad",
+        (json_int_t)stack->bad, "address", stack->address, "log", text_json_new(stack->log),
+        "failure", stack->failure);
 }
 
 /* The last whole seconds, the oldest first. */

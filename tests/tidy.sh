@@ -82,7 +82,7 @@ libpq region/process/postgresql/libpq
 protobuf-c/ replicator/replicator_wire|region/table/description|witness/consensus_wire
 (zstd|csv)\.h region/format/
 xxhash\.h conflict/base/hash
-jansson region/(api|cloud|process)|chaos/(main|base|acce|camp|j|live|scen|tables|work|inje|repo|run|sim/s|cli|expl)
+jansson region/(api|cloud|process)|chaos/(main|base|a[cw]|camp|j|live|scen|tables|work|inje|repo|run|sim/s|cli|expl)
 yaml\.h chaos/base/text/document
 cyaml/ region/process/
 TABLE

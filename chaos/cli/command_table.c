@@ -310,7 +310,7 @@ const struct command command_table[] = {
 
     {"wait converged", "wait until every replica has the writes so far",
      "Waits until every replica has the writes that were made before the call.\v"
-     "`tidemark help wait writes` describes the other verb.\n\n"
+     "`tidemark help wait writes` and `tidemark help wait triggers` describe the other verbs.\n\n"
      "Exit code: 0 converged, 1 a replica still lacks something, 2 not understood or\n"
      "no cluster, 3 there is no such table, or a Region did not answer.",
      OPTIONS({"table", "NAME", "Only this table", MEMBER(table)},
@@ -318,7 +318,7 @@ const struct command command_table[] = {
              {"timeout", "TIME", "Give up after it (default: 30s); 0s looks once", MEMBER(wait)}),
      .run = wait_command,
      .group = "See what was lost",
-     .overview = {"wait converged|writes", "wait for replication, or for a program's writes"}},
+     .overview = {"wait converged|writes|...", "wait for replication, writes or Lambda triggers"}},
     {"wait writes", "wait until a program writes",
      "Waits until the front door has acknowledged writes after the call. A batch counts once.\v"
      "Exit code: 0 the writes came, 1 too few came in time, 2 not understood or no cluster.",
@@ -327,6 +327,15 @@ const struct command command_table[] = {
              {"timeout", "TIME", "Give up after it (default: 30s)", MEMBER(wait)}),
      .sentence = "Acknowledged writes at the front door since the call: $writes\n",
      .run = wait_writes_command},
+    {"wait triggers", "wait until the Lambda triggers have caught up",
+     "Waits until each enabled Lambda trigger is done with its stream's records. Use `wait "
+     "converged` first, for the writes of other Regions.\v"
+     "Exit code: 0 caught up, 1 a trigger is behind, 2 not understood or no cluster,\n"
+     "3 no trigger is enabled, or a Region did not answer.",
+     OPTIONS({"table", "NAME", "Only those of this table", MEMBER(table)},
+             {"regions", "A,B", "Only those of these Regions", MEMBER(regions)},
+             {"timeout", "TIME", "Give up after it (default: 30s)", MEMBER(wait)}),
+     .run = wait_triggers_command},
 
     {"report", "tell the faults, the outages and the missing writes",
      "Judges the running cluster: its faults, what clients noticed, and the missing writes.\v"

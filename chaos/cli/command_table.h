@@ -59,6 +59,7 @@ int ttl_command(struct invocation *invocation);
 int up_command(struct invocation *invocation);
 int wait_command(struct invocation *invocation);
 int wait_writes_command(struct invocation *invocation);
+int wait_triggers_command(struct invocation *invocation);
 
 int chaos_command(int argc, char **argv);
 int drill_command(int argc, char **argv);

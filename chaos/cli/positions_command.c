@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `tidemark wait` waits until a program writes, or every replica has its writes. `tidemark rpo`
- * tells what the loss of each Region would cost. */
+/* `tidemark wait` waits until a program writes, or every replica or trigger has its writes.
+ * `tidemark rpo` tells what the loss of each Region would cost. */
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
@@ -26,12 +26,14 @@ static json_t *fetch(const struct invocation *invocation, const char *route, con
 
 /* ---- tidemark wait ---- */
 
+enum { PAUSE_MS = 50 };
+
 int wait_command(struct invocation *invocation)
 {
     if (invocation->words.count != 2 || strcmp(invocation->words.at[1], "converged") != 0)
         return terminal_refuse(
             "expected tidemark wait converged [--table NAME] [--timeout TIME], or "
-            "tidemark wait writes");
+            "tidemark wait writes|triggers");
     if (!command_read_wait(invocation, CONTROL_WAIT_MS_DEFAULT, CONTROL_WAIT_MS_MAX))
         return terminal_refuse(COMMAND_TIMEOUT_REFUSAL);
     char *route cleanup(text_release) =
@@ -42,7 +44,6 @@ int wait_command(struct invocation *invocation)
 
 int wait_writes_command(struct invocation *invocation)
 {
-    enum { PAUSE_MS = 50 };
     if (invocation->words.count != 2)
         return terminal_refuse("expected tidemark wait writes [--count N] [--timeout TIME]");
     if (!command_read_wait(invocation, CONTROL_WAIT_MS_DEFAULT, CONTROL_WAIT_MS_MAX))
@@ -65,6 +66,75 @@ int wait_writes_command(struct invocation *invocation)
                   "program's endpoint?\n",
                   stderr);
         return enough ? EXIT_DONE : EXIT_FAILED;
+    }
+}
+
+static bool is_within(const json_t *object, const char *name, uint64_t waited_ms)
+{
+    return json_is_integer(json_object_get(object, name)) &&
+           json_get_whole(object, name) <= waited_ms;
+}
+
+static json_t *judge_triggers(const struct invocation *invocation, const json_t *answer,
+                              uint64_t waited_ms)
+{
+    json_t *behind = json_array();
+    int count = 0;
+    bool known = is_within(answer, "counts_behind_ms", waited_ms), late = false;
+    json_each(mapping, json_object_get(answer, "mappings")) {
+        if (!json_get_flag(mapping, "enabled") ||
+            (invocation->table != NULL && !json_has_text(mapping, "table", invocation->table)))
+            continue;
+        count++;
+        if (is_within(mapping, "behind_ms", waited_ms))
+            continue;
+        json_array_append(behind, mapping);
+        late |= json_is_integer(json_object_get(mapping, "waiting"));
+        known = false;
+    }
+    return json_pack("{s:o?, s:i, s:o}", "caught_up",
+                     late                 ? json_false()
+                     : known && count > 0 ? json_true()
+                                          : NULL,
+                     "triggers", count, "behind", behind);
+}
+
+static void render_triggers(json_t *result, struct buf *to)
+{
+    uint64_t count = json_get_whole(result, "triggers");
+    json_each(mapping, json_object_get(result, "behind"))
+        buf_printf(to, "The trigger of function %s on table %s in %s has not caught up: %s.\n",
+                   json_get_text(mapping, "function"), json_get_text(mapping, "table"),
+                   json_get_text(mapping, "region"),
+                   json_get_text_or(mapping, "problem", "it is still at work"));
+    if (json_get_flag(result, "caught_up"))
+        buf_printf(to, "%u trigger%s caught up.\n", (unsigned)count,
+                   count == 1 ? " has" : "s have");
+    else if (to->len == 0)
+        buf_append_text(to, count == 0 ? "No such trigger is enabled.\n"
+                                       : "A replica's stream could not be read to its end.\n");
+}
+
+int wait_triggers_command(struct invocation *invocation)
+{
+    if (invocation->words.count != 2)
+        return terminal_refuse(
+            "expected tidemark wait triggers [--table NAME] [--regions A,B] [--timeout TIME]");
+    if (!command_read_wait(invocation, CONTROL_WAIT_MS_DEFAULT, CONTROL_WAIT_MS_MAX))
+        return terminal_refuse(COMMAND_TIMEOUT_REFUSAL);
+    struct buf path cleanup(buf_deinit) = {0};
+    buf_append_text(&path, "/v1/triggers?counts=0");
+    text_add_parameter(&path, "regions", invocation->regions);
+    for (uint64_t began_ns = uv_hrtime();; uv_sleep(PAUSE_MS)) {
+        uint64_t waited_ms = (uv_hrtime() - began_ns) / 1000000;
+        json_t *answer cleanup(json_release) =
+            command_fetch(&invocation->request, "GET", buf_text(&path), "");
+        if (answer == NULL)
+            return EXIT_USAGE;
+        json_t *result cleanup(json_release) = judge_triggers(invocation, answer, waited_ms);
+        if (json_get_flag(result, "caught_up") || json_get_whole(result, "triggers") == 0 ||
+            waited_ms >= invocation->request.wait_ms)
+            return command_conclude(invocation, steal(&result), "caught_up", render_triggers);
     }
 }
 

@@ -424,3 +424,23 @@ bool measure_known(const struct outcome *outcome, enum scenario_metric metric, d
 {
     return measure_data(outcome, metric, ret) && measure_doubt(outcome, metric) <= 0;
 }
+
+/* ---- Lambda functions ---- */
+
+bool measure_of_handled_twice(const struct outcome *outcome, double *ret)
+{
+    *ret = (double)outcome->triggers.twice;
+    return outcome->triggers.counted;
+}
+
+bool measure_of_never_handled(const struct outcome *outcome, double *ret)
+{
+    *ret = (double)outcome->triggers.never;
+    return outcome->triggers.counted;
+}
+
+bool measure_of_handled_lost(const struct outcome *outcome, double *ret)
+{
+    *ret = (double)outcome->triggers.lost;
+    return outcome->triggers.counted;
+}

@@ -228,6 +228,10 @@ struct outcome {
 
     struct outcome_homes homes;
     struct user_log user_log;
+    struct outcome_triggers { /* changes, over all Lambda functions, at the end of a run */
+        bool counted;
+        uint64_t twice, never, lost;
+    } triggers;
 
     struct ledgers_row *ledger; /* of all Regions that were alive at the end (eventual) */
     uint32_t ledger_count;

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a program finds when it starts: the tables of `cluster.tables`, and then the service. */
+/* What a program finds when it starts: the tables of `cluster.tables`, and then the service. A
+ * built-in workload finds the triggers of its table. */
 
+#include "chaos/aws/lambda/lambda.h"
 #include "chaos/base/os/option.h"
 #include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/tables/load.h"
 #include "chaos/workload/exec.h"
+#include "chaos/workload/request.h"
 #include "conflict/base/alloc.h"
 
 static void list(const struct scenario_texts *texts, json_t **to)
@@ -23,6 +26,11 @@ bool service_configure(struct run *run, struct buf *error)
     list(&cluster->tables, &sources->tables);
     list(&cluster->items, &sources->items);
     list(&cluster->parameters, &sources->parameters);
+    struct buf functions cleanup(buf_deinit) = {0};
+    for (uint32_t i = 0; i < cluster->functions.count; i++)
+        buf_printf(&functions, "%s%s", i > 0 ? "," : "", cluster->functions.at[i]);
+    if (functions.len > 0 && !config_set(&run->config, "function", buf_text(&functions), error))
+        return false;
     return sources_read(sources, &run->plans, error);
 }
 
@@ -72,10 +80,39 @@ static void on_loaded(void *context, const char *error)
     stacks_wait(run->cluster.stacks, &run->service_wait);
 }
 
+static void on_described(void *context, const struct aws_reply *reply)
+{
+    struct run *run = context;
+    if (reply->json == NULL) {
+        on_loaded(run, reply->message);
+    } else if (run->stage == STAGE_PREPARE) {
+        lambda_map_table(aws_region_of(&run->cluster.regions[run->mapped_regions++]),
+                         json_object_get(reply->json, "Table"));
+        service_prepare(run);
+    }
+}
+
+/* False: no Region is left. */
+static bool map_next_region(struct run *run)
+{
+    if (run_has_program(run) || run->config.functions == NULL ||
+        run->mapped_regions == run->scenario->cluster.data_count)
+        return false;
+    struct aws_region *region = aws_region_of(&run->cluster.regions[run->mapped_regions]);
+    if (region->started)
+        aws_ask(region, "DescribeTable", json_pack("{s:s}", "TableName", REQUEST_TABLE),
+                on_described, run);
+    else
+        on_loaded(run, "a Region has stopped");
+    return true;
+}
+
 void service_prepare(struct run *run)
 {
     const struct caller_addresses addresses = {run->door_address, run->control_address,
                                                run->cluster.auth.key};
+    if (map_next_region(run))
+        return;
     if (run->plans.count == 0)
         on_loaded(run, NULL);
     else

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "chaos/aws/host.h"
+#include "chaos/aws/lambda/lambda.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/tables/load.h"
 #include "conflict/base/check.h"
@@ -15,6 +16,7 @@
 #define SETTLE_MAX_NS (1800 * RUN_SECOND_NS) /* somebody may go on writing from outside */
 #define GROWING_NS (10 * RUN_SECOND_NS)
 #define GONE_NS (3 * RUN_SECOND_NS) /* a Region that has no table so long will get none */
+#define TRIGGERS_NS (20 * RUN_SECOND_NS)
 #define LOOK_NS (30 * RUN_SECOND_NS)
 #define SCAN_NS (60 * RUN_SECOND_NS)
 
@@ -398,6 +400,11 @@ static void tick_settle(struct run *run)
     }
     if (!(there && console_feed_losses(run)) && (waited_ns < SETTLE_NS || is_catching_up(run)))
         return;
+    run->settled_ns = run->settled_ns != 0 ? run->settled_ns : now_ns;
+    if (there && !lambda_has_caught_up(&run->cluster, run->settled_ns) &&
+        now_ns - run->settled_ns < TRIGGERS_NS)
+        return;
+    lambda_measure(&run->cluster, &run->outcome);
     if (!there && run_has_program(run))
         run->outcome.converged_ns = 0; /* they may have been equal for a while before */
     if (!there)

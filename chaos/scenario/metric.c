@@ -29,6 +29,7 @@
 #define HOMES .of_homes = true
 #define SERVICE .of_service = true
 #define NO_SERVICE EVERY_RUN, .without_service = true
+#define FUNCTIONS .of_functions = true
 
 enum { BY_REGION = 1, TIMING = 2 };
 enum { FORM_run, FORM_keyed, FORM_bounds, FORM_live };
@@ -37,7 +38,7 @@ static const struct row {
     struct metric_info info;
     uint32_t eventual, strong; /* sets of built-in workloads */
     const char *why;           /* the workload is in none of those */
-    bool of_homes, of_service, without_service;
+    bool of_homes, of_service, without_service, of_functions;
 } rows[] = {
 #define PAGE(...) .page = {__VA_ARGS__}
 #define METRIC(enumerator, key, in, flags, form, function, runs, ...)                              \
@@ -81,6 +82,10 @@ const char *scenario_never_measured(const struct scenario *scenario, enum scenar
         return "a dead copy of the service sends no request to time: use failover or user_outage";
     if (row->of_service)
         return scenario->service.regions == 0 ? SERVICE_ABSENT : NULL;
+    if (row->of_functions)
+        return scenario->cluster.functions.count == 0
+                   ? "there is no Lambda function: add `cluster.functions`"
+                   : NULL;
     uint32_t kind = 1u << scenario->workload.kind;
     uint32_t kinds = scenario->cluster.mode == SCENARIO_STRONG ? row->strong : row->eventual;
     return kind == KIND(EXEC) || (kinds & kind) != 0 ? NULL : row->why;

@@ -138,7 +138,13 @@
     METRIC(USER_ERROR_RATE, "user_error_rate", NUMBER, TIMING, run, user_errors, SERVICE,          \
            "The share of the users' requests that got a 5xx or no answer")                         \
     METRIC(BOTH_WROTE, "both_wrote", TIME, TIMING, bounds, both_wrote, SERVICE,                    \
-           "The total time in which a table took the service's writes in two Regions or more")
+           "The total time in which a table took the service's writes in two Regions or more")     \
+    METRIC(HANDLED_TWICE, "handled_twice", NUMBER, 0, run, handled_twice, FUNCTIONS,               \
+           "The changes that a Lambda function handled more than once, over all Regions")          \
+    METRIC(NEVER_HANDLED, "never_handled", NUMBER, 0, run, never_handled, FUNCTIONS,               \
+           "The changes that pass a Lambda function's filters, and that it has not handled")       \
+    METRIC(HANDLED_LOST, "handled_lost", NUMBER, 0, run, handled_lost, FUNCTIONS,                  \
+           "The changes that a Lambda function handled, and that were then lost with a Region")
 
 enum scenario_metric {
 #define METRIC(enumerator, ...) METRIC_##enumerator,

@@ -127,6 +127,7 @@ struct scenario_cluster {
     struct scenario_texts tables, items, parameters;     /* as the options of `up` */
     struct scenario_region region[SCENARIO_REGIONS_MAX]; /* as the file lists them */
     struct scenario_link link[SCENARIO_REGIONS_MAX][SCENARIO_REGIONS_MAX]; /* [from][to] */
+    struct scenario_texts functions;                                       /* function.h */
 };
 
 /* The Regions with data, a bit for each index. */

@@ -141,6 +141,13 @@ static const struct field cluster_fields[] = {
      .min = 1,
      .max = 4096,
      .help = "Their items, each as TABLE=PATH"},
+    {.key = "functions",
+     .type = FIELD_TEXTS,
+     OF(scenario_cluster, functions),
+     .min = 1,
+     .max = 4096,
+     .help =
+         "Lambda functions, each as [REGION:]NAME=URL; a built-in workload's table triggers them"},
     {.key = "parameters",
      .type = FIELD_TEXTS,
      OF(scenario_cluster, parameters),

@@ -7,6 +7,8 @@
 
 #include <math.h>
 
+#include "chaos/scenario/function.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
 enum { DOWN_MAX = 64 };
@@ -288,6 +290,19 @@ static void check_untils(struct reader *reader, const struct node *phases)
     }
 }
 
+static void check_functions(struct reader *reader, const struct node *node)
+{
+    const struct scenario_texts *functions = &reader->scenario->cluster.functions;
+    for (uint32_t i = 0; reader->errors == 0 && i < functions->count; i++) {
+        struct buf error cleanup(buf_deinit) = {0};
+        struct function_target target;
+        if (i == FUNCTIONS_MAX)
+            reader_fail(reader, node, "expected at most %d functions", FUNCTIONS_MAX);
+        else if (!function_read(bytes_text(functions->at[i]), &error, &target))
+            reader_fail(reader, node, "%s", buf_text(&error));
+    }
+}
+
 void scenario_validate(struct reader *reader, const struct node *root)
 {
     const struct scenario *scenario = reader->scenario;
@@ -302,6 +317,7 @@ void scenario_validate(struct reader *reader, const struct node *root)
         scenario->workload.kind != SCENARIO_EXEC)
         reader_fail(reader, node_find(node_find(root, "cluster"), "tables"),
                     "these are for a program: a built-in workload makes its own table");
+    check_functions(reader, node_find(node_find(root, "cluster"), "functions"));
     if (reader->errors == 0)
         check_untils(reader, node_find(root, "phases"));
 }

@@ -25,7 +25,7 @@ SCENARIO = {"name": "short", "cluster": {"regions": [USA, EUROPE]}, "workload": 
             "phases": [{"for": "500ms"}, {"do": "heal-all", "until": {"converged": True}}]}
 READINGS = ("status", "regions", "links", "console", "conflicts", "conflicts?newest=5", "events", "traffic?seconds=3",
             "converged?timeout_ms=0", "rpo", "lost", "live-report?format=json", "faults", "homes", "strays",
-            "strays/late", "console/homes", "keys?table=orders", "schemas", "health", "endpoint",
+            "strays/late", "console/homes", "keys?table=orders", "schemas", "health", "endpoint", "triggers",
             f"diff?table=orders&a={USA}&b={EUROPE}")
 
 
@@ -98,6 +98,7 @@ class Answers(unittest.TestCase):
         self.output("AccessCheckOutput", "access", "check", "--no-cluster",
                     self.file("seen.md", "| Pattern | Key condition | Served by |\n|-|-|-|\n| All | - | Scan |\n"))
         self.output("WaitWritesOutput", "wait", "writes", "--timeout", "0s")
+        self.output("WaitTriggersOutput", "wait", "triggers")
 
     def break_requests(self):
         self.act(USA, "api-fail", {"error": "InternalServerError", "operations": ["Scan"], "percent": 50})
@@ -303,7 +304,7 @@ class Answers(unittest.TestCase):
         self.cluster.process.wait(DEADLINE)
         self.run_a_service()
         self.assertEqual(self.check.unmet_routes, set())
-        self.assertLessEqual(self.check.unmet_schemas, {"Store"})  # live_up_store.py validates it
+        self.assertLessEqual(self.check.unmet_schemas, {"Store", "Trigger"})  # live_up_store.py, live_triggers.py
 
     def test_a_member_that_the_schema_lacks_is_a_mistake(self):
         clock = {"offset_ms": 1, "rate_ppm": 0}

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/aws/all/all.h"
 
+#include "chaos/aws/lambda/lambda.h"
 #include "chaos/aws/sts.h"
 
 const struct aws_service *const aws_services[] = {
     &aws_sts,
+    &aws_lambda,
     NULL,
 };

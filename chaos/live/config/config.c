@@ -49,6 +49,7 @@ void config_deinit(struct config *config)
     free(config->listen);
     free(config->data);
     free(config->s3);
+    free(config->functions);
     free(config->limits);
     free(config->tls);
     free(config->links);

@@ -83,7 +83,8 @@ struct config {
     bool baseline_off; /* `up` takes no baseline */
     struct link_config *links;
     uint32_t link_count;
-    json_t *homes; /* rule sets by table (homes_file.h); owned; NULL: none */
+    json_t *homes;   /* rule sets by table (homes_file.h); owned; NULL: none */
+    char *functions; /* texts of chaos/scenario/function.h, with commas between them; or NULL */
     struct table_sources sources;
     char *auth;       /* the file of users; NULL: signatures are not verified */
     struct buf users; /* its text, after config_load_users */

@@ -152,16 +152,28 @@ static void read_mrsc(struct config_reader *file, const struct node *map)
     }
 }
 
-static void read_allowed_hosts(struct config_reader *file, const struct node *list)
+/* A list, for an option that takes its values with commas between them. */
+static void read_joined(struct config_reader *file, const struct node *list, const char *option,
+                        const char *expected)
 {
     struct buf names cleanup(buf_deinit) = {0};
-    if (!reader_wants(&file->reader, list, NODE_LIST, "a list of host names"))
+    if (!reader_wants(&file->reader, list, NODE_LIST, expected))
         return;
     for (const struct node *at = list->first; at != NULL; at = at->next)
         if (wants_text(file, at))
             buf_printf(&names, "%s%s", names.len > 0 ? "," : "", at->text);
-    if (names.len > 0 && !config_set(file->config, "allow-host", buf_text(&names), &file->reason))
+    if (names.len > 0 && !config_set(file->config, option, buf_text(&names), &file->reason))
         tell_reason(file, list);
+}
+
+static void read_allowed_hosts(struct config_reader *file, const struct node *list)
+{
+    read_joined(file, list, "allow-host", "a list of host names");
+}
+
+static void read_functions(struct config_reader *file, const struct node *list)
+{
+    read_joined(file, list, "function", "a list of NAME=URL");
 }
 
 static void read_homes(struct config_reader *file, const struct node *map)
@@ -270,7 +282,7 @@ static void read_setting(struct config_reader *file, const struct node *node, co
         {"links", read_links},           {"mrsc", read_mrsc},
         {"homes", read_homes},           {"allow_host", read_allowed_hosts},
         {"tables", read_tables},         {"items", read_items},
-        {"parameters", read_parameters},
+        {"parameters", read_parameters}, {"functions", read_functions},
     };
     for (size_t i = 0; i < array_len(readers); i++) {
         if (strcmp(node->key, readers[i].key) == 0) {

@@ -9,6 +9,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
 #include "chaos/journal/writer.h"
+#include "chaos/scenario/function.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/transitions.h"
@@ -141,6 +142,23 @@ static bool set_tls(struct config *config, const char *text, struct buf *error)
     return *text != 0 || text_fail(error, "tls is empty: expected auto, off or a directory");
 }
 
+static bool set_functions(struct config *config, const char *text, struct buf *error)
+{
+    const char *at = text;
+    for (int i = 0; i < FUNCTIONS_MAX; i++) {
+        struct function_target target;
+        size_t len = strcspn(at, ",");
+        if (!function_read(bytes_make(at, len), error, &target))
+            return false;
+        if (at[len] == 0) {
+            replace(&config->functions, text);
+            return true;
+        }
+        at += len + 1;
+    }
+    return text_fail(error, "function: expected at most %d", FUNCTIONS_MAX);
+}
+
 static bool set_store_name(struct config *config, const char *text, struct buf *error)
 {
     replace(&config->store.name, text);
@@ -250,6 +268,9 @@ const struct config_setting config_table[] = {
      .set = set_tls},
     {"peer_tls", {"peer-tls", .kind = OPTION_TRUTH, .help = "Mutual TLS between the regions"},
      SWITCH(peer_tls)},
+    {"functions", {"function", "[R:]NAME=URL", .kind = OPTION_LIST,
+     .help = "Where a Lambda function takes Invoke calls, for triggers and alarms; repeatable"},
+     .set = set_functions},
     {.key = "service"},
     {"health", {CONFIG_HEALTH_OPTION}, .set = config_set_health},
     {"routing", {CONFIG_ROUTING_OPTION, .kind = OPTION_LIST}, .set = config_set_routing},

@@ -3,6 +3,7 @@
  * comes when the thing is done, not when it was asked for: a killed region has been reaped, a
  * restarted one serves, a cut names the instant from which nothing passes. */
 
+#include "chaos/aws/lambda/lambda.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/inject/inject.h"
 #include "chaos/live/cluster/traffic.h"
@@ -320,6 +321,14 @@ void cluster_api_traffic(struct control_request *request)
         names[i] = cluster->regions[i].witness ? NULL : cluster->regions[i].name;
     control_reply(request, traffic_json(cluster->traffic, names, (uint32_t)seconds,
                                         cluster->loop->mono_ns, cluster->loop->wall_ms));
+}
+
+void cluster_api_triggers(struct control_request *request)
+{
+    uint64_t counts = 1, regions = 0;
+    if (control_query_whole(request, "counts", 0, 1, &counts) &&
+        control_query_regions(request, "regions", 400, &regions))
+        control_reply(request, lambda_describe(request->control->cluster, regions, counts == 1));
 }
 
 /* ---- Runs ---- */

@@ -75,6 +75,15 @@ routes:
         description: Only the last N seconds.
     answer: {$ref: "#/components/schemas/Traffic"}
 
+  GET /v1/triggers:
+    parameters:
+      - {name: regions, in: query, schema: {type: string}, description: "Only the mappings of these Regions: A,B."}
+      - name: counts
+        in: query
+        schema: {type: integer, minimum: 0, maximum: 1, default: 1}
+        description: With 0, `functions` and `discarded` are left out.
+    answer: {$ref: "#/components/schemas/Triggers"}
+
   GET /v1/converged:
     description: The status is 200 whatever `converged` says. A Region that hangs can delay the answer by 5 s.
     parameters:
@@ -1599,6 +1608,60 @@ components:
                 additionalProperties: {$ref: "#/components/schemas/TrafficCounts"}
                 description: The counts of each Region, by its name.
 
+    Triggers:
+      description: The Lambda triggers, and what they have done since the start or the last reset.
+      type: object
+      required: [mappings, counts_behind_ms]
+      properties:
+        mappings: {type: array, items: {$ref: "#/components/schemas/Trigger"}, description: Also of dead Regions.}
+        counts_behind_ms:
+          type: [integer, "null"]
+          description: The counts have all records that the running Regions had so long ago. Null if unknown.
+        functions:
+          description: One for each pair of a function and a table, over all replicas.
+          type: array
+          items:
+            type: object
+            required: [function, table, changes, why_unknown, discarded_records, failed_calls]
+            properties:
+              function: {type: string, description: Its name.}
+              table: {type: string, description: Its name.}
+              changes:
+                description: Null if the counts are unknown.
+                type: [object, "null"]
+                required: [handled, twice, never, lost, waiting]
+                properties:
+                  handled: {type: integer, description: Handled at least once.}
+                  twice: {type: integer, description: Handled more than once.}
+                  never: {type: integer, description: No present mapping will deliver them.}
+                  lost: {type: integer, description: "Handled, but no running Region has them."}
+                  waiting: {type: integer, description: A mapping may still deliver them.}
+              why_unknown: {type: [string, "null"], description: Why `changes` is null.}
+              discarded_records: {type: integer, description: The records of the discarded batches.}
+              failed_calls: {type: integer, description: The calls that reached the function and did not succeed.}
+        discarded:
+          description: The newest 1,000 notes of discarded batches, as Lambda sends them to `OnFailure`.
+          type: array
+          items: {type: object, additionalProperties: true}
+
+    Trigger:
+      description: An event source mapping.
+      type: object
+      required: [uuid, region, function, table, enabled, waiting, behind_ms, problem]
+      properties:
+        uuid: {type: string, description: As in Lambda's API.}
+        region: {type: string, description: Its Region.}
+        function: {type: string, description: "The function's name, with any qualifier."}
+        table: {type: string, description: The table whose stream it reads.}
+        enabled: {type: boolean, description: Whether its state is Enabled.}
+        waiting:
+          type: [integer, "null"]
+          description: The records that are read and not done. Null if the Region does not run.
+        behind_ms:
+          type: [integer, "null"]
+          description: It is done with all records that its stream had so long ago. Null if unknown.
+        problem: {type: [string, "null"], description: Why it does not get on.}
+
     TrafficCounts:
       description: The requests of one Region in one second. A request is good if it was done, failed its condition or
         met a write conflict. It is bad if it got no answer or a 5xx, was throttled, or failed through a fault.
@@ -2969,6 +3032,15 @@ components:
         writes:
           type: integer
           description: The writes acknowledged after the call. They are fewer than `--count` if the time is over.
+
+    WaitTriggersOutput:
+      description: The output of `tidemark wait triggers --json`.
+      type: object
+      required: [caught_up, triggers, behind]
+      properties:
+        caught_up: {type: [boolean, "null"], description: "Null if no trigger is enabled, or a Region did not answer."}
+        triggers: {type: integer, description: The enabled triggers that were waited for.}
+        behind: {type: array, items: {$ref: "#/components/schemas/Trigger"}, description: Those that are behind.}
 
     VersionOutput:
       description: The output of `tidemark version --json`.

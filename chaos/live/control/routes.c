@@ -48,6 +48,8 @@ const struct route routes[] = {
     {"GET", "/v1/events", cluster_api_events, .summary = "Lists what has happened to the cluster."},
     {"GET", "/v1/traffic", cluster_api_traffic,
      .summary = "Counts good and bad requests by second and Region."},
+    {"GET", "/v1/triggers", cluster_api_triggers,
+     .summary = "Lists the Lambda triggers, their counts and their discarded batches."},
     {"GET", "/v1/converged", positions_api_converged,
      .summary = "Waits until the Regions have each other's writes."},
     {"GET", "/v1/rpo", positions_api_rpo, .summary = "Counts the writes that only one Region has."},

@@ -60,7 +60,7 @@ route_serve router_refuse_path, router_refuse_verb;
 route_serve access_api_keys, access_api_schemas, access_api_begin_watch, access_api_keep_watch;
 route_serve cluster_api_regions, cluster_api_links, cluster_api_cut, cluster_api_delay,
     cluster_api_act, cluster_api_isolate, cluster_api_wipe, cluster_api_events, cluster_api_traffic,
-    cluster_api_runs, cluster_api_run, cluster_api_newest_run;
+    cluster_api_triggers, cluster_api_runs, cluster_api_run, cluster_api_newest_run;
 route_serve conflicts_api;
 route_serve diff_api;
 route_serve forget_api;

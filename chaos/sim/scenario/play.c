@@ -249,6 +249,8 @@ bool play_accepts(const struct scenario *scenario, struct buf *error)
     if (scenario->homes != NULL)
         refuse(error, scenario->workload.route == SCENARIO_ROUTE_HOME ? "route: home" : "homes",
                "simulated Regions get no home rules; use `tidemark chaos run`");
+    if (scenario->cluster.functions.count > 0)
+        refuse(error, "functions", "a simulated cluster has no triggers; use `tidemark chaos run`");
     if (scenario->cluster.spares != 0)
         refuse(error, "spares", "a simulated Region is one process; use `tidemark chaos run`");
     for (uint32_t i = 0; i < scenario->phase_count; i++) {

@@ -14,6 +14,10 @@ static const struct resource_type {
     const char *properties; /* the only ones that are read, as in " A B "; NULL: all */
 } types[] = {
     {"AWS::CloudWatch::Alarm", NULL},
+    {"AWS::Lambda::EventSourceMapping", NULL},
+    {"AWS::Lambda::Function", " FunctionName "},
+    {"AWS::Lambda::Alias", " FunctionName Name "},
+    {"AWS::Serverless::Function", " FunctionName Events "},
 };
 
 /* Tidemark never uses these resources, so a name that is made of the logical ID will do. */

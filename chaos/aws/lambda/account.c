@@ -1,0 +1,281 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tells of the triggers: in `status`, in reports, in GET /v1/triggers, and as figures of a run. */
+
+#include "chaos/aws/lambda/lambda_internal.h"
+#include "chaos/base/text/text_output.h"
+#include "chaos/judge/outcome.h"
+
+/* ---- One mapping ---- */
+
+static const char *function_of(const json_t *mapping)
+{
+    return invoke_qualified_name(json_get_text_or(mapping_config(mapping), "FunctionArn", ""));
+}
+
+static uint64_t count_waiting(const struct trigger *trigger)
+{
+    uint64_t count = 0;
+    list_each_of(const struct follower_shard, shard, &trigger->follower.shards)
+        count += shard->batcher.count;
+    return count;
+}
+
+/* Why an enabled mapping does not get on, as a clause; or NULL. */
+static const char *problem_of(struct trigger *trigger)
+{
+    if (trigger == NULL || trigger->follower.region->paused)
+        return "its Region does not run";
+    if (trigger->function == NULL)
+        return "the cluster was started without its --function";
+    if (trigger->follower.problem.len > 0)
+        return buf_text(&trigger->follower.problem);
+    list_each_of(const struct follower_shard, shard, &trigger->follower.shards)
+        for (uint32_t i = 0; i < shard->batcher.lane_count; i++)
+            if (shard->batcher.lanes[i].pauses > 0)
+                return buf_text(&trigger->problem);
+    return NULL;
+}
+
+static void tell_mappings(struct aws_region *region, bool only_stuck, json_t *lines)
+{
+    json_each_member(uuid, mapping, aws_all(region, &lambda_mappings)) {
+        struct trigger *trigger = trigger_find(lambda_get(region->cluster), mapping);
+        const char *problem = mapping_is_enabled(mapping) ? problem_of(trigger) : NULL;
+        if (problem != NULL || !only_stuck)
+            aws_line(lines, problem != NULL,
+                     "The trigger of function %s on table %s in %s is %s%s.", function_of(mapping),
+                     json_get_text(mapping, "table"), region->name,
+                     problem != NULL ? "stuck, because " : "",
+                     problem != NULL               ? problem
+                     : mapping_is_enabled(mapping) ? "enabled"
+                                                   : "disabled");
+    }
+}
+
+void account_status(struct aws_region *region, json_t *lines)
+{
+    tell_mappings(region, false, lines);
+}
+
+/* ---- One function and table ---- */
+
+struct account {
+    struct change_counts counts;
+    const char *doubt; /* why the counts are unknown; NULL: they are known */
+};
+
+static const char *doubt_of(const struct audit *audit)
+{
+    if (audit->tally.full)
+        return "there are too many changes to count";
+    if (audit->has_gap)
+        return "records have expired before they were read";
+    if (audit->lacks_images && json_object_size(audit->regions) > 1)
+        return "records without a new image cannot be matched between Regions";
+    if (audit_is_failing(audit))
+        return "a replica's stream cannot be read";
+    if (audit_read_ns(audit) > audit->lambda->change_ns)
+        return NULL;
+    return audit->resting ? "its mappings were deleted"
+                          : "a replica's stream has not been read to its end yet";
+}
+
+/* A mapping that has not begun, and will begin at the stream's end, delivers no earlier change. */
+static bool may_deliver(const json_t *mapping)
+{
+    return json_object_get(mapping, "positions") != NULL ||
+           !json_has_text(mapping_config(mapping), "StartingPosition", "LATEST");
+}
+
+static struct account account_of(const struct audit *audit, uint64_t since_ns)
+{
+    struct change_question question = {.since_ns = since_ns, .caught_up_ns = UINT64_MAX};
+    for (uint32_t i = 0; i < CLUSTER_MAX; i++) {
+        struct aws_region *region = audit->replicas[i].region;
+        if (region == NULL)
+            continue;
+        question.down |= (uint64_t)(!region->started || region->paused) << i;
+        json_each_member(uuid, mapping, aws_all(region, &lambda_mappings)) {
+            const struct trigger *trigger = trigger_find(audit->lambda, mapping);
+            uint64_t done_ns = trigger != NULL ? trigger->follower.caught_up_ns : 0;
+            if (!audit_covers(audit, region, mapping) || !may_deliver(mapping))
+                continue;
+            question.mapped |= UINT64_C(1) << i;
+            if (done_ns < question.caught_up_ns)
+                question.caught_up_ns = done_ns;
+        }
+    }
+    return (struct account){change_count(&audit->tally, question), doubt_of(audit)};
+}
+
+static void name_regions(const struct audit *audit, uint64_t set, struct buf *to)
+{
+    for (uint32_t i = 0, count = (uint32_t)__builtin_popcountll(set); set != 0; set &= set - 1)
+        buf_printf(to, "%s%s", text_separator(i++, count),
+                   audit->lambda->cluster->regions[__builtin_ctzll(set)].name);
+}
+
+static void tell_causes(const struct audit *audit, const struct change_counts *counts,
+                        struct buf *to)
+{
+    if (counts->twice_regions != 0) {
+        buf_append_text(to, " It fired for the same write in ");
+        name_regions(audit, counts->twice_regions, to);
+        buf_append_text(to, ", because each replica's stream has the writes of all Regions.");
+    }
+    if (counts->repeated > 0)
+        buf_printf(to, " It got %s again, because a trigger began at an earlier position.",
+                   text_counted(counts->repeated, "handled record").text);
+    if (counts->never > audit->discarded)
+        buf_append_text(to,
+                        " No trigger delivered some changes: their trigger was lost or deleted, "
+                        "and any other began later or filtered them out.");
+    if (counts->lost > 0) {
+        buf_append_text(to, " The lost changes were handled in ");
+        name_regions(audit, counts->lost_regions, to);
+        buf_append_text(to, ", and no running Region has them.");
+    }
+    if (counts->waiting > 0)
+        buf_printf(to, " It has yet to handle %s.", text_counted(counts->waiting, "change").text);
+}
+
+static void tell_audit(const struct audit *audit, uint64_t since_ns, json_t *lines)
+{
+    const struct account account = account_of(audit, since_ns);
+    const struct change_counts *counts = &account.counts;
+    struct buf text cleanup(buf_deinit) = {0};
+    if (account.doubt != NULL) {
+        buf_printf(&text,
+                   "It is unknown whether function %s handled each change of table %s once: %s.",
+                   audit->function, audit->table, account.doubt);
+    } else {
+        buf_printf(&text,
+                   "So far, function %s has handled %s of table %s. Handled twice or more: %s. "
+                   "Never handled: %s. "
+                   "Handled and then lost: %s.",
+                   audit->function, text_counted(counts->handled, "change").text, audit->table,
+                   text_count(counts->twice).text, text_count(counts->never).text,
+                   text_count(counts->lost).text);
+        tell_causes(audit, counts, &text);
+    }
+    if (audit->discarded > 0)
+        buf_printf(&text, " Its triggers have discarded %s in all.",
+                   text_counted(audit->discarded, "record").text);
+    if (audit->failed_calls > 0)
+        buf_printf(&text,
+                   " %s failed or broke off in all, and may have had effects that are not counted.",
+                   text_counted(audit->failed_calls, "call").text);
+    aws_line(lines,
+             account.doubt != NULL ||
+                 counts->twice + counts->never + counts->lost + counts->waiting > 0,
+             "%s", buf_text(&text));
+}
+
+void account_report(struct cluster *cluster, uint64_t since_ns, json_t *lines)
+{
+    struct lambda *lambda = lambda_find(cluster);
+    if (lambda == NULL)
+        return;
+    list_each_of(const struct audit, audit, &lambda->audits)
+        tell_audit(audit, since_ns, lines);
+    if (lambda->audits_full)
+        aws_line(lines, true, "Only the first %d pairs of a function and a table are counted.",
+                 AUDITS_MAX);
+    cluster_each(process, cluster)
+        if (aws_region_of(process) != NULL)
+            tell_mappings(aws_region_of(process), true, lines);
+}
+
+/* ---- For programs ---- */
+
+void lambda_measure(struct cluster *cluster, struct outcome *outcome)
+{
+    struct lambda *lambda = lambda_find(cluster);
+    if (lambda == NULL)
+        return;
+    struct outcome_triggers sum = {.counted = !lambda->audits_full};
+    uint64_t handled = 0;
+    list_each_of(const struct audit, audit, &lambda->audits) {
+        const struct account account = account_of(audit, 0);
+        sum.counted &= account.doubt == NULL;
+        sum.twice += account.counts.twice;
+        sum.never += account.counts.never + account.counts.waiting;
+        sum.lost += account.counts.lost;
+        handled += account.counts.handled;
+    }
+    sum.counted &= handled + sum.never > 0;
+    outcome->triggers = sum;
+}
+
+static uint64_t counted_ns(const struct lambda *lambda)
+{
+    uint64_t least_ns = uv_hrtime();
+    list_each_of(const struct audit, audit, &lambda->audits)
+        if (!audit->resting && !audit_is_failing(audit) && audit_read_ns(audit) < least_ns)
+            least_ns = audit_read_ns(audit);
+    return least_ns;
+}
+
+bool lambda_has_caught_up(struct cluster *cluster, uint64_t since_ns)
+{
+    struct lambda *lambda = lambda_find(cluster);
+    if (lambda == NULL)
+        return true;
+    list_each_of(const struct trigger, trigger, &lambda->triggers)
+        if (trigger->running && trigger->follower.caught_up_ns < since_ns)
+            return false;
+    return counted_ns(lambda) >= since_ns;
+}
+
+/* Rounded up, so that no client takes the moment for a later one. */
+static json_t *age_of(uint64_t at_ns)
+{
+    return at_ns == 0 ? json_null()
+                      : json_integer((json_int_t)((uv_hrtime() - at_ns) / 1000000 + 1));
+}
+
+static void describe_mappings(struct lambda *lambda, struct aws_region *region, json_t *list)
+{
+    json_each_member(uuid, mapping, aws_all(region, &lambda_mappings)) {
+        struct trigger *trigger = trigger_find(lambda, mapping);
+        bool runs = trigger != NULL && !region->paused, enabled = mapping_is_enabled(mapping);
+        json_array_append_new(
+            list, json_pack("{s:s, s:s, s:s, s:s, s:b, s:o?, s:o, s:o}", "uuid", uuid, "region",
+                            region->name, "function", function_of(mapping), "table",
+                            json_get_text(mapping, "table"), "enabled", enabled, "waiting",
+                            runs ? json_integer((json_int_t)count_waiting(trigger)) : NULL,
+                            "behind_ms", age_of(runs ? trigger->follower.caught_up_ns : 0),
+                            "problem", text_json_new(enabled ? problem_of(trigger) : NULL)));
+    }
+}
+
+static json_t *describe_audit(const struct audit *audit)
+{
+    const struct account account = account_of(audit, 0);
+    const struct change_counts *counts = &account.counts;
+    json_t *changes =
+        account.doubt != NULL
+            ? NULL
+            : json_pack("{s:I, s:I, s:I, s:I, s:I}", "handled", (json_int_t)counts->handled,
+                        "twice", (json_int_t)counts->twice, "never", (json_int_t)counts->never,
+                        "lost", (json_int_t)counts->lost, "waiting", (json_int_t)counts->waiting);
+    return json_pack("{s:s, s:s, s:o?, s:s?, s:I, s:I}", "function", audit->function, "table",
+                     audit->table, "changes", changes, "why_unknown", account.doubt,
+                     "discarded_records", (json_int_t)audit->discarded, "failed_calls",
+                     (json_int_t)audit->failed_calls);
+}
+
+json_t *lambda_describe(struct cluster *cluster, uint64_t regions, bool with_counts)
+{
+    struct lambda *lambda = lambda_get(cluster);
+    json_t *mappings = json_array(), *functions = with_counts ? json_array() : NULL;
+    cluster_each(process, cluster)
+        if (aws_region_of(process) != NULL && regions >> process->id & 1)
+            describe_mappings(lambda, aws_region_of(process), mappings);
+    list_each_of(const struct audit, audit, &lambda->audits)
+        if (with_counts)
+            json_array_append_new(functions, describe_audit(audit));
+    return json_pack("{s:o, s:o, s:o*, s:O*}", "mappings", mappings, "counts_behind_ms",
+                     age_of(counted_ns(lambda)), "functions", functions, "discarded",
+                     with_counts ? lambda->notes : NULL);
+}

@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the stream of each replica of a table into the tally of one function. DescribeTable tells
+ * of further replicas, and of the new stream of a table that was wiped or made again. */
+
+#include "chaos/aws/lambda/filter.h"
+#include "chaos/aws/lambda/lambda_internal.h"
+
+_Static_assert((int)CLUSTER_MAX <= (int)CHANGE_REGIONS_MAX, "the tally has room for all Regions");
+
+static void look(void *context);
+
+static void on_record(struct follower *follower, struct follower_shard *shard, const json_t *record,
+                      bool early)
+{
+    (void)shard;
+    struct audit *audit = container_of(follower, struct audit_replica, follower)->audit;
+    const struct change change = change_of(record);
+    enum change_event event = CHANGE_IGNORED;
+    json_each_member(region, patterns, audit->filters)
+        if (filter_passes(patterns, record))
+            event = early ? CHANGE_EARLY : CHANGE_DUE;
+    audit->lacks_images |= !json_has_text(record, "eventName", "REMOVE") &&
+                           json_object_get(json_object_get(record, "dynamodb"), "NewImage") == NULL;
+    change_note(&audit->tally, &change, follower->region->process->index, event, uv_hrtime());
+}
+
+static void on_round(struct follower *follower)
+{
+    container_of(follower, struct audit_replica, follower)->audit->has_gap |= follower->has_gap;
+}
+
+static void set_looking(struct audit_replica *replica, bool looking)
+{
+    replica->looking = looking;
+    if (replica->follower.arn != NULL)
+        follower_run(&replica->follower, looking);
+    if (looking)
+        look(replica);
+}
+
+static void start_replicas(struct audit *audit)
+{
+    cluster_each(process, audit->lambda->cluster) {
+        struct audit_replica *replica = &audit->replicas[process->index];
+        if (json_object_get(audit->regions, process->name) != NULL)
+            replica->region = aws_region_of(process);
+        if (replica->region != NULL && replica->region->started && !replica->looking &&
+            !audit->resting)
+            set_looking(replica, true);
+    }
+}
+
+static void follow(struct audit_replica *replica, const char *arn)
+{
+    struct follower *follower = &replica->follower;
+    follower_deinit(follower);
+    *follower = (struct follower){.region = replica->region,
+                                  .since_ms = replica->since_ms,
+                                  .take = on_record,
+                                  .after_round = on_round};
+    replica->since_ms = 0;
+    follower_init(follower, arn, NULL);
+    follower_run(follower, true);
+}
+
+static void on_described(void *context, const struct aws_reply *reply)
+{
+    struct audit_replica *replica = context;
+    const struct follower *follower = &replica->follower;
+    const json_t *table = json_object_get(reply->json, "Table");
+    const char *arn = json_get_text(table, "LatestStreamArn");
+    bool is_new = arn != NULL && (follower->arn == NULL || strcmp(arn, follower->arn) != 0);
+    replica->undescribed = table == NULL && strcmp(reply->error, "ResourceNotFoundException") != 0;
+    if (is_new && (follower->arn == NULL || follower->finished))
+        follow(replica, arn);
+    else if (!is_new && !replica->undescribed)
+        replica->looked_ns = replica->asked_ns;
+    json_each(other, json_object_get(table, "Replicas"))
+        json_object_set_new(replica->audit->regions, json_get_text(other, "RegionName"),
+                            json_true());
+    start_replicas(replica->audit);
+    if (replica->audit->resting)
+        set_looking(replica, false);
+    else
+        aws_timer_after(replica->region, &replica->timer, FOLLOWER_IDLE_MS, look, replica);
+}
+
+static void look(void *context)
+{
+    struct audit_replica *replica = context;
+    replica->asked_ns = uv_hrtime();
+    aws_ask(replica->region, "DescribeTable",
+            json_pack("{s:s}", "TableName", replica->audit->table), on_described, replica);
+}
+
+static bool runs(const struct audit_replica *replica)
+{
+    return replica->region != NULL && replica->region->started && !replica->region->paused;
+}
+
+bool audit_is_failing(const struct audit *audit)
+{
+    for (const struct audit_replica *at = audit->replicas; at < audit->replicas + CLUSTER_MAX; at++)
+        if (runs(at) &&
+            (at->undescribed || (at->follower.problem.len > 0 && !at->follower.finished)))
+            return true;
+    return false;
+}
+
+uint64_t audit_read_ns(const struct audit *audit)
+{
+    uint64_t read_ns = UINT64_MAX;
+    for (const struct audit_replica *at = audit->replicas; at < audit->replicas + CLUSTER_MAX;
+         at++) {
+        if (!runs(at))
+            continue;
+        if (at->looked_ns < read_ns)
+            read_ns = at->looked_ns;
+        if (at->follower.arn != NULL && !at->follower.finished &&
+            at->follower.caught_up_ns < read_ns)
+            read_ns = at->follower.caught_up_ns;
+    }
+    return read_ns;
+}
+
+/* ---- Life ---- */
+
+/* Tables of one name in two Regions need not be replicas of each other. */
+bool audit_covers(const struct audit *audit, struct aws_region *region, const json_t *mapping)
+{
+    const struct function *function =
+        invoke_find(region, json_get_text_or(mapping_config(mapping), "FunctionArn", ""));
+    json_each_member(name, unused, json_object_get(mapping, "regions"))
+        if (json_object_get(audit->regions, name) != NULL)
+            return function != NULL && strcmp(function->target.name, audit->function) == 0 &&
+                   json_has_text(mapping, "table", audit->table);
+    return false;
+}
+
+static struct audit *find_or_begin(const struct trigger *trigger, bool from_now)
+{
+    struct lambda *lambda = trigger->lambda;
+    list_each_of(struct audit, audit, &lambda->audits)
+        if (audit_covers(audit, trigger->follower.region, trigger->mapping))
+            return audit;
+    lambda->audits_full = lambda->audit_count == AUDITS_MAX;
+    if (lambda->audits_full)
+        return NULL;
+    struct audit *audit = xmalloc(sizeof(*audit));
+    *audit = (struct audit){.lambda = lambda,
+                            .function = trigger->function->target.name,
+                            .table = xstrdup(json_get_text_or(trigger->mapping, "table", "")),
+                            .regions = json_object(),
+                            .filters = json_object()};
+    for (uint32_t i = 0; i < CLUSTER_MAX; i++)
+        audit->replicas[i].audit = audit;
+    cluster_each(process, lambda->cluster)
+        if (from_now && aws_region_of(process) != NULL)
+            audit->replicas[process->index].since_ms = aws_now_ms(aws_region_of(process));
+    lambda->audit_count++;
+    list_append(&lambda->audits, &audit->link);
+    return audit;
+}
+
+struct audit *audit_join(struct trigger *trigger, bool from_now)
+{
+    struct audit *audit = find_or_begin(trigger, from_now);
+    if (audit == NULL)
+        return NULL;
+    audit->resting = false;
+    json_object_update(audit->regions, json_object_get(trigger->mapping, "regions"));
+    json_object_set(audit->filters, trigger->follower.region->name, trigger->patterns);
+    start_replicas(audit);
+    return audit;
+}
+
+void audit_rest_if_unused(struct audit *audit)
+{
+    if (audit == NULL)
+        return;
+    audit->resting = true;
+    for (const struct audit_replica *at = audit->replicas; at < audit->replicas + CLUSTER_MAX; at++)
+        if (at->region != NULL)
+            json_each_member(uuid, mapping, aws_all(at->region, &lambda_mappings))
+                audit->resting &= !audit_covers(audit, at->region, mapping);
+}
+
+void audit_changed(struct audit *audit, struct aws_region *region, enum aws_change change)
+{
+    struct audit_replica *replica = &audit->replicas[region->process->index];
+    if (change == AWS_STARTED)
+        start_replicas(audit);
+    if (change == AWS_STOPPED)
+        set_looking(replica, false);
+    if (change == AWS_WIPED) {
+        follower_deinit(&replica->follower);
+        audit->tally.wipes[region->process->index]++;
+    }
+}
+
+void audit_free(struct audit *audit)
+{
+    for (uint32_t i = 0; i < CLUSTER_MAX; i++)
+        follower_deinit(&audit->replicas[i].follower);
+    change_tally_deinit(&audit->tally);
+    json_decref(audit->regions);
+    json_decref(audit->filters);
+    free(audit->table);
+    free(audit);
+}

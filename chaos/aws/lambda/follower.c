@@ -1,0 +1,271 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "chaos/aws/lambda/follower.h"
+
+#include "region/api/shape/stream_names.h"
+
+static void begin_round(void *context);
+static void read_next(struct follower *follower);
+
+static struct follower_shard *find_shard(struct follower *follower, const char *id)
+{
+    list_each_of(struct follower_shard, shard, &follower->shards)
+        if (strcmp(shard->id, id) == 0)
+            return shard;
+    return NULL;
+}
+
+static struct follower_shard *get_shard(struct follower *follower, const char *id)
+{
+    struct follower_shard *shard = find_shard(follower, id);
+    if (shard == NULL) {
+        shard = xcalloc(1, sizeof(*shard));
+        shard->id = xstrdup(id);
+        shard->placed = follower->since_ms == 0;
+        list_append(&follower->shards, &shard->link);
+    }
+    return shard;
+}
+
+static void free_shard(struct follower *follower, struct follower_shard *shard)
+{
+    list_each_of(struct follower_shard, child, &follower->shards)
+        if (child->parent == shard)
+            child->parent = NULL;
+    list_remove(&shard->link);
+    batcher_deinit(&shard->batcher);
+    free(shard->id);
+    free(shard);
+}
+
+static bool is_done(const struct follower_shard *shard)
+{
+    return shard == NULL || (shard->ended && shard->batcher.count == 0);
+}
+
+/* ---- A round ---- */
+
+static void end_round(struct follower *follower)
+{
+    aws_timer_after(follower->region, &follower->timer,
+                    follower->busy ? FOLLOWER_BUSY_MS : FOLLOWER_IDLE_MS, begin_round, follower);
+    if (follower->after_round != NULL)
+        follower->after_round(follower);
+}
+
+/* False: the round has ended. */
+static bool take_reply(struct follower *follower, const struct aws_reply *reply)
+{
+    follower->ask = NULL;
+    if (reply->json != NULL)
+        return true;
+    buf_reset(&follower->problem);
+    buf_printf(&follower->problem, "the stream cannot be read: %s", reply->message);
+    follower->finished = strcmp(reply->error, "ResourceNotFoundException") == 0;
+    follower->busy = false;
+    end_round(follower);
+    return false;
+}
+
+/* A shard that has ended in this round may have children that are not listed yet. These have no
+ * record from before the round. */
+static void conclude(struct follower *follower)
+{
+    uint64_t caught_up_ns = follower->round_ns;
+    follower->finished = !follower->busy;
+    follower->since_ms = 0;
+    buf_reset(&follower->problem);
+    list_each_of(struct follower_shard, shard, &follower->shards) {
+        follower->finished &= is_done(shard);
+        if (!is_done(shard) && shard->caught_up_ns < caught_up_ns)
+            caught_up_ns = shard->caught_up_ns;
+        if (!shard->listed && shard->batcher.count == 0) {
+            follower->has_gap |= !shard->ended;
+            free_shard(follower, shard);
+        }
+    }
+    if (caught_up_ns > follower->caught_up_ns)
+        follower->caught_up_ns = caught_up_ns;
+    end_round(follower);
+}
+
+/* False: the answer has no such iterator. */
+static bool read_position(const json_t *answer, const char *name, uint64_t *ret)
+{
+    struct bytes arn;
+    struct shard_iterator iterator;
+    if (!iterator_read(bytes_text(json_get_text_or(answer, name, "")), &arn, &iterator))
+        return false;
+    *ret = iterator.next;
+    return true;
+}
+
+static void take_record(struct follower *follower, struct follower_shard *shard, json_t *record)
+{
+    const json_t *identity = json_object_get(record, "userIdentity");
+    const json_t *data = json_object_get(record, "dynamodb");
+    uint64_t number = 0;
+    if (identity != NULL)
+        json_object_set_new(record, "userIdentity",
+                            json_pack("{s:s, s:s}", "principalId",
+                                      json_get_text(identity, "PrincipalId"), "type",
+                                      json_get_text(identity, "Type")));
+    json_object_set_new(record, "eventSourceARN", json_string(follower->arn));
+    sequence_number_read(bytes_text(json_get_text_or(data, "SequenceNumber", "")), &number);
+    shard->next = number % STREAM_SEQUENCE_SPAN + 1;
+    follower->take(follower, shard, record, shard->next <= shard->start);
+}
+
+static void on_records(void *context, const struct aws_reply *reply)
+{
+    struct follower *follower = context;
+    struct follower_shard *shard = container_of(follower->at, struct follower_shard, link);
+    const json_t *records = json_object_get(reply->json, "Records");
+    if (reply->json == NULL && strcmp(reply->error, "TrimmedDataAccessException") == 0) {
+        shard->next = 0;
+        follower->has_gap = true;
+    }
+    if (!take_reply(follower, reply))
+        return;
+    json_each(record, records)
+        take_record(follower, shard, record);
+    shard->ended = !read_position(reply->json, "NextShardIterator", &shard->next);
+    if (shard->ended || json_array_size(records) > 0)
+        follower->busy = true;
+    else if (shard->batcher.count == 0)
+        shard->caught_up_ns = follower->round_ns;
+    follower->at = follower->at->next;
+    read_next(follower);
+}
+
+static void ask_records(struct follower *follower, const struct follower_shard *shard)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    struct shard_iterator iterator = {.next = shard->next, .born_ms = aws_now_ms(follower->region)};
+    shard_name_read(bytes_text(shard->id), &iterator.shard);
+    iterator_write(&text, bytes_text(follower->arn), &iterator);
+    follower->ask =
+        aws_ask(follower->region, "GetRecords",
+                json_pack("{s:s}", "ShardIterator", buf_text(&text)), on_records, follower);
+}
+
+static void on_placed(void *context, const struct aws_reply *reply)
+{
+    struct follower *follower = context;
+    struct follower_shard *shard = container_of(follower->at, struct follower_shard, link);
+    if (!take_reply(follower, reply))
+        return;
+    read_position(reply->json, "ShardIterator", &shard->start);
+    shard->placed = true;
+    shard->next = follower->rules != NULL ? shard->start : 0;
+    read_next(follower);
+}
+
+/* A time, unlike LATEST, misses no record that was written since the owner asked. */
+static void ask_place(struct follower *follower, const struct follower_shard *shard)
+{
+    bool is_past = follower->since_ms <= aws_now_ms(follower->region);
+    json_t *body =
+        json_pack("{s:s, s:s, s:s, s:o*}", "StreamArn", follower->arn, "ShardId", shard->id,
+                  "ShardIteratorType", is_past ? "AT_TIMESTAMP" : "LATEST", "Timestamp",
+                  is_past ? json_real((double)follower->since_ms / 1000) : NULL);
+    follower->ask = aws_ask(follower->region, "GetShardIterator", body, on_placed, follower);
+}
+
+static void read_next(struct follower *follower)
+{
+    for (; follower->at != &follower->shards; follower->at = follower->at->next) {
+        const struct follower_shard *shard =
+            container_of(follower->at, struct follower_shard, link);
+        if (!shard->listed || shard->ended)
+            continue;
+        if (!shard->placed)
+            ask_place(follower, shard);
+        else if (is_done(shard->parent) && batcher_has_room(&shard->batcher, follower->rules))
+            ask_records(follower, shard);
+        if (follower->ask != NULL)
+            return;
+    }
+    conclude(follower);
+}
+
+/* The Region lists a parent before its children. */
+static void on_listed(void *context, const struct aws_reply *reply)
+{
+    struct follower *follower = context;
+    const json_t *stream = json_object_get(reply->json, "StreamDescription");
+    const char *last = json_get_text(stream, "LastEvaluatedShardId");
+    if (!take_reply(follower, reply))
+        return;
+    json_each(listed, json_object_get(stream, "Shards")) {
+        struct follower_shard *shard = get_shard(follower, json_get_text_or(listed, "ShardId", ""));
+        shard->parent = find_shard(follower, json_get_text_or(listed, "ParentShardId", ""));
+        shard->listed = true;
+    }
+    follower->at = follower->shards.next;
+    if (last == NULL)
+        read_next(follower);
+    else
+        follower->ask = aws_ask(
+            follower->region, "DescribeStream",
+            json_pack("{s:s, s:s}", "StreamArn", follower->arn, "ExclusiveStartShardId", last),
+            on_listed, follower);
+}
+
+static void begin_round(void *context)
+{
+    struct follower *follower = context;
+    follower->round_ns = uv_hrtime();
+    follower->busy = false;
+    list_each_of(struct follower_shard, shard, &follower->shards)
+        shard->listed = false;
+    follower->ask = aws_ask(follower->region, "DescribeStream",
+                            json_pack("{s:s}", "StreamArn", follower->arn), on_listed, follower);
+}
+
+/* ---- Life ---- */
+
+void follower_init(struct follower *follower, const char *arn, json_t *positions)
+{
+    follower->arn = xstrdup(arn);
+    list_init(&follower->shards);
+    json_each_member(id, next, positions) {
+        struct follower_shard *shard = get_shard(follower, id);
+        shard->next = (uint64_t)json_integer_value(next);
+        shard->placed = true;
+    }
+}
+
+void follower_deinit(struct follower *follower)
+{
+    if (follower->arn == NULL)
+        return;
+    follower_run(follower, false);
+    list_each_of(struct follower_shard, shard, &follower->shards)
+        free_shard(follower, shard);
+    buf_deinit(&follower->problem);
+    free(follower->arn);
+    *follower = (struct follower){0};
+}
+
+void follower_run(struct follower *follower, bool run)
+{
+    if (follower->ask != NULL && follower->region->started)
+        aws_ask_cancel(follower->ask);
+    follower->ask = NULL;
+    aws_timer_stop(&follower->timer);
+    if (run)
+        aws_timer_after(follower->region, &follower->timer, 0, begin_round, follower);
+}
+
+json_t *follower_positions(const struct follower *follower)
+{
+    json_t *positions = json_object();
+    list_each_of(const struct follower_shard, shard, &follower->shards) {
+        uint64_t next = shard->batcher.count == 0
+                            ? shard->next
+                            : batcher_oldest(&shard->batcher) % STREAM_SEQUENCE_SPAN;
+        if (shard->placed)
+            json_object_set_new(positions, shard->id, json_integer((json_int_t)next));
+    }
+    return positions;
+}

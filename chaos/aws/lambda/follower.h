@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef AWS_LAMBDA_FOLLOWER_H
+#define AWS_LAMBDA_FOLLOWER_H
+
+/* Reads one stream of a Region in rounds. A round lists the shards, and reads a page of each. A
+ * shard waits until its parent is read to the end and has an empty batcher. Positions are numbers
+ * of records, so they outlive a restart and a jump of the clock. */
+
+#include "chaos/aws/aws.h"
+#include "chaos/aws/lambda/batcher.h"
+
+enum { FOLLOWER_IDLE_MS = 250, FOLLOWER_BUSY_MS = 10 }; /* between two rounds */
+
+struct follower_shard {
+    struct list link;
+    char *id;
+    struct follower_shard *parent; /* NULL: none, or it has expired */
+    uint64_t next;                 /* as in struct shard_iterator */
+    uint64_t start;                /* the first record at since_ms or later */
+    bool placed, listed, ended;
+    uint64_t caught_up_ns;
+    struct batcher batcher;
+};
+
+struct follower {
+    /* The owner sets these. */
+    struct aws_region *region;
+    const struct batcher_rules *rules; /* NULL: no batches; `take` gets the early records too */
+    uint64_t since_ms; /* records before it are early; 0 once all shards are placed */
+    void (*take)(struct follower *follower, struct follower_shard *shard, const json_t *record,
+                 bool early);
+    void (*after_round)(struct follower *follower); /* may be NULL */
+
+    char *arn;
+    struct list shards;
+    uint64_t
+        caught_up_ns;   /* all records from before this time have left the batchers; 0: unknown */
+    bool finished;      /* the stream is gone, or closed and read */
+    bool has_gap;       /* records have expired unread */
+    struct buf problem; /* why the last round failed; empty: it did not */
+
+    struct aws_timer timer;
+    struct aws_ask *ask;
+    struct list *at; /* the shard that is being read */
+    uint64_t round_ns;
+    bool busy;
+};
+
+/* `positions` is a result of follower_positions, or NULL. */
+void follower_init(struct follower *follower, const char *arn, json_t *positions);
+void follower_deinit(struct follower *follower);
+/* Begins or ends the rounds. Call it with false when the Region has stopped, too. */
+void follower_run(struct follower *follower, bool run);
+/* For each shard, the first record that is not done. */
+json_t *follower_positions(const struct follower *follower);
+
+#endif

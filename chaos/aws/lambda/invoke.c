@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "chaos/aws/lambda/invoke.h"
+
+#include "chaos/aws/lambda/lambda_internal.h"
+#include "chaos/base/text/text_output.h"
+#include "region/api/sigv4.h"
+
+enum { ANSWER_SHOWN_MAX = 200 };
+
+static void connect_function(struct lambda *lambda, struct function *function)
+{
+    const struct function_target *target = &function->target;
+    for (const struct function *other = lambda->functions; other < function; other++) {
+        if (strcmp(other->target.address, target->address) == 0 &&
+            strcmp(other->target.path, target->path) == 0) {
+            function->client = other->client;
+            function->shares_client = true;
+            return;
+        }
+    }
+    /* The Runtime Interface Emulator has this path, and refuses a second call at a time. */
+    bool one_at_a_time = strstr(target->path, "/function/invocations") != NULL;
+    const struct client_config config = {.address = target->address,
+                                         .connections_max =
+                                             one_at_a_time ? 1 : INVOKE_CONNECTIONS_MAX,
+                                         .answer_bytes_max = BATCHER_BYTES_MAX};
+    function->client = client_new(lambda->cluster->loop, &config);
+}
+
+void invoke_open(struct lambda *lambda)
+{
+    struct buf error cleanup(buf_deinit) = {0};
+    const char *list = lambda->cluster->config->functions;
+    struct bytes rest = bytes_text(list != NULL ? list : ""), text;
+    while (rest.len > 0 && sigv4_take_until(&rest, ',', &text)) {
+        check(lambda->function_count < FUNCTIONS_MAX);
+        struct function *function = &lambda->functions[lambda->function_count++];
+        if (function_read(text, &error, &function->target) && function->target.address[0] != 0)
+            connect_function(lambda, function);
+    }
+}
+
+void invoke_close(struct lambda *lambda)
+{
+    for (uint32_t i = 0; i < lambda->function_count; i++)
+        if (lambda->functions[i].client != NULL && !lambda->functions[i].shares_client)
+            client_free(lambda->functions[i].client);
+}
+
+const char *invoke_qualified_name(const char *name)
+{
+    const char *mark = strstr(name, ":function:");
+    return mark != NULL ? mark + strlen(":function:") : name;
+}
+
+const struct function *invoke_find(struct aws_region *region, const char *name)
+{
+    const struct lambda *lambda = lambda_get(region->cluster);
+    const struct function *own = NULL, *common = NULL;
+    name = invoke_qualified_name(name);
+    for (uint32_t i = 0; i < lambda->function_count; i++) {
+        const struct function *function = &lambda->functions[i];
+        if (!bytes_is(bytes_make(name, strcspn(name, ":")), function->target.name))
+            continue;
+        own = function->target.region == region->process->id ? function : own;
+        common = function->target.region == REGION_ID_NONE ? function : common;
+    }
+    return own != NULL ? own : common;
+}
+
+/* A kept connection that the server has closed would look like a function that has died. */
+struct client_request *invoke_send(const struct function *function, struct bytes event,
+                                   void (*done)(void *context, const struct http_answer *answer),
+                                   void *context)
+{
+    const struct http_header type = {bytes_literal("content-type"),
+                                     bytes_literal("application/json")};
+    const struct client_call call = {.method = bytes_literal("POST"),
+                                     .path = bytes_text(function->target.path),
+                                     .headers = &type,
+                                     .header_count = 1,
+                                     .body = event,
+                                     .timeout_ms = INVOKE_MS_MAX,
+                                     .once = true,
+                                     .own_connection = true};
+    return client_send(function->client, &call, done, context);
+}
+
+enum batcher_result invoke_result(const struct http_answer *answer, struct buf *problem)
+{
+    if (answer->status == 0) {
+        buf_printf(problem, "the function %s: %s",
+                   answer->sent ? "gave no answer" : "cannot be reached", answer->failure);
+        return answer->sent ? BATCHER_FAILED : BATCHER_NOT_RUN;
+    }
+    enum batcher_result result = batcher_result_of(
+        answer->status, http_answer_header(answer, "x-amz-function-error").len > 0, answer->body);
+    if (result == BATCHER_RETURNED)
+        return result;
+    if (result == BATCHER_FAILED)
+        buf_append_text(problem, "the function failed");
+    else
+        buf_printf(problem, "the function's server answered with status %d", answer->status);
+    buf_append_text(problem, answer->body.len > 0 ? ": " : "");
+    text_line(answer->body, ANSWER_SHOWN_MAX, problem);
+    return result;
+}
+
+struct notice {
+    struct aws_region *region;
+    const struct function *function;
+};
+
+static void on_noticed(void *context, const struct http_answer *answer)
+{
+    struct notice *notice = context;
+    struct buf problem cleanup(buf_deinit) = {0};
+    if (notice->region->started && invoke_result(answer, &problem) != BATCHER_RETURNED)
+        aws_event(notice->region, "Function %s in %s did not handle an event, because %s.",
+                  notice->function->target.name, notice->region->name, buf_text(&problem));
+    free(notice);
+}
+
+bool invoke_event(struct aws_region *region, const char *function_arn, const json_t *event)
+{
+    const struct function *function = invoke_find(region, function_arn);
+    if (function == NULL || function->client == NULL)
+        return function != NULL;
+    struct buf text cleanup(buf_deinit) = {0};
+    struct notice *notice = xmalloc(sizeof(*notice));
+    *notice = (struct notice){region, function};
+    text_json_take(json_deep_copy(event), JSON_COMPACT, &text);
+    invoke_send(function, buf_view(&text), on_noticed, notice);
+    return true;
+}

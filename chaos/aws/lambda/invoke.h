@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef AWS_LAMBDA_INVOKE_H
+#define AWS_LAMBDA_INVOKE_H
+
+/* Calls the functions of `--function` by Lambda's Invoke call. No other address is ever called. */
+
+#include "chaos/aws/aws.h"
+#include "chaos/aws/lambda/batcher.h"
+#include "chaos/scenario/function.h"
+
+enum {
+    INVOKE_MS_MAX = 15 * 60 * 1000, /* Lambda's longest timeout */
+    INVOKE_CONNECTIONS_MAX = 64     /* to one URL; further calls wait */
+};
+
+struct function {
+    struct function_target target;
+    struct client *client; /* NULL for `none` */
+    bool shares_client;    /* with an earlier function of the same URL */
+};
+
+/* Takes a name or an ARN, with or without a qualifier. NULL: this Region has no such function. */
+const struct function *invoke_find(struct aws_region *region, const char *name);
+/* The function must have a client. The result is for client_cancel. */
+struct client_request *invoke_send(const struct function *function, struct bytes event,
+                                   void (*done)(void *context, const struct http_answer *answer),
+                                   void *context);
+/* Appends a clause to `problem`, unless the function has returned. */
+enum batcher_result invoke_result(const struct http_answer *answer, struct buf *problem);
+/* Sends the event once. A failure becomes an event of the cluster. False: no such function. */
+bool invoke_event(struct aws_region *region, const char *function_arn, const json_t *event);
+
+#endif

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef AWS_LAMBDA_LAMBDA_H
+#define AWS_LAMBDA_LAMBDA_H
+
+/* Lambda's event source mappings: what the control API and a scenario's run need of them. */
+
+#include "chaos/aws/aws.h"
+
+struct outcome;
+
+extern const struct aws_service aws_lambda;
+
+/* The answer of GET /v1/triggers. `regions` is a set of their ids. */
+json_t *lambda_describe(struct cluster *cluster, uint64_t regions, bool with_counts);
+/* Whether the enabled mappings of the running Regions are done with all records from before this
+ * time, and these records are counted. */
+bool lambda_has_caught_up(struct cluster *cluster, uint64_t since_ns);
+/* Fills outcome->triggers. */
+void lambda_measure(struct cluster *cluster, struct outcome *outcome);
+/* Maps the table's stream to each function of the Region. `table` is of DescribeTable. */
+void lambda_map_table(struct aws_region *region, const json_t *table);
+
+#endif

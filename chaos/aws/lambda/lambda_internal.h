@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef AWS_LAMBDA_LAMBDA_INTERNAL_H
+#define AWS_LAMBDA_LAMBDA_INTERNAL_H
+
+/* What the files of this room share.
+ *
+ * A mapping is a saved resource, and has a `struct trigger` while its Region runs. A `struct audit`
+ * belongs to one function and one table, and outlives the Regions. It reads the stream of every
+ * replica itself, because the changes that no mapping reads are those that are never handled. */
+
+#include "chaos/aws/lambda/follower.h"
+#include "chaos/aws/lambda/invoke.h"
+#include "chaos/aws/lambda/lambda.h"
+
+enum { MAPPINGS_MAX = 100, AUDITS_MAX = 100, NOTES_MAX = 1000 };
+
+/* A resource has these members:
+ *
+ *   config     the answer of GetEventSourceMapping
+ *   table      its name
+ *   regions    an object with the name of each Region that had the table at the creation
+ *   since_ms, positions    as in follower.h; absent until the mapping is first enabled */
+extern const struct aws_kind lambda_mappings;
+
+struct lambda { /* one for the cluster */
+    struct cluster *cluster;
+    struct function functions[FUNCTIONS_MAX];
+    uint32_t function_count, audit_count;
+    struct list triggers, audits;
+    json_t *notes;      /* of the newest discarded batches */
+    bool audits_full;   /* a mapping has run without an audit */
+    uint64_t change_ns; /* when a Region last started or stopped */
+};
+
+struct trigger {
+    struct list link;
+    struct lambda *lambda;
+    json_t *mapping, *patterns;
+    const struct function *function; /* NULL: this start of the cluster lacks its --function */
+    struct audit *audit;             /* may be NULL */
+    struct batcher_rules rules;
+    struct follower follower;
+    struct list calls;
+    struct buf problem; /* of the last failed call */
+    bool running;
+};
+
+struct audit {
+    struct list link;
+    struct lambda *lambda;
+    const char *function;
+    char *table;
+    json_t *regions; /* as of a mapping; it grows */
+    json_t *filters; /* the latest mapping's patterns, by the name of its Region */
+    struct change_tally tally;
+    uint64_t discarded;    /* records */
+    uint64_t failed_calls; /* they may have run, and did not handle all their records */
+    bool lacks_images, has_gap;
+    bool resting; /* the user has deleted its last mapping */
+    struct audit_replica {
+        struct audit *audit;
+        struct aws_region *region; /* NULL: it has never had the table */
+        struct follower follower;
+        struct aws_timer timer;
+        bool looking, undescribed;
+        uint64_t since_ms, asked_ns;
+        uint64_t looked_ns; /* it had no newer stream at this time */
+    } replicas[CLUSTER_MAX];
+};
+
+static inline json_t *mapping_config(const json_t *mapping)
+{
+    return json_object_get(mapping, "config");
+}
+
+static inline bool mapping_is_enabled(const json_t *mapping)
+{
+    return json_has_text(mapping_config(mapping), "State", "Enabled");
+}
+
+/* lambda.c. The first gives NULL if nobody has used the service. */
+struct lambda *lambda_find(struct cluster *cluster);
+struct lambda *lambda_get(struct cluster *cluster);
+
+/* invoke.c */
+void invoke_open(struct lambda *lambda);
+void invoke_close(struct lambda *lambda);
+/* NAME or NAME:QUALIFIER, also of an ARN. */
+const char *invoke_qualified_name(const char *name);
+
+/* mapping.c */
+extern const struct aws_operation mapping_operations[], mapping_resources[];
+json_t *mapping_resource_of(const struct aws_call *call);
+
+/* trigger.c */
+struct trigger *trigger_find(struct lambda *lambda, const json_t *mapping);
+/* After the mapping was made or changed, and when its Region starts. */
+void trigger_apply(struct aws_region *region, json_t *mapping);
+void trigger_free(struct trigger *trigger);
+
+/* audit.c */
+bool audit_covers(const struct audit *audit, struct aws_region *region, const json_t *mapping);
+/* Finds or begins the audit of a trigger. A new one counts from now, or else from the streams'
+ * oldest records. NULL: there are AUDITS_MAX. */
+struct audit *audit_join(struct trigger *trigger, bool from_now);
+/* After a mapping was deleted or changed. Takes NULL. */
+void audit_rest_if_unused(struct audit *audit);
+void audit_changed(struct audit *audit, struct aws_region *region, enum aws_change change);
+/* The running Regions' records from before this time are in the tally. */
+uint64_t audit_read_ns(const struct audit *audit);
+/* Whether a running Region refuses to be read. */
+bool audit_is_failing(const struct audit *audit);
+/* All Regions have stopped. */
+void audit_free(struct audit *audit);
+
+/* account.c */
+void account_status(struct aws_region *region, json_t *lines);
+void account_report(struct cluster *cluster, uint64_t since_ns, json_t *lines);
+
+#endif

@@ -1,0 +1,430 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The calls on event source mappings, and the resources of templates. A change takes effect at
+ * once, so only the answer to the change itself shows a state such as Creating. */
+
+#include "chaos/aws/lambda/filter.h"
+#include "chaos/aws/lambda/lambda_internal.h"
+#include "region/api/shape/stream_names.h"
+
+#define NOT_FOUND "ResourceNotFoundException"
+#define SETTINGS                                                                                   \
+    "Enabled? BatchSize# MaximumBatchingWindowInSeconds# ParallelizationFactor# "                  \
+    "MaximumRetryAttempts# MaximumRecordAgeInSeconds# BisectBatchOnFunctionError? "                \
+    "FunctionResponseTypes[ FilterCriteria{ DestinationConfig{ TumblingWindowInSeconds#"
+#define CREATION "FunctionName! EventSourceArn! StartingPosition " SETTINGS
+
+enum { ARN_BYTES_MAX = 350 }; /* of a function or a destination */
+
+const struct aws_kind lambda_mappings = {"event source mapping", MAPPINGS_MAX, NOT_FOUND,
+                                         "InvalidParameterValueException"};
+
+static const struct {
+    const char *name;
+    json_int_t usual, low, high;
+} numbers[] = {{"BatchSize", 100, 1, BATCHER_RECORDS_MAX},
+               {"MaximumBatchingWindowInSeconds", 0, 0, 300},
+               {"ParallelizationFactor", 1, 1, BATCHER_LANES_MAX},
+               {"MaximumRetryAttempts", -1, -1, 10000},
+               {"MaximumRecordAgeInSeconds", -1, 60, 604800},
+               {"TumblingWindowInSeconds", 0, 0, 0}};
+
+static json_t *function_arn(const struct aws_region *region, const char *name)
+{
+    return strncmp(name, "arn:", 4) == 0
+               ? json_string(name)
+               : aws_arn(region, "lambda", "function:%s", invoke_qualified_name(name));
+}
+
+/* ---- Checks ---- */
+
+static bool check_filters(struct aws_call *call, json_t *criteria)
+{
+    if (!aws_check(call, criteria, "Filters["))
+        return false;
+    json_each(filter, json_object_get(criteria, "Filters")) {
+        struct buf error cleanup(buf_deinit) = {0};
+        if (filter_at == FILTERS_MAX)
+            return aws_refuse(call, NULL, "A mapping has at most %d filters.", FILTERS_MAX);
+        if (!aws_check(call, filter, "Pattern!"))
+            return false;
+        json_decref(filter_parse(json_text(json_object_get(filter, "Pattern")), &error));
+        if (error.len > 0)
+            return aws_refuse(call, NULL, "Invalid filter pattern definition: %s.",
+                              buf_text(&error));
+    }
+    return true;
+}
+
+static bool check_function(struct aws_call *call, const char *name)
+{
+    const char *own = invoke_qualified_name(name);
+    json_t *given cleanup(json_release) = function_arn(call->region, name);
+    json_t *here cleanup(json_release) = function_arn(call->region, own);
+    if (strlen(name) > ARN_BYTES_MAX || !json_equal(given, here))
+        return aws_refuse(call, NULL, "FunctionName must name a function of this account in %s.",
+                          call->region->name);
+    if (invoke_find(call->region, name) != NULL)
+        return true;
+    call->status = 404;
+    return aws_refuse(call, NOT_FOUND,
+                      "Function not found: %s. Start the cluster with --function %.*s=URL.",
+                      json_string_value(here), (int)strcspn(own, ":"), own);
+}
+
+static bool check_settings(struct aws_call *call, json_t *wish)
+{
+    json_t *destinations = json_object_get(wish, "DestinationConfig");
+    json_t *on_failure = json_object_get(destinations, "OnFailure");
+    const char *name = json_get_text(wish, "FunctionName");
+    if (json_get_integer(wish, "TumblingWindowInSeconds") != 0)
+        return aws_refuse(call, NULL,
+                          "Tidemark's Lambda does not support TumblingWindowInSeconds.");
+    for (size_t i = 0; i < array_len(numbers); i++)
+        if (json_get_integer(wish, numbers[i].name) != numbers[i].usual &&
+            !aws_check_range(call, wish, numbers[i].name, numbers[i].low, numbers[i].high))
+            return false;
+    json_each(type, json_object_get(wish, "FunctionResponseTypes"))
+        if (type_at > 0 || !bytes_is(json_text(type), "ReportBatchItemFailures"))
+            return aws_refuse(call, NULL,
+                              "FunctionResponseTypes can have only ReportBatchItemFailures.");
+    if (strlen(json_get_text_or(on_failure, "Destination", "")) > ARN_BYTES_MAX)
+        return aws_refuse(call, NULL, "Destination has more than %d bytes.", ARN_BYTES_MAX);
+    return aws_check(call, destinations, "OnFailure{") &&
+           aws_check(call, json_object_get(destinations, "OnFailure"), "Destination Type") &&
+           check_filters(call, json_object_get(wish, "FilterCriteria")) &&
+           (name == NULL || check_function(call, name));
+}
+
+/* Either text may be NULL, for any. */
+static bool connects(const struct aws_region *region, const json_t *config, const char *stream,
+                     const char *function)
+{
+    json_t *arn cleanup(json_release) = function != NULL ? function_arn(region, function) : NULL;
+    return (stream == NULL || json_has_text(config, "EventSourceArn", stream)) &&
+           (arn == NULL || json_equal(arn, json_object_get(config, "FunctionArn")));
+}
+
+static bool check_unique(struct aws_call *call, const json_t *own, const char *stream,
+                         const char *function)
+{
+    json_each_member(uuid, other, aws_all(call->region, &lambda_mappings)) {
+        if (other == own || !connects(call->region, mapping_config(other), stream, function))
+            continue;
+        call->status = 409;
+        return aws_refuse(call, "ResourceConflictException",
+                          "A mapping of this stream and function already exists. Update or delete "
+                          "the mapping with UUID %s.",
+                          uuid);
+    }
+    return true;
+}
+
+/* ---- Making and changing ---- */
+
+static void apply(struct aws_region *region, json_t *mapping, json_t *wish)
+{
+    json_t *config = mapping_config(mapping);
+    json_each_member(name, value, wish) {
+        if (strcmp(name, "FunctionName") == 0)
+            json_object_set_new(config, "FunctionArn",
+                                function_arn(region, json_string_value(value)));
+        else if (strcmp(name, "Enabled") == 0)
+            json_object_set_new(config, "State",
+                                json_string(json_is_true(value) ? "Enabled" : "Disabled"));
+        else if (strcmp(name, "Tags") != 0)
+            json_object_set(config, name, value);
+    }
+    if (json_array_size(json_object_get(json_object_get(config, "FilterCriteria"), "Filters")) == 0)
+        json_object_del(config, "FilterCriteria");
+    json_object_set_new(config, "LastModified", json_real((double)aws_now_ms(region) / 1000));
+    aws_touch(region);
+    trigger_apply(region, mapping);
+}
+
+/* `table` is of DescribeTable. */
+static json_t *mapping_new(const struct aws_region *region, const json_t *table)
+{
+    char uuid[AWS_UUID_SIZE];
+    aws_uuid(uuid);
+    json_t *regions = json_pack("{s:b}", region->name, true);
+    json_t *config = json_pack(
+        "{s:s, s:o, s:s, s:s, s:s, s:b, s:[]}", "UUID", uuid, "EventSourceMappingArn",
+        aws_arn(region, "lambda", "event-source-mapping:%s", uuid), "State", "Enabled",
+        "StateTransitionReason", "User action", "LastProcessingResult", "No records processed",
+        "BisectBatchOnFunctionError", false, "FunctionResponseTypes");
+    for (size_t i = 0; i < array_len(numbers); i++)
+        json_object_set_new(config, numbers[i].name, json_integer(numbers[i].usual));
+    json_each(replica, json_object_get(table, "Replicas"))
+        json_object_set_new(regions, json_get_text(replica, "RegionName"), json_true());
+    return json_pack("{s:o, s:s, s:o}", "config", config, "table",
+                     json_get_text(table, "TableName"), "regions", regions);
+}
+
+static const char *uuid_of(const json_t *mapping)
+{
+    return json_get_text(mapping_config(mapping), "UUID");
+}
+
+static const char *arn_of(const json_t *mapping)
+{
+    return json_get_text(mapping_config(mapping), "EventSourceMappingArn");
+}
+
+static json_t *accept_as(struct aws_call *call, const json_t *mapping, const char *state)
+{
+    json_t *answer = json_copy(mapping_config(mapping));
+    json_object_set_new(answer, "State", json_string(state));
+    call->status = 202;
+    return answer;
+}
+
+/* Checks a new mapping, and asks for its table. False: the call is refused. */
+static bool begin_creation(struct aws_call *call, json_t *wish, aws_done *done)
+{
+    struct stream_name stream;
+    uint16_t region;
+    if (!stream_arn_read(json_text(json_object_get(wish, "EventSourceArn")), &stream, &region) ||
+        region != call->region->process->id)
+        return aws_refuse(call, NULL,
+                          "EventSourceArn must name a table's stream in %s. Tidemark has no "
+                          "other source, such as SQS or Kinesis.",
+                          call->region->name);
+    if (json_object_get(wish, "StartingPosition") == NULL)
+        return aws_refuse(call, NULL, "The member StartingPosition is required.");
+    if (!aws_check_word(call, wish, "StartingPosition", "LATEST TRIM_HORIZON") ||
+        !check_settings(call, wish))
+        return false;
+    aws_ask(call->region, "DescribeTable",
+            json_pack("{s:s%}", "TableName", (const char *)stream.table.at, stream.table.len), done,
+            call);
+    return true;
+}
+
+/* The new mapping, borrowed. NULL: the call is refused. */
+static json_t *end_creation(struct aws_call *call, json_t *wish, const struct aws_reply *reply)
+{
+    const json_t *table = json_object_get(reply->json, "Table"),
+                 *tags = json_object_get(wish, "Tags");
+    const char *stream = json_get_text(wish, "EventSourceArn");
+    if (table == NULL && strcmp(reply->error, NOT_FOUND) != 0) {
+        call->status = 500;
+        return aws_refuse(call, "ServiceException", "The table cannot be described: %s",
+                          reply->message);
+    }
+    if (!json_has_text(table, "LatestStreamArn", stream))
+        return aws_refuse(call, NULL, "Stream not found: %s is no table's latest stream.", stream);
+    json_t *mapping cleanup(json_release) = mapping_new(call->region, table);
+    bool listed = json_is_array(tags);
+    if (!check_unique(call, NULL, stream, json_get_text(wish, "FunctionName")) ||
+        !aws_tag(call, arn_of(mapping), tags, listed ? "Key" : NULL, listed ? "Value" : NULL) ||
+        !aws_add(call, &lambda_mappings, uuid_of(mapping), json_incref(mapping))) {
+        aws_untag(call->region, arn_of(mapping), NULL);
+        return NULL;
+    }
+    apply(call->region, mapping, wish);
+    return mapping;
+}
+
+static void on_table(void *context, const struct aws_reply *reply)
+{
+    struct aws_call *call = context;
+    const json_t *mapping = end_creation(call, call->body, reply);
+    if (mapping != NULL && call->logical_id != NULL)
+        aws_finish(call, json_pack("{s:s, s:s, s:s}", "Ref", uuid_of(mapping), "Id",
+                                   uuid_of(mapping), "EventSourceMappingArn", arn_of(mapping)));
+    else
+        aws_finish(call, mapping != NULL ? accept_as(call, mapping, "Creating") : NULL);
+}
+
+static json_t *create_mapping(struct aws_call *call)
+{
+    return begin_creation(call, call->body, on_table) ? aws_later(call) : NULL;
+}
+
+/* ---- Calls on a mapping that exists ---- */
+
+json_t *mapping_resource_of(const struct aws_call *call)
+{
+    const char *uuid = json_get_text(call->body, "UUID");
+    return uuid != NULL ? aws_arn(call->region, "lambda", "event-source-mapping:%s", uuid)
+                        : json_incref(json_object_get(call->body, "Resource"));
+}
+
+static json_t *need(struct aws_call *call)
+{
+    json_t *arn cleanup(json_release) = mapping_resource_of(call);
+    json_each_member(uuid, mapping, aws_all(call->region, &lambda_mappings))
+        if (json_has_text(mapping_config(mapping), "EventSourceMappingArn", json_string_value(arn)))
+            return mapping;
+    call->status = 404;
+    return aws_refuse(call, NOT_FOUND, "There is no event source mapping %s.",
+                      json_string_value(arn));
+}
+
+static json_t *get_mapping(struct aws_call *call)
+{
+    return json_incref(mapping_config(need(call)));
+}
+
+static json_t *update_mapping(struct aws_call *call)
+{
+    json_t *mapping = need(call);
+    const char *function = json_get_text(call->body, "FunctionName");
+    const char *stream = json_get_text(mapping_config(mapping), "EventSourceArn");
+    if (mapping == NULL || !check_settings(call, call->body) ||
+        (function != NULL && !check_unique(call, mapping, stream, function)))
+        return NULL;
+    bool was_enabled = mapping_is_enabled(mapping);
+    apply(call->region, mapping, call->body);
+    return accept_as(call, mapping,
+                     was_enabled == mapping_is_enabled(mapping) ? "Updating"
+                     : was_enabled                              ? "Disabling"
+                                                                : "Enabling");
+}
+
+static json_t *delete_mapping(struct aws_call *call)
+{
+    json_t *mapping cleanup(json_release) = json_incref(need(call));
+    if (mapping == NULL)
+        return NULL;
+    struct lambda *lambda = lambda_get(call->region->cluster);
+    trigger_free(trigger_find(lambda, mapping));
+    aws_untag(call->region, arn_of(mapping), NULL);
+    aws_remove(call->region, &lambda_mappings, uuid_of(mapping));
+    list_each_of(struct audit, audit, &lambda->audits)
+        if (audit_covers(audit, call->region, mapping))
+            audit_rest_if_unused(audit);
+    return accept_as(call, mapping, "Deleting");
+}
+
+static json_t *list_mappings(struct aws_call *call)
+{
+    static const struct aws_paging paging = {
+        "EventSourceMappings", "NextMarker", "MaxItems", "Marker", 100, 10000};
+    json_t *all = json_array();
+    json_each_member(uuid, mapping, aws_all(call->region, &lambda_mappings))
+        if (connects(call->region, mapping_config(mapping),
+                     json_get_text(call->body, "EventSourceArn"),
+                     json_get_text(call->body, "FunctionName")))
+            json_array_append(all, mapping_config(mapping));
+    return aws_page(call, &paging, all);
+}
+
+static json_t *list_tags(struct aws_call *call)
+{
+    const char *arn = arn_of(need(call));
+    return arn != NULL ? json_pack("{s:o}", "Tags", aws_tags(call->region, arn, NULL, NULL)) : NULL;
+}
+
+static json_t *change_tags(struct aws_call *call)
+{
+    const char *arn = arn_of(need(call));
+    const json_t *keys = json_object_get(call->body, "tagKeys");
+    if (arn == NULL || !aws_tag(call, arn, json_object_get(call->body, "Tags"), NULL, NULL))
+        return NULL;
+    if (keys != NULL)
+        aws_untag(call->region, arn, keys);
+    call->status = 204;
+    return json_object();
+}
+
+#define MAPPINGS " /2015-03-31/event-source-mappings"
+#define TAGS " /2017-03-31/tags/{Resource}"
+const struct aws_operation mapping_operations[] = {
+    {"CreateEventSourceMapping", CREATION " Tags{", create_mapping, .route = "POST" MAPPINGS},
+    {"ListEventSourceMappings", "EventSourceArn FunctionName Marker MaxItems#", list_mappings,
+     .route = "GET" MAPPINGS},
+    {"GetEventSourceMapping", "UUID!", get_mapping, .route = "GET" MAPPINGS "/{UUID}"},
+    {"UpdateEventSourceMapping", "UUID! FunctionName " SETTINGS, update_mapping,
+     .route = "PUT" MAPPINGS "/{UUID}"},
+    {"DeleteEventSourceMapping", "UUID!", delete_mapping, .route = "DELETE" MAPPINGS "/{UUID}"},
+    {"ListTags", "Resource!", list_tags, .route = "GET" TAGS},
+    {"TagResource", "Resource! Tags{!", change_tags, .route = "POST" TAGS},
+    {"UntagResource", "Resource! tagKeys[!", change_tags, .route = "DELETE" TAGS},
+    {0}};
+
+/* ---- Templates. A function is only a name, but one of SAM may have mappings as its Events. ----
+ */
+
+static aws_done on_table_of_event;
+
+static const char *name_of_function(const struct aws_call *call)
+{
+    return json_get_text_or(call->body, "FunctionName", call->logical_id);
+}
+
+static json_t *refer_to_function(const struct aws_call *call)
+{
+    return json_pack("{s:s, s:o}", "Ref", name_of_function(call), "Arn",
+                     function_arn(call->region, name_of_function(call)));
+}
+
+/* The first event of a stream whose mapping is not made yet; or NULL. */
+static json_t *next_event(const struct aws_call *call)
+{
+    json_each_member(name, event, json_object_get(call->body, "Events"))
+        if (json_has_text(event, "Type", "DynamoDB"))
+            return event;
+    return NULL;
+}
+
+/* False: there is no further one, or the call is refused. */
+static bool begin_next_event(struct aws_call *call)
+{
+    json_t *wish = json_object_get(next_event(call), "Properties");
+    json_object_set(wish, "EventSourceArn", json_object_get(wish, "Stream"));
+    json_object_del(wish, "Stream");
+    json_object_set_new(wish, "FunctionName", json_string(name_of_function(call)));
+    return next_event(call) != NULL && aws_check(call, wish, CREATION) &&
+           begin_creation(call, wish, on_table_of_event);
+}
+
+static void on_table_of_event(void *context, const struct aws_reply *reply)
+{
+    struct aws_call *call = context;
+    json_t *event = next_event(call);
+    json_object_del(event, "Type");
+    if (end_creation(call, json_object_get(event, "Properties"), reply) == NULL ||
+        !begin_next_event(call))
+        aws_finish(call, refer_to_function(call));
+}
+
+static json_t *make_function(struct aws_call *call)
+{
+    return begin_next_event(call) ? aws_later(call) : refer_to_function(call);
+}
+
+static json_t *make_alias(struct aws_call *call)
+{
+    json_t *arn =
+        aws_arn(call->region, "lambda", "function:%s:%s",
+                invoke_qualified_name(name_of_function(call)), json_get_text(call->body, "Name"));
+    return json_pack("{s:O, s:o}", "Ref", arn, "AliasArn", arn);
+}
+
+const struct aws_operation mapping_resources[] = {
+    {"AWS::Lambda::EventSourceMapping", CREATION " Tags[", .run = create_mapping},
+    {"AWS::Lambda::Function", "FunctionName", .run = make_function},
+    {"AWS::Serverless::Function", "FunctionName Events{", .run = make_function},
+    {"AWS::Lambda::Alias", "FunctionName! Name!", .run = make_alias},
+    {0}};
+
+/* ---- A scenario's own table ---- */
+
+void lambda_map_table(struct aws_region *region, const json_t *table)
+{
+    struct lambda *lambda = lambda_get(region->cluster);
+    const char *stream = json_get_text(table, "LatestStreamArn");
+    check(stream != NULL);
+    for (const struct function *at = lambda->functions;
+         at < lambda->functions + lambda->function_count; at++) {
+        if (invoke_find(region, at->target.name) != at)
+            continue;
+        json_t *mapping = mapping_new(region, table);
+        json_t *wish cleanup(json_release) =
+            json_pack("{s:s, s:s, s:s}", "FunctionName", at->target.name, "EventSourceArn", stream,
+                      "StartingPosition", "TRIM_HORIZON");
+        if (aws_put(region, &lambda_mappings, uuid_of(mapping), mapping))
+            apply(region, mapping, wish);
+    }
+}

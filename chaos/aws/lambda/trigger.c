@@ -1,0 +1,269 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Runs one mapping: filters what its follower reads, and does what the batchers decide. The saved
+ * positions stay at the oldest record that is not done, so a Region that dies loses no record. */
+
+#include "chaos/aws/lambda/filter.h"
+#include "chaos/aws/lambda/lambda_internal.h"
+#include "chaos/base/text/text_output.h"
+#include "region/api/shape/stream_names.h"
+
+enum { STREAM_KEPT_S = 24 * 3600 };
+
+struct trigger_call {
+    struct list link;
+    struct trigger *trigger;
+    struct follower_shard *shard;
+    struct batcher_lane *lane;
+    struct client_request *request;
+};
+
+static void on_answer(void *context, const struct http_answer *answer);
+
+/* Takes `value`. An idle mapping must not write the Region's file. */
+static void save(struct trigger *trigger, json_t *object, const char *name, json_t *value)
+{
+    if (!json_equal(json_object_get(object, name), value))
+        aws_touch(trigger->follower.region);
+    json_object_set_new(object, name, value);
+}
+
+static void save_positions(struct trigger *trigger)
+{
+    save(trigger, trigger->mapping, "positions", follower_positions(&trigger->follower));
+    save(trigger, trigger->mapping, "since_ms",
+         json_integer((json_int_t)trigger->follower.since_ms));
+}
+
+/* ---- Discarding ---- */
+
+static json_t *sequence_number_of(const struct batcher_record *record)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    sequence_number_write(&text, record->change.number);
+    return json_string(buf_text(&text));
+}
+
+static json_t *arrival_of(const struct batcher_record *record)
+{
+    return json_sprintf("%.19sZ", text_date(record->made_ms).text);
+}
+
+/* What Lambda sends to the destination of OnFailure. */
+static json_t *make_note(const struct trigger *trigger, const struct follower_shard *shard,
+                         const struct batcher_lane *lane, struct batcher_step step)
+{
+    const struct batcher_record *first = lane->records, *last = first + step.count - 1;
+    char id[AWS_UUID_SIZE];
+    aws_uuid(id);
+    json_t *request =
+        json_pack("{s:s, s:s, s:s, s:i}", "requestId", id, "functionArn",
+                  json_get_text(mapping_config(trigger->mapping), "FunctionArn"), "condition",
+                  step.kind == BATCHER_TOO_OLD ? "RecordAgeExceeded" : "RetryAttemptsExhausted",
+                  "approximateInvokeCount", (int)lane->failures);
+    json_t *response = lane->failures == 0
+                           ? NULL
+                           : json_pack("{s:i, s:s, s:s}", "statusCode", 200, "executedVersion",
+                                       "$LATEST", "functionError", "Unhandled");
+    json_t *batch = json_pack("{s:s, s:o, s:o, s:o, s:o, s:i, s:s}", "shardId", shard->id,
+                              "startSequenceNumber", sequence_number_of(first), "endSequenceNumber",
+                              sequence_number_of(last), "approximateArrivalOfFirstRecord",
+                              arrival_of(first), "approximateArrivalOfLastRecord", arrival_of(last),
+                              "batchSize", (int)step.count, "streamArn", trigger->follower.arn);
+    return json_pack("{s:o, s:o*, s:s, s:s, s:o}", "requestContext", request, "responseContext",
+                     response, "version", "1.0", "timestamp",
+                     text_date(aws_now_ms(trigger->follower.region)).text, "DDBStreamBatchInfo",
+                     batch);
+}
+
+/* Only the first notes are events too, or they would push all other events out of the log. */
+static void discard(struct trigger *trigger, struct follower_shard *shard,
+                    struct batcher_lane *lane, struct batcher_step step)
+{
+    struct aws_region *region = trigger->follower.region;
+    json_t *notes = trigger->lambda->notes;
+    json_array_append_new(notes, make_note(trigger, shard, lane, step));
+    if (json_array_size(notes) > NOTES_MAX)
+        json_array_remove(notes, 0);
+    else
+        aws_event(region, "The trigger of function %s in %s discarded %s of table %s %s.",
+                  trigger->function->target.name, region->name,
+                  text_counted(step.count, "record").text, json_get_text(trigger->mapping, "table"),
+                  step.kind == BATCHER_TOO_OLD ? "as too old" : "after the last retry");
+    if (trigger->audit != NULL)
+        trigger->audit->discarded += step.count;
+    batcher_remove(&shard->batcher, lane, step.count);
+}
+
+/* ---- Calls ---- */
+
+static void settle(const struct trigger_call *call, enum batcher_result result, struct bytes body)
+{
+    struct trigger *trigger = call->trigger;
+    struct aws_region *region = trigger->follower.region;
+    uint32_t sent = call->lane->sent;
+    uint32_t handled =
+        batcher_answered(call->lane, &trigger->rules, result, body, aws_now_ms(region));
+    for (uint32_t i = 0; i < handled && trigger->audit != NULL; i++)
+        change_note(&trigger->audit->tally, &call->lane->records[i].change, region->process->index,
+                    CHANGE_HANDLED, uv_hrtime());
+    if (handled < sent && result != BATCHER_NOT_RUN && trigger->audit != NULL)
+        trigger->audit->failed_calls++;
+    if (handled < sent && result == BATCHER_RETURNED) {
+        buf_reset(&trigger->problem);
+        buf_append_text(&trigger->problem,
+                        "the function's answer has batchItemFailures, or is no JSON");
+    }
+    batcher_remove(&call->shard->batcher, call->lane, handled);
+    save(trigger, mapping_config(trigger->mapping), "LastProcessingResult",
+         json_string(handled == sent ? "OK" : "PROBLEM: Function call failed"));
+}
+
+static void send_batch(struct trigger_call made)
+{
+    struct buf event cleanup(buf_deinit) = {0};
+    if (made.trigger->function->client == NULL) {
+        settle(&made, BATCHER_RETURNED, BYTES_NONE);
+        return;
+    }
+    struct trigger_call *call = xmalloc(sizeof(*call));
+    *call = made;
+    batcher_write_event(call->lane, &event);
+    call->request = invoke_send(call->trigger->function, buf_view(&event), on_answer, call);
+    list_append(&call->trigger->calls, &call->link);
+}
+
+static void serve_lane(struct trigger *trigger, struct follower_shard *shard,
+                       struct batcher_lane *lane)
+{
+    const struct aws_region *region = trigger->follower.region;
+    while (trigger->running && !region->paused) {
+        struct batcher_step step =
+            batcher_next(&shard->batcher, &trigger->rules, lane, aws_now_ms(region));
+        if (step.kind == BATCHER_WAIT)
+            return;
+        if (step.kind == BATCHER_SEND)
+            send_batch((struct trigger_call){.trigger = trigger, .shard = shard, .lane = lane});
+        else
+            discard(trigger, shard, lane, step);
+    }
+}
+
+static void on_answer(void *context, const struct http_answer *answer)
+{
+    struct trigger_call *call = context;
+    struct trigger *trigger = call->trigger;
+    struct buf problem = {0};
+    enum batcher_result result = invoke_result(answer, &problem);
+    if (result != BATCHER_RETURNED) {
+        buf_deinit(&trigger->problem);
+        trigger->problem = problem;
+    }
+    settle(call, result, answer->body);
+    serve_lane(trigger, call->shard, call->lane);
+    save_positions(trigger);
+    list_remove(&call->link);
+    free(call);
+}
+
+static void on_round(struct follower *follower)
+{
+    struct trigger *trigger = container_of(follower, struct trigger, follower);
+    list_each_of(struct follower_shard, shard, &follower->shards)
+        for (uint32_t i = 0; i < shard->batcher.lane_count; i++)
+            serve_lane(trigger, shard, &shard->batcher.lanes[i]);
+    save_positions(trigger);
+}
+
+static void on_record(struct follower *follower, struct follower_shard *shard, const json_t *record,
+                      bool early)
+{
+    struct trigger *trigger = container_of(follower, struct trigger, follower);
+    if (!early && filter_passes(trigger->patterns, record))
+        batcher_add(&shard->batcher, &trigger->rules, record, aws_now_ms(follower->region));
+}
+
+/* ---- Life ---- */
+
+struct trigger *trigger_find(struct lambda *lambda, const json_t *mapping)
+{
+    list_each_of(struct trigger, trigger, &lambda->triggers)
+        if (trigger->mapping == mapping)
+            return trigger;
+    return NULL;
+}
+
+static struct trigger *trigger_new(struct aws_region *region, json_t *mapping)
+{
+    struct trigger *trigger = xcalloc(1, sizeof(*trigger));
+    trigger->lambda = lambda_get(region->cluster);
+    trigger->mapping = json_incref(mapping);
+    trigger->follower = (struct follower){.region = region,
+                                          .rules = &trigger->rules,
+                                          .since_ms = json_get_whole(mapping, "since_ms"),
+                                          .take = on_record,
+                                          .after_round = on_round};
+    follower_init(&trigger->follower,
+                  json_get_text_or(mapping_config(mapping), "EventSourceArn", ""),
+                  json_object_get(mapping, "positions"));
+    list_init(&trigger->calls);
+    list_append(&trigger->lambda->triggers, &trigger->link);
+    return trigger;
+}
+
+static void read_config(struct trigger *trigger, const json_t *config)
+{
+    struct buf error cleanup(buf_deinit) = {0};
+    uint64_t age_s = json_get_whole(config, "MaximumRecordAgeInSeconds");
+    trigger->rules = (struct batcher_rules){
+        .size = (uint32_t)json_get_whole(config, "BatchSize"),
+        .lanes = (uint32_t)json_get_whole(config, "ParallelizationFactor"),
+        .window_ms = json_get_whole(config, "MaximumBatchingWindowInSeconds") * 1000,
+        .age_ms = (age_s == 0 || age_s > STREAM_KEPT_S ? STREAM_KEPT_S : age_s) * 1000,
+        .retries = json_get_integer(config, "MaximumRetryAttempts"),
+        .bisect = json_get_flag(config, "BisectBatchOnFunctionError"),
+        .item_failures = json_array_size(json_object_get(config, "FunctionResponseTypes")) > 0};
+    json_decref(trigger->patterns);
+    trigger->patterns = json_array();
+    json_each(filter, json_object_get(json_object_get(config, "FilterCriteria"), "Filters"))
+        json_array_append_new(
+            trigger->patterns,
+            filter_parse(bytes_text(json_get_text_or(filter, "Pattern", "")), &error));
+    trigger->function =
+        invoke_find(trigger->follower.region, json_get_text_or(config, "FunctionArn", ""));
+}
+
+void trigger_apply(struct aws_region *region, json_t *mapping)
+{
+    struct trigger *trigger = trigger_find(lambda_get(region->cluster), mapping);
+    if (trigger == NULL)
+        trigger = trigger_new(region, mapping);
+    read_config(trigger, mapping_config(mapping));
+    trigger->running = mapping_is_enabled(mapping) && trigger->function != NULL;
+    follower_run(&trigger->follower, trigger->running);
+    bool has_begun = json_object_get(mapping, "positions") != NULL;
+    if (trigger->function == NULL || !(trigger->running || has_begun))
+        return;
+    bool latest = json_has_text(mapping_config(mapping), "StartingPosition", "LATEST");
+    if (latest && !has_begun)
+        trigger->follower.since_ms = aws_now_ms(region);
+    save_positions(trigger);
+    struct audit *before = trigger->audit;
+    trigger->audit = audit_join(trigger, latest || has_begun);
+    audit_rest_if_unused(before);
+}
+
+void trigger_free(struct trigger *trigger)
+{
+    list_each_of(struct trigger_call, call, &trigger->calls) {
+        if (trigger->audit != NULL)
+            trigger->audit->failed_calls += !client_waits(call->request);
+        client_cancel(call->request);
+        free(call);
+    }
+    follower_deinit(&trigger->follower);
+    json_decref(trigger->mapping);
+    json_decref(trigger->patterns);
+    buf_deinit(&trigger->problem);
+    list_remove(&trigger->link);
+    free(trigger);
+}

@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The pure core of Lambda triggers: filters, batches and the tally of changes. */
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "chaos/aws/lambda/batcher.h"
+#include "chaos/aws/lambda/filter.h"
+#include "chaos/base/text/text.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+/* JSON with ' for ", until the next call. */
+static struct bytes quoted(const char *text)
+{
+    static char copy[512];
+    for (size_t i = 0; i <= strlen(text); i++)
+        copy[i] = (char)(text[i] == '\'' ? '"' : text[i]);
+    return bytes_text(copy);
+}
+
+static void filters_match_or_are_refused(void **state)
+{
+    (void)state;
+    enum { NO, YES, REFUSED };
+    static const struct {
+        const char *pattern;
+        int result;
+    } rows[] = {
+        {"{'s':['x','Abc'],'n':[5.0]}", YES},
+        {"{'s':['Abc'],'n':[6]}", NO},
+        {"{'z':[null]}", YES},
+        {"{'absent':[null]}", NO},
+        {"{'s':[{'prefix':'Ab'}]}", YES},
+        {"{'s':[{'prefix':'b'}]}", NO},
+        {"{'s':[{'suffix':'bc'}]}", YES},
+        {"{'s':[{'suffix':'xAbc'}]}", NO},
+        {"{'s':[{'equals-ignore-case':'aBC'}]}", YES},
+        {"{'s':[{'anything-but':['x']}]}", YES},
+        {"{'s':[{'anything-but':{'prefix':'A'}}]}", NO},
+        {"{'absent':[{'anything-but':'x'}]}", NO},
+        {"{'n':[{'numeric':['>',4,'<=',5]}]}", YES},
+        {"{'n':[{'numeric':['<',5]}]}", NO},
+        {"{'m':{'N':[{'numeric':['<',9]}]}}", NO},
+        {"{'m':{'N':[{'exists':true}]}}", YES},
+        {"{'m':[{'exists':true}]}", NO},
+        {"{'absent':{'S':[{'exists':false}]}}", YES},
+        {"{'list':{'S':['b']}}", YES},
+        {"{'list':{'S':['c']}}", NO},
+        {"{'$or':[{'n':[1]},{'n':[5]}]}", YES},
+        {"{'$or':[{'n':[1]},{'n':[2]}]}", NO},
+        {"", REFUSED},
+        {"[1]", REFUSED},
+        {"{'s':'Abc'}", REFUSED},
+        {"{'s':[]}", REFUSED},
+        {"{'s':[{'wildcard':'*'}]}", REFUSED},
+        {"{'n':[{'numeric':['>']}]}", REFUSED},
+        {"{'$or':[1,2]}", REFUSED},
+    };
+    json_t *record cleanup(json_decrefp) =
+        json_loads((const char *)quoted(
+                       "{'s':'Abc','n':5,'z':null,'m':{'N':'5'},'list':[{'S':'a'},{'S':'b'}]}")
+                       .at,
+                   0, NULL);
+    for (size_t i = 0; i < array_len(rows); i++) {
+        struct buf error cleanup(buf_deinit) = {0};
+        json_t *list cleanup(json_decrefp) =
+            json_pack("[o]", filter_parse(quoted(rows[i].pattern), &error));
+        if ((error.len > 0 ? REFUSED : filter_passes(list, record)) != rows[i].result)
+            fail_msg("%s", rows[i].pattern);
+    }
+}
+
+/* ---- Batches ---- */
+
+enum { KEYS = 7, LATER_MS = 10000 };
+static const struct batcher_rules usual = {
+    .size = 100, .lanes = 1, .age_ms = UINT32_MAX, .retries = -1};
+
+static void fill(struct batcher *batcher, const struct batcher_rules *rules, int count, int padding)
+{
+    for (int n = 1; n <= count; n++) {
+        json_t *record cleanup(json_decrefp) =
+            json_pack("{s:{s:i, s:o, s:i, s:o}}", "dynamodb", "Keys", n % KEYS, "SequenceNumber",
+                      json_sprintf("1%020d", n), "ApproximateCreationDateTime", n, "NewImage",
+                      json_sprintf("%*s", padding, ""));
+        batcher_add(batcher, rules, record, 0);
+    }
+}
+
+static void expect_step(struct batcher *batcher, const struct batcher_rules *rules, uint64_t now_ms,
+                        int kind, uint32_t count)
+{
+    struct batcher_step step = batcher_next(batcher, rules, batcher->lanes, now_ms);
+    assert_int_equal(step.kind, kind);
+    assert_int_equal(step.count, count);
+}
+
+/* Every third call does not reach the function. */
+static void isolate(const struct batcher_rules *rules, uint64_t poison)
+{
+    struct batcher batcher = {0};
+    uint64_t last[KEYS] = {0}, handled = 0, alone = 0, calls = 0;
+    fill(&batcher, rules, 100, 0);
+    for (uint64_t turn = 0; batcher.count > 0; turn++) {
+        struct batcher_lane *lane = &batcher.lanes[turn % rules->lanes];
+        struct batcher_step step = batcher_next(&batcher, rules, lane, turn * LATER_MS);
+        if (step.kind != BATCHER_SEND) {
+            batcher_remove(&batcher, lane, step.count);
+            continue;
+        }
+        enum batcher_result result = BATCHER_RETURNED;
+        for (uint32_t i = 0; i < step.count; i++)
+            result = lane->records[i].change.number == poison ? BATCHER_FAILED : result;
+        result = ++calls % 3 == 0 ? BATCHER_NOT_RUN : result;
+        alone += result == BATCHER_FAILED && step.count == 1;
+        uint32_t done = batcher_answered(lane, rules, result, BYTES_NONE, turn * LATER_MS);
+        for (uint32_t i = 0; i < done; i++, handled++) {
+            uint64_t number = lane->records[i].change.number;
+            assert_true(number > last[number % KEYS] && number >= batcher_oldest(&batcher));
+            last[number % KEYS] = number;
+        }
+        batcher_remove(&batcher, lane, done);
+    }
+    assert_int_equal(handled, 99);
+    assert_int_equal(alone, 3);
+}
+
+static void bisecting_isolates_a_poison_record_anywhere(void **state)
+{
+    (void)state;
+    struct batcher_rules rules = usual;
+    rules.bisect = true;
+    rules.retries = 2;
+    for (rules.lanes = 1; rules.lanes <= BATCHER_LANES_MAX; rules.lanes += 3)
+        for (uint64_t poison = 1; poison <= 100; poison++)
+            isolate(&rules, poison);
+}
+
+static void a_batch_waits_for_its_window_and_blocks_until_it_is_old(void **state)
+{
+    (void)state;
+    struct batcher batcher cleanup(batcher_deinit) = {0};
+    struct batcher_rules rules = usual;
+    rules.window_ms = 1000;
+    rules.age_ms = 60000;
+    fill(&batcher, &rules, 3, 0);
+    expect_step(&batcher, &rules, 999, BATCHER_WAIT, 0);
+    expect_step(&batcher, &rules, 1000, BATCHER_SEND, 3);
+    fill(&batcher, &rules, 200, 0);
+    for (uint64_t now_ms = 1000; now_ms < 50000; now_ms += LATER_MS) {
+        expect_step(&batcher, &rules, now_ms, BATCHER_WAIT, 0);
+        batcher_answered(batcher.lanes, &rules, BATCHER_FAILED, BYTES_NONE, now_ms);
+        expect_step(&batcher, &rules, now_ms + BATCHER_PAUSE_MS - 1, BATCHER_WAIT, 0);
+        expect_step(&batcher, &rules, now_ms + LATER_MS, BATCHER_SEND, 3);
+    }
+    batcher_answered(batcher.lanes, &rules, BATCHER_FAILED, BYTES_NONE, 0);
+    expect_step(&batcher, &rules, 62001, BATCHER_TOO_OLD, 2);
+}
+
+static void an_event_has_at_most_six_megabytes(void **state)
+{
+    (void)state;
+    struct batcher batcher cleanup(batcher_deinit) = {0};
+    fill(&batcher, &usual, 7, 1024 * 1024);
+    assert_false(batcher_has_room(&batcher, &usual));
+    expect_step(&batcher, &usual, 0, BATCHER_SEND, 5);
+}
+
+#define FAILURE(digit) "{'itemIdentifier':'10000000000000000000" #digit "'}"
+static void answers_decide_how_many_records_are_handled(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *body;
+        int status;
+        uint32_t handled, failures;
+    } rows[] = {{"", 200, 5, 0},
+                {"null", 200, 5, 0},
+                {"{'batchItemFailures':[]}", 200, 5, 0},
+                {"{'batchItemFailures':[" FAILURE(4) "," FAILURE(3) "]}", 200, 2, 1},
+                {"{'batchItemFailures':[" FAILURE(9) "]}", 200, 0, 1},
+                {"{'batchItemFailures':[{}]}", 200, 0, 1},
+                {"{", 200, 0, 1},
+                {"{'errorType':'E'}", 200, 0, 1},
+                {"", 502, 0, 1},
+                {"", 429, 0, 0}};
+    struct batcher_rules rules = usual;
+    rules.item_failures = true;
+    for (size_t i = 0; i < array_len(rows); i++) {
+        struct batcher batcher cleanup(batcher_deinit) = {0};
+        struct bytes body = quoted(rows[i].body);
+        fill(&batcher, &rules, 5, 0);
+        expect_step(&batcher, &rules, 0, BATCHER_SEND, 5);
+        enum batcher_result result = batcher_result_of(rows[i].status, false, body);
+        assert_int_equal(batcher_answered(batcher.lanes, &rules, result, body, 0), rows[i].handled);
+        assert_int_equal(batcher.lanes->failures, rows[i].failures);
+    }
+    assert_int_equal(batcher_result_of(200, false, quoted("Task timed out after 3.00 seconds")),
+                     BATCHER_FAILED);
+}
+
+/* ---- The tally ---- */
+
+/* A word such as "H0a1" is an event, a Region, the content and the number of a record of one item.
+ * The events are Ignored, Early, Due, Handled and Wiped. */
+static void changes_are_counted_over_regions(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *story;
+        uint64_t down, mapped;
+        const char *counts; /* handled, twice, never, lost, waiting */
+    } rows[] = {
+        {"D0a1 D1a1 H0a1 H1a1", 0, 3, "11000"},
+        {"D0a1 D1a1 H0a1 H0a1", 0, 1, "11000"},
+        {"D0a1 D0a2 D1a1 D1a2 H0a1 H1a2", 0, 3, "20000"}, /* the same image twice */
+        {"E0a1 D1a1 I0b2", 0, 3, "00000"},
+        {"D0a1 D1a1 W0..", 0, 2, "00100"},
+        {"D0a1 D1a1", 1, 1, "00001"},
+        {"D1a1", 0, 1, "00001"},                          /* it is not replicated yet */
+        {"H0a1 H0b2 H0c3 D1b1 D0d4 W0..", 0, 0, "30010"}, /* b has replaced a */
+        {"H0a1", 1, 1, "10010"},
+    };
+    for (size_t i = 0; i < array_len(rows); i++) {
+        struct change_tally tally cleanup(change_tally_deinit) = {0};
+        for (size_t at = 0; at < strlen(rows[i].story); at += 5) {
+            const uint8_t *word = (const uint8_t *)rows[i].story + at;
+            const char *events = "IEDH";
+            if (word[0] == 'W')
+                tally.wipes[word[1] - '0']++;
+            else
+                change_note(&tally, &(struct change){1, word[2], word[1], word[3]},
+                            word[1] - (uint32_t)'0',
+                            (enum change_event)(strchr(events, word[0]) - events), 1);
+        }
+        struct change_counts c =
+            change_count(&tally, (struct change_question){0, rows[i].down, rows[i].mapped, 2});
+        char *text cleanup(text_release) = text_new("%d%d%d%d%d", (int)c.handled, (int)c.twice,
+                                                    (int)c.never, (int)c.lost, (int)c.waiting);
+        assert_string_equal(text, rows[i].counts);
+        assert_int_equal(change_count(&tally, (struct change_question){.since_ns = 2}).handled, 0);
+    }
+}
+
+static void a_full_tally_says_so(void **state)
+{
+    (void)state;
+    struct change_tally tally cleanup(change_tally_deinit) = {0};
+    for (uint64_t n = 0; n <= CHANGES_MAX; n++) {
+        assert_false(tally.full);
+        change_note(&tally, &(struct change){.content = n}, 0, CHANGE_DUE, 1);
+    }
+    assert_true(tally.full);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(filters_match_or_are_refused),
+        cmocka_unit_test(bisecting_isolates_a_poison_record_anywhere),
+        cmocka_unit_test(a_batch_waits_for_its_window_and_blocks_until_it_is_old),
+        cmocka_unit_test(an_event_has_at_most_six_megabytes),
+        cmocka_unit_test(answers_decide_how_many_records_are_handled),
+        cmocka_unit_test(changes_are_counted_over_regions),
+        cmocka_unit_test(a_full_tally_says_so),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

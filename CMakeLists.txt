@@ -120,7 +120,7 @@ tm_library(base DIRS conflict/base)
 tm_library(conflict DIRS conflict LINKS base)
 tm_library(replicator DIRS replicator PROTO replicator/replicator.proto LINKS conflict PkgConfig::PROTOBUF_C)
 tm_library(witness DIRS witness PROTO witness/consensus.proto LINKS conflict PkgConfig::PROTOBUF_C)
-set(region_rooms item expr store iam table op monitor state data strong catalog control core) # bottom up
+set(region_rooms item expr store copies iam table op monitor state data strong catalog control core) # bottom up
 list(TRANSFORM region_rooms PREPEND region/)
 tm_library(region_core DIRS ${region_rooms} PROTO region/table/control.proto LINKS replicator witness m)
 set(api_rooms json harness shape answer policy request)
@@ -166,7 +166,7 @@ tm_embed(control console_file FILES chaos/live/console/*.html chaos/live/console
 tm_embed(control openapi_source FILES chaos/live/control/openapi.yaml)
 tm_library(shares DIRS chaos/campaign LINKS report os)
 tm_library(run DIRS chaos/run LINKS control shares)
-tm_library(sim DIRS chaos/sim/core chaos/sim/eventual chaos/sim/strong chaos/sim/consensus chaos/sim
+tm_library(sim DIRS chaos/sim/core chaos/sim/eventual chaos/sim/strong chaos/sim/consensus chaos/sim/copies chaos/sim
            LINKS region_core check)
 tm_library(simulate DIRS chaos/sim/scenario chaos/sim/search LINKS sim run)
 tm_library(cli DIRS chaos/cli chaos/explore/command LINKS simulate)

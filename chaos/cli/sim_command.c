@@ -58,7 +58,7 @@ static void take_mode(void *arguments, char *text, struct argp_state *state)
 {
     ((struct arguments *)arguments)->mode = text;
     if (!sim_world_find(text))
-        argp_error(state, "--mode: expected mrec, mrsc or consensus, came '%s'", text);
+        argp_error(state, "--mode: expected mrec, mrsc, consensus or copies, came '%s'", text);
 }
 
 static void take_shard(void *arguments, char *text, struct argp_state *state)
@@ -83,8 +83,8 @@ static void take_plant(void *arguments, char *name, struct argp_state *state)
 #define MEMBER(member) OPTION_MEMBER(struct arguments, member)
 // clang-format off
 static const struct option_row options[] = {
-    {"mode", "mrec|mrsc|consensus",
-     "Eventual tables, strong tables, or their consensus protocol alone (default: all three)",
+    {"mode", "mrec|mrsc|consensus|copies",
+     "Eventual tables, strong tables, their consensus protocol, or a store's copies (default: all)",
      .group = 1, .take = take_mode, .letter = 'm'},
     {"scenario", "FILE|NAME", "Play a scenario of `tidemark chaos` in virtual time",
      MEMBER(scenario), .letter = 's'},

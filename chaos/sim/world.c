@@ -55,11 +55,17 @@ static const struct sim_figure consensus_figures[] = {
     FIGURE(checker_unknown, "histories not judged by search"),
 };
 
+static const struct sim_figure copies_figures[] = {
+    FIGURE(writes, "writes"),   FIGURE(reads, "reads"),     FIGURE(refused, "refused"),
+    FIGURE(unknown, "unknown"), FIGURE(crashes, "crashes"), FIGURE(rebuilds, "copies erased"),
+};
+
 const struct sim_world sim_worlds[] = {
     {"mrec", WORLD_EVENTUAL, eventual_figures, array_len(eventual_figures), sim_eventual_replay},
     {"mrsc", WORLD_STRONG, strong_figures, array_len(strong_figures), sim_strong_replay},
     {"consensus", WORLD_CONSENSUS, consensus_figures, array_len(consensus_figures),
      sim_consensus_replay},
+    {"copies", WORLD_COPIES, copies_figures, array_len(copies_figures), sim_copies_replay},
 };
 const uint32_t sim_world_count = array_len(sim_worlds);
 

@@ -3,7 +3,7 @@
 #define SIM_WORLD_H
 
 /* The simulated worlds side by side, for whoever runs seeds of any of them: eventual tables and
- * strong ones in whole Regions, and the consensus of the strong ones alone. */
+ * strong ones in whole Regions, the consensus of the strong ones alone, and a store's copies. */
 
 #include "chaos/sim/core/replay.h"
 
@@ -24,7 +24,7 @@ struct sim_world {
 
 extern const struct sim_world sim_worlds[];
 extern const uint32_t sim_world_count;
-/* By name: "mrec", "mrsc", "consensus". NULL: there is none. */
+/* By name: "mrec", "mrsc", "consensus", "copies". NULL: there is none. */
 const struct sim_world *sim_world_find(const char *name);
 /* Adds a run's counters to `sums`, in the order of the world's figures. */
 void sim_world_add_figures(const struct sim_world *world, const struct sim_verdict *verdict,

@@ -96,6 +96,13 @@
     /* Zones and routers. */                                                                       \
     PLANT(LEASE_SKIPPED, "lease-skipped") /* a new leader does not wait for the old lease */       \
     PLANT(TOKEN_TWICE, "token-twice")     /* a router keeps the tokens that it gives back */       \
+    /* Three copies. */                                                                            \
+    PLANT(ONE_LOG_COMMITS, "one-log-commits")     /* a group counts once one log has it */         \
+    PLANT(SHORTEST_LOG_WINS, "shortest-log-wins") /* at a start */                                 \
+    PLANT(TRIM_UNARCHIVED, "trim-unarchived")     /* a zone trims groups that the archive lacks */ \
+    PLANT(FRONT_BEHIND, "front-behind")           /* a new front lacks a committed group */        \
+    PLANT(REBUILD_SERVES_EARLY, "rebuild-serves-early") /* with its pages, before its log */       \
+    PLANT(SCRUB_SKIPS_PAGE, "scrub-skips-page")         /* the last page is not compared */        \
     /* Indexes, streams, expiry, transactions. */                                                  \
     PLANT(ENTRY_KEPT, "entry-kept")   /* the old entry stays when an index key moves */            \
     PLANT(ENTRY_APART, "entry-apart") /* index rows go in a batch after the item's */              \

@@ -8,7 +8,7 @@ function(add_sim_test name label) # and its command
     ENVIRONMENT "TIDEMARK_BUILD=${CMAKE_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
 endfunction()
 
-foreach(program sim_main sim_consensus_main sim_strong_main)
+foreach(program sim_main sim_consensus_main sim_strong_main sim_copies_main)
   add_executable(${program} ${program}.c seeds.c)
   target_link_libraries(${program} sim)
   add_dependencies(check_programs ${program})
@@ -18,15 +18,16 @@ endforeach()
 set(deep_seeds 2000)
 if(TIDEMARK_SANITIZE)
   set(fresh --once)
-  set(seed_counts 40 300 80)
+  set(seed_counts 40 300 80 100)
 else()
   math(EXPR first "${deep_seeds} + 1")
   set(fresh --first ${first})
-  set(seed_counts 20 600 80)
+  set(seed_counts 20 600 80 200)
 endif()
-set(worlds eventual consensus strong)
-set(world_programs sim_main sim_consensus_main sim_strong_main)
-set(variables TIDEMARK_SIM_SEEDS TIDEMARK_SIM_CONSENSUS_SEEDS TIDEMARK_SIM_STRONG_SEEDS) # each overrides a count
+set(worlds eventual consensus strong copies)
+set(world_programs sim_main sim_consensus_main sim_strong_main sim_copies_main)
+set(variables TIDEMARK_SIM_SEEDS TIDEMARK_SIM_CONSENSUS_SEEDS TIDEMARK_SIM_STRONG_SEEDS
+    TIDEMARK_SIM_COPIES_SEEDS) # each overrides a count
 foreach(world program variable count IN ZIP_LISTS worlds world_programs variables seed_counts)
   if(${variable})
     set(count ${${variable}})
@@ -46,7 +47,7 @@ endif()
 # `tidemark sim`. A seed that runs twice must end alike. A mode's test also fails if no seed reaches one of its rare
 # states.
 add_sim_test(sim_tool_twice few_seeds tidemark sim --twice --seeds 10)
-foreach(mode mrec mrsc consensus)
+foreach(mode mrec mrsc consensus copies)
   add_sim_test(sim_tool_seeds_${mode} many_seeds tidemark sim --mode ${mode} --seeds ${deep_seeds})
   set_tests_properties(sim_tool_seeds_${mode} PROPERTIES FAIL_REGULAR_EXPRESSION MISSED COST 100)
 endforeach()
@@ -80,6 +81,8 @@ add_executable(sim_consensus_planted sim_consensus_main.c seeds.c)
 target_link_libraries(sim_consensus_planted planted)
 add_executable(sim_strong_planted sim_strong_main.c seeds.c)
 target_link_libraries(sim_strong_planted planted)
+add_executable(sim_copies_planted sim_copies_main.c seeds.c)
+target_link_libraries(sim_copies_planted planted)
 # The tool itself, with the bugs: that it makes what it finds smaller.
 add_executable(sim_tool_planted sim_tool_main.c ${CMAKE_SOURCE_DIR}/chaos/cli/sim_command.c $<TARGET_OBJECTS:simulate>)
 target_link_libraries(sim_tool_planted planted cli)
@@ -110,6 +113,7 @@ set(bugs_consensus read-own-term read-commit nonce-reused mark-early claim-unsyn
 set(bugs_strong persisted-early stable-early read-unstable evaluate-on-lane index-apart install-keeps
     seal-ignored seal-ahead first-again batch-undone reply-early snapshot-no-records walk-beside-install lanes-stale
     snapshot-no-begin history-unasked delay-consistent gap-untold lease-skipped)
+set(bugs_copies one-log-commits shortest-log-wins trim-unarchived front-behind rebuild-serves-early scrub-skips-page)
 set(bugs_rules read-no-round read-own-term read-commit read-old-term nonce-reused round-reused mark-early mark-kept
     mark-old-term claim-unsynced leader-unsynced figure-8 vote-not-persisted cut-matching damage-as-torn old-life
     turn-ungated)
@@ -145,6 +149,9 @@ foreach(bug ${bugs_eventual} ${bugs_transactions} ${bugs_indexes} ${bugs_disks} 
 endforeach()
 foreach(bug ${bugs_consensus})
   add_sim_test(sim_consensus_planted_${bug} planted sim_consensus_planted --seeds 5000 --plant ${bug})
+endforeach()
+foreach(bug ${bugs_copies})
+  add_sim_test(sim_copies_planted_${bug} planted sim_copies_planted --seeds 2000 --plant ${bug})
 endforeach()
 foreach(bug ${bugs_strong})
   set(first 1)
@@ -193,9 +200,11 @@ if(PYTHON3)
             ${by_hand}
             "live 0 ${CMAKE_BINARY_DIR}/planted ${bugs_verdicts}"
             "consensus 5000 $<TARGET_FILE:sim_consensus_planted> ${bugs_consensus}"
+            "copies 2000 $<TARGET_FILE:sim_copies_planted> ${bugs_copies}"
             "strong 5000 $<TARGET_FILE:sim_strong_planted> ${bugs_strong}"
             "rules 0 $<TARGET_FILE:witness_rules_planted> ${bugs_rules}"
-    DEPENDS sim_planted sim_consensus_planted sim_strong_planted witness_rules_planted planted_tests planted_programs
+    DEPENDS sim_planted sim_consensus_planted sim_strong_planted sim_copies_planted witness_rules_planted planted_tests
+            planted_programs
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM USES_TERMINAL)
 endif()
 

@@ -67,7 +67,7 @@ class Sim(ToolTest):
     def test_all_worlds_print_their_speed_and_what_they_came_by(self):
         done = run("--seeds", "4")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        for world in ("mrec", "mrsc", "consensus"):
+        for world in ("mrec", "mrsc", "consensus", "copies"):
             self.assertRegex(done.stdout, rf"(?m)^{world}: 4 seeds, 0 failed; \d+ events in [\d.]+ s of processor "
                                           r"time: [\d.]+ seeds/s, \d+ events/s")
         self.assertRegex(done.stdout, r"(?m)^ +\d+  origin-commits-first ")

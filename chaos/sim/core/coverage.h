@@ -9,15 +9,16 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { WORLD_EVENTUAL = 1, WORLD_STRONG = 2, WORLD_CONSENSUS = 4 };
+enum { WORLD_EVENTUAL = 1, WORLD_STRONG = 2, WORLD_CONSENSUS = 4, WORLD_COPIES = 8 };
 
 /* SOMETIMES_POINT(enumerator, worlds that can come by it, name, what it is) */
 #define SOMETIMES_MAP(POINT)                                                                       \
-    POINT(CRASHED, WORLD_EVENTUAL | WORLD_STRONG | WORLD_CONSENSUS, "crash", "a process died")     \
+    POINT(CRASHED, WORLD_EVENTUAL | WORLD_STRONG | WORLD_CONSENSUS | WORLD_COPIES, "crash",        \
+          "a process died")                                                                        \
     POINT(CRASHED_UNSYNCED, WORLD_EVENTUAL | WORLD_STRONG | WORLD_CONSENSUS, "crash-unsynced",     \
           "a process died with writes on their way to the disk")                                   \
-    POINT(UNKNOWN, WORLD_EVENTUAL | WORLD_STRONG | WORLD_CONSENSUS, "outcome-unknown",             \
-          "a client never learned what became of its write")                                       \
+    POINT(UNKNOWN, WORLD_EVENTUAL | WORLD_STRONG | WORLD_CONSENSUS | WORLD_COPIES,                 \
+          "outcome-unknown", "a client never learned what became of its write")                    \
     POINT(LEADER_UNSYNCED, WORLD_STRONG | WORLD_CONSENSUS, "leader-crash-unsynced",                \
           "a leader died between append and sync")                                                 \
     POINT(ORIGIN_FIRST, WORLD_CONSENSUS, "origin-commits-first",                                   \
@@ -30,7 +31,7 @@ enum { WORLD_EVENTUAL = 1, WORLD_STRONG = 2, WORLD_CONSENSUS = 4 };
     POINT(SNAPSHOT_GIVEN_UP, WORLD_EVENTUAL, "snapshot-given-up", "a snapshot was broken off")     \
     POINT(RECOVERING, WORLD_STRONG | WORLD_CONSENSUS, "recovering",                                \
           "a member came back with a damaged log, and did not count")                              \
-    POINT(REBUILDING, WORLD_STRONG | WORLD_CONSENSUS, "rebuilding",                                \
+    POINT(REBUILDING, WORLD_STRONG | WORLD_CONSENSUS | WORLD_COPIES, "rebuilding",                 \
           "a member came back without its disk, and did not count")                                \
     POINT(RELAYED, WORLD_CONSENSUS, "relayed", "a frame went by way of the third member")          \
     POINT(READ_OVER_TERMS, WORLD_CONSENSUS, "read-over-terms",                                     \
@@ -64,7 +65,7 @@ enum { WORLD_EVENTUAL = 1, WORLD_STRONG = 2, WORLD_CONSENSUS = 4 };
           "a replica that was cut off was removed with its last writes")                           \
     POINT(FORGOTTEN_UNEVEN, WORLD_EVENTUAL, "forgotten-uneven",                                    \
           "a Region was forgotten while a survivor lacked writes")                                 \
-    POINT(DISK_REFUSED, WORLD_EVENTUAL | WORLD_STRONG, "disk-refused",                             \
+    POINT(DISK_REFUSED, WORLD_EVENTUAL | WORLD_STRONG | WORLD_COPIES, "disk-refused",              \
           "a full disk refused a batch")                                                           \
     POINT(INDEX_CHANGED, WORLD_EVENTUAL | WORLD_STRONG, "index-changed",                           \
           "an index was added or dropped amid faults")                                             \
@@ -91,7 +92,9 @@ enum { WORLD_EVENTUAL = 1, WORLD_STRONG = 2, WORLD_CONSENSUS = 4 };
     POINT(SHARD_FORKED, WORLD_EVENTUAL | WORLD_STRONG, "shard-forked",                             \
           "a reader got records from a shard that has siblings")                                   \
     POINT(DISSOLVED, WORLD_STRONG, "dissolved", "a strong table became regional")                  \
-    POINT(MADE_AGAIN, WORLD_STRONG, "made-again", "and strong again")
+    POINT(MADE_AGAIN, WORLD_STRONG, "made-again", "and strong again")                              \
+    POINT(COPY_LATE, WORLD_COPIES, "copy-late", "a read went to a copy that lacked a write")       \
+    POINT(FROM_ARCHIVE, WORLD_COPIES, "from-archive", "a zone caught up from the archive's log")
 
 enum sometimes {
 #define POINT(enumerator, worlds, name, text) SOMETIMES_##enumerator,

@@ -81,5 +81,6 @@ void sim_verdict_finish(struct sim_verdict *verdict, const struct sim *sim, uint
 void sim_eventual_replay(const struct sim_replay *replay, struct sim_verdict *ret);
 void sim_strong_replay(const struct sim_replay *replay, struct sim_verdict *ret);
 void sim_consensus_replay(const struct sim_replay *replay, struct sim_verdict *ret);
+void sim_copies_replay(const struct sim_replay *replay, struct sim_verdict *ret);
 
 #endif

@@ -54,7 +54,9 @@ long_run(searches TIDEMARK_EXPLORE_ROUNDS=20 ${live}/live_explore_services.py)
 # PostgreSQL.
 long_run(store TIDEMARK_STORE_ROUNDS=3 ${live}/live_store.py)
 long_run(store_faults TIDEMARK_STORE_FAULTS=all ${live}/live_store_faults.py)
-long_run(on_postgresql ${live}/on_postgresql.py)
+long_run(on_postgresql ${live}/on_engine.py postgresql)
+long_run(on_copies ${live}/on_engine.py copies)
+long_run(copies TIDEMARK_COPIES=all ${live}/live_copies.py)
 
 # Packages. The last two need root.
 long_run(pip_from_source TIDEMARK_FROM_SOURCE=1 ${live}/live_clients.py FromSource)

@@ -7,6 +7,7 @@
 #include "chaos/campaign/worker.h"
 #include "chaos/explore/search.h"
 #include "chaos/live/control/control.h"
+#include "chaos/live/control/region_ask.h"
 #include "chaos/live/render/render.h"
 #include "chaos/live/status/diff.h"
 #include "chaos/scenario/request_fault.h"
@@ -25,6 +26,14 @@ static void render_emptied(json_t *region, struct buf *to)
     render_region(region, to);
     buf_append_text(
         to, "its store is new: add its replica to each eventual table again, with UpdateTable\n");
+}
+
+static int scrub_command(struct invocation *invocation)
+{
+    int code;
+    invocation->request.wait_ms = REGION_SCRUB_MS_MAX;
+    return command_conclude(invocation, command_ask(invocation, NULL, &code), "equal",
+                            render_scrub);
 }
 
 static int restart_command(struct invocation *invocation)
@@ -186,17 +195,26 @@ const struct command command_table[] = {
      POST("/v1/regions/$R/api-heal"), .render = render_api_faults, .run = api_command},
 
     {"zone stop|start R ZONE", "stop the zone a, b or c of R; start it",
-     "Stops or starts one of a Region's zones a, b and c.\v"
+     "Stops, starts or wipes one of a Region's zones a, b and c.\v"
      "Writes and consistent reads of the key ranges that the zone leads wait 2 s for a new leader. "
      "They fail while two zones are stopped. Eventually consistent reads go on.\n" EXIT_CODES,
      POST("/v1/regions/$R/zone-$VERB"), .body = "{\"zone\":\"$ZONE\"}", .render = render_zones,
-     .overview = {"zone|metadata VERB R", "stop or start a zone of R, or its metadata"}},
+     .overview = {"zone|metadata|scrub ...", "stop a zone or metadata; compare copies"}},
+    {"zone wipe R ZONE", "with --copies 3: erase that zone's copy",
+     POST("/v1/regions/$R/zone-wipe"), .body = "{\"zone\":\"$ZONE\"}",
+     .sentence = "$R: the copy in zone $ZONE is wiped, and is rebuilt while the zone runs"},
 
     {"metadata stop|start R", "stop the metadata service of R; start it",
      "Stops or starts the service from which a Region's routers learn where tables are.\v"
      "Tables in use go on. Other tables, and calls such as DescribeTable, get "
      "InternalServerError.\n" EXIT_CODES,
      POST("/v1/regions/$R/metadata-$VERB"), .render = render_zones},
+
+    {"scrub R", "with --copies 3: compare the copies of R",
+     "Compares a Region's three copies and its archive. One that differs is rebuilt.\v"
+     "Exit codes: 0 all are equal; 1 one is damaged or differs, or there is no majority; 2 wrong "
+     "usage or no answer; 3 one could not be compared.",
+     POST("/v1/regions/$R/scrub"), .run = scrub_command},
 
     {"read delay R TIME", "make the reads of R lag, unless they are consistent",
      "Makes a Region's eventually consistent reads show its tables and local indexes of TIME ago.\v"

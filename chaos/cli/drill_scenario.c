@@ -47,6 +47,8 @@ static json_t *cluster_of(const struct config *config)
     set_list(cluster, "tables", config->sources.tables);
     set_list(cluster, "items", config->sources.items);
     set_list(cluster, "parameters", config->sources.parameters);
+    if (config->copies)
+        json_object_set_new(cluster, "copies", json_integer(3));
     return cluster;
 }
 

@@ -78,6 +78,7 @@ int disk_begin(struct disk *disk, const struct disk_wish *wish)
             continue;
         rule->kind = wish->kind;
         rule->files = wish->files;
+        rule->member = wish->member;
         rule->calls = wish->calls;
         rule->share = (uint64_t)(wish->share * 4294967296.0);
         rule->delay_ns = wish->delay_ns;
@@ -142,13 +143,10 @@ static int by_path(const void *a, const void *b)
     return strcmp(((const struct flip_file *)a)->path, ((const struct flip_file *)b)->path);
 }
 
-/* The directory's files of these kinds that hold something, by name, so that the same bits are
- * drawn whatever order the directory has. */
-static struct flip_file *list_files(struct arena *arena, const char *directory, uint32_t kinds,
-                                    uint32_t *ret_count)
+/* Returns the new count. */
+static uint32_t add_files(struct arena *arena, const char *directory, uint32_t kinds,
+                          struct flip_file *files, uint32_t count)
 {
-    struct flip_file *files = arena_array(arena, struct flip_file, FLIP_FILES_MAX);
-    uint32_t count = 0;
     DIR *dir = opendir(directory);
     for (struct dirent *entry; dir != NULL && (entry = readdir(dir)) != NULL;) {
         char path[PATH_LEN_MAX];
@@ -164,6 +162,23 @@ static struct flip_file *list_files(struct arena *arena, const char *directory, 
     }
     if (dir != NULL)
         closedir(dir);
+    return count;
+}
+
+/* The files of these kinds that hold something: those of the directory's copies, or else its own.
+ * They are sorted by name, so that the same bits are drawn whatever order the directory has. */
+static struct flip_file *list_files(struct arena *arena, const char *directory, uint32_t kinds,
+                                    uint32_t *ret_count)
+{
+    struct flip_file *files = arena_array(arena, struct flip_file, FLIP_FILES_MAX);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < COPIES_MEMBERS; i++) {
+        char member[PATH_LEN_MAX];
+        snprintf(member, sizeof(member), "%s/%s", directory, copies_member_name(i));
+        count = add_files(arena, member, kinds, files, count);
+    }
+    if (count == 0)
+        count = add_files(arena, directory, kinds, files, 0);
     qsort(files, count, sizeof(*files), by_path);
     *ret_count = count;
     return files;
@@ -261,6 +276,8 @@ static bool copy_all(const char *directory, const char *aside)
         int to_len = snprintf(to, sizeof(to), "%s/%s", aside, entry->d_name);
         good = from_len < (int)sizeof(from) && to_len < (int)sizeof(to) &&
                lstat(from, &status) == 0 && (!S_ISREG(status.st_mode) || copy_file(from, to));
+        if (good && S_ISDIR(status.st_mode) && disk_member_of(entry->d_name) != 0)
+            good = mkdir(to, 0700) == 0 && copy_all(from, to);
     }
     if (dir != NULL)
         closedir(dir);

@@ -26,6 +26,7 @@ struct disk_wish {
     uint32_t files, calls;
     double share;
     uint64_t delay_ns, jitter_ns, free_bytes;
+    uint32_t member;
 };
 /* The rule's number, or -1: there are too many. */
 int disk_begin(struct disk *disk, const struct disk_wish *wish);

@@ -238,7 +238,9 @@ static void take_split(struct fault_target *target, int status, const json_t *bo
     if (fault == NULL)
         return;
     fault->answered |= bit_of(target);
-    if (status == 200)
+    if (status == 200 && fault->verb == &verb_zone_wipe)
+        fault->hits[target->index].now = 1;
+    else if (status == 200)
         fault->hits[target->index].now =
             (uint64_t)json_get_integer(body, target->topic == TOPIC_CUT ? "split" : "shards");
     else if (status == 0)
@@ -344,6 +346,10 @@ void fault_target_ask(struct fault_target *target, struct fault *fault)
             json_pack("{s:s, s:s*}", "table", table, "key", fault->active.spec->key));
     else if (fault->verb == &verb_split)
         ask(target, TOPIC_SPLIT, "/tidemark/stream-split", json_pack("{s:s}", "table", table));
+    else if (fault->verb == &verb_zone_wipe)
+        ask(target, TOPIC_SPLIT, "/tidemark/zone-wipe",
+            json_pack("{s:s}", "zone",
+                      zone_name((uint32_t)__builtin_ctz(fault->active.spec->zone))));
     else
         ask(target, TOPIC_TRANSFER, "/tidemark/transfer",
             json_pack("{s:s, s:s*}", "to", inject_name(target->inject, fault->to), "table", table));

@@ -215,8 +215,8 @@ const struct verb *verb_of(const struct scenario_fault *spec);
 extern const struct verb verb_stack, verb_route_on; /* verbs_service.c */
 extern const struct verb verb_cut, verb_blackhole, verb_reset, verb_delay, verb_bandwidth,
     verb_pause_replication, verb_store_cut; /* verbs_link.c */
-extern const struct verb verb_rule, verb_clock, verb_setting, verb_zones, verb_transfer,
-    verb_split; /* verbs_region.c */
+extern const struct verb verb_rule, verb_clock, verb_setting, verb_zones, verb_zone_wipe,
+    verb_transfer, verb_split; /* verbs_region.c */
 extern const struct verb verb_kill, verb_start, verb_restart, verb_restart_loop, verb_pause,
     verb_resume;                                                 /* verbs_process.c */
 extern const struct verb verb_disk, verb_bitflip, verb_truncate; /* verbs_disk.c */

@@ -36,6 +36,7 @@ static const struct verb *const verbs[SCENARIO_VERB_COUNT] = {
     [VERB_DISK_FSYNC_ERROR] = &verb_disk,
     [VERB_DISK_IO_ERROR] = &verb_disk,
     [VERB_DISK_BITFLIP] = &verb_bitflip,
+    [VERB_ZONE_WIPE] = &verb_zone_wipe,
     [VERB_DISK_TRUNCATE] = &verb_truncate,
     [VERB_DISK_TORN_WRITE] = &verb_disk,
     [VERB_DISK_WIPE] = &verb_kill,

@@ -92,12 +92,17 @@ static struct disk_wish wish_of(const struct scenario_fault *spec)
 {
     bool full = spec->verb == VERB_DISK_FULL, slow = spec->verb == VERB_DISK_SLOW;
     bool torn = spec->verb == VERB_DISK_TORN_WRITE, sync = spec->verb == VERB_DISK_FSYNC_ERROR;
+    /* LevelDB has one thread for the table files of all stores, so a delay there hits every zone.
+     */
+    bool log_only = slow && spec->zone != 0 && spec->files == SCENARIO_FILES_ANY;
     return (struct disk_wish){
         .kind = full   ? DISK_FULL
                 : slow ? DISK_SLOW
                 : torn ? DISK_TORN
                        : DISK_FAIL,
-        .files = full ? DISK_ANY_FILE : files_of[spec->files],
+        .files = full       ? DISK_ANY_FILE
+                 : log_only ? DISK_LOG
+                            : files_of[spec->files],
         .calls = full || torn ? DISK_WRITE
                  : sync       ? DISK_SYNC
                               : calls_of[spec->calls],
@@ -105,6 +110,7 @@ static struct disk_wish wish_of(const struct scenario_fault *spec)
         .delay_ns = spec->delay_ns,
         .jitter_ns = slow ? spec->jitter_ns : 0,
         .free_bytes = full ? spec->free_bytes : 0,
+        .member = spec->zone,
     };
 }
 
@@ -193,12 +199,17 @@ static bool damage_begin(struct fault *fault)
 {
     struct inject *inject = fault->inject;
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
-        fault_target_damage(target);
+        uint8_t zone = fault->active.spec->zone;
+        char *directory cleanup(text_release) =
+            text_new("%s/%s", target->directory,
+                     zone != 0 ? copies_member_name((uint32_t)__builtin_ctz(zone)) : "");
+        if (zone == 0) /* the damage of one copy excuses no lost write */
+            fault_target_damage(target);
+        target->flipped = true;
         uint32_t files = files_of[fault->active.spec->files];
-        fault->times +=
-            fault->active.spec->verb == VERB_DISK_TRUNCATE
-                ? disk_truncate(target->directory, files, fault->active.spec->size)
-                : disk_flip(target->directory, files, fault->active.spec->bits, &inject->rng);
+        fault->times += fault->active.spec->verb == VERB_DISK_TRUNCATE
+                            ? disk_truncate(directory, files, fault->active.spec->size)
+                            : disk_flip(directory, files, fault->active.spec->bits, &inject->rng);
     }
     return fault->times > 0 || fault_refuse(fault, "there is no such file that holds anything yet");
 }

@@ -344,3 +344,24 @@ static void split_evidence(struct fault *fault)
 
 const struct verb verb_split = {
     .begin = split_begin, .step = ask_step, .settled = all_answered, .evidence = split_evidence};
+
+/* ---- zone.wipe: asked for like a split ---- */
+
+static bool wipe_begin(struct fault *fault)
+{
+    return all_answered(fault) ? fault_refuse(fault, "no Region that could wipe a zone is running")
+                               : split_begin(fault);
+}
+
+static void wipe_evidence(struct fault *fault)
+{
+    fault->seen = hits_now(fault) > 0;
+    if (fault->seen)
+        fault_note(fault, "the copy in zone %s was given up, to be erased and rebuilt",
+                   zone_name((uint32_t)__builtin_ctz(fault->active.spec->zone)));
+    else if (fault->note.len == 0)
+        fault_note(fault, "no Region has said that it wipes the zone");
+}
+
+const struct verb verb_zone_wipe = {
+    .begin = wipe_begin, .step = ask_step, .settled = all_answered, .evidence = wipe_evidence};

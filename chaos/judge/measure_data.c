@@ -346,9 +346,11 @@ double measure_doubt(const struct outcome *outcome, enum scenario_metric metric)
     if (metric == METRIC_MISSING)
         return doubt_of_writes(outcome, METRIC_RPO_COUNT) +
                doubt_of_writes(outcome, METRIC_LOST_UPDATES);
-    if (metric == METRIC_STALE_READS)
-        return outcome->tally.has_gap || outcome->shortened ? INFINITY
-                                                            : (double)outcome->tally.stale.doubtful;
+    if (metric == METRIC_STALE_READS) /* a copy that is behind marks no read */
+        return outcome->tally.has_gap || outcome->shortened ||
+                       scenario_has_copies(&outcome->scenario->cluster)
+                   ? INFINITY
+                   : (double)outcome->tally.stale.doubtful;
     if (metric == METRIC_REPEATED_WRITES)
         return gap || outcome->missing.repeats_unknown ? INFINITY
                                                        : (double)outcome->missing.perhaps_repeated;

@@ -155,6 +155,7 @@ static bool configure(struct run *run, struct buf *error)
     to->seed = run->options->seed;
     if (run->scenario->homes != NULL)
         to->homes = json_loads(run->scenario->homes, 0, NULL);
+    to->copies = scenario_has_copies(from);
     to->durability = from->durability == SCENARIO_FSYNC ? DURABILITY_FSYNC : DURABILITY_OS;
     to->capacity = scenario_capacity_name(from->capacity);
     to->clock = from->clock == SCENARIO_HYBRID ? CLOCK_HYBRID : CLOCK_WALL;

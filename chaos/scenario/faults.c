@@ -132,6 +132,9 @@ static const char *fault_of_cluster(const struct scenario *scenario,
                                     const struct scenario_fault *fault)
 {
     const struct scenario_cluster *cluster = &scenario->cluster;
+    const char *unfit = scenario_copies_refusal(cluster, fault);
+    if (unfit != NULL)
+        return unfit;
     switch (scenario_verb_target(fault->verb)) {
     case TARGET_LEADER:
         if (cluster->mode != SCENARIO_STRONG)

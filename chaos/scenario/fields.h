@@ -192,6 +192,9 @@ void scenario_finish_store(struct reader *reader, const struct node *node,
 /* Why the verb does not fit the engine of this Region (NONE: one that is drawn); NULL: it fits. */
 const char *scenario_store_refusal(const struct scenario_cluster *cluster, enum scenario_verb verb,
                                    uint8_t region);
+/* Likewise for a fault that strikes the files of a zone. */
+const char *scenario_copies_refusal(const struct scenario_cluster *cluster,
+                                    const struct scenario_fault *fault);
 /* cluster.c: the Regions of a scenario that names none. */
 extern const char *const scenario_standard_regions[3];
 /* api_names.c: what a Region knows, up to a NULL; whether a fault names anything else. */

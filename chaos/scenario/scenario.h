@@ -111,6 +111,7 @@ struct scenario_texts {
 
 struct scenario_cluster {
     uint8_t mode;         /* enum scenario_mode */
+    uint64_t copies;      /* 1 or SCENARIO_COPIES */
     uint8_t durability;   /* enum scenario_durability */
     uint8_t clock;        /* enum scenario_clock */
     uint8_t capacity;     /* enum scenario_capacity */
@@ -386,5 +387,12 @@ bool scenario_knows_items(const struct scenario *scenario);
 bool scenario_looks_for_zombies(const struct scenario *scenario);
 /* Whether tables of this name count for limits and the verdict (workload.tables). */
 bool scenario_counts_table(const struct scenario *scenario, const char *name);
+
+enum { SCENARIO_COPIES = 3 };
+
+static inline bool scenario_has_copies(const struct scenario_cluster *cluster)
+{
+    return cluster->copies == SCENARIO_COPIES;
+}
 
 #endif

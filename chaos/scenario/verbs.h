@@ -242,26 +242,29 @@ struct scenario_phrase {
     VERB(CLOCK_RESET, "clock.reset", ONCE, CLOCK, PARAM_BIT(REGION), 0, HEAL_ALL,                  \
          "Puts a Region's clock right. It ends those faults for all their Regions",                \
          .flags = VERB_ENDS_OTHERS)                                                                \
-    VERB(DISK_FULL, "disk.full", HOLDS, DISK, PARAM_BIT(REGION), PARAM_BIT(FREE), HEAL_ALL,        \
-         "No space is left (ENOSPC)", .flags = VERB_COUNTS_HITS,                                   \
-         .phrase = {"disk space ran short in ", "", SEVERITY_OTHER})                               \
+    VERB(DISK_FULL, "disk.full", HOLDS, DISK, PARAM_BIT(REGION),                                   \
+         PARAM_BIT(FREE) | PARAM_BIT(ZONE), HEAL_ALL, "No space is left (ENOSPC)",                 \
+         .flags = VERB_COUNTS_HITS, .phrase = {"disk space ran short in ", "", SEVERITY_OTHER})    \
     VERB(DISK_SLOW, "disk.slow", HOLDS, DISK, PARAM_BIT(REGION) | PARAM_BIT(DELAY),                \
-         PARAM_BIT(JITTER) | PARAM_BIT(FILES) | PARAM_BIT(CALLS) | PARAM_BIT(PERCENT), HEAL_ALL,   \
-         "Calls to the disk take longer", .flags = VERB_COUNTS_HITS,                               \
+         PARAM_BIT(JITTER) | PARAM_BIT(FILES) | PARAM_BIT(CALLS) | PARAM_BIT(PERCENT) |            \
+             PARAM_BIT(ZONE),                                                                      \
+         HEAL_ALL, "Calls to the disk take longer", .flags = VERB_COUNTS_HITS,                     \
          .phrase = {"the disk became slow in ", "", SEVERITY_OTHER})                               \
     VERB(DISK_FSYNC_ERROR, "disk.fsync_error", HOLDS, DISK, PARAM_BIT(REGION),                     \
-         PARAM_BIT(FILES) | PARAM_BIT(PERCENT), HEAL_ALL, "fsync fails (EIO)",                     \
+         PARAM_BIT(FILES) | PARAM_BIT(PERCENT) | PARAM_BIT(ZONE), HEAL_ALL, "fsync fails (EIO)",   \
          .flags = VERB_COUNTS_HITS)                                                                \
     VERB(DISK_IO_ERROR, "disk.io_error", HOLDS, DISK, PARAM_BIT(REGION),                           \
-         PARAM_BIT(FILES) | PARAM_BIT(CALLS) | PARAM_BIT(PERCENT), HEAL_ALL,                       \
+         PARAM_BIT(FILES) | PARAM_BIT(CALLS) | PARAM_BIT(PERCENT) | PARAM_BIT(ZONE), HEAL_ALL,     \
          "Calls to the disk fail (EIO)", .flags = VERB_COUNTS_HITS)                                \
     VERB(DISK_BITFLIP, "disk.bitflip", ONCE, DISK, PARAM_BIT(REGION),                              \
-         PARAM_BIT(FILES) | PARAM_BIT(BITS), HEAL_ALL, "Flips bits in a Region's files")           \
+         PARAM_BIT(FILES) | PARAM_BIT(BITS) | PARAM_BIT(ZONE), HEAL_ALL,                           \
+         "Flips bits in a Region's files")                                                         \
     VERB(DISK_TRUNCATE, "disk.truncate", ONCE, DISK, PARAM_BIT(REGION),                            \
-         PARAM_BIT(FILES) | PARAM_BIT(SIZE), HEAL_ALL, "Cuts the end off the newest file")         \
-    VERB(DISK_TORN_WRITE, "disk.torn_write", HOLDS, DISK, PARAM_BIT(REGION), PARAM_BIT(FILES),     \
-         PROCESS_START, "Writes only half of the next write, and ends the process there",          \
-         .flags = VERB_KILLS)                                                                      \
+         PARAM_BIT(FILES) | PARAM_BIT(SIZE) | PARAM_BIT(ZONE), HEAL_ALL,                           \
+         "Cuts the end off the newest file")                                                       \
+    VERB(DISK_TORN_WRITE, "disk.torn_write", HOLDS, DISK, PARAM_BIT(REGION),                       \
+         PARAM_BIT(FILES) | PARAM_BIT(ZONE), PROCESS_START,                                        \
+         "Writes only half of the next write, and ends the process there", .flags = VERB_KILLS)    \
     VERB(DISK_WIPE, "disk.wipe", HOLDS, DISK, PARAM_BIT(REGION), 0, PROCESS_START,                 \
          "Ends a Region's process and removes its data", .flags = VERB_KILLS,                      \
          .phrase = {"", " went down and lost all data on disk", SEVERITY_WIPED})                   \
@@ -303,6 +306,8 @@ struct scenario_phrase {
     VERB(ZONE_STOP, "zone.stop", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(ZONE), 0, HEAL_ALL,   \
          "Stops a zone; the key ranges that it leads stall until their lease ends",                \
          .flags = VERB_COUNTS_HITS | VERB_STOPS_PART | VERB_AFTER_0_1_0)                           \
+    VERB(ZONE_WIPE, "zone.wipe", ONCE, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(ZONE), 0, HEAL_ALL,    \
+         "Erases one of three copies, which the Region then rebuilds", .flags = VERB_AFTER_0_1_0)  \
     VERB(METADATA_STOP, "metadata.stop", HOLDS, ITEMS, PARAM_BIT(REGION), 0, HEAL_ALL,             \
          "Fails the control plane, and the tables that a Region's routers do not know",            \
          .flags = VERB_COUNTS_HITS | VERB_STOPS_PART | VERB_AFTER_0_1_0)                           \

@@ -84,7 +84,7 @@ static int add_file(const char *name)
         struct disk_file *file = &control->files[i];
         if (file->used != 0)
             continue;
-        *file = (struct disk_file){.kind = disk_kind_of(name)};
+        *file = (struct disk_file){.kind = disk_kind_of(name), .member = disk_member_of(name)};
         memcpy(file->name, name, strlen(name) + 1);
         file->used = 1;
         return i;
@@ -185,7 +185,7 @@ static int before_read(const struct disk_file *file)
     size_t len = 1;
     disk_look_at_rules();
     atomic_fetch_add(&control->reads, 1);
-    return disk_strike(file->kind, DISK_READ, &len, NULL);
+    return disk_strike(file->kind, file->member, DISK_READ, &len, NULL);
 }
 
 EXPORTED ssize_t read(int fd, void *to, size_t len)
@@ -214,7 +214,7 @@ static ssize_t write_file(struct disk_file *file, int fd, const void *from, size
     bool torn = false;
     disk_look_at_rules();
     atomic_fetch_add(&control->writes, 1);
-    int failed = disk_strike(file->kind, DISK_WRITE, &len, &torn);
+    int failed = disk_strike(file->kind, file->member, DISK_WRITE, &len, &torn);
     if (failed != 0)
         return fail(failed);
     ssize_t done = offset < 0 ? syscall(SYS_write, fd, from, len)
@@ -251,7 +251,7 @@ static int sync_file(struct disk_file *file, int fd, long call)
     size_t len = 1;
     disk_look_at_rules();
     atomic_fetch_add(&control->syncs, 1);
-    int failed = disk_strike(file->kind, DISK_SYNC, &len, NULL);
+    int failed = disk_strike(file->kind, file->member, DISK_SYNC, &len, NULL);
     if (failed != 0)
         return fail(failed);
     uint64_t written = file->written;
@@ -298,7 +298,7 @@ EXPORTED int posix_fallocate(int fd, off_t offset, off_t len)
     if (file != NULL && len > 0) {
         size_t wanted = (size_t)len;
         disk_look_at_rules();
-        int failed = disk_strike(file->kind, DISK_WRITE, &wanted, NULL);
+        int failed = disk_strike(file->kind, file->member, DISK_WRITE, &wanted, NULL);
         if (failed == 0 && wanted < (size_t)len)
             failed = ENOSPC;
         if (failed != 0)
@@ -359,7 +359,7 @@ static void *map_file(void *at, size_t len, int protection, int flags, int fd, o
     }
     void *mapped = (void *)syscall(SYS_mmap, at, len, protection, flags, fd, offset);
     if (table && mapped != MAP_FAILED)
-        disk_keep_map(mapped, len);
+        disk_keep_map(mapped, len, file->member);
     return mapped;
 }
 

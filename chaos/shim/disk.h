@@ -15,6 +15,8 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "region/copies/member_names.h"
+
 #define DISK_VARIABLE "TIDEMARK_DISK"
 #define DISK_MAGIC UINT64_C(0x317364656d646974) /* "tidmeds1" */
 
@@ -39,6 +41,8 @@ static inline bool disk_name_ends_with(const char *name, const char *end)
 /* DISK_LOG, ... of a file's name. The directory itself has the name "". */
 static inline uint32_t disk_kind_of(const char *name)
 {
+    const char *slash = strrchr(name, '/');
+    name = slash != NULL ? slash + 1 : name;
     if (disk_name_ends_with(name, ".log"))
         return DISK_LOG;
     if (disk_name_ends_with(name, ".ldb") || disk_name_ends_with(name, ".sst"))
@@ -49,10 +53,20 @@ static inline uint32_t disk_kind_of(const char *name)
     return DISK_OTHER;
 }
 
+/* The bit of the member whose subdirectory has this file; 0: it is in none. */
+static inline uint32_t disk_member_of(const char *name)
+{
+    for (uint32_t i = 0; i < COPIES_MEMBERS; i++)
+        if (strncmp(name, copies_member_name(i), strlen(copies_member_name(i))) == 0)
+            return 1u << i;
+    return 0;
+}
+
 struct disk_rule {
     _Atomic uint32_t active; /* written last by the harness, read first by the shim */
     uint32_t kind;           /* enum disk_kind */
     uint32_t files, calls;   /* sets */
+    uint32_t member;         /* as from disk_member_of; 0: all files */
     uint64_t share;          /* of 2^32: how many of the calls */
     uint64_t delay_ns, jitter_ns;
     _Atomic int64_t free_bytes;
@@ -61,7 +75,8 @@ struct disk_rule {
 
 struct disk_file {
     uint32_t used;
-    uint32_t kind;            /* DISK_LOG, ... */
+    uint32_t kind; /* DISK_LOG, ... */
+    uint32_t member;
     uint64_t written, synced; /* bytes; what lies beyond `synced` is lost with the power */
     char name[DISK_NAME_MAX]; /* in the directory */
 };

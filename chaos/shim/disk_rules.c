@@ -19,6 +19,7 @@ enum { MAPS_MAX = 1024, PIECE_BYTES = 65536 };
 struct map {
     uint8_t *at; /* NULL: free */
     size_t len;
+    uint32_t member;
 };
 
 static pthread_mutex_t maps_lock = PTHREAD_MUTEX_INITIALIZER;
@@ -60,12 +61,13 @@ static size_t take_room(struct disk_rule *rule, size_t len)
     return (size_t)taken;
 }
 
-int disk_strike(uint32_t files, uint32_t calls, size_t *len, bool *torn)
+int disk_strike(uint32_t files, uint32_t member, uint32_t calls, size_t *len, bool *torn)
 {
     for (int i = 0; i < DISK_RULES_MAX; i++) {
         struct disk_rule *rule = &control->rules[i];
         if (atomic_load_explicit(&rule->active, memory_order_acquire) == 0 ||
             (rule->files & files) == 0 || (rule->calls & calls) == 0 ||
+            (rule->member != 0 && rule->member != member) ||
             (rule->kind == DISK_TORN && torn == NULL))
             continue;
         if (rule->kind == DISK_FULL) {
@@ -118,7 +120,7 @@ static void on_touch(int number, siginfo_t *info, void *context)
         size_t len = map->len - offset < PIECE_BYTES ? map->len - offset : PIECE_BYTES;
         size_t whole = len;
         atomic_fetch_add(&control->mapped_reads, 1);
-        if (disk_strike(DISK_TABLES, DISK_READ, &whole, NULL) != 0) {
+        if (disk_strike(DISK_TABLES, map->member, DISK_READ, &whole, NULL) != 0) {
             signal(SIGBUS, SIG_DFL);
             raise(SIGBUS);
         }
@@ -154,7 +156,7 @@ void disk_look_at_rules(void)
     pthread_mutex_unlock(&maps_lock);
 }
 
-void disk_keep_map(void *at, size_t len)
+void disk_keep_map(void *at, size_t len, uint32_t member)
 {
     static bool handles;
     pthread_mutex_lock(&maps_lock);
@@ -167,7 +169,7 @@ void disk_keep_map(void *at, size_t len)
     while (i < MAPS_MAX && maps[i].at != NULL)
         i++;
     if (i < MAPS_MAX) {
-        maps[i] = (struct map){at, len};
+        maps[i] = (struct map){at, len, member};
         if (reads_watched())
             mprotect(at, len, PROT_NONE);
     }

@@ -47,13 +47,18 @@ static void execute(struct region *region, struct request *request, uint32_t ind
     check(change.kind == OP_CHANGE_NONE);
 }
 
+static bool takes_any_copy(const struct region *region, const struct request *request, uint32_t key)
+{
+    return region->config.has_copies && stale_allows_any_copy(request, key);
+}
+
 /* The one key of a request, if it need not be read. What is large, and what is much, goes by way of
  * the store all the same: whoever performs the reads sees to it that a round of them is bounded. */
 static bool answer_at_once(struct region *region, struct request *request)
 {
     const struct op_key *key = &request->op->keys[0];
     struct bytes body;
-    if (request->op->key_count > 1 ||
+    if (request->op->key_count > 1 || takes_any_copy(region, request, 0) ||
         !lane_durable(region, table_of(key->table), key->key, &body) ||
         body.len > AT_ONCE_BYTES_MAX)
         return false;
@@ -75,6 +80,8 @@ static void begin_keys(struct region *region, struct request *request)
         read->index = i;
         read_emit_key(region, id,
                       keyspace_item(&region->key_scratch, table->d.table.number, op->keys[i].key));
+        if (takes_any_copy(region, request, i))
+            read_allow_any_copy(region);
     }
 }
 
@@ -120,6 +127,8 @@ static void read_page(struct region *region, struct request *request)
     read_range_keys(region, request->table, index_number, range, &begin, &end);
     read_new(region, take_page, request, request->table, &id);
     read_emit_range(region, id, begin, end, range->reverse, range->rows_max, range->bytes_max);
+    if (takes_any_copy(region, request, 0))
+        read_allow_any_copy(region);
 }
 
 void read_begin(struct region *region, struct op *op, uint64_t token)

@@ -147,6 +147,14 @@ static bool is_consistent(const struct op *op, uint32_t key)
     return consistent && !planted(PLANT_DELAY_CONSISTENT);
 }
 
+bool stale_allows_any_copy(const struct request *request, uint32_t key)
+{
+    const struct op *op = request->op;
+    const struct index_definition *index =
+        op_shape(op->kind) == OP_SHAPE_RANGE ? op->range.index : NULL;
+    return !request->stale && !op->search && (!index || index->local) && !is_consistent(op, key);
+}
+
 static struct lens lens_of_key(const struct op *op, uint32_t key)
 {
     bool batch = op->kind == OP_BATCH_GET_ITEM;

@@ -30,4 +30,8 @@ struct store_rows stale_rows(struct region *region, const struct request *reques
 /* The page is full. False: op->range is at its beginning again, and is to be read once more. */
 bool stale_end_page(struct region *region, struct request *request);
 
+/* Whether a store with copies may serve this key, or the page, from one that is behind. The overlay
+ * fits only the present rows, and other indexes than local ones have their own delay. */
+bool stale_allows_any_copy(const struct request *request, uint32_t key);
+
 #endif

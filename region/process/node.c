@@ -51,6 +51,7 @@ struct node {
     struct store *store;
     struct store_readers *readers;       /* NULL with LevelDB */
     const struct store *postgresql;      /* within `store`; NULL with LevelDB */
+    struct store *copies;                /* within `store`; NULL with one copy */
     struct server *server, *peer_server; /* peer_server: NULL without --peer-listen */
     struct peers *peers;
     struct serve *serve;
@@ -241,6 +242,7 @@ static void start_driver(struct node *node)
         .store = node->store,
         .readers = node->readers,
         .postgresql = node->postgresql,
+        .copies = {node->copies, .stopped = config->core.zones_stopped},
         .driver = node->driver,
         .serve = node->serve,
         .faults = &node->faults,
@@ -279,6 +281,8 @@ static bool open_store(struct node *node, char *error, size_t error_len)
                                    ? STORE_DISCARD_DAMAGE
                                    : STORE_REFUSE_DAMAGE;
     node->store = store_engine_open(config, damage, node->log, error, error_len);
+    node->copies = config->copies ? node->store : NULL;
+    node->core.has_copies = config->copies;
     if (node->store && config->store) {
         node->readers = store_postgresql_readers(node->store, node->loop);
         node->postgresql = node->store;
@@ -380,6 +384,8 @@ uint64_t node_round(struct node *node)
     admin_expiry_before_round(&node->admin);
     if (node->admin.zones.count > 0)
         admin_zones_before_round(&node->admin);
+    uint64_t scrub_ns =
+        node->copies ? admin_copies_before_round(&node->admin, node->drain != SERVING) : UINT64_MAX;
     monitoring_before_round(&node->monitoring, driver_core(node->driver));
     driver_round(node->driver);
     admin_ranges_after_round(&node->admin);
@@ -396,6 +402,8 @@ uint64_t node_round(struct node *node)
     uint64_t watch_ns = peer_watch_deadline(&node->peer_watch, node->loop->mono_ns);
     if (watch_ns < peers_ns)
         peers_ns = watch_ns;
+    if (scrub_ns < peers_ns)
+        peers_ns = scrub_ns;
     if (minute_ns < peers_ns)
         peers_ns = minute_ns;
     return driver_ns < peers_ns ? driver_ns : peers_ns;
@@ -433,6 +441,7 @@ void node_close(struct node *node)
     admin_expiry_abort(&node->admin);
     admin_zones_abort(&node->admin);
     admin_ranges_abort(&node->admin);
+    admin_copies_abort(&node->admin);
     admin_pages_abort(&node->admin);
     admin_replication_abort(&node->admin);
     if (node->peer_server)

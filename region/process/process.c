@@ -19,7 +19,7 @@
 /* Its readers are in libc. */
 __attribute__((visibility("default"))) const char *argp_program_version;
 
-/* How long a stop waits for PostgreSQL, beyond drain-ms. */
+/* How long a stop waits for PostgreSQL or for copies, beyond drain-ms. */
 enum { SERVER_WAIT_MS_MAX = 2000 };
 
 struct process {
@@ -44,11 +44,13 @@ static void on_drained(void *context)
     loop_stop(&process->loop);
 }
 
-/* A group may wait for a standby without end, and closing the store would wait with it. Nobody was
- * told that the group is durable, so the process may end as in a crash. */
+/* A group may wait for a standby, or for space in a second copy, without end, and closing the store
+ * would wait with it. Nobody was told that the group is durable, so the process may end as in a
+ * crash. */
 static _Noreturn void abandon(const struct process *process)
 {
-    log_line(&process->log, TRACE_WARN, "stopped without waiting for the store's server");
+    log_line(&process->log, TRACE_WARN, "stopped without waiting for the store's %s",
+             process->config.copies ? "copies" : "server");
     _exit(0);
 }
 
@@ -65,12 +67,13 @@ static void on_signal(void *context, int number)
     (void)number;
     struct process *process = context;
     static bool asked;
-    if (asked && process->config.store)
+    bool may_hang = process->config.store || process->config.copies;
+    if (asked && may_hang)
         abandon(process);
     if (asked)
         loop_stop(&process->loop);
     asked = true;
-    if (process->config.store) {
+    if (may_hang) {
         uint64_t wait_ms = (uint64_t)process->config.drain_ms + SERVER_WAIT_MS_MAX;
         loop_update_time(&process->loop);
         process->abandon_ns = process->loop.mono_ns + wait_ms * 1000000;

@@ -62,6 +62,11 @@ void read_emit_numbered(struct region *region, uint64_t id, struct bytes begin, 
     region->effects[region->effect_count - 1].read.exact = exact;
 }
 
+void read_allow_any_copy(struct region *region)
+{
+    region->effects[region->effect_count - 1].read.any_copy = true;
+}
+
 void read_pass_page(struct buf *cursor, const struct store_rows *page)
 {
     check(page->count > 0);

@@ -86,6 +86,7 @@ struct region_config {
                                    N: N times as fast as on AWS, and its quotas hold; 0 */
     struct replicator_config replication;
     struct strong_config strong;
+    bool has_copies;      /* eventually consistent reads ask the store for any copy */
     bool witness_only;    /* holds witnesses of strong tables and nothing else */
     uint64_t epoch_floor; /* the newest epoch that any store of this Region has had; 0: unknown */
     bool rewound; /* the store may have lost batches that were reported durable; see epoch.h */

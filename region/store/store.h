@@ -14,6 +14,7 @@
 struct store_read {
     bool range;         /* false: the one row at `begin` */
     bool reverse;       /* range: from end (exclusive) down to begin (inclusive) */
+    bool any_copy;      /* a store with copies may read one that lacks the newest batches */
     struct bytes begin; /* inclusive */
     struct bytes end;   /* exclusive */
     uint32_t rows_max;  /* range: stop after so many rows; > 0 */
@@ -58,7 +59,7 @@ enum store_outcome {
     STORE_FAILED = -1  /* anything else; after a failed sync nothing may be trusted */
 };
 
-/* The two implementations: store_mem (below) and region/store_leveldb. */
+/* store_mem (below) and the engines of region/process/ implement it. */
 struct store {
     const struct store_ops *ops;
 };

@@ -332,6 +332,9 @@ class Bench:
     def store(self) -> list[Verdict]:
         return store.beside_leveldb(self.options.runs or STORE_TURNS, self.options.seconds)
 
+    def copies(self) -> list[Verdict]:
+        return store.three_copies(self.options.runs or RUNS, self.options.seconds)
+
     def store_hour(self) -> list[Verdict]:
         return store.after_an_hour(self.options.minutes, self.options.wait_for, self.options.runs or STORE_TURNS,
                                    self.options.seconds)
@@ -354,7 +357,7 @@ class Bench:
 
 COST_PARTS = ("cost", *cost.PARTS)
 PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "door", "homes", "demand", "reset",
-         "explore", "tables", "metrics", "capacity", "tls", "store", "store-hour", "moves", *COST_PARTS)
+         "explore", "tables", "metrics", "capacity", "tls", "copies", "store", "store-hour", "moves", *COST_PARTS)
 
 
 def read_options() -> argparse.Namespace:

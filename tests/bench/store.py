@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A Region with its rows in PostgreSQL: beside LevelDB, and after an hour of writes.
+"""A Region with its rows in PostgreSQL: beside LevelDB, and after an hour of writes. Also three copies beside one.
 
 Regions, servers and the load share all cores, as PostgreSQL works in several processes. Both engines call fsync, and
 keep their files in one directory. The server has no standby. It has PostgreSQL's own defaults, except for the settings
@@ -81,6 +81,19 @@ def compare(name: str, base: Site, case: Site, operation: str, turns: int, secon
 def print_heading(base: str, case: str) -> None:
     print(f"{'':36}{base:>28}{case:>28}\n  {'processor time in us a request':<34}" +
           f"{'requests/s':>12}{'Region':>8}{'server':>8}" * 2, flush=True)
+
+
+def three_copies(turns: int, seconds: int) -> list[Verdict]:
+    print(f"--copies 3 / --copies 1, one Region, all cores, {turns} turns.")
+    print_heading("one copy", "three copies")
+    verdicts = []
+    for durability in ("fsync", "os"):
+        options = "--durability", durability
+        with new_region(None, *options) as base, new_region(None, *options, "--copies", "3") as case:
+            create_table(base)
+            create_table(case)
+            verdicts.append(compare(f"PutItem, {durability}", Site(base), Site(case), "put", turns, seconds, 0.2))
+    return show(verdicts)
 
 
 # ---- beside LevelDB

@@ -219,7 +219,7 @@ class Cluster:
 
     def launch(self):
         """Starts the processes, and does not wait until they serve."""
-        store = engine.store_options(self.data) if engine.POSTGRESQL and "--store" not in self.options else []
+        options = engine.options(self.data, self.options)
         self.front = free_ports(2 + len(self.regions) + len(self.witnesses))
         self.control_port = self.front + 1 + len(self.regions) + len(self.witnesses)
         self.control = f"http://127.0.0.1:{self.control_port}"
@@ -228,8 +228,8 @@ class Cluster:
         self.process = subprocess.Popen(
             [*self.wrapper, self.program, "up", "--regions", ",".join(self.regions), "--port", str(self.front),
              "--control", f"127.0.0.1:{self.control_port}", "--data", os.path.join(self.data, "regions"),
-             "--durability", self.durability, *store,
-             *(["--witness", ",".join(self.witnesses)] if self.witnesses else []), *self.options],
+             "--durability", self.durability,
+             *(["--witness", ",".join(self.witnesses)] if self.witnesses else []), *options],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=self.log, text=True, cwd=self.home,
             env={**os.environ, "TSAN_OPTIONS": f"suppressions={ROOT}/tests/tsan.supp"})
         self.output, self.ready = [], threading.Event()

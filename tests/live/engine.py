@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The engine that the Regions of cluster.py keep their rows in: LevelDB, or with TIDEMARK_ENGINE=postgresql a server
 that the test program starts. A cluster's store name comes from its directory, so a second cluster on the same
-directory finds the same rows."""
+directory finds the same rows. TIDEMARK_ENGINE=copies gives each Region three copies."""
 
 import functools
 import hashlib
@@ -11,15 +11,16 @@ import threading
 import unittest
 
 ENGINE = os.environ.get("TIDEMARK_ENGINE", "leveldb")
-if ENGINE not in ("leveldb", "postgresql"):
-    sys.exit(f"TIDEMARK_ENGINE is {ENGINE}: expected leveldb or postgresql")
+if ENGINE not in ("leveldb", "postgresql", "copies"):
+    sys.exit(f"TIDEMARK_ENGINE is {ENGINE}: expected leveldb, postgresql or copies")
 POSTGRESQL = ENGINE == "postgresql"
+COPIES = ENGINE == "copies"
 lock = threading.Lock()
 
 
 def leveldb_only(reason):
-    """A decorator for cases that look at LevelDB's files."""
-    return unittest.skipIf(POSTGRESQL, reason)
+    """A decorator for cases that look at the files of a single LevelDB store."""
+    return unittest.skipIf(POSTGRESQL or COPIES, reason)
 
 
 @functools.cache
@@ -44,3 +45,11 @@ def schema(data, region):
 
 def store_options(data):
     return ["--store", server().url(), "--store-name", store_name(data)]
+
+
+def options(data, own):
+    """A cluster's own options, with those of the engine."""
+    if COPIES:  # many tests read their own writes without ConsistentRead
+        limits = own[own.index("--limits") + 1] + "," if "--limits" in own else ""
+        return [*own, "--copies", "3", "--limits", limits + "copy-lag-ms-max=0"]
+    return [*store_options(data), *own] if POSTGRESQL and "--store" not in own else own

@@ -16,7 +16,7 @@ import threading
 import unittest
 
 from cluster import DEADLINE, EUROPE, JAPAN, REGIONS, TIDEMARK, USA, Client, Cluster, Unknown, item, main, wait_until
-from engine import POSTGRESQL
+from engine import COPIES, POSTGRESQL
 from live_reset import ask, data_of, reset
 from processes import children_of
 
@@ -85,7 +85,7 @@ class Directory(unittest.TestCase):
                 ended.set()
                 for writer in writers:
                     writer.result()
-            files = os.listdir(data_of(cluster, "tidemark.baseline", JAPAN))
+            files = os.listdir(data_of(cluster, "tidemark.baseline", JAPAN, "zone-a" if COPIES else ""))
             self.assertTrue(POSTGRESQL or any(name.endswith(".ldb") for name in files), "the log is a table file")
             states = []
             for _ in range(2):

@@ -44,9 +44,9 @@ class Epochs(ClusterTest):
             engine.server().psql(f"CREATE TABLE {rows}_before AS TABLE {rows}")
             return lambda: engine.server().psql(
                 f"TRUNCATE {rows}; INSERT INTO {rows} TABLE {rows}_before; DROP TABLE {rows}_before")
-        path = max(glob.glob(os.path.join(self.cluster.data, "regions", USA, "*.log")))
-        size = os.path.getsize(path)
-        return lambda: os.truncate(path, size)
+        stores = glob.glob(os.path.join(self.cluster.data, "regions", USA, "*/" if engine.COPIES else ""))
+        sizes = {path: os.path.getsize(path) for path in (max(glob.glob(store + "*.log")) for store in stores)}
+        return lambda: [os.truncate(path, size) for path, size in sizes.items()]
 
     @contextlib.contextmanager
     def forgotten(self):

@@ -148,7 +148,8 @@ class Faults(ClusterTest):
             self.assertTrue(self.write() and clock("offset_ms", 0)(), verb)
         listed = re.findall(r"^([a-z._-]+) .*\n(?:\[.*\n)?    [A-Z]", self.cluster.command("fault", "--help"), re.M)
         of_services = "service.kill", "route.off", "route.on"  # live_stacks.py has their effects
-        self.assertEqual(set(listed), {*cases, *enders, *of_services, "leader.kill", "leader.transfer"})
+        of_copies = "zone.wipe"  # live_copies.py
+        self.assertEqual(set(listed), {*cases, *enders, *of_services, of_copies, "leader.kill", "leader.transfer"})
 
     def test_leaders(self):
         self.refusal(409, "no Region is known to lead", self.fault, "leader.kill")

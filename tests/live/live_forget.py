@@ -23,7 +23,7 @@ import botocore.config
 import botocore.exceptions
 
 from cluster import DEADLINE, EUROPE, JAPAN, REGIONS, TIDEMARK, USA, Client, Cluster, item, main, wait_until
-from engine import POSTGRESQL, leveldb_only, store_options
+from engine import COPIES, POSTGRESQL, leveldb_only, store_options
 from live_ledger import KEYS, TABLE, LedgerWrites, losers
 
 REFUSAL = r"this store was forgotten at \d\d:\d\d:\d\d UTC; deleted items would come back from it"
@@ -129,7 +129,7 @@ class Cases(LedgerWrites, ForgetTest):
         cluster.client(USA).delete(TABLE, pk="k1")
 
         self.assertRegex(self.control(f"regions/{JAPAN}/restart", 409)["error"], REFUSAL + ".*--empty")
-        store = store_options(cluster.data) if POSTGRESQL else []
+        store = store_options(cluster.data) if POSTGRESQL else ["--copies", "3"] if COPIES else []
         self.assertEqual(
             self.by_hand("--data", self.data / JAPAN, *store, "--forgotten", self.data / "forgotten.json"), "")
         cluster.stop()
@@ -141,7 +141,7 @@ class Cases(LedgerWrites, ForgetTest):
         self.assertIn("UpdateTable", cluster.command("region", "restart", JAPAN, "--empty"))
         self.join(JAPAN)
         if not POSTGRESQL:  # there the old rows are a table, which no Region can open
-            self.by_hand("--data", self.data / f"{JAPAN}.forgotten-1",
+            self.by_hand("--data", self.data / f"{JAPAN}.forgotten-1", *store,
                          "--peer", f"{USA}=127.0.0.1:{cluster.peer_port(USA)}")
         cluster.client(JAPAN).put(TABLE, pk="new")
         cluster.wait_converged(TABLE)

@@ -286,6 +286,15 @@ class Answers(unittest.TestCase):
         for name in "status", "console", "events", "health", "live-report?format=json":
             self.ask("GET", f"/v1/{name}")
 
+    def keep_copies(self):
+        self.cluster = self.enterContext(Cluster((USA,), options=("--copies", "3")))
+        self.control = Client(None, self.cluster.control_port)
+        self.addCleanup(self.control.close)
+        self.act(USA, "scrub")
+        self.act(USA, "zone-wipe", {"zone": "a"})
+        self.act(USA, "zone-wipe", {"zone": "d"}, status=400)
+        self.ask("GET", "/v1/status")
+
     def test_every_route_and_schema_agrees_with_real_answers(self):
         self.cluster = self.enterContext(Cluster(witnesses=[WITNESS], home=self.directory))
         self.control = Client(None, self.cluster.control_port)
@@ -303,6 +312,7 @@ class Answers(unittest.TestCase):
         self.ask("POST", "/v1/stop")
         self.cluster.process.wait(DEADLINE)
         self.run_a_service()
+        self.keep_copies()
         self.assertEqual(self.check.unmet_routes, set())
         self.assertLessEqual(self.check.unmet_schemas, {"Store", "Trigger"})  # live_up_store.py, live_triggers.py
 

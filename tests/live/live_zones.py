@@ -13,6 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from cluster import DEADLINE, EUROPE, TIDEMARK, USA, ApiError, Client, ClusterTest, item, main, wait_until
+from engine import COPIES
 
 KEYS = [f"k{n}" for n in range(25)]
 
@@ -104,6 +105,7 @@ class Zones(Orders):
         self.assertEqual(put.exception(DEADLINE).type, "ResourceNotFoundException")
         self.assertIn("and 1 request waited", self.report())
 
+    @unittest.skipIf(COPIES, "copies without a quorum hold up replication too; see live_copies.py")
     def test_two_zones_refuse_clients_but_not_replication_until_healed(self):
         self.cluster.make_global("orders", create=False)
         list(self.pool.map(lambda zone: self.command("zone", "stop", USA, zone), "ab"))

@@ -32,7 +32,8 @@ static int set_up(void **state)
     (void)state;
     positions_init(&noted, THREE);
     positions_init(&now, THREE);
-    goal = (struct positions_goal){POSITIONS_ALL, POSITIONS_ALL, "orders", REGION_ID_NONE};
+    goal =
+        (struct positions_goal){POSITIONS_ALL, POSITIONS_ALL, "orders", .origin = REGION_ID_NONE};
     return 0;
 }
 

@@ -178,7 +178,10 @@ static void drawn_faults_are_such_as_a_file_could_have(void **state)
         "name: x\ncluster: {store: postgresql}\n"
         "phases: [{for: 6s, random: {count: 4, weights: {store.cut: 1, store.slow: 1, "
         "store.kill_primary: 1, store.hang: 1}}}]\n";
-    static const char *const texts[] = {two_phases, strong, stores};
+    static const char copies[] =
+        "name: x\ncluster: {copies: 3}\n"
+        "phases: [{for: 6s, random: {count: 4, weights: {zone.wipe: 1}}}]\n";
+    static const char *const texts[] = {two_phases, strong, stores, copies};
     bool seen[SCENARIO_VERB_COUNT] = {false};
     for (size_t t = 0; t < array_len(texts); t++) {
         struct scenario scenario;

@@ -168,6 +168,7 @@ static const char *const shortcuts[SCENARIO_VERB_COUNT] = {
     [VERB_API_THROTTLE] = "`api throttle`; `throttle()`",
     [VERB_READ_DELAY] = "`read delay`",
     [VERB_ZONE_STOP] = "`zone stop`",
+    [VERB_ZONE_WIPE] = "`zone wipe`",
     [VERB_METADATA_STOP] = "`metadata stop`",
     [VERB_INDEX_DELAY] = "`index delay`",
     [VERB_STREAM_SPLIT] = "`stream split`",

@@ -31,6 +31,21 @@ static struct scenario_cluster cluster_of(const char *yaml)
     return cluster;
 }
 
+static void zones_have_files_only_with_copies(void **state)
+{
+    (void)state;
+    assert_int_equal(cluster_of(HEAD PHASES).copies, 1);
+    assert_int_equal(
+        cluster_of(WITH("copies: 3", "do: disk.full, region: eu-west-1, zone: a")).copies, 3);
+    must_refuse_with(CLUSTER("copies: 2") PHASES, "expected 1 or 3");
+    must_refuse_with(CLUSTER(ALL ", copies: 3") PHASES, "copies are for LevelDB");
+    must_refuse_with(WITH("copies: 1", "do: disk.full, region: eu-west-1, zone: a"), "{copies: 3}");
+    must_refuse_with(DRAWING("copies: 1", "zone.wipe: 1"), "{copies: 3}");
+    must_refuse_with(WITH("copies: 3, mode: strong, witness: eu-west-1",
+                          "do: disk.full, region: eu-west-1, zone: a"),
+                     "a witness has no zones");
+}
+
 static void keys_and_defaults(void **state)
 {
     (void)state;
@@ -103,6 +118,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(keys_and_defaults),
+        cmocka_unit_test(zones_have_files_only_with_copies),
         cmocka_unit_test(verbs_fit_the_engine),
         cmocka_unit_test(a_phase_does_not_wait_for_a_region_without_a_store),
         cmocka_unit_test(faults_are_drawn_for_regions_on_postgresql),

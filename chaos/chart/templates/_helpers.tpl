@@ -88,7 +88,7 @@ password with a / and a ?; and a parameter whose name is a secret's, or is perce
 {{- end -}}
 {{- $allowed := list
     "allow_host" "auth" "baseline" "capacity" "clock" "durability" "homes" "items" "journal" "limits" "links" "log_level"
-    "mrsc" "parameters" "peer_tls" "restart_crashed" "s3" "seed" "tables" "tls" "transitions" "functions" -}}
+    "mrsc" "parameters" "peer_tls" "restart_crashed" "s3" "seed" "tables" "tls" "transitions" "functions" "copies" -}}
 {{- range $key, $_ := $config -}}
 {{- if not (has $key $allowed) }}{{ fail (printf "config.%s is unknown: expected one of %s" $key (join ", " $allowed)) }}{{ end -}}
 {{- end -}}

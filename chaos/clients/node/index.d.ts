@@ -63,6 +63,7 @@ export interface StartOptions extends CommonOptions, TableOptions {
   s3?: Path;
   /** Such as `{ 'ttl-delay-ms': 5000 }`. */
   limits?: Readonly<Record<string, number>>;
+  copies?: 1 | 3;
   durability?: 'fsync' | 'os';
   clock?: 'hybrid' | 'wall';
   /** `declared`: requests beyond a table's throughput are throttled, as on AWS. `ranges`: key ranges are limited. */

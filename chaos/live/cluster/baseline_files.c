@@ -23,6 +23,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
+#include "region/copies/member_names.h"
 
 #define DRAFT "tidemark.baseline.new"
 #define GROUPS "GROUPS" /* of a store in PostgreSQL; a reset does not take its number back */
@@ -112,6 +113,21 @@ static bool holds_data(const char *name)
     return matches(name, of_cluster) || (is_region(name, len) && matches(name + len, of_region));
 }
 
+/* For an entry of a store: the subdirectories of --copies 3, which are stores themselves. */
+static bool is_member(const char *name)
+{
+    for (uint32_t i = 0; i < COPIES_MEMBERS; i++)
+        if (strcmp(name, copies_member_name(i)) == 0)
+            return true;
+    return false;
+}
+
+/* -1: it is none. */
+static int open_member(int store, const char *name)
+{
+    return is_member(name) ? open_directory(store, name) : -1;
+}
+
 static bool is_shared(const struct file_pass *pass, const char *name)
 {
     static const char *const tables[] = {"[0-9]*.ldb", "[0-9]*.sst", NULL};
@@ -157,22 +173,31 @@ static bool remove_tree(struct file_pass *pass, int parent, int unused, const ch
            unlinkat(parent, name, AT_REMOVEDIR) == 0;
 }
 
+static file_visit remove_store_file;
+
+/* The directory stays: it may be a mount point or a link to another disk. */
+static bool empty_store(struct file_pass *pass, int parent, const char *name)
+{
+    int store cleanup(file_close) = open_directory(parent, name);
+    if (store < 0)
+        return errno == ENOTDIR ? remove_file(pass, parent, -1, name) : errno == ENOENT;
+    return each_entry(pass, store, -1, remove_store_file);
+}
+
 static bool remove_store_file(struct file_pass *pass, int store, int unused, const char *name)
 {
+    if (is_member(name))
+        return empty_store(pass, store, name);
     return strcmp(name, GROUPS) == 0 || remove_file(pass, store, unused, name);
 }
 
-/* A Region's directory is only emptied: it may be a mount point or a link to another disk. */
 static bool remove_data(struct file_pass *pass, int data, int unused, const char *name)
 {
     if (!holds_data(name))
         return true;
     if (!is_region(name, strlen(name)))
         return remove_tree(pass, data, unused, name);
-    int store cleanup(file_close) = open_directory(data, name);
-    if (store < 0)
-        return errno == ENOTDIR ? remove_file(pass, data, unused, name) : errno == ENOENT;
-    return each_entry(pass, store, -1, remove_store_file);
+    return empty_store(pass, data, name);
 }
 
 static void close_removed(struct buf *removed)
@@ -242,17 +267,27 @@ static bool mirror_file(struct file_pass *pass, int from, int to, const char *na
     return copy_file(pass, from, to, name, status.st_mode & 0777);
 }
 
-static bool mirror_data(struct file_pass *pass, int from, int to, const char *name)
+static file_visit mirror_store;
+
+static bool mirror_store_entry(struct file_pass *pass, int from, int to, const char *name)
 {
-    if (!holds_data(name))
-        return true;
+    return (is_member(name) ? mirror_store : mirror_file)(pass, from, to, name);
+}
+
+static bool mirror_store(struct file_pass *pass, int from, int to, const char *name)
+{
     int source cleanup(file_close) = open_directory(from, name);
     if (source < 0)
         return errno == ENOTDIR ? mirror_file(pass, from, to, name) : errno == ENOENT;
     if (mkdirat(to, name, 0700) != 0 && errno != EEXIST)
         return false;
     int target cleanup(file_close) = open_directory(to, name);
-    return target >= 0 && each_entry(pass, source, target, mirror_file);
+    return target >= 0 && each_entry(pass, source, target, mirror_store_entry);
+}
+
+static bool mirror_data(struct file_pass *pass, int from, int to, const char *name)
+{
+    return !holds_data(name) || mirror_store(pass, from, to, name);
 }
 
 /* ---- Syncing ---- */
@@ -268,9 +303,10 @@ static bool sync_tree(struct file_pass *pass, int parent, int unused, const char
 
 static bool sync_data_directory(struct file_pass *pass, int data, int unused, const char *name)
 {
-    (void)pass, (void)unused;
-    int directory cleanup(file_close) = holds_data(name) ? open_directory(data, name) : -1;
-    return directory < 0 || sync_file(directory);
+    int directory cleanup(file_close) =
+        holds_data(name) ? open_directory(data, name) : open_member(data, name);
+    return directory < 0 ||
+           (each_entry(pass, directory, unused, sync_data_directory) && sync_file(directory));
 }
 
 /* ---- The steps ---- */
@@ -380,7 +416,8 @@ static bool count_log(struct file_pass *pass, int store, int unused, const char 
     struct stat status;
     if (fnmatch(LOGS, name, 0) == 0 && fstatat(store, name, &status, 0) == 0)
         pass->log_bytes += (uint64_t)status.st_size;
-    return true;
+    int member cleanup(file_close) = open_member(store, name);
+    return member < 0 || each_entry(pass, member, -1, count_log);
 }
 
 uint64_t baseline_files_log_bytes(struct baseline_files *files, const char *region)

@@ -55,6 +55,8 @@ void region_keep_status(struct region_process *region, struct region_status *sta
     const json_t *zones = json_object_get(status->json, "zones");
     region_keep_stop_effects(region, zones,
                              (uint8_t)(region->stopped & json_get_whole(zones, "stopped")));
+    if (!zones_majority_runs(region->stopped)) /* a log replica may have come or gone */
+        outages_update(region);
 }
 
 /* ---- The file ---- */

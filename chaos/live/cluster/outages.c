@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "chaos/base/text/file.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/cluster/cluster.h"
 #include "conflict/base/alloc.h"
@@ -94,6 +95,14 @@ bool outages_stops_writes(double share, const struct op_set *operations)
     return writes && share >= 0.5;
 }
 
+static bool has_quorum(const struct region_process *region)
+{
+    const struct region_status *status = region->last_status;
+    return zones_majority_runs(region->stopped) ||
+           (status != NULL &&
+            json_get_flag(json_object_get(status->json, "copies"), "log_replica"));
+}
+
 /* An empty `table` asks for causes that concern all tables. */
 static bool has_cause(const struct region_process *region, const char *table)
 {
@@ -104,7 +113,7 @@ static bool has_cause(const struct region_process *region, const char *table)
             return true;
     }
     return *table == 0 && (region->state != REGION_RUNNING || region->service.leaving ||
-                           region->service.faults > 0 || !zones_majority_runs(region->stopped));
+                           region->service.faults > 0 || !has_quorum(region));
 }
 
 static void begin_if_caused(struct region_process *process, uint16_t region, const char *table)

@@ -7,6 +7,7 @@
 #include "chaos/base/os/handle.h"
 #include "chaos/live/cluster/region_call.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/array.h"
 #include "conflict/base/check.h"
 
 enum { PAUSE_MS_MIN = 2, PAUSE_MS_MAX = 100, BYTES_PER_PAUSE_MS = 4096 };
@@ -22,7 +23,8 @@ struct rounds {
     uint64_t began_ns, timeout_ms;
     uv_timer_t timer;
     struct positions noted, now;
-    size_t answer_bytes; /* of this round */
+    uint64_t groups[REGION_ID_MAX + 1]; /* committed when nothing else lacked; 0 before */
+    size_t answer_bytes;                /* of this round */
     struct region_calls calls;
 };
 
@@ -39,14 +41,34 @@ static void finish(struct rounds *rounds, const struct positions_result *result)
 
 static void begin_round(uv_timer_t *timer);
 
+/* The goal stands still, so that a slow zone can reach it while writes go on. */
+static void await_zones(struct rounds *rounds, struct positions_gap *gap)
+{
+    struct positions *now = &rounds->now;
+    uint32_t cap = 0;
+    for (uint16_t id = 1; id <= REGION_ID_MAX; id++) {
+        if (rounds->groups[id] == 0 || rounds->groups[id] > now->zones[id].committed)
+            rounds->groups[id] = now->zones[id].committed;
+        if (!(rounds->goal.holders >> id & 1) || now->zones[id].applied >= rounds->groups[id])
+            continue;
+        for (const struct positions_table *table = now->tables; table; table = table->hh.next)
+            if (table->copies[id] != NULL)
+                *arena_add(&now->arena, gap->lacks, gap->lack_count, cap) =
+                    (struct positions_lack){POSITIONS_ZONE, table->name, .region = id};
+    }
+    gap->closed = gap->lack_count == 0;
+}
+
 static void end_round(void *context)
 {
     struct rounds *rounds = context;
-    const struct positions_result result = {
+    struct positions_result result = {
         .noted = &rounds->noted,
         .now = &rounds->now,
         .gap = positions_compare(&rounds->noted, &rounds->now, &rounds->goal),
         .waited_ms = (uv_hrtime() - rounds->began_ns) / 1000000};
+    if (result.gap.closed && rounds->goal.zones)
+        await_zones(rounds, &result.gap);
     if (result.gap.closed || result.waited_ms >= rounds->timeout_ms ||
         (rounds->exchange != NULL && exchange_abandoned(rounds->exchange))) {
         finish(rounds, &result);

@@ -25,6 +25,8 @@ void region_store_arguments(const struct region_process *region, struct text_lis
         text_list_add(argv, "--store=%s", url);
     if (url != NULL && name != NULL)
         text_list_add(argv, "--store-name=%s", name);
+    if (region->cluster->config->copies && !region->witness)
+        text_list_add(argv, "--copies=3");
 }
 
 static bool has_file(const struct region_process *region, const char *name)

@@ -64,6 +64,7 @@ struct config {
                       NULL */
     char *tls;     /* for clients: CONFIG_TLS_AUTO or a directory (cluster_tls.h); NULL: none */
     bool peer_tls; /* mutual TLS between the regions */
+    bool copies;   /* three in each Region, and an archive */
     enum durability durability;
     enum clock_mode clock;
     const char *capacity;       /* "off", "declared" or "ranges"; NULL: off */

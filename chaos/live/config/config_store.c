@@ -88,6 +88,9 @@ bool config_check_store(const struct config *config, struct buf *error)
     bool used = false;
     for (size_t i = 0; i < array_len(config->store.urls); i++)
         used |= config->store.urls[i] != NULL;
+    if (used && config->copies)
+        return text_fail(
+            error, "--copies 3 can't be used with --store: give the PostgreSQL server standbys");
     if (used && config->discard_damaged_store)
         return text_fail(error, "--discard-damaged-store can't be used with --store: it sets "
                                 "LevelDB's files aside; `tidemark region wipe` deletes a Region's "

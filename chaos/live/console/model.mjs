@@ -83,6 +83,11 @@ function regionOf(status, region, before) {
   view.zones = ["a", "b", "c"].map((zone) => `${zone} ${stopped.includes(zone) ? "stopped" : heard ? "up" : "?"}`);
   if (view.condition === "running" && stopped.length > 0) view.condition = "running, zone stopped";
   if (view.condition === "running" && region.metadata_stopped) view.condition = "running, no metadata";
+  const ailing = (region.copies?.members ?? []).filter((copy) => !["whole", "behind", "stopped"].includes(copy.state));
+  if (region.copies) view.zones.push("3 copies", ...ailing.map((copy) => `${copy.name} ${copy.state}`));
+  if (region.copies?.log_replica) view.zones.push("log replica");
+  if (region.copies?.scrub?.majority === false) view.zones.push("last scrub found no majority");
+  if (view.condition === "running" && ailing.length > 0) view.condition = `running, copy ${ailing[0].state}`;
   view.lateReads = region.read_delay_ms
     ? `${region.read_delay_percent}% of eventually consistent reads are ${formatMs(region.read_delay_ms)} late.` : "";
   if (view.condition === "running" && view.lateReads) view.condition = "running, late reads";

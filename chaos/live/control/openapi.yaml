@@ -509,6 +509,29 @@ routes:
     errors:
       409: The Region is not running, or is a witness.
 
+  POST /v1/regions/{region}/zone-wipe:
+    body:
+      type: object
+      required: [zone]
+      properties:
+        zone: {type: string, enum: [a, b, c], description: The zone.}
+    answer: {$ref: "#/components/schemas/Region"}
+    errors:
+      409: The Region is not running, or has one copy. Or no other running zone is whole.
+
+  POST /v1/regions/{region}/scrub:
+    answer:
+      type: object
+      required: [region, equal, scrub]
+      properties:
+        region: {type: string, description: The Region's name.}
+        equal:
+          type: [boolean, "null"]
+          description: Whether all four members are equal. Null if none was wrong, but one was not compared.
+        scrub: {$ref: "#/components/schemas/Scrub"}
+    errors:
+      409: The Region is not running, or has one copy.
+
   POST /v1/regions/{region}/metadata-stop:
     answer: {$ref: "#/components/schemas/Region"}
     errors:
@@ -1186,6 +1209,61 @@ components:
         restart_in_ms: {type: integer, description: "The time until its next start, while one is due."}
         restarts: {type: integer, description: "The number of starts that nobody commanded, once there was one."}
         store: {$ref: "#/components/schemas/Store"}
+        copies: {$ref: "#/components/schemas/Copies"}
+
+    CopyName: {type: string, enum: [zone-a, zone-b, zone-c, archive], description: A member of a store with copies.}
+
+    Copies:
+      description: With `--copies 3`, in the status while the Region answers, and in the answer of `zone-wipe`.
+      type: object
+      required: [committed, front, log_replica, members]
+      properties:
+        committed: {type: integer, description: The number of the last group of writes that reached two logs.}
+        front: {type: string, description: The member that serves consistent reads.}
+        log_replica: {type: boolean, description: Whether the archive counts as one of the two logs.}
+        members:
+          type: array
+          description: The three zones and the archive.
+          items:
+            type: object
+            required: [name, state, logged, applied, log_bytes, rebuilds]
+            properties:
+              name: {$ref: "#/components/schemas/CopyName"}
+              state:
+                type: string
+                enum: [whole, behind, stopped, full, failed, rebuilding]
+                description: A zone is `behind` until it has applied each acknowledged write. The disk of a member
+                  is `full`, or has `failed` with an I/O error.
+              logged: {type: integer, description: The last group in its log.}
+              applied: {type: integer, description: The last group in its rows.}
+              log_bytes: {type: integer, description: The size of its log.}
+              rebuilds: {type: integer, description: How often this process has rebuilt it.}
+        scrub: {$ref: "#/components/schemas/Scrub"}
+
+    Scrub:
+      description: The last comparison of the members that this process has ended.
+      type: object
+      required: [number, majority, rows, agreed, differed, damaged, unknown]
+      properties:
+        number: {type: integer, description: It counts the scrubs of this process.}
+        majority: {type: boolean, description: Whether each page had one. Otherwise no member is outvoted.}
+        rows: {type: integer, description: The rows of the store that were compared.}
+        agreed:
+          type: array
+          items: {$ref: "#/components/schemas/CopyName"}
+          description: The members that were always in the majority.
+        differed:
+          type: array
+          items: {$ref: "#/components/schemas/CopyName"}
+          description: Those that were in a minority.
+        damaged:
+          type: array
+          items: {$ref: "#/components/schemas/CopyName"}
+          description: Those with a failed checksum.
+        unknown:
+          type: array
+          items: {$ref: "#/components/schemas/CopyName"}
+          description: The others.
 
     Store:
       description: Present if the Region's rows are in PostgreSQL. Only the status has `server` and the members after
@@ -1736,9 +1814,10 @@ components:
         region: {type: string, description: The replica's Region.}
         lacks:
           type: string
-          enum: [writes, entries, table, filling]
+          enum: [writes, entries, table, filling, zone]
           description: The replica lacks `writes` of an eventual table, `entries` of a strong table's log, or the
-            `table` itself. Or it is still `filling` with a copy of the table.
+            `table` itself. Or it is still `filling` with a copy of the table. Or the store of a running `zone` is
+            behind.
         origin: {type: string, description: The Region that made the writes.}
         count: {type: integer, description: The number of writes or entries.}
 

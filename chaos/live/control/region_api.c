@@ -14,6 +14,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
+#include "region/copies/member_names.h"
 
 enum { SPLIT_MS_MAX = 60000 }; /* a split waits for the disk */
 
@@ -154,11 +155,15 @@ static void ask_zones(struct control_request *request)
     region_ask(request, (struct region_ask){"/tidemark/zones", body, .done = on_zones});
 }
 
+static bool check_zone(struct control_request *request)
+{
+    return zone_find(json_string_value(only_member(request, "zone"))) != 0 ||
+           control_refuse(request, 400, "expected {\"zone\": Z} with a, b or c");
+}
+
 void region_api_zone(struct control_request *request)
 {
-    if (zone_find(json_string_value(only_member(request, "zone"))) == 0)
-        control_refuse(request, 400, "expected {\"zone\": Z} with a, b or c");
-    else
+    if (check_zone(request))
         ask_zones(request);
 }
 
@@ -168,6 +173,43 @@ void region_api_metadata(struct control_request *request)
         control_refuse(request, 400, "expected no members: the zones share their metadata");
     else
         ask_zones(request);
+}
+
+/* ---- Copies ---- */
+
+static json_t *on_wiped(struct control_request *request, const json_t *response)
+{
+    json_t *json = cluster_api_region(request->region);
+    json_object_set_new(json, "copies", json_deep_copy(response));
+    control_note(request, "setting", request->region, "In %s, the copy in zone %s is wiped.",
+                 request->region->name, json_get_text(request->body, "zone"));
+    return json;
+}
+
+void region_api_wipe_zone(struct control_request *request)
+{
+    if (check_zone(request))
+        region_ask(request, (struct region_ask){"/tidemark/zone-wipe", request->body, on_wiped,
+                                                .once = true});
+}
+
+static json_t *on_scrubbed(struct control_request *request, const json_t *response)
+{
+    size_t agreed = json_array_size(json_object_get(response, "agreed"));
+    size_t unknown = json_array_size(json_object_get(response, "unknown"));
+    bool wrong = !json_get_flag(response, "majority") || agreed + unknown < COPIES_MEMBERS;
+    return json_pack("{s:s, s:o, s:o}", "region", request->region->name, "equal",
+                     wrong || unknown == 0 ? json_boolean(!wrong) : json_null(), "scrub",
+                     json_deep_copy(response));
+}
+
+void region_api_scrub(struct control_request *request)
+{
+    if (json_object_size(request->body) > 0)
+        control_refuse(request, 400, "expected no members: a scrub compares all copies");
+    else
+        region_ask(request, (struct region_ask){"/tidemark/scrub", .done = on_scrubbed,
+                                                .timeout_ms = REGION_SCRUB_MS_MAX});
 }
 
 /* ---- Errors of the API ---- */

@@ -7,7 +7,7 @@
 
 #include "chaos/live/control/control.h"
 
-enum { REGION_SWEEP_MS_MAX = 600000 };
+enum { REGION_SWEEP_MS_MAX = 600000, REGION_SCRUB_MS_MAX = 3600000 };
 
 struct region_ask {
     const char *path;   /* of the Region */

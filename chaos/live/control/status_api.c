@@ -54,6 +54,7 @@ static json_t *describe_region(const struct region_process *region,
             json_array_append_new(denied, json_string(table->name));
     if (json_array_size(denied) > 0)
         json_object_set(json, "denied_tables", denied);
+    (void)json_object_set(json, "copies", json_object_get(status->json, "copies"));
     (void)json_object_update(json_object_get(json, "store"),
                              json_object_get(status->json, "store"));
     if (console) {

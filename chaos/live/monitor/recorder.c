@@ -209,7 +209,8 @@ static void describe(const struct cluster *cluster, struct scenario *ret)
         .seed = config->seed,
         .cluster = {.durability =
                         config->durability == DURABILITY_FSYNC ? SCENARIO_FSYNC : SCENARIO_OS,
-                    .clock = config->clock == CLOCK_HYBRID ? SCENARIO_HYBRID : SCENARIO_WALL},
+                    .clock = config->clock == CLOCK_HYBRID ? SCENARIO_HYBRID : SCENARIO_WALL,
+                    .copies = config->copies ? SCENARIO_COPIES : 1},
         .service = {.regions = config->service.settings.regions,
                     .policy = config->service.settings.policy},
         .workload = usual.workload,

@@ -117,6 +117,8 @@ static void write_notes(json_t *region, struct buf *notes)
         buf_printf(next_entry(notes), "starts again in %lld s",
                    (json_integer_value(left_ms) + 999) / 1000);
     write_zones(region, notes);
+    if (json_object_get(region, "copies") != NULL)
+        render_copies_note(json_object_get(region, "copies"), next_entry(notes));
     for (enum setting i = 0; i < SETTING_COUNT; i++) {
         const struct setting_info *setting = setting_info(i);
         json_int_t ms = json_get_integer(region, setting->field);

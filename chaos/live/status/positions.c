@@ -4,6 +4,7 @@
 
 #include "chaos/live/status/positions.h"
 
+#include "chaos/base/text/json_get.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -112,6 +113,15 @@ static bool read_group(struct positions *sample, uint16_t region, const struct s
     return true;
 }
 
+static struct positions_zones read_zones(const json_t *copies)
+{
+    uint64_t committed = json_get_whole(copies, "committed"), applied = committed;
+    json_each(member, json_object_get(copies, "members"))
+        if (json_has_text(member, "state", "behind") && json_get_whole(member, "applied") < applied)
+            applied = json_get_whole(member, "applied");
+    return (struct positions_zones){committed, applied};
+}
+
 void positions_hear(struct positions *sample, uint16_t region, const struct region_status *status)
 {
     check(region_id_valid(region));
@@ -123,6 +133,7 @@ void positions_hear(struct positions *sample, uint16_t region, const struct regi
         good = good && read_group(sample, region, group);
     if (good)
         sample->forgotten[region] = json_incref(json_object_get(status->json, "forgotten"));
+    sample->zones[region] = read_zones(json_object_get(status->json, "copies"));
     sample->heard |= (uint64_t)good << region;
     for (struct positions_table *table = sample->tables; table && !good; table = table->hh.next)
         table->copies[region] = NULL;

@@ -62,6 +62,11 @@ struct positions {
     struct positions_table *tables; /* uthash by id; hh.next walks all */
     struct positions_witnessed *witnessed[REGION_ID_MAX + 1];
     json_t *forgotten[REGION_ID_MAX + 1]; /* that member of each Region's status, or NULL */
+    /* With --copies 3, else zeros: numbers of groups of writes. */
+    struct positions_zones {
+        uint64_t committed;
+        uint64_t applied; /* by every zone that may serve reads */
+    } zones[REGION_ID_MAX + 1];
 };
 
 void positions_init(struct positions *sample, uint64_t regions);
@@ -87,12 +92,14 @@ struct positions_goal {
     uint64_t sources, holders;
     const char *table; /* a name; NULL: all tables */
     uint16_t origin;   /* only writes made there, and no strong table; REGION_ID_NONE: all */
+    bool zones;        /* positions_wait also waits for the stores of the holders' running zones */
 };
 
 enum positions_lack_kind {
     POSITIONS_WRITES,  /* `count` writes made in `origin` */
     POSITIONS_ENTRIES, /* `count` entries of a strong table's logs are not applied */
     POSITIONS_TABLE,   /* the Region does not have the table */
+    POSITIONS_ZONE,    /* the store of a running zone is behind */
     POSITIONS_FILLING  /* see positions_copy.filling */
 };
 
@@ -115,7 +122,7 @@ struct positions_gap {
  * table that was deleted in between lacks nothing. The result lives as long as `now`. */
 struct positions_gap positions_compare(const struct positions *noted, struct positions *now,
                                        const struct positions_goal *goal);
-/* [{table, region, lacks: "writes"|"entries"|"table"|"filling", origin?, count?}] */
+/* [{table, region, lacks: "writes"|"entries"|"table"|"zone"|"filling", origin?, count?}] */
 json_t *positions_lacks_json(const struct positions_gap *gap);
 
 /* ---- writes_at_risk.c: what the loss of one Region would cost now ---- */

@@ -176,6 +176,7 @@ json_t *positions_lacks_json(const struct positions_gap *gap)
     static const char *const kinds[] = {[POSITIONS_WRITES] = "writes",
                                         [POSITIONS_ENTRIES] = "entries",
                                         [POSITIONS_TABLE] = "table",
+                                        [POSITIONS_ZONE] = "zone",
                                         [POSITIONS_FILLING] = "filling"};
     json_t *all = json_array();
     for (uint32_t i = 0; i < gap->lack_count; i++) {

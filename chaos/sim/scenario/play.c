@@ -251,6 +251,8 @@ bool play_accepts(const struct scenario *scenario, struct buf *error)
                "simulated Regions get no home rules; use `tidemark chaos run`");
     if (scenario->cluster.functions.count > 0)
         refuse(error, "functions", "a simulated cluster has no triggers; use `tidemark chaos run`");
+    if (scenario_has_copies(&scenario->cluster))
+        refuse(error, "copies", "a simulated Region has one store; use `tidemark chaos run`");
     if (scenario->cluster.spares != 0)
         refuse(error, "spares", "a simulated Region is one process; use `tidemark chaos run`");
     for (uint32_t i = 0; i < scenario->phase_count; i++) {

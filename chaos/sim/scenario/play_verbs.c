@@ -272,6 +272,7 @@ static const struct {
     [VERB_CLOCK_RESET] = {.perform = end_others},
     [VERB_DISK_IO_ERROR] = {.refusal = NO_FILES},
     [VERB_DISK_BITFLIP] = {.refusal = NO_FILES},
+    [VERB_ZONE_WIPE] = {.refusal = NO_FILES},
     [VERB_DISK_TRUNCATE] = {.refusal = NO_FILES},
     [VERB_DISK_TORN_WRITE] = {.refusal = NO_FILES},
     [VERB_DISK_WIPE] = {.perform = kill_nodes},

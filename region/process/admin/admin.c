@@ -262,6 +262,7 @@ bool admin_handle(struct admin *admin, struct exchange *exchange)
              !admin_handle_ranges(admin, exchange, path) &&
              !admin_handle_faults(admin, exchange, path) &&
              !admin_handle_replication(admin, exchange, path) &&
+             !admin_handle_copies(admin, exchange, path) &&
              !admin_handle_expiry(admin, exchange, path))
         admin_respond_error(
             exchange, 404,
@@ -274,6 +275,6 @@ bool admin_handle(struct admin *admin, struct exchange *exchange)
             "PUT /tidemark/ttl-sweep, PUT /tidemark/ttl-hold, PUT /tidemark/ttl-release, "
             "PUT /tidemark/replication-hold, PUT /tidemark/replication-wait, PUT "
             "/tidemark/read-delay, PUT /tidemark/stale-window, PUT /tidemark/zones, PUT "
-            "/tidemark/flush");
+            "/tidemark/flush, PUT /tidemark/zone-wipe, PUT /tidemark/scrub");
     return true;
 }

@@ -73,6 +73,17 @@ struct admin_waits { /* requests that wait for writes to arrive */
     uint32_t count;
 };
 
+struct admin_copies {
+    struct store *store; /* within the admin's `store`; NULL with one copy */
+    uint32_t stopped;    /* as the engine knows it */
+    bool log_replica;    /* as the core knows it */
+    struct admin_scrub {
+        struct exchange *exchange;
+        uint64_t number;
+    } scrubs[ADMIN_ORDERS_MAX];
+    uint32_t count;
+};
+
 struct admin {
     const struct config *config;
     const struct loop *loop;
@@ -93,6 +104,7 @@ struct admin {
     struct admin_splits splits;
     struct admin_pages pages;
     struct admin_waits waits;
+    struct admin_copies copies;
     bool ready;
 };
 
@@ -134,6 +146,12 @@ void admin_put_zones(struct admin *admin, struct exchange *exchange);
 void admin_write_zones(const struct admin *admin, struct buf *to);
 void admin_zones_before_round(struct admin *admin);
 void admin_zones_abort(struct admin *admin);
+
+/* admin_copies.c. The second and third need copies. before_round returns when it is due again. */
+bool admin_handle_copies(struct admin *admin, struct exchange *exchange, struct bytes path);
+void admin_write_copies(const struct admin *admin, struct buf *to);
+uint64_t admin_copies_before_round(struct admin *admin, bool draining);
+void admin_copies_abort(struct admin *admin);
 
 /* admin_replication.c */
 bool admin_handle_replication(struct admin *admin, struct exchange *exchange, struct bytes path);

@@ -219,6 +219,10 @@ void admin_write_status(const struct admin *admin, uint64_t removed_from, struct
     }
     buf_append_text(to, ",\"zones\":");
     admin_write_zones(admin, to);
+    if (admin->copies.store) {
+        buf_append_text(to, ",\"copies\":");
+        admin_write_copies(admin, to);
+    }
     write_removed(core, removed_from, to);
     forgotten_watch_write_status(core, config->core.region, to);
     struct region_counters counters = region_counters(core);

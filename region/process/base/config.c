@@ -248,10 +248,11 @@ static bool apply_flags(struct config *config, const struct flags *flags, char *
 static void parse_flags(int argc, char **argv, bool witness, struct flags *ret)
 {
     enum { PARTITIONS = CONFIG_OPTIONS }; /* the first limit, the only one with a flag of its own */
-    struct argp_option listed[CONFIG_OPTIONS + 7] = {0};
+    struct argp_option listed[CONFIG_OPTIONS + 8] = {0};
     for (unsigned i = 0; i < CONFIG_OPTIONS; i++) {
         struct config_name name = config_name_at(i);
-        int hidden = witness && strncmp(name.name, "store", 5) == 0 ? OPTION_HIDDEN : 0;
+        bool of_engine = strncmp(name.name, "store", 5) == 0 || strcmp(name.name, "copies") == 0;
+        int hidden = witness && of_engine ? OPTION_HIDDEN : 0;
         listed[i] = (struct argp_option){name.name, KEY_FIRST + (int)i, name.argument,
                                          hidden,    name.help,          0};
     }
@@ -274,6 +275,9 @@ static void parse_flags(int argc, char **argv, bool witness, struct flags *ret)
     /* Release 0.2.0 took this one, which would also fit --allow-host. */
     listed[CONFIG_OPTIONS + 5] =
         (struct argp_option){"a", KEY_FIRST + CONFIG_AUTH, "X", OPTION_HIDDEN, NULL, 0};
+    /* Likewise for --config and --copies. */
+    listed[CONFIG_OPTIONS + 6] =
+        (struct argp_option){"co", KEY_CONFIG, "X", OPTION_HIDDEN, NULL, 0};
     const struct argp argp = {
         listed,
         take_flag,
@@ -307,6 +311,10 @@ static const char *find_store_contradiction(const struct config *config)
         return "--store-name and --store-action need --store";
     if (config->store && config->core.witness_only)
         return "a witness keeps its logs in LevelDB: leave out --store";
+    if (config->copies && config->store)
+        return "--copies 3 is for LevelDB: with --store, give the server standbys";
+    if (config->copies && config->core.witness_only)
+        return "a witness keeps one copy of its logs: leave out --copies";
     if (config->store && config->discard_damaged_store)
         return "--discard-damaged-store is for LevelDB: with --store, repair the server or restore "
                "its backup";

@@ -48,7 +48,8 @@ struct config {
     char *peer_tls; /* the directory for mutual TLS, which implies separate_ports; NULL: none */
     struct config_peer peers[VV_MAX];
     uint32_t peer_count;
-    bool sync; /* durability: fsync, else os */
+    bool sync;   /* durability: fsync, else os */
+    bool copies; /* three copies and an archive (store_copies.h) */
     bool strict_credentials;
     bool discard_damaged_store; /* set it aside and start empty (store_open.h) */
     int64_t clock_offset_ms, clock_rate_ppm;
@@ -59,7 +60,8 @@ struct config {
     uint64_t cache_bytes, write_buffer_bytes; /* store_leveldb.h */
     uint64_t metrics_bytes_max;               /* of CloudWatch's series; 0: nothing is measured */
     uint64_t group_bytes_max;                 /* written in one go; a larger batch goes alone */
-    uint64_t connect_ms_max, backoff_ms_min, backoff_ms_max; /* net/grpc.h */
+    uint64_t connect_ms_max, backoff_ms_min, backoff_ms_max;               /* net/grpc.h */
+    uint64_t log_replica_ms, scrub_ms, copy_lag_ms_max, archive_bytes_max; /* copies.h */
     uint64_t drain_ms; /* how long requests may take to finish after SIGTERM */
 };
 

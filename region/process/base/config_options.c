@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The table of names: what each means, its default and its bounds, and the function that reads its
- * value. */
+ * value. The file passes 500 lines because it grows with each name. */
 
 #include <errno.h>
 #include <inttypes.h>
@@ -93,6 +93,10 @@ static const struct limit limits[] = {
     LIMIT("connect-ms-max", connect_ms_max, 10, HOUR_MS, 2000),
     LIMIT("backoff-ms-min", backoff_ms_min, 1, HOUR_MS, 20),
     LIMIT("backoff-ms-max", backoff_ms_max, 1, HOUR_MS, 200),
+    LIMIT("log-replica-ms", log_replica_ms, 0, HOUR_MS, 5000),
+    LIMIT("scrub-ms", scrub_ms, 0, 24 * HOUR_MS, 600000),
+    LIMIT("copy-lag-ms-max", copy_lag_ms_max, 0, HOUR_MS, 1000),
+    LIMIT("archive-bytes-max", archive_bytes_max, 64 * KIB, 1024 * GIB, 256 * MIB),
     LIMIT("drain-ms", drain_ms, 0, HOUR_MS, 5000),
 
 #define STRONG_LIMIT(name, member, low, high, standard)                                            \
@@ -239,6 +243,11 @@ static bool set_word(bool *to, const char *text, const char *yes, const char *no
 static bool set_durability(struct config *config, const char *text, struct buf *expected)
 {
     return set_word(&config->sync, text, "fsync", "os", expected);
+}
+
+static bool set_copies(struct config *config, const char *text, struct buf *expected)
+{
+    return set_word(&config->copies, text, "3", "1", expected);
 }
 
 static bool set_clock(struct config *config, const char *text, struct buf *expected)
@@ -455,6 +464,7 @@ static const struct {
      "For `tidemark`: do not serve, but erase or set-aside the rows of --store, keep a copy of "
      "them (keep-live: beside their owner), or restore that copy",
      set_store_action},
+    {"copies", "1|3", "3: keep a store in each zone, and an archive (default: 1)", set_copies},
 };
 
 _Static_assert(array_len(options) == CONFIG_OPTIONS, "config_internal.h counts the options");

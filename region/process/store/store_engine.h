@@ -2,8 +2,8 @@
 #ifndef PROCESS_STORE_STORE_ENGINE_H
 #define PROCESS_STORE_STORE_ENGINE_H
 
-/* Opens the engine that the configuration names: LevelDB, or with --store PostgreSQL. A data
- * directory that was used with the other engine is refused. Otherwise the Region would start
+/* Opens the engine that the configuration names: LevelDB, three copies in it, or PostgreSQL. A data
+ * directory that was used with another engine is refused. Otherwise the Region would start
  * without its rows, and nobody would be told. */
 
 #include "region/process/base/config.h"

@@ -26,6 +26,7 @@
 #include <leveldb/c.h>
 
 #include "conflict/base/alloc.h"
+#include "conflict/base/array.h"
 #include "conflict/base/check.h"
 #include "region/process/base/directories.h"
 
@@ -48,7 +49,7 @@ struct store_leveldb {
     leveldb_options_t *options;
     leveldb_cache_t *cache;
     leveldb_filterpolicy_t *filter;
-    leveldb_readoptions_t *read_options;
+    leveldb_readoptions_t *read_options, *own_read_options;
     leveldb_writeoptions_t *write_options;
     leveldb_writebatch_t *batch; /* the writer's, reused */
     atomic_bool full;            /* the writer's: see the head of the file */
@@ -57,11 +58,7 @@ struct store_leveldb {
     pthread_rwlock_t lock; /* held for reading while db is read, for writing while it is swapped */
     leveldb_t *db;
 
-    /* The reader's: what the last read returned. */
-    char *value;
-    struct buf scratch;
-    struct store_row *rows;
-    uint32_t rows_cap;
+    struct store_leveldb_reader reader;
 };
 
 static struct store_leveldb *self_of(struct store *store)
@@ -100,18 +97,25 @@ static void free_text(char **text)
 
 /* ---- Reading ---- */
 
-static enum store_outcome read_one(struct store_leveldb *self, struct bytes key,
-                                   struct store_rows *ret)
+static const leveldb_readoptions_t *options_of(const struct store_leveldb *self,
+                                               const struct store_leveldb_reader *reader)
+{
+    return reader == &self->reader ? self->own_read_options : self->read_options;
+}
+
+static enum store_outcome read_one(struct store_leveldb *self, struct store_leveldb_reader *reader,
+                                   struct bytes key, struct store_rows *ret)
 {
     char *error = NULL;
     size_t len = 0;
-    self->value =
-        leveldb_get(self->db, self->read_options, (const char *)key.at, key.len, &len, &error);
+    reader->value = leveldb_get(self->db, options_of(self, reader), (const char *)key.at, key.len,
+                                &len, &error);
     if (error)
         return outcome_take(self, error);
-    buf_append_bytes(&self->scratch, key);
-    self->rows[0] = (struct store_row){buf_view(&self->scratch), bytes_make(self->value, len)};
-    *ret = (struct store_rows){self->rows, self->value ? 1 : 0, false};
+    buf_append_bytes(&reader->scratch, key);
+    reader->rows[0] =
+        (struct store_row){buf_view(&reader->scratch), bytes_make(reader->value, len)};
+    *ret = (struct store_rows){reader->rows, reader->value ? 1 : 0, false};
     return STORE_OK;
 }
 
@@ -144,29 +148,28 @@ static void range_seek(leveldb_iterator_t *cursor, const struct store_read *read
 
 /* Copies the row behind the others; the addresses are set when all are there and scratch stands
  * still. */
-static void range_keep(struct store_leveldb *self, uint32_t index, const struct store_row *row)
+static void range_keep(struct store_leveldb_reader *reader, uint32_t index,
+                       const struct store_row *row)
 {
-    if (index == self->rows_cap) {
-        self->rows_cap *= 2;
-        self->rows = xrealloc(self->rows, self->rows_cap * sizeof(*self->rows));
-    }
-    buf_append_bytes(&self->scratch, row->key);
-    buf_append_bytes(&self->scratch, row->value);
-    self->rows[index] = (struct store_row){{NULL, row->key.len}, {NULL, row->value.len}};
+    reader->rows = array_grow(reader->rows, index, &reader->rows_cap, sizeof(*reader->rows));
+    buf_append_bytes(&reader->scratch, row->key);
+    buf_append_bytes(&reader->scratch, row->value);
+    reader->rows[index] = (struct store_row){{NULL, row->key.len}, {NULL, row->value.len}};
 }
 
-static enum store_outcome read_range(struct store_leveldb *self, const struct store_read *read,
-                                     struct store_rows *ret)
+static enum store_outcome read_range(struct store_leveldb *self,
+                                     struct store_leveldb_reader *reader,
+                                     const struct store_read *read, struct store_rows *ret)
 {
     check(read->rows_max > 0);
     check(read->bytes_max > 0);
-    leveldb_iterator_t *cursor = leveldb_create_iterator(self->db, self->read_options);
+    leveldb_iterator_t *cursor = leveldb_create_iterator(self->db, options_of(self, reader));
     range_seek(cursor, read);
     uint32_t count = 0;
     struct store_row row;
     bool found = range_row(cursor, read, &row);
-    while (found && count < read->rows_max && self->scratch.len < read->bytes_max) {
-        range_keep(self, count++, &row);
+    while (found && count < read->rows_max && reader->scratch.len < read->bytes_max) {
+        range_keep(reader, count++, &row);
         if (read->exact && count == read->rows_max)
             break;
         if (read->reverse)
@@ -181,36 +184,50 @@ static enum store_outcome read_range(struct store_leveldb *self, const struct st
     if (error)
         return outcome_take(self, error);
 
-    const uint8_t *at = self->scratch.at;
+    const uint8_t *at = reader->scratch.at;
     for (uint32_t i = 0; i < count; i++) {
-        self->rows[i].key.at = at;
-        at += self->rows[i].key.len;
-        self->rows[i].value.at = at;
-        at += self->rows[i].value.len;
+        reader->rows[i].key.at = at;
+        at += reader->rows[i].key.len;
+        reader->rows[i].value.at = at;
+        at += reader->rows[i].value.len;
     }
-    *ret = (struct store_rows){self->rows, count, found};
+    *ret = (struct store_rows){reader->rows, count, found};
     return STORE_OK;
 }
 
-static void forget_last_read(struct store_leveldb *self)
+static void forget_last_read(struct store_leveldb_reader *reader)
 {
-    leveldb_free(self->value);
-    self->value = NULL;
-    if (self->scratch.cap > SCRATCH_KEPT_MAX)
-        buf_deinit(&self->scratch);
-    buf_reset(&self->scratch);
+    leveldb_free(reader->value);
+    reader->value = NULL;
+    if (reader->scratch.cap > SCRATCH_KEPT_MAX)
+        buf_deinit(&reader->scratch);
+    buf_reset(&reader->scratch);
+}
+
+enum store_outcome store_leveldb_read(struct store *store, struct store_leveldb_reader *reader,
+                                      const struct store_read *read, struct store_rows *ret)
+{
+    struct store_leveldb *self = self_of(store);
+    forget_last_read(reader);
+    reader->rows = array_grow(reader->rows, 0, &reader->rows_cap, sizeof(*reader->rows));
+    pthread_rwlock_rdlock(&self->lock);
+    enum store_outcome outcome = read->range ? read_range(self, reader, read, ret)
+                                             : read_one(self, reader, read->begin, ret);
+    pthread_rwlock_unlock(&self->lock);
+    return outcome;
 }
 
 static enum store_outcome leveldb_read(struct store *store, const struct store_read *read,
                                        struct store_rows *ret)
 {
-    struct store_leveldb *self = self_of(store);
-    forget_last_read(self);
-    pthread_rwlock_rdlock(&self->lock);
-    enum store_outcome outcome =
-        read->range ? read_range(self, read, ret) : read_one(self, read->begin, ret);
-    pthread_rwlock_unlock(&self->lock);
-    return outcome;
+    return store_leveldb_read(store, &self_of(store)->reader, read, ret);
+}
+
+void store_leveldb_reader_deinit(struct store_leveldb_reader *reader)
+{
+    leveldb_free(reader->value);
+    buf_deinit(&reader->scratch);
+    free(reader->rows);
 }
 
 /* ---- Writing ---- */
@@ -434,19 +451,18 @@ static void leveldb_flush(struct store *store)
 static void leveldb_release(struct store *store)
 {
     struct store_leveldb *self = self_of(store);
-    forget_last_read(self);
+    store_leveldb_reader_deinit(&self->reader);
     if (self->db)
         leveldb_close(self->db);
     leveldb_writebatch_destroy(self->batch);
     leveldb_writeoptions_destroy(self->write_options);
     leveldb_readoptions_destroy(self->read_options);
+    leveldb_readoptions_destroy(self->own_read_options);
     leveldb_options_destroy(self->options);
     leveldb_filterpolicy_destroy(self->filter);
     leveldb_cache_destroy(self->cache);
     pthread_rwlock_destroy(&self->lock);
-    buf_deinit(&self->scratch);
     buf_deinit(&self->refused);
-    free(self->rows);
     free(self->directory);
     free(self);
 }
@@ -465,10 +481,14 @@ static void set_options(struct store_leveldb *self, const struct store_leveldb_c
     leveldb_options_set_cache(self->options, self->cache);
     leveldb_options_set_write_buffer_size(self->options, config->write_buffer_bytes);
     leveldb_options_set_block_size(self->options, BLOCK_BYTES);
-    leveldb_options_set_max_open_files(self->options, OPEN_FILES_MAX);
+    leveldb_options_set_max_open_files(
+        self->options, OPEN_FILES_MAX / (config->shares > 0 ? (int)config->shares : 1));
     leveldb_options_set_compression(self->options, leveldb_snappy_compression);
     self->read_options = leveldb_readoptions_create();
     leveldb_readoptions_set_verify_checksums(self->read_options, 1);
+    self->own_read_options = leveldb_readoptions_create();
+    leveldb_readoptions_set_verify_checksums(self->own_read_options, 1);
+    leveldb_readoptions_set_fill_cache(self->own_read_options, config->shares == 0);
     self->write_options = leveldb_writeoptions_create();
     self->batch = leveldb_writebatch_create();
 }
@@ -497,8 +517,6 @@ struct store *store_leveldb_open(const struct store_leveldb_config *config, char
     self->directory = xstrdup(config->directory);
     self->write_buffer_bytes = config->write_buffer_bytes;
     self->trace = config->trace;
-    self->rows_cap = 64;
-    self->rows = xmalloc(self->rows_cap * sizeof(*self->rows));
     pthread_rwlock_init(&self->lock, NULL);
     set_options(self, config);
 

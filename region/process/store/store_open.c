@@ -43,9 +43,8 @@ static enum store_outcome read_all(struct store *store, uint8_t end)
     return outcome;
 }
 
-/* NULL with *ret_damaged when damage is the reason. */
-static struct store *try_open(const struct store_leveldb_config *config, enum store_damage damage,
-                              char *error, size_t error_len, bool *ret_damaged)
+struct store *store_try_open(const struct store_leveldb_config *config, bool reads_all, char *error,
+                             size_t error_len, bool *ret_damaged)
 {
     *ret_damaged = !store_tails_sound(config->directory, error, error_len);
     if (*ret_damaged)
@@ -53,8 +52,7 @@ static struct store *try_open(const struct store_leveldb_config *config, enum st
     struct store *store = store_leveldb_open(config, error, error_len, ret_damaged);
     if (!store)
         return NULL;
-    bool all = damage == STORE_DISCARD_DAMAGE;
-    enum store_outcome outcome = read_all(store, all ? KEYSPACE_END : KEYSPACE_START_END);
+    enum store_outcome outcome = read_all(store, reads_all ? KEYSPACE_END : KEYSPACE_START_END);
     if (outcome != STORE_CORRUPT)
         return store; /* another trouble is told to whoever reads there next */
     *ret_damaged = true;
@@ -64,8 +62,7 @@ static struct store *try_open(const struct store_leveldb_config *config, enum st
     return NULL;
 }
 
-/* Like LevelDB: whoever holds this lock has the store open. The descriptor, or -1. */
-static int take_lock(const char *directory)
+int store_take_lock(const char *directory)
 {
     char path[PATH_BYTES];
     snprintf(path, sizeof(path), "%s/LOCK", directory);
@@ -83,7 +80,7 @@ static bool set_aside(const char *directory, char ret_path[PATH_BYTES])
     size_t len = strlen(directory);
     while (len > 1 && directory[len - 1] == '/')
         len--;
-    int lock = take_lock(directory);
+    int lock = store_take_lock(directory);
     if (lock < 0)
         return false;
     unsigned number = 0;
@@ -97,18 +94,12 @@ static bool set_aside(const char *directory, char ret_path[PATH_BYTES])
     return done;
 }
 
-struct store *store_open(const struct store_leveldb_config *config, enum store_damage damage,
-                         const struct log *log, char *error, size_t error_len)
+bool store_discard(const char *directory, enum store_damage damage, const struct log *log,
+                   char *error, size_t error_len)
 {
-    bool damaged = false;
-    char reason[512] = "", aside[PATH_BYTES];
-    struct store *store = try_open(config, damage, reason, sizeof(reason), &damaged);
-    if (store)
-        return store;
-    if (!damaged) {
-        snprintf(error, error_len, "%s", reason);
-        return NULL;
-    }
+    char reason[512], aside[PATH_BYTES];
+    snprintf(reason, sizeof(reason), "%s", error);
+    error[0] = 0;
     if (damage == STORE_REFUSE_DAMAGE) {
         snprintf(error, error_len,
                  "the store is damaged: %s. To set it aside and start empty, give "
@@ -116,16 +107,26 @@ struct store *store_open(const struct store_leveldb_config *config, enum store_d
                  "global tables are then filled again by their other Regions, tables of this "
                  "Region alone are lost",
                  reason, log->region);
-        return NULL;
+        return false;
     }
-    if (!set_aside(config->directory, aside)) {
+    if (!set_aside(directory, aside)) {
         snprintf(error, error_len, "the store is damaged (%s) and cannot be set aside: %s", reason,
                  strerror(errno));
-        return NULL;
+        return false;
     }
     log_line(log, TRACE_WARN,
              "the store is damaged: %s. It has been set aside as %s; starting empty: global tables "
              "are filled again by their other Regions, tables of this Region alone are lost",
              reason, aside);
-    return try_open(config, damage, error, error_len, &damaged);
+    return true;
+}
+
+struct store *store_open(const struct store_leveldb_config *config, enum store_damage damage,
+                         const struct log *log, char *error, size_t error_len)
+{
+    bool damaged, reads_all = damage == STORE_DISCARD_DAMAGE;
+    struct store *store = store_try_open(config, reads_all, error, error_len, &damaged);
+    if (damaged && store_discard(config->directory, damage, log, error, error_len))
+        return store_try_open(config, reads_all, error, error_len, &damaged);
+    return store;
 }

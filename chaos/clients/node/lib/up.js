@@ -140,7 +140,7 @@ function tableBody(files, { items = {}, parameters = {} }) {
 function argumentsOf(options) {
   const { regions, witnesses, onlyRegions, tables = [], config = [], data = [], s3 = [], limits = {}, durability,
     clock, seed, capacity, transitions, auth = [], logLevel, tls, peerTls, restartCrashed, store, storeName,
-    args = [], ...rest } = options;
+    copies, args = [], ...rest } = options;
   const values = {
     regions,
     witness: witnesses,
@@ -151,6 +151,7 @@ function argumentsOf(options) {
     s3: pathsOf('s3', s3),
     'store-name': storeName,
     durability,
+    copies,
     clock,
     capacity,
     seed,

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the live tests of the API, replication and killed Regions with their rows in PostgreSQL, one at a time.
+"""Runs the live tests of the API, replication and killed Regions on another engine, one at a time.
 
-    on_postgresql.py [PROGRAM...]       # by default all that apply
+    on_engine.py postgresql|copies [PROGRAM...]       # by default all that apply
 
 A program that starts its clusters without cluster.py would use LevelDB again, so none is listed."""
 
@@ -19,10 +19,10 @@ KILLED = "kill bank epochs forget lost rpo witness strong_faults strong_rounds r
 ARGUMENTS = {"live_strong_rounds": ["--rounds", "4"]}
 
 
-def run(name):
+def run(engine, name):
     """Gives how many cases passed, failed and were skipped."""
     done = subprocess.run([sys.executable, f"{HERE}/{name}.py", *ARGUMENTS.get(name, [])], text=True, check=False,
-                          env={**os.environ, "TIDEMARK_ENGINE": "postgresql"}, stdout=subprocess.PIPE,
+                          env={**os.environ, "TIDEMARK_ENGINE": engine}, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT)
     told = re.search(rf"^{name}: (\d+) passed, (\d+) failed, (\d+) skipped$", done.stdout, re.M)
     passed, failed, skipped = map(int, told.groups()) if told else (0, 1, 0)
@@ -32,7 +32,10 @@ def run(name):
 
 
 if __name__ == "__main__":
-    counts = [run(name) for name in sys.argv[1:] or [f"live_{each}" for each in API + REPLICATION + KILLED]]
+    if len(sys.argv) < 2:
+        sys.exit(__doc__)
+    names = sys.argv[2:] or [f"live_{each}" for each in API + REPLICATION + KILLED]
+    counts = [run(sys.argv[1], name) for name in names]
     totals = [sum(column) for column in zip(*counts)]
-    print("on_postgresql: {} passed, {} failed, {} skipped".format(*totals))
+    print("on_{}: {} passed, {} failed, {} skipped".format(sys.argv[1], *totals))
     sys.exit(1 if totals[1] else 0)

@@ -201,12 +201,13 @@ class Life(unittest.TestCase):
 
     def test_slow_deaf_and_tidy_copies(self):
         data = self.enterContext(tempfile.TemporaryDirectory())
-        command = f"{SERVICE} $([ $AWS_REGION = {USA} ] && echo slow deaf || echo tidy)"
+        command = f"{SERVICE} $([ $AWS_REGION = {USA} ] && echo slow deaf || echo tidy parent)"
         with Cluster([USA, EUROPE], data=data, options=["--service", command, "--switch", "0"]):
             pass
         log = Path(data, "cluster.log").read_text()
         self.assertIn("the service in us-east-1 has not answered at 127.0.0.1:", log)
         self.assertIn("the service in us-east-1 did not end within 5 s of SIGTERM", log)
+        self.assertNotIn("eu-west-1 did not end", log)
         self.assertIn("tidied up", Path(data, f"regions/service-{EUROPE}.log").read_text())
 
     def test_nothing_outlives_a_killed_cluster(self):

@@ -150,8 +150,8 @@ static bool reap(struct keeping *keeping)
     return pid == 0 || errno != ECHILD;
 }
 
-/* What the kernel lists as our children: "12 345 ". */
-static void kill_children(void)
+/* What the kernel lists as our children: "12 345 ". Those of one process group are spared. */
+static void signal_children(int number, pid_t spared)
 {
     static const char before[] = "/proc/self/task/", after[] = "/children";
     char path[sizeof(before) + DECIMAL_LEN_MAX + sizeof(after)], list[4096];
@@ -167,8 +167,8 @@ static void kill_children(void)
             pid = pid * 10 + (list[i] - '0');
             continue;
         }
-        if (pid > 1)
-            kill(pid, SIGKILL);
+        if (pid > 1 && getpgid(pid) != spared)
+            kill(pid, number);
         pid = 0;
     }
     file_close(&fd);
@@ -182,7 +182,7 @@ static void kill_all(struct keeping *keeping)
     for (int i = 0; i < KILL_ROUNDS_MAX; i++) {
         struct pollfd child = {.fd = keeping->children, .events = POLLIN};
         struct signalfd_siginfo info;
-        kill_children();
+        signal_children(SIGKILL, 0);
         if (!reap(keeping))
             return;
         if (poll(&child, 1, KILL_ROUND_MS) == 1 && read(keeping->children, &info, sizeof(info)) < 0)
@@ -222,6 +222,8 @@ static void watch(struct keeping *keeping)
             read_output(keeping);
         if (at[0].revents != 0 && (!keeping->ended || keeping->lingers))
             obey(keeping);
+        if (keeping->lingers && (at[0].revents | at[1].revents) != 0) /* orphans of other groups */
+            signal_children(SIGTERM, keeping->program);
     }
 }
 

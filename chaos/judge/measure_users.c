@@ -7,6 +7,7 @@
 
 #define CALM_NS UINT64_C(1000000000) /* so long without an error ends a period */
 #define QUICK_NS UINT64_C(250000000)
+#define BRIEF_NS UINT64_C(100000) /* a refusal takes no time, but must not pass as no outage */
 
 /* ---- Requests ---- */
 
@@ -64,6 +65,7 @@ static void extend(struct user_span *span, const struct user_row *row)
 {
     span->from_ns = span->to_ns == 0 || row->from_ns < span->from_ns ? row->from_ns : span->from_ns;
     numbers_raise(&span->to_ns, row->to_ns);
+    numbers_raise(&span->to_ns, span->from_ns + BRIEF_NS);
 }
 
 /* A bad request begins a new period after a calm, if its Region has served meanwhile. So the last
@@ -131,7 +133,9 @@ static void explain(const struct outcome *outcome, struct user_period *period)
         on = row->kind == USER_ON || (on && row->kind != USER_OFF);
         drained = row->kind == USER_DRAINED || (drained && row->kind != USER_ROUTED);
         if (!after)
-            period->stayed_healthy = healthy && (before || period->stayed_healthy);
+            period->stayed_healthy = healthy && on && (before || period->stayed_healthy);
+        if (before)
+            period->given_up = !on || (!healthy && by_health);
         /* A Region that fails only some requests serves to the last. */
         served |= !before && !drained &&
                   (row->kind == USER_UP || row->kind == USER_HEALTHY ||
@@ -202,7 +206,7 @@ static enum user_doubt find_doubt(struct outcome *outcome)
         const struct outcome_fault *fault = &outcome->faults[i];
         if (!is_untried(outcome, fault))
             continue;
-        users->untried = outcome_text(outcome, "no user sent a request when %s struck %s",
+        users->untried = outcome_text(outcome, "no user sent a request when the fault %s struck %s",
                                       scenario_verb_info(fault->verb)->name,
                                       outcome_regions_text(outcome, fault->regions));
         return USER_DOUBT_UNTRIED;
@@ -249,7 +253,6 @@ void measure_of_user_outage(const struct outcome *outcome, const struct scenario
     const struct user_figures *users = &outcome->users;
     bool sure = measure_user_doubt(outcome) == NULL, of_wait = expect->metric == METRIC_FAILOVER;
     uint64_t ns = length_of(of_wait ? users->longest.span : users->outage);
-    ns += ns == 0 && users->bad > 0; /* a refusal takes no time, but must not pass as 0 */
     numbers_raise(&ns, of_wait ? users->slowest_ns : 0);
     numbers_raise(&ns, of_wait ? users->waiting_ns : 0);
     *bounds = (struct measure_bounds){sure || users->bad > 0 || ns >= USER_PATIENCE_NS, ns,

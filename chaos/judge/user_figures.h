@@ -22,6 +22,7 @@ struct user_period {
     uint64_t reaction_ns;
     bool moved;          /* the errors ended because all users had left that Region */
     bool nowhere;        /* for a part of it, no Region was both healthy and on */
+    bool given_up;       /* by the switch, before the period began */
     bool stayed_healthy; /* all the time */
 };
 

@@ -40,7 +40,9 @@ static void say_cause(const struct outcome *outcome, const struct user_period *p
     }
     if (period->nowhere)
         buf_append_text(to, "For a time, no Region was both healthy and switched on. ");
-    if (period->reaction == USER_GOOD && period->stayed_healthy)
+    if (period->given_up && !period->nowhere)
+        buf_printf(to, "%s was off or unhealthy already, but not all users had left it. ", region);
+    else if (period->reaction == USER_GOOD && period->stayed_healthy)
         buf_printf(to, "The switch took %s for healthy all that time. ", region);
     else if (period->reaction == USER_GOOD && outcome->scenario->service.policy == SERVICE_MANUAL)
         buf_append_text(to, "Under the policy `manual`, a failed health check moves no user. ");
@@ -80,7 +82,8 @@ static void say_requests(const struct user_figures *users, struct buf *to)
         buf_printf(to, "%s of their %s got a 5xx or no answer. ", text_count(users->bad).text,
                    text_counted(users->good + users->bad, "request").text);
     if (users->slowest_ns >= USER_PATIENCE_NS)
-        buf_printf(to, "The slowest good answer took %s. ", time_text(0, users->slowest_ns).text);
+        buf_printf(to, "The longest wait for a good answer was %s. ",
+                   time_text(0, users->slowest_ns).text);
     for (enum user_kind kind = 0; kind < USER_KIND_COUNT; kind++)
         if (remarks[kind] != NULL && users->counts[kind] > 0)
             buf_printf(to, "%s: %s. ", remarks[kind],

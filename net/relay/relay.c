@@ -99,6 +99,14 @@ static bool parse(struct side *side)
     return side->complete || HTTP_PARSER_ERRNO(&side->parser) == HPE_OK;
 }
 
+static void note_wait(struct relay_result *result, uint64_t now_ns, bool first)
+{
+    uint64_t ns = now_ns - result->heard_ns;
+    result->first_wait_ns = first ? ns : result->first_wait_ns;
+    result->longest_wait_ns = ns > result->longest_wait_ns ? ns : result->longest_wait_ns;
+    result->heard_ns = now_ns;
+}
+
 /* Passes the parsed bytes on. False: the receiver has no room yet. */
 static bool pass(struct side *from, struct side *to)
 {
@@ -116,7 +124,7 @@ static bool pass(struct side *from, struct side *to)
                       pair->request.last && pair->result.status >= 200, &to->tcp.out);
     }
     if (from == pair->server && pair->result.status != 0)
-        pair->result.heard_ns = pair->relay->loop->mono_ns;
+        note_wait(&pair->result, pair->relay->loop->mono_ns, !from->head_passed);
     buf_append_bytes(&to->tcp.out, bytes);
     from->head_passed = true;
     from->in.len -= from->parsed;
@@ -278,8 +286,9 @@ static enum stage step_idle(struct pair *pair)
     relay->handler.route(relay->handler.context, request);
     if (request->refusal != NULL)
         return refuse(pair, request->refusal);
-    pair->result = (struct relay_result){request->target,      RELAY_UNDER_WAY,     0, false,
-                                         relay->loop->mono_ns, relay->loop->mono_ns};
+    pair->result =
+        (struct relay_result){request->target, RELAY_UNDER_WAY, .began_ns = relay->loop->mono_ns,
+                              .heard_ns = relay->loop->mono_ns};
     if (request->target != kept)
         close_server(pair);
     if (pair->server == NULL && request->target->way != RELAY_CUT)

@@ -48,6 +48,7 @@ struct relay_result {
     bool endless;      /* the answer is a stream of server-sent events */
     uint64_t began_ns; /* when the request's head was whole */
     uint64_t heard_ns; /* when the last bytes of the answer passed; began_ns if none did */
+    uint64_t first_wait_ns, longest_wait_ns; /* for the head of the answer; for any of its bytes */
 };
 
 typedef void relay_result_fn(void *context, const struct relay_result *result);

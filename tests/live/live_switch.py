@@ -112,13 +112,26 @@ class Switch(unittest.TestCase):
         after = self.cluster.copy(USA)
         self.assertEqual(sum(after[name] - self.before[name] for name in ("good", "bad")), 300)
 
+    def test_a_pause_of_a_stream_of_events_stays_in_the_report(self):
+        self.addCleanup(self.cluster.ask, "POST", "/v1/reset")
+        self.cluster.ask("POST", "/v1/reset")
+
+        def least():
+            return self.cluster.report()["bounds"].get("failover", {}).get("at_least", 0)
+        with self.send(post(b"/raw", OK + b"Content-Type: text/event-stream\r\n\r\none|two")) as connection:
+            self.read(connection, b"one")
+            self.cluster.act(USA, "pause")
+            seen = wait_until("the stream has waited", least)
+        self.cluster.wait_for(USA, bad=1)
+        self.assertGreaterEqual(least(), seen)
+
     def test_a_waiting_request_leaves_the_outage_open(self):
         connection = self.send(post(b"/raw", b"|" + OK + b"\r\n"))
         wait_until("the report tells of it", lambda: "Still waiting: 1 request" in self.cluster.told())
         self.assertIsNone(self.cluster.report()["figures"]["user_outage"])
         self.user.http("GET", "/go")
         self.read(connection)
-        self.assertIn("The slowest good answer took", self.cluster.told())
+        self.assertIn("The longest wait for a good answer was", self.cluster.told())
 
 
 if __name__ == "__main__":

@@ -34,12 +34,15 @@ static const struct drawing {
      {0}},
     {"These errors were in us-east-1 and eu-west-1", {"xxUxD", "    55ggg"}, {0}},
     {"took us-east-1 for healthy", {"g55g"}, {0}},
+    {"us-east-1 was off or unhealthy already", {"-xxD", "    g"}, {0}},
     {"!for healthy", {"U55g"}, {0}},
     {"in 2 periods within 3.5 s. The longest lasted 1.0 s", {"55ggg555g"}, {0}},
     {"errors for 4.0 s", {"xU      xD", "  gggggg  g"}, {0}}, /* a straggler */
     {"not seen to end", {"g!xxUx", "      g"}, {0}},
     {"not seen to end", {"g!5g5g"}, {0}},
-    {"not known: no user sent a request when process.kill struck us-east-1", {"gg!"}, {0}},
+    {"not known: no user sent a request when the fault process.kill struck us-east-1",
+     {"gg!"},
+     {0}},
     {"Failover unknown", {"Rg! UD", "      g"}, {0}},
     {"Users had no errors", {"Rg    g", "  !"}, {0}}, /* a standby */
     {"still waiting", {"ggw"}, {0}},

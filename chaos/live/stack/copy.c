@@ -81,6 +81,8 @@ static void on_start_timer(uv_timer_t *timer);
 /* A paused process of ours still gets requests, and carries them out late. */
 static void enter(struct stack *stack, enum copy_state state)
 {
+    if (state == COPY_PAUSED || stack->state == COPY_PAUSED)
+        *(state == COPY_PAUSED ? &stack->paused_ns : &stack->resumed_ns) = uv_hrtime();
     stack->state = state;
     relay_set_way(stack->stacks->relay, &stack->target,
                   state == COPY_DEAD                        ? RELAY_CUT

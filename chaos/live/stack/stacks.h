@@ -26,7 +26,8 @@ struct stack {
     uint32_t kill_faults, off_faults; /* that hold */
 
     enum copy_state state;
-    char *failure; /* why it is dead although it should run; NULL: it is not */
+    uint64_t paused_ns, resumed_ns; /* of its last pause */
+    char *failure;                  /* why it is dead although it should run; NULL: it is not */
     char address[ADDRESS_MAX], mark[64];
     struct relay_target target;
     uint64_t good, bad; /* requests of users */

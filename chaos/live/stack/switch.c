@@ -2,6 +2,7 @@
 /* The switch: the one port of a service's users. It gives the model of routing.h its health checks
  * and routing controls, sends each request where the model says, and logs what came of it. */
 
+#include "chaos/history/items.h"
 #include "chaos/live/stack/stacks_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hash.h"
@@ -205,7 +206,30 @@ static enum user_kind kind_of(const struct stack *stack, const struct relay_resu
     return result->status == 101 ? USER_UPGRADED : USER_GOOD;
 }
 
-/* A stream that breaks was good until then. */
+/* For how long the user has heard nothing. A stream of events may be silent by itself, so there
+ * only a pause of the copy counts. */
+static uint64_t silence_ns(const struct stack *stack, const struct relay_result *result,
+                           uint64_t now_ns)
+{
+    uint64_t from_ns = result->heard_ns;
+    if (result->endless && stack->state != COPY_PAUSED && stack->resumed_ns + USER_BIN_NS < now_ns)
+        return 0;
+    numbers_raise(&from_ns, result->endless ? stack->paused_ns : 0);
+    return now_ns > from_ns ? now_ns - from_ns : 0;
+}
+
+/* The longest such time of an answer that has come. A stream that flows makes nobody wait. */
+static uint64_t wait_ns(const struct stack *stack, const struct relay_result *result)
+{
+    uint64_t ns = result->longest_wait_ns;
+    bool was_paused = result->began_ns < stack->resumed_ns && stack->paused_ns < stack->resumed_ns;
+    if (result->endless)
+        numbers_lower(&ns, was_paused ? stack->resumed_ns - stack->paused_ns : 0);
+    numbers_raise(&ns, result->first_wait_ns);
+    return ns;
+}
+
+/* A stream that breaks was good until it fell silent. */
 static void on_ended(void *context, const struct relay_result *result)
 {
     struct stacks *stacks = context;
@@ -219,20 +243,20 @@ static void on_ended(void *context, const struct relay_result *result)
     stack->bad += !user_is_good(kind);
     if (user_is_good(kind))
         stacks->served_ns = now_ns;
-    user_log_add(&stacks->log, kind, stack_index(stack),
-                 result->endless           ? now_ns
-                 : kind == USER_UNANSWERED ? result->heard_ns
-                                           : result->began_ns,
-                 now_ns);
+    uint64_t ns = user_is_good(kind)    ? wait_ns(stack, result)
+                  : kind == USER_FAILED ? now_ns - result->began_ns
+                                        : silence_ns(stack, result, now_ns);
+    user_log_add(&stacks->log, kind, stack_index(stack), now_ns - ns, now_ns);
 }
 
 static void add_waiting(void *log, const struct relay_result *result)
 {
     const struct stack *stack = container_of(result->target, struct stack, target);
     uint64_t now_ns = stack->stacks->loop->mono_ns;
-    if (stack->state == COPY_PAUSED ||
-        (!result->endless && now_ns - result->heard_ns >= USER_PATIENCE_NS))
-        user_log_add(log, USER_WAITING, stack_index(stack), result->heard_ns, now_ns);
+    uint64_t ns = silence_ns(stack, result, now_ns);
+    numbers_raise(&ns, wait_ns(stack, result));
+    if (stack->state == COPY_PAUSED || ns >= USER_PATIENCE_NS)
+        user_log_add(log, USER_WAITING, stack_index(stack), now_ns - ns, now_ns);
 }
 
 void stacks_copy_log(struct stacks *stacks, uint64_t since_ns, struct user_log *to)

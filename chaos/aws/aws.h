@@ -48,6 +48,8 @@ uint64_t aws_now_ms(const struct aws_region *region);
 json_t *aws_arn(const struct aws_region *region, const char *service, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 void aws_uuid(char ret[AWS_UUID_SIZE]);
+/* NULL without --auth. */
+const struct users *aws_users(const struct cluster *cluster);
 
 /* ---- Calls ---- */
 

@@ -87,21 +87,27 @@ static bool deny(struct aws_call *call, const char *query_code)
                       "%s", op->result.message);
 }
 
+const struct users *aws_users(const struct cluster *cluster)
+{
+    struct aws_host *host = aws_host_of(cluster);
+    struct buf error cleanup(buf_deinit) = {0};
+    if (host->users == NULL && cluster_auth_key(&cluster->auth) != NULL) {
+        host->users = users_read(cluster->config->auth, buf_view(&cluster->config->users), &error);
+        check(host->users != NULL);
+    }
+    return host->users;
+}
+
 static bool identify(struct aws_call *call)
 {
     const struct cluster *cluster = call->region->cluster;
     const struct http_request *http = exchange_request(call->exchange);
-    struct aws_host *host = aws_host_of(cluster);
     struct op *op = &served_of(call)->op;
     if (is_trusted(call))
         return true;
-    if (host->users == NULL)
-        host->users =
-            users_read(cluster->config->auth, buf_view(&cluster->config->users), &call->message);
-    check(host->users != NULL);
     uint64_t now_ms = aws_now_ms(call->region);
     const struct api_client client = {
-        host->users,
+        aws_users(cluster),
         client_proof_make(http, exchange_peer(call->exchange), exchange_is_secure(call->exchange)),
         http_request_header(http, "user-agent"), cluster->loop->wall_ms, now_ms};
     const struct api_request request = {.path = http->path,

@@ -231,7 +231,7 @@ bool lambda_has_caught_up(struct cluster *cluster, uint64_t since_ns)
 static json_t *age_of(uint64_t at_ns)
 {
     return at_ns == 0 ? json_null()
-                      : json_integer((json_int_t)((uv_hrtime() - at_ns) / 1000000 + 1));
+                      : json_integer((json_int_t)((uv_hrtime() - at_ns) / 1000000) + 1);
 }
 
 static void describe_mappings(struct lambda *lambda, struct aws_region *region, json_t *list)

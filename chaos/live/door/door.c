@@ -89,7 +89,7 @@ static void call_end(struct door_call *call)
 static void call_withhold(struct door_call *call, const struct http_answer *answer)
 {
     door_record_leave(&call->record);
-    door_record_end(&call->door->recorder, &call->record, call->exchange, answer);
+    door_call_record(call, answer);
     if (call->request != NULL)
         client_cancel(call->request);
     exchange_abort(call->exchange);
@@ -123,7 +123,7 @@ static void call_answer(struct door_call *call, const struct http_answer *answer
     }
     if (exchange_abandoned(call->exchange))
         door_record_leave(&call->record);
-    struct bytes body = door_record_end(&door->recorder, &call->record, call->exchange, answer);
+    struct bytes body = door_call_record(call, answer);
     exchange_respond(call->exchange, answer->status, headers, count, body);
     call_end(call);
 }
@@ -206,6 +206,8 @@ static void pass_on(struct door_call *call)
     }
     if (!has_host && request->host.len > 0)
         headers[count++] = (struct http_header){bytes_literal("host"), request->host};
+    if (door->observes_data && call->record.to_count && call->record.detail == OP_DETAIL_NONE)
+        call->record.detail = OP_DETAIL_ITEMS; /* the observer needs the keys */
     door->word[DOOR_WORD_LEN] = (char)('0' + call->record.detail);
     door->word[DOOR_WORD_LEN + 1] = (char)('0' + call->strike);
     headers[count++] = (struct http_header){

@@ -12,6 +12,7 @@
 
 #include "chaos/base/os/backlog.h"
 #include "chaos/live/door/door_faults.h"
+#include "chaos/live/door/door_observer.h"
 #include "chaos/live/door/door_route.h"
 #include "chaos/live/door/door_trace.h"
 
@@ -79,6 +80,8 @@ struct door {
     uint32_t header_cap;
     struct door_faults faults;
     struct door_regions *regions;
+    door_observer *observer;
+    bool observes_data;
 };
 
 struct door_call {
@@ -110,6 +113,11 @@ void door_call_admit(struct door_call *call);
 void door_call_give(struct door_call *call);
 /* Closes the client's connection. */
 void door_call_drop(struct door_call *call);
+
+/* ---- door_observer.c ---- */
+
+/* Ends the call's record, and tells the observer. Returns the answer's body without its tail. */
+struct bytes door_call_record(struct door_call *call, const struct http_answer *answer);
 
 /* ---- door_faults.c ---- */
 

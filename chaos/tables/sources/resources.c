@@ -13,6 +13,7 @@ static const struct resource_type {
     const char *name;
     const char *properties; /* the only ones that are read, as in " A B "; NULL: all */
 } types[] = {
+    {"AWS::CloudTrail::Trail", NULL},
     {"AWS::CloudWatch::Alarm", NULL},
     {"AWS::Lambda::EventSourceMapping", NULL},
     {"AWS::Lambda::Function", " FunctionName "},
@@ -26,6 +27,7 @@ static const struct {
     bool regional, ref_is_arn;
 } stand_ins[] = {{"AWS::IAM::Role", "iam", "role/", false, false},
                  {"AWS::SNS::Topic", "sns", "", true, true},
+                 {"AWS::S3::Bucket", "s3", "", false, false},
                  {"AWS::SQS::Queue", "sqs", "", true, false},
                  {"AWS::EC2::Subnet", "ec2", "subnet/", true, false},
                  {"AWS::EC2::SecurityGroup", "ec2", "security-group/", true, false}};

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "chaos/live/door/door_observer.h"
+
+#include "chaos/journal/quality.h"
+#include "chaos/live/door/door_internal.h"
+
+void door_observe(struct door *door, door_observer *observer, bool data)
+{
+    door->observer = observer;
+    door->observes_data = data;
+}
+
+struct bytes door_call_record(struct door_call *call, const struct http_answer *answer)
+{
+    struct door *door = call->door;
+    struct bytes body = door_record_end(&door->recorder, &call->record, call->exchange, answer);
+    enum op_kind kind = call->record.row.kind;
+    bool data =
+        quality_is_about_items(kind) || kind == OP_GET_SHARD_ITERATOR || kind == OP_GET_RECORDS;
+    if ((!data || door->observes_data) && door->observer != NULL && kind != OP_KIND_COUNT &&
+        answer->status != 0 && !call->record.row.loader)
+        door->observer(&(struct door_answered){call->region, call->exchange, answer, body,
+                                               door_record_tail(answer), kind, data});
+    return body;
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef LIVE_DOOR_DOOR_OBSERVER_H
+#define LIVE_DOOR_DOOR_OBSERVER_H
+
+/* Shows CloudTrail each call that a Region has answered, whether or not its client gets the answer.
+ */
+
+#include "chaos/live/door/door.h"
+#include "region/op/op.h"
+
+struct door_answered { /* borrowed for the callback */
+    const struct region_process *region;
+    const struct exchange *exchange;
+    const struct http_answer *answer;
+    struct bytes body, tail; /* the two parts of the answer's body */
+    enum op_kind kind;       /* as in the journal */
+    bool data;               /* the call is on items or records */
+};
+
+typedef void door_observer(const struct door_answered *call);
+
+/* `observer` may be NULL. It sees the calls on items and records only if `data` is set. */
+void door_observe(struct door *door, door_observer *observer, bool data);
+
+#endif

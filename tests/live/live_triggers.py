@@ -147,7 +147,7 @@ class Triggers(ClusterTest):
 
     def output(self, *words):
         done = subprocess.run([TIDEMARK, *words, "--control", self.cluster.control], text=True, capture_output=True,
-                              timeout=DEADLINE, check=False)
+                              cwd=self.template.parent, timeout=DEADLINE, check=False)
         return " ".join((done.stdout + done.stderr).split())
 
 

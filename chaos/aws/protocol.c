@@ -139,7 +139,10 @@ static void refuse_operation(struct aws_call *call, struct bytes name)
         buf_printf(&text, "%s, ", row->name);
     buf_append_text(&text, "and not '");
     buf_append_bytes(&text, name);
-    aws_refuse(call, "UnknownOperationException", "This is Tidemark. Of %s it serves only %s'.",
+    aws_refuse(call, "UnknownOperationException",
+               "This is Tidemark. Of %s it serves only %s'. "
+               "To send only DynamoDB here, use AWS_ENDPOINT_URL_DYNAMODB, or `workload: "
+               "{endpoint: dynamodb}` in a scenario.",
                call->service->title, buf_text(&text));
 }
 

@@ -80,15 +80,27 @@ static void on_loaded(void *context, const char *error)
     stacks_wait(run->cluster.stacks, &run->service_wait);
 }
 
+/* A replica of a strong table does not take over the stream of the first. */
 static void on_described(void *context, const struct aws_reply *reply)
 {
     struct run *run = context;
-    if (reply->json == NULL) {
-        on_loaded(run, reply->message);
-    } else if (run->stage == STAGE_PREPARE) {
-        lambda_map_table(aws_region_of(&run->cluster.regions[run->mapped_regions++]),
-                         json_object_get(reply->json, "Table"));
+    struct aws_region *region = aws_region_of(&run->cluster.regions[run->mapped_regions]);
+    const json_t *described = json_object_get(reply->json, "Table");
+    const json_t *table =
+        described != NULL ? described : json_object_get(reply->json, "TableDescription");
+    if (run->stage != STAGE_PREPARE)
+        return;
+    if (json_get_text(table, "LatestStreamArn") != NULL) {
+        lambda_map_table(region, table);
+        run->mapped_regions++;
         service_prepare(run);
+    } else if (described != NULL) {
+        aws_ask(region, "UpdateTable",
+                json_pack("{s:s, s:{s:b, s:s}}", "TableName", REQUEST_TABLE, "StreamSpecification",
+                          "StreamEnabled", true, "StreamViewType", "NEW_AND_OLD_IMAGES"),
+                on_described, run);
+    } else {
+        on_loaded(run, reply->message);
     }
 }
 

@@ -186,6 +186,8 @@ class Delivery(Triggers):
 
 
 class Faults(Triggers):
+    witnesses = ("us-west-2",)
+
     def test_a_kill_during_a_call_loses_no_record(self):
         self.create(BatchSize=10)
         self.write(range(100))
@@ -270,6 +272,14 @@ class Faults(Triggers):
         self.settle()
         self.assertIn("records have expired", self.output("report"))
 
+    def test_a_replica_without_a_stream_may_have_what_seems_lost(self):
+        self.cluster.make_strong("strong", StreamSpecification={"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"})
+        self.create(table="strong")
+        self.write([1], table="strong")
+        self.settle()
+        self.command("region", "kill", USA)
+        wait_until("it is unknown", lambda: "a replica without a stream" in self.output("report"))
+
 
 class Settings(Triggers):
     def test_a_window_and_failures_of_items(self):
@@ -344,6 +354,15 @@ class Scenario(unittest.TestCase):
                                   timeout=4 * DEADLINE)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
             self.assertRegex(" ".join(done.stdout.split()), "pass: .*Never handled: 0.*each replica's stream has the")
+
+    def test_each_replica_of_a_strong_table_gets_a_stream(self):
+        path = Path(self.enterContext(tempfile.TemporaryDirectory()), "strong.yaml")
+        path.write_text("name: strong\ncluster: {mode: strong, functions: [f=none]}\n"
+                        "workload: {kind: swap-register, rate: 50/s}\nphases: [{for: 2s}]\n"
+                        "expect: {handled_twice: '>0', never_handled: 0, handled_lost: 0}\n")
+        done = subprocess.run([TIDEMARK, "chaos", "run", path, "--out", path.parent / "run"], text=True,
+                              capture_output=True, check=False, timeout=4 * DEADLINE)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
 
 if __name__ == "__main__":

@@ -105,7 +105,10 @@ static struct account account_of(const struct audit *audit, uint64_t since_ns)
                 question.caught_up_ns = done_ns;
         }
     }
-    return (struct account){change_count(&audit->tally, question), doubt_of(audit)};
+    struct account account = {change_count(&audit->tally, question), doubt_of(audit)};
+    if (account.doubt == NULL && account.counts.lost > 0 && audit->has_streamless)
+        account.doubt = "a replica without a stream may have the changes of a lost Region";
+    return account;
 }
 
 static void name_regions(const struct audit *audit, uint64_t set, struct buf *to)

@@ -71,6 +71,7 @@ static void on_described(void *context, const struct aws_reply *reply)
     const char *arn = json_get_text(table, "LatestStreamArn");
     bool is_new = arn != NULL && (follower->arn == NULL || strcmp(arn, follower->arn) != 0);
     replica->undescribed = table == NULL && strcmp(reply->error, "ResourceNotFoundException") != 0;
+    replica->audit->has_streamless |= arn == NULL && json_has_text(table, "TableStatus", "ACTIVE");
     if (is_new && (follower->arn == NULL || follower->finished))
         follow(replica, arn);
     else if (!is_new && !replica->undescribed)

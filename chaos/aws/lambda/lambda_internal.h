@@ -55,7 +55,7 @@ struct audit {
     struct change_tally tally;
     uint64_t discarded;    /* records */
     uint64_t failed_calls; /* they may have run, and did not handle all their records */
-    bool lacks_images, has_gap;
+    bool lacks_images, has_gap, has_streamless;
     bool resting; /* the user has deleted its last mapping */
     struct audit_replica {
         struct audit *audit;

@@ -84,6 +84,7 @@ struct exchange {
     struct http_host *host;
     struct h1 *h1; /* one of these two; NULL when the connection or stream has gone */
     struct h2_stream *stream;
+    struct inner_client *inner; /* in place of both */
     void *user;
     struct head head;
     struct block *block; /* HTTP/1.1: what the request points into */

@@ -273,6 +273,86 @@ void server_close(struct server *server)
 
 /* ---- Exchanges ---- */
 
+/* Stands for the connection of one request of an inner client. */
+struct inner_host {
+    struct http_host host;
+    struct server *server;
+    bool left;
+};
+
+static struct inner_host *inner_host_of(const struct exchange *exchange)
+{
+    return container_of(exchange->host, struct inner_host, host);
+}
+
+static void free_inner_host(struct http_host *host)
+{
+    free(container_of(host, struct inner_host, host));
+}
+
+uint64_t server_number_connection(struct server *server)
+{
+    return ++server->stats.accepted;
+}
+
+void inner_client_post(struct inner_client *client, struct server *server,
+                       const struct http_header *headers, uint32_t header_count, struct bytes body)
+{
+    check(client->exchange == NULL);
+    struct inner_host *own = xmalloc(sizeof(*own));
+    *own = (struct inner_host){
+        {&server->limits, &server->pool, .number = client->connection, .released = free_inner_host},
+        .server = server};
+    memcpy(own->host.peer, client->peer, strnlen(client->peer, sizeof(own->host.peer) - 1));
+    struct exchange *exchange = client->exchange = exchange_take(&own->host);
+    for (uint32_t i = 0; i < header_count; i++)
+        head_copy(&exchange->head, headers[i].name, headers[i].value);
+    head_seal(&exchange->head);
+    buf_append_bytes(&exchange->body, body);
+    exchange->inner = client;
+    exchange->request = (struct http_request){
+        bytes_literal("POST"), bytes_literal("/"),        BYTES_NONE,        exchange->head.at,
+        header_count,          buf_view(&exchange->body), .version_major = 1};
+    lifecycle_move(&exchange->life, EXCHANGE_HANDED);
+    server->handler.request(server->handler.context, exchange);
+}
+
+static void abandon_inner(struct exchange *exchange)
+{
+    const struct server_handler *handler = &inner_host_of(exchange)->server->handler;
+    inner_host_of(exchange)->left = true;
+    if (handler->abandoned)
+        handler->abandoned(handler->context, exchange);
+}
+
+void inner_client_leave(struct inner_client *client)
+{
+    if (client->exchange)
+        abandon_inner(client->exchange);
+}
+
+void inner_client_cancel(struct inner_client *client)
+{
+    if (!client->exchange)
+        return;
+    client->exchange->inner = NULL;
+    abandon_inner(steal(&client->exchange));
+}
+
+static void answer_inner(struct exchange *exchange, int status, struct bytes body)
+{
+    struct inner_client *client = steal(&exchange->inner);
+    if (!client)
+        return;
+    client->exchange = NULL;
+    client->done(client, status, body);
+}
+
+struct inner_client *exchange_inner(const struct exchange *exchange)
+{
+    return exchange->inner;
+}
+
 const struct http_request *exchange_request(const struct exchange *exchange)
 {
     return &exchange->request;
@@ -311,13 +391,15 @@ uint64_t exchange_connection(const struct exchange *exchange)
 bool exchange_gone(const struct exchange *exchange)
 {
     if (!exchange->h1 && !exchange->stream)
-        return true;
+        return !exchange->inner;
     const struct conn *conn = container_of(exchange->host, const struct conn, host);
     return conn->life.state == CONN_CLOSED;
 }
 
 bool exchange_abandoned(const struct exchange *exchange)
 {
+    if (exchange->inner)
+        return inner_host_of(exchange)->left;
     return exchange_gone(exchange) || container_of(exchange->host, const struct conn, host)->ended;
 }
 
@@ -348,7 +430,8 @@ void exchange_respond(struct exchange *exchange, int status, const struct http_h
                       uint32_t header_count, struct bytes body)
 {
     check(exchange->life.state == EXCHANGE_HANDED);
-    if (!exchange->h1 && !exchange->stream) { /* nobody is there to hear it */
+    if (!exchange->h1 && !exchange->stream) { /* no socket is there to take it */
+        answer_inner(exchange, status, body);
         lifecycle_move(&exchange->life, EXCHANGE_ANSWERED);
         exchange_release(exchange);
         return;
@@ -366,6 +449,8 @@ void exchange_disconnect(struct exchange *exchange)
         h1_break(exchange->h1);
     else if (exchange->stream)
         h2_stream_reset(exchange->stream, NGHTTP2_INTERNAL_ERROR);
+    else
+        answer_inner(exchange, 0, BYTES_NONE);
 }
 
 void exchange_abort(struct exchange *exchange)
@@ -376,6 +461,7 @@ void exchange_abort(struct exchange *exchange)
     } else if (exchange->stream) {
         h2_abort(exchange);
     } else {
+        answer_inner(exchange, 0, BYTES_NONE);
         lifecycle_move(&exchange->life, EXCHANGE_ANSWERED);
         exchange_release(exchange);
     }

@@ -125,4 +125,24 @@ void exchange_abort(struct exchange *exchange);
 /* The same for the client, but the exchange stays valid, and must still be answered or aborted. */
 void exchange_disconnect(struct exchange *exchange);
 
+/* A client within the process. It has one request under way at a time. */
+struct inner_client {
+    uint64_t connection; /* of server_number_connection */
+    const char *peer;
+    /* Status 0: the request was aborted. It must not make another request before it returns. */
+    void (*done)(struct inner_client *client, int status, struct bytes body);
+    struct exchange *exchange; /* NULL: none is under way */
+};
+/* Counts a connection that the server has not accepted itself, and returns its number. */
+uint64_t server_number_connection(struct server *server);
+/* Hands the server's handler a copy of a POST to "/". `done` may come from within this call. */
+void inner_client_post(struct inner_client *client, struct server *server,
+                       const struct http_header *headers, uint32_t header_count, struct bytes body);
+/* Abandons the request, if there is one. `done` still comes. */
+void inner_client_leave(struct inner_client *client);
+/* The same without `done`. */
+void inner_client_cancel(struct inner_client *client);
+/* NULL for a client on a socket, and for one that has cancelled or was disconnected. */
+struct inner_client *exchange_inner(const struct exchange *exchange);
+
 #endif

@@ -30,7 +30,7 @@ files() { # files EXTENSION...: of the tree, not of what was built or installed 
         -type f \( "${names[@]:1}" \) -print | sed 's|^\./||' | sort
 }
 sources() { files c h | grep -v '^tests/'; }
-pure() { sources | grep -E '^(conflict|replicator|witness|region/[a-z]+|chaos/(check|history|explore))/' |
+pure() { sources | grep -E '^(conflict|replicator|witness|region/[a-z]+|chaos/(check|history|explore|aws/dax/core))/' |
     grep -vE '^(region/process|chaos/explore/[a-z]+)/'; }
 
 # ---- the rules; each prints file:line and what to do instead
@@ -95,13 +95,13 @@ libraries_below() {
     replicator | witness | check) echo base conflict ;;
     region_core) echo base conflict replicator witness ;;
     region_api) echo base conflict replicator witness region_core ;;
-    region_format) echo base conflict replicator witness region_core region_api ;;
+    region_format | dax) echo base conflict replicator witness region_core region_api ;;
     esac
 }
 
 rule_symbols() { # what a pure library imports is pure: tests/tidy/symbols.txt
     local library below
-    for library in base conflict replicator witness region_core region_api region_format check; do
+    for library in base conflict replicator witness region_core region_api region_format check dax; do
         [[ -f $build/lib$library.a ]] || continue
         {
             for below in "$library" $(libraries_below "$library"); do
@@ -145,7 +145,7 @@ rule_upward() { # a call may only go down, too, but for those that an upward.h n
 
 rule_globals() { # a pure library has no writable data: what varies is an argument
     local library
-    for library in base conflict replicator witness region_core region_api region_format check; do
+    for library in base conflict replicator witness region_core region_api region_format check dax; do
         [[ -f $build/lib$library.a ]] || continue
         { grep '^writable:' "$here/tidy/symbols.txt"; objdump -t "$build/lib$library.a"; } |
             awk -v library=$library '

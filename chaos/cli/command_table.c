@@ -236,7 +236,8 @@ const struct command command_table[] = {
      "Closes the open shards of a table's stream that have records. Each gets a child shard.\v"
      EXIT_CODES,
      .shared = "control|json", POST("/v1/regions/$R/stream-split"),
-     .body = "{\"table\":\"$TABLE\"}", .render = render_stream_split},
+     .body = "{\"table\":\"$TABLE\"}", .render = render_stream_split,
+     .overview = {"stream|transaction VERB R", "split a stream's shards; make transactions last"}},
 
     {"range split R TABLE", "halve the key ranges of the table in R",
      "Halves each key range of a table in one Region. The shards of its stream fork.\v" EXIT_CODES,
@@ -283,6 +284,13 @@ const struct command command_table[] = {
      "to live.\vThe last Region that is on cannot be switched off. `tidemark heal` leaves the "
      "controls as they are.\n\n" EXIT_CODES,
      POST("/v1/regions/$R/route-$VERB"), .sentence = "the routing control of $R is $route\n"},
+
+    {"dax", "show the DAX clusters, with their hits and misses",
+     "Shows the DAX clusters with their hits and misses, or empties their caches.\v" EXIT_CODES,
+     GET("/v1/dax"), .render = render_dax,
+     .overview = {"dax [flush R]", "show the hits of DAX; empty its caches in R"}},
+    {"dax flush R", "empty the caches of R", POST("/v1/regions/$R/dax-flush"),
+     .sentence = "the DAX caches of $R are empty\n"},
 
     {"request KIND", "strike one call of a program, or every call",
      "Sets a fault for single calls at the front door, and prints its id.\v"

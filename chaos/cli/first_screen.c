@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "chaos/aws/dax/dax.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
@@ -29,6 +30,9 @@ void first_screen_print_json(const struct first_screen *screen)
         json_object_set_new(all, "log", json_string(screen->log));
     if (cluster->stacks != NULL)
         json_object_set_new(all, "service_url", json_string(stacks_url(cluster->stacks)));
+    json_t *dax cleanup(json_release) = dax_describe(cluster);
+    if (json_array_size(dax) > 0)
+        json_object_set(all, "dax", dax);
     cluster_tls_describe(&cluster->tls, all);
     json_dumpf(all, stdout, JSON_COMPACT);
     fputc('\n', stdout);
@@ -104,6 +108,10 @@ void first_screen_print(const struct first_screen *screen)
     if (cluster->stacks != NULL)
         printf("  %-16s %s   for the users of your service\n", "switch",
                stacks_url(cluster->stacks));
+    json_t *dax cleanup(json_release) = dax_describe(cluster);
+    json_each(each, dax)
+        printf("  %-16s %s   the cluster %s in %s\n", "DAX", json_get_text(each, "url"),
+               json_get_text(each, "name"), json_get_text(each, "region"));
     if (ca_file != NULL)
         printf("  %-16s %s   for AWS_CA_BUNDLE and NODE_EXTRA_CA_CERTS\n", "CA", ca_file);
     if (screen->log != NULL)

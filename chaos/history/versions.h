@@ -42,6 +42,7 @@ struct versions_item {
     uint32_t table;
     uint32_t last;       /* judged: the version that the item has in the end */
     uint64_t deleted_ns; /* start of the last acknowledged request to delete it; 0: none */
+    uint32_t newest;     /* of the versions whose answers the door has given so far; 0: none */
     uint8_t partition, modes;
     bool unanswered_delete;
     bool read;        /* judged: the Regions were asked for its rows */

@@ -165,6 +165,10 @@ static void note_written(const struct request *request, const struct tail_item *
     entry->made_ns = request->row->end_ns;
     entry->parent = (uint32_t)op->value;
     entry->mode = mode;
+    if (request->row->outcome == JOURNAL_DONE &&
+        (item->newest == 0 ||
+         version_compare(entry->version, versions->at[item->newest].version) > 0))
+        item->newest = number;
     item->modes |= mode;
     versions->tables[item->table].modes |= mode;
     op->written = number;
@@ -338,6 +342,32 @@ static void give_roles(const struct request *request)
         history->ops[chosen].role = HISTORY_REQUEST;
 }
 
+/* A hit is stale if a newer version of one of its items had been acknowledged in any Region. */
+static void count_hit(const struct request *request)
+{
+    const struct journal_history *builder = request->builder;
+    const struct versions *versions = builder->versions;
+    bool stale = false, doubtful = versions->keys_unknown || !request->tail->head.has_items;
+    for (uint32_t i = request->first; i < builder->history->count; i++) {
+        const struct history_op *op = &builder->history->ops[i];
+        if (op->key == HISTORY_KEY_NONE || versions->items[op->key].newest == 0) {
+            doubtful |= versions->has_past;
+            continue;
+        }
+        const struct versions_entry *newest = &versions->at[versions->items[op->key].newest];
+        const struct versions_entry *found =
+            op->saw == HISTORY_SAW_VALUE ? &versions->at[op->value] : NULL;
+        bool both_absent = newest->deletion && (found == NULL || found->deletion);
+        if (both_absent || (found != NULL && version_compare(found->version, newest->version) >= 0))
+            continue;
+        stale |= newest->made_ns <= request->row->start_ns;
+        doubtful = true;
+    }
+    builder->tally->hits.count++;
+    builder->tally->hits.stale += stale;
+    builder->tally->hits.doubtful += doubtful && !stale;
+}
+
 static void add_request(struct request *request, const struct body_targets *targets)
 {
     const struct journal_row *row = request->row;
@@ -362,6 +392,9 @@ static void add_request(struct request *request, const struct body_targets *targ
     else if (targets->count == 0)
         (void)add_op(request, 0, 0, TAIL_ACTION_NONE);
     give_roles(request);
+    if (request->tail->head.cached && row->outcome == JOURNAL_DONE &&
+        request->first < builder->history->count)
+        count_hit(request);
     context.cut_off = true;
     if (row->left_ns != 0 && quality_of(row, request->tail, context).grade == QUALITY_NEITHER)
         *array_add(builder->departures, builder->departure_count, builder->departure_cap) =

@@ -169,6 +169,7 @@ void journal_line_row(const struct journal_row *row, const struct tail *tail, ui
     write_flag(to, "loader", row->loader);
     write_flag(to, "struck", row->struck);
     write_flag(to, "stale", tail->head.stale);
+    write_flag(to, "cached", tail->head.cached);
     write_number(to, "count", tail->count);
     for (uint32_t i = 0; i < tail->table_count; i++) {
         buf_append_text(to, i == 0 ? ",\"tables\":[{" : ",{");
@@ -339,6 +340,7 @@ static void read_tail(struct object *object, struct tail *ret)
 {
     ret->head.error = get_error(object);
     ret->head.stale = get(object, "stale", JSON_TRUE) != NULL;
+    ret->head.cached = get(object, "cached", JSON_TRUE) != NULL;
     ret->message = get_text(object, "message", TAIL_MESSAGE_MAX);
     ret->count = (uint32_t)get_number(object, "count", UINT32_MAX);
     const json_t *tables = get_list(object, "tables", TAIL_TABLES_MAX, &ret->table_count);

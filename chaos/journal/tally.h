@@ -47,6 +47,11 @@ struct journal_tally {
         uint64_t doubtful;              /* further batches, of whose tables only some count */
         char table[TABLE_NAME_MAX + 1]; /* of the first that read one table; may be empty */
     } stale;
+    /* Answers from DAX's caches. The history counts them, as only it knows the newest versions. */
+    struct {
+        uint64_t count, stale;
+        uint64_t doubtful; /* pages, and items whose writes the journal may lack */
+    } hits;
 };
 
 /* A tally begins all zero, but for its tables. */

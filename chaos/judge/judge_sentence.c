@@ -363,6 +363,9 @@ static void say_facts(const struct outcome *outcome, struct buf *to)
         buf_printf(to, ", %s%.0f stale read%s",
                    measure_doubt(outcome, METRIC_STALE_READS) > 0 ? "at least " : "", value,
                    value == 1 ? "" : "s");
+    if (outcome->tally.hits.stale > 0)
+        buf_printf(to, ", %" PRIu64 " of them from a DAX cache that a write had gone around",
+                   outcome->tally.hits.stale);
     say_findings(outcome, to);
     say_phases(outcome, to);
     if (!measure_data(outcome, METRIC_CONVERGED, &value))

@@ -205,7 +205,7 @@ bool measure_of_writes(const struct outcome *outcome, double *ret)
 
 bool measure_of_stale_reads(const struct outcome *outcome, double *ret)
 {
-    *ret = (double)outcome->tally.stale.count;
+    *ret = (double)(outcome->tally.stale.count + outcome->tally.hits.stale);
     return outcome->has_journal && outcome->marks_stale && outcome->tally.good > 0;
 }
 
@@ -350,7 +350,7 @@ double measure_doubt(const struct outcome *outcome, enum scenario_metric metric)
         return outcome->tally.has_gap || outcome->shortened ||
                        scenario_has_copies(&outcome->scenario->cluster)
                    ? INFINITY
-                   : (double)outcome->tally.stale.doubtful;
+                   : (double)(outcome->tally.stale.doubtful + outcome->tally.hits.doubtful);
     if (metric == METRIC_REPEATED_WRITES)
         return gap || outcome->missing.repeats_unknown ? INFINITY
                                                        : (double)outcome->missing.perhaps_repeated;

@@ -322,6 +322,25 @@ static void say_ranges(const struct outcome *outcome, struct buf *to)
     }
 }
 
+static void say_hits(const struct outcome *outcome, struct buf *to)
+{
+    const struct journal_tally *tally = &outcome->tally;
+    if (tally->hits.count == 0)
+        return;
+    buf_printf(to, "DAX answered %s from its caches", text_counted(tally->hits.count, "read").text);
+    if (tally->hits.stale > 0) {
+        buf_printf(to, ", and %s%s of them missed an earlier write",
+                   measure_doubt(outcome, METRIC_STALE_READS) > 0 ? "at least " : "",
+                   text_count(tally->hits.stale).text);
+        summary_limits(outcome, METRIC_STALE_READS, to);
+        buf_append_text(to, ". DAX sees neither replicated writes nor others that go around it");
+    }
+    buf_append_text(to, ". ");
+    if (tally->hits.doubtful > 0)
+        buf_printf(to, "The staleness of %s is not known. ",
+                   text_counted(tally->hits.doubtful, "hit").text);
+}
+
 static void summary_service(const struct outcome *outcome, struct buf *to)
 {
     struct requests requests = count_requests(outcome);
@@ -346,6 +365,7 @@ static void summary_service(const struct outcome *outcome, struct buf *to)
     say_ranges(outcome, to);
     say_repeated(outcome, to);
     say_stale(outcome, to);
+    say_hits(outcome, to);
     for (uint32_t i = 0; i < outcome->event_count; i++) {
         const struct outcome_event *event = &outcome->events[i];
         if (strcmp(event->kind, OUTCOME_AWS_SUMMARY) == 0 ||

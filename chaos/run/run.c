@@ -150,6 +150,8 @@ static bool configure(struct run *run, struct buf *error)
     }
     to->only_regions = true;
     to->peer_tls = from->peer_tls;
+    for (uint8_t i = 0; from->dax && i < from->data_count; i++)
+        to->dax[from->region[i].id].place = i + 1;
     to->transitions_speed = from->transitions_speed;
     to->log_level = "info";
     to->seed = run->options->seed;

@@ -254,7 +254,7 @@ static bool set_number(const struct field *field, struct bytes text, void *into)
 static bool good_text(const struct field *field, struct bytes text)
 {
     for (size_t i = 0; i < text.len; i++)
-        if (text.at[i] < ' ' || text.at[i] == 0x7f)
+        if ((text.at[i] < ' ' && (text.at[i] != '\n' || !field->has_lines)) || text.at[i] == 0x7f)
             return false;
     return text.len >= (uint64_t)field->min && text.len <= (uint64_t)field->max;
 }

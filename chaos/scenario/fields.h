@@ -78,6 +78,7 @@ struct field {
     json_t *(*schema)(void);
     const char *standard; /* the default, as text; NULL: the member stays as it is */
     bool required;
+    bool has_lines; /* its texts may have line feeds */
     const char *help;
 };
 

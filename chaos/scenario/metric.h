@@ -130,9 +130,9 @@
     METRIC(STALE_READS, "stale_reads", NUMBER, 0, run, stale_reads,                                \
            PROGRAMS("it is counted only for a program (`kind: exec`): use staleness_max"),         \
            "The reads that missed a write of their Region under `read.delay`, or that "            \
-           "`stale-read` struck",                                                                  \
+           "`stale-read` struck, and stale hits of DAX",                                           \
            PAGE(18, "Stale reads",                                                                 \
-                "by a read delay or stale-read; not by the lag of indexes or other Regions"))      \
+                "by a read delay, stale-read or DAX; not by the lag of indexes or other Regions")) \
     METRIC(USER_OUTAGE, "user_outage", TIME, TIMING, bounds, user_outage, SERVICE,                 \
            "The time from the first bad request of the service's users to the end of the last")    \
     METRIC(USER_ERROR_RATE, "user_error_rate", NUMBER, TIMING, run, user_errors, SERVICE,          \

@@ -125,6 +125,7 @@ struct scenario_cluster {
     uint8_t spares;             /* bits: those of them that have a second process */
     uint64_t store_members;     /* servers of each of them */
     uint32_t transitions_speed; /* conflict/base/transitions.h */
+    bool dax;
     struct scenario_texts tables, items, parameters;     /* as the options of `up` */
     struct scenario_region region[SCENARIO_REGIONS_MAX]; /* as the file lists them */
     struct scenario_link link[SCENARIO_REGIONS_MAX][SCENARIO_REGIONS_MAX]; /* [from][to] */

@@ -118,6 +118,11 @@ static const struct field cluster_fields[] = {
      .standard = "off",
      .help = "declared throttles requests beyond a table's throughput, as AWS does; ranges also "
              "limits and splits its key ranges"},
+    {.key = "dax",
+     .type = FIELD_BOOL,
+     OF(scenario_cluster, dax),
+     .standard = "false",
+     .help = "Each Region has a DAX cluster for your program; DescribeClusters tells its port"},
     {.key = "peer_tls",
      .type = FIELD_BOOL,
      OF(scenario_cluster, peer_tls),

@@ -318,6 +318,9 @@ void scenario_validate(struct reader *reader, const struct node *root)
         reader_fail(reader, node_find(node_find(root, "cluster"), "tables"),
                     "these are for a program: a built-in workload makes its own table");
     check_functions(reader, node_find(node_find(root, "cluster"), "functions"));
+    if (reader->errors == 0 && scenario->cluster.dax && scenario->workload.kind != SCENARIO_EXEC)
+        reader_fail(reader, node_find(node_find(root, "cluster"), "dax"),
+                    "DAX is for a program: a built-in workload does not use it");
     if (reader->errors == 0)
         check_untils(reader, node_find(root, "phases"));
 }

@@ -29,7 +29,7 @@ const char *scenario_workload_name(enum scenario_workload_kind kind)
 void scenario_read_exec(struct reader *reader, const struct node *node, void *into)
 {
     static const struct field texts = {
-        .key = "exec", .type = FIELD_TEXTS, .offset = 0, .min = 1, .max = 4096};
+        .key = "exec", .type = FIELD_TEXTS, .offset = 0, .min = 1, .max = 4096, .has_lines = true};
     static const struct field text = {.key = "exec", .type = FIELD_TEXT, .min = 1, .max = 4096};
     struct scenario_workload *workload = into;
     if (node->kind == NODE_SCALAR) {

@@ -16,6 +16,7 @@ load; what each process takes of the processor for a write tells what the limit 
 `features` and `--beside` (compare.py) go by processor time alone. `growth` (growth.py) fills a table with ten
 million items, which takes a quarter of an hour and 2 GB of disk.
 `door` (door.py) counts what the journal costs, by valgrind, and `homes` (homes.py) what home rules cost.
+`dax` (dax.py) compares the processor time of a hit in DAX with that of a GetItem through the door.
 `metrics` (metrics.py) counts what CloudWatch's metrics cost, in the same way.
 `demand` (on_demand.py) times the start of a Region on demand, and reads the memory of idle Regions.
 `reset` (reset.py) times `tidemark reset` beside a fresh `up`.
@@ -50,6 +51,7 @@ import capacity
 import catch_up
 import compare
 import cost
+import dax
 import door
 import growth
 import homes
@@ -302,6 +304,9 @@ class Bench:
     def growth(self) -> list[Verdict]:
         return growth.growth()
 
+    def dax(self) -> list[Verdict]:
+        return dax.dax()
+
     def door(self) -> list[Verdict]:
         return door.door()
 
@@ -356,7 +361,7 @@ class Bench:
 
 
 COST_PARTS = ("cost", *cost.PARTS)
-PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "door", "homes", "demand", "reset",
+PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "door", "homes", "demand", "reset", "dax",
          "explore", "tables", "metrics", "capacity", "tls", "copies", "store", "store-hour", "moves", *COST_PARTS)
 
 

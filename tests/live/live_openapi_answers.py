@@ -278,12 +278,13 @@ class Answers(unittest.TestCase):
         self.check.component("UpOutput", started)
 
     def run_a_service(self):
-        self.cluster = self.enterContext(Cluster([USA, EUROPE], options=["--service", SERVICE, "--switch", "0"]))
+        self.cluster = self.enterContext(Cluster([USA, EUROPE], options=[
+            "--service", SERVICE, "--switch", "0", "--dax", f"{USA}=0"]))
         self.control = Client(None, self.cluster.control_port)
         self.addCleanup(self.control.close)
-        for verb in "service-kill", "service-restart", "route-off", "route-on":
+        for verb in "service-kill", "service-restart", "route-off", "route-on", "dax-flush":
             self.act(USA, verb)
-        for name in "status", "console", "events", "health", "live-report?format=json":
+        for name in "status", "console", "events", "health", "live-report?format=json", "dax":
             self.ask("GET", f"/v1/{name}")
 
     def keep_copies(self):

@@ -2,12 +2,10 @@
 #include "chaos/aws/all/all.h"
 
 #include "chaos/aws/cloudtrail/cloudtrail.h"
+#include "chaos/aws/dax/dax.h"
 #include "chaos/aws/lambda/lambda.h"
 #include "chaos/aws/sts.h"
 
 const struct aws_service *const aws_services[] = {
-    &aws_sts,
-    &aws_cloudtrail,
-    &aws_lambda,
-    NULL,
+    &aws_dax, &aws_sts, &aws_cloudtrail, &aws_lambda, NULL,
 };

@@ -165,6 +165,11 @@ bool config_check(const struct config *config, struct buf *error)
 {
     if (!check_homes(config, error) || !config_check_store(config, error))
         return false;
+    for (uint16_t id = 1; id <= REGION_ID_MAX; id++) {
+        if (config->dax[id].place != 0 && !listed(config->regions, config->region_count, id))
+            return text_fail(error, "dax names %s: expected one of the cluster's regions with data",
+                             region_id_name(id));
+    }
     uint32_t count = config->region_count + config->witness_count;
     if (config->port != 0 && config->port + count > 65535)
         return text_fail(

@@ -47,6 +47,12 @@ struct config_service {
     uint16_t port; /* of the switch */
 };
 
+struct config_dax {
+    uint8_t place; /* in the list of --dax, from 1; 0: the Region is not in it */
+    bool has_port;
+    uint16_t port;
+};
+
 struct config {
     uint16_t regions[REGION_ID_MAX]; /* region ids, distinct, in the order given */
     uint32_t region_count;
@@ -81,7 +87,8 @@ struct config {
     bool discard_damaged_store; /* at the first start of each region */
     struct config_store store;
     struct config_service service;
-    bool baseline_off; /* `up` takes no baseline */
+    struct config_dax dax[REGION_ID_MAX + 1]; /* by Region id */
+    bool baseline_off;                        /* `up` takes no baseline */
     struct link_config *links;
     uint32_t link_count;
     json_t *homes;   /* rule sets by table (homes_file.h); owned; NULL: none */

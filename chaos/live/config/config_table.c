@@ -46,6 +46,30 @@ static bool set_witness(struct config *config, const char *text, struct buf *err
     return set_list(config->witnesses, &config->witness_count, text, error);
 }
 
+static bool set_dax(struct config *config, const char *text, struct buf *error)
+{
+    uint16_t regions[REGION_ID_MAX];
+    uint32_t count = 0;
+    memset(config->dax, 0, sizeof(config->dax));
+    for (const char *at = text;;) {
+        size_t len = strcspn(at, ","), name = strcspn(at, ",=");
+        uint64_t port = 0;
+        if (!config_add_region(regions, &count, bytes_make(at, name), error))
+            return false;
+        if (name < len && (!decimal_decode(bytes_make(at + name + 1, len - name - 1), 5, &port) ||
+                           port > UINT16_MAX))
+            return text_fail(
+                error,
+                "dax '%.64s' has no port: expected REGION or REGION=PORT, such as us-east-1=8111",
+                at);
+        config->dax[regions[count - 1]] =
+            (struct config_dax){(uint8_t)count, name < len, (uint16_t)port};
+        if (at[len] == 0)
+            return true;
+        at += len + 1;
+    }
+}
+
 static bool set_control(struct config *config, const char *text, struct buf *error)
 {
     struct address address;
@@ -194,7 +218,7 @@ const struct config_setting config_table[] = {
     {"listen", {"listen", "IP", .abbreviations = {"li"},
      .help = "The address of the front door and the regions (default: 127.0.0.1)"},
      .set = set_listen},
-    {"data", {"data", "DIR", .letter = 'd',
+    {"data", {"data", "DIR", .letter = 'd', .abbreviations = {"da"},
      .help = "Keep the data here (default: a temporary directory, removed at the end)"},
      MEMBER(data)},
     {.key = "store"},
@@ -281,6 +305,9 @@ const struct config_setting config_table[] = {
      .help = "The port of the service's users (default: 80 above --port, so 8080); 0 takes a "
              "free one"},
      .set = config_set_switch},
+    {"dax", {"dax", "R[=PORT]", .kind = OPTION_LIST,
+     .help = "Start a DAX cluster in this region (default port: 8111, then 8112); repeatable"},
+     .set = set_dax},
     {.key = "tables"},
     {.key = "items"},
     {.key = "parameters"},

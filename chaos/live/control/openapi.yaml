@@ -450,6 +450,15 @@ routes:
     errors:
       409: The Region is paused or starting, or is a witness.
 
+  GET /v1/dax:
+    answer: {$ref: "#/components/schemas/DaxClusters"}
+
+  POST /v1/regions/{region}/dax-flush:
+    answer: {$ref: "#/components/schemas/DaxClusters"}
+    errors:
+      400: There is a body.
+      409: The Region has no DAX cluster.
+
   POST /v1/regions/{region}/service-kill:
     answer: {$ref: "#/components/schemas/ServiceCopy"}
     errors:
@@ -1499,6 +1508,36 @@ components:
           items: {$ref: "#/components/schemas/Fault"}
           description: The faults that hold. The status has those of `/v1/faults`, while there are any. The console
             always has the list, and in a run it has the scenario's faults.
+
+    DaxClusters:
+      type: object
+      description: The DAX clusters of all Regions.
+      required: [clusters]
+      properties:
+        clusters: {type: array, items: {$ref: "#/components/schemas/DaxCluster"}, description: In the order of the Regions.}
+
+    DaxCluster:
+      type: object
+      description: One DAX cluster.
+      required: [region, name, url, serves, items, queries]
+      properties:
+        region: {type: string, description: Its Region.}
+        name: {type: string, description: Its name. The cluster of `--dax` is `tidemark`.}
+        url: {type: string, description: The endpoint for a DAX client.}
+        serves: {type: boolean, description: Whether its Region runs and one of its nodes is up.}
+        items: {$ref: "#/components/schemas/DaxCache"}
+        queries: {$ref: "#/components/schemas/DaxCache"}
+
+    DaxCache:
+      type: object
+      description: The item cache or the query cache. Hits, misses and evictions count since the start or the last reset.
+      required: [hits, misses, entries, bytes, evictions]
+      properties:
+        hits: {type: integer, description: The items or pages that came from the cache.}
+        misses: {type: integer, description: The items or pages that the cache lacked. Strong reads do not count.}
+        entries: {type: integer, description: "The entries that it holds, also expired ones."}
+        bytes: {type: integer, description: The memory of these entries.}
+        evictions: {type: integer, description: The entries that it dropped because it was full.}
 
     ServiceCopy:
       type: object
@@ -3028,6 +3067,7 @@ components:
         tables: {type: array, items: {$ref: "#/components/schemas/LoadedTable"}, description: The tables of `--tables`.}
         pid: {type: integer, description: The id of the process of `tidemark up`.}
         service_url: {type: string, description: "With `--service`, the URL of the switch."}
+        dax: {type: array, items: {$ref: "#/components/schemas/DaxCluster"}, description: "The DAX clusters, if any."}
         log: {type: string, description: "With `--detach`, the path of the log."}
         tls: {$ref: "#/components/schemas/Tls"}
 

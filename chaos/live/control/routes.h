@@ -87,4 +87,8 @@ route_command cluster_api_delay_command, moves_command, region_api_faults_comman
 /* The variants of cluster_api_act. */
 enum region_act { REGION_ACT_KILL, REGION_ACT_PAUSE, REGION_ACT_RESUME, REGION_ACT_RESTART };
 
+/* aws_api.c */
+void aws_api_dax(struct control_request *request);
+void aws_api_dax_flush(struct control_request *request);
+
 #endif

@@ -124,6 +124,9 @@ static void call_answer(struct door_call *call, const struct http_answer *answer
     if (exchange_abandoned(call->exchange))
         door_record_leave(&call->record);
     struct bytes body = door_call_record(call, answer);
+    struct door_guest *guest = door_guest_of(call->exchange);
+    if (guest != NULL)
+        guest->tail = door_record_tail(answer);
     exchange_respond(call->exchange, answer->status, headers, count, body);
     call_end(call);
 }
@@ -233,7 +236,9 @@ static void pass_on(struct door_call *call)
 void door_call_admit(struct door_call *call)
 {
     enum faults_verdict verdict = meet_rules(call, 0);
-    if (verdict == FAULTS_PASS && call->region->process != NULL)
+    if (verdict == FAULTS_PASS && call->record.hit)
+        call_answer(call, &(struct http_answer){.status = 200, .sent = true});
+    else if (verdict == FAULTS_PASS && call->region->process != NULL)
         pass_on(call);
     else if (verdict != FAULTS_HOLD)
         door_call_drop(call);
@@ -241,7 +246,7 @@ void door_call_admit(struct door_call *call)
 
 static void call_begin(struct door_call *call)
 {
-    if (call->door->faults.active && call->record.to_count)
+    if (call->door->faults.active && call->record.to_count && !call->record.hit)
         door_try_begin(call);
     else
         door_call_admit(call);
@@ -278,8 +283,10 @@ static void on_request(void *context, struct exchange *exchange)
             door_route_answer(&door->route, exchange, API_UNAVAILABLE, RESET_MESSAGE);
         return;
     }
-    bool assumed;
-    struct region_process *region = door_route(&door->route, exchange, &assumed);
+    bool assumed = false;
+    const struct door_guest *guest = door_guest_of(exchange);
+    struct region_process *region =
+        guest != NULL ? guest->region : door_route(&door->route, exchange, &assumed);
     const struct aws_hooks *aws = door->route.cluster->aws;
     if (region == NULL || (aws != NULL && aws->serve(region, exchange)))
         return;
@@ -289,6 +296,8 @@ static void on_request(void *context, struct exchange *exchange)
     list_append(&door->calls, &call->link);
     exchange_set_user(exchange, call);
     door_record_begin(&door->recorder, exchange, region->id, region->index, &call->record);
+    if (guest != NULL)
+        door_guest_begin(guest, call);
     if (region_is_arriving(region))
         await_arrival(call);
     else

@@ -12,6 +12,7 @@
 
 #include "chaos/base/os/backlog.h"
 #include "chaos/live/door/door_faults.h"
+#include "chaos/live/door/door_guest.h"
 #include "chaos/live/door/door_observer.h"
 #include "chaos/live/door/door_route.h"
 #include "chaos/live/door/door_trace.h"
@@ -118,6 +119,13 @@ void door_call_drop(struct door_call *call);
 
 /* Ends the call's record, and tells the observer. Returns the answer's body without its tail. */
 struct bytes door_call_record(struct door_call *call, const struct http_answer *answer);
+
+/* ---- door_guest.c ---- */
+
+/* NULL: the client is no guest, or has gone. */
+struct door_guest *door_guest_of(const struct exchange *exchange);
+/* After door_record_begin. */
+void door_guest_begin(const struct door_guest *guest, struct door_call *call);
 
 /* ---- door_faults.c ---- */
 

@@ -18,7 +18,7 @@ struct bytes door_call_record(struct door_call *call, const struct http_answer *
     bool data =
         quality_is_about_items(kind) || kind == OP_GET_SHARD_ITERATOR || kind == OP_GET_RECORDS;
     if ((!data || door->observes_data) && door->observer != NULL && kind != OP_KIND_COUNT &&
-        answer->status != 0 && !call->record.row.loader)
+        answer->status != 0 && !call->record.row.loader && !call->record.hit)
         door->observer(&(struct door_answered){call->region, call->exchange, answer, body,
                                                door_record_tail(answer), kind, data});
     return body;

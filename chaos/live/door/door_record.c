@@ -210,6 +210,8 @@ struct bytes door_record_end(struct door_recorder *recorder, struct door_record 
     struct bytes tail = record->detail == OP_DETAIL_NONE ? BYTES_NONE : door_record_tail(answer);
     struct bytes body = bytes_make(answer->body.at, answer->body.len - tail.len);
     const struct http_request *request = exchange_request(exchange);
+    if (record->hit && answer->status == 200)
+        tail = request->body;
     struct tail_head head;
     struct bytes rest = tail;
     if (!tail_take_head(&rest, &head)) {
@@ -220,8 +222,9 @@ struct bytes door_record_end(struct door_recorder *recorder, struct door_record 
     record->row.status = (uint16_t)answer->status;
     end_row(&record->row, request, &head);
     count_row(recorder, record, request, body, tail);
-    if (record->kept)
-        write_row(recorder, &record->row, request, &head, tail);
+    if (record->kept) /* the body of a hit is no request */
+        write_row(recorder, &record->row, record->hit ? &(struct http_request){0} : request, &head,
+                  tail);
     return body;
 }
 

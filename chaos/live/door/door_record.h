@@ -41,6 +41,7 @@ struct door_record {
     enum op_detail detail; /* to ask the Region for */
     bool kept;             /* a journal keeps the row */
     bool to_count;         /* it has a row, which is not counted yet */
+    bool hit;              /* GUEST_HIT of door_guest.h */
     uint32_t region_index;
     struct journal_row row;
 };

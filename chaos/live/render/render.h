@@ -33,6 +33,8 @@ void render_clock(json_t *region, struct buf *to);
 void render_healed(json_t *answer, struct buf *to);
 void render_ttl_hold(json_t *region, struct buf *to);
 void render_ttl_sweep(json_t *region, struct buf *to);
+/* Three lines for each DAX cluster. */
+void render_dax(json_t *answer, struct buf *to);
 /* One line for each of the answer's `faults`, which are those of `tidemark fault`. */
 void render_faults(json_t *answer, struct buf *to);
 /* One line for each fault of `tidemark api`, or one that says that there is none. */

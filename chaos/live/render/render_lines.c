@@ -272,6 +272,29 @@ void render_ttl_sweep(json_t *region, struct buf *to)
     buf_append_u8(to, '\n');
 }
 
+void render_dax(json_t *answer, struct buf *to)
+{
+    static const char *const caches[] = {"items", "queries"};
+    const json_t *clusters = json_object_get(answer, "clusters");
+    if (json_array_size(clusters) == 0)
+        buf_append_text(to, "There is no DAX cluster. `tidemark up --dax REGION` starts one.\n");
+    json_each(cluster, clusters) {
+        buf_printf(to, "%s: %s at %s%s\n", text(cluster, "region"), text(cluster, "name"),
+                   text(cluster, "url"),
+                   json_get_flag(cluster, "serves") ? "" : " does not answer");
+        for (size_t i = 0; i < sizeof(caches) / sizeof(*caches); i++) {
+            const char *comma = "";
+            buf_printf(to, "  %-8s", caches[i]);
+            json_each_member(name, count, json_object_get(cluster, caches[i])) {
+                buf_printf(to, "%s %s %s", comma, name,
+                           text_count((uint64_t)json_integer_value(count)).text);
+                comma = ",";
+            }
+            buf_append_u8(to, '\n');
+        }
+    }
+}
+
 void render_absent(const json_t *replica, struct buf *to)
 {
     buf_printf(to,

@@ -19,6 +19,10 @@ static const struct resource_type {
     {"AWS::Lambda::Function", " FunctionName "},
     {"AWS::Lambda::Alias", " FunctionName Name "},
     {"AWS::Serverless::Function", " FunctionName Events "},
+    {"AWS::DAX::Cluster",
+     " ClusterName Tags Description PreferredMaintenanceWindow ParameterGroupName NodeType "
+     "ReplicationFactor SSESpecification ClusterEndpointEncryptionType NetworkType "},
+    {"AWS::DAX::ParameterGroup", NULL},
 };
 
 /* Tidemark never uses these resources, so a name that is made of the logical ID will do. */

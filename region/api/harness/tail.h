@@ -74,6 +74,7 @@ struct tail_head {
     bool statement;     /* it came as PartiQL, and `kind` is the operation that it stands for */
     bool struck, stale; /* as in struct op_result */
     bool long_page;     /* OP_STRIKE_SHORT_PAGE would have ended the page early */
+    bool cached;        /* DAX has answered, and has made this tail */
 };
 
 struct tail {

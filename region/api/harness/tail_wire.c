@@ -27,7 +27,8 @@ enum {
     HEAD_STRUCK = 1 << 2,
     HEAD_STALE = 1 << 3,
     HEAD_LONG_PAGE = 1 << 4,
-    HEAD_FLAGS = (1 << 5) - 1
+    HEAD_CACHED = 1 << 5,
+    HEAD_FLAGS = (1 << 6) - 1
 };
 
 /* ---- Writing ---- */
@@ -77,7 +78,8 @@ void tail_encode(const struct tail *tail, struct buf *to)
         (uint8_t)((tail->head.has_items ? HEAD_HAS_ITEMS : 0) |
                   (tail->head.statement ? HEAD_STATEMENT : 0) |
                   (tail->head.struck ? HEAD_STRUCK : 0) | (tail->head.stale ? HEAD_STALE : 0) |
-                  (tail->head.long_page ? HEAD_LONG_PAGE : 0))};
+                  (tail->head.long_page ? HEAD_LONG_PAGE : 0) |
+                  (tail->head.cached ? HEAD_CACHED : 0))};
     buf_append(to, head, sizeof(head));
     buf_append_prefixed(to, tail->message);
     buf_append_varint(to, tail->count);
@@ -177,10 +179,10 @@ bool tail_take_head(struct bytes *from, struct tail_head *ret)
         ((head.at[3] & HEAD_STATEMENT) &&
          statement_called_for((enum op_kind)head.at[0]) == OP_KIND_COUNT))
         return false;
-    *ret = (struct tail_head){(enum op_kind)head.at[0],    (enum api_error)head.at[1],
-                              (enum op_outcome)head.at[2], head.at[3] & HEAD_HAS_ITEMS,
-                              head.at[3] & HEAD_STATEMENT, head.at[3] & HEAD_STRUCK,
-                              head.at[3] & HEAD_STALE,     head.at[3] & HEAD_LONG_PAGE};
+    *ret = (struct tail_head){
+        (enum op_kind)head.at[0],    (enum api_error)head.at[1],  (enum op_outcome)head.at[2],
+        head.at[3] & HEAD_HAS_ITEMS, head.at[3] & HEAD_STATEMENT, head.at[3] & HEAD_STRUCK,
+        head.at[3] & HEAD_STALE,     head.at[3] & HEAD_LONG_PAGE, head.at[3] & HEAD_CACHED};
     return true;
 }
 

@@ -47,7 +47,8 @@ static void put_indexes(struct buf *to, json_t *indexes, void (*put)(struct buf 
         buf_append_u8(to, DAX_NULL);
     else
         dax_put(to, DAX_MAP, json_object_size(indexes));
-    json_object_foreach(indexes, name, capacity) {
+    json_object_foreach(indexes, name, capacity)
+    {
         dax_put_string(to, DAX_TEXT, bytes_text(name));
         put(to, capacity);
     }
@@ -66,7 +67,9 @@ static void put_capacity(struct buf *to, const json_t *capacity)
 
 static void put_transaction_capacity(struct buf *to, const json_t *capacity)
 {
-    static const char *const members[] = {"CapacityUnits", "ReadCapacityUnits", "WriteCapacityUnits", "TableName", "Table", "GlobalSecondaryIndexes", "LocalSecondaryIndexes"};
+    static const char *const members[] = {
+        "CapacityUnits", "ReadCapacityUnits",      "WriteCapacityUnits",   "TableName",
+        "Table",         "GlobalSecondaryIndexes", "LocalSecondaryIndexes"};
     size_t start = to->len;
     uint32_t count = 0;
     for (size_t i = 0; i < array_len(members); i++) {
@@ -87,7 +90,8 @@ static void put_transaction_capacity(struct buf *to, const json_t *capacity)
 
 static void put_metrics(struct buf *to, const struct dax_request *request, const json_t *metrics)
 {
-    struct bytes key = item_attributes(dax_item_of(request, json_object_get(metrics, "ItemCollectionKey")));
+    struct bytes key =
+        item_attributes(dax_item_of(request, json_object_get(metrics, "ItemCollectionKey")));
     const json_t *range = json_object_get(metrics, "SizeEstimateRangeGB");
     size_t start = to->len;
     for (struct attribute attribute; attribute_take(&key, &attribute);)
@@ -102,7 +106,8 @@ static void put_metrics_by_table(struct buf *to, const struct dax_request *reque
     const char *table;
     json_t *list;
     dax_put(to, DAX_MAP, json_object_size(tables));
-    json_object_foreach(tables, table, list) {
+    json_object_foreach(tables, table, list)
+    {
         dax_put_string(to, DAX_TEXT, bytes_text(table));
         dax_put(to, DAX_ARRAY, json_array_size(list));
         for (size_t i = 0; i < json_array_size(list); i++)
@@ -112,7 +117,8 @@ static void put_metrics_by_table(struct buf *to, const struct dax_request *reque
 
 /* ---- Items ---- */
 
-static void put_item(struct buf *to, const struct dax_request *request, const struct dax_target *target, struct bytes item)
+static void put_item(struct buf *to, const struct dax_request *request,
+                     const struct dax_target *target, struct bytes item)
 {
     if (item.len == 0)
         buf_append_u8(to, DAX_NULL);
@@ -120,7 +126,8 @@ static void put_item(struct buf *to, const struct dax_request *request, const st
         dax_put_projected(to, target->projection, item);
     else
         dax_put_attributes(to, request->lists, &target->schema, item,
-                           request->returns == DAX_UPDATED_OLD || request->returns == DAX_UPDATED_NEW);
+                           request->returns == DAX_UPDATED_OLD ||
+                               request->returns == DAX_UPDATED_NEW);
 }
 
 static void put_page(struct buf *to, const struct dax_request *request, const json_t *items)
@@ -151,9 +158,13 @@ static void put_last_key(struct buf *to, const struct dax_request *request, stru
 
 static void put_result(struct buf *to, const struct dax_request *request, const json_t *answer)
 {
-    static const char *const members[] = {
-        [CAPACITY] = "ConsumedCapacity", [ATTRIBUTES] = "Attributes", [METRICS] = "ItemCollectionMetrics",
-        [ITEMS] = "Items", [COUNT] = "Count", [LAST_KEY] = "LastEvaluatedKey", [SCANNED_COUNT] = "ScannedCount"};
+    static const char *const members[] = {[CAPACITY] = "ConsumedCapacity",
+                                          [ATTRIBUTES] = "Attributes",
+                                          [METRICS] = "ItemCollectionMetrics",
+                                          [ITEMS] = "Items",
+                                          [COUNT] = "Count",
+                                          [LAST_KEY] = "LastEvaluatedKey",
+                                          [SCANNED_COUNT] = "ScannedCount"};
     const struct dax_target *target = request->targets;
     size_t start = to->len;
     uint32_t count = target->action == DAX_GET && target->item.len > 0;
@@ -185,7 +196,8 @@ static void put_result(struct buf *to, const struct dax_request *request, const 
 }
 
 /* Returns the number of values that it has written. */
-static uint32_t put_of_batch(struct buf *to, const struct dax_request *request, const struct dax_target *target)
+static uint32_t put_of_batch(struct buf *to, const struct dax_request *request,
+                             const struct dax_target *target)
 {
     if (target->action != DAX_GET) {
         buf_append_bytes(to, target->sent);
@@ -265,20 +277,26 @@ struct error {
 /* Go's client knows an error only by its code. JavaScript's falls back on the name. */
 static struct error error_of_dynamodb(int status, const char *name, const char *message)
 {
-    static const char *const names[] = {
-        [40] = "ProvisionedThroughputExceededException", [41] = "ResourceNotFoundException",
-        [43] = "ConditionalCheckFailedException", [45] = "ResourceInUseException",
-        [46] = "ValidationException", [48] = "ItemCollectionSizeLimitExceededException",
-        [49] = "LimitExceededException", [50] = "ThrottlingException",
-        [57] = "TransactionConflictException", [58] = "TransactionCanceledException",
-        [59] = "TransactionInProgressException", [60] = "IdempotentParameterMismatchException",
-        [61] = "RequestLimitExceeded"};
+    static const char *const names[] = {[40] = "ProvisionedThroughputExceededException",
+                                        [41] = "ResourceNotFoundException",
+                                        [43] = "ConditionalCheckFailedException",
+                                        [45] = "ResourceInUseException",
+                                        [46] = "ValidationException",
+                                        [48] = "ItemCollectionSizeLimitExceededException",
+                                        [49] = "LimitExceededException",
+                                        [50] = "ThrottlingException",
+                                        [57] = "TransactionConflictException",
+                                        [58] = "TransactionCanceledException",
+                                        [59] = "TransactionInProgressException",
+                                        [60] = "IdempotentParameterMismatchException",
+                                        [61] = "RequestLimitExceeded"};
     uint8_t code = status >= 500 ? INTERNAL : 0;
     for (size_t i = 0; i < array_len(names); i++) {
         if (names[i] != NULL && strcmp(names[i], name) == 0)
             code = (uint8_t)i;
     }
-    return (struct error){{status >= 500 ? RETRY : CLIENT_FAULT, 37, 38, 39, code}, name, message, status};
+    return (struct error){
+        {status >= 500 ? RETRY : CLIENT_FAULT, 37, 38, 39, code}, name, message, status};
 }
 
 static void put_error(struct buf *to, struct error error, bool has_reasons)
@@ -304,20 +322,25 @@ void dax_put_unauthenticated(struct buf *to, const char *name, const char *messa
     put_error(to, (struct error){{CLIENT_FAULT, 23, 31, 32}, name, message, 400}, false);
 }
 
-void dax_put_failure(struct buf *to, const struct dax_request *request, int status, const json_t *answer)
+void dax_put_failure(struct buf *to, const struct dax_request *request, int status,
+                     const json_t *answer)
 {
-    const char *type = "InternalServerError", *message = "DynamoDB gave DAX no answer. A write may have been carried out.";
+    const char *type = "InternalServerError",
+               *message = "DynamoDB gave DAX no answer. A write may have been carried out.";
     json_t *reasons = NULL;
-    json_unpack((json_t *)answer, "{s?s, s?s, s?s, s?o}", "__type", &type, "message", &message, "Message", &message, "CancellationReasons", &reasons);
+    json_unpack((json_t *)answer, "{s?s, s?s, s?s, s?o}", "__type", &type, "message", &message,
+                "Message", &message, "CancellationReasons", &reasons);
     const char *mark = strchr(type, '#');
     bool has_reasons = reasons != NULL && json_array_size(reasons) == request->count;
-    put_error(to, error_of_dynamodb(status < 400 ? 500 : status, mark ? mark + 1 : type, message), has_reasons);
+    put_error(to, error_of_dynamodb(status < 400 ? 500 : status, mark ? mark + 1 : type, message),
+              has_reasons);
     if (has_reasons)
         dax_put(to, DAX_ARRAY, 3 * (uint64_t)request->count);
     for (uint32_t i = 0; has_reasons && i < request->count; i++) {
         const json_t *reason = json_array_get(reasons, i);
         put_text(to, json_object_get(reason, "Code"));
         put_text(to, json_object_get(reason, "Message"));
-        put_item(to, request, &request->targets[i], dax_item_of(request, json_object_get(reason, "Item")));
+        put_item(to, request, &request->targets[i],
+                 dax_item_of(request, json_object_get(reason, "Item")));
     }
 }

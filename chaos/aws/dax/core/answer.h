@@ -18,7 +18,8 @@ struct bytes dax_item_of(const struct dax_request *request, const json_t *json);
  * `answer` is the Region's, or NULL if the Region was not asked. */
 void dax_put_answer(struct buf *to, const struct dax_request *request, const json_t *answer);
 /* Passes a Region's error on. Status 0: no answer came, so the outcome is unknown. */
-void dax_put_failure(struct buf *to, const struct dax_request *request, int status, const json_t *answer);
+void dax_put_failure(struct buf *to, const struct dax_request *request, int status,
+                     const json_t *answer);
 /* An error of DAX itself, with status 400. */
 void dax_put_refusal(struct buf *to, const char *name, const char *message);
 /* The same for a connection without a valid signature. The client then signs again. */

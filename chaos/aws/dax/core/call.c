@@ -7,7 +7,7 @@
 #include "region/item/item_json.h"
 
 /* The front of an entry of the item cache. The item follows, unless the table has none. */
-struct stamp {
+struct item_stamp {
     uint8_t table_id[TABLE_ID_LEN];
     enum table_mode mode;
     uint32_t partition;
@@ -31,8 +31,9 @@ void dax_caches_clear(struct dax_caches *caches)
     dax_cache_clear(&caches->schemas);
 }
 
-#define each_target(target, request) \
-    for (struct dax_target *target = (request)->targets; target < (request)->targets + (request)->count; target++)
+#define each_target(target, request)                                                               \
+    for (struct dax_target *target = (request)->targets;                                           \
+         target < (request)->targets + (request)->count; target++)
 
 static void ask(struct dax_call *call, enum dax_stage stage, const char *operation)
 {
@@ -50,7 +51,8 @@ static void decode(struct dax_call *call, struct dax_frame frame, bool described
     arena_reset(&call->arena);
     dax_decode(request, frame);
     call->stage = DAX_ANSWERED;
-    if (request->lacks_schema || (frame.method == DAX_KEY_SCHEMA && !described && request->problem == NULL)) {
+    if (request->lacks_schema ||
+        (frame.method == DAX_KEY_SCHEMA && !described && request->problem == NULL)) {
         ask(call, DAX_DESCRIBING, "DescribeTable");
         buf_append_text(&call->question, "{\"TableName\":");
         json_write_string(&call->question, request->targets[request->count - 1].table);
@@ -66,7 +68,8 @@ static void decode(struct dax_call *call, struct dax_frame frame, bool described
         else if (frame.method == DAX_LIST)
             buf_append_bytes(&call->answer, request->body);
         else
-            buf_append_bytes(&call->answer, dax_cache_find(request->schemas, request->targets->table, 0));
+            buf_append_bytes(&call->answer,
+                             dax_cache_find(request->schemas, request->targets->table, 0));
     }
 }
 
@@ -76,7 +79,8 @@ static bool learn_schema(struct dax_call *call, const json_t *answer)
     struct dax_request *request = &call->request;
     struct buf schema cleanup(buf_deinit) = {0};
     json_t *keys, *types;
-    if (json_unpack((json_t *)answer, "{s:{s:o, s:o}}", "Table", "KeySchema", &keys, "AttributeDefinitions", &types) != 0)
+    if (json_unpack((json_t *)answer, "{s:{s:o, s:o}}", "Table", "KeySchema", &keys,
+                    "AttributeDefinitions", &types) != 0)
         return !request->lacks_schema;
     dax_put(&schema, DAX_MAP, json_array_size(keys));
     for (size_t i = 0; i < json_array_size(keys); i++) {
@@ -90,7 +94,8 @@ static bool learn_schema(struct dax_call *call, const json_t *answer)
             break;
         }
     }
-    dax_cache_put(request->schemas, request->targets[request->count - 1].table, buf_view(&schema), 0);
+    dax_cache_put(request->schemas, request->targets[request->count - 1].table, buf_view(&schema),
+                  0);
     return true;
 }
 
@@ -104,12 +109,14 @@ static struct bytes name_of(struct bytes table)
 }
 
 /* Leaves the entry's key in call->key. */
-static bool find_item(struct dax_call *call, const struct dax_target *target, struct stamp *ret_stamp, struct bytes *ret_item)
+static bool find_item(struct dax_call *call, const struct dax_target *target,
+                      struct item_stamp *ret_stamp, struct bytes *ret_item)
 {
     buf_reset(&call->key);
     buf_append_prefixed(&call->key, name_of(target->table));
     buf_append_bytes(&call->key, target->key);
-    struct bytes front, entry = dax_cache_find(&call->caches->items, buf_view(&call->key), call->now_ms);
+    struct bytes front,
+        entry = dax_cache_find(&call->caches->items, buf_view(&call->key), call->now_ms);
     if (!bytes_take(&entry, sizeof(*ret_stamp), &front))
         return false;
     memcpy(ret_stamp, front.at, front.len);
@@ -120,7 +127,7 @@ static bool find_item(struct dax_call *call, const struct dax_target *target, st
 static bool hit_item(struct dax_call *call, struct dax_target *target, struct tail_item *told)
 {
     struct tail *hits = &call->hits;
-    struct stamp stamp;
+    struct item_stamp stamp;
     struct bytes item, name = name_of(target->table);
     if (!find_item(call, target, &stamp, &item) || stamp.unread) {
         call->caches->item_counts.misses++;
@@ -129,14 +136,16 @@ static bool hit_item(struct dax_call *call, struct dax_target *target, struct ta
     call->caches->item_counts.hits++;
     target->item = bytes_copy(&call->arena, item);
     struct tail_table *table = &hits->tables[hits->table_count];
-    if (hits->table_count > 0 && bytes_equal(table[-1].name, name) && memcmp(table[-1].id, stamp.table_id, TABLE_ID_LEN) == 0) {
+    if (hits->table_count > 0 && bytes_equal(table[-1].name, name) &&
+        memcmp(table[-1].id, stamp.table_id, TABLE_ID_LEN) == 0) {
         table--;
     } else {
         *table = (struct tail_table){name, true, .mode = stamp.mode, .items = told};
         memcpy(table->id, stamp.table_id, TABLE_ID_LEN);
         hits->table_count++;
     }
-    *told = (struct tail_item){target->key, stamp.partition, .effect = OP_EFFECT_READ, .found = stamp.version,
+    *told = (struct tail_item){target->key, stamp.partition, .effect = OP_EFFECT_READ,
+                               .found = stamp.version,
                                .found_deleted = item.len == 0 && !version_is_none(stamp.version)};
     table->item_count++;
     hits->head.has_items = true;
@@ -145,7 +154,8 @@ static bool hit_item(struct dax_call *call, struct dax_target *target, struct ta
 }
 
 /* False: the Region has neither read nor written the item. */
-static bool find_stamp(const struct tail *tail, const struct dax_target *target, struct stamp *ret)
+static bool find_stamp(const struct tail *tail, const struct dax_target *target,
+                       struct item_stamp *ret)
 {
     for (uint32_t i = 0; i < tail->table_count; i++) {
         const struct tail_table *table = &tail->tables[i];
@@ -155,8 +165,10 @@ static bool find_stamp(const struct tail *tail, const struct dax_target *target,
             const struct tail_item *item = &table->items[j];
             if (item->effect == OP_EFFECT_NONE || !bytes_equal(item->key, target->key))
                 continue;
-            *ret = (struct stamp){.mode = table->mode, .partition = item->partition,
-                                  .version = op_effect_writes(item->effect) ? item->version : item->found};
+            *ret = (struct item_stamp){.mode = table->mode,
+                                       .partition = item->partition,
+                                       .version = op_effect_writes(item->effect) ? item->version
+                                                                                 : item->found};
             memcpy(ret->table_id, table->id, TABLE_ID_LEN);
             return true;
         }
@@ -164,10 +176,11 @@ static bool find_stamp(const struct tail *tail, const struct dax_target *target,
     return false;
 }
 
-static void store_item(struct dax_call *call, const struct tail *tail, const struct dax_target *target, bool unread)
+static void store_item(struct dax_call *call, const struct tail *tail,
+                       const struct dax_target *target, bool unread)
 {
     struct buf entry cleanup(buf_deinit) = {0};
-    struct stamp old, stamp;
+    struct item_stamp old, stamp;
     struct bytes old_item;
     bool cached = find_item(call, target, &old, &old_item);
     if (find_stamp(tail, target, &stamp)) {
@@ -190,7 +203,8 @@ static void store_item(struct dax_call *call, const struct tail *tail, const str
 static bool make_page_key(struct dax_call *call)
 {
     const struct dax_target *target = call->request.targets;
-    if ((target->action != DAX_QUERY && target->action != DAX_SCAN) || target->consistent || call->caches->pages.ttl_ms == 0)
+    if ((target->action != DAX_QUERY && target->action != DAX_SCAN) || target->consistent ||
+        call->caches->pages.ttl_ms == 0)
         return false;
     buf_reset(&call->key);
     buf_append_prefixed(&call->key, call->request.body);
@@ -231,13 +245,16 @@ static void write_wanted(const struct dax_request *request, struct buf *json)
     bool written[DAX_TARGETS_MAX] = {0};
     dax_json_member(json, "RequestItems");
     buf_append_u8(json, '{');
-    each_target(first, request) {
+    each_target(first, request)
+    {
         if (!first->wanted || written[first - request->targets])
             continue;
         dax_json_next(json);
         json_write_string(json, first->table);
-        buf_printf(json, ":{\"ConsistentRead\":%s,\"Keys\":[", first->consistent || first->action != DAX_GET ? "true" : "false");
-        each_target(target, request) {
+        buf_printf(json, ":{\"ConsistentRead\":%s,\"Keys\":[",
+                   first->consistent || first->action != DAX_GET ? "true" : "false");
+        each_target(target, request)
+        {
             if (!target->wanted || !bytes_equal(target->table, first->table))
                 continue;
             written[target - request->targets] = true;
@@ -251,7 +268,10 @@ static void write_wanted(const struct dax_request *request, struct buf *json)
 
 static void tell_hits(struct dax_call *call)
 {
-    static const enum op_kind kinds[] = {[DAX_GET] = OP_GET_ITEM, [DAX_QUERY] = OP_QUERY, [DAX_SCAN] = OP_SCAN, [DAX_BATCH_GET] = OP_BATCH_GET_ITEM};
+    static const enum op_kind kinds[] = {[DAX_GET] = OP_GET_ITEM,
+                                         [DAX_QUERY] = OP_QUERY,
+                                         [DAX_SCAN] = OP_SCAN,
+                                         [DAX_BATCH_GET] = OP_BATCH_GET_ITEM};
     ask(call, DAX_HITTING, dax_method_name(call->request.frame.method));
     call->hits.head.kind = kinds[call->request.frame.method];
     tail_encode(&call->hits, &call->question);
@@ -262,10 +282,13 @@ static void look_up(struct dax_call *call)
     struct dax_request *request = &call->request;
     struct tail_item *told = arena_array(&call->arena, struct tail_item, request->count);
     uint32_t hits = 0;
-    call->hits = (struct tail){.head = {.outcome = OP_OUTCOME_DONE, .cached = true},
-                               .tables = arena_array(&call->arena, struct tail_table, request->count)};
-    each_target(target, request) {
-        target->wanted = target->action != DAX_GET || target->consistent || !hit_item(call, target, &told[hits]);
+    call->hits =
+        (struct tail){.head = {.outcome = OP_OUTCOME_DONE, .cached = true},
+                      .tables = arena_array(&call->arena, struct tail_table, request->count)};
+    each_target(target, request)
+    {
+        target->wanted =
+            target->action != DAX_GET || target->consistent || !hit_item(call, target, &told[hits]);
         hits += !target->wanted;
     }
     if (hits == request->count)
@@ -301,16 +324,20 @@ static void deal_out(struct dax_request *request, json_t *tables, bool unprocess
 {
     const char *table;
     json_t *list;
-    json_object_foreach(tables, table, list) {
+    json_object_foreach(tables, table, list)
+    {
         if (json_is_object(list))
             list = json_object_get(list, "Keys");
         for (size_t i = 0; i < json_array_size(list); i++) {
             json_t *json = json_array_get(list, i);
             if (request->frame.method == DAX_BATCH_WRITE)
-                json_unpack(json, "{s?{s:o}, s?{s:o}}", "PutRequest", "Item", &json, "DeleteRequest", "Key", &json);
+                json_unpack(json, "{s?{s:o}, s?{s:o}}", "PutRequest", "Item", &json,
+                            "DeleteRequest", "Key", &json);
             struct bytes item = dax_item_of(request, json);
-            each_target(target, request) {
-                if (!bytes_equal(name_of(target->table), name_of(bytes_text(table))) || !has_key(item, target->key))
+            each_target(target, request)
+            {
+                if (!bytes_equal(name_of(target->table), name_of(bytes_text(table))) ||
+                    !has_key(item, target->key))
                     continue;
                 target->item = item;
                 target->unprocessed = unprocessed;
@@ -322,23 +349,28 @@ static void deal_out(struct dax_request *request, json_t *tables, bool unprocess
 static struct bytes item_of_put(const struct dax_request *request, const struct dax_target *target)
 {
     struct buf text cleanup(buf_deinit) = {0};
-    buf_printf(&text, "{\"Item\":%.*s}", (int)target->item_json.len, (const char *)target->item_json.at);
+    buf_printf(&text, "{\"Item\":%.*s}", (int)target->item_json.len,
+               (const char *)target->item_json.at);
     json_t *json cleanup(json_release) = large_json_read_answer(buf_view(&text));
     return dax_item_of(request, json_object_get(json, "Item"));
 }
 
 /* False: the target was written, and the answer does not tell what has become of it. */
-static bool take_item(const struct dax_request *request, const json_t *answer, struct dax_target *target)
+static bool take_item(const struct dax_request *request, const json_t *answer,
+                      struct dax_target *target)
 {
     enum dax_method method = request->frame.method;
-    if (method == DAX_TRANSACT_WRITE || (method == DAX_UPDATE && request->returns > DAX_NONE && request->returns != DAX_ALL_NEW))
+    if (method == DAX_TRANSACT_WRITE ||
+        (method == DAX_UPDATE && request->returns > DAX_NONE && request->returns != DAX_ALL_NEW))
         return false;
     if (method == DAX_TRANSACT_GET)
-        answer = json_array_get(json_object_get(answer, "Responses"), (size_t)(target - request->targets));
+        answer = json_array_get(json_object_get(answer, "Responses"),
+                                (size_t)(target - request->targets));
     if (target->action == DAX_PUT)
         target->item = item_of_put(request, target);
     else if (target->action != DAX_DELETE && method != DAX_BATCH_GET)
-        target->item = dax_item_of(request, json_object_get(answer, method == DAX_UPDATE ? "Attributes" : "Item"));
+        target->item = dax_item_of(
+            request, json_object_get(answer, method == DAX_UPDATE ? "Attributes" : "Item"));
     return true;
 }
 
@@ -353,8 +385,10 @@ static bool learn_items(struct dax_call *call, const json_t *answer, struct byte
     deal_out(request, json_object_get(answer, "Responses"), false);
     deal_out(request, json_object_get(answer, "UnprocessedKeys"), true);
     deal_out(request, json_object_get(answer, "UnprocessedItems"), true);
-    each_target(target, request) {
-        target->wanted &= !target->unprocessed && target->key.len > 0 && target->action != DAX_CHECK;
+    each_target(target, request)
+    {
+        target->wanted &=
+            !target->unprocessed && target->key.len > 0 && target->action != DAX_CHECK;
         if (!target->wanted)
             continue;
         target->wanted = call->stage == DAX_ASKING && !take_item(request, answer, target);
@@ -395,7 +429,8 @@ void dax_call_begin(struct dax_call *call, struct dax_caches *caches, struct dax
 
 void dax_call_step(struct dax_call *call, struct dax_reply reply, uint64_t now_ms)
 {
-    json_t *answer cleanup(json_release) = reply.body.len > 0 ? large_json_read_answer(reply.body) : NULL;
+    json_t *answer cleanup(json_release) =
+        reply.body.len > 0 ? large_json_read_answer(reply.body) : NULL;
     bool served = reply.status == 200 && (answer != NULL || call->stage == DAX_HITTING);
     check(call->stage != DAX_ANSWERED);
     call->now_ms = now_ms;

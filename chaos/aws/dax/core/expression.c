@@ -10,11 +10,31 @@ enum { AND = 6, OR, NOT, VALUE = 17, PATH, SET, REMOVE = 22, TAG_POSITION = 3324
 #define TOO_LARGE "Invalid expression: Expression size has exceeded the maximum allowed size"
 
 /* By a node's code. @ is an operand, and * an array of them. */
-static const char *const forms[] = {
-    "@=@", "@<>@", "@<@", "@>=@", "@>@", "@<=@", "@ AND @", "@ OR @", "NOT @", "@ BETWEEN @ AND @",
-    "@ IN (*)", "attribute_exists(@)", "attribute_not_exists(@)", "attribute_type(@,@)",
-    "begins_with(@,@)", "contains(@,@)", "size(@)", [SET] = "@=@", "@ @", "@ @", "@",
-    "if_not_exists(@,@)", "list_append(@,@)", "@+@", "@-@"};
+static const char *const forms[] = {"@=@",
+                                    "@<>@",
+                                    "@<@",
+                                    "@>=@",
+                                    "@>@",
+                                    "@<=@",
+                                    "@ AND @",
+                                    "@ OR @",
+                                    "NOT @",
+                                    "@ BETWEEN @ AND @",
+                                    "@ IN (*)",
+                                    "attribute_exists(@)",
+                                    "attribute_not_exists(@)",
+                                    "attribute_type(@,@)",
+                                    "begins_with(@,@)",
+                                    "contains(@,@)",
+                                    "size(@)",
+                                    [SET] = "@=@",
+                                    "@ @",
+                                    "@ @",
+                                    "@",
+                                    "if_not_exists(@,@)",
+                                    "list_append(@,@)",
+                                    "@+@",
+                                    "@-@"};
 
 struct printer {
     struct dax_reader from;
@@ -70,7 +90,8 @@ static void print_node(struct printer *printer, uint64_t above, uint32_t depth, 
     }
     if (code == VALUE) {
         dax_require(from, left == 1);
-        buf_printf(to, ":%" PRIu64, printer->placeholders->value_count + dax_take(from, DAX_UNSIGNED));
+        buf_printf(to, ":%" PRIu64,
+                   printer->placeholders->value_count + dax_take(from, DAX_UNSIGNED));
         return;
     }
     bool enclosed = (above == NOT && code >= AND && code <= NOT) || (above == AND && code == OR);
@@ -170,7 +191,8 @@ struct dax_projection dax_take_projection(struct dax_reader *from, struct arena 
     for (uint64_t left = dax_take(&tree, DAX_ARRAY); dax_more(&tree, &left);) {
         struct bytes path = take_path(&tree);
         for (uint32_t i = 0; i < projection.count; i++) {
-            if (bytes_starts_with(path, projection.paths[i]) || bytes_starts_with(projection.paths[i], path))
+            if (bytes_starts_with(path, projection.paths[i]) ||
+                bytes_starts_with(projection.paths[i], path))
                 dax_fail(from, "Invalid ProjectionExpression: Two document paths overlap with each "
                                "other; must remove or rewrite one of these paths");
         }

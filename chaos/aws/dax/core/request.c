@@ -54,7 +54,9 @@ enum dax_framing dax_frame(struct dax_framer *framer, struct bytes input, struct
     size_t len = framer->scan.len;
     if (!framer->greeted)
         framer->javascript = memmem(input.at, len, "DaxJS", strlen("DaxJS")) != NULL;
-    *ret = (struct dax_frame){framer->method, bytes_make(input.at + framer->head_len, len - framer->head_len), len, framer->javascript};
+    *ret = (struct dax_frame){framer->method,
+                              bytes_make(input.at + framer->head_len, len - framer->head_len), len,
+                              framer->javascript};
     framer->greeted = true;
     framer->head_len = 0;
     return DAX_WHOLE;
@@ -70,7 +72,8 @@ struct decoder {
     struct dax_target spare; /* takes what is decoded after a problem */
 };
 
-static struct dax_target *add_target(struct decoder *decoder, enum dax_method action, struct bytes table)
+static struct dax_target *add_target(struct decoder *decoder, enum dax_method action,
+                                     struct bytes table)
 {
     struct dax_request *request = decoder->request;
     if (request->count == DAX_TARGETS_MAX)
@@ -80,7 +83,8 @@ static struct dax_target *add_target(struct decoder *decoder, enum dax_method ac
     struct dax_target *target = &request->targets[request->count++];
     *target = (struct dax_target){.action = action, .table = table};
     struct dax_schema *schema = &target->schema;
-    struct dax_reader known = {bytes_copy(request->arena, dax_cache_find(request->schemas, table, 0)), &request->problem};
+    struct dax_reader known = {
+        bytes_copy(request->arena, dax_cache_find(request->schemas, table, 0)), &request->problem};
     request->lacks_schema = known.rest.len == 0;
     for (uint64_t left = dax_take(&known, DAX_MAP); dax_more(&known, &left); schema->count++) {
         check(schema->count < 2);
@@ -102,7 +106,8 @@ static void write_table(struct buf *json, const struct dax_target *target)
 }
 
 /* Takes the attributes if the target is put. */
-static void write_item_or_key(struct decoder *decoder, struct dax_reader *from, struct dax_target *target)
+static void write_item_or_key(struct decoder *decoder, struct dax_reader *from,
+                              struct dax_target *target)
 {
     struct buf *json = &decoder->json;
     dax_json_member(json, target->action == DAX_PUT ? "Item" : "Key");
@@ -112,7 +117,8 @@ static void write_item_or_key(struct decoder *decoder, struct dax_reader *from, 
         return;
     }
     dax_item_to_json(from, decoder->request->lists, target->key, json);
-    target->item_json = bytes_copy(decoder->request->arena, bytes_make(json->at + start, json->len - start));
+    target->item_json =
+        bytes_copy(decoder->request->arena, bytes_make(json->at + start, json->len - start));
 }
 
 /* ---- Options ---- */
@@ -129,14 +135,19 @@ static const struct option {
     [CAPACITY] = {"ReturnConsumedCapacity", OWN, {"NONE", "TOTAL", "INDEXES"}},
     [4] = {"ConditionExpression", .form = EXPRESSION},
     [6] = {"ReturnItemCollectionMetrics", WORD, {"NONE", "SIZE"}},
-    [RETURNS] = {"ReturnValues", OWN, {"NONE", "NONE", "ALL_OLD", "UPDATED_OLD", "ALL_NEW", "UPDATED_NEW"}},
+    [RETURNS] = {"ReturnValues",
+                 OWN,
+                 {"NONE", "NONE", "ALL_OLD", "UPDATED_OLD", "ALL_NEW", "UPDATED_NEW"}},
     [8] = {"UpdateExpression", .form = EXPRESSION},
     [START] = {"ExclusiveStartKey", .form = OWN},
     [10] = {"FilterExpression", .form = EXPRESSION},
     [INDEX] = {"IndexName", .form = TEXT},
     [13] = {"Limit", .form = INTEGER},
     [14] = {"ScanIndexForward", .form = FLAG},
-    [SELECT] = {"Select", WORD, {NULL, "ALL_ATTRIBUTES", "ALL_PROJECTED_ATTRIBUTES", "COUNT", "SPECIFIC_ATTRIBUTES"}},
+    [SELECT] = {"Select",
+                WORD,
+                {NULL, "ALL_ATTRIBUTES", "ALL_PROJECTED_ATTRIBUTES", "COUNT",
+                 "SPECIFIC_ATTRIBUTES"}},
     [16] = {"Segment", .form = INTEGER},
     [17] = {"TotalSegments", .form = INTEGER},
     [19] = {"ClientRequestToken", .form = TEXT},
@@ -151,7 +162,8 @@ static uint32_t take_word(struct dax_reader *from, const struct option *option)
     return 1;
 }
 
-static void write_option(struct decoder *decoder, const struct option *option, struct dax_reader *from)
+static void write_option(struct decoder *decoder, const struct option *option,
+                         struct dax_reader *from)
 {
     struct buf *json = &decoder->json;
     if (option->form == EXPRESSION) {
@@ -176,7 +188,8 @@ static void write_start(struct decoder *decoder, struct dax_reader *from, struct
         struct dax_reader map = dax_take_wrapped(from);
         dax_map_to_json(&map, 0, &decoder->json);
     } else {
-        item_write_json(&decoder->json, dax_take_key(from, &target->schema, decoder->request->arena));
+        item_write_json(&decoder->json,
+                        dax_take_key(from, &target->schema, decoder->request->arena));
     }
 }
 
@@ -236,7 +249,8 @@ static void decode_single(struct decoder *decoder, enum dax_method method)
         dax_projection_to_json(target->projection, &decoder->placeholders, json);
     enum dax_returns returns = decoder->request->returns;
     if (returns > DAX_NONE || method == DAX_UPDATE) /* the cache needs the new item */
-        buf_printf(json, ",\"ReturnValues\":\"%s\"", options[RETURNS].words[returns > DAX_NONE ? returns : DAX_ALL_NEW]);
+        buf_printf(json, ",\"ReturnValues\":\"%s\"",
+                   options[RETURNS].words[returns > DAX_NONE ? returns : DAX_ALL_NEW]);
 }
 
 static void decode_batch_get(struct decoder *decoder)
@@ -339,7 +353,10 @@ static void decode_transact_write(struct decoder *decoder)
     static const struct {
         const char *member;
         enum dax_method action;
-    } actions[] = {[2] = {"Put", DAX_PUT}, [7] = {"Delete", DAX_DELETE}, [9] = {"Update", DAX_UPDATE}, [12] = {"ConditionCheck", DAX_CHECK}};
+    } actions[] = {[2] = {"Put", DAX_PUT},
+                   [7] = {"Delete", DAX_DELETE},
+                   [9] = {"Update", DAX_UPDATE},
+                   [12] = {"ConditionCheck", DAX_CHECK}};
     struct buf *json = &decoder->json;
     struct column kinds = take_column(&decoder->from), columns[COLUMNS];
     for (int i = 0; i < COLUMNS; i++)
@@ -355,7 +372,8 @@ static void decode_transact_write(struct decoder *decoder)
             dax_fail(&kinds.from, DAX_MALFORMED);
             return;
         }
-        struct dax_target *target = add_target(decoder, actions[kind].action, dax_take_text(&cells[TABLE]));
+        struct dax_target *target =
+            add_target(decoder, actions[kind].action, dax_take_text(&cells[TABLE]));
         take_key(decoder, &cells[KEY], target);
         dax_json_next(json);
         buf_printf(json, "{\"%s\":{", actions[kind].member);
@@ -385,13 +403,18 @@ static void decode_names(struct dax_reader from, struct buf *to)
 void dax_decode(struct dax_request *request, struct dax_frame frame)
 {
     static void (*const of_many[DAX_CHECK])(struct decoder *) = {
-        [DAX_BATCH_GET] = decode_batch_get, [DAX_BATCH_WRITE] = decode_batch_write,
-        [DAX_TRANSACT_GET] = decode_transact_get, [DAX_TRANSACT_WRITE] = decode_transact_write};
+        [DAX_BATCH_GET] = decode_batch_get,
+        [DAX_BATCH_WRITE] = decode_batch_write,
+        [DAX_TRANSACT_GET] = decode_transact_get,
+        [DAX_TRANSACT_WRITE] = decode_transact_write};
     enum dax_method method = frame.method;
     check(method >= DAX_KEY_SCHEMA && method < DAX_CHECK);
-    *request = (struct dax_request){request->arena, request->lists, request->schemas, .frame = frame};
-    request->targets = arena_alloc(request->arena, sizeof(struct dax_target) * (of_many[method] ? DAX_TARGETS_MAX : 1));
-    struct decoder decoder = {request, {frame.values, &request->problem}, .spare.table = bytes_literal("")};
+    *request =
+        (struct dax_request){request->arena, request->lists, request->schemas, .frame = frame};
+    request->targets = arena_alloc(request->arena, sizeof(struct dax_target) *
+                                                       (of_many[method] ? DAX_TARGETS_MAX : 1));
+    struct decoder decoder = {
+        request, {frame.values, &request->problem}, .spare.table = bytes_literal("")};
     if (method >= DAX_GET)
         buf_append_u8(&decoder.json, '{');
     if (method == DAX_KEY_SCHEMA) {

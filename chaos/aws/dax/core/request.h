@@ -9,21 +9,21 @@
 #include "chaos/aws/dax/core/expression.h"
 
 /* Enumerator, name, id, number of values. From GET on, the name is that of DynamoDB's operation. */
-#define DAX_METHOD_MAP(METHOD) \
-    METHOD(AUTHORIZE, "AuthorizeConnection", 1489122155, 5) \
-    METHOD(ENDPOINTS, "Endpoints", 455855874, 0) \
-    METHOD(KEY_SCHEMA, "DefineKeySchema", -742646399, 1) \
-    METHOD(LIST_ID, "DefineAttributeListId", -1230579644, 1) \
-    METHOD(LIST, "DefineAttributeList", 670678385, 1) \
-    METHOD(GET, "GetItem", 263244906, 3) \
-    METHOD(PUT, "PutItem", -2106490455, 4) \
-    METHOD(DELETE, "DeleteItem", 1013539361, 3) \
-    METHOD(UPDATE, "UpdateItem", 1425579023, 3) \
-    METHOD(QUERY, "Query", -931250863, 3) \
-    METHOD(SCAN, "Scan", -1875390620, 2) \
-    METHOD(BATCH_GET, "BatchGetItem", -697851100, 2) \
-    METHOD(BATCH_WRITE, "BatchWriteItem", 116217951, 2) \
-    METHOD(TRANSACT_GET, "TransactGetItems", 1866287579, 4) \
+#define DAX_METHOD_MAP(METHOD)                                                                     \
+    METHOD(AUTHORIZE, "AuthorizeConnection", 1489122155, 5)                                        \
+    METHOD(ENDPOINTS, "Endpoints", 455855874, 0)                                                   \
+    METHOD(KEY_SCHEMA, "DefineKeySchema", -742646399, 1)                                           \
+    METHOD(LIST_ID, "DefineAttributeListId", -1230579644, 1)                                       \
+    METHOD(LIST, "DefineAttributeList", 670678385, 1)                                              \
+    METHOD(GET, "GetItem", 263244906, 3)                                                           \
+    METHOD(PUT, "PutItem", -2106490455, 4)                                                         \
+    METHOD(DELETE, "DeleteItem", 1013539361, 3)                                                    \
+    METHOD(UPDATE, "UpdateItem", 1425579023, 3)                                                    \
+    METHOD(QUERY, "Query", -931250863, 3)                                                          \
+    METHOD(SCAN, "Scan", -1875390620, 2)                                                           \
+    METHOD(BATCH_GET, "BatchGetItem", -697851100, 2)                                               \
+    METHOD(BATCH_WRITE, "BatchWriteItem", 116217951, 2)                                            \
+    METHOD(TRANSACT_GET, "TransactGetItems", 1866287579, 4)                                        \
     METHOD(TRANSACT_WRITE, "TransactWriteItems", -1160037738, 9)
 
 #define DAX_ENUMERATOR(method, name, id, values) DAX_##method,

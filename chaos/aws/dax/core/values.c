@@ -64,7 +64,8 @@ static enum value_type take_type(struct dax_reader *from)
     static const enum value_type types[] = {VALUE_N, VALUE_N, VALUE_B, VALUE_S,
                                             VALUE_L, VALUE_M, VALUE_N, VALUE_BOOL};
     struct dax_reader ahead = *from;
-    uint64_t set = dax_peek(from) == DAX_TAG ? dax_take(&ahead, DAX_TAG) - TAG_STRING_SET : UINT64_MAX;
+    uint64_t set =
+        dax_peek(from) == DAX_TAG ? dax_take(&ahead, DAX_TAG) - TAG_STRING_SET : UINT64_MAX;
     if (set <= VALUE_BS - VALUE_SS) {
         *from = ahead;
         return (enum value_type)(VALUE_SS + set);
@@ -161,7 +162,8 @@ struct bytes dax_take_key(struct dax_reader *from, const struct dax_schema *sche
             parts[i] = schema->types[i] == VALUE_S ? dax_take_text(&key) : dax_take_bytes(&key);
         } else {
             size_t len = key.rest.len;
-            bytes_take(&key.rest, schema->types[i] == VALUE_S ? utf8_prefix(key.rest, len).len : len,
+            bytes_take(&key.rest,
+                       schema->types[i] == VALUE_S ? utf8_prefix(key.rest, len).len : len,
                        &parts[i]);
         }
     }

@@ -129,10 +129,14 @@ static bool read_patterns(struct policy_reader *reader, struct policy_values tex
 
 static bool is_served(struct bytes service)
 {
-    return iam_equal_nocase(service, bytes_literal("dynamodb")) ||
-           iam_equal_nocase(service, bytes_literal("cloudwatch")) ||
-           iam_equal_nocase(service, bytes_literal("application-autoscaling")) ||
-           memchr(service.at, '*', service.len) || memchr(service.at, '?', service.len);
+    static const char *const served[] = {"dynamodb",   "cloudwatch", "application-autoscaling",
+                                         "cloudtrail", "dax",        "kinesis",
+                                         "kms",        "lambda"};
+    for (size_t i = 0; i < array_len(served); i++) {
+        if (iam_equal_nocase(service, bytes_text(served[i])))
+            return true;
+    }
+    return memchr(service.at, '*', service.len) || memchr(service.at, '?', service.len);
 }
 
 /* *ret_served: the statement can match a request here. */

@@ -75,7 +75,7 @@ rule_third_party() { # a library is known only where the design puts it
     done <<'TABLE'
 uv\.h net/|region/process/|chaos/(base/os|live|postgresql|workload|inject|run|cli)/|chaos/main
 nghttp2/ net/
-openssl/ net/|region/api/|region/process/
+openssl/ net/|region/api/|region/process/|chaos/aws/kinesis/record_log
 http_parser\.h net/
 leveldb/ region/process/store/store_leveldb
 libpq region/process/postgresql/libpq

@@ -288,9 +288,18 @@ const struct command command_table[] = {
     {"dax", "show the DAX clusters, with their hits and misses",
      "Shows the DAX clusters with their hits and misses, or empties their caches.\v" EXIT_CODES,
      GET("/v1/dax"), .render = render_dax,
-     .overview = {"dax [flush R]", "show the hits of DAX; empty its caches in R"}},
+     .overview = {"dax|kms ...", "show or empty DAX's caches; disable a KMS key"}},
     {"dax flush R", "empty the caches of R", POST("/v1/regions/$R/dax-flush"),
      .sentence = "the DAX caches of $R are empty\n"},
+
+    {"kms disable R TABLE", "disable the table's KMS key in R",
+     "Disables or enables the KMS key that a table has in a Region, as DisableKey and EnableKey "
+     "do. That affects all tables with this key.\v" EXIT_CODES,
+     POST("/v1/regions/$R/kms-disable"), .body = "{\"table\":\"$TABLE\"}",
+     .sentence = "the KMS key of $TABLE in $R is disabled\n"},
+    {"kms enable R TABLE", "enable it again",
+     POST("/v1/regions/$R/kms-enable"), .body = "{\"table\":\"$TABLE\"}",
+     .sentence = "the KMS key of $TABLE in $R is enabled\n"},
 
     {"request KIND", "strike one call of a program, or every call",
      "Sets a fault for single calls at the front door, and prints its id.\v"

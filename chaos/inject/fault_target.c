@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "chaos/aws/view/view.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/inject/inject_internal.h"
@@ -85,7 +86,8 @@ bool fault_target_settled(const struct fault_target *target)
 {
     return !fault_target_running(target) ||
            (target->starts == target->region->starts && first_unknown(target) == TOPIC_COUNT &&
-            target->request == NULL && region_api_settled(target->region));
+            target->request == NULL && region_api_settled(target->region) &&
+            view_is_settled(aws_region_of(target->region)));
 }
 
 static struct clock wanted_clock(const struct fault_target *target, uint64_t now_ns)

@@ -56,6 +56,8 @@ static const struct verb *const verbs[SCENARIO_VERB_COUNT] = {
     [VERB_SERVICE_KILL] = &verb_stack,
     [VERB_ROUTE_OFF] = &verb_stack,
     [VERB_ROUTE_ON] = &verb_route_on,
+    [VERB_KMS_DISABLE] = &verb_key,
+    [VERB_KINESIS_DUPLICATE] = &verb_duplicate,
     [VERB_UNDO] = &verb_undo,
     [VERB_HEAL_ALL] = &verb_heal,
 };

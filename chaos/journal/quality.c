@@ -5,6 +5,7 @@
 #include "conflict/region_id.h"
 #include "region/api/harness/faults.h"
 #include "region/catalog/denial.h"
+#include "region/catalog/key_loss.h"
 #include "region/op/transact.h"
 
 static const struct quality mistake = {QUALITY_NEITHER, HISTORY_REASON_REJECTED};
@@ -49,6 +50,9 @@ static struct quality of_refusal(const struct tail *tail, bool table_was_there)
         return of_cancellation(tail);
     if (error == API_ACCESS_DENIED &&
         bytes_starts_with(tail->message, bytes_literal(DENIAL_MESSAGE_START)))
+        return bad(HISTORY_REASON_REJECTED);
+    if (error == API_VALIDATION &&
+        bytes_starts_with(tail->message, bytes_literal(KEY_LOSS_MESSAGE_START)))
         return bad(HISTORY_REASON_REJECTED);
     bool struck = error == API_RESOURCE_NOT_FOUND
                       ? table_was_there

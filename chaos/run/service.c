@@ -18,6 +18,15 @@ static void list(const struct scenario_texts *texts, json_t **to)
         option_append(to, texts->at[i], strlen(texts->at[i]));
 }
 
+static bool set_list(struct run *run, const char *option, const struct scenario_texts *texts,
+                     struct buf *error)
+{
+    struct buf joined cleanup(buf_deinit) = {0};
+    for (uint32_t i = 0; i < texts->count; i++)
+        buf_printf(&joined, "%s%s", i > 0 ? "," : "", texts->at[i]);
+    return joined.len == 0 || config_set(&run->config, option, buf_text(&joined), error);
+}
+
 bool service_configure(struct run *run, struct buf *error)
 {
     const struct scenario_cluster *cluster = &run->scenario->cluster;
@@ -26,10 +35,8 @@ bool service_configure(struct run *run, struct buf *error)
     list(&cluster->tables, &sources->tables);
     list(&cluster->items, &sources->items);
     list(&cluster->parameters, &sources->parameters);
-    struct buf functions cleanup(buf_deinit) = {0};
-    for (uint32_t i = 0; i < cluster->functions.count; i++)
-        buf_printf(&functions, "%s%s", i > 0 ? "," : "", cluster->functions.at[i]);
-    if (functions.len > 0 && !config_set(&run->config, "function", buf_text(&functions), error))
+    if (!set_list(run, "function", &cluster->functions, error) ||
+        !set_list(run, "kinesis", &cluster->kinesis, error))
         return false;
     return sources_read(sources, &run->plans, error);
 }

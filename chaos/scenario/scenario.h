@@ -126,8 +126,8 @@ struct scenario_cluster {
     uint64_t store_members;     /* servers of each of them */
     uint32_t transitions_speed; /* conflict/base/transitions.h */
     bool dax;
-    struct scenario_texts tables, items, parameters;     /* as the options of `up` */
-    struct scenario_region region[SCENARIO_REGIONS_MAX]; /* as the file lists them */
+    struct scenario_texts tables, items, parameters, kinesis; /* as the options of `up` */
+    struct scenario_region region[SCENARIO_REGIONS_MAX];      /* as the file lists them */
     struct scenario_link link[SCENARIO_REGIONS_MAX][SCENARIO_REGIONS_MAX]; /* [from][to] */
     struct scenario_texts functions;                                       /* function.h */
 };

@@ -341,6 +341,13 @@ struct scenario_phrase {
          .phrase = {"the routing control of ", " was switched off", SEVERITY_OTHER})               \
     VERB(ROUTE_ON, "route.on", ONCE, SERVICE, PARAM_BIT(REGION), 0, HEAL_ALL, "Switches it on",    \
          .flags = VERB_ENDS_OTHERS | VERB_AFTER_0_1_0)                                             \
+    VERB(KMS_DISABLE, "kms.disable", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(TABLE), 0,        \
+         HEAL_ALL, "Treats the table as if its KMS key were disabled", .flags = VERB_AFTER_0_1_0,  \
+         .phrase = {"a table's KMS key was disabled in ", "", SEVERITY_CUT_OFF})                   \
+    VERB(KINESIS_DUPLICATE, "kinesis.duplicate", HOLDS, ITEMS,                                     \
+         PARAM_BIT(REGION) | PARAM_BIT(TABLE), PARAM_BIT(PERCENT), HEAL_ALL,                       \
+         "Repeats and swaps the table's Kinesis records",                                          \
+         .flags = VERB_COUNTS_HITS | VERB_AFTER_0_1_0)                                             \
     VERB(UNDO, "undo", ONCE, FAULTS, PARAM_BIT(FAULT), 0, HEAL_ALL,                                \
          "Ends the fault that has this id", .flags = VERB_ENDS_OTHERS)                             \
     VERB(HEAL_ALL, "heal-all", ONCE, FAULTS, 0, 0, HEAL_ALL, "Ends all faults",                    \

@@ -58,6 +58,8 @@ struct table_plan {
 enum { RESOURCE_PLANS_MAX = 2000 };
 /* In a text of a resource, it stands on both sides of a name such as "Orders.StreamArn". */
 #define PLAN_REFERENCE "\037"
+/* The type of the resource that stands for a KinesisStreamSpecification. */
+#define PLAN_DESTINATION "Tidemark::KinesisDestination"
 
 /* A template's resource of another service, or a table that such a resource may refer to. */
 struct resource_plan {

@@ -5,6 +5,7 @@
 
 #include "region/api/operations.h"
 #include "conflict/base/check.h"
+#include "region/api/request/destinations.h"
 #include "region/api/request/insights.h"
 #include "region/api/request/resource_policies.h"
 
@@ -39,6 +40,10 @@ ROW(DELETE_TABLE, &shape_delete_table, request_read_table, respond_description);
 ROW(TAG_RESOURCE, &shape_tag_resource, parse_tag_resource, NULL);
 ROW(UNTAG_RESOURCE, &shape_untag_resource, parse_untag_resource, NULL);
 ROW(LIST_TAGS, &shape_list_tags, parse_list_tags, respond_tags);
+ROW(ENABLE_DESTINATION, &shape_switch_destination, parse_destination, respond_destination);
+ROW(DISABLE_DESTINATION, &shape_switch_destination, parse_destination, respond_destination);
+ROW(UPDATE_DESTINATION, &shape_update_destination, parse_destination, respond_destination);
+ROW(SHOW_DESTINATIONS, &shape_describe_destinations, parse_destination, respond_destinations);
 ROW(UPDATE_INSIGHTS, &shape_update_insights, parse_update_insights, respond_insights_set);
 ROW(SHOW_INSIGHTS, &shape_describe_insights, parse_describe_insights, respond_insights);
 ROW(LIST_INSIGHTS, &shape_list_insights, parse_list_insights, respond_insights_list);
@@ -116,8 +121,6 @@ const struct api_operation *api_operation(enum op_kind kind)
 /* ---- Operations that are refused ---- */
 
 /* docs/dynamodb.md has the same reasons. */
-#define NO_KINESIS                                                                                 \
-    "Tidemark has no Kinesis to deliver to. Read the table's DynamoDB stream instead."
 #define NO_SCALING "Tidemark keeps the settings of auto scaling, and scales nothing."
 
 const char *api_refusal_reason(enum op_service service, struct bytes name)
@@ -126,10 +129,6 @@ const char *api_refusal_reason(enum op_service service, struct bytes name)
         enum op_service service;
         const char *name, *reason;
     } refusals[] = {
-        {OP_SERVICE_DYNAMODB, "DescribeKinesisStreamingDestination", NO_KINESIS},
-        {OP_SERVICE_DYNAMODB, "DisableKinesisStreamingDestination", NO_KINESIS},
-        {OP_SERVICE_DYNAMODB, "EnableKinesisStreamingDestination", NO_KINESIS},
-        {OP_SERVICE_DYNAMODB, "UpdateKinesisStreamingDestination", NO_KINESIS},
         {OP_SERVICE_SCALING, "PutScheduledAction", NO_SCALING},
         {OP_SERVICE_SCALING, "DeleteScheduledAction", NO_SCALING},
         {OP_SERVICE_SCALING, "GetPredictiveScalingForecast", NO_SCALING},

@@ -48,7 +48,8 @@ struct change_op {
     struct table_index **indexes; /* of `next` (index_life.c); those that are new are the change's
                                      until it is durable */
     uint32_t index_count;
-    bool reindex; /* all indexes get new numbers, and are built anew */
+    bool archives; /* key_loss.h: the table gets its last backup */
+    bool reindex;  /* all indexes get new numbers, and are built anew */
 };
 struct change_op *change_new(struct table_state *table);
 /* Writes change->next. The table is `changing` from change_new until it is durable or has failed.

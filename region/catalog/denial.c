@@ -5,13 +5,11 @@
 
 #include "conflict/hlc.h"
 #include "conflict/region_id.h"
+#include "region/catalog/key_loss.h"
 #include "region/catalog/membership.h"
 #include "region/catalog/split.h"
 #include "region/table/arn.h"
 #include "region/table/policies.h"
-
-/* A Region's clock can be moved at any time, so the end of a wait is polled. */
-static const uint64_t LOOK_NS = (uint64_t)250 * NS_PER_MS;
 
 static uint64_t bit_of(uint16_t region)
 {
@@ -80,9 +78,38 @@ static bool policies_read_clock(const struct table_policies *policies)
 
 /* ---- The state ---- */
 
-static bool has_lapsed(const struct description *d, const struct member *member)
+bool denial_has_lapsed(const struct description *d, const struct member *member)
 {
     return strong_setup_runs(&d->strong) && member->denial.lapsed_epoch == d->strong.epoch;
+}
+
+static void show_key(struct table *table, uint16_t region, uint32_t effects)
+{
+    table->keyless_regions |= effects & KEY_FAILS ? bit_of(region) : 0;
+    table->inaccessible_regions |= effects & KEY_SHOWS ? bit_of(region) : 0;
+}
+
+/* A witness has no key. */
+static struct key_loss own_key(const struct region *region, const struct table_state *table)
+{
+    return table->witness ? (struct key_loss){0} : key_loss_of(region, &table->d);
+}
+
+/* Returns whether the key halts replication. A replica that is deleted must let its log end. */
+static bool settle_keys(struct region *region, struct table_state *table)
+{
+    struct description *d = &table->d;
+    struct key_loss loss = own_key(region, table);
+    region->checks_keys |= loss.cause || loss.effects;
+    d->table.keyless_regions = d->table.inaccessible_regions = 0;
+    d->table.inaccessible_ms = loss.effects & KEY_SHOWS ? loss.shown_ms : 0;
+    show_key(&d->table, region->config.region, loss.effects);
+    for (uint32_t i = 0; i < d->member_count; i++) {
+        const struct member *member = &d->members[i];
+        if (member->region != region->config.region && member->state != MEMBER_REMOVED)
+            show_key(&d->table, member->region, member->denial.key);
+    }
+    return (loss.effects & KEY_FAILS) && d->table.status != TABLE_DELETING;
 }
 
 void denial_settle(struct region *region, struct table_state *table)
@@ -94,23 +121,27 @@ void denial_settle(struct region *region, struct table_state *table)
         const struct member *member = &d->members[i];
         bool own = member->region == region->config.region;
         if (member->state == MEMBER_REMOVED ||
-            !(own ? has_lapsed(d, member) || policies_deny(region, d)
+            !(own ? (denial_has_lapsed(d, member) && !(member->denial.key & KEY_FAILS)) ||
+                        policies_deny(region, d)
                   : member->denial.since_ms > 0))
             continue;
         d->table.denied_regions |= bit_of(member->region);
         denied |= own;
     }
     region->has_denied_strong |= denied && d->table.mode == TABLE_STRONG;
-    if (denied == table->denied)
-        return;
+    if (denied != table->denied)
+        trace_emit(&region->config.trace, denied ? TRACE_WARN : TRACE_INFO,
+                   denied ? "replication is denied by a resource policy table=%s"
+                          : "replication is no longer denied table=%s",
+                   d->table.name);
     table->denied = denied;
-    trace_emit(&region->config.trace, denied ? TRACE_WARN : TRACE_INFO,
-               denied ? "replication is denied by a resource policy table=%s"
-                      : "replication is no longer denied table=%s",
-               d->table.name);
+    bool halted = settle_keys(region, table) || denied;
+    if (halted == table->halted)
+        return;
+    table->halted = halted;
     for (uint32_t i = 0; i < d->table.partition_count; i++) {
         if (table->partitions[i].replica)
-            replica_hold(table->partitions[i].replica, denied);
+            replica_hold(table->partitions[i].replica, halted);
     }
 }
 
@@ -122,7 +153,7 @@ bool denial_holds(const struct region *region, const struct table *table, uint64
         if (d->members[i].region == region->config.region && d->members[i].state != MEMBER_REMOVED)
             written = d->members[i].denial;
     }
-    *ret_changed_ms = hlc_ms(written.time);
+    *ret_changed_ms = written.key & KEY_CHANGED_ALONE ? 0 : hlc_ms(written.time);
     /* The end counts once it is written, so that it comes together with its time. */
     return table_of(table)->denied || (written.since_ms > 0 && table->mode != TABLE_REGIONAL);
 }
@@ -133,7 +164,9 @@ static void write_denial(struct region *region, struct table_state *table, uint6
     struct change_op *change = change_new(table);
     struct denial *denial = &group_member(&change->next, region->config.region)->denial;
     struct stamp now = group_stamp(region, (struct stamp){.time = denial->time});
-    *denial = (struct denial){now.time, since_ms, lapsed_epoch};
+    uint32_t alone = since_ms == 0 && denial->since_ms == 0 ? KEY_CHANGED_ALONE : 0;
+    *denial =
+        (struct denial){now.time, since_ms, lapsed_epoch, own_key(region, table).effects | alone};
     change_write(region, change);
 }
 
@@ -141,7 +174,7 @@ static void write_denial(struct region *region, struct table_state *table, uint6
 static void leave_group(struct region *region, struct table_state *table)
 {
     trace_emit(&region->config.trace, TRACE_WARN,
-               "replication was denied for 20 hours: the replica becomes a table of its own "
+               "replication was halted for 20 hours: the replica becomes a table of its own "
                "table=%s",
                table->d.table.name);
     struct change_op *change = change_new(table);
@@ -159,15 +192,19 @@ bool denial_advance(struct region *region, struct table_state *table, const stru
     if (timed)
         denial_settle(region, table);
     if (timed || table->denied)
-        retry_at(region, region->mono_ns + LOOK_NS);
-    if (table->denied != (since_ms > 0)) {
-        write_denial(region, table, table->denied ? region->wall_ms + (region->wall_ms == 0) : 0,
-                     0);
+        retry_at(region, region->mono_ns + DENIAL_LOOK_NS);
+    struct key_loss loss = own_key(region, table);
+    bool lapsed = denial_has_lapsed(d, own), strong = d->table.mode == TABLE_STRONG;
+    if (table->denied != (since_ms > 0) ||
+        (loss.effects != (own->denial.key & (KEY_FAILS | KEY_SHOWS)) && !lapsed)) {
+        since_ms = since_ms > 0 ? since_ms : region->wall_ms + (region->wall_ms == 0);
+        write_denial(region, table, table->denied ? since_ms : 0, lapsed ? d->strong.epoch : 0);
         return true;
     }
-    bool strong = d->table.mode == TABLE_STRONG;
-    if (!table->denied || has_lapsed(d, own) || own->state == MEMBER_DELETING ||
-        region->wall_ms < since_ms + (strong ? DENIAL_STRONG_MS : DENIAL_EVENTUAL_MS))
+    uint64_t wait_ms = strong ? DENIAL_STRONG_MS : DENIAL_EVENTUAL_MS;
+    bool over = (table->denied && region->wall_ms >= since_ms + wait_ms) ||
+                (d->table.mode != TABLE_REGIONAL && key_loss_has_lasted(region, loss, wait_ms));
+    if (!over || lapsed || own->state == MEMBER_DELETING)
         return false;
     if (strong)
         write_denial(region, table, since_ms, d->strong.epoch);
@@ -213,7 +250,7 @@ bool denial_admits_change(struct op *op, const struct description *d)
     for (uint32_t i = 0; d->table.denied_regions != 0 && i < d->member_count; i++) {
         const struct member *member = &d->members[i];
         /* The only change of a strong table's replicas is their deletion. */
-        bool frees = has_lapsed(d, member) && op->control->replicas_given;
+        bool frees = denial_has_lapsed(d, member) && op->control->replicas_given;
         if ((d->table.denied_regions & bit_of(member->region)) && !frees && is_replicated(op))
             return refuse(op, &d->table, member->region);
     }

@@ -11,12 +11,16 @@
  *                  takes no part in the groups               policy says, until it is deleted
  *
  * The replica decides by its own policies and its own clock, with or without --auth. It writes the
- * result into its member's `struct denial`, from which the others show its status. */
+ * result into its member's `struct denial`, from which the others show its status.
+ *
+ * A KMS key that fails (key_loss.h) halts replication in the same way, and has the same waits. */
 
 #include "region/catalog/catalog.h"
 
 #define DENIAL_EVENTUAL_MS ((uint64_t)20 * 3600 * 1000)
 #define DENIAL_STRONG_MS ((uint64_t)7 * 24 * 3600 * 1000)
+/* A Region's clock can be moved at any time, so the end of a wait is polled. */
+#define DENIAL_LOOK_NS ((uint64_t)250 * NS_PER_MS)
 
 /* How the message of each refusal begins. The journal tells these refusals by it. */
 #define DENIAL_MESSAGE_START "The replica of table "
@@ -24,7 +28,9 @@
 /* Whether this Region's replica is denied. *ret_changed_ms: when a denial of it last began or
  * ended, by the Region's clock; 0: never. */
 bool denial_holds(const struct region *region, const struct table *table, uint64_t *ret_changed_ms);
-/* Evaluates the policies, and holds or releases the table's replication. */
+/* Whether the long wait of a strong table's member is over. */
+bool denial_has_lapsed(const struct description *d, const struct member *member);
+/* Evaluates the policies and the key, and holds or releases the table's replication. */
 void denial_settle(struct region *region, struct table_state *table);
 /* Takes the next step. True: a change has begun. */
 bool denial_advance(struct region *region, struct table_state *table, const struct member *own);

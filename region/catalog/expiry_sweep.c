@@ -4,6 +4,7 @@
 #include "region/catalog/expiry_sweep.h"
 
 #include "conflict/base/plant.h"
+#include "region/catalog/key_loss.h"
 #include "region/data/index.h"
 #include "region/data/local_write.h"
 #include "region/item/expiry.h"
@@ -234,16 +235,16 @@ static void begin(struct region *region, struct table_state *table, enum expiry_
 
 /* A replica that is being created is not asked for its items yet. One that is being deleted must
  * let its log end. */
-static bool can_sweep(const struct table_state *table)
+static bool can_sweep(const struct region *region, const struct table_state *table)
 {
-    return index_of(table) && table->d.table.status != TABLE_CREATING &&
-           table->d.table.status != TABLE_DELETING;
+    return index_of(table) && !key_loss_of(region, &table->d).stops_expiry &&
+           table->d.table.status != TABLE_CREATING && table->d.table.status != TABLE_DELETING;
 }
 
 /* Items from before Time to Live was switched on are found only once its index is built. */
 static void serve_demand(struct region *region, struct table_state *table)
 {
-    if (!can_sweep(table))
+    if (!can_sweep(region, table))
         table->expiry.demand.state = EXPIRY_DEMAND_FAILED;
     else if (index_of(table)->phase == INDEX_PHASE_ACTIVE && !table->build)
         begin(region, table, EXPIRY_ALL, region->wall_ms / MS_PER_S);
@@ -260,7 +261,8 @@ void expiry_advance(struct region *region, struct table_state *table)
         serve_demand(region, table);
         return;
     }
-    if (!can_sweep(table) || region->config.expiry_held || region->mono_ns < expiry->resume_ns)
+    if (!can_sweep(region, table) || region->config.expiry_held ||
+        region->mono_ns < expiry->resume_ns)
         return;
     uint64_t now_s = due_second(region, EXPIRY_OWN), all_s = due_second(region, EXPIRY_ALL);
     if (now_s < expiry->seen_s) /* the clock was set back */

@@ -26,6 +26,7 @@
 #include "conflict/base/plant.h"
 #include "conflict/region_id.h"
 #include "region/catalog/denial.h"
+#include "region/catalog/key_loss.h"
 #include "region/catalog/split.h"
 #include "region/catalog/transition.h"
 #include "region/data/purge.h"
@@ -238,7 +239,7 @@ static void open_partitions(struct region *region, struct table_state *table)
             .log_bytes = partition->meta.log_bytes,
             .epoch = version_epoch(partition->seq_durable),
             .partial = partition->meta.partial,
-            .held = table->denied,
+            .held = table->halted,
             .owner = partition,
         };
         /* An epoch without a write yet is no position. */
@@ -447,7 +448,7 @@ void group_advance(struct region *region, struct table_state *table)
         return;
     if (table->shed_wanted)
         table_erase(region, table);
-    if (transition_advance(region, table))
+    if (transition_advance(region, table) || key_loss_advance(region, table))
         return;
     struct member *own = group_member(&table->d, region->config.region);
     if (!own)

@@ -7,7 +7,9 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
+#include "region/api/json/value_json.h"
 #include "region/cloudwatch/wire.h"
+#include "region/item/item_json.h"
 
 enum major { UNSIGNED, NEGATIVE, BYTE_STRING, TEXT, ARRAY, MAP, TAG, SIMPLE };
 /* The low five bits of an item's first byte. */
@@ -31,6 +33,11 @@ struct head {
 };
 
 /* ---- Reading ---- */
+
+struct reading {
+    uint32_t values;
+    bool kinesis;
+};
 
 static bool take_head(struct bytes *from, struct head *ret)
 {
@@ -60,23 +67,24 @@ static bool has_more(struct bytes *from, const struct head *head, uint64_t taken
     return from->len == 0 || from->at[0] != BREAK || !bytes_take_u8(from, &byte);
 }
 
+/* A byte string becomes its base64. */
 static json_t *take_text(struct bytes *from, const struct head *head)
 {
-    struct buf text cleanup(buf_deinit) = {0};
+    struct buf text cleanup(buf_deinit) = {0}, quoted cleanup(buf_deinit) = {0};
     struct bytes piece;
-    struct head chunk;
-    if (head->info != INFO_INDEFINITE)
-        return bytes_take(from, head->argument, &piece)
-                   ? json_stringn((const char *)piece.at, piece.len)
-                   : NULL;
+    struct head chunk = *head;
+    bool whole = head->info != INFO_INDEFINITE;
     buf_reserve(&text, 1);
-    while (has_more(from, head, 0)) {
-        if (!take_head(from, &chunk) || chunk.major != TEXT || chunk.info == INFO_INDEFINITE ||
-            !bytes_take(from, chunk.argument, &piece))
+    for (bool first = true; whole ? first : has_more(from, head, 0); first = false) {
+        if ((!whole && !take_head(from, &chunk)) || chunk.major != head->major ||
+            chunk.info == INFO_INDEFINITE || !bytes_take(from, chunk.argument, &piece))
             return NULL;
         buf_append_bytes(&text, piece);
     }
-    return json_stringn((const char *)text.at, text.len);
+    if (head->major == TEXT)
+        return json_stringn((const char *)text.at, text.len);
+    json_write_base64(&quoted, buf_view(&text));
+    return json_stringn((const char *)quoted.at + 1, quoted.len - 2);
 }
 
 static double half_to_double(uint64_t bits)
@@ -115,36 +123,36 @@ static json_t *simple_value(const struct head *head)
     }
 }
 
-static json_t *take_item(struct bytes *from, uint32_t depth, uint32_t *values);
+static json_t *take_item(struct bytes *from, uint32_t depth, struct reading *reading);
 
 static json_t *take_array(struct bytes *from, const struct head *head, uint32_t depth,
-                          uint32_t *values)
+                          struct reading *reading)
 {
     json_t *array cleanup(json_release) = json_array();
     for (uint64_t i = 0; has_more(from, head, i); i++) {
-        if (json_array_append_new(array, take_item(from, depth, values)) != 0)
+        if (json_array_append_new(array, take_item(from, depth, reading)) != 0)
             return NULL;
     }
     return steal(&array);
 }
 
 static json_t *take_map(struct bytes *from, const struct head *head, uint32_t depth,
-                        uint32_t *values)
+                        struct reading *reading)
 {
     json_t *map cleanup(json_release) = json_object();
     for (uint64_t i = 0; has_more(from, head, i); i++) {
-        json_t *key cleanup(json_release) = take_item(from, depth, values);
+        json_t *key cleanup(json_release) = take_item(from, depth, reading);
         if (!json_is_string(key) ||
-            json_object_set_new(map, json_string_value(key), take_item(from, depth, values)) != 0)
+            json_object_set_new(map, json_string_value(key), take_item(from, depth, reading)) != 0)
             return NULL;
     }
     return steal(&map);
 }
 
-static json_t *take_item(struct bytes *from, uint32_t depth, uint32_t *values)
+static json_t *take_item(struct bytes *from, uint32_t depth, struct reading *reading)
 {
     struct head head;
-    if (depth++ == CBOR_DEPTH_MAX || ++*values > WIRE_VALUES_MAX || !take_head(from, &head))
+    if (depth++ == CBOR_DEPTH_MAX || ++reading->values > WIRE_VALUES_MAX || !take_head(from, &head))
         return NULL;
     switch (head.major) {
     case UNSIGNED:
@@ -152,15 +160,15 @@ static json_t *take_item(struct bytes *from, uint32_t depth, uint32_t *values)
     case NEGATIVE:
         return head.argument <= INT64_MAX ? json_integer(-1 - (json_int_t)head.argument) : NULL;
     case BYTE_STRING:
-        return NULL;
+        return reading->kinesis ? take_text(from, &head) : NULL;
     case TEXT:
         return take_text(from, &head);
     case ARRAY:
-        return take_array(from, &head, depth, values);
+        return take_array(from, &head, depth, reading);
     case MAP:
-        return take_map(from, &head, depth, values);
+        return take_map(from, &head, depth, reading);
     case TAG:
-        return take_item(from, depth, values);
+        return take_item(from, depth, reading);
     case SIMPLE:
         return simple_value(&head);
     }
@@ -169,8 +177,16 @@ static json_t *take_item(struct bytes *from, uint32_t depth, uint32_t *values)
 
 json_t *cbor_read(struct bytes from)
 {
-    uint32_t values = 0;
-    json_t *tree cleanup(json_release) = take_item(&from, 0, &values);
+    json_t *tree cleanup(json_release) = take_item(&from, 0, &(struct reading){0});
+    return from.len == 0 ? steal(&tree) : NULL;
+}
+
+json_t *cbor_read_kinesis(struct bytes from)
+{
+    json_t *tree cleanup(json_release) = take_item(&from, 0, &(struct reading){.kinesis = true});
+    const json_t *time = json_object_get(tree, "Timestamp");
+    if (json_is_integer(time))
+        json_object_set_new(tree, "Timestamp", json_real(json_number_value(time) / 1000));
     return from.len == 0 ? steal(&tree) : NULL;
 }
 
@@ -202,7 +218,24 @@ static void write_real(double value, struct buf *to)
     buf_append_be64(to, bits);
 }
 
-static void write_item(const json_t *item, bool is_time, struct buf *to)
+/* False: the member is written as in any other protocol. */
+static bool write_kinesis_member(const char *name, const json_t *member, struct buf *to)
+{
+    if (json_is_real(member)) {
+        write_head(TAG, TAG_SECONDS, to);
+        write_head(UNSIGNED, (uint64_t)(json_real_value(member) * 2000 + 1) / 2, to);
+        return true;
+    }
+    if (strcmp(name, "Data") != 0)
+        return false;
+    struct arena arena cleanup(arena_deinit) = {0};
+    struct bytes data = blob_from_text(&arena, json_text(member));
+    write_head(BYTE_STRING, data.len, to);
+    buf_append_bytes(to, data);
+    return true;
+}
+
+static void write_item(const json_t *item, bool is_time, bool kinesis, struct buf *to)
 {
     const char *name;
     json_t *member;
@@ -213,13 +246,14 @@ static void write_item(const json_t *item, bool is_time, struct buf *to)
         json_object_foreach((json_t *)(uintptr_t)item, name, member)
         {
             write_text(bytes_text(name), to);
-            write_item(member, wire_is_time(name), to);
+            if (!kinesis || !write_kinesis_member(name, member, to))
+                write_item(member, wire_is_time(name), kinesis, to);
         }
         return;
     case JSON_ARRAY:
         write_head(ARRAY, json_array_size(item), to);
         for (size_t i = 0; i < json_array_size(item); i++)
-            write_item(json_array_get(item, i), is_time, to);
+            write_item(json_array_get(item, i), is_time, kinesis, to);
         return;
     case JSON_STRING:
         write_text(json_text(item), to);
@@ -242,5 +276,10 @@ static void write_item(const json_t *item, bool is_time, struct buf *to)
 
 void cbor_write(const json_t *tree, struct buf *to)
 {
-    write_item(tree, false, to);
+    write_item(tree, false, false, to);
+}
+
+void cbor_write_kinesis(const json_t *tree, struct buf *to)
+{
+    write_item(tree, false, true, to);
 }

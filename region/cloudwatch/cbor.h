@@ -18,4 +18,9 @@ json_t *cbor_read(struct bytes from);
 /* Writes integers as timestamps where `wire_is_time` says so. */
 void cbor_write(const json_t *tree, struct buf *to);
 
+/* Kinesis's older protocol has byte strings, and times in milliseconds. The trees are those of its
+ * JSON: `Data` is in base64, and each real number is a time in seconds. */
+json_t *cbor_read_kinesis(struct bytes from);
+void cbor_write_kinesis(const json_t *tree, struct buf *to);
+
 #endif

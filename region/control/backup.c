@@ -162,11 +162,25 @@ bool backup_list(struct region *region, struct op *op, uint64_t token)
 
 /* ---- Changes of tables ---- */
 
+static void archive(struct region *region, struct batch *batch, struct change_op *change)
+{
+    char name[IMAGE_NAME_MAX + 1];
+    snprintf(name, sizeof(name), "%s$ArchivedTableBackup", change->next.table.name);
+    struct image_id id =
+        image_begin(region, batch, change->table, IMAGE_BACKUP, IMAGE_NOW, bytes_text(name))->id;
+    struct table_lists *lists = description_own_lists(&change->next);
+    registers_put(lists, &(struct table_register){.key.kind = REGISTER_ARCHIVE_MS, .value = id.ms});
+    registers_put(lists,
+                  &(struct table_register){.key.kind = REGISTER_ARCHIVE_SALT, .value = id.salt});
+}
+
 void backups_write_change(struct region *region, struct batch *batch, struct change_op *change)
 {
     struct table_state *table = change->table;
     if (table->restore)
         restore_write_change(region, batch, change);
+    if (change->archives)
+        archive(region, batch, change);
     if (change->kind != CHANGE_DROP) {
         window_set_period(region, batch, table, change->next.table.recovery_days);
     } else if (table->d.table.recovery_days > 0) {

@@ -8,6 +8,7 @@
 #include "conflict/region_id.h"
 #include "region/catalog/denial.h"
 #include "region/catalog/index_life.h"
+#include "region/catalog/key_loss.h"
 #include "region/catalog/membership.h"
 #include "region/catalog/quota.h"
 #include "region/catalog/transition.h"
@@ -79,6 +80,9 @@ bool control_describe(struct region *region, struct op *op, uint64_t token)
         return false;
     struct table *shown = shown_table(op, table);
     shown->shown_ms = region->wall_ms;
+    const struct image *archive =
+        table_is_archived(shown) ? image_find(region, table_archive(shown)) : NULL;
+    shown->archiving = archive && archive->progress.state < IMAGE_READY;
     transition_show_leaving(region, &table->d.table, shown);
     op->result.table = shown;
     return false;
@@ -442,6 +446,7 @@ static bool begin(struct region *region, struct op *op, uint64_t token)
         return function(region, op, token);
         OP_CONTROL_MAP(OP)
         OP_S3_MAP(OP)
+        OP_DESTINATION_MAP(OP)
 #undef OP
     default:
         unreachable();
@@ -450,7 +455,7 @@ static bool begin(struct region *region, struct op *op, uint64_t token)
 
 void control_begin(struct region *region, struct op *op, uint64_t token)
 {
-    if (begin(region, op, token))
+    if (key_loss_admits_control(region, op) && begin(region, op, token))
         return;
     struct region_effect *effect = effect_add(region, REGION_REPLY);
     effect->token = token;

@@ -44,6 +44,9 @@ struct tag_set {
 /* `tags` with those of the request added, or with their keys removed. */
 void tag_set_edit(const struct tag *tags, uint32_t count, const struct op_control *control,
                   bool removes, struct tag_set *ret);
+/* control_destinations.c: the operations on Kinesis destinations. */
+bool destination_change(struct region *region, struct op *op, uint64_t token);
+bool destination_describe(struct region *region, struct op *op, uint64_t token);
 /* control_indexes.c */
 void indexes_add(struct region *region, struct description *d,
                  const struct index_definition *definition, const struct op_units *units);

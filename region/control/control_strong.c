@@ -9,6 +9,7 @@
 #include "region/control/control_throughput.h"
 #include "region/control/newcomer.h"
 #include "region/strong/strong.h"
+#include "region/table/destination.h"
 
 /* ---- Refusals; AWS's texts where they are known ---- */
 
@@ -337,8 +338,9 @@ static void made(struct region *region, struct change_op *change)
         group_set_member(region, next, member, own ? MEMBER_ACTIVE : MEMBER_CREATING);
     }
     next->strong.incarnations[0] = strong_incarnation_after(region, known);
-    next->strong.history_on_demand =
-        next->table.stream == STREAM_NONE && next->table.recovery_days == 0;
+    next->strong.history_on_demand = next->table.stream == STREAM_NONE &&
+                                     next->table.recovery_days == 0 &&
+                                     !destinations_have_active(&next->table);
     change->strong_first = true;
     /* From now on no write may pass by the groups; if this cannot be written, group_settle puts it
      * back. */

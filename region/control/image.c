@@ -246,6 +246,7 @@ struct image *image_begin(struct region *region, struct batch *batch, struct tab
         memcpy(image->name, name.at, name.len);
     image->source = description_copy(&table->d);
     image->source.table.indexes = NULL; /* they belong to the table */
+    image->source.table.inaccessible_ms = 0;
     image->progress.state = IMAGE_COPYING;
     image->cuts = xcalloc(table->d.table.partition_count, sizeof(*image->cuts));
     for (uint32_t i = 0; i < table->d.table.partition_count; i++) {

@@ -3,6 +3,7 @@
  * and the overrides are turned into the members of a CreateTable. So the new table has exactly what
  * AWS restores: the key, indexes, billing, throughput and encryption. */
 
+#include "region/catalog/key_loss.h"
 #include "region/catalog/membership.h"
 #include "region/control/control.h"
 #include "region/control/restore.h"
@@ -23,6 +24,11 @@ bool restore_refuse_missing(struct op *op, const char *why)
                    (const char *)backup->arn.at, why);
 }
 
+static bool has_key(const struct region *region, struct op *op, const struct table *source)
+{
+    return key_loss_admits_key(region, op, table_key_find(source, region->config.region));
+}
+
 static bool find_backup(struct region *region, struct op *op, uint64_t holder, struct image **ret)
 {
     struct op_backup *backup = op->control->backup;
@@ -34,7 +40,7 @@ static bool find_backup(struct region *region, struct op *op, uint64_t holder, s
                        (int)backup->arn.len, (const char *)backup->arn.at);
     backup->source.at_ms = image->id.ms;
     *ret = image;
-    return true;
+    return has_key(region, op, &image->source.table);
 }
 
 bool restore_find_source(struct region *region, struct op *op, uint64_t holder,
@@ -50,7 +56,8 @@ bool restore_find_source(struct region *region, struct op *op, uint64_t holder,
         recovery_window(region, *ret_table, &window);
         source->at_ms = window.latest_ms;
     }
-    return recovery_check(region, op, *ret_table, source->at_ms);
+    return has_key(region, op, &(*ret_table)->d.table) &&
+           recovery_check(region, op, *ret_table, source->at_ms);
 }
 
 /* ---- Settings ---- */

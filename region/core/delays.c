@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Takes the inputs that set a time of the configuration while the Region runs. */
+/* Takes the inputs that set a time of the configuration, or the list of resources, while the Region
+ * runs. */
 
+#include "region/catalog/key_loss.h"
 #include "region/core/core.h"
 #include "region/core/transaction.h"
 #include "region/data/index_delay.h"
@@ -11,6 +13,8 @@ void delays_set(struct region *region, const struct region_input *in)
     struct region_config *config = &region->config;
     if (in->kind == REGION_INDEX_DELAY) {
         index_set_delay(region, in->ms);
+    } else if (in->kind == REGION_RESOURCES) {
+        key_loss_take_resources(region, in->bytes);
     } else if (in->kind == REGION_HOLD) {
         transaction_set_hold(region, in->ms);
     } else if (in->kind == REGION_EXPIRY_DELAY) {

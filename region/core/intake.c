@@ -3,6 +3,7 @@
  * admission. Each of them may answer it. The file for its shape then carries it out. */
 
 #include "region/catalog/denial.h"
+#include "region/catalog/key_loss.h"
 #include "region/catalog/refill.h"
 #include "region/control/control.h"
 #include "region/core/admission.h"
@@ -55,6 +56,7 @@ void region_plan_request(struct region *region, struct op *op, uint64_t token)
     if (op->detail != OP_DETAIL_NONE)
         op_note_tables(op, catalog_find_usable, region);
     if (!op_plan(op, catalog_find_usable, region) ||
+        (region->checks_keys && !key_loss_admits_items(region, op)) ||
         (region->has_denied_strong && !denial_admits_items(region, op))) {
         if (op->result.error == API_RESOURCE_NOT_FOUND && router_reaches_metadata(region, op))
             control_name_new_replica(region, op);

@@ -34,7 +34,7 @@ static size_t keys_size(const struct key_schema *key, struct bytes item)
 
 /* Leaves what the stream's view does not show out of the count, but not out of the record: the keys
  * are taken from there. */
-static size_t shown_size(const struct op_stream *ask, const struct op_record *record)
+size_t records_size(const struct op_stream *ask, const struct op_record *record)
 {
     size_t size = keys_size(&ask->schema->key, record->new.len > 0 ? record->new : record->old);
     if (record->new.len > 0 && (ask->view == STREAM_NEW_IMAGE || ask->view == STREAM_BOTH))
@@ -76,7 +76,7 @@ static bool collect(const struct request *request, const struct store_rows *rows
                                    .expired = row.kind == HISTORY_EXPIRY,
                                    .new = row.new,
                                    .old = row.old};
-        record.size = shown_size(ask, &record);
+        record.size = records_size(ask, &record);
         bytes += record.size;
         if (ask->record_count == 0)
             ask->records = arena_array(op->arena, struct op_record, rows->count - i);

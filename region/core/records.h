@@ -6,6 +6,7 @@
  * shows the records of its key range. Readers take an empty page for the shard's present end, so
  * the history is read on until the page has a record. */
 
+#include "region/op/op_stream.h"
 #include "region/state/fetch.h"
 #include "region/state/request.h"
 
@@ -14,6 +15,8 @@ extern const char RECORDS_TRIMMED[];
 /* Reads the history from the request's iterator up to `last`. */
 void records_read(struct region *region, struct request *request, uint32_t partition, uint64_t last,
                   uint32_t count_max, read_rows *take);
+/* SizeBytes, by the schema and the view of `ask`. */
+size_t records_size(const struct op_stream *ask, const struct op_record *record);
 /* Fills the page of op_stream.reading, and settles the request. */
 void records_begin(struct region *region, struct request *request);
 

@@ -164,6 +164,7 @@ struct region *region_free(struct region *region)
     buf_deinit(&region->index.delayed);
     buf_deinit(&region->index.apart);
     buf_deinit(&region->tokens.begin);
+    buf_deinit(&region->resources);
     buf_deinit(&region->orphan_cuts);
     buf_deinit(&region->key_scratch);
     buf_deinit(&region->end_scratch);
@@ -293,12 +294,11 @@ static void take_start(struct region *region)
 
 static void take_persisted(struct region *region, const struct region_input *in)
 {
-    home_tallies_durable(region, in->id);
-    batches_durable(region, in->id);
-}
-
-static void take_persist_failed(struct region *region, const struct region_input *in)
-{
+    if (in->kind == REGION_PERSISTED) {
+        home_tallies_durable(region, in->id);
+        batches_durable(region, in->id);
+        return;
+    }
     check(in->outcome == STORE_FULL);
     home_tallies_void(region, in->id);
     batches_failed(region, in->id);
@@ -323,10 +323,8 @@ static void dispatch(struct region *region, const struct region_input *in)
         read_done(region, in);
         return;
     case REGION_PERSISTED:
-        take_persisted(region, in);
-        return;
     case REGION_PERSIST_FAILED:
-        take_persist_failed(region, in);
+        take_persisted(region, in);
         return;
     case REGION_PEER_UP:
     case REGION_PEER_DOWN:
@@ -347,6 +345,7 @@ static void dispatch(struct region *region, const struct region_input *in)
     case REGION_EXPIRY_DELAY:
     case REGION_READ_DELAY:
     case REGION_STALE_WINDOW:
+    case REGION_RESOURCES:
         delays_set(region, in);
         return;
     case REGION_ZONES:
@@ -389,7 +388,7 @@ void region_step(struct region *region, const struct region_input *in, struct re
     check(region->started || in->kind == REGION_START || in->kind == REGION_PEER_UP ||
           in->kind == REGION_PEER_DOWN || in->kind == REGION_TIMEOUT || in->kind == REGION_HOMES ||
           in->kind == REGION_FORGET || in->kind == REGION_PEER_ADD ||
-          in->kind == REGION_PEER_STARTED);
+          in->kind == REGION_PEER_STARTED || in->kind == REGION_RESOURCES);
     arena_reset(&region->out);
     region->effect_count = 0;
     while (region->freed) {

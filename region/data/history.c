@@ -7,6 +7,7 @@
 #include "region/data/change.h"
 #include "region/data/stream.h"
 #include "region/data/window.h"
+#include "region/table/destination.h"
 
 enum { HISTORY_FORMAT = 1 };
 
@@ -92,7 +93,8 @@ bool history_empty(const struct partition_meta *meta)
 
 static bool is_needed_here(const struct table_state *table)
 {
-    return table->stream != NULL || window_kept(table) || !list_empty(&table->holds);
+    return table->stream != NULL || window_kept(table) || !list_empty(&table->holds) ||
+           destinations_have_active(&table->d.table);
 }
 
 bool history_shared(const struct partition *partition, uint64_t log_index)
@@ -192,7 +194,7 @@ void history_put(struct region *region, struct batch *batch, const struct histor
 
 void history_note_gap(struct partition *partition)
 {
-    if (partition->table->stream != NULL)
+    if (partition->table->stream != NULL || destinations_have_active(&partition->table->d.table))
         partition->meta.history_aged = partition->meta.history_last + 1;
 }
 

@@ -56,9 +56,10 @@ struct op_control {
     const char *sse_key;      /* kms.h; NULL: AWS's */
     bool index_updates_given; /* index_updates has at least one element */
     enum settings_mode settings_mode;
-    struct op_scaling *scaling;   /* operations of auto scaling; op_scaling.h */
-    struct op_backup *backup;     /* operations of OP_BACKUP_MAP; op_backup.h */
-    struct op_insights *insights; /* operations of Contributor Insights; op_insights.h */
+    struct op_scaling *scaling;         /* operations of auto scaling; op_scaling.h */
+    struct op_backup *backup;           /* operations of OP_BACKUP_MAP; op_backup.h */
+    struct op_insights *insights;       /* operations of Contributor Insights; op_insights.h */
+    struct op_destination *destination; /* region/table/destination.h */
     bool replicas_given;
     struct op_replica_update *replicas;
     uint32_t replica_count;

@@ -110,6 +110,17 @@
     OP(LIST_BULK_PUTS,        "ListBulkOperations",  DYNAMODB, READ,  CONTROL, s3_list) \
     OP(CANCEL_BULK_PUT,       "CancelBulkOperation", DYNAMODB, WRITE, CONTROL, s3_cancel)
 
+/* The same, for Kinesis destinations. */
+#define OP_DESTINATION_MAP(OP) \
+    OP(ENABLE_DESTINATION, "EnableKinesisStreamingDestination", DYNAMODB, WRITE, CONTROL, \
+       destination_change) \
+    OP(DISABLE_DESTINATION, "DisableKinesisStreamingDestination", DYNAMODB, WRITE, CONTROL, \
+       destination_change) \
+    OP(UPDATE_DESTINATION, "UpdateKinesisStreamingDestination", DYNAMODB, WRITE, CONTROL, \
+       destination_change) \
+    OP(SHOW_DESTINATIONS, "DescribeKinesisStreamingDestination", DYNAMODB, READ, CONTROL, \
+       destination_describe)
+
 /* region/core/streams.c calls the function to begin the operation. */
 #define OP_STREAM_MAP(OP) \
     OP(LIST_STREAMS,          "ListStreams",         STREAMS,  READ,  STREAM,  list_streams) \
@@ -134,6 +145,7 @@
     OP_KEYS_MAP(OP)                                                                                \
     OP_RANGE_MAP(OP)                                                                               \
     OP_STATEMENT_MAP(OP)                                                                           \
-    OP_TRANSACTION_MAP(OP) OP_CONTROL_MAP(OP) OP_S3_MAP(OP) OP_STREAM_MAP(OP) OP_FIXED_MAP(OP)
+    OP_TRANSACTION_MAP(OP)                                                                         \
+    OP_CONTROL_MAP(OP) OP_S3_MAP(OP) OP_STREAM_MAP(OP) OP_FIXED_MAP(OP) OP_DESTINATION_MAP(OP)
 
 #endif

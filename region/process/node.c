@@ -29,6 +29,7 @@
 #include "region/process/store/store_engine.h"
 #include "region/process/store/store_postgresql.h"
 #include "region/process/store/store_tell.h"
+#include "region/table/resource.h"
 
 enum drain_state { SERVING, DRAINING, SETTLING, DRAINED };
 
@@ -265,6 +266,15 @@ static bool take_standing_faults(struct node *node, char *error, size_t error_le
     return false;
 }
 
+static bool read_resources(struct buf *to, char *error, size_t error_len)
+{
+    const char *text = getenv(RESOURCES_VARIABLE);
+    if (!text || admin_read_resources(bytes_text(text), to))
+        return true;
+    snprintf(error, error_len, RESOURCES_VARIABLE ": expected a list of resources");
+    return false;
+}
+
 static bool open_gate(struct node *node, char *error, size_t error_len)
 {
     if (!gate_open(&node->gate, node->config->auth, error, error_len))
@@ -332,8 +342,10 @@ struct node *node_open(struct loop *loop, const struct config *config, const str
     serve_set_faults(node->serve, &node->faults);
     peers_set_faults(node->peers, &node->faults);
 
+    struct buf resources cleanup(buf_deinit) = {0};
     /* The port first: whoever finds it taken must not touch the data. */
     if (!take_standing_faults(node, error, error_len) || !open_gate(node, error, error_len) ||
+        !read_resources(&resources, error, error_len) ||
         !home_watch_init(&node->homes, config->homes, error, error_len) ||
         !forgotten_watch_init(&node->forgotten, config->forgotten, node->homes.board, error,
                               error_len) ||
@@ -345,6 +357,9 @@ struct node *node_open(struct loop *loop, const struct config *config, const str
         return NULL;
     }
     start_driver(node);
+    if (resources.len > 0)
+        driver_step_first(node->driver, &(struct region_input){.kind = REGION_RESOURCES,
+                                                               .bytes = buf_view(&resources)});
     return node;
 }
 

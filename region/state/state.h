@@ -212,7 +212,8 @@ struct table_state {
 
     struct leave_watch own_leave, leaves[VV_MAX]; /* by index of config.peers */
     struct split_watch split;
-    bool denied; /* its replication is, in this Region; catalog/denial.h */
+    bool denied; /* its replication is, by a policy in this Region; catalog/denial.h */
+    bool halted; /* it is denied, or its key fails: nothing is replicated */
 };
 
 struct parked {
@@ -306,6 +307,8 @@ struct region {
     uint64_t machine_ms;       /* wall_ms without the offset of this Region's clock */
     bool started, store_is_read, ready;
     bool has_denied_strong; /* a strong table has been denied since the start; catalog/denial.h */
+    bool checks_keys;       /* a key has been lost since the start; catalog/key_loss.h */
+    struct buf resources;   /* table/resource.h */
     bool store_is_new;      /* it was empty at the start */
     uint64_t untold_ns; /* the store was new: until then other Regions may still say what it had */
     struct buf owed[VV_MAX]; /* by index of config.peers; catalog/refill.h */

@@ -130,6 +130,7 @@ enum region_input_kind {
     REGION_PEER_ADD,       /* peer: it joins the cluster, and is starting; may precede START */
     REGION_PEER_STARTED,   /* peer: it serves; or failed, and bytes say why. Follows each PEER_ADD
                               and answers each WANT_PEER; may precede START */
+    REGION_RESOURCES,      /* bytes: the new array of struct resource; may precede START */
     REGION_S3_DONE,        /* task: it has been performed */
     REGION_TIMEOUT         /* region_deadline has come */
 };

@@ -12,7 +12,7 @@ enum { MESSAGE_BYTES_MAX = 3 * 1024 * 1024 };
  * again when the table is dissolved, which needs all members. */
 static bool is_cut_off(const struct table_state *table)
 {
-    return table->denied && table->d.strong.dissolver == 0;
+    return table->halted && table->d.strong.dissolver == 0;
 }
 
 /* Returns where the caller must append an envelope of that length. NULL: there is no stream to that

@@ -226,6 +226,7 @@ bool denial_join(struct denial *to, struct denial from)
     /* A store that lost its newest batches may have used a time twice. */
     bool later = from.time != to->time           ? from.time > to->time
                  : from.since_ms != to->since_ms ? from.since_ms > to->since_ms
+                 : from.key != to->key           ? from.key > to->key
                                                  : from.lapsed_epoch > to->lapsed_epoch;
     if (later)
         *to = from;

@@ -22,12 +22,19 @@ enum member_state {
     MEMBER_SPLITTING
 };
 
-/* Whether a member's own resource policy denies its replication (catalog/denial.h). Only that
- * member writes this register. */
+enum key_effect {
+    KEY_FAILS = 1,
+    KEY_SHOWS = 2,        /* the status is INACCESSIBLE_ENCRYPTION_CREDENTIALS */
+    KEY_CHANGED_ALONE = 4 /* `time` is not that of a change of policy */
+};
+
+/* Whether a member's own resource policy or KMS key stops its replication (catalog/denial.h). Only
+ * that member writes this register. */
 struct denial {
     uint64_t time;         /* hlc.h; the later one wins */
     uint64_t since_ms;     /* on the member's clock; 0: it is not denied */
     uint32_t lapsed_epoch; /* of the strong setup in which it is denied for good; 0: none */
+    uint32_t key;          /* a set of enum key_effect */
 };
 
 /* Takes `from` if it is the later one, and says so. */

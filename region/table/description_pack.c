@@ -86,6 +86,7 @@ static void pack_members(const struct description *from, PB(Table) * to, struct 
         at->denial_time = member->denial.time;
         at->denied_since_ms = member->denial.since_ms;
         at->lapsed_epoch = member->denial.lapsed_epoch;
+        at->key_effects = member->denial.key;
     }
 }
 

@@ -169,7 +169,8 @@ static bool unpack_members(const PB(Table) * from, struct description *to)
             .kept = member->kept,
             .since_ms = member->since_ms,
             .stamp = {member->stamp, (uint16_t)member->stamp_region},
-            .denial = {member->denial_time, member->denied_since_ms, member->lapsed_epoch},
+            .denial = {member->denial_time, member->denied_since_ms, member->lapsed_epoch,
+                       member->key_effects},
         };
     }
     to->member_count = (uint32_t)from->n_members;

@@ -6,6 +6,7 @@
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"
 #include "conflict/region_id.h"
+#include "region/iam/principal.h"
 
 enum { ACCOUNT_LEN = 12, KEY_ID_LEN = 36, ALIAS_LEN_MAX = 256 };
 
@@ -107,6 +108,13 @@ enum kms_outcome kms_key_read(struct bytes text, uint16_t region, const char *ac
         return KMS_MALFORMED;
     snprintf(ret, KMS_KEY_LEN_MAX + 1, "%s:key/%.*s", owner, (int)text.len, (const char *)text.at);
     return KMS_OK;
+}
+
+void kms_key_of_template(struct bytes logical_id, char ret[KMS_KEY_LEN_MAX + 1])
+{
+    char id[KEY_ID_LEN + 1];
+    alias_key_id(logical_id, id);
+    snprintf(ret, KMS_KEY_LEN_MAX + 1, IAM_ACCOUNT_ID ":key/%s", id);
 }
 
 bool kms_key_valid(const char *key)

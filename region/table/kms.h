@@ -2,9 +2,9 @@
 #ifndef REGION_KMS_H
 #define REGION_KMS_H
 
-/* KMS keys that tables are said to be encrypted with. Nothing is encrypted, and there is no KMS to
- * ask: any well-formed name stands for a key of the Region where it is used. A key is kept as the
- * end of its ARN, "000000000000:key/1234abcd-12ab-34cd-56ef-1234567890ab". */
+/* KMS keys that tables are said to be encrypted with. Nothing is encrypted. Any well-formed name
+ * stands for a key of the Region where it is used. A key is kept as the end of its ARN,
+ * "000000000000:key/1234abcd-12ab-34cd-56ef-1234567890ab". */
 
 #include "conflict/base/bytes.h"
 #include "region/table/table.h"
@@ -23,6 +23,8 @@ enum kms_outcome {
  * are of `account`, which has 12 digits. */
 enum kms_outcome kms_key_read(struct bytes text, uint16_t region, const char *account,
                               char ret[KMS_KEY_LEN_MAX + 1]);
+/* The key of a template's resource. Tables are made before it, so its name follows from the ID. */
+void kms_key_of_template(struct bytes logical_id, char ret[KMS_KEY_LEN_MAX + 1]);
 /* Whether this is a key as it is kept. */
 bool kms_key_valid(const char *key);
 

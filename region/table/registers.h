@@ -64,7 +64,10 @@ enum register_scope {
     REGISTER(LEAVING_END, DEADLINE, "leaving") /* of this replica */                               \
     REGISTER(INSIGHTS_MODE, LOCAL, "insights") /* these three: insight.h */                        \
     REGISTER(INSIGHTS_ENABLED_MS, LOCAL, "insights-enabled")                                       \
-    REGISTER(INSIGHTS_UPDATED_MS, LOCAL, "insights-updated")
+    REGISTER(INSIGHTS_UPDATED_MS, LOCAL, "insights-updated")                                       \
+    REGISTER(ARCHIVE_MS, LOCAL, "archived") /* these two: the id of an archived table's backup */  \
+    REGISTER(ARCHIVE_SALT, LOCAL, "archive")                                                       \
+    REGISTER(DESTINATIONS, LOCAL, "destinations") /* destination.h */
 
 enum register_kind {
 #define REGISTER(enumerator, scope, name) REGISTER_##enumerator,

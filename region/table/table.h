@@ -90,6 +90,11 @@ struct table {
     uint16_t witness; /* TABLE_STRONG: the Region that keeps the log without the items; 0: none */
     enum replica_status witness_status;
     uint64_t denied_regions; /* a bit for the id of each member whose replication is denied */
+    /* Likewise, for members whose KMS key fails, and for those that show it (catalog/key_loss.h).
+     */
+    uint64_t keyless_regions, inaccessible_regions;
+    uint64_t inaccessible_ms; /* since when this Region shows it */
+    bool archiving;           /* of a copy for a client: the archive's backup is not ready */
 
     uint64_t item_count; /* exact, of what is durable */
     uint64_t size_bytes;

@@ -37,6 +37,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                CLOUDWATCH_SERVICE, names[data[0] % 4]);
     if (protocol != WIRE_QUERY)
         *(protocol == WIRE_CBOR ? &request.path : &request.target) = buf_view(&route);
+    json_decref(cbor_read_kinesis(request.body));
     struct monitor *monitor = filled_monitor();
     struct region *core = region_new(
         &(struct region_config){.region = 1, .partitions_per_table = 1, .monitor = monitor});

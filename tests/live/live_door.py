@@ -70,7 +70,7 @@ class Door(ClusterTest):
 
     def test_other_services_are_told_what_to_change(self):
         for service, call in (("s3", "list_buckets"), ("sns", "list_topics"), ("sqs", "list_queues"),
-                              ("kinesis", "list_streams"), ("lambda", "list_functions")):
+                              ("firehose", "list_delivery_streams"), ("glacier", "list_vaults")):
             client = boto3.client(service, USA, endpoint_url=self.cluster.endpoint(), aws_access_key_id="any",
                                   aws_secret_access_key="any", config=Config(proxies={}))
             with self.subTest(service), self.assertRaisesRegex(ClientError, "endpoint: dynamodb"):

@@ -149,7 +149,9 @@ class Faults(ClusterTest):
         listed = re.findall(r"^([a-z._-]+) .*\n(?:\[.*\n)?    [A-Z]", self.cluster.command("fault", "--help"), re.M)
         of_services = "service.kill", "route.off", "route.on"  # live_stacks.py has their effects
         of_copies = "zone.wipe"  # live_copies.py
-        self.assertEqual(set(listed), {*cases, *enders, *of_services, of_copies, "leader.kill", "leader.transfer"})
+        of_aws = "kms.disable", "kinesis.duplicate"  # live_kms.py and live_kinesis.py have theirs
+        self.assertEqual(set(listed), {*cases, *enders, *of_services, *of_aws, of_copies,
+                                       "leader.kill", "leader.transfer"})
 
     def test_leaders(self):
         self.refusal(409, "no Region is known to lead", self.fault, "leader.kill")

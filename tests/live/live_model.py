@@ -12,8 +12,6 @@ import unittest
 from cluster import DEADLINE, ROOT, USA, ClusterTest, main
 
 HERE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "js")
-KINESIS = {f"DynamoDB_20120810.{verb}KinesisStreamingDestination"
-           for verb in ("Enable", "Disable", "Update", "Describe")}
 # Global tables of version 2017.11.29 cannot be created any more. These calls never get beyond the table's name.
 LEGACY = {f"DynamoDB_20120810.{name}" for name in ("CreateGlobalTable", "UpdateGlobalTable",
                                                    "UpdateGlobalTableSettings")}
@@ -52,14 +50,13 @@ class Model(ClusterTest):
         answer = json.loads(body or "{}")
         return answer.get("__type", "").rpartition("#")[2], answer.get("message", answer.get("Message", ""))
 
-    def test_every_operation_but_those_of_kinesis_is_served(self):
+    def test_every_operation_is_served(self):
         self.assertGreaterEqual(len(self.model), 66)
         errors = {target: self.ask(target, {})[0] for target in self.model}
-        self.assertEqual({target for target, error in errors.items() if error == "UnknownOperationException"}, KINESIS)
-        self.assertLessEqual(set(errors.values()), {"", "ValidationException", "UnknownOperationException"})
+        self.assertLessEqual(set(errors.values()), {"", "ValidationException"})
 
     def test_every_member_of_a_request_is_known(self):
-        members = [(target, path, value) for target, request in self.model.items() if target not in KINESIS | LEGACY
+        members = [(target, path, value) for target, request in self.model.items() if target not in LEGACY
                    for path, value in mistyped(request, target)]
         self.assertGreater(len(members), 500)
         self.assertEqual([path for target, path, value in members
@@ -68,14 +65,12 @@ class Model(ClusterTest):
     def test_the_manual_gives_the_reason_of_each_refusal(self):
         with open(os.path.join(ROOT, "docs", "dynamodb.md"), encoding="utf-8") as file:
             manual = file.read()
-        refusals = [self.ask(target, {"TableName": self.table}) for target in KINESIS]
-        refusals.append(self.ask("DynamoDB_20120810.CreateTable", {
-            "TableName": self.table, "GlobalTableSourceArn": f"arn:aws:dynamodb:{USA}:111122223333:table/Orders"}))
-        for error, message in refusals:
-            self.assertIn(error, ("UnknownOperationException", "ValidationException"))
-            reason = message.partition(" is not available in this version of Tidemark. ")[2]
-            self.assertTrue(reason, message)
-            self.assertIn(reason, manual)
+        error, message = self.ask("DynamoDB_20120810.CreateTable", {
+            "TableName": self.table, "GlobalTableSourceArn": f"arn:aws:dynamodb:{USA}:111122223333:table/Orders"})
+        self.assertEqual(error, "ValidationException")
+        reason = message.partition(" is not available in this version of Tidemark. ")[2]
+        self.assertTrue(reason, message)
+        self.assertIn(reason, manual)
 
 
 if __name__ == "__main__":

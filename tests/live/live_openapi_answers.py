@@ -111,6 +111,10 @@ class Answers(unittest.TestCase):
             self.act(USA, f"metadata-{verb}")
         for verb in ("index-delay", "read-delay", "transaction-hold"):
             self.act(USA, verb, {"ms": 5})
+        self.cluster.client(USA).create("secret", SSESpecification={"SSEType": "KMS", "KMSMasterKeyId": "alias/a"})
+        for verb in ("kms-disable", "kms-enable"):
+            self.act(USA, verb, {"table": "secret"})
+            self.act(USA, verb, {"table": "absent"}, status=404)
         self.act(USA, "stream-split", {"table": "orders"})
         self.act(USA, "stream-split", {"table": "absent"}, status=404)
         self.act(USA, "range-split", {"table": "orders", "key": "a"})

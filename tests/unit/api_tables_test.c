@@ -149,9 +149,6 @@ static void a_write_introduces_its_mistake_and_a_read_does_not(void **state)
 static void what_is_not_served_is_named(void **state)
 {
     static const struct call calls[] = {
-        {"EnableKinesisStreamingDestination", "{}",
-         "~UnknownOperationException\",\"message\":\"EnableKinesisStreamingDestination is not "
-         "available in this version of Tidemark. Tidemark has no Kinesis"},
         {"CreateTable", CREATE(DEFINE SCHEMA ON_DEMAND ",\"GlobalTableSourceArn\":\"arn\""),
          "~" VALIDATION INVALID "GlobalTableSourceArn is not available in this version of "
          "Tidemark. A cluster has one account."},

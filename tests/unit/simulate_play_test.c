@@ -130,8 +130,8 @@ static void every_verb(const char *mode)
         if (verb == VERB_DISK_IO_ERROR || verb == VERB_DISK_BITFLIP || verb == VERB_DISK_TRUNCATE ||
             verb == VERB_DISK_TORN_WRITE || verb == VERB_INDEX_DELAY || verb == VERB_STREAM_SPLIT ||
             verb == VERB_ZONE_WIPE || verb == VERB_RANGE_SPLIT || verb == VERB_TRANSACTION_HOLD ||
-            verb == VERB_TTL_DELAY || verb == VERB_REQUEST ||
-            scenario_verb_target(verb) == TARGET_SERVICE ||
+            verb == VERB_TTL_DELAY || verb == VERB_REQUEST || verb == VERB_KMS_DISABLE ||
+            verb == VERB_KINESIS_DUPLICATE || scenario_verb_target(verb) == TARGET_SERVICE ||
             scenario_verb_target(verb) == TARGET_STORE || (leads && !strong))
             continue;
         snprintf(fault + strlen(fault), sizeof(fault) - strlen(fault), "{at: 100ms, do: %s",

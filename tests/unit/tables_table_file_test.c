@@ -193,7 +193,7 @@ static void what_tidemark_lacks_is_noted(void **state)
     assert_json(plan->replicas[0].tags, "[{'Key':'b','Value':'2'}]");
     assert_string_equal(reading.plans.notes.at,
                         "dir/f:2: Orders: left out: a tag that only a deployment knows, "
-                        "KMSMasterKeyId, KinesisStreamSpecification\n");
+                        "KMSMasterKeyId\ndir/f:3: Orders: left out: KinesisStreamSpecification\n");
 }
 
 static void recovery_is_read_with_its_period(void **state)

@@ -3,9 +3,11 @@
 
 #include "chaos/aws/cloudtrail/cloudtrail.h"
 #include "chaos/aws/dax/dax.h"
+#include "chaos/aws/kinesis/kinesis.h"
+#include "chaos/aws/kms/kms.h"
 #include "chaos/aws/lambda/lambda.h"
 #include "chaos/aws/sts.h"
 
 const struct aws_service *const aws_services[] = {
-    &aws_dax, &aws_sts, &aws_cloudtrail, &aws_lambda, NULL,
+    &aws_dax, &aws_sts, &aws_view, &aws_kms, &aws_kinesis, &aws_cloudtrail, &aws_lambda, NULL,
 };

@@ -87,7 +87,7 @@ password with a / and a ?; and a parameter whose name is a secret's, or is perce
 {{- if hasKey $config $key }}{{ fail (printf "config.%s can't be set: %s" $key $reason) }}{{ end -}}
 {{- end -}}
 {{- $allowed := list
-    "allow_host" "auth" "baseline" "capacity" "clock" "dax" "durability" "homes" "items" "journal" "limits" "links" "log_level"
+    "allow_host" "auth" "baseline" "capacity" "clock" "dax" "durability" "homes" "items" "journal" "kinesis" "limits" "links" "log_level"
     "mrsc" "parameters" "peer_tls" "restart_crashed" "s3" "seed" "tables" "tls" "transitions" "functions" "copies" -}}
 {{- range $key, $_ := $config -}}
 {{- if not (has $key $allowed) }}{{ fail (printf "config.%s is unknown: expected one of %s" $key (join ", " $allowed)) }}{{ end -}}

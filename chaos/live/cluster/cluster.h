@@ -74,6 +74,7 @@ struct region_process {
     /* What the next start is given: variables of its environment, borrowed (process.h), how far its
      * clock is ahead, and its settings. */
     const char *const *environment;
+    json_t *resources; /* chaos/aws/view owns it; may be NULL */
     struct clock clock;
     uint64_t clock_high_ms; /* the latest time that it showed before a change */
     bool ttl_held;

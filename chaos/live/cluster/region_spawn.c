@@ -7,6 +7,7 @@
 #include "chaos/live/cluster/cluster.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/plant.h"
+#include "region/table/resource.h"
 
 static void add_address(const char *option, const struct address *address, struct text_list *argv)
 {
@@ -106,6 +107,8 @@ static void add_state(const struct region_process *region, struct text_list *arg
 static void add_variables(const struct region_process *region, int board_fd, struct text_list *to)
 {
     char *rules cleanup(text_release) = api_fault_rules(&region->api.faults);
+    char *resources cleanup(text_release) = json_dumps(region->resources, JSON_COMPACT);
+    text_list_add(to, RESOURCES_VARIABLE "=%s", resources != NULL ? resources : "[]");
     text_list_add(to, DOOR_WORD_VARIABLE "=%s", region->cluster->door_word);
     text_list_add(to, FAULTS_STANDING_VARIABLE "=%s", rules);
     text_list_add(to, HOME_BOARD_VARIABLE "=%d", board_fd);

@@ -52,6 +52,7 @@ void config_deinit(struct config *config)
     free(config->functions);
     free(config->limits);
     free(config->tls);
+    free(config->kinesis);
     free(config->links);
     free(config->auth);
     free(config->store.name);

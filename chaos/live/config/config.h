@@ -96,6 +96,7 @@ struct config {
     struct table_sources sources;
     char *auth;       /* the file of users; NULL: signatures are not verified */
     struct buf users; /* its text, after config_load_users */
+    char *kinesis;    /* REGION=URL[,...]; may be NULL */
 };
 
 void config_init(struct config *config);
@@ -154,5 +155,9 @@ bool config_check_store(const struct config *config, struct buf *error);
 
 /* Of a Region that is no witness. NULL: it uses LevelDB. */
 const char *config_store_url(const struct config *config, uint16_t region);
+
+/* The server that a valid value of --kinesis names for a Region. `list` may be NULL. */
+struct address;
+bool config_find_kinesis(const char *list, uint16_t region, struct address *ret);
 
 #endif

@@ -176,6 +176,11 @@ static void read_functions(struct config_reader *file, const struct node *list)
     read_joined(file, list, "function", "a list of NAME=URL");
 }
 
+static void read_kinesis(struct config_reader *file, const struct node *list)
+{
+    read_joined(file, list, "kinesis", "a list of REGION=URL");
+}
+
 static void read_homes(struct config_reader *file, const struct node *map)
 {
     json_decref(file->config->homes);
@@ -283,6 +288,7 @@ static void read_setting(struct config_reader *file, const struct node *node, co
         {"homes", read_homes},           {"allow_host", read_allowed_hosts},
         {"tables", read_tables},         {"items", read_items},
         {"parameters", read_parameters}, {"functions", read_functions},
+        {"kinesis", read_kinesis},
     };
     for (size_t i = 0; i < array_len(readers); i++) {
         if (strcmp(node->key, readers[i].key) == 0) {

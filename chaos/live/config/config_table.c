@@ -13,6 +13,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/transitions.h"
+#include "conflict/region_id.h"
 #include "region/api/store_url.h"
 
 /* ---- Values with a syntax of their own ---- */
@@ -160,6 +161,39 @@ static bool set_limits(struct config *config, const char *text, struct buf *erro
         text, CONFIG_LIMITS_MAX);
 }
 
+/* Takes REGION=http://HOST:PORT off the front of a list. REGION_ID_NONE: it is not there. */
+static uint16_t take_server(const char **list, struct address *ret)
+{
+    size_t name_len = strcspn(*list, "=,"), len = strcspn(*list, ",");
+    uint16_t region = region_id_find(bytes_make(*list, name_len));
+    struct bytes url = bytes_make(*list + name_len, len - name_len);
+    *list = (*list)[len] != 0 ? *list + len + 1 : NULL;
+    url.len -= url.len > 0 && url.at[url.len - 1] == '/';
+    return text_take_prefix(&url, "=http://") && address_parse(url, ret) && ret->port > 0
+               ? region
+               : REGION_ID_NONE;
+}
+
+bool config_find_kinesis(const char *list, uint16_t region, struct address *ret)
+{
+    while (list != NULL)
+        if (take_server(&list, ret) == region)
+            return true;
+    return false;
+}
+
+static bool set_kinesis(struct config *config, const char *text, struct buf *error)
+{
+    struct address address;
+    replace(&config->kinesis, text);
+    while (text != NULL) {
+        uint16_t region = take_server(&text, &address);
+        if (region == REGION_ID_NONE || config_find_kinesis(text, region, &address))
+            return text_fail(error, "kinesis: expected REGION=http://HOST:PORT, once for a Region");
+    }
+    return true;
+}
+
 static bool set_tls(struct config *config, const char *text, struct buf *error)
 {
     replace(&config->tls, strcmp(text, "off") == 0 ? NULL : text);
@@ -235,6 +269,9 @@ const struct config_setting config_table[] = {
     {"s3", {"s3", "DIR",
      .help = "Stands for S3, with a directory for each bucket (default: DATA/s3)"},
      MEMBER(s3), .refusal = "expected the directory that stands for S3, such as ./s3"},
+    {"kinesis", {"kinesis", "R=URL", .kind = OPTION_LIST,
+     .help = "Send the records of R's Kinesis destinations to this server; repeatable"},
+     .set = set_kinesis},
     {"durability", {"durability", "fsync|os",
      .help = "An acknowledged write survives a power loss (default), or only the death of the "
              "process"},

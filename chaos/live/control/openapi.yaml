@@ -647,6 +647,28 @@ routes:
       404: The Region has no such table.
       409: The Region is not running, or is a witness.
 
+  POST /v1/regions/{region}/kms-disable:
+    body:
+      type: object
+      required: [table]
+      properties:
+        table: {type: string, description: The table's name.}
+    answer: {$ref: "#/components/schemas/Region"}
+    errors:
+      404: The Region has no such table.
+      409: The table has no key of the user's, or the key is pending deletion, or the Region is not running.
+
+  POST /v1/regions/{region}/kms-enable:
+    body:
+      type: object
+      required: [table]
+      properties:
+        table: {type: string, description: The table's name.}
+    answer: {$ref: "#/components/schemas/Region"}
+    errors:
+      404: The Region has no such table.
+      409: The table has no key of the user's, or the key is pending deletion, or the Region is not running.
+
   POST /v1/regions/{region}/transaction-hold:
     body:
       type: object
@@ -1890,6 +1912,10 @@ components:
           type: array
           items: {$ref: "#/components/schemas/Replica"}
           description: The replicas whose replication a resource policy denies, while there are any.
+        keyless:
+          type: array
+          items: {$ref: "#/components/schemas/Replica"}
+          description: The replicas whose KMS key is unusable, while there are any.
 
     WritesAtRisk:
       description: What the loss of each Region would cost now. The counts come from the Regions' logs, so they include

@@ -23,12 +23,13 @@ static json_t *region_json(const struct region_process *region)
 }
 
 /* [{table, region}]; NULL: there is none. */
-static json_t *denied_json(const struct positions *sample)
+static json_t *denied_json(const struct positions *sample, bool by_key)
 {
     json_t *denied = NULL;
     for (const struct positions_table *table = sample->tables; table; table = table->hh.next) {
         for (uint16_t id = 1; id <= REGION_ID_MAX; id++) {
-            if (table->copies[id] == NULL || !table->copies[id]->denied)
+            if (table->copies[id] == NULL ||
+                !(by_key ? table->copies[id]->keyless : table->copies[id]->denied))
                 continue;
             denied = denied != NULL ? denied : json_array();
             json_array_append_new(denied, json_pack("{s:s, s:s}", "table", table->name, "region",
@@ -65,11 +66,11 @@ static json_t *tell_converged(const struct inquiry *inquiry, const struct positi
     bool absent = control_query(inquiry->request, "regions").at == NULL &&
                   add_absent(cluster, result->now, silent);
     bool known = gap->lack_count > 0 || (gap->closed && gap->table_count > 0 && !absent);
-    return json_pack("{s:o, s:I, s:I, s:o, s:o, s:o*}", "converged",
+    return json_pack("{s:o, s:I, s:I, s:o, s:o, s:o*, s:o*}", "converged",
                      known ? json_boolean(gap->closed) : json_null(), "tables",
                      (json_int_t)gap->table_count, "waited_ms", (json_int_t)result->waited_ms,
                      "lacking", positions_lacks_json(gap), "silent", silent, "denied",
-                     denied_json(result->now));
+                     denied_json(result->now, false), "keyless", denied_json(result->now, true));
 }
 
 static json_t *tell_rpo(const struct inquiry *inquiry, const struct positions_result *result)

@@ -3,11 +3,13 @@
  * hold its transactions, fail requests. The control API checks what came, asks the Region at its
  * own port, and answers once the Region has. */
 
+#include "chaos/aws/kms/kms.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/inject/inject.h"
+#include "chaos/live/cluster/region_call.h"
 #include "chaos/live/control/region_ask.h"
 #include "chaos/live/control/routes.h"
 #include "chaos/live/render/render.h"
@@ -83,6 +85,51 @@ void region_api_range_split(struct control_request *request)
     else
         region_ask(request, (struct region_ask){"/tidemark/range-split", request->body,
                                                 on_range_split, SPLIT_MS_MAX, .once = true});
+}
+
+/* ---- KMS keys ---- */
+
+enum { KEY_LOOKUP_MS_MAX = 5000 };
+
+/* A Region that has stopped meanwhile learns of the key when it starts. */
+static void on_key_told(void *context, bool told)
+{
+    struct control_request *request = context;
+    (void)told;
+    control_reply(request, cluster_api_region(request->region));
+}
+
+static void on_key_found(void *context, const struct http_answer *answer)
+{
+    struct control_request *request = context;
+    struct aws_region *region = aws_region_of(request->region);
+    json_t *status cleanup(json_release) = region_call_json(answer);
+    const json_t *table = json_array_get(json_object_get(status, "tables"), 0);
+    const char *name = json_get_text(request->body, "table"), *refusal;
+    if (status == NULL || region == NULL || !region->started)
+        control_refuse(request, 503, "region %s gave no answer: ask again", request->region->name);
+    else if (table == NULL)
+        control_refuse(request, 404, "region %s has no table %s", region->name, name);
+    else if ((refusal = kms_switch(region, json_get_text(table, "kms_key"),
+                                   request->route->variant)) != NULL)
+        control_refuse(request, 409, "table %s in %s: %s", name, region->name, refusal);
+    else if (view_is_settled(region))
+        on_key_told(request, true);
+    else
+        view_wait(region, on_key_told, request);
+}
+
+void region_api_key(struct control_request *request)
+{
+    const char *table = json_string_value(only_member(request, "table"));
+    if (table == NULL || !table_name_allowed(table)) {
+        control_refuse(request, 400, "expected {\"table\": T} with " TABLE_NAME_EXPECTED);
+    } else if (region_ask_possible(request)) {
+        char *path cleanup(text_release) = text_new("/tidemark/status?table=%s", table);
+        region_call_send(request->region,
+                         (struct region_call){path, .timeout_ms = KEY_LOOKUP_MS_MAX}, on_key_found,
+                         request);
+    }
 }
 
 /* ---- Settings ---- */

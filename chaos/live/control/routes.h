@@ -69,8 +69,8 @@ route_serve life_api_health, life_api_stop, life_api_endpoint, life_api_baseline
 route_serve moves_begin;
 route_serve openapi_serve;
 route_serve positions_api_converged, positions_api_rpo;
-route_serve region_api_faults, region_api_setting, region_api_split;
 route_serve region_api_metadata, region_api_scrub, region_api_wipe_zone, region_api_zone;
+route_serve region_api_faults, region_api_setting, region_api_split, region_api_key;
 route_serve service_api_kill, service_api_restart, service_api_route;
 route_serve region_api_ranges, region_api_range_split;
 route_serve status_api;

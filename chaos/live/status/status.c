@@ -70,6 +70,7 @@ static struct status_table read_table(struct arena *arena, const json_t *from)
                                  .expiring = json_get_flag(from, "expiring"),
                                  .disassociated = json_get_flag(from, "disassociated"),
                                  .denied = json_get_flag(from, "denied"),
+                                 .keyless = json_get_flag(from, "keyless"),
                                  .partitions = json_get_whole(from, "partitions"),
                                  .ranges = json_get_whole(from, "ranges"),
                                  .splits = text(from, "splits"),

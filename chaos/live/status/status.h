@@ -50,6 +50,7 @@ struct status_table {
     bool loading; /* a restore or an import fills it; it is creating, but is no replica that lags */
     bool ever_strong, expiring, disassociated;
     bool denied;        /* a resource policy denies its replication in this Region */
+    bool keyless;       /* its KMS key is unusable in this Region */
     const char *splits; /* what became of its key ranges, in words; empty: nothing */
     uint64_t partitions, ranges, items, tombstones, direct_writes, fenced, denial_changed_ms;
     STATUS_LIST(struct status_replica) replicas;

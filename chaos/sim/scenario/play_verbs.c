@@ -290,6 +290,8 @@ static const struct {
     [VERB_SERVICE_KILL] = {.refusal = "a simulated cluster runs no service"},
     [VERB_ROUTE_OFF] = {.refusal = "a simulated cluster runs no service"},
     [VERB_ROUTE_ON] = {.refusal = "a simulated cluster runs no service"},
+    [VERB_KMS_DISABLE] = {.refusal = "a simulated cluster has no KMS"},
+    [VERB_KINESIS_DUPLICATE] = {.refusal = "a simulated cluster has no Kinesis"},
     [VERB_REQUEST] = {.refusal = "a simulated cluster has no front door"},
     [VERB_UNDO] = {.perform = end_others},
     [VERB_HEAL_ALL] = {.perform = heal_all},

@@ -3,6 +3,7 @@
 
 #include "chaos/tables/sources/definition.h"
 
+#include "chaos/base/text/text.h"
 #include "chaos/scenario/fields.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -82,12 +83,25 @@ static void read_tags(struct definition *definition, const struct node *map,
     }
 }
 
+/* template_scope.refer. Each attribute of a key gives its id. */
+static bool refer_to_key(const struct template_scope *scope, const char *name, struct buf *to)
+{
+    char key[KMS_KEY_LEN_MAX + 1], *id cleanup(text_release) = xstrndup(name, strcspn(name, "."));
+    kms_key_of_template(bytes_text(id), key);
+    buf_append_text(to, strchr(key, '/') + 1);
+    return node_has_text(node_find(node_find(node_find(scope->root, "Resources"), id), "Type"),
+                         "AWS::KMS::Key");
+}
+
 /* NULL: there is no key of the user's, or none that can be used. */
 static const char *read_key(struct definition *definition, const struct node *node, uint16_t region)
 {
     char kept[KMS_KEY_LEN_MAX + 1];
     const struct node *value;
-    if (template_evaluate(definition->scope, node, &value) && value == NULL)
+    definition->scope->refer = refer_to_key;
+    bool known = template_evaluate(definition->scope, node, &value);
+    definition->scope->refer = NULL;
+    if (known && value == NULL)
         return NULL;
     const char *text = value != NULL && value->text != NULL ? value->text : "";
     enum kms_outcome outcome = kms_key_read(bytes_text(text), region, IAM_ACCOUNT_ID, kept);

@@ -186,6 +186,8 @@ void definition_check_keys(struct definition *definition, const struct node *map
             definition_fail(definition, at, "Tidemark runs no macros: write the included keys out");
         else if (strcmp(at->key, "<<") == 0 || strncmp(at->key, "Fn::", 4) == 0)
             definition_fail(definition, at, "Tidemark does not merge keys: write them out");
+        else if (strcmp(at->key, DESTINATION_PROPERTY) == 0 && definition->resource != NULL)
+            definition->scope->has_destination = true;
         else if (is_misspelt(at->key, known, known_count))
             field_unknown(definition->reader, at, known, known_count);
         else

@@ -14,6 +14,10 @@ static const struct resource_type {
     const char *properties; /* the only ones that are read, as in " A B "; NULL: all */
 } types[] = {
     {"AWS::CloudTrail::Trail", NULL},
+    {"AWS::KMS::Key", " Description Enabled EnableKeyRotation RotationPeriodInDays KeySpec "
+                      "KeyUsage MultiRegion Origin Tags "},
+    {"AWS::KMS::Alias", NULL},
+    {"AWS::Kinesis::Stream", " Name ShardCount StreamModeDetails RetentionPeriodHours Tags "},
     {"AWS::CloudWatch::Alarm", NULL},
     {"AWS::Lambda::EventSourceMapping", NULL},
     {"AWS::Lambda::Function", " FunctionName "},
@@ -135,6 +139,50 @@ static json_t *read_table(struct template_scope *scope, const struct node *resou
     return name != NULL ? json_pack("{s:s}", "TableName", name->text) : NULL;
 }
 
+/* `map` has the properties of the table whose plan is `table`, or those of one replica. */
+static void read_destination(struct template_scope *scope, struct resource_plan table,
+                             const struct node *map)
+{
+    struct table_plans *plans = scope->plans;
+    const struct node *wanted = node_find(map, DESTINATION_PROPERTY), *region = NULL;
+    json_t *properties = plans_own(plans, evaluate(scope, wanted, NULL, 0));
+    if (json_is_null(properties))
+        return;
+    if (template_evaluate(scope, node_find(map, "Region"), &region) && region != NULL &&
+        region->text != NULL)
+        table.region = region_id_find(bytes_text(region->text));
+    if (!json_is_object(properties) || table.region == REGION_ID_NONE ||
+        plans->resource_count == RESOURCE_PLANS_MAX) {
+        plans_note_at(plans, table.file, table.line, table.logical_id,
+                      "left out: " DESTINATION_PROPERTY);
+        return;
+    }
+    json_object_update(properties, table.request);
+    json_object_set_new(properties, "TableId",
+                        json_sprintf(PLAN_REFERENCE "%s.TableId" PLAN_REFERENCE, table.logical_id));
+    char *id cleanup(text_release) = text_new("%s." DESTINATION_PROPERTY, table.logical_id);
+    table.logical_id = bytes_copy_text(&plans->arena, bytes_text(id));
+    table.is_table = false;
+    table.request = plans_own(plans, json_pack("{s:s, s:s, s:O}", "Type", PLAN_DESTINATION,
+                                               "LogicalId", id, "Properties", properties));
+    *arena_add(&plans->arena, plans->resources, plans->resource_count, plans->resource_cap) = table;
+}
+
+static void read_destinations(struct template_scope *scope, const struct node *resource)
+{
+    const struct resource_plan table = scope->plans->resources[scope->plans->resource_count - 1];
+    const struct node *map = node_find(resource, "Properties"), *replicas;
+    bool included;
+    if (!template_includes(scope, resource, &included) || !included)
+        return;
+    read_destination(scope, table, map);
+    if (!template_evaluate(scope, node_find(map, "Replicas"), &replicas) || replicas == NULL)
+        return;
+    for (const struct node *at = replicas->first; at != NULL; at = at->next)
+        if (template_evaluate(scope, at, &map))
+            read_destination(scope, table, map);
+}
+
 /* Has steps and memory of its own, so that the tables' limits stay theirs. */
 void resources_read(const struct template_scope *of_tables, const char *file)
 {
@@ -142,7 +190,7 @@ void resources_read(const struct template_scope *of_tables, const char *file)
     const struct node *first = node_find(of_tables->root, "Resources")->first, *at = first;
     while (at != NULL && type_of(at) == NULL)
         at = at->next;
-    if (at == NULL)
+    if (at == NULL && !of_tables->has_destination)
         return;
     struct arena arena cleanup(arena_deinit);
     arena_init(&arena);
@@ -167,6 +215,8 @@ void resources_read(const struct template_scope *of_tables, const char *file)
                 .is_table = is_table,
                 .request = plans_own(plans, request),
                 .values = values};
+        if (request != NULL && is_table && scope.has_destination)
+            read_destinations(&scope, at);
     }
     plans->resource_steps = scope.steps;
 }

@@ -19,6 +19,8 @@ enum {
 
 #define TEMPLATE_EXHAUSTED "the template's functions take too many steps or too much memory"
 
+#define DESTINATION_PROPERTY "KinesisStreamSpecification"
+
 struct template_scope {
     struct table_plans *plans; /* gives the parameters */
     struct arena *arena;       /* of the results */
@@ -33,7 +35,8 @@ struct template_scope {
     uint32_t depth, steps;
     const struct node *failed; /* the value that could not be evaluated last */
     char reason[400];
-    json_t *told; /* its keys are the reasons that the user has been told */
+    json_t *told;         /* its keys are the reasons that the user has been told */
+    bool has_destination; /* a table has DESTINATION_PROPERTY, which resources.c reads */
     /* Writes a text for a name that only a deployment knows, or is false. May be NULL. */
     bool (*refer)(const struct template_scope *scope, const char *name, struct buf *to);
 };

@@ -8,9 +8,12 @@
 #include "conflict/region_id.h"
 #include "region/api/answer/respond.h"
 #include "region/api/shape/stream_names.h"
+#include "region/catalog/key_loss.h"
 #include "region/item/item_json.h"
 #include "region/table/kms.h"
 #include "region/table/throughput.h"
+
+#define INACCESSIBLE "INACCESSIBLE_ENCRYPTION_CREDENTIALS"
 
 const char *table_status_name(enum table_status status)
 {
@@ -44,11 +47,16 @@ const char *replica_status_name(enum replica_status status)
     unreachable();
 }
 
-/* An active member whose replication is denied shows that instead. */
+/* An active member whose replication is denied, or whose key is lost, shows that instead. */
 static const char *unless_denied(const char *status, const struct table *table, uint16_t region)
 {
-    bool denied = (table->denied_regions >> region & 1) && strcmp(status, "ACTIVE") == 0;
-    return denied ? "REPLICATION_NOT_AUTHORIZED" : status;
+    if (strcmp(status, "ACTIVE") != 0)
+        return status;
+    if (table_is_archived(table))
+        return table->archiving ? "ARCHIVING" : "ARCHIVED";
+    if (table->inaccessible_regions >> region & 1)
+        return INACCESSIBLE;
+    return table->denied_regions >> region & 1 ? "REPLICATION_NOT_AUTHORIZED" : status;
 }
 
 const char *stream_view_name(enum stream_view view)
@@ -138,6 +146,10 @@ void describe_encryption(struct buf *to, const struct table *table, uint16_t reg
     buf_printf(to, "{\"Status\":\"%s\"", status);
     write_key_arn(to, ",\"SSEType\":\"KMS\",\"KMSMasterKeyArn\":", region,
                   key ? key : IAM_ACCOUNT_ID ":key/" KMS_MANAGED_KEY_ID);
+    if (table->inaccessible_ms > 0 && table->mode == TABLE_REGIONAL) {
+        buf_append_text(to, ",\"InaccessibleEncryptionDateTime\":");
+        describe_seconds(to, table->inaccessible_ms);
+    }
     buf_append_text(to, "}");
 }
 
@@ -148,6 +160,15 @@ static void write_encryption(struct buf *to, const struct table *table, uint16_t
     bool updating = registers_value(table->lists, BYTES_NONE, REGISTER_SSE_END) > 0;
     buf_append_text(to, ",\"SSEDescription\":");
     describe_encryption(to, table, region, updating ? "UPDATING" : "ENABLED");
+}
+
+static void write_archival(struct buf *to, const struct table *table, uint16_t region)
+{
+    buf_append_text(to, ",\"ArchivalSummary\":{\"ArchivalDateTime\":");
+    describe_seconds(to, table_archive(table).ms);
+    buf_append_text(to, ",\"ArchivalReason\":\"" INACCESSIBLE "\",\"ArchivalBackupArn\":\"");
+    backup_arn_write(to, bytes_text(table->name), region, table_archive(table));
+    buf_append_text(to, "\"}");
 }
 
 static void write_replicas(struct buf *to, const struct table *table)
@@ -223,6 +244,8 @@ void table_write_json(struct buf *to, const struct op *op)
     write_stream(to, table, region);
     write_replicas(to, table);
     write_encryption(to, table, region);
+    if (table_is_archived(table))
+        write_archival(to, table, region);
     if (op->result.restore)
         describe_restore(to, op->result.restore);
     describe_class(to, "TableClassSummary", table, table->region);

@@ -65,6 +65,13 @@ const struct op *statement_refusal(const struct op *op);
 /* describe.c */
 void describe_arn(struct buf *to, const struct table *table, uint16_t region);
 void describe_id(struct buf *to, const uint8_t id[TABLE_ID_LEN]);
+/* The value of a record's Keys, and the images that follow it. */
+struct op_record;
+void respond_images(struct buf *to, const struct key_schema *key, enum stream_view view,
+                    const struct op_record *record);
+/* Writes a change of the row `key` as an element of the Records of Kinesis's PutRecords. */
+void destination_write_record(struct buf *to, const struct table *table, bool microseconds,
+                              struct bytes key, const struct op_record *change);
 /* The value of SSEDescription. */
 void describe_encryption(struct buf *to, const struct table *table, uint16_t region,
                          const char *status);

@@ -103,7 +103,7 @@ static size_t base64_decode(struct bytes text, uint8_t *to)
     return len;
 }
 
-static struct bytes blob_from_text(struct arena *arena, struct bytes text)
+struct bytes blob_from_text(struct arena *arena, struct bytes text)
 {
     uint8_t *to = arena_alloc(arena, text.len / 4 * 3 + 1);
     return bytes_make(to, base64_decode(text, to));

@@ -250,8 +250,10 @@ static void write_keys(struct buf *to, const struct key_schema *key, struct byte
     buf_append_text(to, "}");
 }
 
-static void write_images(struct buf *to, enum stream_view view, const struct op_record *record)
+void respond_images(struct buf *to, const struct key_schema *key, enum stream_view view,
+                    const struct op_record *record)
 {
+    write_keys(to, key, record->new.len > 0 ? record->new : record->old);
     if (record->new.len > 0 && (view == STREAM_NEW_IMAGE || view == STREAM_BOTH)) {
         buf_append_text(to, ",\"NewImage\":");
         item_write_json(to, record->new);
@@ -273,8 +275,7 @@ static void write_record(struct buf *to, const struct op *op, const struct op_re
                "\"awsRegion\":\"%s\",\"dynamodb\":{\"ApproximateCreationDateTime\":%" PRIu64
                ",\"Keys\":",
                name, region_id_name(op->region), record->ms / 1000);
-    write_keys(to, &stream->schema->key, record->new.len > 0 ? record->new : record->old);
-    write_images(to, stream->view, record);
+    respond_images(to, &stream->schema->key, stream->view, record);
     buf_append_text(to, ",\"SequenceNumber\":\"");
     sequence_number_write(to, record->number);
     buf_printf(to, "\",\"SizeBytes\":%zu,\"StreamViewType\":\"%s\"}", record->size,

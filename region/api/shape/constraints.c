@@ -226,6 +226,7 @@ const char *constraints_check(enum op_kind kind, const struct shape *shape, cons
 #define OP(enumerator, name, service, access, shape, function) case OP_##enumerator:
         OP_SCALING_MAP(OP)
         OP_S3_MAP(OP)
+        OP_DESTINATION_MAP(OP)
 #undef OP
     case OP_LIST_STREAMS:
     case OP_DESCRIBE_STREAM:

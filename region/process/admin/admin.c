@@ -256,6 +256,10 @@ bool admin_handle(struct admin *admin, struct exchange *exchange)
         admin_page_begin(admin, exchange, admin_write_homes);
     else if (bytes_is(request->method, "PUT") && bytes_is(path, "/tidemark/look"))
         admin_page_begin(admin, exchange, admin_write_look);
+    else if (bytes_is(request->method, "PUT") && bytes_is(path, "/tidemark/destinations"))
+        admin_page_begin(admin, exchange, admin_write_destinations);
+    else if (bytes_is(request->method, "PUT") && bytes_is(path, "/tidemark/resources"))
+        admin_put_resources(admin, exchange);
     else if (bytes_is(request->method, "PUT") && bytes_is(path, "/tidemark/clock"))
         handle_clock(admin, exchange);
     else if (!(get && admin_handle_keys(admin, exchange, path)) &&
@@ -275,6 +279,7 @@ bool admin_handle(struct admin *admin, struct exchange *exchange)
             "PUT /tidemark/ttl-sweep, PUT /tidemark/ttl-hold, PUT /tidemark/ttl-release, "
             "PUT /tidemark/replication-hold, PUT /tidemark/replication-wait, PUT "
             "/tidemark/read-delay, PUT /tidemark/stale-window, PUT /tidemark/zones, PUT "
-            "/tidemark/flush, PUT /tidemark/zone-wipe, PUT /tidemark/scrub");
+            "/tidemark/flush, PUT /tidemark/zone-wipe, PUT /tidemark/scrub, PUT "
+            "/tidemark/resources, PUT /tidemark/destinations");
     return true;
 }

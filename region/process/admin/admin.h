@@ -130,6 +130,11 @@ void admin_ranges_abort(struct admin *admin);
 /* The members "ranges" and perhaps "splits" of a table, after a comma. */
 void admin_write_range_status(const struct table *table, struct buf *to);
 
+/* admin_services.c. admin_read_resources appends the bytes of a REGION_RESOURCES. */
+bool admin_read_resources(struct bytes text, struct buf *to);
+void admin_put_resources(struct admin *admin, struct exchange *exchange);
+admin_page_writer admin_write_destinations;
+
 /* admin_keys.c; for a GET. */
 bool admin_handle_keys(const struct admin *admin, struct exchange *exchange, struct bytes path);
 /* A number of a query, of at most nine digits. */

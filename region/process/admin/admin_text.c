@@ -15,6 +15,7 @@
 #include "region/process/admin/forgotten_watch.h"
 #include "region/process/store/store_postgresql.h"
 #include "region/state/home_tally.h"
+#include "region/table/kms.h"
 
 /* ---- Status ---- */
 
@@ -163,6 +164,10 @@ static void write_table(const struct admin *admin, const struct table *table, st
     uint64_t changed_ms;
     if (denial_holds(core, table, &changed_ms))
         buf_append_text(to, ",\"denied\":true");
+    if (table_key_find(table, table->region))
+        buf_printf(to, ",\"kms_key\":\"%s\"", table_key_find(table, table->region));
+    if (table->keyless_regions >> admin->config->core.region & 1)
+        buf_append_text(to, ",\"keyless\":true");
     if (changed_ms > 0)
         buf_printf(to, ",\"denial_changed_ms\":%" PRIu64, changed_ms);
     write_identity(table, to);

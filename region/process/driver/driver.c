@@ -295,6 +295,7 @@ static void step_input(struct driver *driver)
     case REGION_HOMES:
     case REGION_PEER_ADD:
     case REGION_PEER_STARTED:
+    case REGION_RESOURCES:
     case REGION_S3_DONE:
     case REGION_TIMEOUT:
         break;

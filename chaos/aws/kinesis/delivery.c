@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Brings the changes of a Region's tables to their destinations. One call reads a page for all
+ * destinations, and these then take turns. A position moves only once its records are in the
+ * stream. So a failure of an outside server may repeat records, but skips none. */
+
+#include "chaos/aws/kinesis/kinesis_internal.h"
+#include "chaos/base/text/text.h"
+#include "net/client.h"
+
+enum { POLL_MS = 100, RETRY_MS = 500, OUTSIDE_MS_MAX = 10000, TALLIES_MAX = 1000 };
+
+/* The Region's limits of tables and destinations bound these. */
+static const struct aws_kind position_kind = {"destination", UINT32_MAX, NULL, NULL};
+
+static void add(json_t *counts, const char *name, size_t count)
+{
+    json_object_set_new(counts, name,
+                        json_integer(json_get_integer(counts, name) + (json_int_t)count));
+}
+
+/* ---- kinesis.duplicate ---- */
+
+uint64_t kinesis_duplicate(struct aws_region *region, const char *table, double share)
+{
+    json_t *all = kinesis_of(region)->duplicates;
+    uint64_t hits = json_get_whole(json_object_get(all, table), "hits");
+    if (share > 0)
+        json_object_set_new(all, table, json_pack("{s:f}", "share", share));
+    else
+        json_object_del(all, table);
+    return hits;
+}
+
+/* A struck record A before B gives B A A, and B A A B if B is struck too. Hits are spread evenly.
+ */
+static json_t *disturb(json_t *fault, json_t *records)
+{
+    json_t *sent = json_array();
+    size_t place = 0;
+    bool overtakes = false;
+    json_each(record, records) {
+        place = overtakes ? place : json_array_size(sent);
+        json_array_insert(sent, place, record);
+        add(fault, "seen", 1);
+        bool struck = json_get_number(fault, "hits") <
+                      json_get_number(fault, "seen") * json_get_number(fault, "share");
+        if (struck)
+            json_array_append(sent, record);
+        add(fault, "hits", struck);
+        overtakes = struck && !overtakes;
+    }
+    return sent;
+}
+
+/* ---- One destination's turn ---- */
+
+/* `failure` is NULL if the records have arrived, or have no stream to go to. */
+static void end_turn(struct kinesis *kinesis, const char *fate, const char *failure)
+{
+    const char *id = json_object_iter_key(kinesis->turn);
+    json_t *part = json_object_iter_value(kinesis->turn),
+           *position = json_object_get(part, "position");
+    size_t count = json_array_size(json_object_get(part, "records"));
+    if (json_object_get(kinesis->tally, id) == NULL &&
+        json_object_size(kinesis->tally) < TALLIES_MAX)
+        json_object_set_new(kinesis->tally, id,
+                            json_pack("{s:n, s:n, s:n, s:n}", "table", "arn", "left", "active"));
+    json_t *tally = json_object_get(kinesis->tally, id);
+    json_object_update_existing(tally, part);
+    json_object_set_new(tally, "failure", json_pack("s?", failure));
+    add(tally, failure != NULL ? "left" : fate, count);
+    add(tally, "gaps", json_get_flag(part, "gap"));
+    if (failure == NULL && !json_equal(position, aws_find(kinesis->region, &position_kind, id)))
+        (void)aws_put(kinesis->region, &position_kind, id, json_incref(position));
+    if (failure == NULL && count > 0 && json_get_whole(part, "left") > 0)
+        kinesis->rest_ms = 0;
+    else if (failure != NULL && kinesis->rest_ms > 0)
+        kinesis->rest_ms = RETRY_MS;
+    kinesis->turn = json_object_iter_next(kinesis->page, kinesis->turn);
+}
+
+static void take_turns(struct kinesis *kinesis);
+
+static void on_sent(void *context, const struct http_answer *answer)
+{
+    struct kinesis *kinesis = context;
+    json_t *body cleanup(json_release) =
+        json_loadb((const char *)answer->body.at, answer->body.len, 0, NULL);
+    bool taken = answer->status == 200 && json_is_array(json_object_get(body, "Records")) &&
+                 json_get_integer(body, "FailedRecordCount") == 0;
+    const char *refusal = json_get_text_or(body, "__type", "the server did not take all records");
+    kinesis->sending = NULL;
+    end_turn(kinesis, "sent", taken ? NULL : answer->failure != NULL ? answer->failure : refusal);
+    take_turns(kinesis);
+}
+
+static const char *stream_name(const json_t *destination)
+{
+    const char *slash = strchr(json_get_text_or(destination, "arn", ""), '/');
+    return slash != NULL ? slash + 1 : "";
+}
+
+/* Local servers want the form of a signature, and take the Region from it. */
+static void send_outside(struct kinesis *kinesis, const char *stream, json_t *records)
+{
+    json_t *request cleanup(json_release) =
+        json_pack("{s:s, s:O}", "StreamName", stream, "Records", records);
+    char *body cleanup(text_release) = json_dumps(request, JSON_COMPACT);
+    char *signature cleanup(text_release) =
+        text_new("AWS4-HMAC-SHA256 Credential=tidemark/20260101/%s/kinesis/aws4_request, "
+                 "SignedHeaders=host, Signature=0",
+                 kinesis->region->name);
+    const struct http_header headers[] = {
+        {bytes_literal("content-type"), bytes_literal("application/x-amz-json-1.1")},
+        {bytes_literal("x-amz-target"), bytes_literal("Kinesis_20131202.PutRecords")},
+        {bytes_literal("x-amz-date"), bytes_literal("20260101T000000Z")},
+        {bytes_literal("authorization"), bytes_text(signature)}};
+    const struct client_call call = {
+        bytes_literal("POST"), bytes_literal("/"), headers,
+        array_len(headers),    bytes_text(body),   .timeout_ms = OUTSIDE_MS_MAX};
+    kinesis->sending = client_send(kinesis->outside, &call, on_sent, kinesis);
+}
+
+/* ---- Pages ---- */
+
+static void read_page(void *context);
+
+/* Without a stream, no destination can become active. */
+static bool has_work(struct aws_region *region)
+{
+    const struct kinesis *kinesis = *aws_state(region, &aws_kinesis);
+    return json_object_size(aws_all(region, &position_kind)) > 0 ||
+           (kinesis != NULL && (kinesis->outside != NULL || !list_empty(&kinesis->streams)));
+}
+
+static void take_turns(struct kinesis *kinesis)
+{
+    while (kinesis->turn != NULL) {
+        json_t *part = json_object_iter_value(kinesis->turn);
+        json_t *records cleanup(json_release) =
+            disturb(json_object_get(kinesis->duplicates, json_get_text(part, "table")),
+                    json_object_get(part, "records"));
+        if (kinesis->outside != NULL && json_array_size(records) > 0) {
+            send_outside(kinesis, stream_name(part), records);
+            return;
+        }
+        struct data_stream *stream =
+            kinesis_find(kinesis->region, json_get_text_or(part, "arn", ""));
+        for (size_t i = 0; stream != NULL && i < json_array_size(records); i++)
+            json_decref(kinesis_store(kinesis->region, stream, json_array_get(records, i)));
+        end_turn(kinesis, stream != NULL ? "sent" : "lost", NULL);
+    }
+    json_decref(steal(&kinesis->page));
+    kinesis->delivering = has_work(kinesis->region);
+    if (kinesis->delivering)
+        aws_timer_after(kinesis->region, &kinesis->timer, kinesis->rest_ms, read_page, kinesis);
+}
+
+static void on_page(void *context, const struct aws_reply *reply)
+{
+    struct kinesis *kinesis = context;
+    json_t *known cleanup(json_release) = json_copy(aws_all(kinesis->region, &position_kind));
+    json_each_member(id, position, known)
+        if (reply->json != NULL && json_object_get(reply->json, id) == NULL)
+            aws_remove(kinesis->region, &position_kind, id);
+    kinesis->unread = reply->json == NULL;
+    kinesis->rest_ms = kinesis->unread ? RETRY_MS : POLL_MS;
+    kinesis->page = json_incref(reply->json);
+    kinesis->turn = json_object_iter(kinesis->page);
+    take_turns(kinesis);
+}
+
+static void read_page(void *context)
+{
+    struct kinesis *kinesis = context;
+    json_t *positions = aws_all(kinesis->region, &position_kind);
+    aws_ask(kinesis->region, "/tidemark/destinations",
+            positions != NULL ? json_incref(positions) : json_object(), on_page, kinesis);
+}
+
+void delivery_start(struct aws_region *region)
+{
+    struct address address;
+    char text[ADDRESS_MAX];
+    if (kinesis_find_outside(region, &address)) {
+        address_print(&address, text);
+        kinesis_of(region)->outside =
+            client_new(region->cluster->loop, &(struct client_config){.address = text});
+    }
+    if (!has_work(region) || kinesis_of(region)->delivering)
+        return;
+    kinesis_of(region)->delivering = true;
+    read_page(kinesis_of(region));
+}
+
+void delivery_stop(struct kinesis *kinesis)
+{
+    if (kinesis->sending != NULL)
+        client_cancel(steal(&kinesis->sending));
+    if (kinesis->outside != NULL)
+        client_free(steal(&kinesis->outside));
+    json_decref(steal(&kinesis->page));
+    kinesis->delivering = false;
+    kinesis->unread = true;
+}
+
+void delivery_describe(const struct kinesis *kinesis, json_t *lines)
+{
+    const struct aws_region *region = kinesis->region;
+    json_each_member(id, tally, kinesis->tally) {
+        struct buf trouble cleanup(buf_deinit) = {0};
+        json_int_t sent = json_get_integer(tally, "sent");
+        bool active = json_get_flag(tally, "active");
+        if (json_get_whole(tally, "left") > 0)
+            buf_printf(&trouble, " Not delivered yet: %lld.", json_get_integer(tally, "left"));
+        if (json_get_text(tally, "failure") != NULL)
+            buf_printf(&trouble, " The last PutRecords failed: %.200s.",
+                       json_get_text(tally, "failure"));
+        if (json_get_whole(tally, "lost") > 0)
+            buf_printf(&trouble, " Lost because the stream was deleted: %lld.",
+                       json_get_integer(tally, "lost"));
+        if (json_get_whole(tally, "gaps") > 0)
+            buf_append_text(&trouble, " The table's history had a gap, so changes may be missing.");
+        if (active && aws_find(region, &position_kind, id) == NULL &&
+            json_get_text(tally, "failure") == NULL)
+            buf_append_text(&trouble,
+                            " The table is gone. Whether its last changes arrived is unknown.");
+        else if (active && (kinesis->unread || region->paused))
+            buf_append_text(&trouble,
+                            " The Region does not answer. Whether more are waiting is unknown.");
+        aws_line(lines, trouble.len > 0,
+                 "Table %s in %s has sent %lld change%s to Kinesis stream %s in all.%s",
+                 json_get_text_or(tally, "table", ""), region->name, sent, sent == 1 ? "" : "s",
+                 stream_name(tally), buf_text(&trouble));
+    }
+    if (json_object_size(kinesis->tally) == TALLIES_MAX)
+        aws_line(
+            lines, true,
+            "%s counts only its first %d Kinesis destinations. The state of others is unknown.",
+            region->name, TALLIES_MAX);
+}
+
+/* ---- KinesisStreamSpecification in a template ---- */
+
+static void on_enabled(void *call, const struct aws_reply *reply)
+{
+    aws_finish(call,
+               reply->json != NULL ? json_object() : aws_refuse(call, NULL, "%s", reply->message));
+}
+
+json_t *delivery_make_destination(struct aws_call *call)
+{
+    static const char precision[] = "ApproximateCreationDateTimePrecision";
+    const char *arn = json_get_text_or(call->body, "StreamArn", "");
+    if (kinesis_of(call->region)->outside == NULL && kinesis_find(call->region, arn) == NULL)
+        return aws_refuse(call, NULL, "%s has no stream %s.", call->region->name, arn);
+    aws_ask(call->region, "EnableKinesisStreamingDestination",
+            json_pack("{s:s, s:s, s:{s:s*}}", "TableName", json_get_text(call->body, "TableName"),
+                      "StreamArn", arn, "EnableKinesisStreamingConfiguration", precision,
+                      json_get_text(call->body, precision)),
+            on_enabled, call);
+    return aws_later(call);
+}

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef AWS_KINESIS_KINESIS_INTERNAL_H
+#define AWS_KINESIS_KINESIS_INTERNAL_H
+
+/* What the files of Kinesis share. A stream's definition is saved, in the form of
+ * DescribeStreamSummary. Its records are in memory. */
+
+#include "chaos/aws/kinesis/kinesis.h"
+#include "chaos/aws/kinesis/record_log.h"
+#include "chaos/aws/view/view.h"
+
+enum { KINESIS_BYTES_MAX = 64 << 20 }; /* of all records of a Region */
+
+struct data_stream {
+    struct list link;
+    json_t *saved;
+    const char *name, *arn;
+    uint32_t shard_count;
+    struct record_log log;
+    uint64_t dropped; /* because of KINESIS_BYTES_MAX */
+};
+
+struct kinesis {
+    struct aws_region *region;
+    struct list streams;
+    /* The rest is of delivery.c. */
+    bool delivering; /* the timer is set, or a call is under way */
+    struct aws_timer timer;
+    uint64_t rest_ms;
+    json_t *page;       /* the Region's answer that is being delivered */
+    void *turn;         /* an iterator of `page` */
+    bool unread;        /* the Region has not answered the last call */
+    json_t *tally;      /* by destination */
+    json_t *duplicates; /* by table */
+    struct client *outside;
+    struct client_request *sending;
+};
+
+/* kinesis.c */
+/* Makes it if there is none. */
+struct kinesis *kinesis_of(struct aws_region *region);
+struct data_stream *kinesis_find(struct aws_region *region, const char *name_or_arn);
+/* The stream that the call names. NULL: the call is refused. */
+struct data_stream *kinesis_need(struct aws_call *call);
+/* Whether --kinesis names a server for the Region. */
+bool kinesis_find_outside(const struct aws_region *region, struct address *ret);
+
+/* records.c */
+aws_handler kinesis_put_record, kinesis_put_records, kinesis_get_iterator, kinesis_get_records;
+/* Stores a valid element of PutRecords, and returns its result. */
+json_t *kinesis_store(struct aws_region *region, struct data_stream *stream, const json_t *record);
+json_t *kinesis_describe_shard(const struct data_stream *stream, uint32_t shard);
+/* The ARN of the stream whose iterator the call has, or NULL. */
+const char *kinesis_iterator_arn(const struct aws_call *call);
+
+/* delivery.c */
+aws_handler delivery_make_destination;
+void delivery_start(struct aws_region *region);
+void delivery_stop(struct kinesis *kinesis);
+void delivery_describe(const struct kinesis *kinesis, json_t *lines);
+
+#endif

@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* See key.h. The service's memory holds the time at which each key was last enabled again. */
+
+#include "chaos/aws/kms/key.h"
+
+#include <stdio.h>
+
+#include "chaos/aws/aws_internal.h"
+#include "chaos/live/status/status.h"
+#include "conflict/region_id.h"
+
+enum { DAY_MS = 24 * 3600 * 1000 };
+
+const struct aws_kind key_kind = {"key", VIEW_KEYS_MAX, "NotFoundException",
+                                  "LimitExceededException"};
+const struct aws_kind alias_kind = {"alias", VIEW_ALIASES_MAX, "NotFoundException",
+                                    "LimitExceededException"};
+
+static const struct {
+    const char *name, *words;
+} states[KEY_STATE_COUNT] = {{"Enabled", "enabled"},
+                             {"Disabled", "disabled"},
+                             {"PendingDeletion", "scheduled for deletion"}};
+
+bool key_read_name(const struct aws_region *region, const char *text, char ret[KMS_KEY_LEN_MAX + 1])
+{
+    char derived[KMS_KEY_LEN_MAX + 1];
+    uint16_t id = region->process->id;
+    enum kms_outcome outcome = kms_key_read(bytes_text(text), id, IAM_ACCOUNT_ID, ret);
+    if (outcome == KMS_AWS_MANAGED)
+        return key_read_name(region, KMS_MANAGED_KEY_ID, ret);
+    if (outcome != KMS_OK)
+        return false;
+    json_each_member(name, alias, aws_all(region, &alias_kind))
+        if (kms_key_read(bytes_text(name), id, IAM_ACCOUNT_ID, derived) == KMS_OK &&
+            strcmp(derived, ret) == 0)
+            return kms_key_read(bytes_text(json_get_text_or(alias, "TargetKeyId", "")), id,
+                                IAM_ACCOUNT_ID, ret) == KMS_OK;
+    return true;
+}
+
+json_t *key_new(const struct aws_region *region, const char *name)
+{
+    const char *partition = region_id_partition(region->process->id)->name;
+    return json_pack(
+        "{s:o, s:s, s:f, s:o}", "Arn",
+        json_sprintf("arn:%s:kms:%s:%s", partition, region->name, name), "Description", "",
+        "CreationDate", (double)aws_now_ms(region) / 1000, "Policy",
+        json_sprintf("{\"Version\":\"2012-10-17\",\"Id\":\"key-default-1\",\"Statement\":[{\"Sid\":"
+                     "\"Enable IAM User Permissions\",\"Effect\":\"Allow\",\"Principal\":{\"AWS\":"
+                     "\"arn:%s:iam::" IAM_ACCOUNT_ID
+                     ":root\"},\"Action\":\"kms:*\",\"Resource\":\"*\"}]}",
+                     partition));
+}
+
+const char *key_name(const json_t *key)
+{
+    const char *arn = json_get_text_or(key, "Arn", "");
+    return strlen(arn) > KMS_KEY_LEN_MAX ? arn + strlen(arn) - KMS_KEY_LEN_MAX : "";
+}
+
+const char *key_id(const json_t *key)
+{
+    const char *slash = strchr(key_name(key), '/');
+    return slash != NULL ? slash + 1 : "";
+}
+
+enum key_state key_state(const json_t *key)
+{
+    return (enum key_state)(json_get_whole(key, "state") % KEY_STATE_COUNT);
+}
+
+bool key_is_deleted(const struct aws_region *region, const json_t *key)
+{
+    return key_state(key) == KEY_PENDING_DELETION &&
+           aws_now_ms(region) >= json_get_whole(key, "end_ms");
+}
+
+static void publish(struct aws_region *region, const json_t *key)
+{
+    if (json_object_get(key, "state") != NULL)
+        view_set(region, RESOURCE_KEY, key_name(key),
+                 &(struct view_row){NULL, key_state(key), json_get_whole(key, "lost_ms"),
+                                    json_get_whole(key, "end_ms")});
+}
+
+void key_set_state(struct aws_region *region, json_t *key, enum key_state state, uint64_t days)
+{
+    uint64_t now_ms = aws_now_ms(region), end_ms = now_ms + days * DAY_MS;
+    void **enabled = aws_state(region, &aws_kms);
+    if (state == key_state(key))
+        return;
+    if (key_state(key) == KEY_ENABLED)
+        json_object_set_new(key, "lost_ms", json_integer((json_int_t)now_ms));
+    json_object_update_new(key,
+                           json_pack("{s:i, s:I}", "state", state, "end_ms", (json_int_t)end_ms));
+    if (state == KEY_ENABLED) {
+        *enabled = *enabled != NULL ? *enabled : json_object();
+        json_object_set_new(*enabled, key_id(key),
+                            json_integer((json_int_t)region->cluster->loop->mono_ns));
+    }
+    aws_touch(region);
+    publish(region, key);
+    aws_event(region, "KMS key %s in %s is %s.", key_id(key), region->name, states[state].words);
+}
+
+const char *kms_switch(struct aws_region *region, const char *kept, bool enabled)
+{
+    json_t *named cleanup(json_release) = key_new(region, kept != NULL ? kept : "");
+    char name[KMS_KEY_LEN_MAX + 1];
+    if (!key_read_name(region, json_get_text_or(named, "Arn", ""), name) ||
+        strstr(name, KMS_MANAGED_KEY_ID) != NULL)
+        return "it has no KMS key of yours: give it a KMSMasterKeyId, or use `tidemark fault "
+               "kms.disable`";
+    if (aws_find(region, &key_kind, name) == NULL &&
+        !aws_put(region, &key_kind, name, key_new(region, name)))
+        return "the Region has no room for another key";
+    json_t *key = aws_find(region, &key_kind, name);
+    if (key_state(key) == KEY_PENDING_DELETION)
+        return key_is_deleted(region, key)
+                   ? "its key has been deleted"
+                   : "its key is pending deletion: call CancelKeyDeletion first";
+    key_set_state(region, key, enabled ? KEY_ENABLED : KEY_DISABLED, 0);
+    return aws_save(region) ? NULL : "the new state of its key could not be saved";
+}
+
+static json_t *describe_family(const json_t *key)
+{
+    json_t *family = json_object_get(key, "family"), *primary = json_array_get(family, 0);
+    if (primary == NULL)
+        return NULL;
+    json_t *replicas = json_copy(family);
+    json_array_remove(replicas, 0);
+    return json_pack("{s:s, s:O, s:o}", "MultiRegionKeyType",
+                     json_has_text(primary, "Arn", json_get_text_or(key, "Arn", "")) ? "PRIMARY"
+                                                                                     : "REPLICA",
+                     "PrimaryKey", primary, "ReplicaKeys", replicas);
+}
+
+json_t *key_metadata(const json_t *key)
+{
+    static const char spec[] = "SYMMETRIC_DEFAULT";
+    enum key_state state = key_state(key);
+    json_t *family = describe_family(key);
+    return json_pack(
+        "{s:s, s:s, s:O*, s:O*, s:O*, s:b, s:s, s:s, s:s, s:s, s:s, s:s, s:[s], s:b, s:o*, s:o*}",
+        "AWSAccountId", IAM_ACCOUNT_ID, "KeyId", key_id(key), "Arn", json_object_get(key, "Arn"),
+        "CreationDate", json_object_get(key, "CreationDate"), "Description",
+        json_object_get(key, "Description"), "Enabled", state == KEY_ENABLED, "KeyState",
+        states[state].name, "KeyUsage", "ENCRYPT_DECRYPT", "Origin", "AWS_KMS", "KeyManager",
+        strcmp(key_id(key), KMS_MANAGED_KEY_ID) == 0 ? "AWS" : "CUSTOMER", "KeySpec", spec,
+        "CustomerMasterKeySpec", spec, "EncryptionAlgorithms", spec, "MultiRegion", family != NULL,
+        "MultiRegionConfiguration", family, "DeletionDate",
+        state == KEY_PENDING_DELETION ? json_real(json_get_number(key, "end_ms") / 1000) : NULL);
+}
+
+void alias_publish(struct aws_region *region, const char *name)
+{
+    char derived[KMS_KEY_LEN_MAX + 1], target[KMS_KEY_LEN_MAX + 1];
+    bool exists =
+        aws_find(region, &alias_kind, name) != NULL && key_read_name(region, name, target);
+    if (kms_key_read(bytes_text(name), region->process->id, IAM_ACCOUNT_ID, derived) == KMS_OK)
+        view_set(region, RESOURCE_ALIAS, derived,
+                 exists ? &(struct view_row){.target = target} : NULL);
+}
+
+/* ---- Hooks ---- */
+
+void keys_changed(struct aws_region *region, enum aws_change change)
+{
+    if (change == AWS_RESET || change == AWS_CLOSED)
+        json_decref(steal(aws_state(region, &aws_kms)));
+    if (change != AWS_LOADED)
+        return;
+    json_each_member(name, key, aws_all(region, &key_kind))
+        publish(region, key);
+    json_each_member(name, alias, aws_all(region, &alias_kind))
+        alias_publish(region, name);
+}
+
+void keys_status(struct aws_region *region, json_t *lines)
+{
+    const struct region_status *status = region->process->last_status;
+    json_each_member(name, key, aws_all(region, &key_kind))
+        if (key_state(key) == KEY_DISABLED)
+            aws_line(lines, true, "KMS key %s in %s is disabled.", key_id(key), region->name);
+    if (status == NULL || region->process->wiped)
+        return;
+    status_each(table, status->tables)
+        if (table->keyless)
+            aws_line(lines, true,
+                     "Table %s in %s has lost its KMS key, so it serves and replicates no item.",
+                     table->name, region->name);
+}
+
+void keys_report(struct cluster *cluster, uint64_t since_ns, json_t *lines)
+{
+    cluster_each(process, cluster) {
+        struct aws_region *region = aws_region_of(process);
+        if (region == NULL)
+            continue;
+        json_t *enabled = *aws_state(region, &aws_kms);
+        json_each_member(id, at_ns, enabled)
+            if ((uint64_t)json_integer_value(at_ns) >= since_ns)
+                aws_line(lines, true, "KMS key %s in %s was disabled for a time.", id,
+                         region->name);
+        keys_status(region, lines);
+    }
+}

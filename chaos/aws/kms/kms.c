@@ -1,0 +1,408 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The calls of KMS, and its resources in templates. */
+
+#include <stdio.h>
+
+#include "chaos/aws/aws_internal.h"
+#include "chaos/aws/kms/key.h"
+#include "chaos/base/text/text.h"
+#include "conflict/region_id.h"
+
+#define MANAGED_NAME IAM_ACCOUNT_ID ":key/" KMS_MANAGED_KEY_ID
+#define WRONG_STATE "KMSInvalidStateException"
+
+enum {
+    DESCRIPTION_BYTES_MAX = 8192,
+    POLICY_BYTES_MAX = 32768,
+    ROTATION_DAYS = 365,
+    DELETION_DAYS = 30
+};
+
+static const char *given(const struct aws_call *call, const char *member)
+{
+    return json_get_text_or(call->body, member, "");
+}
+
+static const char *arn_of(const json_t *key)
+{
+    return json_get_text_or(key, "Arn", "");
+}
+
+/* As on AWS, the key that AWS manages is made when it is first named. */
+static json_t *need_key(struct aws_call *call, const char *member)
+{
+    char name[KMS_KEY_LEN_MAX + 1];
+    const char *text = given(call, member);
+    if (strstr(text, "alias/") != NULL && strcmp(call->operation->name, "DescribeKey") != 0)
+        return aws_refuse(call, "InvalidArnException",
+                          "Key Aliases are not supported for this operation.");
+    if (!key_read_name(call->region, text, name))
+        return aws_refuse(call, key_kind.missing, "Invalid keyId '%s'", text);
+    if (strcmp(name, MANAGED_NAME) == 0 && aws_find(call->region, &key_kind, name) == NULL)
+        (void)aws_add(call, &key_kind, name, key_new(call->region, name));
+    json_t *key = aws_find(call->region, &key_kind, name);
+    return key != NULL && !key_is_deleted(call->region, key)
+               ? key
+               : aws_refuse(call, key_kind.missing, "Key '%s' does not exist", text);
+}
+
+static json_t *need_changeable_key(struct aws_call *call, const char *member)
+{
+    json_t *key = need_key(call, member);
+    if (strcmp(key_name(key), MANAGED_NAME) == 0)
+        return aws_refuse(call, "AccessDeniedException", "AWS manages %s.", arn_of(key));
+    return key_state(key) != KEY_PENDING_DELETION
+               ? key
+               : aws_refuse(call, WRONG_STATE, "%s is pending deletion.", arn_of(key));
+}
+
+static json_t *page(struct aws_call *call, const char *list, json_t *all)
+{
+    json_t *answer =
+        aws_page(call, &(struct aws_paging){list, "NextMarker", "Limit", "Marker", 100, 1000}, all);
+    json_object_set_new(answer, "Truncated", json_boolean(json_object_get(answer, "NextMarker")));
+    return answer;
+}
+
+/* ---- Making keys ---- */
+
+/* Copies the request's description and policy, if it has them. */
+static bool take_texts(struct aws_call *call, json_t *key)
+{
+    json_t *policy cleanup(json_release) =
+        json_loads(json_get_text_or(call->body, "Policy", "{}"), 0, NULL);
+    if (strlen(given(call, "Description")) > DESCRIPTION_BYTES_MAX)
+        return aws_refuse(call, NULL, "Description has more than %d bytes.", DESCRIPTION_BYTES_MAX);
+    if (!json_is_object(policy) || strlen(given(call, "Policy")) > POLICY_BYTES_MAX)
+        return aws_refuse(call, "MalformedPolicyDocumentException",
+                          "A policy is a JSON object of at most %d bytes.", POLICY_BYTES_MAX);
+    if (!aws_check_word(call, call->body, "PolicyName", "default"))
+        return false;
+    json_object_set(key, "Description", json_object_get(call->body, "Description"));
+    json_object_set(key, "Policy", json_object_get(call->body, "Policy"));
+    aws_touch(call->region);
+    return true;
+}
+
+static json_t *add_key(struct aws_call *call, const char *name)
+{
+    bool of_template = call->logical_id != NULL;
+    json_t *key cleanup(json_release) = key_new(call->region, name);
+    if (aws_find(call->region, &key_kind, name) != NULL)
+        return aws_refuse(call, "AlreadyExistsException", "%s already exists.", arn_of(key));
+    if (!aws_check_word(call, call->body, "KeyUsage", "ENCRYPT_DECRYPT") ||
+        !aws_check_word(call, call->body, "KeySpec", "SYMMETRIC_DEFAULT") ||
+        !aws_check_word(call, call->body, "CustomerMasterKeySpec", "SYMMETRIC_DEFAULT") ||
+        !aws_check_word(call, call->body, "Origin", "AWS_KMS") || !take_texts(call, key) ||
+        !aws_add(call, &key_kind, name, json_incref(key)))
+        return NULL;
+    if (!aws_tag(call, arn_of(key), json_object_get(call->body, "Tags"),
+                 of_template ? "Key" : "TagKey", of_template ? "Value" : "TagValue"))
+        aws_remove(call->region, &key_kind, name);
+    else if (json_get_flag(call->body, "MultiRegion"))
+        json_object_set_new(
+            key, "family",
+            json_pack("[{s:s, s:s}]", "Arn", arn_of(key), "Region", call->region->name));
+    return aws_find(call->region, &key_kind, name);
+}
+
+static json_t *create_key(struct aws_call *call)
+{
+    char id[AWS_UUID_SIZE];
+    struct buf name cleanup(buf_deinit) = {0};
+    bool several = json_get_flag(call->body, "MultiRegion");
+    aws_uuid(id);
+    buf_printf(&name, IAM_ACCOUNT_ID ":key/%s", several ? "mrk-" : "");
+    for (const char *at = id; *at != 0; at++)
+        buf_append(&name, at, !several || *at != '-');
+    json_t *key = add_key(call, buf_text(&name));
+    return key != NULL ? json_pack("{s:o}", "KeyMetadata", key_metadata(key)) : NULL;
+}
+
+static json_t *replicate_key(struct aws_call *call)
+{
+    struct aws_region *home = call->region, *there = NULL;
+    json_t *primary = need_changeable_key(call, "KeyId"),
+           *family = json_object_get(primary, "family");
+    if (primary == NULL || !json_has_text(json_array_get(family, 0), "Region", home->name))
+        return aws_refuse(call, "UnsupportedOperationException",
+                          "%s is not a multi-Region primary key.", arn_of(primary));
+    if (key_state(primary) != KEY_ENABLED)
+        return aws_refuse(call, "DisabledException", "%s is disabled.", arn_of(primary));
+    cluster_each(process, home->cluster)
+        if (json_has_text(call->body, "ReplicaRegion", process->name) &&
+            region_id_partition(process->id) == region_id_partition(home->process->id))
+            there = aws_region_of(process);
+    if (there == NULL || !there->started || there->paused)
+        return aws_refuse(call, NULL,
+                          "ReplicaRegion must be a running Region of this cluster and partition.");
+    call->region = there;
+    json_t *key = add_key(call, key_name(primary));
+    call->region = home;
+    if (key == NULL)
+        return NULL;
+    json_array_append_new(family,
+                          json_pack("{s:s, s:s}", "Arn", arn_of(key), "Region", there->name));
+    cluster_each(process, home->cluster) {
+        struct aws_region *region = aws_region_of(process);
+        if (region != NULL &&
+            json_object_set(aws_find(region, &key_kind, key_name(key)), "family", family) == 0)
+            aws_touch(region);
+    }
+    if (!aws_save(there))
+        return aws_refuse(call, "KMSInternalException", "The key could not be saved in %s.",
+                          there->name);
+    return json_pack("{s:o, s:O, s:o}", "ReplicaKeyMetadata", key_metadata(key), "ReplicaPolicy",
+                     json_object_get(key, "Policy"), "ReplicaTags",
+                     aws_tags(there, arn_of(key), "TagKey", "TagValue"));
+}
+
+/* ---- States and settings ---- */
+
+static json_t *describe_key(struct aws_call *call)
+{
+    json_t *key = need_key(call, "KeyId");
+    return key != NULL ? json_pack("{s:o}", "KeyMetadata", key_metadata(key)) : NULL;
+}
+
+static json_t *list_keys(struct aws_call *call)
+{
+    json_t *all = json_array();
+    json_each_member(name, key, aws_all(call->region, &key_kind))
+        if (!key_is_deleted(call->region, key))
+            json_array_append_new(
+                all, json_pack("{s:s, s:s}", "KeyId", key_id(key), "KeyArn", arn_of(key)));
+    return page(call, "Keys", all);
+}
+
+static bool has_verb(const struct aws_call *call, const char *verb)
+{
+    return strncmp(call->operation->name, verb, strlen(verb)) == 0;
+}
+
+static json_t *switch_key(struct aws_call *call)
+{
+    json_t *key = need_changeable_key(call, "KeyId");
+    if (key == NULL)
+        return NULL;
+    key_set_state(call->region, key, has_verb(call, "Enable") ? KEY_ENABLED : KEY_DISABLED, 0);
+    return view_answer(call, json_object());
+}
+
+static json_t *schedule_deletion(struct aws_call *call)
+{
+    json_t *key = need_changeable_key(call, "KeyId");
+    uint64_t days = json_get_whole(call->body, "PendingWindowInDays");
+    if (key == NULL || !aws_check_range(call, call->body, "PendingWindowInDays", 7, DELETION_DAYS))
+        return NULL;
+    days = days > 0 ? days : DELETION_DAYS;
+    key_set_state(call->region, key, KEY_PENDING_DELETION, days);
+    return view_answer(call, json_pack("{s:s, s:s, s:f, s:i}", "KeyId", arn_of(key), "KeyState",
+                                       "PendingDeletion", "DeletionDate",
+                                       json_get_number(key, "end_ms") / 1000, "PendingWindowInDays",
+                                       (int)days));
+}
+
+static json_t *cancel_deletion(struct aws_call *call)
+{
+    json_t *key = need_key(call, "KeyId");
+    if (key_state(key) != KEY_PENDING_DELETION)
+        return aws_refuse(call, WRONG_STATE, "%s is not pending deletion.", arn_of(key));
+    key_set_state(call->region, key, KEY_DISABLED, 0);
+    return view_answer(call, json_pack("{s:s}", "KeyId", arn_of(key)));
+}
+
+static json_t *put_texts(struct aws_call *call)
+{
+    json_t *key = need_changeable_key(call, "KeyId");
+    return key != NULL && take_texts(call, key) ? json_object() : NULL;
+}
+
+static json_t *get_policy(struct aws_call *call)
+{
+    json_t *key = need_key(call, "KeyId");
+    if (key == NULL || !aws_check_word(call, call->body, "PolicyName", "default"))
+        return NULL;
+    return json_pack("{s:O*, s:s}", "Policy", json_object_get(key, "Policy"), "PolicyName",
+                     "default");
+}
+
+static bool check_rotation(struct aws_call *call)
+{
+    return aws_check_range(call, call->body, "RotationPeriodInDays", 90, 2560);
+}
+
+static void set_rotation(struct aws_call *call, json_t *key, bool on)
+{
+    json_int_t days = json_get_integer(call->body, "RotationPeriodInDays");
+    if (on)
+        json_object_set_new(key, "RotationPeriodInDays",
+                            json_integer(days > 0 ? days : ROTATION_DAYS));
+    else
+        json_object_del(key, "RotationPeriodInDays");
+    aws_touch(call->region);
+}
+
+static json_t *switch_rotation(struct aws_call *call)
+{
+    json_t *key = need_changeable_key(call, "KeyId");
+    if (key == NULL || !check_rotation(call))
+        return NULL;
+    if (key_state(key) != KEY_ENABLED)
+        return aws_refuse(call, "DisabledException", "%s is disabled.", arn_of(key));
+    set_rotation(call, key, has_verb(call, "Enable"));
+    return json_object();
+}
+
+static json_t *get_rotation(struct aws_call *call)
+{
+    json_t *key = need_key(call, "KeyId"), *days = json_object_get(key, "RotationPeriodInDays");
+    return key == NULL ? NULL
+                       : json_pack("{s:s, s:b, s:O*}", "KeyId", arn_of(key), "KeyRotationEnabled",
+                                   days != NULL, "RotationPeriodInDays", days);
+}
+
+static json_t *change_tags(struct aws_call *call)
+{
+    json_t *key = need_changeable_key(call, "KeyId");
+    if (key == NULL ||
+        !aws_tag(call, arn_of(key), json_object_get(call->body, "Tags"), "TagKey", "TagValue"))
+        return NULL;
+    if (has_verb(call, "Untag"))
+        aws_untag(call->region, arn_of(key), json_object_get(call->body, "TagKeys"));
+    return json_object();
+}
+
+static json_t *list_tags(struct aws_call *call)
+{
+    json_t *key = need_key(call, "KeyId");
+    return key == NULL
+               ? NULL
+               : page(call, "Tags", aws_tags(call->region, arn_of(key), "TagKey", "TagValue"));
+}
+
+/* ---- Aliases ---- */
+
+static json_t *alias_new(const struct aws_region *region, const char *name, const char *id)
+{
+    return json_pack("{s:s, s:o, s:s}", "AliasName", name, "AliasArn",
+                     aws_arn(region, "kms", "%s", name), "TargetKeyId", id);
+}
+
+static json_t *put_alias(struct aws_call *call)
+{
+    char target[KMS_KEY_LEN_MAX + 1];
+    const char *name = given(call, "AliasName");
+    struct bytes rest = bytes_text(name);
+    if (!text_take_prefix(&rest, "alias/") || text_take_prefix(&rest, "aws/") ||
+        !key_read_name(call->region, name, target))
+        return aws_refuse(call, "InvalidAliasNameException",
+                          "An alias begins with alias/ but not with alias/aws/, and has at most "
+                          "256 letters, digits and characters of /_-.");
+    if (!has_verb(call, "Update") && aws_find(call->region, &alias_kind, name) != NULL)
+        return aws_refuse(call, "AlreadyExistsException",
+                          "An alias with the name %s already exists", name);
+    json_t *key = need_changeable_key(call, "TargetKeyId");
+    if (key == NULL || (has_verb(call, "Update") && aws_need(call, &alias_kind, name) == NULL) ||
+        !aws_add(call, &alias_kind, name, alias_new(call->region, name, key_id(key))))
+        return NULL;
+    alias_publish(call->region, name);
+    return view_answer(call, json_pack("{s:s*}", "Ref", call->logical_id != NULL ? name : NULL));
+}
+
+static json_t *delete_alias(struct aws_call *call)
+{
+    const char *name = given(call, "AliasName");
+    if (aws_need(call, &alias_kind, name) == NULL)
+        return NULL;
+    aws_remove(call->region, &alias_kind, name);
+    aws_untag(call->region, name, NULL);
+    alias_publish(call->region, name);
+    return view_answer(call, json_object());
+}
+
+static json_t *list_aliases(struct aws_call *call)
+{
+    json_t *key = *given(call, "KeyId") != 0 ? need_key(call, "KeyId") : NULL;
+    if (call->error != NULL)
+        return NULL;
+    json_t *all = json_array();
+    if (key == NULL || strcmp(key_name(key), MANAGED_NAME) == 0)
+        json_array_append_new(all,
+                              alias_new(call->region, "alias/aws/dynamodb", KMS_MANAGED_KEY_ID));
+    json_each_member(name, alias, aws_all(call->region, &alias_kind))
+        if (key == NULL || json_has_text(alias, "TargetKeyId", key_id(key)))
+            json_array_append(all, alias);
+    return page(call, "Aliases", all);
+}
+
+/* ---- The rows ---- */
+
+static json_t *make_key(struct aws_call *call)
+{
+    char name[KMS_KEY_LEN_MAX + 1];
+    kms_key_of_template(bytes_text(call->logical_id), name);
+    json_t *key = aws_find(call->region, &key_kind, name);
+    if (key == NULL) {
+        if (!check_rotation(call) || (key = add_key(call, name)) == NULL)
+            return NULL;
+        set_rotation(call, key, json_get_flag(call->body, "EnableKeyRotation"));
+        if (json_is_false(json_object_get(call->body, "Enabled")))
+            key_set_state(call->region, key, KEY_DISABLED, 0);
+    }
+    return view_answer(call, json_pack("{s:s, s:s, s:s}", "Ref", key_id(key), "KeyId", key_id(key),
+                                       "Arn", arn_of(key)));
+}
+
+static json_t *resource_of(const struct aws_call *call)
+{
+    char name[KMS_KEY_LEN_MAX + 1];
+    if (*given(call, "AliasName") != 0)
+        return aws_arn(call->region, "kms", "%s", given(call, "AliasName"));
+    if (has_verb(call, "ListAliases") || !key_read_name(call->region, given(call, "KeyId"), name))
+        return NULL;
+    json_t *key cleanup(json_release) = key_new(call->region, name);
+    return json_string(arn_of(key));
+}
+
+#define NEW_KEY "Description Policy BypassPolicyLockoutSafetyCheck? Tags[ "
+#define KEY_TYPE "KeyUsage KeySpec CustomerMasterKeySpec Origin MultiRegion?"
+
+static const struct aws_operation operations[] = {
+    {"CreateKey", NEW_KEY KEY_TYPE, .run = create_key},
+    {"ReplicateKey", NEW_KEY "KeyId! ReplicaRegion!", .run = replicate_key},
+    {"DescribeKey", "KeyId!", .run = describe_key},
+    {"ListKeys", "Limit# Marker", .run = list_keys},
+    {"EnableKey", "KeyId!", .run = switch_key},
+    {"DisableKey", "KeyId!", .run = switch_key},
+    {"ScheduleKeyDeletion", "KeyId! PendingWindowInDays#", .run = schedule_deletion},
+    {"CancelKeyDeletion", "KeyId!", .run = cancel_deletion},
+    {"UpdateKeyDescription", "KeyId! Description!", .run = put_texts},
+    {"PutKeyPolicy", "KeyId! Policy! PolicyName BypassPolicyLockoutSafetyCheck?", .run = put_texts},
+    {"GetKeyPolicy", "KeyId! PolicyName", .run = get_policy},
+    {"EnableKeyRotation", "KeyId! RotationPeriodInDays#", .run = switch_rotation},
+    {"DisableKeyRotation", "KeyId!", .run = switch_rotation},
+    {"GetKeyRotationStatus", "KeyId!", .run = get_rotation},
+    {"TagResource", "KeyId! Tags[!", .run = change_tags},
+    {"UntagResource", "KeyId! TagKeys[!", .run = change_tags},
+    {"ListResourceTags", "KeyId! Limit# Marker", .run = list_tags},
+    {"CreateAlias", "AliasName! TargetKeyId!", .run = put_alias},
+    {"UpdateAlias", "AliasName! TargetKeyId!", .run = put_alias},
+    {"DeleteAlias", "AliasName!", .run = delete_alias},
+    {"ListAliases", "KeyId Limit# Marker", .run = list_aliases},
+    {0}};
+
+static const struct aws_operation resources[] = {
+    {"AWS::KMS::Key", NEW_KEY KEY_TYPE " Enabled? EnableKeyRotation? RotationPeriodInDays#",
+     .run = make_key},
+    {"AWS::KMS::Alias", "AliasName! TargetKeyId!", .run = put_alias},
+    {0}};
+
+const struct aws_service aws_kms = {.signing_name = "kms",
+                                    .title = "KMS",
+                                    .operations = operations,
+                                    .resources = resources,
+                                    .resource_of = resource_of,
+                                    .changed = keys_changed,
+                                    .status = keys_status,
+                                    .report = keys_report};

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef AWS_KMS_KMS_H
+#define AWS_KMS_KMS_H
+
+/* KMS as the user of a table meets it: keys and aliases, without any key material. The Region
+ * decides what an unusable key does to its tables (region/catalog/key_loss.h). */
+
+#include "chaos/aws/view/view.h"
+
+extern const struct aws_service aws_kms;
+
+/* Enables or disables the key that a table keeps; NULL is AWS's. It need not have been created.
+ * Returns NULL, or the reason for a refusal. */
+const char *kms_switch(struct aws_region *region, const char *kept, bool enabled);
+
+#endif

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The verbs that strike a table through the services around it: kms.disable and kinesis.duplicate.
+ * A table of a Region has at most one fault of each verb. */
+
+#include <inttypes.h>
+
+#include "chaos/aws/kinesis/kinesis.h"
+#include "chaos/aws/view/view.h"
+#include "chaos/inject/inject_internal.h"
+
+static void apply(struct fault *fault, bool holds)
+{
+    const struct scenario_fault *spec = fault->active.spec;
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
+        struct aws_region *region = aws_region_of(target->region);
+        if (region == NULL)
+            continue;
+        const struct view_row row = {.state = KEY_DISABLED, .lost_ms = aws_now_ms(region)};
+        if (spec->verb == VERB_KMS_DISABLE)
+            view_set(region, RESOURCE_TABLE, spec->table, holds ? &row : NULL);
+        else
+            fault->hits[target->index].now =
+                kinesis_duplicate(region, spec->table, holds ? spec->share : 0);
+    }
+}
+
+static bool begin(struct fault *fault)
+{
+    const struct scenario_fault *spec = fault->active.spec;
+    uint32_t count = 0;
+    for (struct fault *other = NULL; inject_next_fault(fault->inject, &other);) {
+        if (other == fault || other->verb != fault->verb || !other->active.lasts ||
+            (other->active.regions & fault->active.regions) == 0)
+            continue;
+        if (strcmp(other->active.spec->table, spec->table) == 0)
+            return fault_refuse(fault, "the fault %s does that to the table already",
+                                other->active.spec->id);
+        if (++count == VIEW_TABLES_MAX)
+            return fault_refuse(fault, "a Region takes at most %d such faults", VIEW_TABLES_MAX);
+    }
+    apply(fault, true);
+    return true;
+}
+
+static void end(struct fault *fault)
+{
+    apply(fault, false);
+}
+
+static void key_evidence(struct fault *fault)
+{
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
+        struct aws_region *region = aws_region_of(target->region);
+        fault->seen |= region != NULL && view_saw_keyless(region, fault->active.spec->table);
+    }
+    fault_note(fault, "%s Region has said that the table lost its key", fault->seen ? "a" : "no");
+}
+
+static void duplicate_evidence(struct fault *fault)
+{
+    uint64_t hits = 0;
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
+        hits += fault->hits[target->index].now;
+    fault->seen = hits > 0;
+    fault_note(fault, "%" PRIu64 " record%s repeated", hits, plural(hits));
+}
+
+const struct verb verb_key = {
+    .begin = begin, .end = end, .settled = fault_targets_settled, .evidence = key_evidence};
+const struct verb verb_duplicate = {.begin = begin, .end = end, .evidence = duplicate_evidence};

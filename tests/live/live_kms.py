@@ -1,0 +1,198 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""KMS keys with @aws-sdk/client-kms, and what a disabled key does to tables and replicas."""
+
+import json
+import subprocess
+import tempfile
+import time
+
+from aws_call import SCHEMA, ServiceTest
+from cluster import DEADLINE, EUROPE, TIDEMARK, USA, Cluster, authorization, main, wait_until
+
+INACCESSIBLE = "INACCESSIBLE_ENCRYPTION_CREDENTIALS"
+
+
+class KeyTest(ServiceTest):
+    service, regions = "KMS", (USA, EUROPE)
+
+    def key(self, region=USA, **members):
+        return self.call("createKey", region, **members)["KeyMetadata"]["Arn"]
+
+    def create(self, key, table="orders"):
+        self.client().create(table, SSESpecification={"SSEType": "KMS", "KMSMasterKeyId": key})
+
+    def fails(self, region=USA, text="DisabledException"):
+        self.refused("ValidationException", text, self.client(region).get, self.table, pk="a")
+
+    def wait_status(self, region, status):
+        wait_until(status, lambda: self.client(region).describe(self.table)["TableStatus"] == status)
+
+
+class Keys(KeyTest):
+    def test_a_replica_stops_catches_up_and_leaves(self):
+        usa, europe, primary = self.client(), self.client(EUROPE), self.key(MultiRegion=True)
+        key = self.call("replicateKey", KeyId=primary, ReplicaRegion=EUROPE)["ReplicaKeyMetadata"]["Arn"]
+        self.create(primary)
+        wait_until("it is added", lambda: usa.call("UpdateTable", TableName=self.table, ReplicaUpdates=[
+            {"Create": {"RegionName": EUROPE, "KMSMasterKeyId": key}}]))
+        self.cluster.wait_members(self.table, self.regions)
+        self.call("disableKey", EUROPE, KeyId=key)
+        self.fails(EUROPE, f"KMS key disabled error: com.amazonaws.services.kms.model.DisabledException: {key} is "
+                           "disabled. (Service: AWSKMS; Status Code: 400; Error Code: DisabledException;")
+        for number in range(100):
+            usa.put(self.table, pk=str(number))
+        self.restart(EUROPE)
+        self.fails(EUROPE)
+        wait_until("it shows", lambda: usa.describe(self.table)["Replicas"][0]["ReplicaStatus"] == INACCESSIBLE)
+        self.assertIn(f"Table orders in {EUROPE} has lost its KMS key", self.shown("status"))
+        self.assertEqual(self.helper.request("GET", "/v1/converged?timeout_ms=200")["keyless"],
+                         [{"table": self.table, "region": EUROPE}])
+        self.assertEqual(europe.describe(self.table)["ItemCount"], 0)
+        self.call("enableKey", EUROPE, KeyId=key)
+        wait_until("all writes arrive", lambda: len(europe.scan(self.table)) == 100)
+        report = self.shown("report", "--out", self.file({}))
+        self.assertIn(f"in {EUROPE} was disabled for a time", report)
+        self.assertNotIn("resource policy", report)
+
+        self.cluster.command("kms", "disable", EUROPE, self.table)
+        self.cluster.command("clock", "offset", EUROPE, "19h")
+        self.restart(EUROPE)
+        time.sleep(0.3)  # a Region looks at its clock four times a second
+        self.assertIn("Replicas", europe.describe(self.table))
+        self.cluster.command("clock", "offset", EUROPE, "21h")
+        wait_until("both stand alone", lambda: all("Replicas" not in c.describe(self.table) for c in (usa, europe)))
+        self.cluster.command("kms", "enable", EUROPE, self.table)
+        self.assertEqual(len(europe.scan(self.table)), 100)
+
+    def test_a_table_is_archived_and_restored(self):
+        usa, key = self.client(), self.key()
+        self.call("createAlias", AliasName="alias/shop", TargetKeyId=key)
+        self.create("alias/shop")
+        self.assertEqual(usa.describe(self.table)["SSEDescription"]["KMSMasterKeyArn"], key)
+        usa.put(self.table, pk="a")
+        self.call("scheduleKeyDeletion", KeyId=key)
+        self.fails(text="pending deletion")
+        self.refused("KMSInvalidStateException", "pending deletion", self.call, "enableKey", KeyId=key)
+        self.call("cancelKeyDeletion", KeyId=key)
+        self.refused("ValidationException", "is disabled", self.create, "alias/shop", "other")
+        self.cluster.command("clock", "offset", USA, "P8D")
+        self.wait_status(USA, "ARCHIVED")
+        restore = {"TargetTableName": "again",
+                   "BackupArn": usa.describe(self.table)["ArchivalSummary"]["ArchivalBackupArn"]}
+        self.refused("ValidationException", "is disabled", usa.call, "RestoreTableFromBackup", **restore,
+                     SSESpecificationOverride={"Enabled": False})
+        self.call("enableKey", KeyId=key)
+        self.restart(USA)
+        self.fails(text="is archived")
+        usa.call("DeleteTable", TableName=self.table)
+        usa.call("RestoreTableFromBackup", **restore)
+        wait_until("the item is back", lambda: usa.get("again", pk="a"))
+
+    def test_settings_and_refusals(self):
+        managed = self.call("describeKey", KeyId="alias/aws/dynamodb")["KeyMetadata"]
+        self.create("alias/aws/dynamodb")
+        self.assertEqual(self.client().describe(self.table)["SSEDescription"]["KMSMasterKeyArn"], managed["Arn"])
+        self.cluster.command("kms", "disable", USA, self.table, status=1)
+        key = self.key(Tags=[{"TagKey": "a", "TagValue": "b"}])
+        self.call("putKeyPolicy", KeyId=key, Policy='{"Id": "mine"}')
+        self.call("enableKeyRotation", KeyId=key, RotationPeriodInDays=90)
+        self.assertEqual(self.call("getKeyPolicy", KeyId=key)["Policy"], '{"Id": "mine"}')
+        self.assertEqual(self.call("getKeyRotationStatus", KeyId=key)["RotationPeriodInDays"], 90)
+        self.assertEqual(self.call("listResourceTags", KeyId=key)["Tags"], [{"TagKey": "a", "TagValue": "b"}])
+        self.assertTrue(self.call("listKeys", Limit=1)["Truncated"])
+        for error, text, method, members in (
+                ("AccessDenied", "AWS manages", "disableKey", {"KeyId": managed["KeyId"]}),
+                ("NotFound", "Invalid keyId", "describeKey", {"KeyId": key, "region": EUROPE}),
+                ("NotFound", "does not exist", "describeKey", {"KeyId": "alias/absent"}),
+                ("Validation", "KeySpec", "createKey", {"KeySpec": "RSA_2048"}),
+                ("MalformedPolicyDocument", "JSON", "createKey", {"Policy": "["}),
+                ("InvalidAliasName", "alias/", "createAlias", {"AliasName": "alias/aws/s3", "TargetKeyId": key}),
+                ("UnsupportedOperation", "primary", "replicateKey", {"KeyId": key, "ReplicaRegion": EUROPE}),
+                ("UnknownOperation", "GenerateDataKey", "generateDataKey", {"KeyId": key})):
+            self.refused(f"{error}Exception", text, self.call, method, **members)
+        self.call("scheduleKeyDeletion", KeyId=key, PendingWindowInDays=7)
+        self.cluster.command("clock", "offset", USA, "P8D")
+        self.refused("NotFoundException", "does not exist", self.call, "cancelKeyDeletion", KeyId=key)
+
+    def test_a_template_and_a_reset(self):
+        self.load(Key=("KMS::Key", {"KeyPolicy": {"Fn::ImportValue": "unknown"}}),
+                  Alias=("KMS::Alias", {"AliasName": "alias/shop", "TargetKeyId": {"Ref": "Key"}}),
+                  orders=("DynamoDB::Table", {**SCHEMA, "SSESpecification": {
+                      "SSEEnabled": True, "KMSMasterKeyId": {"Fn::GetAtt": "Key.Arn"}}}))
+        for _ in range(2):
+            self.client().put(self.table, pk="a")
+            self.call("disableKey", KeyId=self.call("describeKey", KeyId="alias/shop")["KeyMetadata"]["KeyId"])
+            self.fails()
+            self.cluster.command("reset")
+
+    def test_the_fault_needs_no_key(self):
+        self.client().create(self.table)
+        with self.helper.fault("kms.disable", region=USA, table=self.table):
+            self.fails()
+        self.client().put(self.table, pk="a")
+        self.helper.fault("kms.disable", region=USA, table=self.table)
+        self.helper.reset()
+        self.client().create(self.table)
+        self.client().put(self.table, pk="a")
+
+
+class Long(KeyTest):
+    def test_a_new_cluster_finds_a_disabled_key_among_as_many_as_fit(self):
+        data = self.enterContext(tempfile.TemporaryDirectory())
+        with Cluster((USA,), data=data) as self.cluster:
+            self.create("alias/never-created")
+            self.cluster.command("kms", "disable", USA, self.table)
+            headers = {"Authorization": authorization(USA).replace("dynamodb", "kms")}
+            for _ in range(499):
+                key = json.loads(self.client().raw("TrentService.CreateKey", {}, headers)[2])["KeyMetadata"]["Arn"]
+            self.call("disableKey", KeyId=key)
+            self.refused("LimitExceededException", "500", self.key)
+        with Cluster((USA,), data=data) as self.cluster:
+            self.fails()
+
+    def test_a_key_stops_what_another_region_has_asked_for(self):
+        usa, europe, key = self.client(), self.client(EUROPE), self.key(EUROPE)
+        self.create("alias/here")
+        usa.put(self.table, pk="a")
+        backup = usa.call("CreateBackup", TableName=self.table, BackupName="early")["BackupDetails"]["BackupArn"]
+        self.call("createAlias", EUROPE, AliasName="alias/there", TargetKeyId=key)
+        self.call("disableKey", EUROPE, KeyId=key)
+        wait_until("it is added", lambda: usa.call("UpdateTable", TableName=self.table, ReplicaUpdates=[
+            {"Create": {"RegionName": EUROPE, "KMSMasterKeyId": "alias/there"}}]))
+        time.sleep(0.5)
+        self.wait_status(EUROPE, "CREATING")
+        self.cluster.command("kms", "enable", EUROPE, self.table)
+        wait_until("the item arrives", lambda: europe.get(self.table, pk="a"))
+        self.cluster.command("kms", "disable", USA, self.table)
+        self.refused("ValidationException", "is disabled", europe.call, "RestoreTableFromBackup", BackupArn=backup,
+                     TargetTableName="again", SSESpecificationOverride={"Enabled": False})
+
+    def test_a_policy_names_keys_and_streams(self):
+        users = self.file({"Users": [{
+            "UserName": "shop", "AccessKeys": [{"AccessKeyId": "test", "SecretAccessKey": "test"}],
+            "Policies": [{"Version": "2012-10-17", "Statement": [
+                {"Effect": "Allow", "Action": ["kms:*", "kinesis:*"], "Resource": "*"},
+                {"Effect": "Deny", "Action": ["kms:DisableKey", "kinesis:CreateStream"],
+                 "Resource": ["arn:aws:kms:*:*:key/mrk-*", "arn:aws:kinesis:*:*:stream/theirs"]}]}]}]})
+        with Cluster((USA,), options=("--auth", users)) as self.cluster:
+            self.call("disableKey", KeyId=self.key())
+            self.refused("AccessDeniedException", "deny", self.call, "disableKey", KeyId=self.key(MultiRegion=True))
+            self.service = "Kinesis"
+            self.call("createStream", StreamName="mine")
+            self.refused("AccessDeniedException", "deny", self.call, "createStream", StreamName="theirs")
+
+    def test_a_run_names_the_key(self):
+        scenario = self.file({
+            "name": "key", "cluster": {"regions": self.regions}, "workload": {"kind": "set"},
+            "phases": [{"for": "2s", "faults": [
+                {"at": "500ms", "for": "1s", "do": "kms.disable", "region": EUROPE, "table": "tidemark-chaos"}]}]})
+        done = subprocess.run([TIDEMARK, "chaos", "run", scenario], text=True, capture_output=True, check=False,
+                              cwd=self.enterContext(tempfile.TemporaryDirectory()), timeout=4 * DEADLINE)
+        self.assertEqual(done.returncode, 0, done)
+        self.assertIn("a Region has said that the table lost its key", done.stdout + done.stderr)
+        self.assertRegex(done.stdout, r"[1-9]\d* failed writes")
+
+
+if __name__ == "__main__":
+    main()

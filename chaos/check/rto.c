@@ -180,6 +180,21 @@ static void note_first_success(struct series *series, uint64_t from_ns, uint32_t
     numbers_raise(&series->row.first_success_least_ns, wait.least_ns);
 }
 
+/* The point that ends the outage which begins with `first`; it may be beyond the last. An answer
+ * for another key ends nothing while a bad or slow request is under way. */
+static uint32_t find_recovery(const struct series *series, uint32_t first)
+{
+    uint64_t hurt_until_ns = 0;
+    for (uint32_t i = first; i < series->row.count; i++) {
+        const struct point *point = &series->points[i];
+        if (point->hurt)
+            numbers_raise(&hurt_until_ns, point->end_ns);
+        else if (point->steady && point->end_ns >= hurt_until_ns)
+            return i;
+    }
+    return series->row.count;
+}
+
 static void find_outages(struct series *series)
 {
     const struct point *points = series->points;
@@ -192,8 +207,7 @@ static void find_outages(struct series *series)
             steady_ns = points[first].start_ns;
         if (!points[first].hurt)
             continue;
-        while (to < row->count && !points[to].steady)
-            to++;
+        to = find_recovery(series, first);
         uint64_t hurt_ns = points[first].start_ns;
         struct wait wait = wait_for(series, find_beginning(series, steady_ns, first), first, to);
         numbers_raise(&row->rto_ns, wait.ns);

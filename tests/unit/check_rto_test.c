@@ -133,6 +133,19 @@ static void one_thread_blocks(void **state)
     assert_int_equal(row().unavailable_ns, 1100 * MS);
 }
 
+static void an_outage_lasts_while_a_request_stalls(void **state)
+{
+    (void)state;
+    send(10000, 1500, false);
+    send(10050, 4, true);
+    assert_int_equal(row().rto_ns, RTO_UNKNOWN);
+    assert_int_equal(row().rto_least_ns, 1500 * MS);
+    send_each(10, 10060, 16000, true);
+    assert_int_equal(row().rto_ns, 1504 * MS);
+    send(11400, 2000, true);
+    assert_int_equal(row().rto_ns, 3404 * MS);
+}
+
 static void requests_count_from_when_they_were_due(void **state)
 {
     (void)state;
@@ -208,10 +221,11 @@ static bool is_steady(uint32_t i)
 
 static uint64_t twin_rto(void)
 {
-    uint64_t longest = 0, steady_ns = 0, from_ns = 0;
+    uint64_t longest = 0, steady_ns = 0, from_ns = 0, hurt_ns = 0;
     for (uint32_t i = 100; i < history.count; i++) {
         uint64_t at_ns = history.ops[i].intended_ns;
-        if (is_steady(i)) {
+        numbers_raise(&hurt_ns, is_hurt(i) ? history.ops[i].return_ns : 0);
+        if (is_steady(i) && history.ops[i].return_ns >= hurt_ns) {
             numbers_raise(&longest, from_ns == 0 ? 0 : history.ops[i].return_ns - from_ns);
             steady_ns = at_ns;
             from_ns = 0;
@@ -259,7 +273,7 @@ static void against_the_twin(void **state)
             uint64_t latency = rng_below(&rng, rng_one_in(&rng, odds) ? 2000 : 20);
             send(at, latency, !rng_one_in(&rng, odds));
         }
-        send(27000, 4, true);
+        send_each(10, 27000, 30000, true);
         assert_int_equal(row().rto_ns, twin_rto());
         assert_int_equal(row().unavailable_ns, twin_unavailable());
     }
@@ -277,6 +291,7 @@ int main(void)
                                        TEST(requests_count_from_when_they_were_due),
                                        TEST(a_program_fails_over),
                                        TEST(never),
+                                       TEST(an_outage_lasts_while_a_request_stalls),
                                        TEST(regions_and_classes),
                                        TEST(against_the_twin)};
     return cmocka_run_group_tests(tests, NULL, NULL);

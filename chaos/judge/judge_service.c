@@ -29,7 +29,9 @@ void judge_say_throttled(const struct outcome *outcome, struct buf *to)
     uint32_t count = outcome->failover.throttled_items;
     buf_printf(to, "%u item%s sent", count, plural(count));
     judge_say_stuck(outcome, to);
-    buf_printf(to, " %s throttled and not written afterwards", count == 1 ? "was" : "were");
+    /* A batch does not say why it gives a key back: its range may have had no leader. */
+    buf_printf(to, " %s %s and not written afterwards", count == 1 ? "was" : "were",
+               outcome->tally.unprocessed > 0 ? "turned away" : "throttled");
 }
 
 void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)

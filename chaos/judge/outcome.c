@@ -83,7 +83,7 @@ struct outcome_fault *outcome_fault(struct outcome *outcome)
 void outcome_fault_print(const struct outcome_fault *fault, struct buf *to)
 {
     buf_append_text(to, fault->target == NULL ? "" : fault->target);
-    if (fault->scope != NULL && fault->scope[0] != 0)
+    if (fault->scope != NULL && fault->scope[0] != 0 && fault->verb != VERB_METADATA_STOP)
         buf_printf(to, ", %s", fault->scope);
 }
 

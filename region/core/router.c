@@ -85,7 +85,7 @@ static uint32_t holders_of_key(const struct region *region, const struct op *op,
     if (!key_needs_leader(op, key))
         return 0;
     struct range_id id = range_of(table_of(key->table), key->key);
-    return region->zones->leases[router_preferred_zone(key->table, id)].holder;
+    return router_holder(region, key->table, id);
 }
 
 /* Nobody knows yet where the page ends, so each range counts that it might reach. */
@@ -95,7 +95,7 @@ static uint32_t holders_of_page(struct region *region, const struct op *op)
     struct range_id id = range_of(table, op->range.begin);
     uint32_t holders = 0;
     do
-        holders |= region->zones->leases[router_preferred_zone(&table->d.table, id)].holder;
+        holders |= router_holder(region, &table->d.table, id);
     while (range_next(table, &id) && begins_before(table, id, op->range.end));
     return holders;
 }

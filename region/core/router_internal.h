@@ -3,8 +3,8 @@
 #define REGION_ROUTER_INTERNAL_H
 
 /* The state that router.c and router_zones.c share. Each range prefers one zone, and is led by the
- * first running zone from there on. So all ranges that prefer the same zone have the same leader,
- * and three leases serve any number of ranges. */
+ * first running zone from there on. A zone that stops keeps a lease on the keys that it led then.
+ */
 
 #include "region/core/router.h"
 #include "region/state/range.h"
@@ -18,11 +18,20 @@ struct zone_stop {
     uint64_t waited, unprocessed, refused;
 };
 
+/* What a zone led of one partition when it stopped. */
+struct lease_part {
+    uint32_t table, partition;
+    uint32_t range_count; /* then; later cuts do not change the lease */
+    uint32_t ordinals;    /* a set */
+};
+
 struct zones {
     struct zone_lease {
-        uint32_t holder; /* a stopped zone, as a set; 0: no lease is waited for */
         uint64_t end_ns;
-    } leases[ZONE_COUNT]; /* by the preferred zone */
+        struct lease_part *parts; /* by table and partition */
+        uint32_t part_count;
+    } leases[ZONE_COUNT];
+    uint32_t holders; /* the set of stopped zones whose leases run */
     bool log_replica;
     struct list waiters; /* oldest first */
     uint32_t waiter_count;
@@ -39,11 +48,6 @@ struct router_waiter {
     uint32_t table_numbers[]; /* op_table_count of them */
 };
 
-static inline uint32_t router_preferred_zone(const struct table *table, struct range_id id)
-{
-    return (table->number + id.partition + id.ordinal) % ZONE_COUNT;
-}
-
 /* The first running zone from this one on. */
 static inline uint32_t router_running_zone(const struct region *region, uint32_t zone)
 {
@@ -57,6 +61,8 @@ static inline bool router_has_quorum(const struct region *region)
     return zones_majority_runs(region->config.zones_stopped) || region->zones->log_replica;
 }
 
+/* The stopped zone whose lease holds the range up, as a set; 0: none does. */
+uint32_t router_holder(const struct region *region, const struct table *table, struct range_id id);
 /* Routes all waiting requests again. */
 void router_wake(struct region *region);
 

@@ -108,7 +108,7 @@ class Commands(RangesTest):
         done = subprocess.run([TIDEMARK, "chaos", "run", "ranges.yaml", "--out", "out"], cwd=folder, text=True,
                               capture_output=True, timeout=DEADLINE, check=False)
         self.assertEqual(done.returncode, 0, done)
-        self.assertIn(f"Table tidemark-chaos in {USA}: 4 ranges were split by command.",
+        self.assertIn(f"Table tidemark-chaos in {USA}, since its creation: 4 ranges were split by command.",
                       (folder / "out/figures.json").read_text())
 
 
@@ -220,6 +220,8 @@ class Splits(RangesTest):
                 self.put(client, "hot", sk, 300)
             return text in str(self.cluster.status())
         wait_until("both items are hot", heat)
+        self.assertEqual([each["key"] for each in self.ranges() if "key" in each],
+                         [{"pk": {"S": "hot"}, "sk": {"S": "b"}}])
         self.assertIn("was not split, because the load is on one item",
                       self.cluster.command("ranges", USA, self.table))
         folder = self.enterContext(tempfile.TemporaryDirectory())

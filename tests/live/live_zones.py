@@ -78,7 +78,7 @@ class Zones(Orders):
         for put in puts.values():
             put.result(DEADLINE)
         self.assertRegex(self.report(), rf"zone a of {USA} was stopped: [12] of 4 ranges of orders had no leader for "
-                         rf"[\d.]+ s, and {len(stalled)} requests waited; batches left {len(stalled)} keys unprocessed")
+                         rf".+ s, and {len(stalled)} requests waited; batches left {len(stalled)} keys unprocessed")
 
     def test_many_waiters_do_not_block_the_front_door(self):
         self.command("zone", "stop", USA, "a")
@@ -112,7 +112,8 @@ class Zones(Orders):
         self.command("zone", "stop", USA, "c", status=1)
         self.command("fault", "zone.stop", f"region={USA}", "zone=c", status=1)
         self.assert_fails("zones are stopped", self.put, "refused")
-        self.assertRegex(self.report(), r"no quorum for [\d.]+ s, and 1 request failed. This fault still lasts")
+        self.assertRegex(self.report(), r"no quorum for (less than )?[\d.]+ s, and 1 request failed "
+                                        r"\(.* both zones\). This fault still lasts")
         self.restart()
         self.assertIn("zones a:stopped b:stopped c:up", self.command("status"))
         self.assert_fails("zones are stopped", self.put, "refused")

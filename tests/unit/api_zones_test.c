@@ -147,6 +147,26 @@ static void only_the_ranges_of_the_stopped_leader_wait_for_its_lease(void **stat
         assert_int_equal(leader_of(f, key_at(i)), leaders[i]);
 }
 
+static void a_lease_holds_the_keys_that_its_zone_led_at_the_stop(void **state)
+{
+    struct fixture *f = *state;
+    uint32_t leaders[KEYS];
+    for (uint32_t i = 0; i < KEYS; i++)
+        leaders[i] = leader_of(f, key_at(i));
+    stop(f, A);
+    split(f);
+    assert_int_equal(fixture_do(f, 0, fixture_create(f, "new")), API_OK);
+    for (uint32_t i = 0; i < KEYS; i++) {
+        assert_int_equal(waits(f, fixture_put(f, "tab", key_at(i), "v")), leaders[i] == 0);
+        assert_int_equal(waits(f, read_of(f, key_at(i), true, true)), leaders[i] == 0);
+        assert_false(waits(f, fixture_put(f, "new", key_at(i), "v")));
+        leaders[i] = leader_of(f, key_at(i));
+    }
+    stop(f, B);
+    for (uint32_t i = 0; i < KEYS; i++)
+        assert_int_equal(waits(f, fixture_put(f, "tab", key_at(i), "v")), leaders[i] == 1);
+}
+
 static void a_batch_returns_stalled_keys_and_other_requests_wait_whole(void **state)
 {
     struct fixture *f = *state;
@@ -327,6 +347,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(only_the_ranges_of_the_stopped_leader_wait_for_its_lease),
+        TEST(a_lease_holds_the_keys_that_its_zone_led_at_the_stop),
         TEST(a_batch_returns_stalled_keys_and_other_requests_wait_whole),
         TEST(a_zone_that_returns_serves_its_waiters_in_order),
         TEST(a_waiter_finds_neither_a_deleted_table_nor_its_namesake),

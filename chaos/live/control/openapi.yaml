@@ -628,7 +628,7 @@ routes:
               key:
                 type: object
                 additionalProperties: true
-                description: The partition key before or within which it begins, if any, in DynamoDB JSON.
+                description: The key or partition key at which it begins, if any, in DynamoDB JSON.
               cause:
                 type: string
                 enum: [command, throughput, heat, size]

@@ -86,7 +86,8 @@ static void tell_splits(struct watched *region)
         if (json_has_text(before, table->id, table->splits))
             continue;
         char *text cleanup(text_release) =
-            text_new("Table %s in %s: %s.", table->name, region->region->name, table->splits);
+            text_new("Table %s in %s, since its creation: %s.", table->name, region->region->name,
+                     table->splits);
         tell(region, "ranges", text);
     }
 }

@@ -62,12 +62,15 @@ void admin_write_range_status(const struct table *table, struct buf *to)
 
 /* ---- The list ---- */
 
-/* A cut that a Query gave may end within a sort key, so only its partition key is shown. */
+/* A cut that a Query gave may end within a sort key. If that is no value, it is left out. */
 static void write_cut(const struct table *table, const struct cut *cut, struct buf *to)
 {
     struct key_schema schema = table->schema->key;
     struct buf item cleanup(buf_deinit) = {0};
-    schema.has_range = false;
+    struct bytes sort = buf_view(&cut->key);
+    schema.has_range = schema.has_range && key_take_hash(&sort, &item) && sort.len > 0 &&
+                       key_to_item(&schema, buf_view(&cut->key), &item);
+    buf_reset(&item);
     buf_printf(to, ",\"cause\":\"%s\"", causes[cut->cause].name);
     if (!key_to_item(&schema, buf_view(&cut->key), &item))
         return;

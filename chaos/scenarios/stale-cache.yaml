@@ -58,9 +58,9 @@ workload:
       for _ in range(10):
           print("The table has 12, and DAX returns", dax(HOME, "1a0fb0cc6a", b"\x46prices\x43tea\xf6")[-1])
 phases:
-  - {name: at-home, for: 5s}
+  - {name: at-home, for: 8s}
   - {name: away, for: 3s, faults: [{at: 0s, do: api.error, region: us-east-1}]}
-  - {name: returned, do: heal-all, for: 12s, until: {converged: true, timeout: 30s}}
+  - {name: returned, do: heal-all, for: 7s, until: {converged: true, timeout: 30s}}
 expect:
   stale_reads: ">=10"
   rpo_count: 0

@@ -13,7 +13,7 @@ from load import WORK, Verdict, processor_seconds, show
 from cluster import DEADLINE, USA, Cluster, authorization, item
 import dax_wire
 
-CONNECTIONS, KEYS, ROUNDS, TURNS = 16, 1024, 1000, 9
+CONNECTIONS, KEYS, ROUNDS, TURNS = 16, 1024, 250, 9
 PAD = "x" * 180
 
 

@@ -20,7 +20,7 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 from botocore.exceptions import ClientError
 
-from cluster import DEADLINE, EUROPE, TIDEMARK, USA, ApiError, Cluster, ClusterTest, item, main, wait_until
+from cluster import DEADLINE, EUROPE, REGIONS, TIDEMARK, USA, ApiError, Cluster, ClusterTest, item, main, wait_until
 from dax_wire import ENDPOINTS, NO_ITEM, ask, connect, get_item
 
 HERE = Path(__file__).parent / "js"
@@ -284,6 +284,31 @@ class Caches(DaxTest):
         self.cluster.command("request", "lost-answer")
         self.refused("InternalServerErrorException", "may have been carried out", self.put, "a", 2)
         self.assertEqual((self.get("a"), self.get("a", ConsistentRead=True)), (1, 2))
+
+
+@needs_clients
+class Tables(DaxTest):
+    regions = REGIONS
+
+    def test_a_strong_table_is_cached_like_any_other(self):
+        dax, key = Clients(type(self)).of(), dict(TableName=self.table, Key=item(pk="a"))
+        self.cluster.make_strong(self.table)
+        self.assertNotIn("Item", dax("GetItem", **key))
+        for returns in "NONE", "UPDATED_NEW":
+            dax("UpdateItem", **key, UpdateExpression="ADD v :n", ReturnValues=returns, **with_values(n=1))
+        wait_until("the write is taken", lambda: self.client(EUROPE).put(self.table, pk="a", v=9) is not None)
+        self.assertEqual(dax("GetItem", **key)["Item"], item(pk="a", v=2))
+        self.assertEqual(dax("GetItem", **key, ConsistentRead=True)["Item"], item(pk="a", v=9))
+
+    def test_a_throttled_key_comes_back_and_is_not_cached(self):
+        dax, asked = Clients(type(self)).of(), {self.table: {"Keys": [item(pk="hot"), item(pk="a")]}}
+        self.client().create(self.table)
+        self.client().put(self.table, pk="hot")
+        self.cluster.command("api", "throttle", USA, "--table", self.table, "--key", "hot")
+        self.assertEqual(dax("BatchGetItem", RequestItems=asked)["UnprocessedKeys"][self.table]["Keys"],
+                         [item(pk="hot")])
+        self.cluster.command("api", "heal", USA)
+        self.assertEqual(dax("BatchGetItem", RequestItems=asked)["Responses"][self.table], [item(pk="hot")])
 
 
 class Connections(DaxTest):

@@ -166,7 +166,7 @@ static bool update_tls(struct dax_cluster *cluster, struct buf *error)
 
 static bool update_cluster(struct dax_cluster *cluster, json_t *saved, struct buf *error)
 {
-    json_t *former cleanup(json_release) = cluster->saved;
+    json_decref(cluster->saved);
     cluster->saved = json_incref(saved);
     cluster->caches.items.ttl_ms = dax_parameter(cluster->region, saved, "record-ttl-millis");
     cluster->caches.pages.ttl_ms = dax_parameter(cluster->region, saved, "query-ttl-millis");

@@ -198,7 +198,7 @@ static void obey(struct keeping *keeping)
     ssize_t len = read(keeping->orders, &order, 1);
     if (len < 0 && errno == EINTR)
         return;
-    keeping->lingers = order == ORDER_ASK && keeping->config->waits_for_all;
+    keeping->lingers = order == ORDER_ASK;
     if (order == ORDER_KILL)
         kill_all(keeping);
     else if (!keeping->ended)

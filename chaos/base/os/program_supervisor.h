@@ -25,7 +25,6 @@ struct program_supervisor_config {
     char *const *environment;
     int output;          /* descriptor */
     uint64_t output_max; /* of bytes from the beginning */
-    bool waits_for_all;  /* after SIGTERM, which ends a shell at once, its children may finish */
 };
 
 struct program_supervisor {
@@ -36,7 +35,8 @@ struct program_supervisor {
 /* Returns 0, or the errno for which the program could not be started; then nothing is left. */
 int program_supervisor_start(const struct program_supervisor_config *config,
                              struct program_supervisor *ret);
-/* Asks the program and its process group to end (SIGTERM), or ends all at once. */
+/* Asks the program and its process group to end (SIGTERM), or ends all at once. A shell ends
+ * at once when it is asked, so the supervisor then waits for the other processes too. */
 void program_supervisor_ask(const struct program_supervisor *supervisor);
 void program_supervisor_kill(const struct program_supervisor *supervisor);
 /* Stops its process group, or lets it run on. */

@@ -50,6 +50,7 @@ struct user_log {
     uint32_t count, cap;
     uint64_t forgotten_ns;  /* earlier requests are missing; 0: none is */
     uint64_t bad_before_ns; /* of a copy: the end of the last bad request before it */
+    bool moving;            /* of a copy: not all users have arrived where they are to go */
 };
 
 #define user_log_each(row, log)                                                                    \

@@ -131,14 +131,25 @@ static void find_overlaps(struct outcome *outcome)
     free(turns.at), free(shared.at);
 }
 
+static bool is_move_unseen(const struct user_log *log)
+{
+    uint64_t request_ns = 0, move_ns = 0;
+    user_log_each(row, log)
+        if (user_is_request(row->kind) || row->kind == USER_ROUTED || row->kind == USER_DRAINED)
+            numbers_raise(user_is_request(row->kind) ? &request_ns : &move_ns, row->to_ns);
+    return request_ns > 0 && (log->moving || move_ns > request_ns);
+}
+
 void measure_of_both_wrote(const struct outcome *outcome, const struct scenario_expect *expect,
                            struct measure_bounds *bounds)
 {
     (void)expect;
     uint64_t ns = outcome->users.overlap_ns;
     bool whole = measure_has_all_requests(outcome) && outcome->direct_writes == 0 &&
-                 !outcome->shortened && outcome->user_log.forgotten_ns == 0;
-    if (outcome_has_service(outcome) && measure_any_write(outcome) && (whole || ns > 0))
+                 !outcome->shortened && !outcome->users.move_unseen &&
+                 outcome->user_log.forgotten_ns == 0;
+    if (outcome_has_service(outcome) && measure_any_write(outcome) &&
+        (whole || ns > 0 || outcome->users.move_unseen))
         *bounds = (struct measure_bounds){true, ns, whole ? ns : RTO_UNKNOWN};
 }
 
@@ -186,6 +197,7 @@ static struct user_green find_green(const struct outcome *outcome, uint8_t regio
 void measure_stacks(struct outcome *outcome)
 {
     find_overlaps(outcome);
+    outcome->users.move_unseen = is_move_unseen(&outcome->user_log);
     for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++)
         outcome->users.green[i] = find_green(outcome, i);
 }

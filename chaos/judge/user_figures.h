@@ -57,6 +57,7 @@ struct user_figures {
         *overlaps; /* in order: the times in which a table took writes in two Regions */
     uint32_t overlap_count;
     uint64_t overlap_ns, overlap_regions;
+    bool move_unseen; /* the run or the load ended before the last move of users did */
 };
 
 #endif

@@ -179,6 +179,8 @@ void report_users(const struct outcome *outcome, struct buf *to)
     say_requests(&outcome->users, to);
     end_line(to);
     say_overlap(outcome, to);
+    if (outcome->users.move_unseen)
+        buf_append_text(to, "The whole cost of moving is not known: " MEASURE_MOVE_UNSEEN ". ");
     end_line(to);
     for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++) {
         say_copy(outcome, i, to);

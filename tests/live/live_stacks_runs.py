@@ -63,7 +63,7 @@ class Python(unittest.TestCase):
     def test_an_evacuation_has_no_errors_but_two_writers(self):
         text = self.play(0, [{"at": "0s", "do": "route.off", "region": USA}],
                          {"user_outage": "0s", "user_error_rate": 0, "both_wrote": ">0s"}, stragglers=0.5)
-        self.assertIn("Both us-east-1 and eu-west-1 took writes for", text)
+        self.assertIn("Both us-east-1 and eu-west-1 took writes for at least", text)  # stragglers are left
 
     def test_a_search_strikes_the_calls_of_the_service(self):
         text = self.tidemark(int(self.counts_twice), "explore", "--faults", "lost-answer,crash", "--health",
@@ -75,6 +75,20 @@ class Python(unittest.TestCase):
     def test_a_service_that_does_not_start_is_an_error_of_the_run(self):
         self.assertRegex(self.play(2, [], {}, exec=f"PORT=none {self.service}"),
                          r"(?s)\| .*harness error: the service in \S+ ended by itself with exit code 1")
+
+
+class Workload(unittest.TestCase):
+    def test_the_child_of_a_shell_gets_its_time_after_sigterm(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-stacks-")))
+        (folder / "user.py").write_text(VISIT + """import signal
+signal.signal(signal.SIGTERM, lambda *_: exit(time.sleep(0.3) or "saved"))
+visit("/about"), time.sleep(600)""")
+        (folder / "s.json").write_text(json.dumps({
+            "name": "s", "cluster": {"regions": [USA]}, "service": {"exec": SERVICE},
+            "workload": {"exec": f"{sys.executable} user.py; true"}, "phases": [{"until": {"served": True}}]}))
+        subprocess.run([TIDEMARK, "chaos", "run", "s.json", "-o", "out"], cwd=folder, capture_output=True,
+                       timeout=DEADLINE)
+        self.assertIn("saved", (folder / "out/exec.log").read_text())
 
 
 @unittest.skipUnless(Path(ROOT, "tests/live/js/node_modules").is_dir(), "the SDK is not installed")

@@ -68,9 +68,12 @@ static void stragglers_move_later(void **state)
     assert_in_range(users_in(&routing, 0), USERS * 53 / 100, USERS * 57 / 100);
     routing_advance(&routing, 10000 * MS);
     assert_in_range(users_in(&routing, 0), USERS * 9 / 100, USERS * 11 / 100);
+    assert_true(routing_is_moving(&routing, 7));
     routing_advance(&routing, 12000 * MS);
     assert_int_equal(users_in(&routing, 0), 0);
     assert_int_equal(routing.deadline_ns, UINT64_MAX);
+    assert_false(routing_is_moving(&routing, 3));
+    assert_true(routing_is_moving(&routing, 5));
 }
 
 static void each_policy_picks_its_regions(void **state)

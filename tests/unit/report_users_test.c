@@ -57,6 +57,8 @@ static const struct drawing {
     {"No table took writes", {"g"}, {"wwww", " vvv"}},
     {"No table took writes", {"R D  R"}, {" w    w", "   ww"}},
     {"No table took writes", {"R 5"}, {" w    w", "   ww"}},
+    {"cost of moving is not known", {"gg-gD"}, {"ww w"}},
+    {"!No table took writes", {"gg-gD"}, {"ww w"}},
     {"took writes for 500 ms", {"R"}, {" w    w", "   ww"}},
 
     {"stayed green for 1.5 s while 100 %", {"pppppp"}, {"weeeew"}},

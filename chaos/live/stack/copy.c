@@ -84,6 +84,7 @@ static void enter(struct stack *stack, enum copy_state state)
     if (state == COPY_PAUSED || stack->state == COPY_PAUSED)
         *(state == COPY_PAUSED ? &stack->paused_ns : &stack->resumed_ns) = uv_hrtime();
     stack->state = state;
+    stack->failing = state == COPY_DEAD || state == COPY_PAUSED;
     relay_set_way(stack->stacks->relay, &stack->target,
                   state == COPY_DEAD                        ? RELAY_CUT
                   : state == COPY_PAUSED && stack->external ? RELAY_FROZEN
@@ -199,7 +200,7 @@ static int spawn(struct stack *stack)
     exec_place(environment, stack->region->name, strrchr(stack->address, ':') + 1);
     const struct program_supervisor_config config = {
         (char *const *)(uintptr_t)stack->stacks->settings->exec, environment->at, fd,
-        SUPERVISOR_OUTPUT_MAX, .waits_for_all = true};
+        SUPERVISOR_OUTPUT_MAX};
     int reason = program_supervisor_start(&config, &stack->supervisor);
     stack->runs = reason == 0;
     return reason;

@@ -83,6 +83,19 @@ void routing_set_controls(struct routing *routing, uint8_t on, uint64_t now_ns)
     routing_advance(routing, now_ns);
 }
 
+bool routing_is_moving(const struct routing *routing, uint8_t healthy)
+{
+    struct routing later = *routing;
+    later.healthy = healthy;
+    for (uint32_t i = 0; i < ROUTING_RESOLVERS; i++) {
+        const uint8_t *answers = routing->resolvers[i].answers;
+        if (answers[0] != eligible(&later) ||
+            answers[routing->settings->stragglers > 0] != answers[0])
+            return true;
+    }
+    return false;
+}
+
 /* ---- Users ---- */
 
 static uint8_t spread(unsigned set, uint64_t user)

@@ -28,6 +28,8 @@ void routing_init(struct routing *routing, const struct service_settings *settin
 void routing_advance(struct routing *routing, uint64_t now_ns);
 void routing_note_check(struct routing *routing, uint8_t region, bool passed, uint64_t now_ns);
 void routing_set_controls(struct routing *routing, uint8_t on, uint64_t now_ns);
+/* Whether users are moving, or will be once the checks have found these Regions healthy. */
+bool routing_is_moving(const struct routing *routing, uint8_t healthy);
 
 /* `user` is any number. Consecutive ones are spread evenly over resolvers, stragglers and homes. */
 uint8_t routing_choose(const struct routing *routing, uint64_t user, uint8_t home);

@@ -43,6 +43,7 @@ struct stack {
     struct client *client;
     struct client_request *probe, *check;
     uint64_t check_due_ns;
+    bool failing; /* its last check, unless its state has changed since */
 };
 
 struct stacks_config {

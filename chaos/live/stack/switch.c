@@ -101,6 +101,7 @@ bool stacks_set_controls(struct stacks *stacks, uint8_t on, uint8_t off, bool un
 
 static void note_check(struct stack *stack, bool passed)
 {
+    stack->failing = !passed && stack->state != COPY_STARTING;
     switch_log(stack, passed ? USER_CHECK_PASSED : USER_CHECK_FAILED);
     routing_note_check(&stack->stacks->routing, stack_index(stack), passed, now_of(stack->stacks));
     switch_update(stack->stacks);
@@ -266,6 +267,10 @@ void stacks_copy_log(struct stacks *stacks, uint64_t since_ns, struct user_log *
     loop_update_time(stacks->loop);
     user_log_copy(&stacks->log, since_ns, to);
     relay_visit(stacks->relay, add_waiting, to);
+    uint8_t healthy = 0;
+    stacks_each(stack, stacks)
+        healthy |= (uint8_t)(!stack->failing << stack_index(stack));
+    to->moving = routing_is_moving(&stacks->routing, healthy);
 }
 
 bool switch_open(struct stacks *stacks, struct buf *error)

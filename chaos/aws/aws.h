@@ -133,6 +133,7 @@ struct aws_service {
     const char *invalid;       /* the error for a bad member; NULL: ValidationException */
     size_t body_bytes_max;
     bool shared; /* the Region serves the operations that the table lacks */
+    bool (*is_off)(const struct cluster *cluster); /* then the Region serves all of them */
     const struct aws_operation *operations;
     /* The body is a resource's Properties, with references resolved. The answer has "Ref" and the
      * attributes of Fn::GetAtt, and may have a "Note". A refusal becomes a note, and the resource
@@ -229,7 +230,7 @@ void aws_ask_cancel(struct aws_ask *ask);
 /* ---- Telling. Each text is one or more whole sentences that name their subject and Region. ----
  */
 
-/* For `tidemark events` and the timeline of reports. */
+/* For `/v1/events` and the timeline of reports. */
 void aws_event(struct aws_region *region, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* A report's summary has all its lines. A run's verdict ends with those that tell of `trouble`. */

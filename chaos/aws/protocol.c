@@ -84,6 +84,7 @@ const struct aws_service *aws_service_asked(const struct cluster *cluster,
     struct bytes name = signing_name(request);
     aws_each_service(service, cluster)
         if (bytes_is(name, service->signing_name) &&
+            (service->is_off == NULL || !service->is_off(cluster)) &&
             (!service->shared ||
              aws_operation_find(service->operations,
                                 operation_name(encoding_of(service, request), request)) != NULL))

@@ -141,16 +141,21 @@ struct aws_ask *aws_ask(struct aws_region *region, const char *operation, json_t
     snprintf(target, sizeof(target), "%s%s",
              kind == OP_KIND_COUNT ? CLOUDWATCH_SERVICE "." : service->target_prefix, operation);
     json_append(body, &text);
-    const struct http_header headers[] = {
+    struct http_header headers[4] = {
         {bytes_literal("content-type"), bytes_text(service->content_type)},
-        {bytes_literal("x-amz-target"), bytes_text(target)},
-        {bytes_literal(CLUSTER_KEY_HEADER), bytes_text(key)}};
+        {bytes_literal("x-amz-target"), bytes_text(target)}};
+    uint32_t count = 2;
+    if (*key != 0)
+        headers[count++] = (struct http_header){bytes_literal(CLUSTER_KEY_HEADER), bytes_text(key)};
+    /* With the loader's header, polling for settings appears in no metric. */
+    if (strncmp(operation, "Describe", strlen("Describe")) == 0)
+        headers[count++] = (struct http_header){bytes_literal(LOAD_HEADER), bytes_literal("1")};
     const struct client_call call = {.method = bytes_text(!is_path       ? "POST"
                                                           : body != NULL ? "PUT"
                                                                          : "GET"),
                                      .path = bytes_text(is_path ? operation : "/"),
                                      .headers = headers,
-                                     .header_count = is_path ? 0 : array_len(headers) - (*key == 0),
+                                     .header_count = is_path ? 0 : count,
                                      .body = buf_view(&text),
                                      .timeout_ms = ASK_MS_MAX};
     json_decref(body);

@@ -115,6 +115,7 @@ struct scenario_cluster {
     uint8_t durability;   /* enum scenario_durability */
     uint8_t clock;        /* enum scenario_clock */
     uint8_t capacity;     /* enum scenario_capacity */
+    uint8_t auto_scaling; /* 1: on */
     bool peer_tls;        /* mutual TLS between the Regions */
     const char *auth;     /* the file of users; NULL: none */
     uint8_t region_count; /* the witness included */
@@ -214,8 +215,9 @@ struct scenario_workload {
     uint64_t keys;
     double rate; /* operations a second of all clients together; 0: as fast as they are answered */
     uint64_t clients_per_region;
-    uint64_t timeout_ns; /* of an operation */
-    uint64_t item_bytes; /* about, when written */
+    uint64_t timeout_ns;         /* of an operation */
+    uint32_t standby_read_units; /* 0: the table is on demand, and all Regions read */
+    uint64_t item_bytes;         /* about, when written */
     struct scenario_mix mix;
     struct scenario_texts tables; /* EXEC: names of those that are judged; none: all are */
     const char *const *exec;      /* EXEC: program and arguments, NULL at the end; else NULL */

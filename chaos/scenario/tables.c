@@ -55,6 +55,7 @@ const struct choice scenario_modes[] = {{"eventual", SCENARIO_EVENTUAL},
                                         {NULL, 0}};
 static const struct choice durabilities[] = {
     {"fsync", SCENARIO_FSYNC}, {"os", SCENARIO_OS}, {NULL, 0}};
+static const struct choice off_or_on[] = {{"off", 0}, {"on", 1}, {NULL, 0}};
 static const struct choice capacities[] = {{"off", SCENARIO_CAPACITY_OFF},
                                            {"declared", SCENARIO_CAPACITY_DECLARED},
                                            {"ranges", SCENARIO_CAPACITY_RANGES},
@@ -123,6 +124,12 @@ static const struct field cluster_fields[] = {
      OF(scenario_cluster, dax),
      .standard = "false",
      .help = "Each Region has a DAX cluster for your program; DescribeClusters tells its port"},
+    {.key = "auto_scaling",
+     .type = FIELD_CHOICE,
+     OF(scenario_cluster, auto_scaling),
+     .choices = off_or_on,
+     .standard = "off",
+     .help = "on lets scaling policies change the units of provisioned tables"},
     {.key = "peer_tls",
      .type = FIELD_BOOL,
      OF(scenario_cluster, peer_tls),
@@ -326,6 +333,13 @@ static const struct field workload_fields[] = {
                           .type = FIELD_REGIONS,
                           OF(scenario_workload, writers),
                           .help = "Regions whose clients write; all, if none is named"},
+    [WORKLOAD_STANDBY] = {.key = "standby_read_units",
+                          .type = FIELD_WHOLE,
+                          OF(scenario_workload, standby_read_units),
+                          .min = 1,
+                          .max = 10000,
+                          .help = "Each Region but the first starts with so many read units and a "
+                                  "scaling policy, and only the writers' Regions read"},
     [WORKLOAD_ROUTE] = {.key = "route",
                         .type = FIELD_CHOICE,
                         OF(scenario_workload, route),

@@ -321,6 +321,9 @@ void scenario_validate(struct reader *reader, const struct node *root)
     if (reader->errors == 0 && scenario->cluster.dax && scenario->workload.kind != SCENARIO_EXEC)
         reader_fail(reader, node_find(node_find(root, "cluster"), "dax"),
                     "DAX is for a program: a built-in workload does not use it");
+    if (scenario->workload.standby_read_units != 0 && scenario->workload.kind == SCENARIO_EXEC)
+        reader_fail(reader, node_find(node_find(root, "workload"), "standby_read_units"),
+                    "this is for a built-in workload: a program's tables have their own units");
     if (reader->errors == 0)
         check_untils(reader, node_find(root, "phases"));
 }

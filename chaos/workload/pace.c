@@ -60,12 +60,13 @@ static void open_loop(struct workload *workload, uint64_t now)
 {
     uint8_t all = (uint8_t)((1u << workload->data_count) - 1);
     uint8_t writers = workload->writers & all;
+    uint8_t readers = workload->settings->standby_read_units != 0 ? writers : all;
     for (; next_due_ns(workload) <= now; workload->pace_count++) {
         struct workload_due due = {.intended_ns = next_due_ns(workload)};
-        if (!draw_class(&workload->draw, writers != 0, &due.class))
+        if (readers == 0 || !draw_class(&workload->draw, writers != 0, &due.class))
             continue;
         uint8_t region_index =
-            draw_region(&workload->draw, draw_class_writes(due.class) ? writers : all);
+            draw_region(&workload->draw, draw_class_writes(due.class) ? writers : readers);
         push_due(workload, region_index, due);
         workload->load.due++;
     }
@@ -82,8 +83,9 @@ static void begin_next(struct workload_client *client)
     enum draw_class class;
     list_remove(&client->link);
     list_append(&workload->regions[client->region].idle, &client->link);
-    if (work_has_room(workload) &&
-        draw_class(&workload->draw, workload->writers >> client->region & 1, &class)) {
+    bool writes = workload->writers >> client->region & 1;
+    if (work_has_room(workload) && (writes || workload->settings->standby_read_units == 0) &&
+        draw_class(&workload->draw, writes, &class)) {
         work_begin(client, class, UINT64_MAX);
         workload->load.due++;
         workload->load.begun++;

@@ -124,7 +124,8 @@ static void on_described(void *context, const struct http_answer *answer)
         prepare->step = PREPARE_WAIT;
         if (prepare->region >= workload->data_count) {
             prepare->region = 0;
-            prepare->step = PREPARE_PROBE;
+            prepare->step =
+                workload->settings->standby_read_units != 0 ? PREPARE_STANDBY : PREPARE_PROBE;
         }
         prepare_tick(workload);
     } else if (prepare->step == PREPARE_SPREAD && (wanted & ~all) != 0 && all == active) {
@@ -133,6 +134,63 @@ static void on_described(void *context, const struct http_answer *answer)
         prepare_tick(workload);
     }
 }
+
+/* ---- workload.standby_read_units ---- */
+
+#define AMPLE_UNITS "10000"
+#define SCALING_PROTOCOL "AnyScaleFrontendService."
+#define SCALING_TARGET                                                                             \
+    "\"ServiceNamespace\":\"dynamodb\",\"ResourceId\":\"table/" REQUEST_TABLE                      \
+    "\",\"ScalableDimension\":\"dynamodb:table:ReadCapacityUnits\""
+enum { STANDBY_CALLS = 3 }; /* for each Region but the first, after one call for the table */
+
+static void on_provisioned(void *context, const struct http_answer *answer)
+{
+    struct workload *workload = context;
+    if (!heard(workload))
+        return;
+    if (answer->status != 200) {
+        retry_trouble(workload, 0, "standby_read_units", answer);
+        return;
+    }
+    if (workload->prepare.calls++ == STANDBY_CALLS * (workload->data_count - 1))
+        workload->prepare.step = PREPARE_PROBE;
+    prepare_tick(workload);
+}
+
+static void provision(struct workload *workload)
+{
+    struct buf body cleanup(buf_deinit) = {0};
+    uint32_t calls = workload->prepare.calls, units = workload->settings->standby_read_units;
+    uint8_t region = (uint8_t)((calls + STANDBY_CALLS - 1) / STANDBY_CALLS);
+    const char *operation = "UpdateTable";
+    if (calls == 0) {
+        buf_append_text(&body,
+                        "{\"TableName\":\"" REQUEST_TABLE "\",\"BillingMode\":\"PROVISIONED\","
+                        "\"ProvisionedThroughput\":{\"ReadCapacityUnits\":" AMPLE_UNITS
+                        ",\"WriteCapacityUnits\":" AMPLE_UNITS "}}");
+    } else if (calls % STANDBY_CALLS == 1) {
+        buf_printf(&body,
+                   "{\"TableName\":\"" REQUEST_TABLE
+                   "\",\"ReplicaUpdates\":[{\"Update\":{\"RegionName\":\"%s\","
+                   "\"ProvisionedThroughputOverride\":{\"ReadCapacityUnits\":%u}}}]}",
+                   cluster_of(workload)->region[region].name, units);
+    } else if (calls % STANDBY_CALLS == 2) {
+        operation = SCALING_PROTOCOL "RegisterScalableTarget";
+        buf_printf(&body, "{" SCALING_TARGET ",\"MinCapacity\":%u,\"MaxCapacity\":" AMPLE_UNITS "}",
+                   units);
+    } else {
+        operation = SCALING_PROTOCOL "PutScalingPolicy";
+        buf_append_text(&body, "{" SCALING_TARGET
+                               ",\"PolicyName\":\"reads\",\"PolicyType\":\"TargetTrackingScaling\","
+                               "\"TargetTrackingScalingPolicyConfiguration\":{\"TargetValue\":70,"
+                               "\"PredefinedMetricSpecification\":{"
+                               "\"PredefinedMetricType\":\"DynamoDBReadCapacityUtilization\"}}}");
+    }
+    ask(workload, region, operation, buf_text(&body), on_provisioned);
+}
+
+/* ---- The steps ---- */
 
 static void on_probed(void *context, const struct http_answer *answer)
 {
@@ -165,6 +223,9 @@ static void prepare_tick(struct workload *workload)
         return;
     case PREPARE_ADD:
         add_replicas(workload);
+        return;
+    case PREPARE_STANDBY:
+        provision(workload);
         return;
     case PREPARE_PROBE: {
         if (!workload->strong || prepare->region >= workload->data_count) {

@@ -23,7 +23,8 @@ struct client_request *workload_ask(struct workload *workload, struct client *cl
 {
     const char *key = workload->config.cluster_key;
     char target[64];
-    int len = snprintf(target, sizeof(target), REQUEST_PROTOCOL "%s", operation);
+    int len = snprintf(target, sizeof(target), "%s%s",
+                       strchr(operation, '.') == NULL ? REQUEST_PROTOCOL : "", operation);
     struct http_header headers[6] = {
         {bytes_literal("content-type"), bytes_literal("application/x-amz-json-1.0")},
         {bytes_literal("x-amz-target"), bytes_make(target, (size_t)len)},

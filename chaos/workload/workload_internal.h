@@ -72,9 +72,17 @@ struct retry {
 
 /* prepare.c */
 struct prepare {
-    enum { PREPARE_CREATE, PREPARE_SPREAD, PREPARE_ADD, PREPARE_WAIT, PREPARE_PROBE } step;
+    enum {
+        PREPARE_CREATE,
+        PREPARE_SPREAD,
+        PREPARE_ADD,
+        PREPARE_WAIT,
+        PREPARE_STANDBY,
+        PREPARE_PROBE
+    } step;
     uint8_t region; /* that is asked; 0 before WAIT */
     uint8_t adding; /* ADD: the Region that is to be added */
+    uint8_t calls;  /* STANDBY: those that have succeeded */
 };
 
 struct lane { /* of a look or a scan: one call at a time */

@@ -85,8 +85,8 @@ static const struct operation *find_operation(struct cloudwatch_call *call,
     }
     call_fail(call, CALL_ERROR_OPERATION,
               "This is Tidemark. Of CloudWatch it serves only GetMetricData, GetMetricStatistics, "
-              "ListMetrics and GetInsightRuleReport, and not '%s'. It keeps no alarms: to try one, "
-              "run its Metrics as the queries of GetMetricData.",
+              "ListMetrics and GetInsightRuleReport, and not '%s'. The front door of `tidemark up` "
+              "also serves metric alarms.",
               call_quote(call, name));
     return NULL;
 }

@@ -6,8 +6,10 @@
 #include "chaos/aws/kinesis/kinesis.h"
 #include "chaos/aws/kms/kms.h"
 #include "chaos/aws/lambda/lambda.h"
+#include "chaos/aws/scaling/scaling.h"
 #include "chaos/aws/sts.h"
 
 const struct aws_service *const aws_services[] = {
-    &aws_dax, &aws_sts, &aws_view, &aws_kms, &aws_kinesis, &aws_cloudtrail, &aws_lambda, NULL,
+    &aws_dax, &aws_sts,     &aws_alarms,     &aws_scaling, &aws_view,
+    &aws_kms, &aws_kinesis, &aws_cloudtrail, &aws_lambda,  NULL,
 };

@@ -86,7 +86,7 @@ password with a / and a ?; and a parameter whose name is a secret's, or is perce
 {{- range $key, $reason := $refusals -}}
 {{- if hasKey $config $key }}{{ fail (printf "config.%s can't be set: %s" $key $reason) }}{{ end -}}
 {{- end -}}
-{{- $allowed := list
+{{- $allowed := list "auto_scaling"
     "allow_host" "auth" "baseline" "capacity" "clock" "dax" "durability" "homes" "items" "journal" "kinesis" "limits" "links" "log_level"
     "mrsc" "parameters" "peer_tls" "restart_crashed" "s3" "seed" "tables" "tls" "transitions" "functions" "copies" -}}
 {{- range $key, $_ := $config -}}
@@ -96,7 +96,7 @@ password with a / and a ?; and a parameter whose name is a secret's, or is perce
 {{- fail "config.durability can't be os with store: a failover would lose writes, and a pod on a new volume would not notice" -}}
 {{- end -}}
 {{- /* Helm reads a bare `on` or `off` as a truth. */ -}}
-{{- range list "baseline" "capacity" "journal" "tls" -}}
+{{- range list "auto_scaling" "baseline" "capacity" "journal" "tls" -}}
 {{- if kindIs "bool" (get $config .) }}{{ $_ := set $config . (get $config . | ternary "on" "off") }}{{ end -}}
 {{- end -}}
 {{- /* A baseline in PostgreSQL copies all rows before the pod is ready. */ -}}

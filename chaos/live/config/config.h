@@ -66,9 +66,10 @@ struct config {
     char *listen;         /* host of the front door and the regions */
     char *data;           /* NULL: a temporary directory */
     char *s3;             /* the directory that stands for S3; NULL: s3 in the data directory */
-    char *limits;  /* of each Region: NAME=N,NAME=N,... as `tidemark-region --set` takes them; or
-                      NULL */
-    char *tls;     /* for clients: CONFIG_TLS_AUTO or a directory (cluster_tls.h); NULL: none */
+    char *limits; /* of each Region: NAME=N,NAME=N,... as `tidemark-region --set` takes them; or
+                     NULL */
+    char *tls;    /* for clients: CONFIG_TLS_AUTO or a directory (cluster_tls.h); NULL: none */
+    bool auto_scaling;
     bool peer_tls; /* mutual TLS between the regions */
     bool copies;   /* three in each Region, and an archive */
     enum durability durability;

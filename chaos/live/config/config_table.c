@@ -287,6 +287,10 @@ const struct config_setting config_table[] = {
              "ranges: also limit and split its key ranges (default: off)"},
      MEMBER(capacity), .choices = {"off", "declared", "ranges"},
      .refusal = "capacity '%.64s' is unknown: expected off, declared or ranges"},
+    {"auto_scaling", {"auto-scaling", "off|on",
+     .help = "on: scaling policies change the units of provisioned tables (default: off)"},
+     MEMBER(auto_scaling), .choices = {"off", "on"},
+     .refusal = "auto scaling '%.64s' is unknown: expected off or on"},
     {"transitions", {"transitions", "instant|real|xN",
      .help = "Tables change state at once (default), as on AWS, or N times as fast"},
      .set = set_transitions},
@@ -305,7 +309,7 @@ const struct config_setting config_table[] = {
      .help = "How much of the newest requests the front door records, in DATA/journal (default: "
              "256MiB)"},
      .set = set_journal},
-    {"auth", {"auth", "FILE",
+    {"auth", {"auth", "FILE", .abbreviations = {"au", "aut"},
      .help = "Verify signatures, and apply IAM policies, by the users of this JSON file (default: "
              "any credentials may do anything)"},
      MEMBER(auth), .refusal = "auth: expected the path of a file of users"},

@@ -246,6 +246,9 @@ bool play_accepts(const struct scenario *scenario, struct buf *error)
     if (kind == SCENARIO_APPEND || kind == SCENARIO_SET || kind == SCENARIO_EXEC)
         refuse(error, scenario_workload_name(kind),
                "simulated clients know registers, cas, counters, lww-conflict and ycsb");
+    if (scenario->workload.standby_read_units != 0)
+        refuse(error, "standby_read_units",
+               "a simulated cluster has no auto scaling; use `tidemark chaos run`");
     if (scenario->homes != NULL)
         refuse(error, scenario->workload.route == SCENARIO_ROUTE_HOME ? "route: home" : "homes",
                "simulated Regions get no home rules; use `tidemark chaos run`");

@@ -1,0 +1,306 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One alarm: its query, its state, its history and its actions. */
+
+#include <math.h>
+
+#include "chaos/aws/alarms/alarm_rule.h"
+#include "chaos/aws/alarms/alarms.h"
+#include "chaos/aws/lambda/invoke.h"
+#include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
+#include "conflict/base/calendar.h"
+#include "region/iam/principal.h"
+
+enum { ALARMS_MAX = 5000, HISTORY_MAX = 2000, NAMED_MAX = 5 };
+
+const struct aws_kind alarm_kind = {"alarm", ALARMS_MAX, "ResourceNotFound", "LimitExceeded"};
+
+/* Such an alarm is in ALARM whenever a table is idle, so only its history tells of it. */
+static bool is_of_scaling(const json_t *alarm)
+{
+    const char *action =
+        json_string_value(json_array_get(json_object_get(alarm, "AlarmActions"), 0));
+    return action != NULL && strstr(action, ":resource/dynamodb/") != NULL;
+}
+
+/* Takes `summary` and `data`. */
+static void note(struct aws_region *region, const json_t *alarm, const char *type, json_t *summary,
+                 json_t *data, uint64_t at_s)
+{
+    json_t *history = alarms_of(region)->history;
+    struct buf text cleanup(buf_deinit) = {0};
+    json_append(data, &text);
+    json_decref(data);
+    if (json_array_size(history) == HISTORY_MAX)
+        json_array_remove(history, 0);
+    json_array_append_new(history,
+                          json_pack("{s:O, s:s, s:I, s:s, s:o, s:s}", "AlarmName",
+                                    json_object_get(alarm, "AlarmName"), "AlarmType", "MetricAlarm",
+                                    "Timestamp", (json_int_t)at_s, "HistoryItemType", type,
+                                    "HistorySummary", summary, "HistoryData", buf_text(&text)));
+}
+
+static void note_configuration(struct aws_region *region, const json_t *alarm, const char *type,
+                               const char *done)
+{
+    note(region, alarm, "ConfigurationUpdate",
+         json_sprintf("Alarm \"%s\" %s", json_get_text_or(alarm, "AlarmName", ""), done),
+         json_pack("{s:s, s:s}", "version", "1.0", "type", type), aws_now_ms(region) / 1000);
+}
+
+static void write_state(json_t *alarm, const char *state, const char *reason, const char *data,
+                        uint64_t at_s)
+{
+    json_object_del(alarm, "StateReasonData");
+    json_object_update_new(alarm, json_pack("{s:s, s:s, s:s*, s:I, s:I}", "StateValue", state,
+                                            "StateReason", reason, "StateReasonData", data,
+                                            "StateUpdatedTimestamp", (json_int_t)at_s,
+                                            "StateTransitionedTimestamp", (json_int_t)at_s));
+}
+
+bool alarm_put(struct aws_region *region, json_t *alarm)
+{
+    const char *name = json_get_text(alarm, "AlarmName");
+    const json_t *old = aws_find(region, &alarm_kind, name);
+    bool is_new = old == NULL;
+    uint64_t now_s = aws_now_ms(region) / 1000;
+    write_state(alarm, json_get_text_or(old, "StateValue", "INSUFFICIENT_DATA"),
+                json_get_text_or(old, "StateReason", "Unchecked: Initial alarm creation"),
+                json_get_text(old, "StateReasonData"),
+                is_new ? now_s : json_get_whole(old, "StateUpdatedTimestamp"));
+    json_object_update_missing_new(
+        alarm,
+        json_pack("{s:o, s:I, s:b, s:[], s:[], s:[], s:[]}", "AlarmArn",
+                  aws_arn(region, "cloudwatch", "alarm:%s", name),
+                  "AlarmConfigurationUpdatedTimestamp", (json_int_t)now_s, "ActionsEnabled", true,
+                  "OKActions", "AlarmActions", "InsufficientDataActions", "Dimensions"));
+    if (!aws_put(region, &alarm_kind, name, alarm))
+        return false;
+    note_configuration(region, alarm, is_new ? "Create" : "Update", is_new ? "created" : "updated");
+    alarms_wake(region);
+    return true;
+}
+
+void alarm_delete(struct aws_region *region, const char *name)
+{
+    const json_t *alarm = aws_find(region, &alarm_kind, name);
+    if (alarm == NULL)
+        return;
+    note_configuration(region, alarm, "Delete", "deleted");
+    json_object_del(alarms_of(region)->fired, name);
+    json_object_del(alarms_of(region)->silent, name);
+    aws_untag(region, json_get_text(alarm, "AlarmArn"), NULL);
+    aws_remove(region, &alarm_kind, name);
+}
+
+/* ---- Queries ---- */
+
+static json_t *queries_of(const json_t *alarm)
+{
+    if (json_object_get(alarm, "Metrics") != NULL)
+        return json_incref(json_object_get(alarm, "Metrics"));
+    return json_pack(
+        "[{s:s, s:{s:{s:s, s:O*, s:O*}, s:O*, s:s*, s:O*}}]", "Id", "m1", "MetricStat", "Metric",
+        "Namespace", ALARM_NAMESPACE, "MetricName", json_object_get(alarm, "MetricName"),
+        "Dimensions", json_object_get(alarm, "Dimensions"), "Period",
+        json_object_get(alarm, "Period"), "Stat",
+        json_get_text_or(alarm, "Statistic", json_get_text(alarm, "ExtendedStatistic")), "Unit",
+        json_object_get(alarm, "Unit"));
+}
+
+uint64_t alarm_period_s(const json_t *alarm)
+{
+    uint64_t period_s = json_get_whole(alarm, "Period");
+    json_each(query, json_object_get(alarm, "Metrics")) {
+        const json_t *stat = json_object_get(query, "MetricStat");
+        uint64_t own_s = json_get_whole(stat != NULL ? stat : query, "Period");
+        period_s = own_s > period_s ? own_s : period_s;
+    }
+    return period_s > 0 ? period_s : 60;
+}
+
+json_t *alarm_query(const json_t *alarm, uint64_t end_s)
+{
+    uint64_t span_s =
+        (json_get_whole(alarm, "EvaluationPeriods") + ALARM_EXTRA_PERIODS) * alarm_period_s(alarm);
+    return json_pack("{s:o, s:I, s:I}", "MetricDataQueries", queries_of(alarm), "StartTime",
+                     (json_int_t)(end_s - span_s), "EndTime", (json_int_t)end_s);
+}
+
+/* ---- Changes of state ---- */
+
+static json_t *describe_state(const json_t *alarm)
+{
+    struct buf time cleanup(buf_deinit) = {0};
+    calendar_write(&time, json_get_whole(alarm, "StateUpdatedTimestamp") * 1000);
+    return json_pack("{s:s, s:s, s:s*, s:s+}", "value", json_get_text_or(alarm, "StateValue", ""),
+                     "reason", json_get_text_or(alarm, "StateReason", ""), "reasonData",
+                     json_get_text(alarm, "StateReasonData"), "timestamp", buf_text(&time),
+                     "+0000");
+}
+
+static json_t *describe_query(const json_t *query)
+{
+    const json_t *stat = json_object_get(query, "MetricStat"),
+                 *metric = json_object_get(stat, "Metric");
+    json_t *dimensions cleanup(json_release) = json_object();
+    json_each(dimension, json_object_get(metric, "Dimensions"))
+        json_object_set(dimensions, json_get_text(dimension, "Name"),
+                        json_object_get(dimension, "Value"));
+    return json_pack("{s:s, s:s*, s:o*, s:b}", "id", json_get_text(query, "Id"), "expression",
+                     json_get_text(query, "Expression"), "metricStat",
+                     stat == NULL
+                         ? NULL
+                         : json_pack("{s:{s:s, s:s, s:O}, s:I, s:s}", "metric", "namespace",
+                                     ALARM_NAMESPACE, "name", json_get_text(metric, "MetricName"),
+                                     "dimensions", dimensions, "period",
+                                     json_get_integer(stat, "Period"), "stat",
+                                     json_get_text(stat, "Stat")),
+                     "returnData", !json_is_false(json_object_get(query, "ReturnData")));
+}
+
+/* What a function gets. */
+static json_t *describe_change(const struct aws_region *region, const json_t *alarm, json_t *before)
+{
+    json_t *queries cleanup(json_release) = queries_of(alarm);
+    json_t *metrics = json_array(), *state = describe_state(alarm);
+    json_each(query, queries)
+        json_array_append_new(metrics, describe_query(query));
+    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:{s:s, s:o, s:O, s:{s:s*, s:o}}}", "source",
+                     "aws.cloudwatch", "alarmArn", json_get_text(alarm, "AlarmArn"), "accountId",
+                     IAM_ACCOUNT_ID, "time", json_get_text(state, "timestamp"), "region",
+                     region->name, "alarmData", "alarmName", json_get_text(alarm, "AlarmName"),
+                     "state", state, "previousState", before, "configuration", "description",
+                     json_get_text(alarm, "AlarmDescription"), "metrics", metrics);
+}
+
+static void act(struct aws_region *region, const json_t *alarm, json_t *before, uint64_t at_s)
+{
+    const char *list = json_has_text(alarm, "StateValue", "ALARM") ? "AlarmActions"
+                       : json_has_text(alarm, "StateValue", "OK")  ? "OKActions"
+                                                                   : "InsufficientDataActions";
+    json_t *event cleanup(json_release) = describe_change(region, alarm, before);
+    json_each(action, json_object_get(alarm, list)) {
+        const char *arn = json_string_value(action);
+        bool sent = strstr(arn, ":lambda:") != NULL && invoke_event(region, arn, event);
+        json_t *summary =
+            sent ? json_sprintf("Invoked action %s", arn)
+                 : json_sprintf("Did not execute action %s, which is no function of --function",
+                                arn);
+        aws_event(region, "Alarm %s in %s: %s.", json_get_text(alarm, "AlarmName"), region->name,
+                  json_string_value(summary));
+        note(region, alarm, "Action", summary, json_pack("{s:s}", "notificationResource", arn),
+             at_s);
+    }
+}
+
+void alarm_set_state(struct aws_region *region, json_t *alarm, const char *state,
+                     const char *reason, const char *data, uint64_t at_s)
+{
+    if (json_has_text(alarm, "StateValue", state))
+        return;
+    json_t *before cleanup(json_release) = describe_state(alarm);
+    const char *name = json_get_text(alarm, "AlarmName"), *old = json_get_text(before, "value");
+    write_state(alarm, state, reason, data, at_s);
+    aws_touch(region);
+    note(region, alarm, "StateUpdate", json_sprintf("Alarm updated from %s to %s", old, state),
+         json_pack("{s:s, s:{s:s, s:s}, s:{s:s, s:s}}", "version", "1.0", "oldState", "stateValue",
+                   old, "stateReason", json_get_text(before, "reason"), "newState", "stateValue",
+                   state, "stateReason", reason),
+         at_s);
+    if (is_of_scaling(alarm))
+        return;
+    aws_event(region, "Alarm %s in %s went from %s to %s.", name, region->name, old, state);
+    if (strcmp(old, "ALARM") == 0)
+        json_object_set_new(alarms_of(region)->fired, name,
+                            json_integer((json_int_t)region->cluster->loop->mono_ns));
+    if (json_get_flag(alarm, "ActionsEnabled"))
+        act(region, alarm, before, at_s);
+}
+
+double alarm_evaluate(struct aws_region *region, json_t *alarm, const struct aws_reply *reply,
+                      uint64_t end_s)
+{
+    json_object_set_new(alarms_of(region)->silent, json_get_text(alarm, "AlarmName"), json_true());
+    if (reply->json == NULL) {
+        if (reply->http->status != 0) /* else the Region is paused or dying */
+            alarm_set_state(region, alarm, "INSUFFICIENT_DATA", reply->message, NULL, end_s);
+        return NAN;
+    }
+    const json_t *result = json_array_get(json_object_get(reply->json, "MetricDataResults"), 0);
+    uint32_t periods = (uint32_t)json_get_whole(alarm, "EvaluationPeriods");
+    uint32_t to_alarm = (uint32_t)json_get_whole(alarm, "DatapointsToAlarm");
+    const struct alarm_rule rule = {json_get_text_or(alarm, "ComparisonOperator", ""),
+                                    json_get_text_or(alarm, "TreatMissingData", "ignore"),
+                                    json_get_number(alarm, "Threshold"), periods,
+                                    to_alarm > 0 ? to_alarm : periods};
+    size_t count = (size_t)periods + ALARM_EXTRA_PERIODS;
+    double *points = xcalloc(count, sizeof(*points));
+    for (size_t i = 0; i < count; i++)
+        points[i] = NAN;
+    json_each(time, json_object_get(result, "Timestamps")) {
+        uint64_t age = (end_s - 1 - (uint64_t)json_number_value(time)) / alarm_period_s(alarm);
+        if (age < count)
+            points[age] =
+                json_number_value(json_array_get(json_object_get(result, "Values"), time_at));
+    }
+    struct alarm_finding found = alarm_rule_apply(&rule, points);
+    double newest = points[0];
+    free(points);
+    char *reason cleanup(text_release) = text_new(
+        "%s: %u of the last %u datapoints breached the threshold (%g), and %u were missing.",
+        found.real > 0 ? "Threshold Crossed" : "Insufficient Data", found.breaching, periods,
+        rule.threshold, periods - found.real);
+    if (!isnan(newest))
+        json_object_del(alarms_of(region)->silent, json_get_text(alarm, "AlarmName"));
+    if (found.state != NULL)
+        alarm_set_state(region, alarm, found.state, reason, NULL, end_s);
+    return newest;
+}
+
+/* ---- Telling ---- */
+
+static void tell_alarm(struct aws_region *region, const json_t *alarm, bool fired, json_t *lines)
+{
+    const char *name = json_get_text_or(alarm, "AlarmName", "");
+    const char *state = json_get_text_or(alarm, "StateValue", "");
+    bool fires = strcmp(state, "ALARM") == 0;
+    if (!region->started || region->paused)
+        aws_line(lines, true, "Alarm %s is not evaluated, because %s does not run.", name,
+                 region->name);
+    else
+        aws_line(lines, fires || fired, "Alarm %s in %s %sis in state %s%s.", name, region->name,
+                 fired && !fires ? "has fired, and now " : "", state,
+                 json_get_flag(alarms_of(region)->silent, name)
+                     ? ", without data in its last period"
+                     : "");
+}
+
+/* Those that fire, or have fired since that time, come first. */
+static void tell(struct aws_region *region, uint64_t since_ns, json_t *lines)
+{
+    uint64_t count = 0;
+    for (int pass = 0; pass < 2; pass++) {
+        json_each_member(name, alarm, aws_all(region, &alarm_kind)) {
+            bool fired = json_has_text(alarm, "StateValue", "ALARM") ||
+                         json_get_whole(alarms_of(region)->fired, name) > since_ns;
+            if (fired == (pass == 0) && !is_of_scaling(alarm) && count++ < NAMED_MAX)
+                tell_alarm(region, alarm, fired, lines);
+        }
+    }
+    if (count > NAMED_MAX)
+        aws_line(lines, false, "DescribeAlarms in %s shows %s.", region->name,
+                 text_counted(count - NAMED_MAX, "more alarm").text);
+}
+
+void alarms_status(struct aws_region *region, json_t *lines)
+{
+    tell(region, UINT64_MAX, lines);
+}
+
+void alarms_report(struct cluster *cluster, uint64_t since_ns, json_t *lines)
+{
+    cluster_each(process, cluster)
+        if (!process->witness)
+            tell(aws_region_of(process), since_ns, lines);
+}

@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What auto scaling tells: its activities, and its lines in the status and in reports. */
+
+#include "chaos/aws/scaling/scaling.h"
+
+#include "chaos/base/text/text_output.h"
+
+enum { ACTIVITIES_MAX = 1000, LOG_MAX = 4096, STEPS_NAMED_MAX = 12, TARGETS_NAMED_MAX = 8 };
+
+struct scaler *scaler_of(struct aws_region *region)
+{
+    void **state = aws_state(region, &aws_scaling);
+    if (*state == NULL) {
+        struct scaler *scaler = *state = xmalloc(sizeof(*scaler));
+        *scaler =
+            (struct scaler){region, json_object(), json_array(), json_array(), .log = json_array()};
+    }
+    return *state;
+}
+
+static void changed(struct aws_region *region, enum aws_change change)
+{
+    void **state = aws_state(region, &aws_scaling);
+    struct scaler *scaler = *state;
+    if (change == AWS_STARTED && region->cluster->config->auto_scaling) {
+        alarms_of(region)->owner = &scaler_owner;
+        alarms_wake(region);
+    } else if (change == AWS_STARTED) { /* an earlier cluster may have had the option */
+        scaler_prune(region, NULL);
+    } else if (change == AWS_WIPED && scaler != NULL) {
+        json_array_clear(scaler->activities);
+    } else if (change > AWS_WIPED && scaler != NULL) {
+        json_decref(scaler->listed);
+        json_decref(scaler->due);
+        json_decref(scaler->activities);
+        json_decref(scaler->log);
+        free(steal(state));
+    }
+}
+
+/* ---- Noting ---- */
+
+static void add_to_log(struct scaler *scaler, const json_t *scaled, json_t *entry)
+{
+    if (json_array_size(scaler->log) == LOG_MAX) {
+        scaler->dropped_ns = json_get_whole(json_array_get(scaler->log, 0), "at_ns");
+        json_array_remove(scaler->log, 0);
+    }
+    json_object_set(entry, "name", json_object_get(scaled, "name"));
+    json_object_set_new(entry, "at_ns", json_integer((json_int_t)uv_hrtime()));
+    json_array_append_new(scaler->log, entry);
+}
+
+void scaling_note_throttled(struct scaler *scaler, const json_t *scaled, double count)
+{
+    add_to_log(scaler, scaled, json_pack("{s:I}", "throttled", (json_int_t)count));
+}
+
+void scaling_note_step(struct scaler *scaler, const json_t *scaled, const char *failure)
+{
+    struct aws_region *region = scaler->region;
+    const json_t *target = json_object_get(scaled, "target");
+    const char *side = json_get_flag(scaled, "writes") ? "write" : "read",
+               *name = json_get_text(scaled, "name");
+    json_int_t from = json_get_integer(scaled, "units"), to = json_get_integer(scaled, "step");
+    char id[AWS_UUID_SIZE];
+    aws_uuid(id);
+    json_t *message =
+        failure != NULL
+            ? json_sprintf("Failed to set %s capacity units to %lld. Reason: %s", side, to, failure)
+            : json_sprintf("Successfully set %s capacity units to %lld. Change successfully "
+                           "fulfilled by dynamodb.",
+                           side, to);
+    json_array_remove(scaler->activities, ACTIVITIES_MAX - 1);
+    json_array_insert_new(
+        scaler->activities, 0,
+        json_pack("{s:s, s:s, s:s, s:s, s:o, s:s, s:I, s:I, s:s, s:o}", "ActivityId", id,
+                  "ServiceNamespace", "dynamodb", "ResourceId", json_get_text(target, "ResourceId"),
+                  "ScalableDimension", json_get_text(target, "ScalableDimension"), "Description",
+                  json_sprintf("Setting %s capacity units to %lld.", side, to), "Cause",
+                  json_get_text(scaled, "cause"), "StartTime", json_get_integer(scaled, "wished_s"),
+                  "EndTime", (json_int_t)(aws_now_ms(region) / 1000), "StatusCode",
+                  failure != NULL ? "Failed" : "Successful", "StatusMessage", message));
+    if (failure != NULL) {
+        aws_event(region, "Auto scaling in %s could not set the %s to %lld: %s", region->name, name,
+                  to, failure);
+        return;
+    }
+    aws_event(region, "Auto scaling in %s changed the %s from %lld to %lld.", region->name, name,
+              from, to);
+    add_to_log(scaler, scaled, json_pack("{s:I, s:I}", "from", from, "to", to));
+}
+
+/* ---- Telling ---- */
+
+static json_t *list_activities(struct aws_call *call)
+{
+    static const struct aws_paging paging = {"ScalingActivities", "NextToken", "MaxResults",
+                                             "NextToken",         50,          50};
+    const char *id = json_get_text(call->body, "ResourceId"),
+               *dimension = json_get_text(call->body, "ScalableDimension");
+    json_t *list = json_array();
+    json_each(activity, scaler_of(call->region)->activities)
+        if ((id == NULL || json_has_text(activity, "ResourceId", id)) &&
+            (dimension == NULL || json_has_text(activity, "ScalableDimension", dimension)))
+            json_array_append(list, activity);
+    return aws_page(call, &paging, list);
+}
+
+static json_t *describe_activities(struct aws_call *call)
+{
+    if (json_get_flag(call->body, "IncludeNotScaledActivities"))
+        return aws_refuse(call, NULL, "Tidemark does not support IncludeNotScaledActivities.");
+    return aws_check_word(call, call->body, "ServiceNamespace", "dynamodb")
+               ? alarms_await(call, list_activities)
+               : NULL;
+}
+
+static void status(struct aws_region *region, json_t *lines)
+{
+    size_t count = json_object_size(aws_all(region, &scaled_kind));
+    if (count == 0)
+        return;
+    const char *problem = region->started && !region->paused ? scaler_of(region)->last_problem
+                                                             : "the Region does not run";
+    if (problem != NULL)
+        aws_line(lines, true, "Auto scaling in %s is held up, because %s.", region->name, problem);
+    else
+        aws_line(lines, false, "Auto scaling in %s follows %s.", region->name,
+                 text_counted(count, "target").text);
+}
+
+static void report_target(const struct aws_region *region, const char *name, const json_t *entries,
+                          json_t *lines)
+{
+    struct buf steps cleanup(buf_deinit) = {0};
+    uint64_t throttled = 0, minutes = 0, count = 0;
+    json_int_t last = 0;
+    json_each(entry, entries) {
+        json_int_t from = json_get_integer(entry, "from");
+        throttled += json_get_whole(entry, "throttled");
+        minutes += from == 0;
+        if (from == 0 || count++ >= STEPS_NAMED_MAX)
+            continue;
+        buf_append_text(&steps, count > 1 ? ", " : "");
+        if (from != last)
+            buf_printf(&steps, "from %lld to ", from);
+        last = json_get_integer(entry, "to");
+        buf_printf(&steps, "%lld", last);
+    }
+    if (count > STEPS_NAMED_MAX)
+        buf_printf(&steps, ", and in %s", text_counted(count - STEPS_NAMED_MAX, "more step").text);
+    if (throttled == 0)
+        aws_line(lines, false, "Auto scaling in %s changed the %s %s.", region->name, name,
+                 buf_text(&steps));
+    else
+        aws_line(lines, true,
+                 "Too few %s in %s throttled at least %s in %s of its clock. Auto scaling sees "
+                 "only consumed units, and %s%s.",
+                 name, region->name,
+                 text_counted(throttled, name[0] == 'w' ? "write" : "read").text,
+                 text_counted(minutes, "minute").text, count > 0 ? "went " : "took no step there",
+                 buf_text(&steps));
+}
+
+static void report_region(const struct scaler *scaler, uint64_t since_ns, json_t *lines)
+{
+    json_t *by_name cleanup(json_release) = json_object();
+    uint32_t count = 0;
+    /* Throttled targets get the first places. */
+    for (int pass = 0; pass < 2; pass++) {
+        json_each(entry, scaler->log) {
+            const char *name = json_get_text(entry, "name");
+            if (json_get_whole(entry, "at_ns") < since_ns ||
+                (pass == 0 && json_get_whole(entry, "throttled") == 0))
+                continue;
+            json_object_update_missing_new(by_name, json_pack("{s:[]}", name));
+            if (pass == 1)
+                json_array_append(json_object_get(by_name, name), entry);
+        }
+    }
+    json_each_member(name, entries, by_name)
+        if (count++ < TARGETS_NAMED_MAX)
+            report_target(scaler->region, name, entries, lines);
+    if (count > TARGETS_NAMED_MAX || scaler->dropped_ns > since_ns)
+        aws_line(lines, false, "Further steps and throttled minutes in %s are not named here.",
+                 scaler->region->name);
+}
+
+static void report(struct cluster *cluster, uint64_t since_ns, json_t *lines)
+{
+    cluster_each(process, cluster)
+        if (!process->witness && cluster->config->auto_scaling)
+            report_region(scaler_of(aws_region_of(process)), since_ns, lines);
+}
+
+static bool is_off(const struct cluster *cluster)
+{
+    return !cluster->config->auto_scaling;
+}
+
+static const struct aws_operation operations[] = {
+    {"DescribeScalingActivities",
+     "ServiceNamespace! ResourceId ScalableDimension MaxResults# NextToken "
+     "IncludeNotScaledActivities?",
+     .run = describe_activities},
+    {0}};
+
+const struct aws_service aws_scaling = {.signing_name = "application-autoscaling",
+                                        .title = "Application Auto Scaling",
+                                        .shared = true,
+                                        .is_off = is_off,
+                                        .operations = operations,
+                                        .changed = changed,
+                                        .status = status,
+                                        .report = report};

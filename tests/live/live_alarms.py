@@ -1,0 +1,276 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""CloudWatch's alarms on a real cluster, and through them the base of chaos/aws: files, resets, templates, --auth."""
+
+import concurrent.futures
+import http.server
+import json
+import os
+import queue
+import shutil
+import subprocess
+import tempfile
+import threading
+import unittest
+from pathlib import Path
+
+from cluster import DEADLINE, EUROPE, ROOT, USA, ApiError, Unknown, item, main
+from minutes import CLOUDWATCH, Minutes
+
+JS = Path(ROOT, "tests/live/js")
+os.environ.update(AWS_ACCESS_KEY_ID="any", AWS_SECRET_ACCESS_KEY="any", AWS_EC2_METADATA_DISABLED="true")
+try:
+    import boto3
+except ImportError:
+    boto3 = None
+
+# AWS's two tables in "How alarm state is evaluated when data is missing": points to alarm, the points (oldest first),
+# and the state for each treatment. K: the alarm keeps its state.
+TREATMENTS = ("missing", "ignore", "breaching", "notBreaching")
+ROWS = [(3, "0-X-X", "OOOO"), (3, "0----", "OOOO"), (3, "-----", "IKAO"), (3, "0XX-X", "AAAA"), (3, "--X--", "AKAO"),
+        (2, "0-X-X", "AAAA"), (2, "00X0X", "AAAA"), (2, "0-X--", "OOAO"), (2, "----0", "OOAO"), (2, "---X-", "AKAO")]
+
+TEMPLATE = """
+Conditions: {Never: !Equals [a, b]}
+Resources:
+  Second:
+    Type: AWS::CloudWatch::Alarm
+    Properties: {AlarmName: !Sub "after-${First}", AlarmDescription: !Sub "${First.Arn} ${Orders.Arn}", RULE}
+  First:
+    Type: AWS::CloudWatch::Alarm
+    Properties: {AlarmActions: [!Ref Pager], ActionsEnabled: no, Tags: [{Key: team, Value: 7}], RULE}
+  Unknown: {Type: AWS::CloudWatch::Alarm, Properties: {AlarmName: !ImportValue other, RULE}}
+  Refused: {Type: AWS::CloudWatch::Alarm, Properties: {ThresholdMetricId: band, RULE}}
+  Dependent: {Type: AWS::CloudWatch::Alarm, DependsOn: Refused, Properties: {RULE}}
+  Circle: {Type: AWS::CloudWatch::Alarm, Properties: {AlarmName: !Ref Circle, RULE}}
+  Skipped: {Type: AWS::CloudWatch::Alarm, Condition: Never, Properties: {RULE}}
+  Pager: {Type: AWS::SNS::Topic}
+  Orders: {Type: AWS::Serverless::SimpleTable}
+""".replace("RULE", "Namespace: AWS/DynamoDB, MetricName: UserErrors, Statistic: Sum, Period: 60, Threshold: 0.5, "
+                    "EvaluationPeriods: 1, ComparisonOperator: GreaterThanThreshold")
+
+
+def alarm(name, metric="SystemErrors", dimensions=None, **more):
+    return {"AlarmName": name, "Namespace": "AWS/DynamoDB", "MetricName": metric, "Statistic": "Sum", "Period": 60,
+            "Dimensions": [{"Name": key, "Value": value} for key, value in (dimensions or {}).items()],
+            "EvaluationPeriods": 3, "Threshold": 1, "ComparisonOperator": "GreaterThanThreshold", **more}
+
+
+class Case(unittest.TestCase):
+    def start(self, *options, **more):
+        self.cluster = self.enterContext(Minutes(*options, **more))
+        return self.cluster
+
+    def folder(self):
+        return Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def put(self, *arguments, region=USA, **more):
+        self.cluster.aws(CLOUDWATCH, "PutMetricAlarm", region, **alarm(*arguments, **more))
+
+    def states(self, region=USA):
+        return {name: found["StateValue"] for name, found in self.cluster.alarms(region).items()}
+
+    def cli(self, *arguments):
+        if not shutil.which("aws"):
+            self.skipTest("the AWS CLI is not installed")
+        return json.loads(subprocess.check_output(
+            ["aws", "cloudwatch", *arguments, "--endpoint-url", self.cluster.endpoint(), "--region", USA,
+             "--output", "json"], timeout=DEADLINE) or "null")
+
+    def play_rows(self):
+        """Gives the names of the alarms in order, each with the state that AWS's tables give it."""
+        cluster, expected = self.start(regions=(USA,)), []
+        client = cluster.client(USA)
+        for row in range(len(ROWS)):
+            client.create(f"row{row}")
+        for minute in range(5):
+            cluster.tick(USA)
+            for row, (_, points, _) in enumerate(ROWS):
+                for _ in range("-0X".index(points[minute])):
+                    self.assertRaises(ApiError, client.call, "PutItem", TableName=f"row{row}", Item=item(pk="k"),
+                                      ConditionExpression="attribute_exists(pk)")
+        for row, (to_alarm, points, states) in enumerate(ROWS):
+            for treatment, state in zip(TREATMENTS, states):
+                name, before = f"{row} {treatment}", "ALARM" if points == "-----" else "INSUFFICIENT_DATA"
+                self.put(name, "ConditionalCheckFailedRequests", {"TableName": f"row{row}"},
+                         DatapointsToAlarm=to_alarm, TreatMissingData=treatment)
+                if state != "A":
+                    cluster.aws(CLOUDWATCH, "SetAlarmState", AlarmName=name, StateValue=before, StateReason="")
+                expected.append([name, {"O": "OK", "A": "ALARM", "I": "INSUFFICIENT_DATA", "K": before}[state]])
+        cluster.tick(USA)
+        return sorted(expected)
+
+    def write(self):
+        self.cluster.client(USA).put("orders", pk="k")
+        self.cluster.wait_converged("orders")
+
+
+LATENCY = ("ReplicationLatency", {"TableName": "orders", "ReceivingRegion": EUROPE})
+
+
+class Alarms(Case):
+    @unittest.skipUnless((JS / "node_modules").exists(), "the SDK for JavaScript is not installed")
+    def test_the_rows_of_aws_and_all_calls_by_the_sdk(self):
+        states = json.dumps(self.play_rows())
+        done = subprocess.run(
+            ["node", "--test-reporter=tap", "alarms.test.mjs"], cwd=JS, text=True, capture_output=True, check=False,
+            timeout=DEADLINE,
+            env={**os.environ, "AWS_ENDPOINT_URL_CLOUDWATCH": self.cluster.endpoint(), "STATES": states})
+        self.assertIn("# pass 3\n", done.stdout, done.stdout + done.stderr)
+
+    def test_a_cut_leaves_the_default_alarm_ok(self):
+        cluster = self.start()
+        cluster.make_global("orders")
+        cluster.tick(USA)
+        self.put("default", *LATENCY, Threshold=1e9)
+        self.put("breaching", *LATENCY, Threshold=1e9, TreatMissingData="breaching")
+        self.write()
+        cluster.cut(USA, EUROPE)
+        cluster.client(USA).put("orders", pk="stuck")
+        cluster.tick(USA, minutes=1000)
+        self.assertEqual(self.states(), {"default": "OK", "breaching": "ALARM"})
+        changes = cluster.aws(CLOUDWATCH, "DescribeAlarmHistory", AlarmName="breaching", HistoryItemType="StateUpdate")
+        began = cluster.minute[USA] - 1000
+        self.assertEqual([one["Timestamp"] // 60 - began for one in changes["AlarmHistoryItems"]], [6, 1])
+        for told in cluster.command("status"), cluster.summary():
+            self.assertIn("Alarm default in us-east-1 is in state OK, without data in its last period.", told)
+        self.assertRegex(str(cluster.api("GET", "/v1/events")),
+                         "(?s)went from OK to ALARM.*not evaluated for 820 minutes")
+
+    def test_only_a_running_region_calls_an_action(self):
+        events = queue.Queue()
+
+        class Function(http.server.BaseHTTPRequestHandler):
+            def do_POST(self):
+                events.put(json.loads(self.rfile.read(int(self.headers["content-length"]))))
+                self.wfile.write(b"HTTP/1.0 200 OK\r\ncontent-length: 0\r\n\r\n")
+
+        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Function))
+        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+        self.addCleanup(server.shutdown)
+        cluster = self.start("--function", f"page=http://127.0.0.1:{server.server_port}")
+        cluster.tick(USA, EUROPE)
+        for region, name in (USA, "dead"), (EUROPE, "muted"), (EUROPE, "alive"):
+            self.put(name, region=region, TreatMissingData="breaching", ActionsEnabled=name != "muted",
+                     AlarmActions=[f"arn:aws:lambda:{region}:000000000000:function:page", "arn:aws:sns:::pager"])
+        cluster.command("region", "kill", USA)
+        self.assertRaises(Unknown, cluster.tick, USA, minutes=5)
+        cluster.tick(EUROPE, minutes=5)
+        data = events.get(timeout=DEADLINE)["alarmData"]
+        self.assertEqual((data["alarmName"], data["previousState"]["value"], data["state"]["value"]),
+                         ("alive", "INSUFFICIENT_DATA", "ALARM"))
+        self.assertIn("Alarm dead is not evaluated, because us-east-1 does not run.", cluster.command("status"))
+        self.assertIn("Did not execute action arn:aws:sns:::pager", str(cluster.api("GET", "/v1/events")))
+        self.assertTrue(events.empty())
+
+    def test_what_is_left_out_is_refused_by_name(self):
+        self.start(regions=(USA,))
+        math = {"MetricName": None, "Statistic": None, "Period": None}
+        for text, members in [
+                ("ThresholdMetricId", {"ThresholdMetricId": "band"}), ("AWS/Lambda", {"Namespace": "AWS/Lambda"}),
+                ("multiple of 60", {"Period": 10}), ("Threshold is required", {"Threshold": None}),
+                ("Period must be an integer", {"Period": 60.5}), ("from 1 to 1440", {"EvaluationPeriods": 2 ** 62}),
+                ("from 1 to 3", {"DatapointsToAlarm": 4}), ("OKActions", {"OKActions": [1]}),
+                ("Expected an object", {"Dimensions": [1]}), ("one of: breaching", {"TreatMissingData": "x"}),
+                ("at most 50 tags", {"Tags": [{"Key": str(n)} for n in range(51)]}),
+                ("larger than", {"AlarmDescription": "x" * 300000}), ("Exactly one", {**math, "Metrics": []}),
+                ("SEARCH", {**math, "Metrics": [{"Id": "e", "Expression": "SEARCH(1)"}]})]:
+            with self.subTest(text), self.assertRaisesRegex(ApiError, text):
+                self.put("bad", **members)
+        self.assertEqual(self.states(), {})
+
+
+class Base(Case):
+    def test_resources_follow_their_region(self):
+        data = self.folder()
+        cluster = self.start(data=str(data))
+        self.put("gone")
+        cluster.command("reset")
+        self.assertEqual(self.states(), {})
+        self.assertNotIn("aws", cluster.status())
+        for region in USA, EUROPE, "us-west-2":
+            self.put(f"of {region}", region=region)
+        cluster.kill()
+        cluster = self.start(data=str(data))
+        cluster.command("region", "pause", USA)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            asked = pool.submit(self.states)
+            self.assertRaises(concurrent.futures.TimeoutError, asked.result, 0.1)
+            cluster.command("region", "resume", USA)
+            self.assertEqual(list(asked.result()), [f"of {USA}"])
+        cluster.command("region", "wipe", USA)
+        for region in USA, EUROPE:
+            cluster.command("region", "restart", region)
+        self.assertEqual([list(self.states(region)) for region in (USA, EUROPE, "us-west-2")],
+                         [[], [f"of {EUROPE}"], ["of us-west-2"]])
+        cluster.command("reset")
+        self.assertEqual(list(self.states()), [f"of {USA}"])
+        cluster.stop()
+        (data / "regions" / f"{USA}.aws").write_text("{")
+        self.assertRaisesRegex(AssertionError, "us-east-1.aws can't be read", self.start, data=str(data))
+
+    def test_a_template_makes_what_it_can(self):
+        path = self.folder() / "stack.yaml"
+        path.write_text(TEMPLATE)
+        cluster = self.start("--tables", str(path), regions=(USA,))
+        made = cluster.alarms()
+        self.assertEqual(list(made), ["First", "after-First"])
+        self.assertEqual(made["after-First"]["AlarmDescription"].split(),
+                         [made["First"]["AlarmArn"], cluster.client(USA).describe("Orders")["TableArn"]])
+        self.assertEqual([made["First"][name] for name in ("AlarmActions", "ActionsEnabled", "Threshold")],
+                         [["arn:aws:sns:us-east-1:000000000000:Pager"], False, 0.5])
+        for note in ("Unknown: left out: only a deployment", "Refused: left out.*ThresholdMetricId",
+                     "Dependent: left out: Refused", "Circle: left out"):
+            self.assertRegex(cluster.log_tail(100), note)
+        cluster.aws(CLOUDWATCH, "EnableAlarmActions", AlarmNames=["First"])
+        cluster.aws(CLOUDWATCH, "DeleteAlarms", AlarmNames=["after-First"])
+        cluster.command("tables", "load", str(path))
+        self.assertEqual([one["ActionsEnabled"] for one in cluster.alarms().values()], [True, True])
+
+    @unittest.skipUnless(boto3, "boto3 is not installed")
+    def test_a_call_needs_its_signature_and_its_action(self):
+        folder = self.folder()
+        (folder / "stack.yaml").write_text(TEMPLATE)
+        (folder / "users.json").write_text(json.dumps({
+            "Policies": {"own": {"Version": "2012-10-17", "Statement": [
+                {"Effect": "Allow", "Action": "cloudwatch:*", "Resource": "arn:aws:cloudwatch:*:*:alarm:a*"}]}},
+            "Users": [{"UserName": "ann", "Policies": ["own"],
+                       "AccessKeys": [{"AccessKeyId": "ANN", "SecretAccessKey": "right"}]}]}))
+        cluster = self.start("--aut", str(folder / "users.json"), "--tables", str(folder / "stack.yaml"),
+                             regions=(USA,))
+        sts, stranger, watch = (
+            boto3.client(service, USA, endpoint_url=cluster.endpoint(),
+                         aws_access_key_id="ANN", aws_secret_access_key=key)
+            for service, key in (("sts", "right"), ("sts", "wrong"), ("cloudwatch", "right")))
+        error = sts.exceptions.ClientError
+        self.assertEqual(sts.get_caller_identity()["Arn"], "arn:aws:iam::000000000000:user/ann")
+        self.assertRaisesRegex(error, "SignatureDoesNotMatch", stranger.get_caller_identity)
+        self.assertRaisesRegex(error, "only GetCallerIdentity, and not 'GetSessionToken'", sts.get_session_token)
+        watch.put_metric_alarm(**alarm("ann"))
+        self.assertRaisesRegex(error, "AccessDenied.*PutMetricAlarm", watch.put_metric_alarm, **alarm("bob"))
+        self.assertRaisesRegex(error, "AccessDenied.*alarm:First", watch.delete_alarms, AlarmNames=["ann", "First"])
+        self.assertEqual(len(watch.describe_alarms(AlarmNames=["ann", "after-First"])["MetricAlarms"]), 2)
+        self.assertRaisesRegex(ApiError, "missing Authentication Token", self.states)
+
+
+class Slow(Case):
+    def test_the_rows_of_aws_by_the_cli(self):
+        expected = self.play_rows()
+        self.assertEqual(self.cli("describe-alarms", "--query", "MetricAlarms[].[AlarmName, StateValue]"), expected)
+
+    def test_a_slow_link_fires_in_the_third_minute(self):
+        cluster, seen = self.start(), []
+        cluster.make_global("orders")
+        cluster.tick(USA)
+        self.cli("put-metric-alarm", "--cli-input-json",
+                 json.dumps(alarm("lag", *LATENCY, Statistic="Maximum", Threshold=4000)))
+        cluster.command("link", "delay", USA, EUROPE, "5000")
+        for _ in range(3):
+            self.write()
+            cluster.tick(USA)
+            seen.append(self.states()["lag"])
+        self.assertEqual(seen, ["INSUFFICIENT_DATA", "INSUFFICIENT_DATA", "ALARM"])
+
+
+if __name__ == "__main__":
+    main()

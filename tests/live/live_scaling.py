@@ -1,0 +1,189 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Auto scaling on a real cluster, whose clocks the test moves minute by minute."""
+
+import json
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from cluster import DEADLINE, EUROPE, TIDEMARK, USA, ApiError, item, main, wait_until
+from minutes import SCALING, Minutes
+
+try:
+    import boto3
+except ImportError:
+    boto3 = None
+
+KEYS = "efg"  # one key gives only 3,000 units while its clock stands still
+UNITS = {"ReadCapacityUnits": 10, "WriteCapacityUnits": 10}
+
+
+def address(side, index=False):
+    return {"ServiceNamespace": "dynamodb", "ResourceId": "table/orders" + "/index/by-g" * index,
+            "ScalableDimension": f"dynamodb:{'index' if index else 'table'}:{side}CapacityUnits"}
+
+
+class Case(unittest.TestCase):
+    def start(self, *options, regions=(USA, EUROPE), mode="on"):
+        """A table and an index with 10 units of each kind. A read of one of KEYS takes 20 units."""
+        cluster = self.cluster = self.enterContext(Minutes("--auto-scaling", mode, *options, regions=regions))
+        cluster.tick(*regions)
+        client, loader = cluster.client(USA), {"x-tidemark-load": "1"}
+        client.call("CreateTable", loader, TableName="orders", ProvisionedThroughput=UNITS,
+                    KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}],
+                    AttributeDefinitions=[{"AttributeName": name, "AttributeType": "S"} for name in ("pk", "g")],
+                    GlobalSecondaryIndexes=[{
+                        "IndexName": "by-g", "KeySchema": [{"AttributeName": "g", "KeyType": "HASH"}],
+                        "Projection": {"ProjectionType": "ALL"}, "ProvisionedThroughput": UNITS}])
+        for key in KEYS:
+            client.call("PutItem", loader, TableName="orders", Item=item(pk=key, g=key, text="x" * 81000))
+        for index in False, True:
+            self.track(USA, address("Write", index))
+        cluster.make_global("orders", create=False)
+        return cluster
+
+    def track(self, region, target, minimum=10, **more):
+        side = "Write" if "Write" in target["ScalableDimension"] else "Read"
+        self.cluster.aws(SCALING, "RegisterScalableTarget", region, **target, MinCapacity=minimum, MaxCapacity=1000)
+        self.cluster.aws(
+            SCALING, "PutScalingPolicy", region, **target, PolicyName="p", PolicyType="TargetTrackingScaling",
+            TargetTrackingScalingPolicyConfiguration={
+                "TargetValue": 70, **more,
+                "PredefinedMetricSpecification": {"PredefinedMetricType": f"DynamoDB{side}CapacityUtilization"}})
+
+    def units(self, region, side="Read", index=False):
+        table = self.cluster.client(region).describe("orders")
+        return (table["GlobalSecondaryIndexes"][0] if index else table)["ProvisionedThroughput"][f"{side}CapacityUnits"]
+
+    def read(self, region, units):
+        """Stops at the first throttled read, and tells whether there was one."""
+        try:
+            for count in range(units // 20):
+                self.cluster.client(region).call("GetItem", TableName="orders", Key=item(pk=KEYS[count % len(KEYS)]),
+                                                 ConsistentRead=True, ProjectionExpression="pk")
+        except ApiError as error:
+            self.assertEqual(error.type, "ProvisionedThroughputExceededException")
+            return True
+        return False
+
+    def activities(self, region, side="Read"):
+        return self.cluster.aws(SCALING, "DescribeScalingActivities", region, **address(side))["ScalingActivities"]
+
+
+class Scaling(Case):
+    @unittest.skipUnless(boto3, "boto3 is not installed")
+    def test_a_standby_still_throttles_in_minute_14(self):
+        cluster, seen = self.start("--capacity", "declared"), []
+        self.read(EUROPE, 6000)
+        cluster.tick(EUROPE)
+        self.track(EUROPE, address("Read"))
+        cluster.command("region", "kill", USA)
+        for _ in range(14):
+            seen.append(self.units(EUROPE))
+            self.assertTrue(self.read(EUROPE, 6000))
+            cluster.tick(EUROPE)
+        self.assertEqual(seen[::2], seen[1::2])
+        steps = [*seen[::2], self.units(EUROPE)]
+        print("read units:", steps)
+        for units, expected in zip(steps, (10, 15, 22, 32, 46, 66, 95, 136)):
+            self.assertAlmostEqual(units, expected, delta=expected / 10)  # a jump is not exactly a minute
+        client = boto3.client("application-autoscaling", EUROPE, endpoint_url=cluster.endpoint(),
+                              aws_access_key_id="any", aws_secret_access_key="any")
+        done = client.describe_scaling_activities(**address("Read"))["ScalingActivities"]
+        self.assertEqual([one["Description"] for one in reversed(done)],
+                         [f"Setting read capacity units to {units}." for units in steps[1:]])
+        self.assertRegex(done[0]["Cause"],
+                         "^monitor alarm TargetTracking-table/orders-AlarmHigh-.* triggered policy p$")
+        cluster.command("region", "restart", USA)
+        wait_until("the override has arrived", lambda: cluster.client(USA).describe("orders")["Replicas"][0].get(
+            "ProvisionedThroughputOverride") == {"ReadCapacityUnits": steps[-1]})
+        self.assertEqual(self.units(USA), 10)
+        self.assertRegex(cluster.summary(),
+                         "Too few read units of table/orders in eu-west-1 throttled at least 14 reads "
+                         f"in 14 minutes.* from 10 to {', '.join(map(str, steps[1:]))}[.]")
+
+    def test_one_busy_minute_and_14_idle_ones_change_nothing(self):
+        cluster = self.start(regions=(USA,))
+        self.track(USA, address("Read"), 2)
+        self.track(USA, address("Read", True), 2, DisableScaleIn=True)
+        self.assertEqual(len(cluster.alarms()), 16)
+        self.read(USA, 1200)
+        cluster.tick(USA, minutes=15)
+        self.assertEqual((self.units(USA), self.activities(USA)), (10, []))
+        cluster.tick(USA)
+        self.assertEqual((self.units(USA), self.units(USA, index=True), self.units(USA, "Write")), (2, 10, 10))
+        cluster.aws(SCALING, "DeregisterScalableTarget", **address("Read"))
+        cluster.aws(SCALING, "DeleteScalingPolicy", **address("Read", True), PolicyName="p")
+        self.assertEqual(len(cluster.alarms()), 8)
+
+    def test_writes_follow_the_highest_wish_and_reads_their_own_region(self):
+        cluster = self.start()
+        self.track(EUROPE, address("Read", True))
+        for minute in range(2):
+            for count in range(3):
+                cluster.client(EUROPE).put("orders", pk=f"{minute}-{count}", g="h", text="x" * (280 * 1024 - 500))
+            for _ in range(63):
+                cluster.client(EUROPE).call("Query", TableName="orders", IndexName="by-g", Select="COUNT",
+                                            KeyConditionExpression="g = :g",
+                                            ExpressionAttributeValues={":g": {"S": "g"}})
+            cluster.tick(EUROPE)
+        wait_until("the writes have risen", lambda: self.units(USA, "Write") == self.units(USA, "Write", True) == 20)
+        wait_until("the reads have risen", lambda: self.units(EUROPE, index=True) == 15)
+        self.assertEqual(self.units(USA, index=True), 10)
+        cluster.tick(EUROPE, minutes=16)
+        self.assertEqual(self.units(EUROPE, "Write"), 20)
+        cluster.wait_converged("orders")
+        cluster.tick(USA, minutes=18)
+        wait_until("the writes have fallen", lambda: self.units(EUROPE, "Write") == 10)
+
+    def test_nothing_scales_without_the_option(self):
+        cluster = self.start(regions=(USA,), mode="off")
+        self.track(USA, address("Read"), 2)
+        cluster.tick(USA, minutes=20)
+        self.assertEqual((self.units(USA), self.activities(USA), cluster.alarms()), (10, [], {}))
+
+
+class Slow(Case):
+    def set_reads(self, units):
+        client = self.cluster.client(USA)
+        wait_until("the table takes a change", lambda: client.call(
+            "UpdateTable", TableName="orders", ProvisionedThroughput={**UNITS, "ReadCapacityUnits": units}))
+        wait_until("the change is done", lambda: self.units(USA) == units)
+
+    def test_a_raised_minimum_acts_and_a_manual_value_stays(self):
+        cluster = self.start(regions=(USA,))
+        self.track(USA, address("Read"), 30)
+        self.assertEqual(wait_until("a step", lambda: self.activities(USA))[0]["Cause"],
+                         "minimum capacity was set to 30")
+        self.set_reads(5)
+        cluster.command("region", "restart", USA)
+        self.track(USA, address("Read", True), 40)
+        wait_until("the index has risen", lambda: self.units(USA, index=True) == 40)
+        self.assertEqual(self.units(USA), 5)
+
+    def test_the_quota_of_decreases_fails_a_step(self):
+        cluster = self.start("--transitions", "x2", regions=(USA,))
+        cluster.tick(USA, minutes=1440 - cluster.minute[USA] % 1440)  # the quota is of a day
+        for units in 9, 8, 7, 6:
+            self.set_reads(units)
+        self.track(USA, address("Read"), 1)
+        cluster.tick(USA, minutes=20)
+        self.assertEqual([one["StatusCode"] for one in self.activities(USA)], ["Failed"])
+        cluster.tick(USA, minutes=11)
+        wait_until("the units have fallen", lambda: self.units(USA) == 1)
+
+    def test_the_shipped_scenario_names_the_cause(self):
+        with tempfile.TemporaryDirectory() as folder:
+            for arguments in ("run", "throttled-standby", "--out", f"{folder}/run"), ("recheck", f"{folder}/run"):
+                done = subprocess.run([TIDEMARK, "chaos", *arguments], text=True, capture_output=True,
+                                      timeout=4 * DEADLINE, check=False)
+                self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+                self.assertIn("Too few read units", " ".join(done.stdout.split()))
+            self.assertRegex(json.loads(Path(folder, "run/result.json").read_text())["verdict"],
+                             r"^pass.*Too few read units of table/\S+ in eu-west-1 throttled .* went from 1 to \d")
+
+
+if __name__ == "__main__":
+    main()

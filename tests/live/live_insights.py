@@ -153,7 +153,7 @@ class Insights(ClusterTest):
         self.cluster.set_clock(USA, start_ms + 8 * 60_000 - int(time.time() * 1000))
         self.assertEqual(self.values(cloudwatch, "ConsumedReadCapacityUnits"), before + [0] * 5)
         with self.assertRaisesRegex(cloudwatch.exceptions.ClientError, "Of CloudWatch it serves only"):
-            cloudwatch.describe_alarms()
+            cloudwatch.list_dashboards()
         self.cluster.command("region", "restart", USA)
         self.assertEqual(self.values(cloudwatch, "SystemErrors", Operation="GetItem"), [])
 

@@ -20,6 +20,7 @@ million items, which takes a quarter of an hour and 2 GB of disk.
 `metrics` (metrics.py) counts what CloudWatch's metrics cost, in the same way.
 `demand` (on_demand.py) times the start of a Region on demand, and reads the memory of idle Regions.
 `reset` (reset.py) times `tidemark reset` beside a fresh `up`.
+`start` (start.py) compares the start and the idle memory of a default cluster with those of `--beside`.
 `explore` (search.py) times the runs of a search beside the program alone.
 `tables` (tables.py) compares the processor time of loading 2,500 tables with that of 250.
 `capacity` (capacity.py) measures the units a second that a throttled table serves.
@@ -61,6 +62,7 @@ import on_demand
 import peer_tls
 import reset
 import search
+import start
 import store
 import tables
 from load import (SERVER_CORE, WORK, DiskCluster, Load, PinnedCluster, Verdict, fill, filled_region, h2load, lags,
@@ -344,6 +346,9 @@ class Bench:
         return store.after_an_hour(self.options.minutes, self.options.wait_for, self.options.runs or STORE_TURNS,
                                    self.options.seconds)
 
+    def start(self) -> list[Verdict]:
+        return start.start(self.options.beside, self.options.runs or TURNS)
+
     def catchup(self) -> list[Verdict]:
         return catch_up.catch_up(self.options.beside, self.options.runs or RUNS)
 
@@ -362,7 +367,8 @@ class Bench:
 
 COST_PARTS = ("cost", *cost.PARTS)
 PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "door", "homes", "demand", "reset", "dax",
-         "explore", "tables", "metrics", "capacity", "tls", "copies", "store", "store-hour", "moves", *COST_PARTS)
+         "explore", "tables", "metrics", "capacity", "tls", "copies", "store", "store-hour", "moves", "start",
+         *COST_PARTS)
 
 
 def read_options() -> argparse.Namespace:
@@ -386,10 +392,10 @@ def read_options() -> argparse.Namespace:
     unknown = [part for part in options.parts if part not in PARTS]
     if unknown:
         parser.error(f"--only: there is no part {', '.join(unknown)}; there are {', '.join(PARTS)}")
-    if "catchup" in options.parts and not options.beside:
-        parser.error("--only catchup needs --beside BUILD")
+    if {"catchup", "start"} & set(options.parts) and not options.beside:
+        parser.error("--only catchup or start needs --beside BUILD")
     if options.beside:
-        if not {"explore", *COST_PARTS} & set(options.parts):  # they compare the builds themselves
+        if not {"start", "explore", *COST_PARTS} & set(options.parts):  # they compare the builds themselves
             options.parts.append("beside")
         if not os.access(os.path.join(options.beside, "tidemark"), os.X_OK):
             parser.error(f"--beside: there is no program {options.beside}/tidemark")
@@ -401,7 +407,7 @@ def main() -> None:
     DiskCluster.limits = options.limits
     os.makedirs(WORK, exist_ok=True)
     tools = ["wrk", "taskset"] + (["h2load", "nginx", "npm"] if "single" in options.parts else [])
-    tools += ["valgrind"] if {"door", "homes", "metrics", "explore"} & set(options.parts) else []
+    tools += ["valgrind"] if {"door", "homes", "metrics", "start", "explore"} & set(options.parts) else []
     tools += ["nginx"] if {"cost", "cost-plain", "cost-switch"} & set(options.parts) else []
     missing = [tool for tool in tools if not shutil.which(tool)]
     if missing or not os.access(f"{BUILD}/tidemark", os.X_OK):

@@ -51,6 +51,9 @@ long_run(long_run ${PYTHON3} ${here}/bench/long_run.py) # the verdict on ten min
 # Searches for failures.
 long_run(searches TIDEMARK_EXPLORE_ROUNDS=20 ${live}/live_explore_services.py)
 
+# The AWS services around a table.
+long_run(terraform PYTHONPATH=${here}/live ${live}/terraform/cycle.py)
+
 # PostgreSQL.
 long_run(store TIDEMARK_STORE_ROUNDS=3 ${live}/live_store.py)
 long_run(store_faults TIDEMARK_STORE_FAULTS=all ${live}/live_store_faults.py)

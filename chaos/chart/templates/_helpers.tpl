@@ -74,6 +74,10 @@ password with a / and a ?; and a parameter whose name is a secret's, or is perce
 {{- define "tidemark.config" -}}
 {{- $config := .Values.config | default dict | deepCopy -}}
 {{- $refusals := dict
+    "service" "the pod has neither your service nor a port for the switch"
+    "health" "it needs config.service"
+    "routing" "it needs config.service"
+    "switch" "it needs config.service"
     "control" "the control API stays on the pod's loopback address; use kubectl port-forward"
     "listen" "the front door listens on all addresses of the pod"
     "port" "use the value service.port"
@@ -86,9 +90,10 @@ password with a / and a ?; and a parameter whose name is a secret's, or is perce
 {{- range $key, $reason := $refusals -}}
 {{- if hasKey $config $key }}{{ fail (printf "config.%s can't be set: %s" $key $reason) }}{{ end -}}
 {{- end -}}
-{{- $allowed := list "auto_scaling"
-    "allow_host" "auth" "baseline" "capacity" "clock" "dax" "durability" "homes" "items" "journal" "kinesis" "limits" "links" "log_level"
-    "mrsc" "parameters" "peer_tls" "restart_crashed" "s3" "seed" "tables" "tls" "transitions" "functions" "copies" -}}
+{{- $allowed := list
+    "allow_host" "auth" "auto_scaling" "baseline" "capacity" "clock" "copies" "dax" "durability"
+    "functions" "homes" "items" "journal" "kinesis" "limits" "links" "log_level" "mrsc" "parameters"
+    "peer_tls" "restart_crashed" "s3" "seed" "tables" "tls" "transitions" -}}
 {{- range $key, $_ := $config -}}
 {{- if not (has $key $allowed) }}{{ fail (printf "config.%s is unknown: expected one of %s" $key (join ", " $allowed)) }}{{ end -}}
 {{- end -}}

@@ -167,6 +167,35 @@ static bool has_recovered(const struct outcome *outcome, uint8_t region)
            (left && elsewhere_ns > bad_ns && elsewhere_ns > drained_ns);
 }
 
+/* Whether the load paused between a Region's error and its next good answer, or its last user's
+ * move. Steady users might have had errors for all of that pause. Reads the log backwards. */
+static bool paused_in_errors(const struct outcome *outcome, uint8_t region)
+{
+    uint64_t next_ns = UINT64_MAX, end_ns = 0, pause_ns = 0;
+    for (uint32_t i = outcome->user_log.count; i-- > 0;) {
+        const struct user_row *row = &outcome->user_log.rows[i];
+        if (user_is_request(row->kind)) {
+            if (next_ns > row->to_ns + CALM_NS && end_ns > row->to_ns + CALM_NS)
+                pause_ns = row->to_ns;
+            next_ns = row->from_ns < next_ns ? row->from_ns : next_ns;
+        }
+        if (row->region != region)
+            continue;
+        if (user_is_bad(row->kind)) {
+            if (pause_ns != 0)
+                return true;
+            end_ns = 0;
+        } else if (user_is_good(row->kind) || row->kind == USER_DRAINED) {
+            end_ns = row->to_ns;
+            /* Under a fault that fails only some requests, the last few may be good by luck. */
+            if (row->kind == USER_DRAINED || end_ns + CALM_NS <= pause_ns ||
+                !is_struck(outcome, region, end_ns))
+                pause_ns = 0;
+        }
+    }
+    return false;
+}
+
 /* Users who come late to a fault that stops their Region miss a part of the failover, so they must
  * meet its first second. Any other fault they must meet at some time. Not so if it only prepared a
  * running cluster, and was over before the first user came. */
@@ -211,9 +240,16 @@ static enum user_doubt find_doubt(struct outcome *outcome)
                                       outcome_regions_text(outcome, fault->regions));
         return USER_DOUBT_UNTRIED;
     }
-    for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
+    for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
         if (!has_recovered(outcome, i))
             return USER_DOUBT_UNENDED;
+        if (!paused_in_errors(outcome, i))
+            continue;
+        users->untried =
+            outcome_text(outcome, "no user sent a request for over a second after errors in %s",
+                         outcome_regions_text(outcome, UINT64_C(1) << i));
+        return USER_DOUBT_UNTRIED;
+    }
     return USER_SURE;
 }
 

@@ -43,6 +43,11 @@ static const struct drawing {
     {"not known: no user sent a request when the fault process.kill struck us-east-1",
      {"gg!"},
      {0}},
+    {"Failover at least 500 ms", {"g!xx  U D", "          g"}, {0}},
+    {"for over a second after errors in us-east-1", {"g55   g"}, {0}},
+    {"for over a second", {"g!5g   gggg"}, {0}},
+    {"!for over a second", {"g5   5g   g"}, {0}},
+    {"!for over a second", {"g!xUxD", "          g"}, {0}},
     {"Failover unknown", {"Rg! UD", "      g"}, {0}},
     {"Users had no errors", {"Rg    g", "  !"}, {0}}, /* a standby */
     {"still waiting", {"ggw"}, {0}},

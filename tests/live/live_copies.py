@@ -78,6 +78,7 @@ class Copies(unittest.TestCase):
         with self.load():
             self.assertIn("zone a is wiped", self.command("zone", "wipe", USA, "a"))
             self.see_rebuilds(1, 0, 0, 0)
+            self.assertIn("zone.wipe", tidemark("report", "--control", self.cluster.control).stdout)
             self.command("fault", "zone.wipe", f"region={USA}", "zone=b")
             self.see_rebuilds(1, 1, 0, 0)
             self.assertEqual(self.cluster.client(USA).http("PUT", "/tidemark/flush")[0], 200)

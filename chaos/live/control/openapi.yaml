@@ -1687,7 +1687,7 @@ components:
           type: string
           enum: [up, down, paused, wipe, forget, added, loss, link, homes, proxy, api, setting, stream, clock, ttl,
             move, denied, allowed, leader, follower, reset, conflict, fault, fault_over, heal, note, aws, service,
-            route, split, ranges]
+            route, split, ranges, zone_wipe]
           description: |-
             - `up`, `down`, `paused`: a Region serves, has ended, or is frozen.
             - `wipe`, `forget`: a Region has lost its data, or is given up.
@@ -1702,6 +1702,7 @@ components:
             - `reset`: a reset has dropped all earlier events.
             - `conflict`: a Region has noted overwritten writes in its ledger. Each Region has at most one such event in
               5 s.
+            - `zone_wipe`: the copy in one zone is erased.
             - `fault`, `fault_over`: a fault of a scenario or of `/v1/faults` has begun, or is over.
             - `heal`: `POST /v1/heal` has ended all faults.
             - `note`: a note of a run.

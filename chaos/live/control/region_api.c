@@ -228,7 +228,7 @@ static json_t *on_wiped(struct control_request *request, const json_t *response)
 {
     json_t *json = cluster_api_region(request->region);
     json_object_set_new(json, "copies", json_deep_copy(response));
-    control_note(request, "setting", request->region, "In %s, the copy in zone %s is wiped.",
+    control_note(request, "zone_wipe", request->region, "In %s, the copy in zone %s is wiped.",
                  request->region->name, json_get_text(request->body, "zone"));
     return json;
 }

@@ -227,9 +227,26 @@ static uint64_t verbs_of_link(const struct cluster_link *link, uint64_t usual_de
     return verbs;
 }
 
+/* These commands leave no state to read, so their event is the fault. */
+static void note_action(struct recorder_faults *faults, const struct cluster_event *event)
+{
+    static const char *const kinds[SCENARIO_VERB_COUNT] = {[VERB_ZONE_WIPE] = "zone_wipe",
+                                                           [VERB_RANGE_SPLIT] = "split",
+                                                           [VERB_STREAM_SPLIT] = "stream"};
+    for (enum scenario_verb verb = 0; verb < SCENARIO_VERB_COUNT; verb++)
+        if (kinds[verb] != NULL && strcmp(kinds[verb], event->kind) == 0)
+            begin(faults, event,
+                  (struct outcome_fault){.verb = (uint8_t)verb,
+                                         .target = event->region->name,
+                                         .regions = UINT64_C(1) << event->region->index,
+                                         .from_ns = event->at_ns,
+                                         .to_ns = event->at_ns});
+}
+
 void recorder_faults_update(struct recorder_faults *faults, const struct cluster_event *event)
 {
     const struct cluster *cluster = faults->cluster;
+    note_action(faults, event);
     /* Clients notice a kill before the process is reaped. */
     bool killed =
         strcmp(event->kind, "down") == 0 && event->command != NULL && event->region->end_expected;

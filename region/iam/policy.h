@@ -65,7 +65,8 @@ struct policy_problem {
 typedef bool policy_action_test(const char *pattern);
 
 /* NULL: *ret_problem says why. Both results live in the arena, and borrow the document. With
- * `is_needed`, a statement without such an action is left out if the rest of it cannot be read. */
+ * `is_needed`, a statement without such an action is no mistake if the rest of it cannot be read.
+ * A request that depends on it all the same gets POLICY_UNREADABLE. */
 const struct policy *policy_read(struct bytes document, enum policy_kind kind,
                                  policy_action_test *is_needed, struct arena *arena,
                                  struct policy_problem *ret_problem);
@@ -84,6 +85,7 @@ enum policy_verdict {
     POLICY_NOT_ALLOWED,
     POLICY_DENIED_BY_IDENTITY,
     POLICY_DENIED_BY_RESOURCE,
+    POLICY_UNREADABLE,
     POLICY_TOO_COSTLY
 };
 

@@ -72,15 +72,32 @@ static bool identity_says(bool denies, struct evaluation *evaluation)
     return false;
 }
 
+/* Whether a statement with this Effect has the action, and might apply if it could be read. */
+static bool identity_may_say(bool denies, struct evaluation *evaluation)
+{
+    const struct policy_request *request = evaluation->request;
+    for (uint32_t i = 0; i < request->principal->policy_count; i++) {
+        const struct policy *policy = request->principal->policies[i];
+        for (uint32_t j = 0; j < policy->statement_count; j++) {
+            const struct policy_statement *statement = &policy->statements[j];
+            if (statement->unreadable && statement->denies == denies &&
+                list_matches(&statement->actions, PATTERN_NOCASE, request->action, evaluation))
+                return true;
+        }
+    }
+    return false;
+}
+
 static enum policy_verdict decide(const struct policy *of_resource, struct evaluation *evaluation)
 {
     if (identity_says(true, evaluation))
         return POLICY_DENIED_BY_IDENTITY;
     if (says(of_resource, true, evaluation))
         return POLICY_DENIED_BY_RESOURCE;
-    return identity_says(false, evaluation) || says(of_resource, false, evaluation)
-               ? POLICY_ALLOWED
-               : POLICY_NOT_ALLOWED;
+    bool allowed = identity_says(false, evaluation) || says(of_resource, false, evaluation);
+    if (identity_may_say(allowed, evaluation))
+        return POLICY_UNREADABLE;
+    return allowed ? POLICY_ALLOWED : POLICY_NOT_ALLOWED;
 }
 
 enum policy_verdict policy_decide(const struct policy_request *request,

@@ -129,6 +129,7 @@ struct policy_principals {
 
 struct policy_statement {
     bool denies;
+    bool unreadable; /* only its actions are known */
     struct pattern_list actions, resources;
     struct policy_principals principals; /* POLICY_OF_RESOURCE */
     struct policy_condition *conditions;

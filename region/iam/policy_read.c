@@ -342,8 +342,12 @@ static bool read_statement(struct policy_reader *reader, struct value value, str
         return true;
     if (!read_resources(reader, members, place_len, &statement.resources) ||
         (of_resource && !read_principals(reader, members, place_len, &statement.principals)) ||
-        !read_conditions(reader, members, place_len, &statement))
-        return !may_be_needed(reader, members);
+        !read_conditions(reader, members, place_len, &statement)) {
+        if (may_be_needed(reader, members))
+            return false;
+        statement = (struct policy_statement){
+            .denies = statement.denies, .unreadable = true, .actions = statement.actions};
+    }
     policy->statements[policy->statement_count++] = statement;
     return true;
 }

@@ -105,6 +105,10 @@ static bool refuse(struct op *op, const struct permission *need, enum policy_ver
     case POLICY_DENIED_BY_RESOURCE:
         buf_append_text(&text, " with an explicit deny in a resource-based policy");
         break;
+    case POLICY_UNREADABLE:
+        buf_append_text(&text, " because Tidemark cannot evaluate the Resource or Condition of a "
+                               "statement with this action");
+        break;
     case POLICY_TOO_COSTLY:
         buf_printf(&text, " because the policies take more than %d steps for this request",
                    POLICY_STEPS_MAX);

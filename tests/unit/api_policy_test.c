@@ -294,9 +294,25 @@ static void mistakes_in_the_file_have_their_place(void **state)
     }
 }
 
+static enum policy_verdict may_disable_a_key(const char *statements)
+{
+    struct arena arena cleanup(arena_deinit) = {0};
+    const struct policy *policy = policy_of(&arena, statements, POLICY_OF_IDENTITY);
+    const struct policy_request request = {
+        &(struct principal){.policies = &policy, .policy_count = 1},
+        .action = bytes_literal("kms:DisableKey"), .resource = bytes_literal("*")};
+    return policy_decide(&request, NULL, &(uint64_t){0});
+}
+
 static void test_only_needed_actions_stop_the_start(void **state)
 {
     (void)state;
+#define ODD(effect, action)                                                                        \
+    "{'Effect':'" effect "','Action':'" action "','Resource':'*','Condition':{'Odd':{}}}"
+    assert_int_equal(may_disable_a_key(ALLOW_ALL "," ODD("Deny", "kms:*")), POLICY_UNREADABLE);
+    assert_int_equal(may_disable_a_key(ALLOW_ALL "," ODD("Deny", "dax:*")), POLICY_ALLOWED);
+    assert_int_equal(may_disable_a_key(ALLOW_ALL "," ODD("Allow", "kms:*")), POLICY_ALLOWED);
+    assert_int_equal(may_disable_a_key(ODD("Allow", "kms:*")), POLICY_UNREADABLE);
 #define UNKNOWN_KEY(actions)                                                                       \
     WITH(DENY(actions ",'Resource':'*','Condition':{'Null':{'aws:Nothing':'true'}}"))
     static const struct {

@@ -282,7 +282,7 @@ static void add_reported(struct request *request)
         if (name == 0)
             continue;
         uint32_t table = reported->identified ? get_table(request->builder, name, reported) : 0;
-        if (table != 0)
+        if (table != 0 && !request->tail->head.cached)
             request->builder->versions->names[name].served[request->op.region] = table;
         for (uint32_t j = 0; table != 0 && j < reported->item_count; j++)
             add_reported_item(request, table, reported, &reported->items[j]);
@@ -342,7 +342,8 @@ static void give_roles(const struct request *request)
         history->ops[chosen].role = HISTORY_REQUEST;
 }
 
-/* A hit is stale if a newer version of one of its items had been acknowledged in any Region. */
+/* A hit is stale if a newer version of one of its items had been acknowledged in any Region. An
+ * entry can outlive its table, and the versions of two tables cannot be compared. */
 static void count_hit(const struct request *request)
 {
     const struct journal_history *builder = request->builder;
@@ -350,6 +351,8 @@ static void count_hit(const struct request *request)
     bool stale = false, doubtful = versions->keys_unknown || !request->tail->head.has_items;
     for (uint32_t i = request->first; i < builder->history->count; i++) {
         const struct history_op *op = &builder->history->ops[i];
+        doubtful |= op->key != HISTORY_KEY_NONE &&
+                    versions->items[op->key].table != versions->names[op->table].served[op->region];
         if (op->key == HISTORY_KEY_NONE || versions->items[op->key].newest == 0) {
             doubtful |= versions->has_past;
             continue;

@@ -260,6 +260,15 @@ class Caches(DaxTest):
         self.assertEqual(self.get("a"), 2)
         self.assertIn("DAX answered 2 reads from its caches, and 1 of them missed an earlier write", self.report())
 
+    def test_a_hit_from_an_earlier_table_is_in_doubt(self):
+        self.put("a", 1)
+        self.assertEqual(self.get("a"), 1)
+        self.client(through_door=True).call("DeleteTable", TableName=self.table)
+        wait_until("it is made again", lambda: self.client().call("CreateTable", **definition(self.table, "S")))
+        self.around("a", 2)
+        self.assertEqual([self.get("a"), self.get("a")], [1, 1])
+        self.assertIn("The staleness of 2 hits is not known", self.report())
+
     def test_the_report_counts_lost_writes(self):
         self.cluster.make_global(self.table, create=False)
         self.cluster.cut(EUROPE, USA)

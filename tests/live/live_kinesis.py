@@ -178,6 +178,18 @@ class Streams(StreamTest):
                          b"(?s)Timestamp\xc1\x1b\0\0[\1-\3].{5}dDataD\0hi!")
 
 
+class Wipe(StreamTest):
+    def test_the_table_returns_without_its_destination(self):
+        self.cluster.make_global(self.table, (USA, EUROPE))
+        self.connect(EUROPE)
+        self.write([1])
+        self.changes(1, EUROPE)
+        for verb in "wipe", "restart":
+            self.cluster.command("region", verb, EUROPE)
+        wait_until("the item is back", lambda: self.client(EUROPE).get(self.table, pk="1"))
+        self.assertIn("That destination ended when the table was deleted or the Region lost", self.shown("status"))
+
+
 class Long(StreamTest):
     def test_a_strong_table_without_a_stream(self):
         self.cluster.make_strong(self.table)

@@ -224,7 +224,8 @@ void delivery_describe(const struct kinesis *kinesis, json_t *lines)
         if (active && aws_find(region, &position_kind, id) == NULL &&
             json_get_text(tally, "failure") == NULL)
             buf_append_text(&trouble,
-                            " The table is gone. Whether its last changes arrived is unknown.");
+                            " That destination ended when the table was deleted or the Region lost "
+                            "its data. Whether its last changes arrived is unknown.");
         else if (active && (kinesis->unread || region->paused))
             buf_append_text(&trouble,
                             " The Region does not answer. Whether more are waiting is unknown.");

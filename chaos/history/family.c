@@ -8,7 +8,9 @@
  *   was lost                               a relative that had it afterwards
  *   is the first one, and was deleted      a relative that was lost afterwards, if none outlived it
  *
- * The first case is a write that a replica took in the last moments of its membership.
+ * The first case is a write that a replica took in the last moments of its membership. It does not
+ * apply once a policy or a KMS key has forced a replica out: the global table has lost that
+ * backlog.
  *
  * A log number names one write in the whole family: a replica that leaves takes its epoch along,
  * and a new replica gets a new one. */
@@ -57,6 +59,8 @@ uint32_t family_choose_table(struct versions *versions, uint32_t table, uint32_t
     const struct final_state *relative = &versions->tables[number].final;
     bool outlived = end_ns(relative) > end_ns(named);
     bool kept = has_write(named, partition, version);
+    if (named->halted && !named->lost && !kept)
+        return table;
     bool moves = kept ? relative->lost && outlived : !named->lost || outlived;
     versions->writes_moved |= moves && (kept || named->log_count == 0);
     return moves ? number : table;

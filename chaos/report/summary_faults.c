@@ -208,6 +208,15 @@ uint32_t summary_count_denials(const struct outcome *outcome)
     return count;
 }
 
+bool summary_saw_unusable_key(const struct outcome *outcome)
+{
+    for (uint32_t i = 0; i < outcome->event_count; i++)
+        if (strcmp(outcome->events[i].kind, OUTCOME_AWS_TROUBLE) == 0 &&
+            strstr(outcome->events[i].text, "KMS key") != NULL)
+            return true;
+    return false;
+}
+
 static void say_denials(const struct outcome *outcome, struct buf *to)
 {
     uint32_t left = summary_count_denials(outcome);
@@ -231,7 +240,8 @@ void summary_faults(const struct outcome *outcome, struct buf *to)
         duds += !struck(fault) && !is_remedy(fault);
     }
     if (count + duds + summary_count_denials(outcome) == 0)
-        buf_append_text(to, "No fault was injected. ");
+        buf_append_text(to, summary_saw_unusable_key(outcome) ? "A KMS key was unusable. "
+                                                              : "No fault was injected. ");
     say_heaviest(outcome, counts, to);
     if (count > NAMED_MAX) {
         buf_printf(to, "%s took effect", text_counted(count - NAMED_MAX, "more fault").text);

@@ -6,6 +6,7 @@ import json
 import subprocess
 import tempfile
 import time
+from pathlib import Path
 
 from aws_call import SCHEMA, ServiceTest
 from cluster import DEADLINE, EUROPE, TIDEMARK, USA, Cluster, authorization, main, wait_until
@@ -150,6 +151,51 @@ class Long(KeyTest):
             self.refused("LimitExceededException", "500", self.key)
         with Cluster((USA,), data=data) as self.cluster:
             self.fails()
+
+    def strand_three_writes(self, halt):
+        usa, europe = self.client(), self.client(EUROPE)
+        self.create("alias/here")
+        wait_until("it is added", lambda: usa.call("UpdateTable", TableName=self.table, ReplicaUpdates=[
+            {"Create": {"RegionName": EUROPE, "KMSMasterKeyId": "alias/there"}}]))
+        self.cluster.wait_members(self.table, self.regions)
+        europe.put(self.table, pk="shared")
+        self.cluster.wait_converged(self.table)
+        self.cluster.cut(EUROPE, USA)
+        for key in "abc":
+            europe.put(self.table, pk=key)
+        halt()
+        self.cluster.heal(EUROPE, USA)
+        wait_until("it shows", lambda: usa.describe(self.table)["Replicas"][0]["ReplicaStatus"] != "ACTIVE")
+        self.cluster.command("clock", "offset", EUROPE, "21h")
+        wait_until("both stand alone", lambda: all("Replicas" not in c.describe(self.table) for c in (usa, europe)))
+        self.assertIn("Lost 3 writes", self.shown("report", "--out", self.file({})))
+
+    def test_a_replica_that_leaves_for_a_policy_loses_its_backlog(self):
+        arn = f"arn:aws:dynamodb:{EUROPE}:000000000000:table/{self.table}"
+        role = "aws-service-role/replication.dynamodb.amazonaws.com/AWSServiceRoleForDynamoDBReplication"
+        policy = json.dumps({"Version": "2012-10-17", "Statement": [{
+            "Effect": "Deny", "Action": "dynamodb:*", "Resource": arn,
+            "Principal": {"AWS": f"arn:aws:iam::000000000000:role/{role}"}}]})
+        self.strand_three_writes(lambda: self.client(EUROPE).call("PutResourcePolicy", ResourceArn=arn, Policy=policy))
+
+    def test_a_replica_that_leaves_for_its_key_loses_its_backlog(self):
+        self.strand_three_writes(lambda: self.cluster.command("kms", "disable", EUROPE, self.table))
+        self.cluster.command("kms", "enable", EUROPE, self.table)
+        self.restart(EUROPE)
+        self.client(EUROPE).put(self.table, pk="shared", v=2)
+        lost = self.helper.request("GET", "/v1/lost")["lost"]
+        self.assertEqual([(row["key"]["pk"]["S"], row["why"]) for row in lost],
+                         [(key, "replica_removed") for key in "abc"])
+
+    def test_a_disabled_key_is_a_fault(self):
+        self.create("alias/here")
+        self.client().put(self.table, pk="a")
+        for verb in "disable", "enable":
+            self.cluster.command("kms", verb, USA, self.table)
+            page = self.file({})
+            for text in self.shown("report", "--out", page), Path(page).read_text(encoding="utf-8"):
+                self.assertNotIn("No fault was injected", text)
+                self.assertIn("A KMS key was unusable", text)
 
     def test_a_key_stops_what_another_region_has_asked_for(self):
         usa, europe, key = self.client(), self.client(EUROPE), self.key(EUROPE)

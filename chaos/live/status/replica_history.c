@@ -129,6 +129,7 @@ static struct replica_table *read_table(struct replica_history *replicas,
     read_family(replicas, shown, table);
     table->ever_strong |= shown->ever_strong;
     table->expiring |= shown->expiring;
+    table->halted |= shown->halted;
     return table;
 }
 

@@ -73,6 +73,7 @@ struct replica_table {
     bool counted;       /* workload.tables does not leave it out */
     bool ever_strong;   /* the logs do not number all its writes */
     bool expiring;      /* some answer showed Time to Live */
+    bool halted;        /* as in struct final_state */
     struct replica_copy *copies[SCENARIO_REGIONS_MAX]; /* the newest; NULL: never there */
     struct replica_copy *on_disk; /* of replica_history_read_disk; NULL: the disk did not have it */
     uint64_t direct_ns;           /* when an answer last told of more direct writes; 0: none has */

@@ -308,6 +308,7 @@ struct final_state replica_history_final(const struct replica_history *replicas,
     uint64_t serving = holders & fate->living & ~filling;
     struct survivors survivors = {0};
     struct final_state final = {.expiring = table->expiring,
+                                .halted = table->halted,
                                 .lost = !fate->deleted && serving == 0,
                                 .away = fate->deleted ? 0 : holders & ~serving,
                                 .serving = serving,

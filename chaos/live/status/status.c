@@ -69,6 +69,7 @@ static struct status_table read_table(struct arena *arena, const json_t *from)
                                  .ever_strong = json_get_flag(from, "ever_strong"),
                                  .expiring = json_get_flag(from, "expiring"),
                                  .disassociated = json_get_flag(from, "disassociated"),
+                                 .halted = json_get_flag(from, "halted"),
                                  .denied = json_get_flag(from, "denied"),
                                  .keyless = json_get_flag(from, "keyless"),
                                  .partitions = json_get_whole(from, "partitions"),

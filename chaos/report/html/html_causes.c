@@ -49,6 +49,8 @@ static void put_faults(struct page *page)
     uint32_t shown = page_shown(page, outcome->fault_count);
     if (outcome->fault_count == 0 && summary_count_denials(outcome) > 0)
         page_put(page, "<p>A resource policy denied replication: see the events.</p>\n");
+    else if (outcome->fault_count == 0 && summary_saw_unusable_key(outcome))
+        page_put(page, "<p>A KMS key was unusable: see the events.</p>\n");
     else if (outcome->fault_count == 0)
         page_put(page, "<p>No fault was injected.</p>\n");
     else {

@@ -111,6 +111,8 @@ static void write_removed(const struct region *core, uint64_t from, struct buf *
             write_first_id(to, removed->first_group_id);
         if (removed->kept)
             buf_append_text(to, ",\"disassociated\":true");
+        if (removed->halted)
+            buf_append_text(to, ",\"halted\":true");
         write_unrecorded(removed->unrecorded, to);
         buf_append_text(to, ",\"logs\":[");
         for (uint32_t i = 0; i < removed->log_count; i++)

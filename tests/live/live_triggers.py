@@ -280,6 +280,46 @@ class Faults(Triggers):
         self.command("region", "kill", USA)
         wait_until("it is unknown", lambda: "a replica without a stream" in self.output("report"))
 
+    def test_a_repeated_image_may_be_lost(self):
+        self.create()
+        self.write([1, 2], keys=1)
+        self.settle()
+        self.cluster.cut_both(USA, EUROPE)
+        self.write([3, 1], keys=1)
+        self.command("wait", "triggers")
+        self.command("region", "wipe", USA)
+        wait_until("it is unknown", lambda: "repeats an earlier image" in self.output("report"))
+
+    def test_a_copy_may_have_what_seems_lost(self):
+        self.client().create("late", StreamSpecification={"StreamEnabled": True,
+                                                          "StreamViewType": "NEW_AND_OLD_IMAGES"})
+        for table in "orders", "late":
+            self.create(table=table)
+            self.write([1], table=table)
+        self.settle()
+        self.command("region", "wipe", EUROPE)
+        self.command("heal")
+        self.settle()
+        self.cluster.make_global("late", create=False)
+        self.settle()
+        self.command("region", "kill", USA)
+        wait_until("both are unknown", lambda: self.output("report").count("from a table copy") == 2)
+
+    def test_counts_are_unknown_after_a_store_has_lost_its_end(self):
+        self.create()
+        self.settle()
+        sizes = {log: log.stat().st_size for log in Path(self.cluster.data, "regions", USA).glob("[0-9]*.log")}
+        if not sizes:
+            self.skipTest("the store is not LevelDB")
+        self.write(range(5))
+        self.settle()
+        self.command("region", "kill", USA)
+        for log, size in sizes.items():
+            log.write_bytes(log.read_bytes()[:size])
+        self.command("region", "restart", USA)
+        wait_until("it is unknown", lambda: "triggers may skip records" in self.output("report"))
+        self.assertIsNone(self.counts())
+
 
 class Settings(Triggers):
     def test_a_window_and_failures_of_items(self):

@@ -68,6 +68,8 @@ static const char *doubt_of(const struct audit *audit)
 {
     if (audit->tally.full)
         return "there are too many changes to count";
+    if (audit->rewound)
+        return "a store came back without its newest writes, so triggers may skip records";
     if (audit->has_gap)
         return "records have expired before they were read";
     if (audit->lacks_images && json_object_size(audit->regions) > 1)
@@ -108,6 +110,12 @@ static struct account account_of(const struct audit *audit, uint64_t since_ns)
     struct account account = {change_count(&audit->tally, question), doubt_of(audit)};
     if (account.doubt == NULL && account.counts.lost > 0 && audit->has_streamless)
         account.doubt = "a replica without a stream may have the changes of a lost Region";
+    if (account.doubt == NULL && account.counts.ambiguous)
+        account.doubt = "a change that repeats an earlier image of its item may be lost";
+    /* A Region cannot get its own lost changes from a copy. */
+    for (uint64_t set = audit->copied & ~question.down; set != 0; set &= set - 1)
+        if (account.doubt == NULL && (account.counts.lost_regions & ~(set & -set)) != 0)
+            account.doubt = "a replica may have the changes of a lost Region from a table copy";
     return account;
 }
 
@@ -130,9 +138,9 @@ static void tell_causes(const struct audit *audit, const struct change_counts *c
         buf_printf(to, " It got %s again, because a trigger began at an earlier position.",
                    text_counted(counts->repeated, "handled record").text);
     if (counts->never > audit->discarded)
-        buf_append_text(to,
-                        " No trigger delivered some changes: their trigger was lost or deleted, "
-                        "and any other began later or filtered them out.");
+        buf_append_text(
+            to, " No trigger delivered some changes: their trigger was lost or deleted, "
+                "or reads an older stream, and any other began later or filtered them out.");
     if (counts->lost > 0) {
         buf_append_text(to, " The lost changes were handled in ");
         name_regions(audit, counts->lost_regions, to);

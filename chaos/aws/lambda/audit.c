@@ -40,10 +40,18 @@ static void set_looking(struct audit_replica *replica, bool looking)
 
 static void start_replicas(struct audit *audit)
 {
+    bool begun = false;
+    for (uint32_t i = 0; i < CLUSTER_MAX; i++)
+        begun |= audit->replicas[i].region != NULL;
     cluster_each(process, audit->lambda->cluster) {
         struct audit_replica *replica = &audit->replicas[process->index];
-        if (json_object_get(audit->regions, process->name) != NULL)
+        if (json_object_get(audit->regions, process->name) != NULL) {
+            audit->copied |= (uint64_t)(begun && replica->region == NULL) << process->index;
+            /* A wiped store is rewound too, but gets a new stream. */
+            bool wiped = audit->tally.wipes[process->index] > 0 && replica->follower.arn == NULL;
+            audit->rewound |= process->store.rewound && !wiped;
             replica->region = aws_region_of(process);
+        }
         if (replica->region != NULL && replica->region->started && !replica->looking &&
             !audit->resting)
             set_looking(replica, true);
@@ -53,6 +61,7 @@ static void start_replicas(struct audit *audit)
 static void follow(struct audit_replica *replica, const char *arn)
 {
     struct follower *follower = &replica->follower;
+    replica->audit->copied |= (uint64_t)(follower->arn != NULL) << replica->region->process->index;
     follower_deinit(follower);
     *follower = (struct follower){.region = replica->region,
                                   .since_ms = replica->since_ms,
@@ -196,6 +205,7 @@ void audit_changed(struct audit *audit, struct aws_region *region, enum aws_chan
     if (change == AWS_WIPED) {
         follower_deinit(&replica->follower);
         audit->tally.wipes[region->process->index]++;
+        audit->copied |= UINT64_C(1) << region->process->index;
     }
 }
 

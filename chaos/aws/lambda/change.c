@@ -103,12 +103,15 @@ void change_tally_deinit(struct change_tally *tally)
 
 /* ---- Counting ---- */
 
+/* MAYBE: running Regions have fewer records of the image. They have lost one, or skipped one. */
+enum survival { SURVIVES_NOT, SURVIVES_MAYBE, SURVIVES };
+
 /* A sighting in a Region that is down, or has been wiped since. */
 struct remnant {
     struct change_entry *entry;
     const struct sighting *sighting;
-    bool survives; /* a running Region has the change too */
-    bool counts;   /* it stands for a handled change in the span that is asked for */
+    enum survival survives; /* a running Region has the change too */
+    bool counts;            /* it stands for a handled change in the span that is asked for */
 };
 
 struct counting {
@@ -148,6 +151,22 @@ static void count_entry(const struct change_entry *entry, const struct change_qu
         counts->waiting += changes - done;
 }
 
+static uint64_t records_of(const struct sighting *sighting)
+{
+    const uint32_t *counts = sighting->counts;
+    return larger(counts[CHANGE_HANDLED],
+                  counts[CHANGE_IGNORED] + counts[CHANGE_EARLY] + counts[CHANGE_DUE]);
+}
+
+static enum survival survival_of(const struct change_entry *entry, const struct sighting *gone,
+                                 uint64_t kept)
+{
+    for (const struct sighting *at = entry->sightings; at < entry->sightings + entry->count; at++)
+        if (kept >> at->region & 1 && records_of(at) >= records_of(gone))
+            return SURVIVES;
+    return kept != 0 ? SURVIVES_MAYBE : SURVIVES_NOT;
+}
+
 /* The history of one item in one life of a Region comes together, newest first. */
 static int compare_histories(const struct remnant *a, const struct remnant *b)
 {
@@ -167,14 +186,16 @@ static int compare_remnants(const void *left, const void *right)
 /* A replica that catches up may skip to an item's last change. The skipped ones are not lost. */
 static void count_lost(struct counting *counting)
 {
-    bool survives = false;
+    enum survival survives = SURVIVES_NOT;
     if (counting->remnant_count > 0)
         qsort(counting->remnants, counting->remnant_count, sizeof(struct remnant),
               compare_remnants);
     for (uint32_t i = 0; i < counting->remnant_count; i++) {
         const struct remnant *at = &counting->remnants[i];
-        survives = at->survives || (survives && compare_histories(at - 1, at) == 0);
-        if (survives || !at->counts)
+        if (at->survives >= survives || compare_histories(at - 1, at) != 0)
+            survives = at->survives;
+        counting->counts.ambiguous |= survives == SURVIVES_MAYBE && at->counts;
+        if (survives != SURVIVES_NOT || !at->counts)
             continue;
         counting->counts.lost += at->sighting->counts[CHANGE_HANDLED];
         counting->counts.lost_regions |= UINT64_C(1) << at->sighting->region;
@@ -198,7 +219,7 @@ struct change_counts change_count(const struct change_tally *tally, struct chang
                 continue;
             bool counts = asked && at->counts[CHANGE_HANDLED] > 0;
             *array_add(counting.remnants, counting.remnant_count, counting.remnant_cap) =
-                (struct remnant){entry, at, kept != 0, counts};
+                (struct remnant){entry, at, survival_of(entry, at, kept), counts};
             asked &= !counts;
         }
     }

@@ -57,6 +57,7 @@ struct change_counts {
     uint64_t never, waiting;
     uint64_t lost; /* handled, but no running Region has it or a later change of its item */
     uint64_t lost_regions;
+    bool ambiguous; /* a running Region has the image of a handled change, but maybe from before */
 };
 
 struct change_counts change_count(const struct change_tally *tally,

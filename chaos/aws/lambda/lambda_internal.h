@@ -55,6 +55,8 @@ struct audit {
     struct change_tally tally;
     uint64_t discarded;    /* records */
     uint64_t failed_calls; /* they may have run, and did not handle all their records */
+    uint64_t copied; /* Regions that may have items from a table copy, which makes no records */
+    bool rewound;    /* a store has come back without its newest writes */
     bool lacks_images, has_gap, has_streamless;
     bool resting; /* the user has deleted its last mapping */
     struct audit_replica {

@@ -174,6 +174,10 @@ class Alarms(Case):
                 ("Expected an object", {"Dimensions": [1]}), ("one of: breaching", {"TreatMissingData": "x"}),
                 ("at most 50 tags", {"Tags": [{"Key": str(n)} for n in range(51)]}),
                 ("larger than", {"AlarmDescription": "x" * 300000}), ("Exactly one", {**math, "Metrics": []}),
+                ("Unit is 'count'", {"Unit": "count"}),
+                ("Unit is 'zz'", {**math, "Metrics": [{"Id": "m", "MetricStat": {
+                    "Metric": {"Namespace": "AWS/DynamoDB", "MetricName": "UserErrors"},
+                    "Period": 60, "Stat": "Sum", "Unit": "zz"}}]}),
                 ("SEARCH", {**math, "Metrics": [{"Id": "e", "Expression": "SEARCH(1)"}]})]:
             with self.subTest(text), self.assertRaisesRegex(ApiError, text):
                 self.put("bad", **members)

@@ -104,6 +104,27 @@ class Scaling(Case):
                          "Too few read units of table/orders in eu-west-1 throttled at least 14 reads "
                          f"in 14 minutes.* from 10 to {', '.join(map(str, steps[1:]))}[.]")
 
+    def test_a_minute_that_ends_again_adds_only_its_new_throttles(self):
+        cluster = self.start("--capacity", "declared", regions=(USA,))
+        self.track(USA, address("Read"))
+        cluster.tick(USA)
+        for units in 6000, 0, 6000, 0:
+            self.assertEqual(self.read(USA, units), units > 0)
+            cluster.tick(USA)
+            cluster.tick(USA, minutes=-1)
+        self.assertRegex(cluster.summary(), "Too few read units .* at least 2 reads in 1 minute ")
+
+    def test_a_healed_fault_is_named_as_a_cause(self):
+        cluster = self.start(regions=(USA,))
+        self.track(USA, address("Read"))
+        cluster.tick(USA)
+        cluster.command("api", "throttle", USA, "--table", "orders",
+                        "--reason", "TableReadProvisionedThroughputExceeded")
+        self.assertTrue(self.read(USA, 20))
+        cluster.command("api", "heal", USA)
+        cluster.tick(USA)
+        self.assertRegex(cluster.summary(), "An injected fault or too few read units .* at least 1 read ")
+
     def test_one_busy_minute_and_14_idle_ones_change_nothing(self):
         cluster = self.start(regions=(USA,))
         self.track(USA, address("Read"), 2)

@@ -10,6 +10,11 @@
 #include "region/cloudwatch/wire.h"
 
 #define STATES "OK ALARM INSUFFICIENT_DATA"
+#define UNITS                                                                                      \
+    "Seconds Microseconds Milliseconds Bytes Kilobytes Megabytes Gigabytes Terabytes Bits "        \
+    "Kilobits Megabits Gigabits Terabits Percent Count Bytes/Second Kilobytes/Second "             \
+    "Megabytes/Second Gigabytes/Second Terabytes/Second Bits/Second Kilobits/Second "              \
+    "Megabits/Second Gigabits/Second Terabits/Second Count/Second None"
 #define SETTINGS                                                                                   \
     "AlarmDescription ActionsEnabled? OKActions[ AlarmActions[ InsufficientDataActions[ "          \
     "MetricName Namespace Statistic ExtendedStatistic Dimensions[ Period# Unit Metrics[ Tags[ "    \
@@ -63,6 +68,7 @@ static bool check_query(struct aws_call *call, json_t *query)
         return false;
     json_t *stat = json_object_get(query, "MetricStat");
     return stat == NULL || (aws_check(call, stat, "Metric{! Period#! Stat! Unit") &&
+                            aws_check_word(call, stat, "Unit", UNITS) &&
                             aws_check(call, json_object_get(stat, "Metric"),
                                       "Namespace! MetricName! Dimensions[") &&
                             check_metric(call, json_object_get(stat, "Metric")));
@@ -108,6 +114,7 @@ static bool check_alarm(struct aws_call *call)
            aws_check_range(call, alarm, "DatapointsToAlarm", 1,
                            json_get_integer(alarm, "EvaluationPeriods")) &&
            aws_check_word(call, alarm, "Statistic", "SampleCount Average Sum Minimum Maximum") &&
+           aws_check_word(call, alarm, "Unit", UNITS) &&
            aws_check_word(call, alarm, "TreatMissingData",
                           "breaching notBreaching ignore missing") &&
            aws_check_word(call, alarm, "EvaluateLowSampleCountPercentile", "evaluate") &&

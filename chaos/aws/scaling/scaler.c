@@ -277,6 +277,7 @@ static void on_counted(void *context, const struct aws_reply *reply)
     double count = json_number_value(json_array_get(json_object_get(result, "Values"), 0));
     if (count > 0)
         scaling_note_throttled(scaler, json_array_get(scaler->due, 0), count);
+    json_object_del(json_array_get(scaler->due, 0), "uncounted_s");
     adjust_first(scaler);
 }
 
@@ -297,7 +298,6 @@ static void adjust_first(struct scaler *scaler)
             60, 1);
         json_t *query = alarm_query(metric, end_s);
         set_whole(query, "StartTime", end_s - 60);
-        json_object_del(scaled, "uncounted_s");
         aws_ask(scaler->region, "GetMetricData", query, on_counted, scaler);
     }
 }

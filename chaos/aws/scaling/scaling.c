@@ -22,6 +22,8 @@ static void changed(struct aws_region *region, enum aws_change change)
 {
     void **state = aws_state(region, &aws_scaling);
     struct scaler *scaler = *state;
+    if (change == AWS_RESET)
+        region->process->had_throttle_fault = false;
     if (change == AWS_STARTED && region->cluster->config->auto_scaling) {
         alarms_of(region)->owner = &scaler_owner;
         alarms_wake(region);
@@ -51,9 +53,21 @@ static void add_to_log(struct scaler *scaler, const json_t *scaled, json_t *entr
     json_array_append_new(scaler->log, entry);
 }
 
+/* A minute ends again after the clock was put back. Only a new process counts it from zero. */
 void scaling_note_throttled(struct scaler *scaler, const json_t *scaled, double count)
 {
-    add_to_log(scaler, scaled, json_pack("{s:I}", "throttled", (json_int_t)count));
+    const struct region_process *process = scaler->region->process;
+    json_t *minute cleanup(json_release) = json_sprintf(
+        "%lld of start %lld", json_get_integer(scaled, "uncounted_s"), (json_int_t)process->starts);
+    json_int_t added = (json_int_t)count;
+    json_each(entry, scaler->log)
+        if (json_equal(json_object_get(entry, "minute"), minute) &&
+            json_has_text(entry, "name", json_get_text(scaled, "name")))
+            added -= json_get_integer(entry, "throttled");
+    if (added > 0)
+        add_to_log(scaler, scaled,
+                   json_pack("{s:I, s:O, s:b}", "throttled", added, "minute", minute, "after_fault",
+                             process->had_throttle_fault));
 }
 
 void scaling_note_step(struct scaler *scaler, const json_t *scaled, const char *failure)
@@ -134,12 +148,16 @@ static void report_target(const struct aws_region *region, const char *name, con
                           json_t *lines)
 {
     struct buf steps cleanup(buf_deinit) = {0};
-    uint64_t throttled = 0, minutes = 0, count = 0;
+    json_t *minutes cleanup(json_release) = json_object();
+    uint64_t throttled = 0, count = 0;
+    bool after_fault = false;
     json_int_t last = 0;
     json_each(entry, entries) {
         json_int_t from = json_get_integer(entry, "from");
         throttled += json_get_whole(entry, "throttled");
-        minutes += from == 0;
+        after_fault |= json_get_flag(entry, "after_fault");
+        if (from == 0)
+            json_object_set_new(minutes, json_get_text(entry, "minute"), json_true());
         if (from == 0 || count++ >= STEPS_NAMED_MAX)
             continue;
         buf_append_text(&steps, count > 1 ? ", " : "");
@@ -155,12 +173,12 @@ static void report_target(const struct aws_region *region, const char *name, con
                  buf_text(&steps));
     else
         aws_line(lines, true,
-                 "Too few %s in %s throttled at least %s in %s of its clock. Auto scaling sees "
+                 "%s %s in %s throttled at least %s in %s of its clock. Auto scaling sees "
                  "only consumed units, and %s%s.",
-                 name, region->name,
+                 after_fault ? "An injected fault or too few" : "Too few", name, region->name,
                  text_counted(throttled, name[0] == 'w' ? "write" : "read").text,
-                 text_counted(minutes, "minute").text, count > 0 ? "went " : "took no step there",
-                 buf_text(&steps));
+                 text_counted(json_object_size(minutes), "minute").text,
+                 count > 0 ? "went " : "took no step there", buf_text(&steps));
 }
 
 static void report_region(const struct scaler *scaler, uint64_t since_ns, json_t *lines)

@@ -21,7 +21,7 @@ struct scaler {
     json_t *listed;      /* like the resources of scaled_kind, while the Region is asked for them */
     json_t *due;         /* the resources that this turn has yet to adjust */
     json_t *activities;  /* as in DescribeScalingActivities, newest first */
-    json_t *log;         /* for reports: {name, at_ns} with {from, to} or {throttled} */
+    json_t *log;         /* {name, at_ns} with {from, to} or {throttled, minute, after_fault} */
     uint64_t dropped_ns; /* the log lacks entries up to this time */
     const char *problem,
         *last_problem; /* why this turn, and the last, left a target out; or NULL */
@@ -32,6 +32,7 @@ struct scaler *scaler_of(struct aws_region *region);
 void scaler_prune(struct aws_region *region, const json_t *kept);
 /* Notes the step from the resource's `units` to its `step`. `failure` is NULL if it was taken. */
 void scaling_note_step(struct scaler *scaler, const json_t *scaled, const char *failure);
+/* `count` is the total of the minute that ends at the resource's `uncounted_s`. */
 void scaling_note_throttled(struct scaler *scaler, const json_t *scaled, double count);
 
 #endif

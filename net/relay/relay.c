@@ -103,7 +103,8 @@ static void note_wait(struct relay_result *result, uint64_t now_ns, bool first)
 {
     uint64_t ns = now_ns - result->heard_ns;
     result->first_wait_ns = first ? ns : result->first_wait_ns;
-    result->longest_wait_ns = ns > result->longest_wait_ns ? ns : result->longest_wait_ns;
+    if (!first && ns > result->longest_wait_ns)
+        result->longest_wait_ns = ns;
     result->heard_ns = now_ns;
 }
 
@@ -120,6 +121,7 @@ static bool pass(struct side *from, struct side *to)
     if (from == pair->server && !from->head_passed) {
         pair->result.endless = bytes_starts_with(raw_head_find(bytes, "content-type"),
                                                  bytes_literal("text/event-stream"));
+        pair->result.sized = raw_head_find(bytes, "content-length").len > 0;
         raw_head_mark(&bytes, pair->request.target->mark,
                       pair->request.last && pair->result.status >= 200, &to->tcp.out);
     }

@@ -46,9 +46,10 @@ struct relay_result {
     enum relay_end end;
     int status;        /* 0: no answer has begun */
     bool endless;      /* the answer is a stream of server-sent events */
+    bool sized;        /* it has a Content-Length, and so is no stream */
     uint64_t began_ns; /* when the request's head was whole */
     uint64_t heard_ns; /* when the last bytes of the answer passed; began_ns if none did */
-    uint64_t first_wait_ns, longest_wait_ns; /* for the head of the answer; for any of its bytes */
+    uint64_t first_wait_ns, longest_wait_ns; /* for the head of the answer; for any later bytes */
 };
 
 typedef void relay_result_fn(void *context, const struct relay_result *result);

@@ -189,7 +189,15 @@ static void on_request(void *context, struct relay_request *request)
     request->note = user.len > 0 ? UINT32_MAX : home;
 }
 
-/* A user may leave in the middle of an answer, such as a stream of events, and has had no error. */
+/* Whether a user who leaves was waiting for the rest of the answer. Others want only its head, or
+ * leave a stream that flows as it did before. */
+static bool has_stalled(const struct relay_result *result, uint64_t now_ns)
+{
+    uint64_t due_ns = result->sized ? result->began_ns + result->first_wait_ns
+                                    : result->heard_ns + result->longest_wait_ns;
+    return !result->endless && now_ns >= due_ns + USER_BIN_NS;
+}
+
 static enum user_kind kind_of(const struct stack *stack, const struct relay_result *result,
                               uint64_t now_ns)
 {
@@ -202,7 +210,7 @@ static enum user_kind kind_of(const struct stack *stack, const struct relay_resu
         return USER_UNANSWERED;
     if (left && !result->endless && now_ns - result->heard_ns >= USER_PATIENCE_NS)
         return USER_UNANSWERED;
-    if (result->status == 0)
+    if (result->status == 0 || (left && has_stalled(result, now_ns)))
         return USER_LEFT;
     return result->status == 101 ? USER_UPGRADED : USER_GOOD;
 }
@@ -244,9 +252,9 @@ static void on_ended(void *context, const struct relay_result *result)
     stack->bad += !user_is_good(kind);
     if (user_is_good(kind))
         stacks->served_ns = now_ns;
-    uint64_t ns = user_is_good(kind)    ? wait_ns(stack, result)
-                  : kind == USER_FAILED ? now_ns - result->began_ns
-                                        : silence_ns(stack, result, now_ns);
+    uint64_t ns = user_is_good(kind)                     ? wait_ns(stack, result)
+                  : kind == USER_FAILED || result->sized ? now_ns - result->began_ns
+                                                         : silence_ns(stack, result, now_ns);
     user_log_add(&stacks->log, kind, stack_index(stack), now_ns - ns, now_ns);
 }
 

@@ -33,6 +33,7 @@ static void free_window(struct range_load *load)
         buf_deinit(&load->window->sample[i]);
     buf_deinit(&load->window->candidate);
     free(steal(&load->window));
+    load->unmeasured = false;
 }
 
 void range_load_forget(struct partition *partition, uint32_t ordinal)
@@ -72,6 +73,7 @@ void range_load_note(const struct region *region, struct table_state *table, str
     if (!load->window) {
         load->window = xcalloc(1, sizeof(*load->window));
         load->window->begun_ms = region->wall_ms;
+        load->unmeasured = true;
         rng_init(&load->window->rng, region->config.seed ^ region->wall_ms);
     }
     struct range_window *window = load->window;
@@ -144,6 +146,7 @@ bool range_load_judge(const struct region *region, struct partition *partition, 
         load->units[i] = (window->half_units[i] * MS_PER_S / passed_ms + 1) / 2;
         window->half_units[i] = 0;
     }
+    load->unmeasured = false;
     if (window->weight == 0) {
         free_window(load);
         return false;

@@ -25,6 +25,7 @@ struct range_load {
     struct bucket replication;   /* as a table's; see meter.c */
     struct range_window *window; /* NULL: the range is idle */
     uint64_t units[2];           /* a second, in the last window */
+    bool unmeasured;             /* the first window after idleness or a split is still open */
     enum range_unsplit unsplit;  /* why it was not split when it was last hot */
 };
 

@@ -200,6 +200,17 @@ class Splits(RangesTest):
         wait_until("the ranges are halved twice", lambda: len(self.ranges()) == 16)
         self.assertEqual(self.ranges()[1]["cause"], "throughput")
 
+    def test_a_load_is_unknown_until_its_first_window_ends(self):
+        client = self.client()
+        client.create(self.table, sort=True)
+
+        def is_unknown():
+            self.cluster.command("range", "split", USA, self.table)
+            self.put(client, "k", "a", 8)
+            return any("write_units" not in each for each in self.ranges())
+        wait_until("a new range has no figure", is_unknown)
+        wait_until("all have one", lambda: all("write_units" in each for each in self.ranges()))
+
     def test_for_size(self):
         client = self.client()
         client.create(self.table, sort=True)

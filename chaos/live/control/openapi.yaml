@@ -636,7 +636,7 @@ routes:
               read_units:
                 type: integer
                 description: The units a second that it served or throttled in the last window. Only under
-                  `--capacity ranges`.
+                  `--capacity ranges`, and not during the first window after idleness or a split.
               write_units: {type: integer, description: The same for writes.}
               unsplit:
                 type: string

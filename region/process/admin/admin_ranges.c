@@ -25,7 +25,7 @@ static const struct wording causes[] = {[CUT_COMMAND] = {"command", "by command"
                                         [CUT_SIZE] = {"size", "for size"}};
 
 static const struct wording reasons[] = {
-    [UNSPLIT_ONE_ITEM] = {"one_item", "the load is on one item"},
+    [UNSPLIT_ONE_ITEM] = {"one_item", "the load is on one item, or on pages that begin at one key"},
     [UNSPLIT_ONE_COLLECTION] = {"local_index", "a local index keeps the item collection whole"},
     [UNSPLIT_MOVING] = {"moving", "the load moves on, as with a rising sort key"},
     [UNSPLIT_FULL] = {"limit", "the partition has all the ranges that it can have"}};
@@ -90,7 +90,7 @@ static void write_range(const struct region *core, const struct table *table, st
         buf_printf(to, ",\"leader\":\"%s\"", zone_name(leader));
     if (id.ordinal > 0)
         write_cut(table, &partition->cuts->at[id.ordinal], to);
-    if (core->config.capacity_ranges)
+    if (core->config.capacity_ranges && !load.unmeasured)
         buf_printf(to, ",\"read_units\":%" PRIu64 ",\"write_units\":%" PRIu64, load.units[0],
                    load.units[1]);
     if (load.unsplit != UNSPLIT_NONE)

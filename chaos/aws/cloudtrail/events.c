@@ -189,7 +189,9 @@ static void on_answered(const struct door_answered *seen)
         !failed || begins_with_any(error, "ConditionalCheck Transaction ProvisionedThroughput");
     bool tells =
         failed && (!seen->data || valid || begins_with_any(error, "AccessDenied ResourceNotFound"));
-    json_t *request cleanup(json_release) = region_json_parse(http->body);
+    /* The tree of a request can take a hundred times the room of its text. */
+    json_t *request cleanup(json_release) =
+        json_is_within_bounds(http->body) ? region_json_parse(http->body) : NULL;
     record(&(struct happening){
         .region = aws_region_of(seen->region),
         .exchange = seen->exchange,

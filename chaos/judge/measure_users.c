@@ -124,8 +124,8 @@ static void explain(const struct outcome *outcome, struct user_period *period)
         if (row->region != period->region || (after && (drained || served)))
             continue;
         bool gives_up = row->kind == USER_OFF || (row->kind == USER_UNHEALTHY && by_health);
-        if (gives_up && on && (healthy || !by_health) && !before && !after &&
-            period->reaction == USER_GOOD) {
+        /* If the switch took the Region back meanwhile, the later reaction moved the users. */
+        if (gives_up && on && (healthy || !by_health) && !before && !after) {
             period->reaction = row->kind;
             period->reaction_ns = row->to_ns;
         }
@@ -136,6 +136,8 @@ static void explain(const struct outcome *outcome, struct user_period *period)
             period->stayed_healthy = healthy && on && (before || period->stayed_healthy);
         if (before)
             period->given_up = !on || (!healthy && by_health);
+        else if (period->reaction != USER_GOOD)
+            period->given_up = false;
         /* A Region that fails only some requests serves to the last. */
         served |= !before && !drained &&
                   (row->kind == USER_UP || row->kind == USER_HEALTHY ||

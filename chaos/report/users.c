@@ -63,8 +63,8 @@ static void say_outage(const struct outcome *outcome, struct buf *to)
     if (users->period_count == 1)
         buf_printf(to, "Users had errors for %s%s", least, all.text);
     else
-        buf_printf(to, "Users had errors in %u periods within %s%s. The longest lasted %s",
-                   users->period_count, least, all.text,
+        buf_printf(to, "Users had errors in %u periods within %s%s. The longest lasted %s%s",
+                   users->period_count, least, all.text, least,
                    time_text(longest.from_ns, longest.to_ns).text);
     say_cause(outcome, &users->longest, to);
     if (doubt != NULL)

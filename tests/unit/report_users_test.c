@@ -32,6 +32,8 @@ static const struct drawing {
     {"1.0 s until us-east-1 was switched off, and 500 ms after that",
      {"g55-5ggggD", "          g"},
      {0}},
+    {"2.0 s until the health check of us-east-1 failed", {"x-+xUxD", "       g"}, {0}},
+    {"!unhealthy already", {"-x+xUxD", "       g"}, {0}},
     {"These errors were in us-east-1 and eu-west-1", {"xxUxD", "    55ggg"}, {0}},
     {"took us-east-1 for healthy", {"g55g"}, {0}},
     {"us-east-1 was off or unhealthy already", {"-xxD", "    g"}, {0}},

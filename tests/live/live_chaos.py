@@ -99,7 +99,7 @@ class Chaos(unittest.TestCase):
 
     def test_texts(self):
         listed = self.chaos("list")[0].splitlines()
-        shipped = sorted(name[:-5] for name in os.listdir(os.path.join(ROOT, "chaos", "scenarios")))
+        shipped = [name[:-5] for name in sorted(os.listdir(os.path.join(ROOT, "chaos", "scenarios")))]
         self.assertEqual([line.split()[0] for line in listed], shipped)
         self.assertIn("region-loss-eventual: region-loss-eventual, 3 phases",
                       self.chaos("check", *shipped)[0])

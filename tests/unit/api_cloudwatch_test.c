@@ -391,7 +391,7 @@ static void test_pages_and_refusals(void **state)
         {"ListMetrics", "{'Dimensions':[{'Name':'TableName'}]}", "{'Metrics':[]}"},
         {"ListMetrics", "{'Namespace':'AWS/S3'}", "{'Metrics':[]}"},
         {"ListMetrics", "[", "SerializationException"},
-        {"PutMetricAlarm", "{}", "as the queries of GetMetricData."},
+        {"PutMetricAlarm", "{}", "also serves metric alarms."},
     };
     struct fixture f;
     fill_a_and_b(&f);

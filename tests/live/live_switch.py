@@ -126,13 +126,12 @@ class Switch(unittest.TestCase):
         self.assertGreaterEqual(least(), seen)
 
     def test_a_user_who_leaves_a_stalled_answer_was_not_served(self):
-        for count, rest in enumerate((b"Content-Length: 6\r\n\r\none|two", CHUNKED + b"6\r\none|two"), 1):
-            with self.send(post(b"/raw", OK + rest)) as connection:
+        for count, rest in enumerate((b"Content-Length: 6\r\n\r\none", CHUNKED + b"6\r\none"), 1):
+            with self.send(post(b"/stall", OK + rest)) as connection:
                 self.read(connection, b"one")
                 connection.settimeout(0.4)
                 self.assertRaises(TimeoutError, connection.recv, 1)
-            self.counted(count - 1, count)
-            self.user.http("GET", "/go")
+            self.counted(0, count)
 
     def test_a_waiting_request_leaves_the_outage_open(self):
         connection = self.send(post(b"/raw", b"|" + OK + b"\r\n"))

@@ -76,6 +76,11 @@ class Service(BaseHTTPRequestHandler):
             self.wfile.write(part)
         self.close_connection = True
 
+    def on_stall(self):
+        """Like /raw, but then waits until the switch closes."""
+        self.on_raw()
+        self.rfile.read()
+
     def on_go(self):
         go_on.release()
         self.answer(200)

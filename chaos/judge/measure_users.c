@@ -68,15 +68,19 @@ static void extend(struct user_span *span, const struct user_row *row)
     numbers_raise(&span->to_ns, span->from_ns + BRIEF_NS);
 }
 
-/* A bad request begins a new period after a calm, if its Region has served meanwhile. So the last
- * stragglers belong to the period of the others. */
+/* A bad request begins a new period after a calm, if its Region has served meanwhile, or another
+ * one has served all its users. So the last stragglers belong to the period of the others. */
 static void find_periods(const struct user_log *log, struct user_figures *users)
 {
-    uint64_t good_ns[SCENARIO_REGIONS_MAX] = {0};
+    uint64_t good_ns[SCENARIO_REGIONS_MAX] = {0}, anywhere_ns = 0;
     struct user_period period = {0};
     user_log_each(row, log) {
-        if (user_is_good(row->kind))
+        if (user_is_good(row->kind)) {
             numbers_raise(&good_ns[row->region], row->last_ns);
+            numbers_raise(&anywhere_ns, row->last_ns);
+        } else if (row->kind == USER_ROUTED) {
+            good_ns[row->region] = anywhere_ns;
+        }
         if (!user_is_bad(row->kind))
             continue;
         bool served =

@@ -34,6 +34,7 @@ static const struct drawing {
      {0}},
     {"2.0 s until the health check of us-east-1 failed", {"x-+xUxD", "       g"}, {0}},
     {"!unhealthy already", {"-x+xUxD", "       g"}, {0}},
+    {"in 2 periods", {"5-5D   R5g", "    ggg"}, {0}}, /* a failback that comes too early */
     {"These errors were in us-east-1 and eu-west-1", {"xxUxD", "    55ggg"}, {0}},
     {"took us-east-1 for healthy", {"g55g"}, {0}},
     {"us-east-1 was off or unhealthy already", {"-xxD", "    g"}, {0}},

@@ -183,6 +183,8 @@ class Delivery(Triggers):
             self.assertEqual((len(alone), note["requestContext"]["approximateInvokeCount"]), (3, 3))
             self.assertEqual(note["DDBStreamBatchInfo"]["endSequenceNumber"], alone[0][0]["dynamodb"]["SequenceNumber"])
         self.expect_counts(handled=99, never=1)
+        self.command("region", "kill", USA)
+        self.assertEqual(self.output("status").count("It has discarded 1 record."), 2)
 
 
 class Faults(Triggers):
@@ -319,6 +321,82 @@ class Faults(Triggers):
         self.command("region", "restart", USA)
         wait_until("it is unknown", lambda: "triggers may skip records" in self.output("report"))
         self.assertIsNone(self.counts())
+        self.write([5])
+        self.command("region", "kill", USA)
+        self.command("region", "restart", USA)
+        self.assertIn("may skip records", self.command("wait", "triggers", "--timeout", "1s", status=3))
+        self.assertIn("may skip records", self.output("status"))
+
+
+class Streams(Triggers):
+    def setUp(self):
+        super().setUp()
+        self.client().create("late", StreamSpecification={"StreamEnabled": True,
+                                                          "StreamViewType": "NEW_AND_OLD_IMAGES"})
+
+    def put(self, *numbers, region=USA):
+        for n in numbers:
+            self.client(region).call("PutItem", TableName="late", Item=item(pk="a", n=n))
+
+    def expect_unknown(self, why):
+        wait_until("it is unknown", lambda: self.assertIn(why, self.output("report")) or True)
+
+    def repeat_in_a_copy(self):
+        self.put(2, 1, 2)
+        self.cluster.make_global("late", create=False)
+        self.create(EUROPE, "late")
+        self.settle()
+        self.cluster.cut_both(USA, EUROPE)
+        self.put(1, region=EUROPE)
+        self.command("wait", "triggers")
+        self.command("region", "kill", EUROPE)
+        self.expect_unknown("repeats an earlier image")
+
+    def test_a_copy_from_before_the_first_trigger_repeats_an_image(self):
+        self.repeat_in_a_copy()
+
+    def test_a_later_copy_repeats_an_image(self):
+        self.create(table="late")
+        self.settle()
+        self.repeat_in_a_copy()
+
+    def test_a_copy_from_before_the_first_trigger_may_have_what_seems_lost(self):
+        self.put(1)
+        self.write(range(4), keys=2)
+        self.cluster.make_global("late", create=False)
+        self.command("wait", "converged")
+        self.create()
+        self.create(table="late")
+        self.settle()
+        self.command("region", "kill", USA)
+        self.expect_unknown("from a table copy")
+        self.expect_counts(handled=4)
+
+    def test_a_trigger_on_a_closed_stream_does_not_catch_up(self):
+        self.create(table="late")
+        self.put(1)
+        self.client().call("UpdateTable", TableName="late", StreamSpecification={"StreamEnabled": False})
+        self.put(2)
+        wait_until("it is told", lambda: "its stream is closed" in self.output("status"))
+        self.assertIn("its stream is closed", self.command("wait", "triggers", "--timeout", "1s", status=1))
+        wait_until("the rest is handled", lambda: self.handled() == [1])
+
+    def test_no_record_is_skipped_after_a_wipe_or_a_reset(self):
+        """It is the last test of its class, because it changes the baseline."""
+        self.client().call("DeleteTable", TableName="late")
+        self.create()
+        self.write(range(5), keys=1)
+        self.settle()
+        self.command("region", "wipe", USA)
+        self.command("heal")
+        self.command("wait", "converged")
+        self.create()
+        self.control("POST", "/v1/baseline")
+        for numbers in range(5, 8), range(8, 10):
+            self.write(numbers, keys=1)
+            self.settle()
+            self.command("reset")
+        self.assertEqual(self.handled(), list(range(10)))
 
 
 class Settings(Triggers):

@@ -214,7 +214,7 @@ static void changes_are_counted_over_regions(void **state)
     static const struct {
         const char *story;
         uint64_t down, mapped;
-        const char *counts; /* handled, twice, never, lost, waiting */
+        const char *counts; /* handled, twice, never, lost, waiting; "?" if ambiguous */
     } rows[] = {
         {"D0a1 D1a1 H0a1 H1a1", 0, 3, "11000"},
         {"D0a1 D1a1 H0a1 H0a1", 0, 1, "11000"},
@@ -225,6 +225,8 @@ static void changes_are_counted_over_regions(void **state)
         {"D1a1", 0, 1, "00001"},                          /* it is not replicated yet */
         {"H0a1 H0b2 H0c3 D1b1 D0d4 W0..", 0, 0, "30010"}, /* b has replaced a */
         {"H0a1", 1, 1, "10010"},
+        {"D1a1 D1b2 H0a1 H0b2 D1a3", 1, 1, "20001"},
+        {"D1a1 D1b2 H0b1 H0a2", 1, 1, "20000?"}, /* 0 has skipped the first a */
     };
     for (size_t i = 0; i < array_len(rows); i++) {
         struct change_tally tally cleanup(change_tally_deinit) = {0};
@@ -234,14 +236,15 @@ static void changes_are_counted_over_regions(void **state)
             if (word[0] == 'W')
                 tally.wipes[word[1] - '0']++;
             else
-                change_note(&tally, &(struct change){1, word[2], word[1], word[3]},
+                change_note(&tally, &(struct change){1, word[2], word[1], .number = word[3]},
                             word[1] - (uint32_t)'0',
                             (enum change_event)(strchr(events, word[0]) - events), 1);
         }
         struct change_counts c =
             change_count(&tally, (struct change_question){0, rows[i].down, rows[i].mapped, 2});
-        char *text cleanup(text_release) = text_new("%d%d%d%d%d", (int)c.handled, (int)c.twice,
-                                                    (int)c.never, (int)c.lost, (int)c.waiting);
+        char *text cleanup(text_release) =
+            text_new("%d%d%d%d%d%s", (int)c.handled, (int)c.twice, (int)c.never, (int)c.lost,
+                     (int)c.waiting, c.ambiguous ? "?" : "");
         assert_string_equal(text, rows[i].counts);
         assert_int_equal(change_count(&tally, (struct change_question){.since_ns = 2}).handled, 0);
     }

@@ -20,6 +20,9 @@ static uint64_t count_waiting(const struct trigger *trigger)
     return count;
 }
 
+static const char may_skip[] = "its store may have lost its newest writes, so it may skip "
+                               "records until you make the mapping again";
+
 /* Why an enabled mapping does not get on, as a clause; or NULL. */
 static const char *problem_of(struct trigger *trigger)
 {
@@ -33,7 +36,9 @@ static const char *problem_of(struct trigger *trigger)
         for (uint32_t i = 0; i < shard->batcher.lane_count; i++)
             if (shard->batcher.lanes[i].pauses > 0)
                 return buf_text(&trigger->problem);
-    return NULL;
+    if (trigger->follower.closed)
+        return "its stream is closed, and later changes need a mapping on a new stream";
+    return json_get_flag(trigger->mapping, "rewound") ? may_skip : NULL;
 }
 
 static void tell_mappings(struct aws_region *region, bool only_stuck, json_t *lines)
@@ -41,14 +46,19 @@ static void tell_mappings(struct aws_region *region, bool only_stuck, json_t *li
     json_each_member(uuid, mapping, aws_all(region, &lambda_mappings)) {
         struct trigger *trigger = trigger_find(lambda_get(region->cluster), mapping);
         const char *problem = mapping_is_enabled(mapping) ? problem_of(trigger) : NULL;
+        uint64_t discarded = json_get_whole(mapping, "discarded");
+        struct buf text cleanup(buf_deinit) = {0};
+        if (problem != NULL)
+            buf_printf(&text, "%s, because %s.", problem == may_skip ? "unreliable" : "stuck",
+                       problem);
+        else
+            buf_append_text(&text, mapping_is_enabled(mapping) ? "enabled." : "disabled.");
+        if (discarded > 0)
+            buf_printf(&text, " It has discarded %s.", text_counted(discarded, "record").text);
         if (problem != NULL || !only_stuck)
-            aws_line(lines, problem != NULL,
-                     "The trigger of function %s on table %s in %s is %s%s.", function_of(mapping),
-                     json_get_text(mapping, "table"), region->name,
-                     problem != NULL ? "stuck, because " : "",
-                     problem != NULL               ? problem
-                     : mapping_is_enabled(mapping) ? "enabled"
-                                                   : "disabled");
+            aws_line(lines, problem != NULL || discarded > 0,
+                     "The trigger of function %s on table %s in %s is %s", function_of(mapping),
+                     json_get_text(mapping, "table"), region->name, buf_text(&text));
     }
 }
 
@@ -92,10 +102,12 @@ static bool may_deliver(const json_t *mapping)
 static struct account account_of(const struct audit *audit, uint64_t since_ns)
 {
     struct change_question question = {.since_ns = since_ns, .caught_up_ns = UINT64_MAX};
+    uint64_t replicas = 0;
     for (uint32_t i = 0; i < CLUSTER_MAX; i++) {
         struct aws_region *region = audit->replicas[i].region;
         if (region == NULL)
             continue;
+        replicas |= UINT64_C(1) << i;
         question.down |= (uint64_t)(!region->started || region->paused) << i;
         json_each_member(uuid, mapping, aws_all(region, &lambda_mappings)) {
             const struct trigger *trigger = trigger_find(audit->lambda, mapping);
@@ -112,8 +124,9 @@ static struct account account_of(const struct audit *audit, uint64_t since_ns)
         account.doubt = "a replica without a stream may have the changes of a lost Region";
     if (account.doubt == NULL && account.counts.ambiguous)
         account.doubt = "a change that repeats an earlier image of its item may be lost";
+    uint64_t copied = account.counts.lost_prior ? replicas : audit->tally.copied;
     /* A Region cannot get its own lost changes from a copy. */
-    for (uint64_t set = audit->copied & ~question.down; set != 0; set &= set - 1)
+    for (uint64_t set = copied & ~question.down; set != 0; set &= set - 1)
         if (account.doubt == NULL && (account.counts.lost_regions & ~(set & -set)) != 0)
             account.doubt = "a replica may have the changes of a lost Region from a table copy";
     return account;
@@ -249,14 +262,16 @@ static void describe_mappings(struct lambda *lambda, struct aws_region *region, 
 {
     json_each_member(uuid, mapping, aws_all(region, &lambda_mappings)) {
         struct trigger *trigger = trigger_find(lambda, mapping);
-        bool runs = trigger != NULL && !region->paused, enabled = mapping_is_enabled(mapping);
+        bool known = trigger != NULL && !region->paused && !json_get_flag(mapping, "rewound");
+        uint64_t done_ns = known && !trigger->follower.closed ? trigger->follower.caught_up_ns : 0;
+        bool enabled = mapping_is_enabled(mapping);
         json_array_append_new(
             list, json_pack("{s:s, s:s, s:s, s:s, s:b, s:o?, s:o, s:o}", "uuid", uuid, "region",
                             region->name, "function", function_of(mapping), "table",
                             json_get_text(mapping, "table"), "enabled", enabled, "waiting",
-                            runs ? json_integer((json_int_t)count_waiting(trigger)) : NULL,
-                            "behind_ms", age_of(runs ? trigger->follower.caught_up_ns : 0),
-                            "problem", text_json_new(enabled ? problem_of(trigger) : NULL)));
+                            known ? json_integer((json_int_t)count_waiting(trigger)) : NULL,
+                            "behind_ms", age_of(done_ns), "problem",
+                            text_json_new(enabled ? problem_of(trigger) : NULL)));
     }
 }
 

@@ -14,11 +14,16 @@ static void on_record(struct follower *follower, struct follower_shard *shard, c
 {
     (void)shard;
     struct audit *audit = container_of(follower, struct audit_replica, follower)->audit;
-    const struct change change = change_of(record);
+    struct change change = change_of(record);
+    change.prior = early;
+    for (uint32_t i = 0; i < CLUSTER_MAX; i++) {
+        uint64_t joined_ns = audit->replicas[i].joined_ns;
+        change.missed |= (uint32_t)(joined_ns == 0 || joined_ns > follower->caught_up_ns) << i;
+    }
     enum change_event event = CHANGE_IGNORED;
     json_each_member(region, patterns, audit->filters)
         if (filter_passes(patterns, record))
-            event = early ? CHANGE_EARLY : CHANGE_DUE;
+            event = early && audit->from_now ? CHANGE_EARLY : CHANGE_DUE;
     audit->lacks_images |= !json_has_text(record, "eventName", "REMOVE") &&
                            json_object_get(json_object_get(record, "dynamodb"), "NewImage") == NULL;
     change_note(&audit->tally, &change, follower->region->process->index, event, uv_hrtime());
@@ -46,7 +51,7 @@ static void start_replicas(struct audit *audit)
     cluster_each(process, audit->lambda->cluster) {
         struct audit_replica *replica = &audit->replicas[process->index];
         if (json_object_get(audit->regions, process->name) != NULL) {
-            audit->copied |= (uint64_t)(begun && replica->region == NULL) << process->index;
+            audit->tally.copied |= (uint64_t)(begun && replica->region == NULL) << process->index;
             /* A wiped store is rewound too, but gets a new stream. */
             bool wiped = audit->tally.wipes[process->index] > 0 && replica->follower.arn == NULL;
             audit->rewound |= process->store.rewound && !wiped;
@@ -61,13 +66,14 @@ static void start_replicas(struct audit *audit)
 static void follow(struct audit_replica *replica, const char *arn)
 {
     struct follower *follower = &replica->follower;
-    replica->audit->copied |= (uint64_t)(follower->arn != NULL) << replica->region->process->index;
+    replica->audit->tally.copied |= (uint64_t)(follower->arn != NULL)
+                                    << replica->region->process->index;
     follower_deinit(follower);
     *follower = (struct follower){.region = replica->region,
                                   .since_ms = replica->since_ms,
                                   .take = on_record,
                                   .after_round = on_round};
-    replica->since_ms = 0;
+    replica->since_ms = replica->joined_ns = 0;
     follower_init(follower, arn, NULL);
     follower_run(follower, true);
 }
@@ -80,11 +86,19 @@ static void on_described(void *context, const struct aws_reply *reply)
     const char *arn = json_get_text(table, "LatestStreamArn");
     bool is_new = arn != NULL && (follower->arn == NULL || strcmp(arn, follower->arn) != 0);
     replica->undescribed = table == NULL && strcmp(reply->error, "ResourceNotFoundException") != 0;
-    replica->audit->has_streamless |= arn == NULL && json_has_text(table, "TableStatus", "ACTIVE");
+    bool is_whole = table != NULL && !json_has_text(table, "TableStatus", "CREATING");
+    /* LatestStreamArn stays when the stream is turned off. */
+    replica->audit->has_streamless |=
+        json_has_text(table, "TableStatus", "ACTIVE") &&
+        !json_get_flag(json_object_get(table, "StreamSpecification"), "StreamEnabled");
     if (is_new && (follower->arn == NULL || follower->finished))
         follow(replica, arn);
     else if (!is_new && !replica->undescribed)
         replica->looked_ns = replica->asked_ns;
+    if (replica->joined_ns == 0 && is_whole)
+        replica->joined_ns = uv_hrtime();
+    else if (replica->joined_ns == 0 && !replica->undescribed)
+        replica->audit->tally.copied |= UINT64_C(1) << replica->region->process->index;
     json_each(other, json_object_get(table, "Replicas"))
         json_object_set_new(replica->audit->regions, json_get_text(other, "RegionName"),
                             json_true());
@@ -161,11 +175,12 @@ static struct audit *find_or_begin(const struct trigger *trigger, bool from_now)
                             .function = trigger->function->target.name,
                             .table = xstrdup(json_get_text_or(trigger->mapping, "table", "")),
                             .regions = json_object(),
-                            .filters = json_object()};
+                            .filters = json_object(),
+                            .from_now = from_now};
     for (uint32_t i = 0; i < CLUSTER_MAX; i++)
         audit->replicas[i].audit = audit;
     cluster_each(process, lambda->cluster)
-        if (from_now && aws_region_of(process) != NULL)
+        if (aws_region_of(process) != NULL)
             audit->replicas[process->index].since_ms = aws_now_ms(aws_region_of(process));
     lambda->audit_count++;
     list_append(&lambda->audits, &audit->link);
@@ -178,6 +193,7 @@ struct audit *audit_join(struct trigger *trigger, bool from_now)
     if (audit == NULL)
         return NULL;
     audit->resting = false;
+    audit->rewound |= json_get_flag(trigger->mapping, "rewound");
     json_object_update(audit->regions, json_object_get(trigger->mapping, "regions"));
     json_object_set(audit->filters, trigger->follower.region->name, trigger->patterns);
     start_replicas(audit);
@@ -204,8 +220,9 @@ void audit_changed(struct audit *audit, struct aws_region *region, enum aws_chan
         set_looking(replica, false);
     if (change == AWS_WIPED) {
         follower_deinit(&replica->follower);
+        replica->joined_ns = 0;
         audit->tally.wipes[region->process->index]++;
-        audit->copied |= UINT64_C(1) << region->process->index;
+        audit->tally.copied |= UINT64_C(1) << region->process->index;
     }
 }
 

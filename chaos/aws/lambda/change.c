@@ -12,8 +12,12 @@
 struct sighting {
     uint32_t region, wipes;
     uint32_t counts[CHANGE_EVENT_COUNT];
-    bool repeated;
-    uint64_t number;                         /* of the latest */
+    uint32_t missed; /* as in struct change, of any record; likewise `prior` */
+    bool prior, repeated;
+    bool copied;          /* the Region had a table copy before the latest */
+    uint64_t from;        /* of the first */
+    uint64_t first, last; /* their places among the records that were read; 0: none was */
+    uint64_t number;      /* of the latest */
     uint64_t handled_stream, handled_number; /* of the latest that was handled */
 };
 
@@ -44,6 +48,7 @@ struct change change_of(const json_t *record)
     struct change change = {.item = hash_of(data, "Keys", 0),
                             .stream = hash_of(record, "eventSourceARN", 0)};
     change.content = hash_of(data, "NewImage", change.item);
+    change.from = hash_of(data, "OldImage", hash_of(record, "eventName", 0));
     sequence_number_read(bytes_text(json_get_text_or(data, "SequenceNumber", "")), &change.number);
     return change;
 }
@@ -84,7 +89,16 @@ void change_note(struct change_tally *tally, const struct change *change, uint32
         }
         sighting->handled_stream = change->stream;
         sighting->handled_number = change->number;
+    } else {
+        sighting->last = ++tally->record_count;
+        if (sighting->first == 0) {
+            sighting->first = sighting->last;
+            sighting->from = change->from;
+        }
     }
+    sighting->missed |= change->missed;
+    sighting->prior |= change->prior;
+    sighting->copied = tally->copied >> region & 1;
     sighting->wipes = tally->wipes[region];
     sighting->number = change->number;
     sighting->counts[event]++;
@@ -103,13 +117,14 @@ void change_tally_deinit(struct change_tally *tally)
 
 /* ---- Counting ---- */
 
-/* MAYBE: running Regions have fewer records of the image. They have lost one, or skipped one. */
+/* MAYBE: running Regions have records of the image, but these may be of earlier writes. */
 enum survival { SURVIVES_NOT, SURVIVES_MAYBE, SURVIVES };
 
 /* A sighting in a Region that is down, or has been wiped since. */
 struct remnant {
     struct change_entry *entry;
     const struct sighting *sighting;
+    uint64_t kept;          /* the running Regions that have its image */
     enum survival survives; /* a running Region has the change too */
     bool counts;            /* it stands for a handled change in the span that is asked for */
 };
@@ -158,13 +173,28 @@ static uint64_t records_of(const struct sighting *sighting)
                   counts[CHANGE_IGNORED] + counts[CHANGE_EARLY] + counts[CHANGE_DUE]);
 }
 
-static enum survival survival_of(const struct change_entry *entry, const struct sighting *gone,
-                                 uint64_t kept)
+/* Then `gone` lacks that record, and its own may be of a later write. */
+static bool may_predate_copy(const struct sighting *kept, const struct sighting *gone)
 {
-    for (const struct sighting *at = entry->sightings; at < entry->sightings + entry->count; at++)
-        if (kept >> at->region & 1 && records_of(at) >= records_of(gone))
-            return SURVIVES;
-    return kept != 0 ? SURVIVES_MAYBE : SURVIVES_NOT;
+    return (gone->copied && kept->missed >> gone->region & 1) ||
+           (kept->prior && !(gone->prior && gone->from == kept->from));
+}
+
+/* Takes an item's remnants oldest first. `reached` is the place at which each running Region had
+ * got the earlier ones. Its record from before that place is of another write. */
+static enum survival survival_of(const struct remnant *remnant, uint64_t *reached)
+{
+    const struct change_entry *entry = remnant->entry;
+    const struct sighting *gone = remnant->sighting;
+    bool sure = false;
+    for (const struct sighting *at = entry->sightings; at < entry->sightings + entry->count; at++) {
+        if (!(remnant->kept >> at->region & 1))
+            continue;
+        sure |= records_of(at) >= records_of(gone) && at->last >= reached[at->region] &&
+                !may_predate_copy(at, gone);
+        reached[at->region] = larger(reached[at->region], at->first);
+    }
+    return sure ? SURVIVES : remnant->kept != 0 ? SURVIVES_MAYBE : SURVIVES_NOT;
 }
 
 /* The history of one item in one life of a Region comes together, newest first. */
@@ -190,6 +220,13 @@ static void count_lost(struct counting *counting)
     if (counting->remnant_count > 0)
         qsort(counting->remnants, counting->remnant_count, sizeof(struct remnant),
               compare_remnants);
+    uint64_t reached[CHANGE_REGIONS_MAX] = {0};
+    for (uint32_t i = counting->remnant_count; i-- > 0;) {
+        struct remnant *at = &counting->remnants[i];
+        at->survives = survival_of(at, reached);
+        if (i > 0 && compare_histories(at - 1, at) != 0)
+            memset(reached, 0, sizeof(reached));
+    }
     for (uint32_t i = 0; i < counting->remnant_count; i++) {
         const struct remnant *at = &counting->remnants[i];
         if (at->survives >= survives || compare_histories(at - 1, at) != 0)
@@ -198,6 +235,7 @@ static void count_lost(struct counting *counting)
         if (survives != SURVIVES_NOT || !at->counts)
             continue;
         counting->counts.lost += at->sighting->counts[CHANGE_HANDLED];
+        counting->counts.lost_prior |= at->sighting->prior;
         counting->counts.lost_regions |= UINT64_C(1) << at->sighting->region;
     }
 }
@@ -219,7 +257,7 @@ struct change_counts change_count(const struct change_tally *tally, struct chang
                 continue;
             bool counts = asked && at->counts[CHANGE_HANDLED] > 0;
             *array_add(counting.remnants, counting.remnant_count, counting.remnant_cap) =
-                (struct remnant){entry, at, survival_of(entry, at, kept), counts};
+                (struct remnant){entry, at, kept, .counts = counts};
             asked &= !counts;
         }
     }

@@ -19,6 +19,10 @@ struct change {
     uint64_t item, content; /* hashes: of the key, and of key and new image */
     uint64_t stream;        /* the hash of its ARN */
     uint64_t number;        /* the sequence number, as in region/op/op_stream.h */
+    uint64_t from;          /* the hash of its kind and old image */
+    /* The reader of a stream sets these. */
+    uint32_t missed; /* Regions that may have got their table copy only after this record */
+    bool prior;      /* it is older than the tally, so any Region may have */
 };
 
 /* `record` is as Lambda gives it. */
@@ -35,7 +39,9 @@ enum change_event {
 struct change_tally { /* all zero: empty */
     struct change_entry *entries;
     uint32_t wipes[CHANGE_REGIONS_MAX]; /* the owner counts them */
-    bool full;                          /* changes beyond CHANGES_MAX were left out */
+    uint64_t copied; /* the owner adds each Region that gets a table copy, which makes no records */
+    uint64_t record_count;
+    bool full; /* changes beyond CHANGES_MAX were left out */
 };
 
 void change_note(struct change_tally *tally, const struct change *change, uint32_t region,
@@ -57,7 +63,8 @@ struct change_counts {
     uint64_t never, waiting;
     uint64_t lost; /* handled, but no running Region has it or a later change of its item */
     uint64_t lost_regions;
-    bool ambiguous; /* a running Region has the image of a handled change, but maybe from before */
+    bool lost_prior; /* a lost change is older than the tally */
+    bool ambiguous;  /* a running Region has the image of a handled change, but maybe from before */
 };
 
 struct change_counts change_count(const struct change_tally *tally,

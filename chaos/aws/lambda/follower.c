@@ -196,6 +196,7 @@ static void on_listed(void *context, const struct aws_reply *reply)
     const char *last = json_get_text(stream, "LastEvaluatedShardId");
     if (!take_reply(follower, reply))
         return;
+    follower->closed = json_has_text(stream, "StreamStatus", "DISABLED");
     json_each(listed, json_object_get(stream, "Shards")) {
         struct follower_shard *shard = get_shard(follower, json_get_text_or(listed, "ShardId", ""));
         shard->parent = find_shard(follower, json_get_text_or(listed, "ParentShardId", ""));

@@ -35,6 +35,7 @@ struct follower {
     struct list shards;
     uint64_t
         caught_up_ns;   /* all records from before this time have left the batchers; 0: unknown */
+    bool closed;        /* the stream gets no further record */
     bool finished;      /* the stream is gone, or closed and read */
     bool has_gap;       /* records have expired unread */
     struct buf problem; /* why the last round failed; empty: it did not */

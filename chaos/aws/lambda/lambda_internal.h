@@ -19,7 +19,9 @@ enum { MAPPINGS_MAX = 100, AUDITS_MAX = 100, NOTES_MAX = 1000 };
  *   config     the answer of GetEventSourceMapping
  *   table      its name
  *   regions    an object with the name of each Region that had the table at the creation
- *   since_ms, positions    as in follower.h; absent until the mapping is first enabled */
+ *   since_ms, positions    as in follower.h; absent until the mapping is first enabled
+ *   discarded  the number of records; absent if none
+ *   rewound    true once the store has lost records that the positions may have passed */
 extern const struct aws_kind lambda_mappings;
 
 struct lambda { /* one for the cluster */
@@ -55,8 +57,8 @@ struct audit {
     struct change_tally tally;
     uint64_t discarded;    /* records */
     uint64_t failed_calls; /* they may have run, and did not handle all their records */
-    uint64_t copied; /* Regions that may have items from a table copy, which makes no records */
-    bool rewound;    /* a store has come back without its newest writes */
+    bool from_now;         /* older records are not due */
+    bool rewound;          /* a store has come back without its newest writes */
     bool lacks_images, has_gap, has_streamless;
     bool resting; /* the user has deleted its last mapping */
     struct audit_replica {
@@ -66,6 +68,7 @@ struct audit {
         struct aws_timer timer;
         bool looking, undescribed;
         uint64_t since_ms, asked_ns;
+        uint64_t joined_ns; /* when its table was first seen whole with this stream; 0: not yet */
         uint64_t looked_ns; /* it had no newer stream at this time */
     } replicas[CLUSTER_MAX];
 };

@@ -89,6 +89,8 @@ static void discard(struct trigger *trigger, struct follower_shard *shard,
                   trigger->function->target.name, region->name,
                   text_counted(step.count, "record").text, json_get_text(trigger->mapping, "table"),
                   step.kind == BATCHER_TOO_OLD ? "as too old" : "after the last retry");
+    save(trigger, trigger->mapping, "discarded",
+         json_integer(json_get_integer(trigger->mapping, "discarded") + step.count));
     if (trigger->audit != NULL)
         trigger->audit->discarded += step.count;
     batcher_remove(&shard->batcher, lane, step.count);
@@ -205,6 +207,9 @@ static struct trigger *trigger_new(struct aws_region *region, json_t *mapping)
     follower_init(&trigger->follower,
                   json_get_text_or(mapping_config(mapping), "EventSourceArn", ""),
                   json_object_get(mapping, "positions"));
+    if (region->process->store.rewound &&
+        json_object_size(json_object_get(mapping, "positions")) > 0)
+        save(trigger, mapping, "rewound", json_true());
     list_init(&trigger->calls);
     list_append(&trigger->lambda->triggers, &trigger->link);
     return trigger;

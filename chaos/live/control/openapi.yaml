@@ -1796,7 +1796,7 @@ components:
         enabled: {type: boolean, description: Whether its state is Enabled.}
         waiting:
           type: [integer, "null"]
-          description: The records that are read and not done. Null if the Region does not run.
+          description: The records that are read and not done. Null if the Region does not run, or has lost records.
         behind_ms:
           type: [integer, "null"]
           description: It is done with all records that its stream had so long ago. Null if unknown.
@@ -3184,7 +3184,7 @@ components:
       type: object
       required: [caught_up, triggers, behind]
       properties:
-        caught_up: {type: [boolean, "null"], description: "Null if no trigger is enabled, or a Region did not answer."}
+        caught_up: {type: [boolean, "null"], description: "Null if no trigger is enabled, or a Region did not answer or has lost records."}
         triggers: {type: integer, description: The enabled triggers that were waited for.}
         behind: {type: array, items: {$ref: "#/components/schemas/Trigger"}, description: Those that are behind.}
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The resources of a Region, which DATA/REGION.aws holds as {kind: {name: resource}}. */
+/* The resources of a Region, which DATA/REGION.aws holds as {kind: {name: resource}}. Beside the
+ * kinds, "format" has the number of this layout. */
 
 #include <errno.h>
 #include <stdio.h>
@@ -11,7 +12,7 @@
 #include "conflict/region_id.h"
 #include "region/iam/principal.h"
 
-enum { SAVE_MS = 1000, TAG_KEY_LEN_MAX = 128, TAG_VALUE_LEN_MAX = 256 };
+enum { FORMAT = 1, SAVE_MS = 1000, TAG_KEY_LEN_MAX = 128, TAG_VALUE_LEN_MAX = 256 };
 
 static const struct aws_kind tags_kind = {"tagged resource", 20000, NULL, "LimitExceededException"};
 const struct aws_kind aws_made_kind = {"template resource", 20000, NULL, "LimitExceededException"};
@@ -53,10 +54,18 @@ bool aws_load(struct aws_region *region, struct buf *error)
     region->dirty = false;
     if (access(path, F_OK) != 0 && errno == ENOENT)
         return true;
-    region->saved = json_load_file(path, JSON_ALLOW_NUL, &why);
-    return json_is_object(region->saved) ||
-           text_fail(error, "%s can't be read: %s; repair or delete it", path,
-                     region->saved == NULL ? why.text : "expected an object");
+    json_t *file cleanup(json_release) = json_load_file(path, JSON_ALLOW_NUL, &why);
+    json_int_t format =
+        json_object_get(file, "format") != NULL ? json_get_integer(file, "format") : 1;
+    if (!json_is_object(file) || format < 1)
+        return text_fail(error, "%s can't be read: %s; repair or delete it", path,
+                         file == NULL ? why.text : "expected an object with a format of 1 or more");
+    if (format > FORMAT)
+        return text_fail(
+            error, "%s has format %lld, but this release reads only up to %d; use a newer release",
+            path, format, FORMAT);
+    region->saved = steal(&file);
+    return true;
 }
 
 /* A temporary directory ends with the cluster, so its file need not survive a crash. */
@@ -66,6 +75,7 @@ bool aws_save(struct aws_region *region)
         return true;
     char *path cleanup(text_release) = path_of(region);
     struct buf text cleanup(buf_deinit) = {0};
+    json_object_set_new(region->saved, "format", json_integer(FORMAT));
     json_append(region->saved, &text);
     region->dirty = region->cluster->config->data != NULL ? !file_replace(path, buf_text(&text))
                                                           : !file_write(path, buf_view(&text));

@@ -210,8 +210,17 @@ class Base(Case):
         cluster.command("reset")
         self.assertEqual(list(self.states()), [f"of {USA}"])
         cluster.stop()
-        (data / "regions" / f"{USA}.aws").write_text("{")
-        self.assertRaisesRegex(AssertionError, "us-east-1.aws can't be read", self.start, data=str(data))
+        path = data / "regions" / f"{USA}.aws"
+        saved = json.loads(path.read_text())
+        self.assertEqual(saved.pop("format"), 1)
+        for text, words in (("{", "can't be read"), ('{"format": "1"}', "can't be read"),
+                            (json.dumps({**saved, "format": 2}), "has format 2")):
+            path.write_text(text)
+            self.assertRaisesRegex(AssertionError, f"us-east-1.aws {words}", self.start, data=str(data))
+            self.assertEqual(path.read_text(), text)
+        path.write_text(json.dumps(saved))
+        self.start(data=str(data))
+        self.assertEqual(list(self.states()), [f"of {USA}"])
 
     def test_a_template_makes_what_it_can(self):
         path = self.folder() / "stack.yaml"

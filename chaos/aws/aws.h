@@ -63,7 +63,8 @@ struct aws_call {
     const struct op_caller *caller; /* NULL without --auth, and for the cluster's own calls */
     const char *error;              /* the type of the first refusal; NULL: none */
     struct buf message;
-    int status; /* a handler may set it; 0: 200, or 400 after a refusal */
+    json_t *details; /* further members of the error, which the base releases */
+    int status;      /* a handler may set it; 0: 200, or 400 after a refusal */
     char id[AWS_UUID_SIZE];
 };
 
@@ -107,6 +108,7 @@ struct aws_operation {
 
 enum aws_protocol {
     AWS_JSON, /* 1.1 */
+    AWS_JSON_1_0,
     AWS_REST,
     AWS_QUERY /* a form; also JSON 1.0 and rpc-v2-cbor, as in region/cloudwatch/wire.h */
 };
@@ -132,6 +134,9 @@ struct aws_service {
     const char *xml_namespace; /* of AWS_QUERY */
     const char *invalid;       /* the error for a bad member; NULL: ValidationException */
     size_t body_bytes_max;
+    /* It answers at once, for any signed Region, and has no resources. A call's `region` is the
+     * first one, which may be dead. No service observes it. */
+    bool global;
     bool shared; /* the Region serves the operations that the table lacks */
     bool (*is_off)(const struct cluster *cluster); /* then the Region serves all of them */
     const struct aws_operation *operations;

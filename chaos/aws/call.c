@@ -33,6 +33,7 @@ static void end(struct served *served)
 {
     list_remove(&served->link);
     json_decref(served->call.body);
+    json_decref(served->call.details);
     buf_deinit(&served->call.message);
     arena_deinit(&served->arena);
     free(served->made_name);
@@ -51,7 +52,7 @@ void aws_finish(struct aws_call *call, json_t *answer)
     check(answer != NULL || call->error != NULL);
     if (call->error == NULL && served->made_name != NULL)
         (void)aws_add(call, &aws_made_kind, served->made_name, json_deep_copy(answer));
-    if (call->error == NULL && !aws_save(call->region)) {
+    if (call->error == NULL && !call->service->global && !aws_save(call->region)) {
         call->status = 500;
         aws_refuse(call, "InternalFailure", "The resources of %s could not be saved: %s",
                    call->region->name, strerror(errno));
@@ -61,7 +62,7 @@ void aws_finish(struct aws_call *call, json_t *answer)
     if ((call->error != NULL) != (call->status >= 400) || call->logical_id != NULL)
         call->status = 0;
     aws_each_service(service, call->region->cluster)
-        if (service->observe != NULL)
+        if (service->observe != NULL && !call->service->global)
             service->observe(call, answer);
     aws_respond(call, answer);
     json_decref(answer);
@@ -82,7 +83,7 @@ static bool deny(struct aws_call *call, const char *query_code)
 {
     const struct op *op = &served_of(call)->op;
     enum aws_protocol protocol = call->service->protocol;
-    call->status = protocol == AWS_JSON ? 400 : 403;
+    call->status = protocol == AWS_JSON || protocol == AWS_JSON_1_0 ? 400 : 403;
     return aws_refuse(call, protocol == AWS_QUERY ? query_code : api_error_name(op->result.error),
                       "%s", op->result.message);
 }
@@ -118,6 +119,9 @@ static bool identify(struct aws_call *call)
                                             http_request_header(http, "x-amz-security-token"),
                                         .host = http->host,
                                         .client = &client};
+    uint16_t signed_for = region_id_find(sigv4_region(request.authorization, request.path));
+    if (call->service->global && signed_for != REGION_ID_NONE)
+        op->region = signed_for;
     const struct api_config config = {op->region, .is_first = call->region->process->index == 0};
     if (!api_check_authentication(op, &config, &request, call->service->signing_name))
         return deny(call, op->result.error == API_UNRECOGNIZED_CLIENT ? "InvalidClientTokenId"
@@ -201,7 +205,8 @@ static const struct aws_service *find_service(const struct cluster *cluster,
 
 bool aws_claims(const struct cluster *cluster, const struct http_request *request)
 {
-    return find_service(cluster, request) != NULL;
+    const struct aws_service *service = find_service(cluster, request);
+    return service != NULL && !service->global;
 }
 
 static void begin(struct aws_region *region, const struct aws_service *service,
@@ -215,7 +220,7 @@ static void begin(struct aws_region *region, const struct aws_service *service,
     arena_init(&served->arena);
     aws_uuid(call->id);
     list_append(&region->calls, &served->link);
-    if (aws_site_of(region)->unreadable)
+    if (aws_site_of(region)->unreadable && !service->global)
         aws_refuse(call, "InternalFailure", "The file %s.aws in the data directory can't be read.",
                    region->name);
     bool good = identify(call) && aws_read_request(call) && check_members(call) && authorize(call);
@@ -231,7 +236,7 @@ bool aws_serve(struct region_process *process, struct exchange *exchange)
         return false;
     struct aws_region *region = aws_region_of(process);
     struct backlog *waiting = &aws_site_of(region)->waiting;
-    if (region->started && !region->paused)
+    if (service->global || (region->started && !region->paused))
         begin(region, service, exchange);
     else if ((region->paused || region_is_arriving(process)) && waiting->count < WAITING_MAX)
         check(backlog_add(waiting, exchange));

@@ -25,6 +25,8 @@ static enum encoding encoding_of(const struct aws_service *service,
 {
     if (service->protocol == AWS_REST)
         return REST_JSON;
+    if (service->protocol == AWS_JSON_1_0)
+        return JSON_1_0;
     if (service->protocol == AWS_JSON)
         return service->cbor_read != NULL && bytes_is(http_request_header(request, "content-type"),
                                                       content_types[CBOR_1_1])
@@ -212,6 +214,7 @@ void aws_respond(struct aws_call *call, const json_t *answer)
     if (answer == NULL) {
         bool query = call->service->protocol == AWS_QUERY;
         error = json_pack("{s:s, s:s}", "__type", call->error, "message", buf_text(&call->message));
+        json_object_update(error, call->details);
         buf_printf(&code, "%s%s", call->error, query ? ";Sender" : "");
         headers[count++] = (struct http_header){
             bytes_text(query ? "x-amzn-query-error" : "x-amzn-errortype"), buf_view(&code)};

@@ -131,7 +131,7 @@ static bool is_served(struct bytes service)
 {
     static const char *const served[] = {"dynamodb",   "cloudwatch", "application-autoscaling",
                                          "cloudtrail", "dax",        "kinesis",
-                                         "kms",        "lambda"};
+                                         "kms",        "lambda",     "route53-recovery-cluster"};
     for (size_t i = 0; i < array_len(served); i++) {
         if (iam_equal_nocase(service, bytes_text(served[i])))
             return true;

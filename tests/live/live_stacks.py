@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A service under `tidemark up`: the life of its copies, and where the switch sends their users."""
 
+import json
 import os
 import shutil
 import subprocess
@@ -13,6 +14,11 @@ from pathlib import Path
 from cluster import DEADLINE, EUROPE, JAPAN, REGIONS, ROOT, TIDEMARK, USA, Client, Cluster, main, wait_until
 from processes import free_ports, is_running
 from stacks import QUICK, SERVICE, Stacks
+
+try:
+    import boto3
+except ImportError:
+    boto3 = None
 
 JS = Path(ROOT, "tests/live/js")
 
@@ -149,6 +155,32 @@ class Routing(unittest.TestCase):
             cluster.wait_for(EUROPE, users_percent=100)
             self.assertEqual(cluster.visit("/add/a/1"), EUROPE)
             self.assertEqual(len(cluster.status()["regions"]), 2)  # the script signs for a third
+
+    @unittest.skipUnless(boto3, "boto3 is not installed")
+    def test_auth_holds_for_arc(self):
+        users = Path(self.enterContext(tempfile.TemporaryDirectory()), "users.json")
+        control = "arn:aws:route53-recovery-control::000000000000:controlpanel/p/routingcontrol/"
+        users.write_text(json.dumps({
+            "Policies": {"own": {"Version": "2012-10-17", "Statement": [
+                {"Effect": "Allow", "Action": "route53-recovery-cluster:*", "Resource": control + EUROPE}]}},
+            "Users": [{"UserName": "ann", "Policies": ["own"],
+                       "AccessKeys": [{"AccessKeyId": "ANN", "SecretAccessKey": "right"}]}]}))
+        off = [{"RoutingControlArn": control + region, "RoutingControlState": "Off"} for region in (EUROPE, USA)]
+        with Cluster(regions=(USA, EUROPE), options=("--auth", str(users), "--service", SERVICE)) as cluster:
+            cluster.command("region", "kill", USA)
+            dead, foreign, stranger = (
+                boto3.client("route53-recovery-cluster", region, endpoint_url=cluster.endpoint(),
+                             aws_access_key_id="ANN", aws_secret_access_key=key)
+                for region, key in ((USA, "right"), (JAPAN, "right"), (EUROPE, "wrong")))
+            error = dead.exceptions.ClientError
+            self.assertRaisesRegex(error, "InvalidSignature", stranger.update_routing_control_state, **off[0])
+            self.assertRaisesRegex(error, "AccessDenied", dead.list_routing_controls)
+            self.assertRaisesRegex(error, f"AccessDenied.*/{USA}", dead.update_routing_control_states,
+                                   UpdateRoutingControlStateEntries=off)
+            for arc, state in (dead, "On"), (foreign, "Off"):
+                answer = arc.get_routing_control_state(RoutingControlArn=control + EUROPE)
+                self.assertEqual(answer["RoutingControlState"], state)
+                arc.update_routing_control_state(**off[0])
 
     def test_faults_break_only_the_way_to_a_copy_of_the_user(self):
         port = free_ports(1)

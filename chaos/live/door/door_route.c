@@ -5,7 +5,6 @@
 
 #include <stdio.h>
 
-#include "chaos/live/stack/stacks.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/crc32c.h"
@@ -237,8 +236,9 @@ struct region_process *door_route(struct door_route *route, struct exchange *exc
     case DOOR_ADMIN:
         answer_admin(route, exchange);
         return NULL;
-    case DOOR_SERVICE:
-        if (!arc_serve(route->cluster, exchange))
+    case DOOR_SERVICE: /* no Region has it, but it may be a global one */
+        if (route->cluster->aws == NULL ||
+            !route->cluster->aws->serve(route->cluster->regions, exchange))
             refuse_service(route, exchange);
         return NULL;
     case DOOR_ASSUMED:

@@ -97,7 +97,7 @@ bool stacks_have_served(const struct stacks *stacks, uint64_t since_ns);
 /* Fills an empty log, as user_log_copy does, and adds the requests that wait. */
 void stacks_copy_log(struct stacks *stacks, uint64_t since_ns, struct user_log *to);
 
-/* arc.c: answers a request to the data plane of ARC. False: it is for another service. */
-bool arc_serve(struct cluster *cluster, struct exchange *exchange);
+/* The Region's routing control: "On" or "Off". NULL: it has no copy. The cluster has a service. */
+const char *stacks_control_state(const struct region_process *region);
 
 #endif

@@ -76,6 +76,14 @@ void switch_update(struct stacks *stacks)
                        ms_until(stacks, stacks->routing.deadline_ns), 0);
 }
 
+const char *stacks_control_state(const struct region_process *region)
+{
+    const struct stacks *stacks = region->cluster->stacks;
+    if (region->index >= stacks->count)
+        return NULL;
+    return stacks->routing.on >> region->index & 1 ? "On" : "Off";
+}
+
 bool stacks_set_controls(struct stacks *stacks, uint8_t on, uint8_t off, bool unsafe,
                          const char *command, struct buf *error)
 {

@@ -10,8 +10,10 @@
 
 #include <cmocka.h>
 
+#include "conflict/base/alloc.h"
 #include "conflict/base/plant.h"
 #include "region/store/keyspace.h"
+#include "region/table/registers.h"
 #include "tests/lib/core/fixture.h"
 
 enum { EUROPE_NODE = 1 };
@@ -184,6 +186,38 @@ static void survives_a_crash_after_each_batch(void **state)
     assert_true(batches > 7);
 }
 
+/* Release 0.2.0 must refuse the store from its first new batch on, and not before. */
+static void the_first_batch_raises_format_2(void **state)
+{
+    (void)state;
+    for (uint32_t batches = 0; batches < 3; batches++) {
+        struct fixture f;
+        struct region_meta meta;
+        struct buf row cleanup(buf_deinit) = {0}, batch cleanup(buf_deinit) = {0};
+        open_old(&f);
+        fixture_kill(&f, EUROPE_NODE);
+        assert_true(region_meta_decode(read_one(&f, bytes_literal("\x01")).at[0].value, &meta));
+        meta.format = 2;
+        region_meta_encode(&meta, &row);
+        store_batch_put(&batch, bytes_literal("\x01"), buf_view(&row));
+        struct store *store = f.nodes[EUROPE_NODE].store;
+        assert_int_equal(store->ops->write(store, buf_view(&batch), true), STORE_OK);
+        fixture_start(&f, EUROPE_NODE);
+        fixture_run(&f);
+        assert_true(crash_after(&f, batches));
+        assert_int_equal(store_format(&f) > 2, batches > 0);
+        fixture_start(&f, EUROPE_NODE);
+        fixture_run(&f);
+        assert_true(f.nodes[EUROPE_NODE].ready);
+        expect_items(&f);
+        fixture_deinit(&f);
+    }
+}
+
+/* A release cannot read a register that it does not know. Once this format is released, a new
+ * register needs the next one. */
+_Static_assert(STORE_FORMAT == 3 && REGISTER_KIND_COUNT == REGISTER_DESTINATIONS + 1, "see above");
+
 static void a_newer_store_is_told_as_such(void **state)
 {
     (void)state;
@@ -207,6 +241,7 @@ int main(int argc, char **argv)
     (void)argv;
     const struct CMUnitTest tests[] = {cmocka_unit_test(opens_whole),
                                        cmocka_unit_test(survives_a_crash_after_each_batch),
+                                       cmocka_unit_test(the_first_batch_raises_format_2),
                                        cmocka_unit_test(a_newer_store_is_told_as_such)};
     return cmocka_run_group_tests(tests, read_rows, free_rows);
 }

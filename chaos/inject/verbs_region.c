@@ -125,8 +125,6 @@ static void rule_changed(struct fault *fault)
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         if (fault->active.spec->verb == VERB_CLIENT_BLOCK)
             tell_door(fault, target);
-        target->region->had_throttle_fault |= fault->active.spec->verb == VERB_API_THROTTLE &&
-                                              (fault->active.spec->given & THROTTLE_AIM) != 0;
         fault_target_changed(target, TOPIC_RULES);
     }
 }

@@ -98,7 +98,8 @@ static bool passes_faults(struct region *region, struct op *op, const struct met
             throttle_reason_limit((enum throttle_reason)__builtin_ctz(fault->reasons));
         if (!matches(op, fault, limit, &struck) || rng_unit(&region->rng) >= fault->share)
             continue;
-        const struct throttle_event event = meter_event(region, &struck, limit);
+        struct throttle_event event = meter_event(region, &struck, limit);
+        event.injected = true;
         throttle_add_event(op, &event);
         fault->hit = true;
         return false;

@@ -166,6 +166,9 @@ static void add_event(struct monitor *monitor, const struct spent *spent, const 
     monitor_add(monitor, name, 1);
     name.metric = by_limit[throttle_reason_limit(event->reason)][write];
     monitor_add(monitor, name, 1);
+    name.metric = write ? METRIC_WRITE_INJECTED : METRIC_READ_INJECTED;
+    if (event->injected && throttle_reason_limit(event->reason) == THROTTLE_PROVISIONED)
+        monitor_add(monitor, name, 1);
 
     /* AWS names no key when an index throttles a write of its table. */
     struct counted *counted = monitor_find_counted(spent->own, event->index_name);

@@ -29,6 +29,8 @@
     METRIC(WRITE_KEY_RANGE, "WriteKeyRangeThroughputThrottleEvents", "Count")                      \
     METRIC(READ_ON_DEMAND, "ReadMaxOnDemandThroughputThrottleEvents", "Count")                     \
     METRIC(WRITE_ON_DEMAND, "WriteMaxOnDemandThroughputThrottleEvents", "Count")                   \
+    METRIC(READ_INJECTED, "TidemarkInjectedReads", "Count")                                        \
+    METRIC(WRITE_INJECTED, "TidemarkInjectedWrites", "Count")                                      \
     METRIC(THROTTLED_REQUESTS, "ThrottledRequests", "Count")                                       \
     METRIC(LATENCY, "SuccessfulRequestLatency", "Milliseconds")                                    \
     METRIC(SYSTEM_ERRORS, "SystemErrors", "Count")                                                 \

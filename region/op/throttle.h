@@ -31,6 +31,7 @@ struct throttle_event {
      * where an index throttles a write as a whole. */
     struct bytes partition;
     bool on_demand; /* the table's billing mode */
+    bool injected;  /* by a fault of this Region */
     bool unlisted;  /* AWS gives no reason for a read of a hot key of an on-demand table */
 };
 

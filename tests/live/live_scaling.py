@@ -8,7 +8,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from cluster import DEADLINE, EUROPE, TIDEMARK, USA, ApiError, item, main, wait_until
+from cluster import DEADLINE, EUROPE, REGIONS, TIDEMARK, USA, ApiError, item, main, wait_until
 from minutes import SCALING, Minutes
 
 try:
@@ -114,16 +114,19 @@ class Scaling(Case):
             cluster.tick(USA, minutes=-1)
         self.assertRegex(cluster.summary(), "Too few read units .* at least 2 reads in 1 minute ")
 
-    def test_a_healed_fault_is_named_as_a_cause(self):
-        cluster = self.start(regions=(USA,))
+    def test_only_real_throttles_are_blamed_on_the_units(self):
+        cluster = self.start("--capacity", "declared", regions=(USA,))
         self.track(USA, address("Read"))
         cluster.tick(USA)
-        cluster.command("api", "throttle", USA, "--table", "orders",
-                        "--reason", "TableReadProvisionedThroughputExceeded")
-        self.assertTrue(self.read(USA, 20))
-        cluster.command("api", "heal", USA)
-        cluster.tick(USA)
-        self.assertRegex(cluster.summary(), "An injected fault or too few read units .* at least 1 read ")
+        for units in 0, 6000:
+            self.assertNotIn("few read units", cluster.summary())
+            cluster.command("api", "throttle", USA, "--table", "orders",
+                            "--reason", "TableReadProvisionedThroughputExceeded")
+            self.assertTrue(self.read(USA, 20))
+            cluster.command("api", "heal", USA)
+            self.assertEqual(self.read(USA, units), units > 0)
+            cluster.tick(USA)
+        self.assertRegex(cluster.summary(), "Too few read units .* at least 1 read in 1 minute ")
 
     def test_one_busy_minute_and_14_idle_ones_change_nothing(self):
         cluster = self.start(regions=(USA,))
@@ -183,6 +186,37 @@ class Slow(Case):
         self.track(USA, address("Read", True), 40)
         wait_until("the index has risen", lambda: self.units(USA, index=True) == 40)
         self.assertEqual(self.units(USA), 5)
+
+    def test_the_status_names_a_table_that_cannot_be_described(self):
+        cluster = self.start(regions=(USA,))
+        cluster.command("api", "throttle", USA, "--table", "orders")
+        wait_until("it is named", lambda: "DescribeTable has failed for the write units of table/orders" in " ".join(
+            cluster.command("status").split()))
+
+    def test_a_strong_table_scales(self):
+        cluster = self.cluster = self.enterContext(Minutes("--auto-scaling", "on", regions=REGIONS))
+        cluster.tick(*REGIONS)
+        usa = cluster.client(USA)
+        usa.create("orders")
+        usa.call("UpdateTable", TableName="orders", BillingMode="PROVISIONED", ProvisionedThroughput=UNITS)
+        self.track(USA, address("Write"))
+        wait_until("it can be made strong", lambda: usa.call(
+            "UpdateTable", TableName="orders", MultiRegionConsistency="STRONG",
+            ReplicaUpdates=[{"Create": {"RegionName": region}} for region in REGIONS if region != USA]))
+        cluster.wait_members("orders", REGIONS)
+        self.track(EUROPE, address("Read"))
+        cluster.tick(*REGIONS)
+        for _ in range(2):
+            for key in KEYS * 4:  # 960 units
+                usa.put("orders", pk=key, text="x" * 81000)
+            self.read(EUROPE, 1260)
+            cluster.tick(*REGIONS)
+
+        def all_units():
+            return [(self.units(region), self.units(region, "Write")) for region in REGIONS]
+        wait_until("they have risen", lambda: all_units() == [(30 if one == EUROPE else 10, 23) for one in REGIONS])
+        cluster.tick(*REGIONS, minutes=17)
+        wait_until("they have fallen", lambda: all_units() == [(10, 10)] * 3)
 
     def test_the_quota_of_decreases_fails_a_step(self):
         cluster = self.start("--transitions", "x2", regions=(USA,))

@@ -115,7 +115,7 @@ static void set_alarm(struct aws_region *region, json_t *scaled, size_t row)
                          "AlarmDescription", json_get_text(scaled, "name"), "Threshold", threshold,
                          "ComparisonOperator", alarm_rows[row].comparison, "AlarmActions", arn));
     if (!alarm_put(region, alarm))
-        scaler_of(region)->problem = "the Region has too many alarms";
+        snprintf(scaler_of(region)->problem, SCALER_PROBLEM_SIZE, "the Region has too many alarms");
 }
 
 static void on_evaluated(struct aws_region *region, const json_t *alarm, double newest,
@@ -247,7 +247,8 @@ static void on_described(void *context, const struct aws_reply *reply)
         if (json_equal(json_object_get(index, "IndexName"), json_object_get(scaled, "index")))
             subject = index;
     if (subject == NULL) {
-        scaler->problem = "DescribeTable has failed";
+        snprintf(scaler->problem, SCALER_PROBLEM_SIZE, "DescribeTable has failed for the %s",
+                 json_get_text(scaled, "name"));
         adjust_next(scaler);
         return;
     }
@@ -270,11 +271,33 @@ static void on_described(void *context, const struct aws_reply *reply)
                 on_updated, scaler);
 }
 
+static double count_in(const struct aws_reply *reply, size_t query)
+{
+    const json_t *result = json_array_get(json_object_get(reply->json, "MetricDataResults"), query);
+    return json_number_value(json_array_get(json_object_get(result, "Values"), 0));
+}
+
+/* Asks for the minute's throttled requests, and then for those of them that a fault has caused. */
+static json_t *describe_count(const json_t *scaled, uint64_t end_s)
+{
+    json_t *metric cleanup(json_release) = describe_metric(
+        scaled, json_sprintf("%sProvisionedThroughputThrottleEvents", side_of(scaled)), "Sum", 60,
+        1);
+    json_t *request = alarm_query(metric, end_s);
+    json_t *queries = json_object_get(request, "MetricDataQueries");
+    json_t *injected = json_deep_copy(json_array_get(queries, 0));
+    json_object_set_new(injected, "Id", json_string("injected"));
+    json_object_set_new(json_object_get(json_object_get(injected, "MetricStat"), "Metric"),
+                        "MetricName", json_sprintf("TidemarkInjected%ss", side_of(scaled)));
+    json_array_append_new(queries, injected);
+    set_whole(request, "StartTime", end_s - 60);
+    return request;
+}
+
 static void on_counted(void *context, const struct aws_reply *reply)
 {
     struct scaler *scaler = context;
-    const json_t *result = json_array_get(json_object_get(reply->json, "MetricDataResults"), 0);
-    double count = json_number_value(json_array_get(json_object_get(result, "Values"), 0));
+    double count = count_in(reply, 0) - count_in(reply, 1);
     if (count > 0)
         scaling_note_throttled(scaler, json_array_get(scaler->due, 0), count);
     json_object_del(json_array_get(scaler->due, 0), "uncounted_s");
@@ -286,19 +309,14 @@ static void adjust_first(struct scaler *scaler)
     json_t *scaled = json_array_get(scaler->due, 0);
     uint64_t end_s = json_get_whole(scaled, "uncounted_s");
     if (scaled == NULL) {
-        scaler->last_problem = scaler->problem;
+        memcpy(scaler->last_problem, scaler->problem, SCALER_PROBLEM_SIZE);
         alarms_go_on(scaler->region);
     } else if (end_s == 0) {
         aws_ask(scaler->region, "DescribeTable",
                 json_pack("{s:s}", "TableName", json_get_text(scaled, "table")), on_described,
                 scaler);
     } else {
-        json_t *metric cleanup(json_release) = describe_metric(
-            scaled, json_sprintf("%sProvisionedThroughputThrottleEvents", side_of(scaled)), "Sum",
-            60, 1);
-        json_t *query = alarm_query(metric, end_s);
-        set_whole(query, "StartTime", end_s - 60);
-        aws_ask(scaler->region, "GetMetricData", query, on_counted, scaler);
+        aws_ask(scaler->region, "GetMetricData", describe_count(scaled, end_s), on_counted, scaler);
     }
 }
 
@@ -323,7 +341,7 @@ static void take_listed(struct scaler *scaler)
     json_each_member(name, listed, scaler->listed) {
         if (aws_find(region, &scaled_kind, name) == NULL &&
             !aws_put(region, &scaled_kind, name, json_object())) {
-            scaler->problem = "the Region has too many targets";
+            snprintf(scaler->problem, SCALER_PROBLEM_SIZE, "the Region has too many targets");
             continue;
         }
         json_t *scaled = aws_find(region, &scaled_kind, name);
@@ -367,7 +385,7 @@ static void on_page(void *context, const struct aws_reply *reply)
     json_each(entry, policies != NULL ? policies : json_object_get(reply->json, "ScalableTargets"))
         list_entry(scaler, entry, policies != NULL);
     if (reply->json == NULL) {
-        scaler->problem = "the targets could not be listed";
+        snprintf(scaler->problem, SCALER_PROBLEM_SIZE, "the targets could not be listed");
         adjust_first(scaler);
     } else if (token != NULL || policies == NULL) {
         ask_page(scaler, policies != NULL || token == NULL, token);
@@ -389,7 +407,7 @@ static void adjust(struct aws_region *region)
     struct scaler *scaler = scaler_of(region);
     json_object_clear(scaler->listed);
     json_array_clear(scaler->due);
-    scaler->problem = NULL;
+    scaler->problem[0] = 0;
     ask_page(scaler, false, NULL);
 }
 

@@ -22,8 +22,6 @@ static void changed(struct aws_region *region, enum aws_change change)
 {
     void **state = aws_state(region, &aws_scaling);
     struct scaler *scaler = *state;
-    if (change == AWS_RESET)
-        region->process->had_throttle_fault = false;
     if (change == AWS_STARTED && region->cluster->config->auto_scaling) {
         alarms_of(region)->owner = &scaler_owner;
         alarms_wake(region);
@@ -65,9 +63,7 @@ void scaling_note_throttled(struct scaler *scaler, const json_t *scaled, double 
             json_has_text(entry, "name", json_get_text(scaled, "name")))
             added -= json_get_integer(entry, "throttled");
     if (added > 0)
-        add_to_log(scaler, scaled,
-                   json_pack("{s:I, s:O, s:b}", "throttled", added, "minute", minute, "after_fault",
-                             process->had_throttle_fault));
+        add_to_log(scaler, scaled, json_pack("{s:I, s:O}", "throttled", added, "minute", minute));
 }
 
 void scaling_note_step(struct scaler *scaler, const json_t *scaled, const char *failure)
@@ -137,7 +133,7 @@ static void status(struct aws_region *region, json_t *lines)
         return;
     const char *problem = region->started && !region->paused ? scaler_of(region)->last_problem
                                                              : "the Region does not run";
-    if (problem != NULL)
+    if (problem[0] != 0)
         aws_line(lines, true, "Auto scaling in %s is held up, because %s.", region->name, problem);
     else
         aws_line(lines, false, "Auto scaling in %s follows %s.", region->name,
@@ -150,12 +146,10 @@ static void report_target(const struct aws_region *region, const char *name, con
     struct buf steps cleanup(buf_deinit) = {0};
     json_t *minutes cleanup(json_release) = json_object();
     uint64_t throttled = 0, count = 0;
-    bool after_fault = false;
     json_int_t last = 0;
     json_each(entry, entries) {
         json_int_t from = json_get_integer(entry, "from");
         throttled += json_get_whole(entry, "throttled");
-        after_fault |= json_get_flag(entry, "after_fault");
         if (from == 0)
             json_object_set_new(minutes, json_get_text(entry, "minute"), json_true());
         if (from == 0 || count++ >= STEPS_NAMED_MAX)
@@ -173,9 +167,9 @@ static void report_target(const struct aws_region *region, const char *name, con
                  buf_text(&steps));
     else
         aws_line(lines, true,
-                 "%s %s in %s throttled at least %s in %s of its clock. Auto scaling sees "
+                 "Too few %s in %s throttled at least %s in %s of its clock. Auto scaling sees "
                  "only consumed units, and %s%s.",
-                 after_fault ? "An injected fault or too few" : "Too few", name, region->name,
+                 name, region->name,
                  text_counted(throttled, name[0] == 'w' ? "write" : "read").text,
                  text_counted(json_object_size(minutes), "minute").text,
                  count > 0 ? "went " : "took no step there", buf_text(&steps));

@@ -16,15 +16,17 @@ extern const struct aws_service aws_scaling;
 extern const struct aws_kind scaled_kind;
 extern const struct alarm_owner scaler_owner;
 
+enum { SCALER_PROBLEM_SIZE = 640 }; /* holds the names of a table and an index */
+
 struct scaler {
     struct aws_region *region;
     json_t *listed;      /* like the resources of scaled_kind, while the Region is asked for them */
     json_t *due;         /* the resources that this turn has yet to adjust */
     json_t *activities;  /* as in DescribeScalingActivities, newest first */
-    json_t *log;         /* {name, at_ns} with {from, to} or {throttled, minute, after_fault} */
+    json_t *log;         /* {name, at_ns} with {from, to} or {throttled, minute} */
     uint64_t dropped_ns; /* the log lacks entries up to this time */
-    const char *problem,
-        *last_problem; /* why this turn, and the last, left a target out; or NULL */
+    /* Why this turn, and the last, left a target out; or empty. */
+    char problem[SCALER_PROBLEM_SIZE], last_problem[SCALER_PROBLEM_SIZE];
 };
 
 struct scaler *scaler_of(struct aws_region *region);

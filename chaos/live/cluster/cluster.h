@@ -78,7 +78,6 @@ struct region_process {
     struct clock clock;
     uint64_t clock_high_ms; /* the latest time that it showed before a change */
     bool ttl_held;
-    bool had_throttle_fault; /* auto scaling reads it, and clears it at a reset */
     struct setting_value settings[SETTING_COUNT];
     uint8_t stopped; /* zones and metadata; see region_set_stopped */
     char stop_effects[ZONE_PART_COUNT][STOP_EFFECT_MAX]; /* as it told them; empty: unknown */

@@ -35,8 +35,6 @@ static void on_answer(void *context, const struct http_answer *answer)
 
 void region_api_tell(struct region_process *region, struct cluster_wait *wait)
 {
-    for (uint32_t i = 0; i < region->api.faults.count; i++)
-        region->had_throttle_fault |= throttle_aim_is_set(&region->api.faults.at[i].aim);
     if (wait != NULL)
         list_append(&region->api.waits, &wait->link);
     if (region_api_settled(region)) {

@@ -239,6 +239,8 @@ void aws_report(struct cluster *cluster, struct outcome *outcome, uint64_t at_ns
             service->report(cluster, outcome->began_ns, lines);
     json_each(line, lines)
         outcome_event(outcome, at_ns, SCENARIO_REGION_NONE,
-                      json_get_flag(line, "trouble") ? OUTCOME_AWS_TROUBLE : OUTCOME_AWS_SUMMARY,
+                      json_get_flag(line, "unusable_key") ? OUTCOME_AWS_KEY
+                      : json_get_flag(line, "trouble")    ? OUTCOME_AWS_TROUBLE
+                                                          : OUTCOME_AWS_SUMMARY,
                       "%s", json_get_text(line, "text"));
 }

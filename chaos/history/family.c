@@ -9,8 +9,8 @@
  *   is the first one, and was deleted      a relative that was lost afterwards, if none outlived it
  *
  * The first case is a write that a replica took in the last moments of its membership. It does not
- * apply once a policy or a KMS key has forced a replica out: the global table has lost that
- * backlog.
+ * apply to a relative that a policy or a KMS key has forced out, or that descends from such a one:
+ * the global table has lost that backlog.
  *
  * A log number names one write in the whole family: a replica that leaves takes its epoch along,
  * and a new replica gets a new one. */
@@ -37,10 +37,13 @@ static uint32_t find_relative(const struct versions *versions, uint32_t table, u
 {
     const struct versions_table *all = versions->tables, *named = &all[table];
     bool lost_counts = named->final.deleted && strcmp(named->id, named->final.family) == 0;
+    bool lacks = !named->final.lost && !has_write(&named->final, partition, version);
     uint32_t best = 0;
     for (uint32_t i = versions->names[named->name].table; i != 0; i = all[i].namesake) {
         const struct final_state *other = &all[i].final;
         if (i == table || other->family == NULL || strcmp(other->family, named->final.family) != 0)
+            continue;
+        if (lacks && other->forced_splits > named->final.forced_splits)
             continue;
         bool had = other->lost ? lost_counts : has_write(other, partition, version);
         if (had && (best == 0 || end_ns(other) > end_ns(&all[best].final)))
@@ -59,8 +62,6 @@ uint32_t family_choose_table(struct versions *versions, uint32_t table, uint32_t
     const struct final_state *relative = &versions->tables[number].final;
     bool outlived = end_ns(relative) > end_ns(named);
     bool kept = has_write(named, partition, version);
-    if (named->halted && !named->lost && !kept)
-        return table;
     bool moves = kept ? relative->lost && outlived : !named->lost || outlived;
     versions->writes_moved |= moves && (kept || named->log_count == 0);
     return moves ? number : table;

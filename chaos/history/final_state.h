@@ -70,7 +70,7 @@ struct final_state {
     bool expiring;            /* Time to Live was on at some time */
     bool lost;                /* there is no survivor */
     bool deleted;             /* by a client */
-    bool halted;              /* a replica has left without handing its writes over */
+    uint64_t forced_splits;   /* how often it or its ancestors were forced out of a global table */
     const char *family;       /* the first id of its family (family.c); NULL: it has no relative */
     uint64_t seen_ns;         /* with `family`: when a Region last showed the table */
     /* By partition. None if the table is lost, or was strong in every answer. */

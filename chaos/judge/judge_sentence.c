@@ -408,7 +408,8 @@ static void say_load(const struct outcome *outcome, struct buf *to)
 static void say_aws(const struct outcome *outcome, struct buf *to)
 {
     for (uint32_t i = 0; i < outcome->event_count; i++) {
-        if (strcmp(outcome->events[i].kind, OUTCOME_AWS_TROUBLE) != 0)
+        if (strcmp(outcome->events[i].kind, OUTCOME_AWS_TROUBLE) != 0 &&
+            strcmp(outcome->events[i].kind, OUTCOME_AWS_KEY) != 0)
             continue;
         buf_printf(to, ". %s", outcome->events[i].text);
         to->len -= to->at[to->len - 1] == '.';

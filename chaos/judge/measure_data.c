@@ -162,7 +162,9 @@ static bool tables_known(const struct outcome *outcome)
 {
     for (uint32_t i = 0; i < outcome->table_count; i++)
         if (outcome->tables[i].fate == OUTCOME_TABLE_UNEXPLAINED ||
-            (outcome->tables[i].stranded_count > 0 && !measure_names_losses(outcome)))
+            ((outcome->tables[i].stranded_count > 0 ||
+              outcome->tables[i].final.forced_splits > 0) &&
+             !measure_names_losses(outcome)))
             return false;
     return outcome->tables_unmet == NULL;
 }

@@ -69,6 +69,7 @@ struct outcome_event {
 #define OUTCOME_AWS "aws"
 #define OUTCOME_AWS_SUMMARY "aws-summary"
 #define OUTCOME_AWS_TROUBLE "aws-trouble"
+#define OUTCOME_AWS_KEY "aws-key" /* like the last, where the trouble is an unusable KMS key */
 
 /* Why a Region has less than it had. */
 enum outcome_loss_why {

@@ -369,7 +369,8 @@ static void summary_service(const struct outcome *outcome, struct buf *to)
     for (uint32_t i = 0; i < outcome->event_count; i++) {
         const struct outcome_event *event = &outcome->events[i];
         if (strcmp(event->kind, OUTCOME_AWS_SUMMARY) == 0 ||
-            strcmp(event->kind, OUTCOME_AWS_TROUBLE) == 0)
+            strcmp(event->kind, OUTCOME_AWS_TROUBLE) == 0 ||
+            strcmp(event->kind, OUTCOME_AWS_KEY) == 0)
             buf_printf(to, "%s ", event->text);
     }
 }

@@ -211,8 +211,7 @@ uint32_t summary_count_denials(const struct outcome *outcome)
 bool summary_saw_unusable_key(const struct outcome *outcome)
 {
     for (uint32_t i = 0; i < outcome->event_count; i++)
-        if (strcmp(outcome->events[i].kind, OUTCOME_AWS_TROUBLE) == 0 &&
-            strstr(outcome->events[i].text, "KMS key") != NULL)
+        if (strcmp(outcome->events[i].kind, OUTCOME_AWS_KEY) == 0)
             return true;
     return false;
 }

@@ -221,6 +221,65 @@ static void say_self_refused(const struct outcome *outcome, struct buf *to)
                         "the first try had been carried out. ");
 }
 
+/* ---- Replicas that have left ---- */
+
+static bool are_relatives(const struct outcome_table *one, const struct outcome_table *other)
+{
+    return one != other && other->fate == OUTCOME_TABLE_KEPT && other->final.family != NULL &&
+           strcmp(one->final.family, other->final.family) == 0;
+}
+
+/* A lower bound: it leaves out the partitions whose numbers are not known. */
+static uint64_t count_lacking(const struct final_state *own, const struct final_state *other)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < own->log_count && i < other->log_count; i++) {
+        const struct vv *known = &other->logs[i].known;
+        for (uint32_t j = 0; j < known->count && !own->logs[i].partial; j++)
+            count += vv_count_lacking(&own->logs[i].known, known->at[j].origin, known->at[j].seq);
+    }
+    return count;
+}
+
+static void say_departure(const struct outcome *outcome, const struct outcome_table *table,
+                          struct buf *to)
+{
+    uint64_t most = 0, holders = 0;
+    for (uint32_t i = 0; i < outcome->table_count; i++) {
+        const struct outcome_table *other = &outcome->tables[i];
+        uint64_t count =
+            are_relatives(table, other) ? count_lacking(&table->final, &other->final) : 0;
+        if (count > most) {
+            most = count;
+            holders = other->regions;
+        }
+    }
+    buf_printf(to, "Table %s in ", table->name);
+    facts_regions(outcome, table->regions, to);
+    buf_printf(to, " %s its global table, and ",
+               table->final.forced_splits > 0 ? "was forced out of" : "has left");
+    if (most == 0) {
+        buf_append_text(to, "gets no more of its writes. ");
+        return;
+    }
+    buf_printf(to, "will never get at least %s held in ", text_counted(most, "write").text);
+    facts_regions(outcome, holders, to);
+    buf_append_text(to, ". ");
+}
+
+static void say_departures(const struct outcome *outcome, struct buf *to)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < outcome->table_count; i++) {
+        const struct outcome_table *table = &outcome->tables[i];
+        if (table->fate == OUTCOME_TABLE_KEPT && table->final.family != NULL &&
+            strcmp(table->final.family, table->id) != 0 && count++ < NAMED_MAX)
+            say_departure(outcome, table, to);
+    }
+    if (count > NAMED_MAX)
+        buf_printf(to, "%s left too. ", text_counted(count - NAMED_MAX, "more replica").text);
+}
+
 void summary_missing(const struct outcome *outcome, struct buf *to)
 {
     bool program = outcome_is_program(outcome);
@@ -239,5 +298,6 @@ void summary_missing(const struct outcome *outcome, struct buf *to)
         say_writes(outcome, to);
     }
     say_self_refused(outcome, to);
+    say_departures(outcome, to);
     summary_scope(outcome, to);
 }

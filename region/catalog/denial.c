@@ -180,7 +180,7 @@ static void leave_group(struct region *region, struct table_state *table)
     struct change_op *change = change_new(table);
     group_set_member(region, &change->next, region->config.region, MEMBER_REMOVED);
     group_member(&change->next, region->config.region)->kept = true;
-    split_detach(region, change);
+    split_detach(region, change, true);
     change_write(region, change);
 }
 

@@ -73,7 +73,7 @@ bool split_advance(struct region *region, struct table_state *table, const struc
     struct change_op *change = change_new(table);
     group_set_member(region, &change->next, own->region, MEMBER_REMOVED);
     group_member(&change->next, own->region)->kept = true;
-    split_detach(region, change);
+    split_detach(region, change, false);
     change_write(region, change);
     return true;
 }
@@ -92,12 +92,13 @@ static void renew_group_id(struct table *table)
     memcpy(table->group_id, id.digest, TABLE_ID_LEN);
 }
 
-void split_detach(struct region *region, struct change_op *change)
+void split_detach(struct region *region, struct change_op *change, bool forced)
 {
     struct description *next = &change->next;
     change->kind = CHANGE_SPLIT;
     change->left = description_copy(next);
     renew_group_id(&next->table);
+    next->table.forced_splits += forced;
     /* The others remain as past members, because the vectors still name them. */
     for (uint32_t i = 0; i < next->member_count; i++)
         group_set_member(region, next, next->members[i].region, MEMBER_REMOVED);

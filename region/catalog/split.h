@@ -25,7 +25,7 @@ enum call_outcome split_answer(struct table_state *table, uint16_t peer);
 void split_note_drained(struct region *region, struct table_state *table, uint16_t peer,
                         const struct description *theirs);
 /* Makes the change take step 4. In change->next this Region is REMOVED already. */
-void split_detach(struct region *region, struct change_op *change);
+void split_detach(struct region *region, struct change_op *change, bool forced);
 /* That change is durable, and the table still has its old description. */
 void split_end(struct region *region, struct table_state *table);
 

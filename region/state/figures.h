@@ -55,9 +55,9 @@ struct region_removed {
     char name[TABLE_NAME_MAX + 1];
     uint8_t group_id[TABLE_ID_LEN];
     bool kept;      /* the replica was disassociated, and goes on under a new id */
-    bool halted;    /* kept: a policy or its key had stopped its replication */
-    bool has_split; /* these two as in struct table */
+    bool has_split; /* these three as in struct table */
     uint8_t first_group_id[TABLE_ID_LEN];
+    uint32_t forced_splits;
     struct region_unrecorded unrecorded;
     uint32_t log_count;
     struct region_log logs[]; /* by partition */

@@ -229,6 +229,7 @@ static PB(Table) * pack(const struct description *from, bool local, struct arena
     to->group_id = binary(bytes_make(table->group_id, TABLE_ID_LEN));
     if (table->has_split)
         to->first_group_id = binary(bytes_make(table->first_group_id, TABLE_ID_LEN));
+    to->forced_splits = table->forced_splits;
     to->partition_count = table->partition_count;
     to->grave = from->grave;
     to->key = pack_key(&table->schema->key, arena);

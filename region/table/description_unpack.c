@@ -410,6 +410,7 @@ static bool unpack(const PB(Table) * from, bool local, struct arena *arena, stru
     to.table.has_split = from->first_group_id.len == TABLE_ID_LEN;
     if (to.table.has_split)
         memcpy(to.table.first_group_id, from->first_group_id.data, TABLE_ID_LEN);
+    to.table.forced_splits = from->forced_splits;
     to.table.partition_count = from->partition_count;
     to.grave = from->grave;
     if (!unpack_key(from->key, &key) || !unpack_settings(from->settings, &to) ||

@@ -58,6 +58,7 @@ struct table {
                                        of the same name */
     bool has_split;                 /* the table began as a replica that left another group */
     uint8_t first_group_id[TABLE_ID_LEN]; /* has_split: group_id before the first split */
+    uint32_t forced_splits; /* how many of the splits since then exchanged no pending writes */
     enum table_status status;
     enum table_mode mode;
     struct schema *schema;       /* both are held by the description */

@@ -3,13 +3,16 @@
 """KMS keys with @aws-sdk/client-kms, and what a disabled key does to tables and replicas."""
 
 import json
+import os
+import signal
 import subprocess
 import tempfile
 import time
 from pathlib import Path
 
-from aws_call import SCHEMA, ServiceTest
+from aws_call import SCHEMA, ServiceTest, tidemark
 from cluster import DEADLINE, EUROPE, TIDEMARK, USA, Cluster, authorization, main, wait_until
+from tables_program import stands_alone, write_while_leaving
 
 INACCESSIBLE = "INACCESSIBLE_ENCRYPTION_CREDENTIALS"
 
@@ -86,6 +89,7 @@ class Keys(KeyTest):
         self.call("enableKey", KeyId=key)
         self.restart(USA)
         self.fails(text="is archived")
+        wait_until("the status says so", lambda: f"Table orders in {USA} is archived" in self.shown("status"))
         usa.call("DeleteTable", TableName=self.table)
         usa.call("RestoreTableFromBackup", **restore)
         wait_until("the item is back", lambda: usa.get("again", pk="a"))
@@ -152,7 +156,7 @@ class Long(KeyTest):
         with Cluster((USA,), data=data) as self.cluster:
             self.fails()
 
-    def strand_three_writes(self, halt):
+    def strand_three_writes(self, halt, leave=None):
         usa, europe = self.client(), self.client(EUROPE)
         self.create("alias/here")
         wait_until("it is added", lambda: usa.call("UpdateTable", TableName=self.table, ReplicaUpdates=[
@@ -166,9 +170,31 @@ class Long(KeyTest):
         halt()
         self.cluster.heal(EUROPE, USA)
         wait_until("it shows", lambda: usa.describe(self.table)["Replicas"][0]["ReplicaStatus"] != "ACTIVE")
+        for key in "de":
+            usa.put(self.table, pk=key)
+        if leave:
+            leave()
         self.cluster.command("clock", "offset", EUROPE, "21h")
         wait_until("both stand alone", lambda: all("Replicas" not in c.describe(self.table) for c in (usa, europe)))
-        self.assertIn("Lost 3 writes", self.shown("report", "--out", self.file({})))
+        report = self.shown("report", "--out", self.file({}))
+        self.assertIn("Lost 3 writes", report)
+        self.assertIn(f"in {EUROPE} was forced out of its global table, and will never get at least 2 writes held in "
+                      f"{USA}.", report)
+
+    def test_a_kill_does_not_hide_that_a_replica_was_forced_out(self):
+        def leave_unseen():
+            pid = self.cluster.pid(EUROPE)
+            direct = self.cluster.client(EUROPE)
+            self.cluster.command("clock", "offset", EUROPE, f"{20 * 3600 - 3}s")
+            self.cluster.process.send_signal(signal.SIGSTOP)
+            try:
+                wait_until("it has left", lambda: "Replicas" not in direct.describe(self.table))
+                os.kill(pid, signal.SIGKILL)
+            finally:
+                self.cluster.process.send_signal(signal.SIGCONT)
+            wait_until("its end is noticed", lambda: self.cluster.pid(EUROPE) != pid)
+            self.cluster.command("region", "restart", EUROPE)
+        self.strand_three_writes(lambda: self.cluster.command("kms", "disable", EUROPE, self.table), leave_unseen)
 
     def test_a_replica_that_leaves_for_a_policy_loses_its_backlog(self):
         arn = f"arn:aws:dynamodb:{EUROPE}:000000000000:table/{self.table}"
@@ -187,11 +213,28 @@ class Long(KeyTest):
         self.assertEqual([(row["key"]["pk"]["S"], row["why"]) for row in lost],
                          [(key, "replica_removed") for key in "abc"])
 
+    def test_a_voluntary_departure_beside_a_forced_one_loses_nothing(self):
+        self.cluster = self.enterContext(Cluster())
+        self.helper, third = tidemark.attach(self.cluster.control), self.cluster.regions[2]
+        self.cluster.make_global(self.table)
+        self.helper.fault("kms.disable", region=third, table=self.table)
+        self.cluster.command("clock", "offset", third, "21h")
+        self.cluster.wait_members(self.table, self.regions)
+        self.cluster.command("link", "delay", EUROPE, USA, "100")
+        write_while_leaving(self.client(EUROPE), self.table)
+        self.helper.request("POST", f"/v1/links/{EUROPE}/{USA}/cut")  # drops the writes that are still on the link
+        self.cluster.heal(EUROPE, USA)
+        wait_until("both stand alone", lambda: stands_alone(self.client(), self.table))
+        report = self.shown("report", "--out", self.file({}))
+        self.assertIn("Lost 0 writes", report)
+        self.assertIn(f"in {EUROPE} has left its global table, and gets no more of its writes", report)
+
     def test_a_disabled_key_is_a_fault(self):
         self.create("alias/here")
         self.client().put(self.table, pk="a")
         for verb in "disable", "enable":
             self.cluster.command("kms", verb, USA, self.table)
+            self.assertEqual(f"in {USA} is still stopped by its KMS key" in self.shown("heal"), verb == "disable")
             page = self.file({})
             for text in self.shown("report", "--out", page), Path(page).read_text(encoding="utf-8"):
                 self.assertNotIn("No fault was injected", text)

@@ -187,7 +187,12 @@ void keys_status(struct aws_region *region, json_t *lines)
     if (status == NULL || region->process->wiped)
         return;
     status_each(table, status->tables)
-        if (table->keyless)
+        if (table->archived)
+            aws_line(lines, true,
+                     "Table %s in %s is archived, because its KMS key was unusable for 7 days. "
+                     "Restore its backup with the key enabled.",
+                     table->name, region->name);
+        else if (table->keyless)
             aws_line(lines, true,
                      "Table %s in %s has lost its KMS key, so it serves and replicates no item.",
                      table->name, region->name);
@@ -195,6 +200,7 @@ void keys_status(struct aws_region *region, json_t *lines)
 
 void keys_report(struct cluster *cluster, uint64_t since_ns, json_t *lines)
 {
+    size_t first = json_array_size(lines);
     cluster_each(process, cluster) {
         struct aws_region *region = aws_region_of(process);
         if (region == NULL)
@@ -206,4 +212,6 @@ void keys_report(struct cluster *cluster, uint64_t since_ns, json_t *lines)
                          region->name);
         keys_status(region, lines);
     }
+    for (size_t i = first; i < json_array_size(lines); i++)
+        json_object_set_new(json_array_get(lines, i), "unusable_key", json_true());
 }

@@ -326,6 +326,7 @@ static void on_caught_up(void *context, const struct positions_result *result)
         return;
     }
     json_t *notes = list_leftovers(cluster);
+    positions_note_halted(result->now, notes);
     if (!result->gap.closed)
         json_array_append_new(notes, json_sprintf("not all replicas have caught up within %d s; "
                                                   "`tidemark wait converged` names them",

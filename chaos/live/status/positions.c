@@ -139,3 +139,18 @@ void positions_hear(struct positions *sample, uint16_t region, const struct regi
     for (struct positions_table *table = sample->tables; table && !good; table = table->hh.next)
         table->copies[region] = NULL;
 }
+
+void positions_note_halted(const struct positions *sample, json_t *notes)
+{
+    for (const struct positions_table *table = sample->tables; table; table = table->hh.next)
+        for (uint16_t id = 1; id <= REGION_ID_MAX; id++) {
+            const struct positions_copy *copy = table->copies[id];
+            if (copy != NULL && (copy->keyless || copy->denied))
+                json_array_append_new(
+                    notes,
+                    json_sprintf("table %s in %s %s", table->name, region_id_name(id),
+                                 copy->keyless
+                                     ? "is still stopped by its KMS key; see `tidemark status`"
+                                     : "still has a resource policy that denies its replication"));
+        }
+}

@@ -126,6 +126,9 @@ struct positions_gap positions_compare(const struct positions *noted, struct pos
 /* [{table, region, lacks: "writes"|"entries"|"table"|"zone"|"filling", origin?, count?}] */
 json_t *positions_lacks_json(const struct positions_gap *gap);
 
+/* Appends a sentence for each replica that its KMS key or its resource policy stops. */
+void positions_note_halted(const struct positions *sample, json_t *notes);
+
 /* ---- writes_at_risk.c: what the loss of one Region would cost now ---- */
 
 struct risk_view {

@@ -69,11 +69,11 @@ struct replica_table {
     const char *id, *name;
     const char *family; /* as in struct remains */
     /* NULL and 0 for a table that was deleted before any answer showed it. */
-    const char *key[2]; /* names of the partition key and, or NULL, of the sort key */
-    bool counted;       /* workload.tables does not leave it out */
-    bool ever_strong;   /* the logs do not number all its writes */
-    bool expiring;      /* some answer showed Time to Live */
-    bool halted;        /* as in struct final_state */
+    const char *key[2];     /* names of the partition key and, or NULL, of the sort key */
+    bool counted;           /* workload.tables does not leave it out */
+    bool ever_strong;       /* the logs do not number all its writes */
+    bool expiring;          /* some answer showed Time to Live */
+    uint64_t forced_splits; /* as in struct final_state */
     struct replica_copy *copies[SCENARIO_REGIONS_MAX]; /* the newest; NULL: never there */
     struct replica_copy *on_disk; /* of replica_history_read_disk; NULL: the disk did not have it */
     uint64_t direct_ns;           /* when an answer last told of more direct writes; 0: none has */

@@ -55,8 +55,28 @@ static bool was_removed(const struct replica_copy *copy)
            (copy->state == REPLICA_MISSING && copy->deleting);
 }
 
-static void list_removals(const struct replica_table *table, const struct survivors *survivors,
-                          uint64_t waiting, struct arena *arena, struct final_state *to)
+/* A replica may be added and forced out between two answers. Only its successor then tells of it.
+ * Returns when that was first seen in the Region; 0: there is none. */
+static uint64_t find_unseen_exit(const struct replica_history *replicas,
+                                 const struct replica_table *table, uint8_t region)
+{
+    if (table->family == NULL || table->copies[region] != NULL)
+        return 0;
+    for (const struct replica_table *other = replicas->tables; other; other = other->hh.next) {
+        const struct replica_copy *copy = other->copies[region];
+        if (copy == NULL || other->forced_splits <= table->forced_splits || other->family == NULL ||
+            strcmp(other->family, table->family) != 0)
+            continue;
+        while (copy->before != NULL)
+            copy = copy->before;
+        return copy->first_ns;
+    }
+    return 0;
+}
+
+static void list_removals(const struct replica_history *replicas, const struct replica_table *table,
+                          const struct survivors *survivors, uint64_t waiting, struct arena *arena,
+                          struct final_state *to)
 {
     uint32_t cap = 0;
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
@@ -70,6 +90,14 @@ static void list_removals(const struct replica_table *table, const struct surviv
             to->removals[to->removal_count++] =
                 (struct final_removal){under_way ? copy->last_ns : copy->gone_ns, i, under_way};
         }
+    for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
+        uint64_t at_ns = find_unseen_exit(replicas, table, i);
+        if (at_ns == 0)
+            continue;
+        to->removals =
+            arena_grow(arena, to->removals, to->removal_count, &cap, sizeof(*to->removals));
+        to->removals[to->removal_count++] = (struct final_removal){at_ns, i, false};
+    }
 }
 
 /* ---- Log numbers ---- */
@@ -308,7 +336,7 @@ struct final_state replica_history_final(const struct replica_history *replicas,
     uint64_t serving = holders & fate->living & ~filling;
     struct survivors survivors = {0};
     struct final_state final = {.expiring = table->expiring,
-                                .halted = table->halted,
+                                .forced_splits = table->forced_splits,
                                 .lost = !fate->deleted && serving == 0,
                                 .away = fate->deleted ? 0 : holders & ~serving,
                                 .serving = serving,
@@ -330,7 +358,7 @@ struct final_state replica_history_final(const struct replica_history *replicas,
     }
     note_family(table, &outcome->arena, &final);
     join_logs(replicas, table, &survivors, &outcome->arena, &final);
-    list_removals(table, &survivors, filling, &outcome->arena, &final);
+    list_removals(replicas, table, &survivors, filling, &outcome->arena, &final);
     list_holders(table, &survivors, filling, outcome, &final);
     list_absences(replicas, table, &outcome->arena, &final);
     return final;

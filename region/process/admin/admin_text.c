@@ -11,6 +11,7 @@
 #include "conflict/base/hex.h"
 #include "conflict/region_id.h"
 #include "region/catalog/denial.h"
+#include "region/catalog/key_loss.h"
 #include "region/item/item_json.h"
 #include "region/process/admin/forgotten_watch.h"
 #include "region/process/store/store_postgresql.h"
@@ -41,9 +42,9 @@ void admin_write_id(struct buf *to, const uint8_t group_id[TABLE_ID_LEN])
     buf_append_u8(to, '"');
 }
 
-static void write_first_id(struct buf *to, const uint8_t group_id[TABLE_ID_LEN])
+static void write_descent(struct buf *to, const uint8_t group_id[TABLE_ID_LEN], uint32_t forced)
 {
-    buf_append_text(to, ",\"first_id\":\"");
+    buf_printf(to, ",\"forced_splits\":%u,\"first_id\":\"", forced);
     hex_encode(bytes_make(group_id, TABLE_ID_LEN), to);
     buf_append_u8(to, '"');
 }
@@ -108,11 +109,9 @@ static void write_removed(const struct region *core, uint64_t from, struct buf *
         json_write_string(to, bytes_text(removed->name));
         admin_write_id(to, removed->group_id);
         if (removed->has_split)
-            write_first_id(to, removed->first_group_id);
+            write_descent(to, removed->first_group_id, removed->forced_splits);
         if (removed->kept)
             buf_append_text(to, ",\"disassociated\":true");
-        if (removed->halted)
-            buf_append_text(to, ",\"halted\":true");
         write_unrecorded(removed->unrecorded, to);
         buf_append_text(to, ",\"logs\":[");
         for (uint32_t i = 0; i < removed->log_count; i++)
@@ -129,7 +128,7 @@ static void write_identity(const struct table *table, struct buf *to)
     const struct key_schema *key = &table->schema->key;
     admin_write_id(to, table->group_id);
     if (table->has_split)
-        write_first_id(to, table->first_group_id);
+        write_descent(to, table->first_group_id, table->forced_splits);
     buf_append_text(to, ",\"key\":[");
     json_write_string(to, bytes_text(key->hash_name));
     if (key->has_range) {
@@ -170,6 +169,8 @@ static void write_table(const struct admin *admin, const struct table *table, st
         buf_printf(to, ",\"kms_key\":\"%s\"", table_key_find(table, table->region));
     if (table->keyless_regions >> admin->config->core.region & 1)
         buf_append_text(to, ",\"keyless\":true");
+    if (table_is_archived(table))
+        buf_append_text(to, ",\"archived\":true");
     if (changed_ms > 0)
         buf_printf(to, ",\"denial_changed_ms\":%" PRIu64, changed_ms);
     write_identity(table, to);

@@ -240,6 +240,21 @@ static bool may_be_home(const struct config *config, uint16_t region)
     return (homes & home_region_bit(region)) != 0;
 }
 
+static bool check_limits(const struct drill_plan *plan, const struct config *config,
+                         struct buf *error)
+{
+    if (!plan->of_home && (plan->takeover != NULL || plan->failback != NULL))
+        return text_fail(error,
+                         "--%s needs a rule that gives items their home in %s: add --homes, or "
+                         "limit the service with --user-outage and --both-wrote",
+                         plan->takeover != NULL ? "takeover" : "failback", plan->region);
+    if (config->service.settings.regions == 0 &&
+        (plan->user_outage != NULL || plan->both_wrote != NULL))
+        return text_fail(error, "--%s needs --service",
+                         plan->user_outage != NULL ? "user-outage" : "both-wrote");
+    return true;
+}
+
 /* Until `settle` is over, a write in the Region that took over is no stray. */
 static void note_short_after(const struct drill_plan *plan, const struct config *config,
                              uint16_t lost)
@@ -330,6 +345,8 @@ static enum outcome_exit drill(struct arguments *arguments, struct buf *error)
                    region_id_name(lost));
         return OUTCOME_UNKNOWN;
     }
+    if (!check_limits(&arguments->plan, &config, error))
+        return OUTCOME_HARNESS;
     drill_write_scenario(&arguments->plan, &config, &written);
     if (!scenario_read(&scenario, "the drill's scenario", buf_view(&written), error))
         return OUTCOME_HARNESS;

@@ -71,6 +71,15 @@ static inline bool user_is_bad(enum user_kind kind)
     return kind >= USER_FAILED && kind <= USER_REFUSED;
 }
 
+/* Keeps the set of Regions whose state is `kind`: USER_UNHEALTHY or USER_OFF. */
+static inline void user_row_track(const struct user_row *row, enum user_kind kind, unsigned *set)
+{
+    if (row->kind == kind)
+        *set |= 1u << row->region;
+    else if (row->kind == kind - 1)
+        *set &= ~(1u << row->region);
+}
+
 void user_log_deinit(struct user_log *log);
 /* A full log forgets its older half. */
 void user_log_add(struct user_log *log, enum user_kind kind, uint8_t region, uint64_t from_ns,

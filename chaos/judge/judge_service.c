@@ -124,7 +124,7 @@ static void say_users(const struct outcome *outcome, struct buf *to)
     if (users->crashed != 0)
         buf_append_text(to, ", a copy of the service failed by itself");
     if (users->move_unseen)
-        buf_append_text(to, ", the users' last move not seen to end");
+        buf_append_text(to, ", the cost of the users' move not known");
 }
 
 /* Built-in clients stay with their Region, so the slowest write alone would hide their outage. */
@@ -162,7 +162,7 @@ bool judge_say_bounds(const struct outcome *outcome, const struct scenario_expec
     else if (expect->metric == METRIC_FAILOVER || expect->metric == METRIC_USER_OUTAGE)
         buf_append_text(to, measure_user_doubt(outcome));
     else if (expect->metric == METRIC_BOTH_WROTE)
-        buf_append_text(to, outcome->users.move_unseen ? MEASURE_MOVE_UNSEEN
+        buf_append_text(to, outcome->users.move_unseen ? outcome->users.move_unseen
                                                        : "not all writes could be judged");
     else if (expect->metric == METRIC_ITEM_FAILOVER)
         say_item_doubt(outcome, to);

@@ -109,7 +109,6 @@ double measure_time(uint64_t ns);
 /* measure_users.c, and its part in measure_stacks.c: they fill outcome->users. */
 void measure_users(struct outcome *outcome);
 void measure_stacks(struct outcome *outcome);
-#define MEASURE_MOVE_UNSEEN "the users' last move was not over at their last request"
 /* Why the users' outage is not known exactly, as a clause; NULL: it is. */
 const char *measure_user_doubt(const struct outcome *outcome);
 

@@ -7,6 +7,7 @@
 #include "conflict/base/array.h"
 
 #define PAUSE_NS UINT64_C(1000000000)
+#define IDLE_NS UINT64_C(250000000) /* a move without a ttl fits between any two requests */
 enum { GREEN_CHECKS_MIN = 2 };
 
 struct use { /* of a table in a Region */
@@ -131,13 +132,38 @@ static void find_overlaps(struct outcome *outcome)
     free(turns.at), free(shared.at);
 }
 
-static bool is_move_unseen(const struct user_log *log)
+/* A move runs from a change of health, control or routing until a Region is drained. Moves before
+ * the first request only prepare the cluster, if another one follows. */
+static void find_moves(struct outcome *outcome)
 {
-    uint64_t request_ns = 0, move_ns = 0;
-    user_log_each(row, log)
-        if (user_is_request(row->kind) || row->kind == USER_ROUTED || row->kind == USER_DRAINED)
-            numbers_raise(user_is_request(row->kind) ? &request_ns : &move_ns, row->to_ns);
-    return request_ns > 0 && (log->moving || move_ns > request_ns);
+    struct user_figures *users = &outcome->users;
+    uint64_t request_ns = 0, move_ns = 0, change_ns = 0, idle_move_ns = 0, known = 0;
+    bool untried = false, only_early = false;
+    user_log_each(row, &outcome->user_log) {
+        if (user_is_request(row->kind)) {
+            untried |= idle_move_ns != 0 && row->from_ns > idle_move_ns &&
+                       row->from_ns > request_ns + IDLE_NS;
+            idle_move_ns = 0;
+            numbers_raise(&request_ns, row->to_ns);
+        } else if (row->kind == USER_ROUTED || row->kind == USER_DRAINED) {
+            /* A log begins with the state of each Region. */
+            if (request_ns > 0 || (known >> row->region & 1 && row->to_ns >= outcome->began_ns)) {
+                move_ns = row->to_ns;
+                only_early = request_ns == 0;
+            }
+            known |= UINT64_C(1) << row->region;
+        }
+        if (row->kind >= USER_HEALTHY && row->kind <= USER_ROUTED)
+            change_ns = row->to_ns;
+        if (row->kind == USER_DRAINED && request_ns > 0 && request_ns < change_ns &&
+            idle_move_ns == 0)
+            idle_move_ns = row->to_ns;
+    }
+    users->moved = move_ns > 0;
+    if (untried || only_early)
+        users->move_unseen = "no user sent a request during a move";
+    else if (request_ns > 0 && (outcome->user_log.moving || move_ns > request_ns))
+        users->move_unseen = "the users' last move was not over at their last request";
 }
 
 void measure_of_both_wrote(const struct outcome *outcome, const struct scenario_expect *expect,
@@ -197,7 +223,7 @@ static struct user_green find_green(const struct outcome *outcome, uint8_t regio
 void measure_stacks(struct outcome *outcome)
 {
     find_overlaps(outcome);
-    outcome->users.move_unseen = is_move_unseen(&outcome->user_log);
+    find_moves(outcome);
     for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++)
         outcome->users.green[i] = find_green(outcome, i);
 }

@@ -109,11 +109,8 @@ static bool had_nowhere(const struct outcome *outcome, struct user_span span)
             numbers_raise(&since_ns, row->to_ns);
         else if (row->to_ns > since_ns + USER_BIN_NS) /* not between the steps of one change */
             return true;
-        unsigned bit = 1u << row->region;
-        sick = row->kind == USER_UNHEALTHY ? sick | bit
-               : row->kind == USER_HEALTHY ? sick & ~bit
-                                           : sick;
-        off = row->kind == USER_OFF ? off | bit : row->kind == USER_ON ? off & ~bit : off;
+        user_row_track(row, USER_UNHEALTHY, &sick);
+        user_row_track(row, USER_OFF, &off);
     }
     return false;
 }
@@ -229,6 +226,19 @@ static bool is_untried(const struct outcome *outcome, const struct outcome_fault
     return had_users;
 }
 
+static const char *why_unended(struct outcome *outcome, uint8_t region)
+{
+    static const char unended[] = "the errors were not seen to end";
+    unsigned off = 0;
+    user_log_each(row, &outcome->user_log)
+        user_row_track(row, USER_OFF, &off);
+    if (off >> region & 1 || outcome->scenario->service.policy != SERVICE_MANUAL)
+        return unended;
+    return outcome_text(outcome,
+                        "%s; under the policy `manual`, users stay in %s until it is switched off",
+                        unended, outcome_regions_text(outcome, UINT64_C(1) << region));
+}
+
 static enum user_doubt find_doubt(struct outcome *outcome)
 {
     struct user_figures *users = &outcome->users;
@@ -241,17 +251,19 @@ static enum user_doubt find_doubt(struct outcome *outcome)
         const struct outcome_fault *fault = &outcome->faults[i];
         if (!is_untried(outcome, fault))
             continue;
-        users->untried = outcome_text(outcome, "no user sent a request when the fault %s struck %s",
-                                      scenario_verb_info(fault->verb)->name,
-                                      outcome_regions_text(outcome, fault->regions));
+        users->why = outcome_text(outcome, "no user sent a request when the fault %s struck %s",
+                                  scenario_verb_info(fault->verb)->name,
+                                  outcome_regions_text(outcome, fault->regions));
         return USER_DOUBT_UNTRIED;
     }
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
-        if (!has_recovered(outcome, i))
+        if (!has_recovered(outcome, i)) {
+            users->why = why_unended(outcome, i);
             return USER_DOUBT_UNENDED;
+        }
         if (!paused_in_errors(outcome, i))
             continue;
-        users->untried =
+        users->why =
             outcome_text(outcome, "no user sent a request for over a second after errors in %s",
                          outcome_regions_text(outcome, UINT64_C(1) << i));
         return USER_DOUBT_UNTRIED;
@@ -264,8 +276,8 @@ const char *measure_user_doubt(const struct outcome *outcome)
     const char *const texts[] = {
         [USER_DOUBT_EARLIER] = "errors may have begun before the time that was judged",
         [USER_DOUBT_WAITING] = "requests of users were still waiting for their answers",
-        [USER_DOUBT_UNENDED] = "the errors were not seen to end",
-        [USER_DOUBT_UNTRIED] = outcome->users.untried};
+        [USER_DOUBT_UNENDED] = outcome->users.why,
+        [USER_DOUBT_UNTRIED] = outcome->users.why};
     const struct user_figures *users = &outcome->users;
     if (users->good + users->bad + users->counts[USER_WAITING] + users->counts[USER_LEFT] == 0)
         return outcome->recent ? "no request reached the switch in the time that was judged"

@@ -47,7 +47,7 @@ struct user_figures {
     uint64_t slowest_ns, waiting_ns; /* the longest of the good requests, and of those that wait */
     struct user_span outage;
     enum user_doubt doubt;
-    const char *untried; /* that doubt as a clause */
+    const char *why; /* the last two doubts as a clause */
     uint32_t period_count;
     struct user_period longest;
     uint64_t crashed; /* bits: Regions whose copy ended by itself, or did not start */
@@ -57,7 +57,8 @@ struct user_figures {
         *overlaps; /* in order: the times in which a table took writes in two Regions */
     uint32_t overlap_count;
     uint64_t overlap_ns, overlap_regions;
-    bool move_unseen; /* the run or the load ended before the last move of users did */
+    bool moved;              /* a Region got its first user, or lost its last */
+    const char *move_unseen; /* why the load has not shown what a move costs; NULL: it has */
 };
 
 #endif

@@ -71,6 +71,10 @@ struct phrase report_figure(const struct outcome *outcome, enum report_figure fi
         return facts_range_in(summary_rounded, METRIC_LOST_UPDATES,
                               without(outcome, METRIC_LOST_UPDATES, LOST_PENDING));
     const struct facts_range failover = facts_figure(outcome, METRIC_FAILOVER, SCENARIO_REGION_ALL);
+    if (outcome_has_service(outcome) && outcome->users.bad == 0 && !outcome->users.moved &&
+        failover.most < (double)USER_PATIENCE_NS)
+        return text_phrase("none (slowest request %s)",
+                           summary_rounded(METRIC_FAILOVER, failover.most).text);
     return isinf(failover.least) ? text_phrase("did not end")
                                  : facts_range_in(summary_rounded, METRIC_FAILOVER, failover);
 }

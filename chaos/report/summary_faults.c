@@ -70,7 +70,11 @@ static void say_end(const struct outcome *outcome, const struct outcome_fault *f
         buf_printf(to, "%s back at %s. ", several ? "They were" : "It was",
                    summary_moment(outcome, back).text);
     } else if (down && (fault->regions & ~outcome->down_regions) == 0) {
-        return; /* say_regions tells it */
+        return;                                                      /* say_regions tells it */
+    } else if (fault->verb == VERB_ROUTE_OFF && fault->to_ns == 0) { /* an operator's own act */
+        buf_append_text(to, outcome->ongoing ? "It is still off. " : "It stayed off. ");
+    } else if (fault->verb == VERB_ROUTE_OFF) {
+        buf_printf(to, "That ended at %s. ", summary_moment(outcome, fault->to_ns).text);
     } else if (fault->to_ns == 0) {
         buf_append_text(to, outcome->ongoing ? "This fault still lasts. "
                                              : "This fault lasted to the end. ");

@@ -9,6 +9,8 @@
 #include "chaos/report/summary.h"
 #include "conflict/base/alloc.h"
 
+static const char manual[] = "Under the policy `manual`, a failed health check moves no user. ";
+
 static struct phrase time_text(uint64_t from_ns, uint64_t to_ns)
 {
     return summary_rounded(METRIC_USER_OUTAGE, (double)(to_ns - from_ns));
@@ -21,6 +23,8 @@ static void say_cause(const struct outcome *outcome, const struct user_period *p
                       struct buf *to)
 {
     const char *region = facts_region(outcome, period->region);
+    const struct service_settings *service = &outcome->scenario->service;
+    uint64_t notice_ns = service->threshold * service->interval_ns;
     if (period->reaction != USER_GOOD) {
         buf_printf(to, ": %s%s until ",
                    outcome->users.doubt == USER_DOUBT_EARLIER ? "at least " : "",
@@ -42,10 +46,15 @@ static void say_cause(const struct outcome *outcome, const struct user_period *p
         buf_append_text(to, "For a time, no Region was both healthy and switched on. ");
     if (period->given_up && !period->nowhere)
         buf_printf(to, "%s was off or unhealthy already, but not all users had left it. ", region);
-    else if (period->reaction == USER_GOOD && period->stayed_healthy)
+    else if (period->reaction != USER_GOOD)
+        return;
+    else if (service->policy == SERVICE_MANUAL) /* that doubt names the policy itself */
+        buf_append_text(to, outcome->users.doubt == USER_DOUBT_UNENDED ? "" : manual);
+    else if (period->stayed_healthy && period->span.to_ns - period->span.from_ns < notice_ns)
+        buf_printf(to, "Health checks can miss errors that last less than %s. ",
+                   time_text(0, notice_ns).text);
+    else if (period->stayed_healthy)
         buf_printf(to, "The switch took %s for healthy all that time. ", region);
-    else if (period->reaction == USER_GOOD && outcome->scenario->service.policy == SERVICE_MANUAL)
-        buf_append_text(to, "Under the policy `manual`, a failed health check moves no user. ");
 }
 
 static void say_outage(const struct outcome *outcome, struct buf *to)
@@ -145,6 +154,58 @@ static void say_overlap(const struct outcome *outcome, struct buf *to)
     say_overwritten(outcome, to);
 }
 
+/* ---- Health checks and routing controls ---- */
+
+/* What came of the Region's last change to `kind`, which is USER_OFF or USER_UNHEALTHY. NULL: there
+ * was none. Its rows up to the first on routing only hold its state at the log's start. */
+static const char *effect_of(const struct outcome *outcome, uint8_t region, enum user_kind kind)
+{
+    const struct service_settings *service = &outcome->scenario->service;
+    const bool by_health = service->policy != SERVICE_MANUAL;
+    unsigned sick = 0, off = 0;
+    bool begun = false, routed = false, leaving = false;
+    const char *effect = NULL;
+    user_log_each(row, &outcome->user_log) {
+        user_row_track(row, USER_UNHEALTHY, &sick);
+        user_row_track(row, USER_OFF, &off);
+        if (row->region != region)
+            continue;
+        if (row->kind == USER_ROUTED || row->kind == USER_DRAINED) {
+            begun = true;
+            routed = row->kind == USER_ROUTED;
+            effect = leaving && !routed ? "Its users moved. " : effect;
+        }
+        leaving &= row->kind != kind - 1; /* it is on or healthy again */
+        if (row->kind != kind || !begun || row->to_ns < outcome->began_ns)
+            continue;
+        leaving = routed && (by_health || kind == USER_OFF);
+        if (!leaving)
+            effect = routed ? manual : "It had no users, so nobody moved. ";
+        else if ((service->regions & ~off & ~(by_health ? sick : 0)) == 0)
+            effect = "No other Region was both healthy and switched on. ";
+        else
+            effect = "Not all its users were seen to leave. ";
+    }
+    return effect;
+}
+
+/* Leaves out what say_cause has told. */
+static void say_routing(const struct outcome *outcome, uint8_t region, struct buf *to)
+{
+    const struct user_period *period = &outcome->users.longest;
+    const bool told = outcome->users.bad > 0 && period->region == region;
+    const char *name = facts_region(outcome, region), *off = effect_of(outcome, region, USER_OFF),
+               *sick = effect_of(outcome, region, USER_UNHEALTHY);
+    uint32_t failed = 0;
+    user_log_each(row, &outcome->user_log)
+        failed += row->region == region && row->kind == USER_CHECK_FAILED;
+    if (failed > 0 && (!told || period->stayed_healthy))
+        buf_printf(to, "%s of %s failed. %s", text_counted(failed, "health check").text, name,
+                   sick != NULL ? sick : "That did not change its health. ");
+    if (off != NULL && (!told || period->reaction != USER_OFF))
+        buf_printf(to, "%s was switched off. %s", name, off);
+}
+
 /* ---- The lines ---- */
 
 static void say_copy(const struct outcome *outcome, uint8_t region, struct buf *to)
@@ -180,9 +241,10 @@ void report_users(const struct outcome *outcome, struct buf *to)
     end_line(to);
     say_overlap(outcome, to);
     if (outcome->users.move_unseen)
-        buf_append_text(to, "The whole cost of moving is not known: " MEASURE_MOVE_UNSEEN ". ");
+        buf_printf(to, "The whole cost of moving is not known: %s. ", outcome->users.move_unseen);
     end_line(to);
     for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++) {
+        say_routing(outcome, i, to);
         say_copy(outcome, i, to);
         end_line(to);
     }

@@ -60,6 +60,11 @@ class Python(unittest.TestCase):
         self.tidemark(4, "chaos", "recheck", "out", "--out", "again")
         self.assertEqual(self.figures("again"), self.figures())
 
+    def test_a_drill_refuses_the_limits_of_homes_by_their_names(self):
+        for limit in "--takeover", "--failback":
+            self.assertIn(f"{limit} needs a rule", self.tidemark(
+                2, "drill", "--lose", USA, "--for", "1s", limit, "1s", *self.options, "--", *USERS))
+
     def test_an_evacuation_has_no_errors_but_two_writers(self):
         text = self.play(0, [{"at": "0s", "do": "route.off", "region": USA}],
                          {"user_outage": "0s", "user_error_rate": 0, "both_wrote": ">0s"}, stragglers=0.5)

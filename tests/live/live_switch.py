@@ -5,13 +5,16 @@
 import gzip
 import random
 import re
+import resource
 import socket
+import struct
 import unittest
 
 from cluster import DEADLINE, EUROPE, USA, Client, Unknown, main, wait_until
 from stacks import Stacks
 
 MARK = b"x-tidemark-region: us-east-1\r\n"
+CONNECTIONS_MAX = 16384
 OK = b"HTTP/1.1 200 OK\r\n"
 CHUNKED = b"Transfer-Encoding: chunked\r\n\r\n"
 
@@ -140,6 +143,39 @@ class Switch(unittest.TestCase):
         self.user.http("GET", "/go")
         self.read(connection)
         self.assertIn("The longest wait for a good answer was", self.cluster.told())
+
+
+class Alone(unittest.TestCase):
+    def test_a_connection_beyond_the_limit_is_refused_and_counted(self):
+        files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        if files < CONNECTIONS_MAX + 1000:
+            self.skipTest(f"a process may open only {files} files")
+        cluster = self.enterContext(Stacks("--routing", "manual,off=eu-west-1"))
+        resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
+        for count in range(1, CONNECTIONS_MAX + 1):
+            user = self.enterContext(socket.create_connection(("127.0.0.1", cluster.switch), DEADLINE))
+            user.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))  # frees its port at once
+            if count % 1024 == 0:  # the backlog is empty after an answer
+                user.sendall(post(b"/echo", b""))
+                self.assertIn(OK, user.recv(65536))
+        self.assertIsNone(cluster.visit())
+        self.assertIn("too many connections: 1 request", cluster.told())
+        user.close()
+        wait_until("there is room again", lambda: cluster.visit() == USA)
+
+    def test_what_moves_nobody_or_meets_no_load_is_told_so(self):
+        cluster = self.enterContext(Stacks("--routing", "ttl=300ms"))
+        cluster.command("route", "off", EUROPE)
+        cluster.visit("/add/x/a")
+        report = " ".join(cluster.command("report", "--both-wrote", "0s").split())
+        self.assertIn("It had no users, so nobody moved", report)
+        self.assertIn("It is still off", report)
+        cluster.command("route", "on", EUROPE)
+        cluster.command("route", "off", USA)
+        wait_until("the move is over", lambda: "Its users moved" in cluster.told())
+        self.assertEqual(cluster.visit("/add/y/a"), EUROPE)
+        cluster.command("report", "--both-wrote", "0s", status=3)
+        self.assertIn("no user sent a request during a move", cluster.told())
 
 
 if __name__ == "__main__":

@@ -36,7 +36,8 @@ static const struct drawing {
     {"!unhealthy already", {"-x+xUxD", "       g"}, {0}},
     {"in 2 periods", {"5-5D   R5g", "    ggg"}, {0}}, /* a failback that comes too early */
     {"These errors were in us-east-1 and eu-west-1", {"xxUxD", "    55ggg"}, {0}},
-    {"took us-east-1 for healthy", {"g55g"}, {0}},
+    {"took us-east-1 for healthy", {"g5555555g"}, {0}},
+    {"in us-east-1. Health checks can miss errors that last less than 3.0 s. 2 of", {"g55g"}, {0}},
     {"us-east-1 was off or unhealthy already", {"-xxD", "    g"}, {0}},
     {"!for healthy", {"U55g"}, {0}},
     {"in 2 periods within 3.5 s. The longest lasted 1.0 s", {"55ggg555g"}, {0}},
@@ -60,13 +61,28 @@ static const struct drawing {
     {"!no Region was", {"xUxx", "-+"}, {0}},
     {"Users had no errors", {"ggl"}, {0}},
     {"1 of their 4", {"gglg"}, {0}},
+    {"Failover none (slowest request 0 ms).", {"Rggg", "D"}, {0}},
+    {"Failover 0 ms.", {"Rg-gD", "D Rggg"}, {0}},
+    {"`manual`, users stay in us-east-1 until it is switched off", {"g!xxUx"}, {0}},
+
+    {"eu-west-1 was switched off. It had no users, so nobody moved", {"Rggg", "D+-"}, {0}},
+    {"!switched off", {"Rggg", "-D"}, {0}}, /* it began so */
+    {"switched off. No other Region was both healthy and switched on", {"Rg-gg", "U"}, {0}},
+    {"switched off. Not all its users were seen to leave", {"Rg-+g"}, {0}},
+    {"1 health check of us-east-1 failed. That did not change", {"Rgfpg"}, {0}},
+    {"3 health checks of us-east-1 failed. Its users moved", {"RgfffUgD", "        g"}, {0}},
+    {"failed. Under the policy `manual`", {"RgfffUg"}, {0}},
 
     {"Both us-east-1 and eu-west-1 took writes for 1.0 s.", {"g"}, {"wwww", " w www"}},
     {"No table took writes", {"g"}, {"wwww", " vvv"}},
-    {"No table took writes", {"R D  R"}, {" w    w", "   ww"}},
+    {"No table took writes", {"RgD  Rg"}, {" w    w", "   ww"}},
     {"No table took writes", {"R 5"}, {" w    w", "   ww"}},
     {"cost of moving is not known", {"gg-gD"}, {"ww w"}},
     {"!No table took writes", {"gg-gD"}, {"ww w"}},
+    {"no user sent a request during a move", {"Rg- D", "D  R g"}, {" w", "     w"}},
+    {"!No table took writes", {"Rg- D", "D  R g"}, {" w", "     w"}},
+    {"!No table took writes", {"R- D", "D R g"}, {"", "    w"}},
+    {"No table took writes", {"R-D +Rg g", "DR g   D"}, {"      w", "   w"}}, /* a preparation */
     {"took writes for 500 ms", {"R"}, {" w    w", "   ww"}},
 
     {"stayed green for 1.5 s while 100 %", {"pppppp"}, {"weeeew"}},
@@ -116,6 +132,7 @@ static void each_drawing_is_told_as_it_was(void **state)
         &text));
     for (const struct drawing *at = drawings; at < drawings + array_len(drawings); at++) {
         struct outcome outcome cleanup(outcome_deinit);
+        scenario.service.policy = strstr(at->told, "`manual`") ? SERVICE_MANUAL : SERVICE_FAILOVER;
         outcome_init(&outcome, &scenario);
         for (size_t i = 0; i < 64; i++)
             draw(&outcome, at, i % 2, i / 2);

@@ -242,6 +242,9 @@ static void take_split(struct fault_target *target, int status, const json_t *bo
     fault->answered |= bit_of(target);
     if (status == 200 && fault->verb == &verb_zone_wipe)
         fault->hits[target->index].now = 1;
+    else if (status == 200 && json_get_text(body, "why") != NULL)
+        fault_note(fault, "0 ranges split in %s: %s", target->region->name,
+                   json_get_text(body, "why"));
     else if (status == 200)
         fault->hits[target->index].now =
             (uint64_t)json_get_integer(body, target->topic == TOPIC_CUT ? "split" : "shards");

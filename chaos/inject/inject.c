@@ -141,6 +141,8 @@ static void record_fault(struct fault *fault, struct outcome_fault *record)
     }
     if (fault->verb == &verb_zones)
         record->scope = zone_part_name(active_fault_part(&fault->active));
+    else if (fault->active.spec->zone != 0)
+        record->scope = zone_part_name((uint32_t)__builtin_ctz(fault->active.spec->zone));
     fault->record = record;
 }
 

@@ -80,10 +80,17 @@ struct outcome_fault *outcome_fault(struct outcome *outcome)
                                                        : &outcome->faults[outcome->fault_count++];
 }
 
+const char *outcome_fault_scope(const struct outcome_fault *fault)
+{
+    bool narrows =
+        fault->scope != NULL && fault->scope[0] != 0 && fault->verb != VERB_METADATA_STOP;
+    return narrows ? fault->scope : NULL;
+}
+
 void outcome_fault_print(const struct outcome_fault *fault, struct buf *to)
 {
     buf_append_text(to, fault->target == NULL ? "" : fault->target);
-    if (fault->scope != NULL && fault->scope[0] != 0 && fault->verb != VERB_METADATA_STOP)
+    if (outcome_fault_scope(fault) != NULL)
         buf_printf(to, ", %s", fault->scope);
 }
 

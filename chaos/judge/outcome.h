@@ -295,6 +295,8 @@ bool outcome_fell_short(const struct outcome *outcome);
 struct outcome_fault *outcome_fault(struct outcome *outcome);
 /* Appends its target and its scope. */
 void outcome_fault_print(const struct outcome_fault *fault, struct buf *to);
+/* NULL: the verb and the target say it all. */
+const char *outcome_fault_scope(const struct outcome_fault *fault);
 /* Notes a loss, and in lost_ns and lost_regions what they say of all. The same again (Region, time)
  * is noted once. */
 void outcome_lost(struct outcome *outcome, uint64_t at_ns, uint8_t region,

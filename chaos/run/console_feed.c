@@ -11,10 +11,11 @@ static json_t *fault_of(const struct run *run, const struct outcome_fault *fault
 {
     const struct outcome *outcome = &run->outcome;
     uint64_t since_ms = (fault->from_ns - outcome->began_ns) / RUN_MS_NS + outcome->began_wall_ms;
-    return json_pack("{s:s, s:s, s:s, s:I, s:s}", "id", fault->id, "verb",
+    return json_pack("{s:s, s:s, s:s, s:I, s:s, s:s*}", "id", fault->id, "verb",
                      scenario_verb_info((enum scenario_verb)fault->verb)->name, "target",
                      fault->target == NULL ? "" : fault->target, "since_ms", (json_int_t)since_ms,
-                     "evidence", fault->evidence == NULL ? "" : fault->evidence);
+                     "evidence", fault->evidence == NULL ? "" : fault->evidence, "scope",
+                     outcome_fault_scope(fault));
 }
 
 static json_t *faults(void *context)

@@ -78,6 +78,7 @@ struct scrub_result {
     uint32_t agreed;   /* were in the majority for each page */
     uint32_t differed; /* were in a minority; they are rebuilt if the scrub is decided */
     uint32_t damaged;  /* had a failed checksum */
+    uint32_t stopped;  /* at some time of it */
 };
 
 struct copies_status {

@@ -41,6 +41,7 @@ static void begin_page(struct copies *copies, struct bytes cursor)
     scrub->at = copies->committed;
     scrub->asked = scrub->answered & available(copies);
     scrub->answered = 0;
+    scrub->result.stopped |= copies->stopped;
 }
 
 void scrub_take_page(struct scrub *scrub, const struct copy *copy)
@@ -118,6 +119,7 @@ void scrub_step(struct copies *copies)
     scrub->wanted |=
         !scrub->running && copies->config.scrub_ns > 0 && copies->now_ns >= scrub->due_ns;
     scrub->asked &= available(copies);
+    scrub->result.stopped |= copies->stopped;
     while (scrub->asked == 0 && (scrub->running || scrub->wanted)) {
         if (scrub->running) {
             end_page(copies);

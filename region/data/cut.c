@@ -21,13 +21,18 @@ static struct partition *partition_with(const struct table_state *table, struct 
     return &table->partitions[key_partition(key, table->d.table.partition_count)];
 }
 
-static bool can_cut(const struct partition *partition, struct bytes key)
+static bool begins_range(const struct partition *partition, struct bytes key)
 {
     uint32_t count = cut_ranges_emitted(partition);
     bool begins_partition =
         key.len == KEYSPACE_ROW_KEY_MIN && key_hash64(key) == range_hashes(partition, 1, 0).first;
-    return count < RANGES_MAX && !begins_partition &&
-           !bytes_equal(key, range_first_key(partition, range_ordinal(partition, count, key)));
+    return begins_partition ||
+           bytes_equal(key, range_first_key(partition, range_ordinal(partition, count, key)));
+}
+
+static bool can_cut(const struct partition *partition, struct bytes key)
+{
+    return cut_ranges_emitted(partition) < RANGES_MAX && !begins_range(partition, key);
 }
 
 static void append(struct partition *partition, struct cut cut, struct bytes key)
@@ -163,6 +168,7 @@ void cut_take_order(struct region *region, struct table_state *table, const stru
                               .cause = CUT_COMMAND,
                               .batch = batch_begin(region, NULL, take_order_end, order)};
     table->users++;
+    order->existed = in->bytes.len > 0 && begins_range(partition_with(table, in->bytes), in->bytes);
     if (in->bytes.len > 0)
         cut_add(region, &cutting, in->bytes);
     else

@@ -20,6 +20,7 @@ struct cut_order {
     uint32_t table; /* its number */
     enum cut_outcome outcome;
     uint32_t made;
+    bool existed;              /* the cut that was asked for */
     struct table_state *state; /* the core's */
 };
 

@@ -12,6 +12,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -40,14 +41,13 @@ class Copies(unittest.TestCase):
         self.written, self.numbers = [], itertools.count()
 
     @contextlib.contextmanager
-    def load(self, until=()):
-        """Any error fails the test, but for `until`."""
+    def load(self):
+        """Any error fails the test."""
         def write():
-            with contextlib.suppress(*until):
-                while not done.is_set():
-                    key = f"k{next(self.numbers)}"
-                    self.cluster.client(USA).put("orders", pk=key, filler=os.urandom(100).hex())
-                    self.written.append(key)
+            while not done.is_set():
+                key = f"k{next(self.numbers)}"
+                self.cluster.client(USA).put("orders", pk=key, filler=os.urandom(100).hex())
+                self.written.append(key)
 
         done = threading.Event()
         with ThreadPoolExecutor(2) as pool:
@@ -78,9 +78,10 @@ class Copies(unittest.TestCase):
         with self.load():
             self.assertIn("zone a is wiped", self.command("zone", "wipe", USA, "a"))
             self.see_rebuilds(1, 0, 0, 0)
-            self.assertIn("zone.wipe", tidemark("report", "--control", self.cluster.control).stdout)
             self.command("fault", "zone.wipe", f"region={USA}", "zone=b")
             self.see_rebuilds(1, 1, 0, 0)
+            self.assertRegex(tidemark("report", "--control", self.cluster.control).stdout,
+                             r"(?s)zone.wipe.*\(zone\sa\).*zone.wipe.*\(zone\sb\)")
             self.assertEqual(self.cluster.client(USA).http("PUT", "/tidemark/flush")[0], 200)
             with next(self.store.glob("zone-c/*.ldb")).open("r+b") as table:
                 first = table.read(20000)
@@ -97,7 +98,9 @@ class Copies(unittest.TestCase):
             wait_until("the archive stands in", lambda: "3 copies, log replica" in self.command("status"))
             self.command("zone", "stop", USA, "b")
             self.see_writes()
-        self.assertIn("unknown: zone-a zone-b", self.command("scrub", USA, status=3))
+        self.assertNotIn("no quorum", self.command("status"))
+        self.command("range", "split", USA, "orders")
+        self.assertIn("unknown: zone-b, because it was stopped", self.command("scrub", USA, status=3))
         self.assertIn("no other running zone",
                       tidemark("zone", "wipe", USA, "c", "--control", self.cluster.control).stderr)
         self.command("region", "kill", USA)
@@ -108,15 +111,6 @@ class Copies(unittest.TestCase):
             wait_until("all zones are back", lambda: not self.copies()["log_replica"])
         self.assert_whole()
         self.see_rebuilds(0, 0, 0, 0)
-
-    def test_each_pair_of_zones_has_every_write(self):
-        with self.load(until=(Unknown, OSError)):
-            self.command("region", "kill", USA)
-        for lost in MEMBERS[:3]:
-            pair = Cluster((USA,), options=("--copies", "3"))
-            shutil.copytree(self.store, Path(pair.data, "regions", USA), ignore=shutil.ignore_patterns(lost, "archive"))
-            with pair:
-                self.assertLessEqual(set(self.written), keys_of(pair))
 
     def test_a_reset_restores_all_members(self):
         with self.load():
@@ -164,6 +158,9 @@ class Directories(unittest.TestCase):
                 cluster.command("zone", "stop", USA, zone)
             with self.assertRaisesRegex(ApiError, "zones are stopped"):
                 cluster.client(USA).put("orders", pk="refused")
+            self.assertIn("no quorum of zones", cluster.command("status"))
+            for words in (f"range split {USA} orders", f"stream split {USA} orders", f"ttl sweep {USA}"):
+                self.assertIn("no quorum of zones", tidemark(*words.split(), "--control", cluster.control).stderr)
             cluster.client(EUROPE).put("orders", pk="replicated")
             wait_until("one log has a group", waits)
             self.assertEqual(cluster.client(USA).call("Scan", TableName="orders")["Count"], 0)
@@ -178,6 +175,81 @@ class Directories(unittest.TestCase):
                 self.assertNotEqual(done.returncode, 0)
                 self.assertIn("--copies 3", done.stderr)
         self.assertIn("expected 1 or 3", tidemark("up", "--copies", "2").stderr)
+
+
+def write_and_record(path):
+    """The program of a scenario. It notes each key after its acknowledgement."""
+    port = int(os.environ["AWS_ENDPOINT_URL_DYNAMODB"].rpartition(":")[2])
+    record, numbers = os.open(path, os.O_WRONLY | os.O_APPEND), itertools.count()
+
+    def write(db):
+        for number in numbers:
+            try:
+                db.put("orders", pk=f"k{number}")
+                os.write(record, b"k%d\n" % number)
+            except (ApiError, Unknown):
+                time.sleep(0.02)
+
+    Client(USA, port).create("orders")
+    for _ in range(8):
+        threading.Thread(target=write, args=(Client(USA, port),)).start()
+
+
+# Stands in for tidemark-region. Before each start, it saves the store and the client's record as the cut left them.
+SAVE_AND_START = f"""#!/bin/sh -e
+(
+    unset LD_PRELOAD
+    cd "$(dirname "$0")"
+    [ -s record ] || exit 0
+    cut=cuts/$(ls cuts | wc -l)
+    mkdir "$cut"
+    cp -r run/data/{USA} record "$cut"
+)
+exec "$0.real" "$@"
+"""
+
+
+class PowerCuts(unittest.TestCase):
+    def play(self, folder, cuts):
+        """Before each cut another zone is the fastest, and the logs differ in length."""
+        phases = []
+        for cut, zones in zip(range(cuts + 1), itertools.cycle(["ab", "bc", "ca", "ba", "cb", "ac"])):
+            faults = [{"at": "0s", "do": "process.kill", "region": USA, "lose_unsynced": True, "for": "100ms"},
+                      *({"at": "50ms", "do": "undo", "fault": f"slow-{cut - 1}-{ms}"} for ms in (5, 20))] if cut else []
+            faults += [{"at": "50ms", "id": f"slow-{cut}-{ms}", "do": "disk.slow", "region": USA, "zone": zone,
+                        "calls": "sync", "delay": f"{ms}ms", "jitter": "4ms"} for zone, ms in zip(zones, (5, 20))]
+            phases.append({"faults": faults, "for": "1500ms", "until": {"homes_written": [USA]}})
+        (folder / "cuts.yaml").write_text(json.dumps({
+            "name": "cuts", "cluster": {"copies": 3, "durability": "fsync", "regions": [USA]},
+            "homes": {"orders": {"rules": [USA]}}, "phases": phases, "expect": {"rpo_count": 0},
+            "workload": {"exec": [sys.executable, os.path.abspath(__file__), "record", str(folder / "record")]}}))
+        (folder / "cuts").mkdir()
+        (folder / "record").touch()
+        shutil.copy(TIDEMARK, folder)  # it starts the programs beside it
+        (folder / "tidemark-disk.so").symlink_to(os.path.abspath(f"{TIDEMARK}-disk.so"))
+        (folder / "tidemark-region.real").symlink_to(os.path.abspath(f"{TIDEMARK}-region"))
+        (folder / "tidemark-region").touch(0o700)
+        (folder / "tidemark-region").write_text(SAVE_AND_START)
+        done = subprocess.run(["./tidemark", "chaos", "run", "cuts.yaml", "--out", "run", "--keep-data"], cwd=folder,
+                              text=True, capture_output=True, check=False, timeout=10 * DEADLINE)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return sum(map(int, re.findall(r"(\d+) unsynced bytes", (folder / "run/events.ndjson").read_text())))
+
+    def test_each_pair_of_zones_has_every_acknowledged_write_after_each_cut(self):
+        folder, cuts = Path(self.enterContext(tempfile.TemporaryDirectory())), 50 if ALL else 3
+        dropped, counts = self.play(folder, cuts), [0]
+        for cut in range(cuts):
+            written = set((folder / f"cuts/{cut}/record").read_text().split())
+            self.assertGreater(len(written), counts[-1], f"cut {cut} met no load")
+            counts.append(len(written))
+            for lost in MEMBERS[:3]:
+                pair = Cluster((USA,), options=("--copies", "3"))
+                shutil.copytree(folder / f"cuts/{cut}/{USA}", Path(pair.data, "regions", USA),
+                                ignore=shutil.ignore_patterns(lost, "archive"))
+                with self.subTest(cut=cut, without=lost), pair:
+                    self.assertEqual(len(written - keys_of(pair)), 0, f"missing of {len(written)} writes")
+        print(f"{cuts} cuts dropped {dropped} unsynced bytes; {counts[-1]} writes were acknowledged, "
+              f"at least {min(b - a for a, b in itertools.pairwise(counts))} before each cut")
 
 
 def read_beside_a_slow_zone():
@@ -251,5 +323,7 @@ class Scenarios(unittest.TestCase):
 if __name__ == "__main__":
     if sys.argv[1:] == ["program"]:
         read_beside_a_slow_zone()
+    elif sys.argv[1:2] == ["record"]:
+        write_and_record(sys.argv[2])
     else:
         main()

@@ -76,6 +76,9 @@ class Commands(RangesTest):
         self.assertIn("1 range of", self.cut("--key", 'a"%s\x1b'))
         self.assertIn("the cut exists", self.cut("--key", 'a"%s\x1b'))
         self.assertIn(r'a\"%s\u001', self.cluster.command("ranges", USA, self.table))
+        wait_until("no range is left to split", lambda: "split: the limit of 16 ranges" in self.cut())
+        self.assertIn("split: the limit of 16 ranges", self.cut("--key", "new"))
+        self.assertIn("split: the cut exists\n", self.cut("--key", 'a"%s\x1b'))
         self.cluster.command("reset")
         self.assertEqual(len(self.ranges()), 8)
 

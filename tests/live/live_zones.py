@@ -101,6 +101,8 @@ class Zones(Orders):
         wait_until("it waits", self.waits)
         self.db.call("DeleteTable", TableName="orders")
         self.command("zone", "start", USA, "c", status=1)
+        for words in ("fault", "list"), ("status",):
+            self.assertIn(f"zone.stop  {USA}  zone c", self.command(*words))
         self.command("fault", "end")
         self.assertEqual(put.exception(DEADLINE).type, "ResourceNotFoundException")
         self.assertIn("and 1 request waited", self.report())
@@ -115,7 +117,7 @@ class Zones(Orders):
         self.assertRegex(self.report(), r"no quorum for (less than )?[\d.]+ s, and 1 request failed "
                                         r"\(.* both zones\). This fault still lasts")
         self.restart()
-        self.assertIn("zones a:stopped b:stopped c:up", self.command("status"))
+        self.assertIn("zones a:stopped b:stopped c:up, no quorum of zones", self.command("status"))
         self.assert_fails("zones are stopped", self.put, "refused")
         self.client(EUROPE).put("orders", pk="replicated")
         wait_until("it is replicated", lambda: self.shows("replicated"))

@@ -88,6 +88,7 @@ live_test(live_strong_latency 15 alone)
 # The last three repeat tests with three copies in each Region. The target `on_copies` repeats all that apply.
 set(on_copies WITH TIDEMARK_ENGINE=copies TIDEMARK_KILL_ROUNDS=3 TIDEMARK_KILL_WRITES=300)
 live_test(live_copies 8 features asan RUN live_copies.py Copies Directories)
+live_test(live_copies_cuts 10 features asan RUN live_copies.py PowerCuts)
 live_test(live_copies_scenarios 30 asan RUN live_copies.py Scenarios)
 live_test(live_api_copies 5 asan RUN live_api.py ${on_copies})
 live_test(live_replication_copies 15 asan RUN live_replication.py ${on_copies})

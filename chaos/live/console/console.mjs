@@ -332,7 +332,8 @@ function showFaults({ faults }) {
   if (faults.length === 0) say(list.children[0], "No fault of a scenario or of \"tidemark fault\" is active.");
   faults.forEach((fault, i) => {
     const since = fault.since_ms ? ` for ${formatMs(Math.max(0, Date.now() - fault.since_ms))}` : "";
-    say(list.children[i], `${fault.verb} ${fault.target ?? ""}${since}${fault.evidence ? `: ${fault.evidence}` : ""}`);
+    const target = [fault.target, fault.scope].filter(Boolean).join(", ");
+    say(list.children[i], `${fault.verb} ${target}${since}${fault.evidence ? `: ${fault.evidence}` : ""}`);
   });
 }
 

@@ -604,9 +604,11 @@ routes:
         region: {type: string, description: The Region's name.}
         table: {type: string, description: The table's name.}
         split: {type: integer, description: The number of ranges that were split.}
+        why: {type: string, description: "If none was: the reason."}
     errors:
       404: The Region has no such table.
-      409: The Region is not running or is a witness, its disk is full, or its metadata service is stopped.
+      409: The Region is not running or is a witness, its disk is full, its copies have no quorum, or its metadata
+        service is stopped.
 
   GET /v1/regions/{region}/ranges/{table}:
     answer:
@@ -1295,6 +1297,10 @@ components:
           type: array
           items: {$ref: "#/components/schemas/CopyName"}
           description: The others.
+        stopped:
+          type: array
+          items: {$ref: "#/components/schemas/CopyName"}
+          description: The members that were stopped at some time of the scrub.
 
     Store:
       description: Present if the Region's rows are in PostgreSQL. Only the status has `server` and the members after
@@ -1427,6 +1433,7 @@ components:
         id: {type: string, description: "Its id, such as `live-1`."}
         verb: {type: string, description: "Its verb, such as `client.block`."}
         target: {type: string, description: "The Regions or links that it strikes, in words."}
+        scope: {type: string, description: "Present if it strikes only a part of them, such as `zone a`."}
         since_ms: {type: integer, description: When it began.}
         evidence: {type: string, description: What effect it had. Empty until it is over.}
         command:

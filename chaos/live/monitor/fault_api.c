@@ -79,10 +79,11 @@ static json_t *list_target(const struct cluster *cluster, const struct live_faul
 
 static json_t *describe(const struct fault_api *api, const struct live_fault *fault)
 {
-    json_t *json = json_pack("{s:s, s:s, s:s, s:I, s:s, s:s}", "id", fault->id, "verb",
-                             scenario_verb_info(fault->spec.verb)->name, "target",
-                             fault->record.target, "since_ms", (json_int_t)fault->since_ms,
-                             "evidence", fault->record.evidence, "command", fault->command);
+    json_t *json =
+        json_pack("{s:s, s:s, s:s, s:I, s:s, s:s, s:s*}", "id", fault->id, "verb",
+                  scenario_verb_info(fault->spec.verb)->name, "target", fault->record.target,
+                  "since_ms", (json_int_t)fault->since_ms, "evidence", fault->record.evidence,
+                  "command", fault->command, "scope", outcome_fault_scope(&fault->record));
     if (fault->spec.verb != VERB_REQUEST)
         return json;
     uint64_t hits = fault->earlier_hits + inject_struck_calls(api->inject, fault->id);

@@ -227,6 +227,15 @@ static uint64_t verbs_of_link(const struct cluster_link *link, uint64_t usual_de
     return verbs;
 }
 
+/* NULL: its text names none. */
+static const char *zone_of(const struct cluster_event *event)
+{
+    for (uint32_t zone = 0; zone < ZONE_COUNT; zone++)
+        if (strstr(event->text, zone_part_name(zone)) != NULL)
+            return zone_part_name(zone);
+    return NULL;
+}
+
 /* These commands leave no state to read, so their event is the fault. */
 static void note_action(struct recorder_faults *faults, const struct cluster_event *event)
 {
@@ -238,6 +247,7 @@ static void note_action(struct recorder_faults *faults, const struct cluster_eve
             begin(faults, event,
                   (struct outcome_fault){.verb = (uint8_t)verb,
                                          .target = event->region->name,
+                                         .scope = verb == VERB_ZONE_WIPE ? zone_of(event) : NULL,
                                          .regions = UINT64_C(1) << event->region->index,
                                          .from_ns = event->at_ns,
                                          .to_ns = event->at_ns});

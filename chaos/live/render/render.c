@@ -117,6 +117,8 @@ static void write_notes(json_t *region, struct buf *notes)
         buf_printf(next_entry(notes), "starts again in %lld s",
                    (json_integer_value(left_ms) + 999) / 1000);
     write_zones(region, notes);
+    if (render_lacks_quorum(region))
+        buf_append_text(next_entry(notes), "no quorum of zones");
     if (json_object_get(region, "copies") != NULL)
         render_copies_note(json_object_get(region, "copies"), next_entry(notes));
     for (enum setting i = 0; i < SETTING_COUNT; i++) {
@@ -214,11 +216,10 @@ void render_ranges(json_t *answer, struct buf *to)
 
 void render_range_split(json_t *answer, struct buf *to)
 {
-    buf_printf(to, "%s: %s of %s split%s\n", text(answer, "region"),
+    buf_printf(to, "%s: %s of %s split%s%s\n", text(answer, "region"),
                render_count(answer, "split", "range").text, text(answer, "table"),
-               json_get_whole(answer, "split") > 0
-                   ? ""
-                   : ": the cut exists, or its partition has all the ranges that it can have");
+               json_get_text(answer, "why") != NULL ? ": " : "",
+               json_get_text_or(answer, "why", ""));
 }
 
 /* ---- Strong tables ---- */
@@ -428,6 +429,8 @@ void render_faults(json_t *answer, struct buf *to)
         if (calls != NULL)
             buf_printf(to, "  %s: struck %s", calls,
                        hits == 0 ? "nothing" : text_counted(hits, "call").text);
+        else if (json_get_text(fault, "scope") != NULL)
+            buf_printf(to, "  %s", text(fault, "scope"));
         buf_append_u8(to, '\n');
     }
 }

@@ -263,10 +263,10 @@ bool admin_handle(struct admin *admin, struct exchange *exchange)
     else if (bytes_is(request->method, "PUT") && bytes_is(path, "/tidemark/clock"))
         handle_clock(admin, exchange);
     else if (!(get && admin_handle_keys(admin, exchange, path)) &&
+             !admin_handle_copies(admin, exchange, path) &&
              !admin_handle_ranges(admin, exchange, path) &&
              !admin_handle_faults(admin, exchange, path) &&
              !admin_handle_replication(admin, exchange, path) &&
-             !admin_handle_copies(admin, exchange, path) &&
              !admin_handle_expiry(admin, exchange, path))
         admin_respond_error(
             exchange, 404,

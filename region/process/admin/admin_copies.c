@@ -39,6 +39,7 @@ static void write_scrub(const struct scrub_result *scrub, struct buf *to)
     write_members("differed", scrub->differed, to);
     write_members("damaged", scrub->damaged, to);
     write_members("unknown", ~(scrub->agreed | scrub->differed | scrub->damaged), to);
+    write_members("stopped", scrub->stopped, to);
     buf_append_u8(to, '}');
 }
 
@@ -89,12 +90,27 @@ static void put_wipe(struct admin *admin, struct exchange *exchange)
     }
 }
 
+/* These orders of other handlers need a write, which would wait until a zone returns. */
+static bool lacks_quorum_for(const struct admin_copies *copies, struct bytes path)
+{
+    return copies->store && !zones_majority_runs(copies->stopped) &&
+           !store_copies_status(copies->store).log_replica &&
+           (bytes_is(path, "/tidemark/range-split") || bytes_is(path, "/tidemark/stream-split") ||
+            bytes_is(path, "/tidemark/ttl-sweep"));
+}
+
 bool admin_handle_copies(struct admin *admin, struct exchange *exchange, struct bytes path)
 {
     struct admin_copies *copies = &admin->copies;
     bool wipe = bytes_is(path, "/tidemark/zone-wipe");
-    if (!bytes_is(exchange_request(exchange)->method, "PUT") ||
-        !(wipe || bytes_is(path, "/tidemark/scrub")))
+    if (!bytes_is(exchange_request(exchange)->method, "PUT"))
+        return false;
+    if (lacks_quorum_for(copies, path)) {
+        admin_respond_error(exchange, 409,
+                            "there is no quorum of zones, so nothing can be stored: start a zone");
+        return true;
+    }
+    if (!wipe && !bytes_is(path, "/tidemark/scrub"))
         return false;
     if (!admin_guard(exchange, wipe ? BODY_MAX : 0))
         return true;

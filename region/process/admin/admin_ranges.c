@@ -206,7 +206,13 @@ void admin_ranges_after_round(struct admin *admin)
         if (!split->exchange || outcome == CUT_PENDING)
             continue;
         struct buf body cleanup(buf_deinit) = {0};
-        buf_printf(&body, "{\"split\":%u}\n", split->order.made);
+        buf_printf(&body, "{\"split\":%u", split->order.made);
+        if (split->order.existed)
+            buf_append_text(&body, ",\"why\":\"the cut exists\"");
+        else if (split->order.made == 0)
+            buf_printf(&body, ",\"why\":\"the limit of %d ranges in a partition is reached\"",
+                       RANGES_MAX);
+        buf_append_text(&body, "}\n");
         admin->splits.count--;
         if (outcome == CUT_DONE)
             admin_respond(steal(&split->exchange), 200, "application/json", &body);

@@ -4,8 +4,8 @@
 
 /* What a server and its connections share. */
 
+#include "conflict/base/repeats.h"
 #include "net/conn.h"
-#include "net/repeats.h"
 
 struct server {
     struct loop *loop;

@@ -6,7 +6,7 @@
  * peers_calls.c (control calls), peers_seal.c (checksums), peers_absent.c and peers_tls.c share. */
 
 #include "conflict/base/list.h"
-#include "net/repeats.h"
+#include "conflict/base/repeats.h"
 #include "region/process/peers/peers.h"
 
 #define PATH_REPLICATE "/tidemark.replication.v2.Replicator/Replicate"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef NET_REPEATS_H
-#define NET_REPEATS_H
+#ifndef BASE_REPEATS_H
+#define BASE_REPEATS_H
 
 /* Keeps complaints from flooding a log. A text passes once a minute, and at most REPEATS_MAX
  * different texts pass in a minute. An empty filter is {0}. */

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "net/repeats.h"
+#include "conflict/base/repeats.h"
 
 static void a_text_passes_once_a_minute(void **state)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The listening socket, the sweep over time limits, draining, and the public face of exchanges. The
+/* The listening socket, the sweep over time limits, and draining. The
  * sweep's step follows the shortest limit, and it runs only while there are connections, so an idle
  * process sleeps. */
 
@@ -9,11 +9,9 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "net/h2_server.h"
 #include "net/server_internal.h"
 
 enum { BACKLOG = 1024, SWEEP_MS_MIN = 5, SWEEP_MS_MAX = 500, SWEEP_LATE_MS = 100 };
-enum { SMALL_ANSWER_BYTES = 16384 }; /* always has room: it costs no more than the request did */
 
 struct server_limits server_limits_default(void)
 {
@@ -36,8 +34,6 @@ struct bytes http_request_header(const struct http_request *request, const char 
 {
     return head_find(request->headers, request->header_count, name);
 }
-
-/* ---- Life ---- */
 
 void server_release(struct server *server)
 {
@@ -269,200 +265,4 @@ void server_close(struct server *server)
     stop_listening(server);
     uv_close((uv_handle_t *)&server->sweep, own_handle_closed);
     close_conns(server);
-}
-
-/* ---- Exchanges ---- */
-
-/* Stands for the connection of one request of an inner client. */
-struct inner_host {
-    struct http_host host;
-    struct server *server;
-    bool left;
-};
-
-static struct inner_host *inner_host_of(const struct exchange *exchange)
-{
-    return container_of(exchange->host, struct inner_host, host);
-}
-
-static void free_inner_host(struct http_host *host)
-{
-    free(container_of(host, struct inner_host, host));
-}
-
-uint64_t server_number_connection(struct server *server)
-{
-    return ++server->stats.accepted;
-}
-
-void inner_client_post(struct inner_client *client, struct server *server,
-                       const struct http_header *headers, uint32_t header_count, struct bytes body)
-{
-    check(client->exchange == NULL);
-    struct inner_host *own = xmalloc(sizeof(*own));
-    *own = (struct inner_host){
-        {&server->limits, &server->pool, .number = client->connection, .released = free_inner_host},
-        .server = server};
-    memcpy(own->host.peer, client->peer, strnlen(client->peer, sizeof(own->host.peer) - 1));
-    struct exchange *exchange = client->exchange = exchange_take(&own->host);
-    for (uint32_t i = 0; i < header_count; i++)
-        head_copy(&exchange->head, headers[i].name, headers[i].value);
-    head_seal(&exchange->head);
-    buf_append_bytes(&exchange->body, body);
-    exchange->inner = client;
-    exchange->request = (struct http_request){
-        bytes_literal("POST"), bytes_literal("/"),        BYTES_NONE,        exchange->head.at,
-        header_count,          buf_view(&exchange->body), .version_major = 1};
-    lifecycle_move(&exchange->life, EXCHANGE_HANDED);
-    server->handler.request(server->handler.context, exchange);
-}
-
-static void abandon_inner(struct exchange *exchange)
-{
-    const struct server_handler *handler = &inner_host_of(exchange)->server->handler;
-    inner_host_of(exchange)->left = true;
-    if (handler->abandoned)
-        handler->abandoned(handler->context, exchange);
-}
-
-void inner_client_leave(struct inner_client *client)
-{
-    if (client->exchange)
-        abandon_inner(client->exchange);
-}
-
-void inner_client_cancel(struct inner_client *client)
-{
-    if (!client->exchange)
-        return;
-    client->exchange->inner = NULL;
-    abandon_inner(steal(&client->exchange));
-}
-
-static void answer_inner(struct exchange *exchange, int status, struct bytes body)
-{
-    struct inner_client *client = steal(&exchange->inner);
-    if (!client)
-        return;
-    client->exchange = NULL;
-    client->done(client, status, body);
-}
-
-struct inner_client *exchange_inner(const struct exchange *exchange)
-{
-    return exchange->inner;
-}
-
-const struct http_request *exchange_request(const struct exchange *exchange)
-{
-    return &exchange->request;
-}
-
-void exchange_set_user(struct exchange *exchange, void *user)
-{
-    exchange->user = user;
-}
-
-void *exchange_user(const struct exchange *exchange)
-{
-    return exchange->user;
-}
-
-const char *exchange_peer(const struct exchange *exchange)
-{
-    return exchange->host->peer;
-}
-
-bool exchange_is_local(const struct exchange *exchange)
-{
-    return exchange->host->same_machine;
-}
-
-bool exchange_is_secure(const struct exchange *exchange)
-{
-    return exchange->host->tls != NULL;
-}
-
-uint64_t exchange_connection(const struct exchange *exchange)
-{
-    return exchange->host->number;
-}
-
-bool exchange_gone(const struct exchange *exchange)
-{
-    if (!exchange->h1 && !exchange->stream)
-        return !exchange->inner;
-    const struct conn *conn = container_of(exchange->host, const struct conn, host);
-    return conn->life.state == CONN_CLOSED;
-}
-
-bool exchange_abandoned(const struct exchange *exchange)
-{
-    if (exchange->inner)
-        return inner_host_of(exchange)->left;
-    return exchange_gone(exchange) || container_of(exchange->host, const struct conn, host)->ended;
-}
-
-static void respond(struct exchange *exchange, int status, const struct http_header *headers,
-                    uint32_t header_count, struct bytes body)
-{
-    if (exchange->h1)
-        h1_respond(exchange, status, headers, header_count, body);
-    else
-        h2_respond(exchange, status, headers, header_count, body);
-}
-
-/* Requests are small and answers may be large, and those who ask need not read: what waits for
- * them all is bounded here, as no limit of one connection can. */
-static void refuse_answer(struct exchange *exchange)
-{
-    struct http_host *host = exchange->host;
-    struct buf body cleanup(buf_deinit);
-    buf_init(&body);
-    const char *type = NULL;
-    host->refuse(host, 503, &body, &type);
-    struct http_header header = {bytes_literal("content-type"),
-                                 type ? bytes_text(type) : BYTES_NONE};
-    respond(exchange, 503, &header, type ? 1 : 0, buf_view(&body));
-}
-
-void exchange_respond(struct exchange *exchange, int status, const struct http_header *headers,
-                      uint32_t header_count, struct bytes body)
-{
-    check(exchange->life.state == EXCHANGE_HANDED);
-    if (!exchange->h1 && !exchange->stream) { /* no socket is there to take it */
-        answer_inner(exchange, status, body);
-        lifecycle_move(&exchange->life, EXCHANGE_ANSWERED);
-        exchange_release(exchange);
-        return;
-    }
-    struct http_host *host = exchange->host;
-    if (body.len > SMALL_ANSWER_BYTES && host->has_room && !host->has_room(host, body.len))
-        refuse_answer(exchange);
-    else
-        respond(exchange, status, headers, header_count, body);
-}
-
-void exchange_disconnect(struct exchange *exchange)
-{
-    if (exchange->h1)
-        h1_break(exchange->h1);
-    else if (exchange->stream)
-        h2_stream_reset(exchange->stream, NGHTTP2_INTERNAL_ERROR);
-    else
-        answer_inner(exchange, 0, BYTES_NONE);
-}
-
-void exchange_abort(struct exchange *exchange)
-{
-    check(exchange->life.state == EXCHANGE_HANDED);
-    if (exchange->h1) {
-        h1_abort(exchange);
-    } else if (exchange->stream) {
-        h2_abort(exchange);
-    } else {
-        answer_inner(exchange, 0, BYTES_NONE);
-        lifecycle_move(&exchange->life, EXCHANGE_ANSWERED);
-        exchange_release(exchange);
-    }
 }

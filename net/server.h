@@ -130,14 +130,20 @@ struct inner_client {
     uint64_t connection; /* of server_number_connection */
     const char *peer;
     /* Status 0: the request was aborted. It must not make another request before it returns. */
-    void (*done)(struct inner_client *client, int status, struct bytes body);
+    void (*done)(struct inner_client *client, int status, const struct http_header *headers,
+                 uint32_t header_count, struct bytes body);
     struct exchange *exchange; /* NULL: none is under way */
+    const uint64_t *unsent;    /* bytes of answers that count for answer_bytes_total_max; or NULL */
 };
 /* Counts a connection that the server has not accepted itself, and returns its number. */
 uint64_t server_number_connection(struct server *server);
 /* Hands the server's handler a copy of a POST to "/". `done` may come from within this call. */
 void inner_client_post(struct inner_client *client, struct server *server,
                        const struct http_header *headers, uint32_t header_count, struct bytes body);
+/* The same without a copy, for a request from another process. The server counts it, and applies
+ * its limits. Headers and body must last until `done`, so it must not be cancelled. */
+void inner_client_lend(struct inner_client *client, struct server *server,
+                       struct http_header *headers, uint32_t header_count, struct bytes body);
 /* Abandons the request, if there is one. `done` still comes. */
 void inner_client_leave(struct inner_client *client);
 /* The same without `done`. */

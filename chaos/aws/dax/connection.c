@@ -78,8 +78,10 @@ static void on_failed(struct tcp *tcp, const char *reason)
 /* ---- Calls ---- */
 
 /* The cache learns of a write at once. A hit that came between would count as stale. */
-static void on_reply(struct inner_client *client, int status, struct bytes body)
+static void on_reply(struct inner_client *client, int status, const struct http_header *headers,
+                     uint32_t header_count, struct bytes body)
 {
+    (void)headers, (void)header_count;
     struct connection *connection = container_of(client, struct connection, guest.client);
     dax_call_step(&connection->call, (struct dax_reply){status, body, connection->guest.tail},
                   aws_now_ms(connection->node->cluster->region));
@@ -327,7 +329,7 @@ void dax_wake(struct dax_cluster *cluster, bool interrupt)
         if (interrupt && connection->call.stage != DAX_ANSWERED &&
             connection->call.stage != DAX_DECODED) {
             inner_client_cancel(&connection->guest.client);
-            on_reply(&connection->guest.client, 0, BYTES_NONE);
+            on_reply(&connection->guest.client, 0, NULL, 0, BYTES_NONE);
         } else if (!connection->tcp.closing) {
             tcp_wake(&connection->tcp);
         }

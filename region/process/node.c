@@ -10,7 +10,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "net/server.h"
+#include "net/mux/mux_server.h"
 #include "region/api/harness/clock.h"
 #include "region/api/harness/door_word.h"
 #include "region/api/harness/faults.h"
@@ -54,11 +54,13 @@ struct node {
     const struct store *postgresql;      /* within `store`; NULL with LevelDB */
     struct store *copies;                /* within `store`; NULL with one copy */
     struct server *server, *peer_server; /* peer_server: NULL without --peer-listen */
+    struct mux_server *mux;              /* NULL without a front door */
     struct peers *peers;
     struct serve *serve;
     struct driver *driver;
     struct s3_thread *s3; /* NULL until the first task */
     enum drain_state drain;
+    uint64_t drain_until_ns;
 };
 
 /* ---- The driver's effects ---- */
@@ -204,6 +206,10 @@ static bool listen_on_ports(struct node *node, char *error, size_t error_len)
     if (!server_add_ipv6_loopback(node->server))
         log_line(node->log, TRACE_WARN, "another program listens on [::1]:%u: use 127.0.0.1",
                  node_port(node));
+    const char *door = getenv(DOOR_SOCKET_VARIABLE);
+    uint64_t door_fd;
+    if (door && decimal_decode(bytes_text(door), 9, &door_fd))
+        node->mux = mux_server_open(node->loop, (int)door_fd, node->server);
     if (!config->peer_listen)
         return true;
     struct server_tls mutual = {.mutual = peers_tls(node->peers)};
@@ -378,14 +384,19 @@ bool node_is_forgotten(const struct node *node)
     return node->is_forgotten;
 }
 
-static void settle(struct node *node)
+/* Returns when to look again. */
+static uint64_t settle(struct node *node)
 {
     /* Whoever still waits for an answer has been cut off by the server's drain. */
     if (node->drain != SETTLING || !driver_idle(node->driver))
-        return;
+        return UINT64_MAX;
+    if (node->mux && !mux_server_is_drained(node->mux) &&
+        node->loop->mono_ns < node->drain_until_ns)
+        return node->drain_until_ns;
     node->drain = DRAINED;
     if (node->events.drained)
         node->events.drained(node->events.context);
+    return UINT64_MAX;
 }
 
 uint64_t node_round(struct node *node)
@@ -411,17 +422,14 @@ uint64_t node_round(struct node *node)
     home_watch_after_round(&node->homes, driver_core(node->driver));
     node->is_forgotten =
         forgotten_watch_must_end(driver_core(node->driver), node->core.region, node->log);
-    settle(node);
-    uint64_t driver_ns = order_waits ? 0 : driver_deadline(node->driver);
-    uint64_t peers_ns = peers_deadline(node->peers);
-    uint64_t watch_ns = peer_watch_deadline(&node->peer_watch, node->loop->mono_ns);
-    if (watch_ns < peers_ns)
-        peers_ns = watch_ns;
-    if (scrub_ns < peers_ns)
-        peers_ns = scrub_ns;
-    if (minute_ns < peers_ns)
-        peers_ns = minute_ns;
-    return driver_ns < peers_ns ? driver_ns : peers_ns;
+    uint64_t next_ns = order_waits ? 0 : driver_deadline(node->driver);
+    if (node->mux && mux_server_round(node->mux, next_ns > node->loop->mono_ns))
+        next_ns = 0;
+    const uint64_t others_ns[] = {settle(node), scrub_ns, minute_ns, peers_deadline(node->peers),
+                                  peer_watch_deadline(&node->peer_watch, node->loop->mono_ns)};
+    for (size_t i = 0; i < array_len(others_ns); i++)
+        next_ns = others_ns[i] < next_ns ? others_ns[i] : next_ns;
+    return next_ns;
 }
 
 static void on_server_drained(void *context)
@@ -444,6 +452,10 @@ void node_drain(struct node *node)
     peers_stop(node->peers);
     if (node->peer_server)
         server_close(steal(&node->peer_server));
+    loop_update_time(node->loop);
+    node->drain_until_ns = node->loop->mono_ns + (uint64_t)node->config->drain_ms * 1000000;
+    if (node->mux)
+        mux_server_drain(node->mux);
     server_drain(node->server, node->config->drain_ms, on_server_drained, node);
     if (server_stats(node->server).connections == 0)
         on_server_drained(node);
@@ -459,6 +471,7 @@ void node_close(struct node *node)
     admin_copies_abort(&node->admin);
     admin_pages_abort(&node->admin);
     admin_replication_abort(&node->admin);
+    mux_server_close(steal(&node->mux));
     if (node->peer_server)
         server_close(steal(&node->peer_server));
     if (node->server)

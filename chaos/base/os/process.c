@@ -48,8 +48,9 @@ _Noreturn static void become(char *const argv[], char *const environment[], int 
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (events->errors > 0)
         dup2(events->errors, STDERR_FILENO);
-    if (events->shared > 0)
-        fcntl(events->shared, F_SETFD, 0);
+    for (size_t i = 0; i < array_len(events->shared); i++)
+        if (events->shared[i] > 0)
+            fcntl(events->shared[i], F_SETFD, 0);
     if (getppid() == parent && dup2(output, STDOUT_FILENO) >= 0) {
         int nothing = open("/dev/null", O_RDONLY);
         if (nothing >= 0)

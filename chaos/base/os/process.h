@@ -19,8 +19,8 @@ struct process_events {
     /* Reaped. `signal` is 0 when it ended by itself with `code`. The pointer is dead afterwards. */
     void (*exited)(void *context, int code, int signal);
     void *context;
-    int errors; /* descriptor that its standard error goes to; 0: ours */
-    int shared; /* a descriptor that it inherits under the same number; 0: none */
+    int errors;    /* descriptor that its standard error goes to; 0: ours */
+    int shared[2]; /* descriptors that it inherits under the same numbers; 0: none */
     void (*line)(void *context, struct bytes line); /* any other than `ready`; may be NULL */
 };
 

@@ -60,6 +60,8 @@ static void drop_sent_bytes(struct region_process *region)
 static void on_exited(void *context, int code, int signal)
 {
     struct region_process *region = context;
+    mux_client_close(region->mux);
+    region->mux = NULL;
     region->process = NULL;
     if (signal != 0)
         drop_sent_bytes(region);
@@ -68,9 +70,8 @@ static void on_exited(void *context, int code, int signal)
 
 static struct process_events events_of(struct region_process *region)
 {
-    return (struct process_events){
-        on_ready, on_exited, region, region->cluster->log_fd, region->cluster->outages.board_fd,
-        on_line};
+    return (struct process_events){on_ready, on_exited, region, region->cluster->log_fd,
+                                   .line = on_line};
 }
 
 static void note_start(struct region_process *region)

@@ -28,8 +28,8 @@
 #include "chaos/live/status/status.h"
 #include "conflict/base/list.h"
 #include "conflict/zone.h"
-#include "net/client.h"
 #include "net/loop.h"
+#include "net/mux/mux_client.h"
 #include "region/api/harness/clock.h"
 #include "region/api/harness/door_word.h"
 
@@ -42,12 +42,12 @@ struct region_seat {
 };
 
 enum { STOP_EFFECT_MAX = 640 }; /* holds the longest name of a table and all figures */
-/* From the front door to a Region. Each request that waits for a lease keeps its connection, so
- * more are allowed while a zone is stopped. Otherwise requests of other ranges would wait behind
- * them. */
+/* From the front door to a Region, for large requests. Each request that waits for a lease keeps
+ * its connection, so more are allowed while a zone is stopped. Otherwise requests of other ranges
+ * would wait behind them. */
 enum { REGION_CONNECTIONS_MAX = 256, REGION_STALLED_CONNECTIONS_MAX = 3000 /* it accepts 4096 */ };
 
-/* One region as the harness sees it: a process, a port, two clients. */
+/* One region as the harness sees it: a process, a port, and clients. */
 struct region_process {
     struct cluster *cluster;
     uint32_t index;
@@ -82,7 +82,8 @@ struct region_process {
     uint8_t stopped; /* zones and metadata; see region_set_stopped */
     char stop_effects[ZONE_PART_COUNT][STOP_EFFECT_MAX]; /* as it told them; empty: unknown */
     uint64_t starts;                                     /* of processes, so far */
-    struct client *door;                                 /* for clients' requests */
+    struct mux_client *mux;                              /* for clients' requests; may be NULL */
+    struct client *door;                                 /* for those that `mux` does not take */
     struct client *admin;                                /* for our own, never behind theirs */
     struct list waits;                                   /* struct cluster_wait */
     struct {                                             /* `tidemark api` */

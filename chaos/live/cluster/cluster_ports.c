@@ -64,6 +64,7 @@ int region_hold_port(struct region_process *region, uint16_t port)
 
 void region_release(struct region_process *region)
 {
+    mux_client_close(region->mux);
     if (region->door != NULL) {
         client_free(region->door);
         client_free(region->admin);

@@ -3,10 +3,12 @@
 
 #include <inttypes.h>
 
+#include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/cluster/cluster.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/plant.h"
+#include "net/mux/mux_socket.h"
 #include "region/table/resource.h"
 
 static void add_address(const char *option, const struct address *address, struct text_list *argv)
@@ -104,14 +106,15 @@ static void add_state(const struct region_process *region, struct text_list *arg
     }
 }
 
-static void add_variables(const struct region_process *region, int board_fd, struct text_list *to)
+static void add_variables(const struct region_process *region, int door_fd, struct text_list *to)
 {
     char *rules cleanup(text_release) = api_fault_rules(&region->api.faults);
     char *resources cleanup(text_release) = json_dumps(region->resources, JSON_COMPACT);
     text_list_add(to, RESOURCES_VARIABLE "=%s", resources != NULL ? resources : "[]");
     text_list_add(to, DOOR_WORD_VARIABLE "=%s", region->cluster->door_word);
     text_list_add(to, FAULTS_STANDING_VARIABLE "=%s", rules);
-    text_list_add(to, HOME_BOARD_VARIABLE "=%d", board_fd);
+    text_list_add(to, HOME_BOARD_VARIABLE "=%d", region->cluster->outages.board_fd);
+    text_list_add(to, DOOR_SOCKET_VARIABLE "=%d", door_fd);
     text_list_add(to, CLUSTER_KEY_VARIABLE "=%s", region->cluster->auth.key);
     text_list_add(to, STORE_LINE_VARIABLE "=1");
     for (size_t i = 0; region->environment != NULL && region->environment[i] != NULL; i++)
@@ -138,7 +141,21 @@ struct process *region_spawn(struct region_process *region, const struct region_
     if (plant_active != PLANT_NONE)
         text_list_extend(&argv, "--plant", plant_name(), NULL);
 #endif
-    add_variables(region, events->shared, &variables);
+    /* With a spare, the front door must pass the proxy that chooses the owner. */
+    int pair[2] = {-1, -1};
+    if (!region->witness && region->spare == NULL && !mux_socket_pair(pair))
+        return NULL;
+    struct process_events sharing = *events;
+    sharing.shared[0] = cluster->outages.board_fd;
+    sharing.shared[1] = pair[1];
+    add_variables(region, pair[1], &variables);
     region->discard_damaged = false;
-    return process_start(cluster->loop, argv.at, (const char *const *)variables.at, events);
+    struct process *process =
+        process_start(cluster->loop, argv.at, (const char *const *)variables.at, &sharing);
+    if (process != NULL && pair[0] >= 0)
+        region->mux = mux_client_open(cluster->loop, pair[0]);
+    else
+        file_close(&pair[0]);
+    file_close(&pair[1]);
+    return process;
 }

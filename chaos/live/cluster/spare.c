@@ -29,9 +29,7 @@ static void on_exited(void *context, int code, int signal);
 
 static struct process_events events_of(struct region_process *region)
 {
-    return (struct process_events){
-        on_ready, on_exited, region, region->cluster->log_fd, region->cluster->outages.board_fd,
-        NULL};
+    return (struct process_events){on_ready, on_exited, region, .errors = region->cluster->log_fd};
 }
 
 static void start(struct region_process *region)

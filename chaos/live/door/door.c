@@ -1,9 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Headers are passed as views and the body is copied once, into the connection to the region.
- * Headers that describe this hop only, or a body encoding that the server has already undone, stay
- * behind.
- *
- * A call meets the rules of client.block twice: door_call_admit decides about its request, and
+/* A call meets the rules of client.block twice: door_call_admit decides about its request, and
  * give about its answer. Every call ends in call_answer or in call_withhold, which write its row of
  * the journal. */
 
@@ -21,43 +17,9 @@
 
 /* A request or an answer that would be held beyond these limits is dropped. */
 enum { HELD_MAX = 10000, HELD_BYTES_MAX = 256 * 1024 * 1024 };
-enum { AWAITING_MAX = 10000 }; /* requests that wait for their Region to start; more get a 503 */
-enum { ASSUMED_LEN_MAX = 80 };
+enum { AWAITING_MAX = 10000 };   /* requests that wait for their Region to start; more get a 503 */
+enum { HALF_CLOSED_MAX = 1024 }; /* a quarter of the door's connections */
 #define RESET_MESSAGE "The cluster is being reset"
-
-/* ---- Headers ---- */
-
-static bool stays_behind(struct bytes name)
-{
-    static const char *const hop[] = {
-        "connection",
-        "content-length",
-        "transfer-encoding",
-        "keep-alive",
-        "expect",
-        "proxy-connection",
-        "upgrade",
-        "te",
-        "trailer",
-        "http2-settings",
-        "content-encoding",
-        DOOR_WORD_HEADER,
-        CLIENT_PROOF_HEADER,
-    };
-    for (size_t i = 0; i < array_len(hop); i++)
-        if (bytes_is(name, hop[i]))
-            return true;
-    return false;
-}
-
-static struct http_header *header_room(struct door *door, uint32_t count)
-{
-    if (count > door->header_cap) {
-        door->header_cap = count + 32;
-        door->headers = xrealloc(door->headers, door->header_cap * sizeof(*door->headers));
-    }
-    return door->headers;
-}
 
 /* ---- The end of a call ---- */
 
@@ -67,11 +29,18 @@ static void call_set_held(struct door_call *call, bool held)
     call->held = held;
 }
 
+static void forget_half_closed(struct door_call *call)
+{
+    call->door->half_closed_count -= !list_empty(&call->half_closed);
+    list_remove(&call->half_closed);
+}
+
 static void call_end(struct door_call *call)
 {
     if (call->attempt != NULL)
         door_try_end(call->attempt);
     call_set_held(call, false);
+    forget_half_closed(call);
     if (call->awaits_arrival) {
         list_remove(&call->arrival.link);
         call->door->awaiting_count--;
@@ -90,44 +59,26 @@ static void call_withhold(struct door_call *call, const struct http_answer *answ
 {
     door_record_leave(&call->record);
     door_call_record(call, answer);
-    if (call->request != NULL)
-        client_cancel(call->request);
+    door_forward_cancel(call);
     exchange_abort(call->exchange);
     call_end(call);
 }
 
 void door_call_drop(struct door_call *call)
 {
-    const struct http_answer none = {.sent = call->request != NULL && !client_waits(call->request)};
+    const struct http_answer none = {.sent = door_forward_is_sent(call)};
     call_withhold(call, call->answer != NULL ? &call->answer->http : &none);
 }
 
 static void call_answer(struct door_call *call, const struct http_answer *answer)
 {
-    struct door *door = call->door;
-    struct http_header *headers = header_room(door, answer->header_count + 1);
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < answer->header_count; i++) {
-        struct bytes name = answer->headers[i].name;
-        if (bytes_is(name, TAIL_HEADER))
-            continue;
-        /* An answer's encoding is of the bytes as they are. */
-        if (!stays_behind(name) || bytes_is(name, "content-encoding"))
-            headers[count++] = answer->headers[i];
-    }
-    char assumed[ASSUMED_LEN_MAX];
-    if (call->assumed) {
-        snprintf(assumed, sizeof(assumed), "%s (assumed)", call->region->name);
-        headers[count++] =
-            (struct http_header){bytes_literal("x-tidemark-region"), bytes_text(assumed)};
-    }
     if (exchange_abandoned(call->exchange))
         door_record_leave(&call->record);
     struct bytes body = door_call_record(call, answer);
     struct door_guest *guest = door_guest_of(call->exchange);
     if (guest != NULL)
         guest->tail = door_record_tail(answer);
-    exchange_respond(call->exchange, answer->status, headers, count, body);
+    door_forward_answer(call, answer, body);
     call_end(call);
 }
 
@@ -183,7 +134,8 @@ void door_call_give(struct door_call *call)
 static void on_answer(void *context, const struct http_answer *answer)
 {
     struct door_call *call = context;
-    call->request = NULL;
+    call->stream = NULL;
+    call->pooled = NULL;
     if (answer->status == 0) {
         call_withhold(call, answer);
     } else if (call->attempt == NULL) {
@@ -194,52 +146,13 @@ static void on_answer(void *context, const struct http_answer *answer)
     }
 }
 
-static void pass_on(struct door_call *call)
-{
-    struct door *door = call->door;
-    const struct http_request *request = exchange_request(call->exchange);
-    struct http_header *headers = header_room(door, request->header_count + 3);
-    uint32_t count = 0;
-    bool has_host = false;
-    for (uint32_t i = 0; i < request->header_count; i++) {
-        struct bytes name = request->headers[i].name;
-        has_host |= bytes_is(name, "host");
-        if (!stays_behind(name) && (name.len == 0 || name.at[0] != ':'))
-            headers[count++] = request->headers[i];
-    }
-    if (!has_host && request->host.len > 0)
-        headers[count++] = (struct http_header){bytes_literal("host"), request->host};
-    if (door->observes_data && call->record.to_count && call->record.detail == OP_DETAIL_NONE)
-        call->record.detail = OP_DETAIL_ITEMS; /* the observer needs the keys */
-    door->word[DOOR_WORD_LEN] = (char)('0' + call->record.detail);
-    door->word[DOOR_WORD_LEN + 1] = (char)('0' + call->strike);
-    headers[count++] = (struct http_header){
-        bytes_literal(DOOR_WORD_HEADER),
-        bytes_make(door->word, sizeof(door->word) - (call->strike == OP_STRIKE_NONE))};
-    struct buf proof cleanup(buf_deinit) = {0};
-    if (door->recorder.cluster_key != NULL) {
-        const struct client_proof made = client_proof_make(request, exchange_peer(call->exchange),
-                                                           exchange_is_secure(call->exchange));
-        client_proof_encode(&made, &proof);
-        headers[count++] =
-            (struct http_header){bytes_literal(CLIENT_PROOF_HEADER), buf_view(&proof)};
-    }
-    const struct client_call to = {.method = request->method,
-                                   .path = request->path,
-                                   .headers = headers,
-                                   .header_count = count,
-                                   .body = request->body,
-                                   .once = !planted(PLANT_DOOR_REPEATS)};
-    call->request = client_send(call->region->door, &to, on_answer, call);
-}
-
 void door_call_admit(struct door_call *call)
 {
     enum faults_verdict verdict = meet_rules(call, 0);
     if (verdict == FAULTS_PASS && call->record.hit)
         call_answer(call, &(struct http_answer){.status = 200, .sent = true});
     else if (verdict == FAULTS_PASS && call->region->process != NULL)
-        pass_on(call);
+        door_forward(call, on_answer);
     else if (verdict != FAULTS_HOLD)
         door_call_drop(call);
 }
@@ -293,6 +206,7 @@ static void on_request(void *context, struct exchange *exchange)
     struct door_call *call = xmalloc(sizeof(*call));
     *call = (struct door_call){
         .door = door, .exchange = exchange, .region = region, .assumed = assumed};
+    list_init(&call->half_closed);
     list_append(&door->calls, &call->link);
     exchange_set_user(exchange, call);
     door_record_begin(&door->recorder, exchange, region->id, region->index, &call->record);
@@ -304,22 +218,37 @@ static void on_request(void *context, struct exchange *exchange)
         call_begin(call);
 }
 
-/* A client that has only closed its sending side may still read. Its call goes on if it is at the
- * Region; the pool of connections bounds the number of such calls. All others are dropped, or the
- * clients of one paused Region would use up the door's connections. A late write has no client. */
+/* Clients that have given up must not use up the door's connections. So the oldest loses its own.
+ * Its call goes on, and the journal learns the outcome. */
+static void keep_half_closed(struct door *door, struct door_call *call)
+{
+    forget_half_closed(call);
+    list_append(&door->half_closed, &call->half_closed);
+    if (++door->half_closed_count <= HALF_CLOSED_MAX)
+        return;
+    struct door_call *oldest = container_of(door->half_closed.next, struct door_call, half_closed);
+    forget_half_closed(oldest);
+    oldest->disconnected = true;
+    exchange_disconnect(oldest->exchange);
+}
+
+/* A client that has only closed its sending side may still read. Its call goes on if it is on its
+ * way to the Region. All others are dropped. */
 static void on_abandoned(void *context, struct exchange *exchange)
 {
-    (void)context;
+    struct door *door = context;
     struct door_call *call = exchange_user(exchange);
     if (call == NULL) /* it is in the backlog, or chaos/aws has it */
         return;
     door_record_leave(&call->record);
-    bool goes_on = call->awaits_arrival || (call->request != NULL && !client_waits(call->request));
-    bool is_late = call->attempt != NULL && call->attempt->late;
-    if (!is_late && (!goes_on || exchange_gone(exchange)))
+    bool goes_on = call->awaits_arrival || door_forward_is_under_way(call);
+    if (!call->disconnected && (!goes_on || exchange_gone(exchange))) {
         door_call_drop(call);
-    else
-        door_record_count_early(&call->door->recorder, &call->record, exchange);
+        return;
+    }
+    door_record_count_early(&door->recorder, &call->record, exchange);
+    if (!call->disconnected && exchange_inner(exchange) == NULL)
+        keep_half_closed(door, call);
 }
 
 static void on_ended(void *context, uint64_t connection, bool reset)
@@ -362,8 +291,7 @@ uint64_t door_block_hits(const struct door *door, const struct region_process *r
 void door_suspend(struct door *door)
 {
     list_each_of(struct door_call, call, &door->calls) {
-        if (call->request != NULL)
-            client_cancel(call->request);
+        door_forward_cancel(call);
         door_route_answer(&door->route, call->exchange, API_UNAVAILABLE, RESET_MESSAGE);
         call_end(call);
     }
@@ -404,6 +332,7 @@ struct door *door_open(struct cluster *cluster, const char *address, struct buf 
     door->recorder.cluster_key = cluster_auth_key(&cluster->auth);
     memcpy(door->word, cluster->door_word, DOOR_WORD_LEN);
     list_init(&door->calls);
+    list_init(&door->half_closed);
     door->server =
         address_listen(cluster->loop, address, &limits, &tls, &handler, reason, sizeof(reason));
     if (door->server == NULL) {

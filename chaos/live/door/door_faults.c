@@ -101,6 +101,7 @@ static bool keep_back(struct door_faults *faults, struct door_try *attempt)
     door_try_struck(attempt, "");
     door_trace_expect_retry(&faults->trace, &attempt->seen);
     door_record_leave(&attempt->call->record);
+    attempt->call->disconnected = true;
     exchange_disconnect(attempt->call->exchange);
     return true;
 }

@@ -72,9 +72,10 @@ struct door {
     struct door_recorder recorder;
     struct server *server;
     struct list calls;
-    struct backlog backlog; /* requests that came during a reset */
-    struct faults *blocks;  /* by the index of the Region */
-    uint32_t held_count, awaiting_count;
+    struct backlog backlog;  /* requests that came during a reset */
+    struct faults *blocks;   /* by the index of the Region */
+    struct list half_closed; /* calls whose clients have closed their sending side, oldest first */
+    uint32_t held_count, awaiting_count, half_closed_count;
     uint64_t held_bytes;          /* of answers */
     char word[DOOR_WORD_LEN + 2]; /* with its digits; no NUL */
     struct http_header *headers;  /* scratch of one call */
@@ -93,8 +94,11 @@ struct door_call {
     bool assumed;        /* the request named no Region */
     bool held;           /* by client.block: the answer if there is one, else the request */
     bool awaits_arrival; /* its Region was started on demand, and does not serve yet */
+    bool disconnected;   /* by the door; the call goes on without its client */
     struct cluster_wait arrival;
-    struct client_request *request; /* while the Region's answer is awaited */
+    struct mux_request *stream; /* one of these two while the Region's answer is awaited */
+    struct client_request *pooled;
+    struct list half_closed; /* in the door's list, or empty */
     struct held_answer *answer;
     struct door_record record;
     struct door_try *attempt; /* NULL unless faults.active when it came */
@@ -114,6 +118,21 @@ void door_call_admit(struct door_call *call);
 void door_call_give(struct door_call *call);
 /* Closes the client's connection. */
 void door_call_drop(struct door_call *call);
+
+/* ---- door_forward.c ---- */
+
+/* Sends the request to its Region, once. `done` comes later, and must clear `stream` and `pooled`.
+ */
+void door_forward(struct door_call *call,
+                  void (*done)(void *call, const struct http_answer *answer));
+/* The Region may have seen the request, and has not answered. */
+bool door_forward_is_sent(const struct door_call *call);
+/* It is sent, or among the first in line. */
+bool door_forward_is_under_way(const struct door_call *call);
+void door_forward_cancel(struct door_call *call);
+/* Answers the exchange. */
+void door_forward_answer(struct door_call *call, const struct http_answer *answer,
+                         struct bytes body);
 
 /* ---- door_observer.c ---- */
 

@@ -1,0 +1,137 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Clients of the front door share one connection to a Region. None may suffer from another, and the journal must know
+which requests have left. With the argument `program`, this file is the program of a run."""
+
+import contextlib
+import http.client
+import json
+import os
+import re
+import resource
+import signal
+import socket
+import struct
+import subprocess
+import sys
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+from cluster import DEADLINE, EUROPE, TIDEMARK, USA, Client, Cluster, authorization, item, main, wait_until
+from live_journal import Run
+
+CROWD, HALF_CLOSED_MAX = 2000, 1024
+
+
+def send(port, operation, **members):
+    body = json.dumps({"TableName": "orders", **members})
+    connection = socket.create_connection(("127.0.0.1", port), DEADLINE)
+    connection.sendall((f"POST / HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Amz-Target: DynamoDB_20120810.{operation}\r\n"
+                        f"Authorization: {authorization(USA)}\r\nContent-Type: application/x-amz-json-1.0\r\n"
+                        f"Content-Length: {len(body)}\r\n\r\n{body}").encode())
+    return connection
+
+
+def status_of(connection):
+    """None if the door has closed it."""
+    with connection, http.client.HTTPResponse(connection) as answer, contextlib.suppress(ConnectionError):
+        answer.begin()
+        answer.read()
+        return answer.status
+    return None
+
+
+def program():
+    """Every third client of the crowd resets its connection, and the others close theirs."""
+    port = int(os.environ["AWS_ENDPOINT_URL_DYNAMODB"].rpartition(":")[2])
+    usa, europe = Client(USA, port), Client(EUROPE, port)
+    usa.create("orders")
+    subprocess.run([TIDEMARK, "region", "pause", USA], check=True)
+    patient = []
+    for number in range(CROWD):
+        if number % 100 == 0:
+            patient.append(send(port, "PutItem", Item=item(pk=f"patient-{number}")))
+        with send(port, "PutItem", Item=item(pk=f"crowd-{number}")) as connection:
+            europe.call("ListTables")
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", number % 3 == 0, 0))
+    europe.call("ListTables")
+    subprocess.run([TIDEMARK, "region", "resume", USA], check=True)
+    statuses = list(map(status_of, patient))
+    usa.put("orders", pk="last")
+    with open("ledger.json", "w") as file:
+        json.dump([statuses, [each["pk"]["S"] for each in usa.scan("orders")]], file)
+
+
+class Crowds(unittest.TestCase):
+    def start(self, *options):
+        self.cluster = self.enterContext(Cluster([USA], options=options))
+        self.door = self.cluster.client(USA, through_door=True)
+        self.door.create("orders")
+
+    def test_clients_give_up_on_a_paused_region(self):
+        run = Run(self.addCleanup, [os.path.abspath(__file__), "program"])
+        self.assertTrue(os.path.exists(f"{run.folder}/ledger.json"), run.verdict)
+        with open(f"{run.folder}/ledger.json") as file:
+            statuses, stored = json.load(file)
+        self.assertEqual(statuses, [200] * (CROWD // 100))
+        outcomes = {key[0].decode(): json.loads(line)["outcome"] for line in run.lines()
+                    if b'"PutItem"' in line and (key := re.search(rb"crowd-\d+", line))}
+        self.assertEqual((len(outcomes), set(outcomes.values())), (CROWD, {"not_done", "untold", "unknown"}))
+        self.assertCountEqual([key for key, outcome in outcomes.items() if outcome != "not_done"],
+                              [key for key in stored if key in outcomes])
+
+    def test_small_reads_beside_the_largest_answers(self):
+        self.start()
+        keys = [item(pk=f"large-{number}") for number in range(40)]
+        for key in keys:
+            self.door.call("PutItem", TableName="orders", Item={**key, **item(pad=key["pk"]["S"][-1] * 400_000)})
+        self.door.put("orders", pk="small")
+        for _ in range(4):  # these clients never read
+            self.enterContext(send(self.cluster.front, "BatchGetItem", RequestItems={"orders": {"Keys": keys}}))
+
+        def read_large(_):
+            with contextlib.closing(Client(USA, self.cluster.front)) as client:
+                read = client.call("BatchGetItem", RequestItems={"orders": {"Keys": keys}})["Responses"]["orders"]
+            return sum(each["pad"]["S"].count(each["pk"]["S"][-1]) for each in read)
+
+        with ThreadPoolExecutor(4) as pool:
+            large = [pool.submit(read_large, number) for number in range(8)]
+            while not all(each.done() for each in large):
+                self.assertEqual(self.door.get("orders", pk="small"), item(pk="small"))
+        self.assertEqual([each.result() for each in large], [16_000_000] * 8)
+
+    def hold(self, count):
+        """Writes that wait for a lease."""
+        self.start("--limits", "partitions=1,lease-ms=60000")
+        self.zone = self.cluster.command("ranges", USA, "orders", "--json")["ranges"][0]["leader"]
+        self.cluster.command("zone", "stop", USA, self.zone)
+        held = [self.enterContext(send(self.cluster.front, "PutItem", Item=item(pk=f"k{n}"))) for n in range(count)]
+        wait_until("all wait", lambda: f"operations_in_flight {count}\n".encode() in
+                   self.cluster.client(USA).http("GET", "/metrics")[2])
+        return held
+
+    def test_half_closed_clients_beyond_the_limit_lose_only_their_answers(self):
+        held = self.hold(HALF_CLOSED_MAX + 10)
+        for connection in held:
+            connection.shutdown(socket.SHUT_WR)
+            self.assertIsNone(self.door.call("GetItem", TableName="orders", Key=item(pk="k0")).get("Item"))
+        self.cluster.command("zone", "start", USA, self.zone)
+        self.assertEqual(list(map(status_of, held)), [None] * 10 + [200] * HALF_CLOSED_MAX)
+        self.assertEqual(len(self.door.scan("orders")), len(held))
+
+    def test_a_region_that_stops_answers_first(self):
+        held = self.hold(200)
+        os.kill(self.cluster.pid(USA), signal.SIGTERM)
+        self.assertEqual(set(map(status_of, held)), {200})
+
+    def test_a_killed_region_closes_each_connection_and_gets_nothing_again(self):
+        held = self.hold(200)
+        self.cluster.command("region", "restart", USA)
+        self.cluster.command("zone", "start", USA, self.zone)
+        self.assertEqual(set(map(status_of, held)), {None})
+        self.assertEqual(self.door.scan("orders"), [])
+
+
+if __name__ == "__main__":
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    (program if sys.argv[1:] == ["program"] else main)()

@@ -36,6 +36,7 @@ struct mux_server {
     struct list long_answers;
     uint64_t long_bytes, idle_count;
     uint32_t long_count;
+    bool shortest_is_next;
     uint32_t handed_count, working_count;  /* the latter: those since the handler was last idle */
     uint64_t connections[MUX_STREAMS_MAX]; /* for exchange_connection; 0: none yet */
 };
@@ -72,6 +73,17 @@ static void free_long(struct mux_server *mux, struct long_answer *answer)
     free(answer);
 }
 
+/* The shortest and the oldest take turns. So none starves, and few are half sent. */
+static struct long_answer *next_long(struct mux_server *mux)
+{
+    struct long_answer *next = container_of(mux->long_answers.next, struct long_answer, link);
+    mux->shortest_is_next = !mux->shortest_is_next;
+    list_each_of(struct long_answer, answer, &mux->long_answers)
+        if (mux->shortest_is_next && answer->rest.len < next->rest.len)
+            next = answer;
+    return next;
+}
+
 static void append_piece(struct mux_server *mux, struct long_answer *answer)
 {
     struct mux_frame piece = {.prefix.stream = answer->stream};
@@ -79,10 +91,8 @@ static void append_piece(struct mux_server *mux, struct long_answer *answer)
     check(bytes_take(&answer->rest, len, &piece.body));
     piece.prefix.rest = (uint32_t)answer->rest.len + 1;
     append_frame(&mux->output, piece);
-    if (answer->rest.len > 0) {
-        list_append(&mux->long_answers, &answer->link);
+    if (answer->rest.len > 0)
         return;
-    }
     buf_append_bytes(&mux->output, buf_view(&answer->last));
     free_long(mux, answer);
 }
@@ -119,7 +129,7 @@ static void write_answers(struct mux_server *mux)
 {
     struct buf *output = &mux->output;
     while (output->len < OUTPUT_LOW_BYTES && mux->long_count > 0)
-        append_piece(mux, container_of(list_take(&mux->long_answers), struct long_answer, link));
+        append_piece(mux, next_long(mux));
     if (output->len == 0)
         return;
     struct iovec run = {output->at + mux->output_sent, output->len - mux->output_sent};

@@ -4,7 +4,7 @@
 
 /* The answering end of a multiplexed connection. It hands each request to a server's handler, and
  * to the handler each stream looks like a connection of its own. The answers of a round leave in
- * one write. Long answers take turns piece by piece, and short ones pass them.
+ * one write. Long answers go piece by piece, and shorter ones pass them.
  *
  * A small request can ask for a large answer, so only MUX_WORKING_MAX requests are worked on at
  * once. A request that has no answer when the handler falls idle is waiting for something else,

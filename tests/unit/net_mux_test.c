@@ -159,6 +159,17 @@ static void shorter_answers_pass_longer_ones(void **state)
     }
 }
 
+static void the_oldest_answer_does_not_starve(void **state)
+{
+    (void)state;
+    ask(50, 8);
+    resume();
+    for (uint32_t i = 0; i < f.asked; i++)
+        answer(i, (i == 0 ? 10 : 2) * MUX_PIECE_BYTES);
+    run();
+    assert_in_range(f.calls[0].place, 1, 10);
+}
+
 static void a_refusal_or_an_abort_strikes_one_request(void **state)
 {
     (void)state;
@@ -279,6 +290,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
     const struct CMUnitTest tests[] = {
         TEST(shorter_answers_pass_longer_ones),
+        TEST(the_oldest_answer_does_not_starve),
         TEST(a_refusal_or_an_abort_strikes_one_request),
         TEST(of_cancelled_requests_exactly_the_sent_ones_arrive),
         TEST(held_requests_delay_no_other_up_to_the_limits),

@@ -15,6 +15,7 @@
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
 #include "region/api/api.h"
+#include "region/process/driver/pacing.h"
 
 /* The store in memory, behind a lock, with faults. */
 struct faulty_store {
@@ -416,9 +417,39 @@ static void test_peers_wait_for_readiness(void **state)
     assert_int_equal(fixture->ups_taken, 1);
 }
 
+static void only_a_busy_replica_without_clients_is_paced(void **state)
+{
+    (void)state;
+    const uint64_t now_ns = PACING_QUIET_NS;
+    const struct {
+        uint64_t last_bytes, next_bytes;
+        enum region_input_kind kind;
+        enum region_channel channel;
+        bool holds;
+    } rows[] = {
+        {PACING_BYTES_MIN, 1, REGION_PEER_FRAME, CHANNEL_INBOUND, true},
+        {PACING_BYTES_MIN - 1, 1, REGION_PEER_FRAME, CHANNEL_INBOUND, false},
+        {PACING_BYTES_MAX, 1, REGION_PEER_FRAME, CHANNEL_INBOUND, false},
+        {PACING_BYTES_MIN, PACING_BYTES_MAX, REGION_PEER_FRAME, CHANNEL_INBOUND, false},
+        {PACING_BYTES_MIN, 1, REGION_PEER_FRAME, CHANNEL_GROUPS_IN, false},
+        {PACING_BYTES_MIN, 1, REGION_REQUEST, CHANNEL_INBOUND, false},
+        {PACING_BYTES_MIN, 1, REGION_CALL, CHANNEL_INBOUND, false},
+    };
+    for (size_t i = 0; i < array_len(rows); i++) {
+        struct pacing pacing = {.bytes = rows[i].last_bytes};
+        const struct region_input in = {.kind = rows[i].kind, .channel = rows[i].channel};
+        pacing_note_group(&pacing, now_ns);
+        pacing_note_input(&pacing, &in, now_ns);
+        pacing.bytes += rows[i].next_bytes;
+        assert_int_equal(pacing_holds(&pacing, now_ns + PACING_NS - 1), rows[i].holds);
+        assert_false(pacing_holds(&pacing, now_ns + PACING_NS));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_a_busy_replica_without_clients_is_paced),
         cmocka_unit_test_setup_teardown(test_full_disk, setup, teardown),
         cmocka_unit_test_setup_teardown(test_damaged_read, setup, teardown),
         cmocka_unit_test_setup_teardown(test_rounds_are_bounded, setup, teardown),

@@ -11,6 +11,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/process/base/thread.h"
+#include "region/process/driver/pacing.h"
 #include "region/process/store/storage.h"
 
 /* Either limit ends a round. Bytes are limited too, because large reads make large answers. */
@@ -43,6 +44,8 @@ struct driver {
     uint64_t crowded_until_ns; /* the loop has short time slices until then; 0: it has none */
 
     bool ready;
+    struct pacing pacing;
+    bool paced;                /* flush() has held batches back until pacing.due_ns */
     uint32_t rounds_held;      /* for which flush() has held batches back */
     struct queued_input *held; /* inputs from peers that came before the core was ready */
     uint32_t held_cap, held_count;
@@ -157,6 +160,7 @@ static void perform(struct driver *driver, const struct region_effect *effect)
             queue_read(driver, effect);
         return;
     case REGION_PERSIST:
+        driver->pacing.bytes += effect->bytes.len;
         storage_add(driver->storage, effect->id, effect->bytes);
         return;
     case REGION_REPLY:
@@ -263,6 +267,7 @@ static void step_input(struct driver *driver)
     struct queued_input queued = driver->inputs[driver->inputs_first];
     driver->inputs_first = (driver->inputs_first + 1) & (driver->inputs_cap - 1);
     driver->input_count--;
+    pacing_note_input(&driver->pacing, &queued.in, driver->config.loop->mono_ns);
     switch (queued.in.kind) {
     case REGION_PEER_UP:
     case REGION_PEER_DOWN:
@@ -310,11 +315,15 @@ static void step_input(struct driver *driver)
  * not block meanwhile. */
 static void flush(struct driver *driver, bool busy)
 {
-    if (busy && driver->rounds_held < ROUNDS_HELD_MAX && storage_can_flush(driver->storage)) {
-        driver->rounds_held++;
+    uint64_t now_ns = driver->config.loop->mono_ns;
+    bool ready = storage_can_flush(driver->storage);
+    driver->paced = ready && driver->config.sync && pacing_holds(&driver->pacing, now_ns);
+    ready &= !driver->paced;
+    driver->rounds_held =
+        ready && busy && driver->rounds_held < ROUNDS_HELD_MAX ? driver->rounds_held + 1 : 0;
+    if (!ready || driver->rounds_held > 0)
         return;
-    }
-    driver->rounds_held = 0;
+    pacing_note_group(&driver->pacing, now_ns);
     storage_flush(driver->storage);
 }
 
@@ -364,7 +373,8 @@ uint64_t driver_deadline(const struct driver *driver)
 {
     if (can_step_read(driver) || driver->input_count > 0 || driver->rounds_held > 0)
         return 0;
-    return region_deadline(driver->core);
+    uint64_t core_ns = region_deadline(driver->core);
+    return driver->paced && driver->pacing.due_ns < core_ns ? driver->pacing.due_ns : core_ns;
 }
 
 bool driver_idle(const struct driver *driver)

@@ -37,6 +37,7 @@ static void read_log(struct region *region, const struct replicator_effect *effe
                        keyspace_log(&region->key_scratch, number, partition->index, effect->seq),
                        keyspace_log(&region->end_scratch, number, partition->index + 1, 0),
                        effect->seq, last, effect->rows_max, effect->bytes_max);
+    read_expect_fresh(region);
 }
 
 /* Where a partition's items end, as a store key. */

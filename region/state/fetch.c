@@ -67,6 +67,11 @@ void read_allow_any_copy(struct region *region)
     region->effects[region->effect_count - 1].read.any_copy = true;
 }
 
+void read_expect_fresh(struct region *region)
+{
+    region->effects[region->effect_count - 1].read.fresh = true;
+}
+
 void read_pass_page(struct buf *cursor, const struct store_rows *page)
 {
     check(page->count > 0);

@@ -28,6 +28,8 @@ struct read *read_new(struct region *region, read_rows *take, void *owner,
 void read_emit_key(struct region *region, uint64_t id, struct bytes key);
 /* For the read that was just emitted. */
 void read_allow_any_copy(struct region *region);
+/* Likewise for store_read.fresh. */
+void read_expect_fresh(struct region *region);
 /* The rows are numbered from `first` to `last`, so the store need not look behind the last. Between
  * two epochs there are numbers without a row: then `last` is so far away that rows_max comes first.
  */

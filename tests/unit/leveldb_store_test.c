@@ -448,9 +448,36 @@ static void test_long_bookkeeping_begins_anew(void **state)
     assert_int_equal(rows.count, 1);
 }
 
+static void fresh_rows_are_those_of_a_cursor(void **state)
+{
+    struct store *store = ((struct fixture *)*state)->store, *twin = store_mem_new();
+    struct buf batch cleanup(buf_deinit) = {0};
+    uint8_t begin[8], end[8];
+    for (uint64_t number = 240; number < 270; number += number == 260 ? 2 : 1) {
+        be64_encode(begin, number);
+        store_batch_put(&batch, bytes_make(begin, 8), bytes_make(begin + 7, number % 2));
+    }
+    store->ops->write(store, buf_view(&batch), false);
+    twin->ops->write(twin, buf_view(&batch), false);
+    be64_encode(end, 267);
+    struct store_read read = {
+        .range = true, .begin = {begin, 8}, {end, 8}, .exact = true, .fresh = true};
+    for (uint32_t i = 0; i < 30 * 20 * 2; i++) {
+        struct store_rows rows, expected;
+        be64_encode(begin, 237 + i % 30);
+        read.rows_max = 1 + i / 30 % 20;
+        read.bytes_max = i < 30 * 20 ? 1000 : 17;
+        assert_int_equal(store->ops->read(store, &read, &rows), STORE_OK);
+        twin->ops->read(twin, &read, &expected);
+        compare_rows(&rows, &expected);
+    }
+    twin->ops->free(twin);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(fresh_rows_are_those_of_a_cursor, setup, teardown),
         cmocka_unit_test_setup_teardown(test_equals_memory, setup, teardown),
         cmocka_unit_test_setup_teardown(test_survives_reopening, setup, teardown),
         cmocka_unit_test_setup_teardown(test_second_opener_is_refused, setup, teardown),

@@ -34,6 +34,7 @@ enum {
     BLOOM_BITS_PER_KEY = 10,
     BLOCK_BYTES = 8 * 1024, /* each block of an open file costs 40 bytes of heap for its index */
     OPEN_FILES_MAX = 500,
+    FRESH_ROWS_MAX = 16,                  /* more are cheaper with a cursor */
     SPARE_BYTES = 1024 * 1024,            /* beyond what spare_take counts */
     INFO_LOG_BYTES_MAX = 4 * 1024 * 1024, /* see bound_bookkeeping */
     SCRATCH_KEPT_MAX = 4 * 1024 * 1024    /* a range's memory beyond this is given back */
@@ -157,12 +158,54 @@ static void range_keep(struct store_leveldb_reader *reader, uint32_t index,
     reader->rows[index] = (struct store_row){{NULL, row->key.len}, {NULL, row->value.len}};
 }
 
+static struct store_rows range_rows(struct store_leveldb_reader *reader, uint32_t count, bool more)
+{
+    const uint8_t *at = reader->scratch.at;
+    for (uint32_t i = 0; i < count; i++) {
+        reader->rows[i].key.at = at;
+        at += reader->rows[i].key.len;
+        reader->rows[i].value.at = at;
+        at += reader->rows[i].value.len;
+    }
+    return (struct store_rows){reader->rows, count, more};
+}
+
+/* A cursor seeks in the files of every level, but a lookup of a fresh row ends in memory. False:
+ * the rows are not as expected. */
+static bool read_fresh(struct store_leveldb *self, struct store_leveldb_reader *reader,
+                       const struct store_read *read, struct store_rows *ret)
+{
+    struct buf key cleanup(buf_deinit) = {0};
+    buf_append_bytes(&key, read->begin);
+    check(key.len >= sizeof(uint64_t));
+    uint8_t *number = key.at + key.len - sizeof(uint64_t);
+    for (uint32_t i = 0; i < read->rows_max; i++, be64_encode(number, be64_decode(number) + 1)) {
+        char *error = NULL, *value = NULL;
+        size_t len = 0;
+        if (reader->scratch.len < read->bytes_max && bytes_compare(buf_view(&key), read->end) < 0)
+            value = leveldb_get(self->db, options_of(self, reader), (const char *)key.at, key.len,
+                                &len, &error);
+        leveldb_free(error);
+        if (!value) {
+            buf_reset(&reader->scratch);
+            return false;
+        }
+        range_keep(reader, i, &(struct store_row){buf_view(&key), bytes_make(value, len)});
+        leveldb_free(value);
+    }
+    *ret = range_rows(reader, read->rows_max, true);
+    return true;
+}
+
 static enum store_outcome read_range(struct store_leveldb *self,
                                      struct store_leveldb_reader *reader,
                                      const struct store_read *read, struct store_rows *ret)
 {
     check(read->rows_max > 0);
     check(read->bytes_max > 0);
+    if (read->fresh && read->exact && read->rows_max <= FRESH_ROWS_MAX &&
+        read_fresh(self, reader, read, ret))
+        return STORE_OK;
     leveldb_iterator_t *cursor = leveldb_create_iterator(self->db, options_of(self, reader));
     range_seek(cursor, read);
     uint32_t count = 0;
@@ -184,14 +227,7 @@ static enum store_outcome read_range(struct store_leveldb *self,
     if (error)
         return outcome_take(self, error);
 
-    const uint8_t *at = reader->scratch.at;
-    for (uint32_t i = 0; i < count; i++) {
-        reader->rows[i].key.at = at;
-        at += reader->rows[i].key.len;
-        reader->rows[i].value.at = at;
-        at += reader->rows[i].value.len;
-    }
-    *ret = (struct store_rows){reader->rows, count, found};
+    *ret = range_rows(reader, count, found);
     return STORE_OK;
 }
 

@@ -9,6 +9,7 @@
 
 #include "net/loop.h"
 
+#include <poll.h>
 #include <signal.h>
 #include <time.h>
 
@@ -29,12 +30,47 @@ void loop_update_time(struct loop *loop)
     loop->seen_uv_ms = uv_now(&loop->uv);
 }
 
-static void run_tasks(struct list *tasks)
+void loop_serve_urgent(struct loop *loop)
+{
+    if (!loop->urgent)
+        return;
+    uint64_t now_ns = read_clock_ns(CLOCK_MONOTONIC);
+    if (loop->urgent_ns == 0)
+        loop->urgent_ns = now_ns + LOOP_URGENT_NS;
+    if (now_ns < loop->urgent_ns)
+        return;
+    loop->urgent(loop->urgent_context);
+    loop->urgent_ns = 0;
+}
+
+static void spin_for_input(struct loop *loop, struct loop_spin *spin)
+{
+    struct pollfd sockets = {.fd = uv_backend_fd(&loop->uv), .events = POLLIN};
+    if (spin->skips > 0) {
+        spin->skips--;
+        return;
+    }
+    if (uv_backend_timeout(&loop->uv) == 0 || poll(&sockets, 1, 0) != 0)
+        return;
+    uint64_t end_ns = read_clock_ns(CLOCK_MONOTONIC) + LOOP_SPIN_NS;
+    for (bool came = false; read_clock_ns(CLOCK_MONOTONIC) < end_ns; came = poll(&sockets, 1, 0)) {
+        if (came) {
+            spin->penalty = spin->penalty * 7 / 8;
+            return;
+        }
+    }
+    spin->penalty =
+        spin->penalty < LOOP_SPIN_SKIPS_MAX / 2 ? 2 * spin->penalty + 1 : LOOP_SPIN_SKIPS_MAX;
+    spin->skips = spin->penalty;
+}
+
+static void run_tasks(struct loop *loop, struct list *tasks)
 {
     struct list *link;
     while ((link = list_take(tasks)) != NULL) {
         struct loop_task *task = container_of(link, struct loop_task, link);
         task->run(task);
+        loop_serve_urgent(loop);
     }
 }
 
@@ -67,15 +103,18 @@ static void before_blocking(uv_prepare_t *prepare)
     loop->again = false;
     if (loop->round)
         loop->round(loop->round_context);
-    run_tasks(&loop->tasks);
+    run_tasks(loop, &loop->tasks);
     arm_timer(loop);
+    loop->urgent_ns = 0;
+    if (loop->spin)
+        spin_for_input(loop, steal(&loop->spin));
 }
 
 static void after_blocking(uv_check_t *handle)
 {
     struct loop *loop = container_of(handle, struct loop, check);
     loop_refresh_time(loop);
-    run_tasks(&loop->input_tasks);
+    run_tasks(loop, &loop->input_tasks);
 }
 
 static void signal_came(uv_signal_t *handle, int signal)
@@ -114,14 +153,14 @@ static void let_go(uv_handle_t *handle, void *context)
 
 void loop_deinit(struct loop *loop)
 {
-    loop->round = NULL;
+    loop->round = loop->urgent = NULL;
     uv_close((uv_handle_t *)&loop->prepare, NULL);
     uv_close((uv_handle_t *)&loop->check, NULL);
     uv_close((uv_handle_t *)&loop->timer, NULL);
     uv_close((uv_handle_t *)&loop->interrupt, NULL);
     uv_close((uv_handle_t *)&loop->terminate, NULL);
     do {
-        run_tasks(&loop->tasks);
+        run_tasks(loop, &loop->tasks);
         /* Whatever was forgotten open must not keep us here; closing it below then fails loudly. */
         uv_walk(&loop->uv, let_go, NULL);
         uv_run(&loop->uv, UV_RUN_DEFAULT);

@@ -21,6 +21,14 @@ struct loop_task {
 
 enum { LOOP_SCRATCH_BYTES = 65536, LOOP_SPARES_MAX = 32, LOOP_SPARE_BYTES_MAX = 65536 };
 
+enum { LOOP_URGENT_NS = 500 * 1000, LOOP_SPIN_NS = 150 * 1000, LOOP_SPIN_SKIPS_MAX = 4096 };
+
+/* How spinning has fared with one kind of input. Zero at first. */
+struct loop_spin {
+    uint32_t penalty; /* grows when the input comes too late */
+    uint32_t skips;   /* times that the loop will not spin */
+};
+
 struct loop {
     uv_loop_t uv;
     uint64_t mono_ns; /* CLOCK_MONOTONIC, as of this round */
@@ -31,6 +39,10 @@ struct loop {
     uv_signal_t interrupt, terminate;
     void (*round)(void *context); /* after the callbacks of a round, before the loop blocks */
     void *round_context;
+    void (*urgent)(void *context); /* see loop_serve_urgent; may be NULL */
+    void *urgent_context;
+    uint64_t urgent_ns;     /* when it is due; 0: this round has not asked yet */
+    struct loop_spin *spin; /* of loop_expect_input in this round, or NULL */
     uint64_t deadline_ns;
     bool stopping;
     void (*on_signal)(void *context, int signal);
@@ -65,6 +77,17 @@ static inline void loop_refresh_time(struct loop *loop)
 {
     if (uv_now(&loop->uv) != loop->seen_uv_ms)
         loop_update_time(loop);
+}
+
+/* A round with thousands of sockets takes many milliseconds. This calls `urgent` about every
+ * LOOP_URGENT_NS of such a round. It is for between two callbacks: `urgent` may use `scratch`. */
+void loop_serve_urgent(struct loop *loop);
+/* Input is likely to come at once. Waking a processor can cost more than a request, so the loop
+ * polls for up to LOOP_SPIN_NS before it sleeps. It does so ever more rarely while that fails, as
+ * it does if the sender is slow or needs this processor. `spin` must outlast the round. */
+static inline void loop_expect_input(struct loop *loop, struct loop_spin *spin)
+{
+    loop->spin = spin;
 }
 
 void loop_task_init(struct loop_task *task, void (*run)(struct loop_task *task));

@@ -139,6 +139,7 @@ static void connection_came(uv_stream_t *listener, int status)
     struct server *server = listener->data;
     if (status < 0)
         return; /* the client has gone already, or descriptors are short: libuv sheds it */
+    loop_serve_urgent(server->loop);
     loop_refresh_time(server->loop);
     conn_accept(server, listener);
 }

@@ -202,6 +202,7 @@ static void on_readable(uv_stream_t *stream, ssize_t status, const uv_buf_t *run
     struct tcp *tcp = container_of(stream, struct tcp, handle);
     check(status == UV_ENOBUFS);
     for (int reads = 0; reads < READS_MAX && tcp->reading && !tcp->closing; reads++) {
+        loop_serve_urgent(tcp->loop);
         loop_refresh_time(tcp->loop);
         if (!receive(tcp))
             return;

@@ -439,6 +439,29 @@ static void addresses_are_read_and_printed(void **state)
     assert_false(address_is_loopback(&address));
 }
 
+/* libuv does not run while the bytes pass. */
+static void an_urgent_set_moves_bytes_within_a_round(void **state)
+{
+    struct fixture *f = *state;
+    struct proxy *proxy = proxy_up(f, "a", true);
+    put_toxic(proxy, TOXIC_LATENCY, TOXIC_UPSTREAM, 2);
+    proxy_set_make_urgent(&f->set);
+    int client = dial(&proxy->listen), server = take(f);
+    put_all(f, client, "?", 1);
+    expect(f, server, "?", 1);
+    for (const char *byte = "abc"; *byte != 0; byte++) {
+        assert_int_equal(send(client, byte, 1, 0), 1);
+        for (uint64_t end = seconds_now() + DEADLINE_S; !readable(server);) {
+            assert_true(seconds_now() < end);
+            loop_serve_urgent(&f->loop);
+        }
+        expect(f, server, byte, 1);
+    }
+    assert_int_equal(proxy->counts.passed_bytes[TOXIC_UPSTREAM], 4);
+    close(client);
+    close(server);
+}
+
 int main(void)
 {
 #define proxy_test(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -452,6 +475,7 @@ int main(void)
         proxy_test(a_reset_passes_through_as_a_reset),
         proxy_test(toxics_reach_connections_that_are_already_open),
         proxy_test(reset_peer_resets_both),
+        proxy_test(an_urgent_set_moves_bytes_within_a_round),
         proxy_test(names_are_resolved),
         proxy_test(a_held_port_is_nobody_elses),
         cmocka_unit_test(addresses_are_read_and_printed),

@@ -129,6 +129,24 @@ static void test_spare_buffers(void **state)
     loop_deinit(&loop);
 }
 
+static void test_spinning_in_vain_becomes_rare(void **state)
+{
+    (void)state;
+    struct loop loop;
+    struct loop_spin spin = {0};
+    uint32_t spins = 0;
+    loop_init(&loop);
+    for (int round = 0; round < 3 * LOOP_SPIN_SKIPS_MAX; round++) {
+        uint32_t skips = spin.skips;
+        loop_expect_input(&loop, &spin);
+        uv_run(&loop.uv, UV_RUN_NOWAIT);
+        spins += spin.skips > skips;
+    }
+    assert_in_range(spins, 10, 20);
+    assert_int_equal(spin.penalty, LOOP_SPIN_SKIPS_MAX);
+    loop_deinit(&loop);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -136,6 +154,7 @@ int main(void)
         cmocka_unit_test(test_the_deadline_wakes),
         cmocka_unit_test(test_signals),
         cmocka_unit_test(test_spare_buffers),
+        cmocka_unit_test(test_spinning_in_vain_becomes_rare),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -23,7 +23,7 @@
 #include "net/notify.h"
 #include "region/monitor/sighting.h"
 
-enum { LINE_MAX_LEN = SIGHTING_LINE_MAX };
+enum { LINE_MAX_LEN = SIGHTING_LINE_MAX, DESCRIPTORS_PREPARED = 8192 };
 
 struct process {
     struct process_events events;
@@ -280,4 +280,8 @@ void process_raise_descriptor_limit(void)
         limit.rlim_cur = limit.rlim_max;
         (void)setrlimit(RLIMIT_NOFILE, &limit);
     }
+    /* Once a process has threads, it stops for many milliseconds whenever its table of descriptors
+     * grows. A crowd of new clients would then delay the links. */
+    int highest = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, DESCRIPTORS_PREPARED - 1);
+    file_close(&highest);
 }

@@ -40,7 +40,7 @@ void process_pause(struct process *process);
 void process_usage_read(const struct process *process, uint64_t *ret_resident_bytes,
                         uint32_t *ret_descriptors);
 /* Raises the soft limit of this process to the hard one. Every link and client costs descriptors,
- * and the usual soft limit is far lower. */
+ * and the usual soft limit is far lower. Call it before any thread starts. */
 void process_raise_descriptor_limit(void);
 
 #endif

@@ -292,6 +292,7 @@ bool cluster_init(struct cluster *cluster, struct loop *loop, const struct confi
     restarts_init(cluster);
     list_init(&cluster->position_waits);
     proxy_set_init(&cluster->proxies, loop, config->seed);
+    proxy_set_make_urgent(&cluster->proxies);
     cluster->regions = xcalloc(CLUSTER_MAX, sizeof(*cluster->regions));
     cluster->links = xcalloc((size_t)CLUSTER_MAX * CLUSTER_MAX, sizeof(*cluster->links));
     if (!cluster_tls_init(&cluster->tls, config, data, error) ||

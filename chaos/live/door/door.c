@@ -393,6 +393,7 @@ void door_close(struct door *door)
     list_each_of(struct door_call, call, &door->calls)
         door_call_drop(call);
     door_faults_deinit(door);
+    loop_expect_input(door->route.cluster->loop, NULL);
     server_close(door->server);
     if (door->recorder.writer != NULL)
         journal_writer_close(door->recorder.writer);

@@ -47,6 +47,13 @@ static struct http_header *header_room(struct door *door, uint32_t count)
     return door->headers;
 }
 
+/* While one call alone is under way, the loop would sleep twice for it. */
+static void expect_input(struct door *door, struct loop_spin *spin)
+{
+    loop_expect_input(door->route.cluster->loop,
+                      door->calls.next == door->calls.prev ? spin : NULL);
+}
+
 void door_forward(struct door_call *call,
                   void (*done)(void *call, const struct http_answer *answer))
 {
@@ -89,6 +96,7 @@ void door_forward(struct door_call *call,
         call->stream = mux_send(region->mux, &to, done, call);
     if (call->stream == NULL)
         call->pooled = client_send(region->door, &to, done, call);
+    expect_input(door, &door->answer_spin);
 }
 
 bool door_forward_is_sent(const struct door_call *call)
@@ -132,5 +140,6 @@ void door_forward_answer(struct door_call *call, const struct http_answer *answe
         headers[count++] =
             (struct http_header){bytes_literal("x-tidemark-region"), bytes_text(assumed)};
     }
+    expect_input(door, &door->request_spin);
     exchange_respond(call->exchange, answer->status, headers, count, body);
 }

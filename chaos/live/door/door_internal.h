@@ -80,6 +80,7 @@ struct door {
     char word[DOOR_WORD_LEN + 2]; /* with its digits; no NUL */
     struct http_header *headers;  /* scratch of one call */
     uint32_t header_cap;
+    struct loop_spin request_spin, answer_spin;
     struct door_faults faults;
     struct door_regions *regions;
     door_observer *observer;

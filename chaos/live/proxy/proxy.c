@@ -81,8 +81,36 @@ void proxy_set_init(struct proxy_set *set, struct loop *loop, uint64_t seed)
     list_init(&set->proxies);
 }
 
+static void serve_connections(struct proxy_set *set, bool of_links, uint32_t *count)
+{
+    list_each_of(struct proxy, proxy, &set->proxies) {
+        list_each_of(struct proxy_connection, connection, &proxy->connections) {
+            if (proxy->is_link != of_links || (*count)++ >= PROXY_URGENT_MAX)
+                break;
+            proxy_connection_serve(connection);
+        }
+    }
+}
+
+static void on_urgent(void *context)
+{
+    struct proxy_set *set = context;
+    uint32_t count = 0;
+    loop_update_time(set->loop);
+    serve_connections(set, true, &count);
+    serve_connections(set, false, &count);
+}
+
+void proxy_set_make_urgent(struct proxy_set *set)
+{
+    set->loop->urgent = on_urgent;
+    set->loop->urgent_context = set;
+}
+
 void proxy_set_deinit(struct proxy_set *set)
 {
+    if (set->loop->urgent_context == set)
+        set->loop->urgent = NULL;
     list_each_of(struct proxy, proxy, &set->proxies)
         proxy_free(proxy);
 }

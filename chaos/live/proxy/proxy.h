@@ -23,6 +23,7 @@ enum {
     PROXY_CONNECTIONS_MAX = 4096,
     PROXY_TOXICS_MAX = 64,
     PROXIES_MAX = 4096,
+    PROXY_URGENT_MAX = 256,
 };
 
 struct proxy_counts {
@@ -66,6 +67,10 @@ struct proxy_instant {
 };
 
 void proxy_set_init(struct proxy_set *set, struct loop *loop, uint64_t seed);
+/* Lets the set move bytes within long rounds of its loop too, so that other work adds little to its
+ * delays. That holds for its first PROXY_URGENT_MAX connections, those of links before others, and
+ * for one set of a loop. */
+void proxy_set_make_urgent(struct proxy_set *set);
 /* Resets every connection. The memory of connections goes in later rounds of the loop. */
 void proxy_set_deinit(struct proxy_set *set);
 struct proxy *proxy_find(struct proxy_set *set, const char *name);

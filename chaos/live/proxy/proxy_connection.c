@@ -8,6 +8,7 @@
  *                    ◄── way[DOWNSTREAM] chain ──
  */
 
+#include <errno.h>
 #include <stdio.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -202,15 +203,22 @@ static void on_timer(uv_poll_t *timer, int status, int events)
     proxy_connection_step(connection);
 }
 
-static void on_written(uv_write_t *request, int status)
+/* Returns its bytes. */
+static uint64_t way_end_batch(struct way *way)
 {
-    struct way *way = request->data;
-    uint64_t written = 0;
+    uint64_t bytes = 0;
     for (uint32_t i = 0; i < way->batch_count; i++) {
-        written += way->batch[i]->len;
+        bytes += way->batch[i]->len;
         toxic_pipeline_give_back(&way->pipeline, way->batch[i]);
     }
     way->batch_count = 0;
+    return bytes;
+}
+
+static void on_written(uv_write_t *request, int status)
+{
+    struct way *way = request->data;
+    uint64_t written = way_end_batch(way);
     if (way->connection->proxy == NULL)
         return;
     loop_refresh_time(way->connection->proxy->loop);
@@ -231,16 +239,27 @@ static void on_shut(uv_shutdown_t *request, int status)
         proxy_connection_close(way->connection, false);
 }
 
+/* libuv would tell of a finished write only in its next round, and later bytes would wait for that.
+ * So it gets only what the kernel does not take at once. */
 static void way_write(struct way *way)
 {
     uv_buf_t buffers[BATCH_MAX];
     for (uint32_t i = 0; i < way->batch_count; i++)
         buffers[i] = uv_buf_init((char *)way->batch[i]->data, way->batch[i]->len);
+    int written = uv_try_write(way_target(way), buffers, way->batch_count);
+    size_t skip = written > 0 ? (size_t)written : 0;
+    uint32_t first = 0;
+    for (; first < way->batch_count && skip >= buffers[first].len; first++)
+        skip -= buffers[first].len;
+    if (first == way->batch_count) {
+        way->connection->proxy->counts.passed_bytes[way_index(way)] += way_end_batch(way);
+        return;
+    }
+    buffers[first] = uv_buf_init(buffers[first].base + skip, (unsigned)(buffers[first].len - skip));
     way->write.data = way;
-    if (uv_write(&way->write, way_target(way), buffers, way->batch_count, on_written) != 0) {
-        for (uint32_t i = 0; i < way->batch_count; i++)
-            toxic_pipeline_give_back(&way->pipeline, way->batch[i]);
-        way->batch_count = 0;
+    if (uv_write(&way->write, way_target(way), buffers + first, way->batch_count - first,
+                 on_written) != 0) {
+        way_end_batch(way);
         proxy_connection_close(way->connection, true);
     }
 }
@@ -258,7 +277,9 @@ static void way_flush(struct way *way)
                 way->batch[way->batch_count++] = toxic_pipeline_take(&way->pipeline);
             }
             way_write(way);
-            return;
+            if (way->connection->proxy == NULL)
+                return;
+            continue;
         }
         enum segment_kind kind = head->kind;
         toxic_pipeline_give_back(&way->pipeline, toxic_pipeline_take(&way->pipeline));
@@ -313,6 +334,21 @@ static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
     }
     toxic_pipeline_push(&way->pipeline, data, proxy->loop->mono_ns);
     proxy_connection_step(connection);
+}
+
+void proxy_connection_serve(struct proxy_connection *connection)
+{
+    struct loop *loop = connection->proxy->loop;
+    const uv_buf_t space = uv_buf_init((char *)loop->scratch, LOOP_SCRATCH_BYTES);
+    for (int i = 0, fd; i < 2 && connection->proxy != NULL; i++) {
+        if (!connection->way[i].reading || uv_fileno((uv_handle_t *)&connection->end[i], &fd) != 0)
+            continue;
+        ssize_t count = recv(fd, space.base, space.len, 0); /* an end is left to libuv */
+        if (count > 0 || (count < 0 && errno != EAGAIN && errno != EINTR))
+            on_read(way_source(&connection->way[i]), count > 0 ? count : -errno, &space);
+    }
+    if (connection->proxy != NULL && connection->timer_ns <= loop->mono_ns)
+        proxy_connection_step(connection);
 }
 
 /* ---- Opening ---- */

@@ -45,6 +45,8 @@ struct proxy_connection *proxy_connection_new(struct proxy *proxy);
 void proxy_connection_open(struct proxy_connection *connection);
 /* Steps both chains and sees to all that follows. The pair may be closing afterwards. */
 void proxy_connection_step(struct proxy_connection *connection);
+/* Reads and steps without waiting for libuv. */
+void proxy_connection_serve(struct proxy_connection *connection);
 /* The pair is out of its proxy at once; its memory goes when libuv lets go of its handles. */
 void proxy_connection_close(struct proxy_connection *connection, bool reset);
 /* Bytes that have been sent and will not be delivered if the pair closes now. */

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""How fast Regions answer: beside nginx, dynalite and another build, and with indexes, streams and replicas.
+"""How fast the front door answers: beside a Region's port, nginx, dynalite and another build.
 
 Servers are pinned to core 0 and the load generator to core 1; 32 HTTP/1.1 connections, items of 200
 bytes, the median of several runs each. All servers stay up and are measured in turn, so that a busy
@@ -9,6 +9,7 @@ dynalite keeps its data on disk, without syncing. Every figure is printed whatev
 target, and the ratio of the processor time that a request takes: other programs on the machine move that
 one less. An error answer fails the run: it must not pass for speed. `door` is a Region behind the front door, and
 `default` is the cluster of `./up`: a global table in three Regions with fsync, behind the front door.
+`nginx proxy` is a Region behind nginx.
 
 Strong tables are measured on both cores, as all of it is one system: three Regions, the links' proxies and the
 load; what each process takes of the processor for a write tells what the limit is.
@@ -16,6 +17,7 @@ load; what each process takes of the processor for a write tells what the limit 
 `features` and `--beside` (compare.py) go by processor time alone. `growth` (growth.py) fills a table with ten
 million items, which takes a quarter of an hour and 2 GB of disk.
 `door` (door.py) counts what the journal costs, by valgrind, and `homes` (homes.py) what home rules cost.
+`links` (links.py) measures the error of a link's delay while the front door is under full load.
 `dax` (dax.py) compares the processor time of a hit in DAX with that of a GetItem through the door.
 `metrics` (metrics.py) counts what CloudWatch's metrics cost, in the same way.
 `demand` (on_demand.py) times the start of a Region on demand, and reads the memory of idle Regions.
@@ -25,8 +27,9 @@ million items, which takes a quarter of an hour and 2 GB of disk.
 `tables` (tables.py) compares the processor time of loading 2,500 tables with that of 250.
 `capacity` (capacity.py) measures the units a second that a throttled table serves.
 `tls` (peer_tls.py) compares the processor time of replication with and without mutual TLS.
-`cost` (cost.py) compares processor time: GetItem with nginx, and a strong write with a plain one. With `--beside` it
-also compares costs, p99 latencies, idle Regions and single writers with that build. Its parts can be chosen alone.
+`cost` (cost.py) compares processor time: the front door with a Region's port, GetItem with nginx, and a strong write
+with a plain one. With `--beside` it also compares costs, latencies, idle Regions and single writers with that build.
+Its parts can be chosen alone.
 `store` (store.py) compares PostgreSQL with LevelDB, and `store-hour` a server after an hour of writes with a fresh one.
 With `--judge` the exit status is 1 when a target is missed.
 
@@ -46,7 +49,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 
 import capacity
 import catch_up
@@ -56,6 +59,7 @@ import dax
 import door
 import growth
 import homes
+import links
 import metrics
 import moves
 import on_demand
@@ -65,18 +69,18 @@ import search
 import start
 import store
 import tables
-from load import (SERVER_CORE, WORK, DiskCluster, Load, PinnedCluster, Verdict, fill, filled_region, h2load, lags,
-                  leader, nginx, pinned, processor_seconds, run, show, wrk, wrk_command, wrk_load)
+from load import (SERVER_CORE, WORK, DiskCluster, Load, Verdict, fill, filled_region, h2load, lags, leader, nginx,
+                  pinned, processor_seconds, replicated, run, show, wait_replicated, wrk, wrk_command, wrk_load)
 from cluster import BUILD, EUROPE, REGIONS, USA, Client, Cluster, children_of, free_ports, wait_until
 import postgresql
 
 DYNALITE_VERSION = "4.0.0"
 RUNS, STORE_TURNS, TURNS, SECONDS = 3, 5, 9, 5
-Server = tuple[int, int]  # the port, and the process whose time counts with that of its children
+Server = tuple[int, ...]  # the port, and the processes whose time counts with that of their children
 
 
-def wait_replicated(cluster: Cluster) -> None:
-    wait_until("nothing is pending", lambda: not any(lag["pending"] for lag in lags(cluster).values()), deadline=300)
+def processes_of(server: Server) -> list[int]:
+    return [each for pid in server[1:] for each in (pid, *children_of(pid))]
 
 
 class Bench:
@@ -88,8 +92,7 @@ class Bench:
 
     def measure(self, name: str, server: Server, operation: str) -> None:
         """One run: the load's figures, and the microseconds of the processor for each request."""
-        port, pid = server
-        pids = [pid, *children_of(pid)]
+        port, pids = server[0], processes_of(server)
         seconds, before = self.options.seconds, sum(map(processor_seconds, pids))
         if operation.startswith("HTTP/"):
             load = h2load(port, seconds, *(("--h1", "-m1") if operation == "HTTP/1.1" else ("-m32",)))
@@ -123,13 +126,12 @@ class Bench:
         """Where the time goes: the functions that are on the processor, by perf."""
         if not self.options.profile or not shutil.which("perf"):
             return
-        port, pid = server
-        self.perf(f"{name} {operation}", pid, lambda: wrk(port, operation, self.options.seconds))
+        self.perf(f"{name} {operation}", processes_of(server), lambda: wrk(server[0], operation, self.options.seconds))
 
     @staticmethod
-    def perf(what: str, pid: int, load: Callable[[], object]) -> None:
+    def perf(what: str, pids: list[int], load: Callable[[], object]) -> None:
         data = os.path.join(WORK, "perf.data")
-        with subprocess.Popen(["perf", "record", "-q", "-o", data, "-p", str(pid)],
+        with subprocess.Popen(["perf", "record", "-q", "-o", data, "-p", ",".join(map(str, pids))],
                               stderr=subprocess.DEVNULL) as recorder:
             load()
             recorder.send_signal(signal.SIGINT)
@@ -165,14 +167,16 @@ class Bench:
     def single(self) -> list[Verdict]:
         all_of_it = ["get", "put", "update", "query"]
         with contextlib.ExitStack() as stack:
-            alone = stack.enter_context(self.replicated([USA]))
-            default = self.replicating["default"] = stack.enter_context(self.replicated(durability="fsync"))
+            alone = stack.enter_context(replicated([USA]))
+            default = self.replicating["default"] = stack.enter_context(replicated(durability="fsync"))
+            region = stack.enter_context(filled_region("os"))
             servers: dict[str, tuple[Server, list[str]]] = {
                 "default": ((default.front, default.process.pid), all_of_it),
                 "door os": ((alone.front, alone.process.pid), all_of_it),
                 "nginx": (stack.enter_context(nginx()), ["get"]),
                 "dynalite": (stack.enter_context(self.dynalite()), all_of_it),
-                "os": (stack.enter_context(filled_region("os")), [*all_of_it, "HTTP/1.1", "HTTP/2"]),
+                "nginx proxy": ((*stack.enter_context(nginx(upstream=region[0])), region[1]), all_of_it),
+                "os": (region, [*all_of_it, "HTTP/1.1", "HTTP/2"]),
                 "fsync": (stack.enter_context(filled_region("fsync")), ["put", "update"])}
             for _ in range(self.options.runs or RUNS):
                 for operation in [*all_of_it, "HTTP/1.1", "HTTP/2"]:
@@ -181,9 +185,14 @@ class Bench:
                             self.measure(name, server, operation)
             print("One Region, `os` or `fsync`, and the default cluster; HTTP/1.1 and HTTP/2 are GetItem by h2load:")
             self.print_figures()
-            for name, operation in (("os", "get"), ("os", "put"), ("fsync", "put")):
+            for name, operation in (("door os", "get"), ("door os", "put"), ("default", "put")):
                 self.profile(name, servers[name][0], operation)
         return show([
+            *(self.ratio(f"door {operation} / {name}", f"door os {operation}", f"{other} {operation}", target)
+              for name, other, targets in (("the Region's port", "os", (1 / 2, 1 / 1.6)),
+                                           ("nginx as a proxy", "nginx proxy", (1.5, 1.5)),
+                                           ("dynalite", "dynalite", (8, 8)))
+              for operation, target in zip(("get", "put"), targets)),
             self.ratio("GetItem / nginx", "os get", "nginx get", 0.6),
             self.ratio("GetItem / dynalite", "os get", "dynalite get", 8),
             self.ratio("PutItem os / nginx", "os put", "nginx get", 0.4),
@@ -199,15 +208,15 @@ class Bench:
     def replication(self) -> list[Verdict]:
         print("three Regions, writes in one, all on one core:")
         seconds = max(5, self.options.seconds)
-        with self.replicated() as cluster:
+        with replicated() as cluster:
             start = time.monotonic()
-            rate = wrk(cluster.port(USA), "put", seconds).rate
+            rate = wrk(cluster.front, "put", seconds).rate
             wait_replicated(cluster)
             sustained = rate * seconds / (time.monotonic() - start)
         print(f"  {'acknowledged while saturated':<34}{rate:>10,.0f}/s")
         print(f"  {'sustained, to the last replica':<34}{sustained:>10,.0f}/s")
-        with self.replicated() as cluster:
-            achieved = wrk(cluster.port(USA), "put", seconds, rate=sustained / 2).rate
+        with replicated() as cluster:
+            achieved = wrk(cluster.front, "put", seconds, rate=sustained / 2).rate
             told = lags(cluster)
             for to, lag in told.items():
                 print(f"  lag to {to:<27}{lag['lag_p50_ms']:>10} ms p50, {lag['lag_p99_ms']} ms p99"
@@ -218,20 +227,10 @@ class Bench:
             Verdict("drain rate / write rate", drained, 4)])
 
     @staticmethod
-    @contextlib.contextmanager
-    def replicated(regions: Iterable[str] = REGIONS, durability: str = "os") -> Iterator[Cluster]:
-        with PinnedCluster(regions, durability) as cluster:
-            cluster.client(USA).create("bench", sort=True)
-            fill(cluster.client(USA))
-            cluster.make_global("bench", create=False)
-            cluster.wait_converged("bench")
-            yield cluster
-
-    @staticmethod
     def catch_up(cluster: Cluster, rate: float) -> float:
         cut = 30
         cluster.cut(USA, EUROPE)
-        achieved = wrk(cluster.port(USA), "put", cut, rate=rate).rate
+        achieved = wrk(cluster.front, "put", cut, rate=rate).rate
         backlog = lags(cluster)[EUROPE]["pending"]
         start = time.monotonic()  # so the time to connect again counts
         cluster.heal(USA, EUROPE)
@@ -295,7 +294,7 @@ class Bench:
             return
         load = self.strong_start(cluster, origins, connections, self.options.seconds)
         leading = leader(cluster)
-        self.perf(f"the leader, {leading}, writes {name}", cluster.pid(leading),
+        self.perf(f"the leader, {leading}, writes {name}", [cluster.pid(leading)],
                   lambda: [process.communicate() for process in load])
 
     # ---- costs beside each other
@@ -311,6 +310,9 @@ class Bench:
 
     def door(self) -> list[Verdict]:
         return door.door()
+
+    def links(self) -> list[Verdict]:
+        return links.links(self.options.seconds)
 
     def metrics(self) -> list[Verdict]:
         return metrics.metrics()
@@ -368,7 +370,7 @@ class Bench:
 COST_PARTS = ("cost", *cost.PARTS)
 PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "door", "homes", "demand", "reset", "dax",
          "explore", "tables", "metrics", "capacity", "tls", "copies", "store", "store-hour", "moves", "start",
-         *COST_PARTS)
+         "links", *COST_PARTS)
 
 
 def read_options() -> argparse.Namespace:
@@ -408,7 +410,7 @@ def main() -> None:
     os.makedirs(WORK, exist_ok=True)
     tools = ["wrk", "taskset"] + (["h2load", "nginx", "npm"] if "single" in options.parts else [])
     tools += ["valgrind"] if {"door", "homes", "metrics", "start", "explore"} & set(options.parts) else []
-    tools += ["nginx"] if {"cost", "cost-plain", "cost-switch"} & set(options.parts) else []
+    tools += ["nginx"] if {"cost", "cost-door", "cost-plain", "cost-switch"} & set(options.parts) else []
     missing = [tool for tool in tools if not shutil.which(tool)]
     if missing or not os.access(f"{BUILD}/tidemark", os.X_OK):
         sys.exit(f"Missing: {', '.join(missing) or 'a release build'}. apt-get install wrk nghttp2-client "

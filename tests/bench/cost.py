@@ -2,7 +2,8 @@
 """What a request costs beside an answer of nginx, a strong write beside a plain one, and both beside another build.
 
 A cost is the processor time of the Regions' processes for one request: user and kernel, all threads. The links' proxies
-stand in for the network, so they are not counted. All servers share one core, and the load has the other.
+stand in for the network, so they are not counted. Only `cost-door` counts all processes. All servers share one core,
+and the load has the other.
 
 A shared machine changes its speed from second to second. So the cases of a run take turns in short slices, in random
 order: the load of one case goes on while the others are stopped. Each run gives a ratio, and their median is judged."""
@@ -18,7 +19,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from load import (CONNECTIONS, LOAD_CORE, Load, PinnedCluster, Verdict, filled_region, leader, nginx, pinned,
-                  processor_seconds, show, wrk_command, wrk_load)
+                  processor_seconds, replicated, show, wait_replicated, wrk_command, wrk_load)
 from cluster import BUILD, REGIONS, USA, Cluster
 
 SECONDS = 3
@@ -51,6 +52,7 @@ class Case(NamedTuple):
 
     pids: list[int]
     streams: list[Stream]
+    replicating: Cluster | None = None  # its writes are done when the last replica has them
 
 
 def ratio(name: str, above: list[float], below: list[float], target: float) -> Verdict:
@@ -91,6 +93,10 @@ def strong_writes(cluster: Cluster, origins: Sequence[str], connections: int,
 def plain_case(server: tuple[int, int], operation: str, connections: int = CONNECTIONS) -> Case:
     port, pid = server
     return Case([pid], [Stream(port, operation, connections)])
+
+
+def whole_case(cluster: Cluster, port: int, operation: str, *more_pids: int) -> Case:
+    return Case([cluster.process.pid, *region_pids(cluster), *more_pids], [Stream(port, operation)], cluster)
 
 
 def strong_case(cluster: Cluster, connections: int, spread: bool = False) -> Case:
@@ -155,6 +161,8 @@ def request_costs(cases: dict[str, Case], seconds: int) -> Run:
         for name, case in cases.items():
             interrupt(running[name])
             requests[name] = sum(load.requests for load in loads(case.streams, running[name]))
+            if case.replicating:
+                wait_replicated(case.replicating)
     return {name: (spent(case.pids) - before[name]) / requests[name] for name, case in cases.items()}
 
 
@@ -166,21 +174,18 @@ def idle_costs(clusters: dict[str, list[Cluster]], seconds: int) -> Run:
     return {name: (spent(pids[name]) - before[name]) / seconds / len(alike) for name, alike in clusters.items()}
 
 
-def p99(streams: list[Stream]) -> float:
-    """Of the first stream in one second, in milliseconds. A stopped wrk would count its stop as latency."""
-    with started(streams, 1) as processes:
-        milliseconds = loads(streams, processes)[0].p99_ms
-    assert milliseconds is not None
-    return milliseconds
-
-
 def latencies(cases: dict[str, list[Stream]], seconds: int) -> Run:
-    """Each case's median p99 of that many single seconds."""
-    seen: Figures = {name: [] for name in cases}
+    """Milliseconds of each case's first stream: the medians of that many single seconds. Slices would not do, because
+    a stopped wrk counts its stop as latency."""
+    seen: Figures = {f"{share}, {name}": [] for share in ("p50", "p99") for name in sorted(cases)}
     for _ in range(seconds):
         for name in random.sample(list(cases), len(cases)):
-            seen[name].append(p99(cases[name]))
-    return {name: statistics.median(seen[name]) for name in sorted(cases)}
+            with started(cases[name], 1) as processes:
+                load = loads(cases[name], processes)[0]
+            assert load.p50_ms is not None and load.p99_ms is not None
+            seen[f"p50, {name}"].append(load.p50_ms)
+            seen[f"p99, {name}"].append(load.p99_ms)
+    return {name: statistics.median(row) for name, row in seen.items()}
 
 
 class Costs:
@@ -198,7 +203,7 @@ class Costs:
         figures = {name: [each[name] for each in runs] for name in runs[0]}
         print(f"{heading:<54}" + "".join(f"{f'run {n + 1}':>10}" for n in range(self.runs)) + f"{'median':>10}")
         for name, row in figures.items():
-            print(f"  {name:<52}" + "".join(f"{each:>10.2f}" for each in (*row, statistics.median(row))), flush=True)
+            print(f"  {name:<52}" + "".join(f"{each:>10.3f}" for each in (*row, statistics.median(row))), flush=True)
         return figures
 
     def warm_costs(self, cases: dict[str, Case]) -> Run:
@@ -219,6 +224,44 @@ class Costs:
                            0.88 if is_profile_guided() else 0.85),
                      *beside_other(figures, "GetItem", 1), *beside_other(figures, "PutItem, os", 0.92),
                      *beside_other(figures, "PutItem, fsync", 0.85)])
+
+    def door(self) -> list[Verdict]:
+        goals = {"get": 2, "put": 1.6}
+
+        def run(servers: contextlib.ExitStack) -> Run:
+            cases = {}
+            for operation in goals:
+                door, port, proxied = (servers.enter_context(replicated([USA])) for _ in range(3))
+                proxy_port, proxy = servers.enter_context(nginx(upstream=proxied.port(USA)))
+                cases[f"{operation}, front door"] = whole_case(door, door.front, operation)
+                cases[f"{operation}, port"] = whole_case(port, port.port(USA), operation)
+                cases[f"{operation}, nginx as a proxy"] = whole_case(proxied, proxy_port, operation, proxy)
+            for whose, build in self.builds.items():
+                default = servers.enter_context(replicated(REGIONS, "fsync", build))
+                cases["replicated write" + whose] = whole_case(default, default.front, "put")
+            return self.warm_costs(cases)
+
+        figures = self.measure(f"us a request in all processes, {CONNECTIONS} connections", run)
+        return show([*(ratio(f"{name}, front door / port", figures[f"{name}, front door"], figures[f"{name}, port"],
+                             -goal) for name, goal in goals.items()),
+                     *beside_other(figures, "replicated write", 0.75)])
+
+    def door_latency(self) -> list[Verdict]:
+        def run(servers: contextlib.ExitStack) -> Run:
+            cases = {}
+            for whose, build in self.builds.items():
+                one = servers.enter_context(replicated([USA], "os", build)).front
+                default = servers.enter_context(replicated(REGIONS, "fsync", build)).front
+                for name, port, operation in ("get", one, "get"), ("put", one, "put"), ("replicated", default, "put"):
+                    cases[f"{name}, alone{whose}"] = [Stream(port, operation, 1)]
+                    cases[name + whose] = [Stream(port, operation)]
+                cases["reads beside writes" + whose] = [Stream(one, "get", 4, LOW_RATE), Stream(one, "put")]
+                cases["reads beside scans" + whose] = [Stream(one, "get", 4, LOW_RATE), Stream(one, "scan", 4)]
+            return latencies(cases, LATENCY_TURNS * self.seconds)
+
+        figures = self.measure("ms through the front door", run)
+        limits = {"p50, get, alone": 0.8, "p50, put, alone": 0.8} | {name: 1.1 for name in figures if "p99" in name}
+        return show([verdict for name, limit in limits.items() for verdict in beside_other(figures, name, limit)])
 
     def switch(self) -> list[Verdict]:
         """Both proxies stand before one nginx, which shares the core of the load."""
@@ -252,7 +295,7 @@ class Costs:
                      *(verdict for name in names for verdict in beside_other(figures, name, 1))])
 
     def latency(self) -> list[Verdict]:
-        names = "p99, reads beside writes", "p99, writes with fsync", f"p99, {LOW_RATE:,} strong writes/s"
+        names = "reads beside writes", "writes with fsync", f"{LOW_RATE:,} strong writes/s"
 
         def run(servers: contextlib.ExitStack) -> Run:
             cases = {}
@@ -266,7 +309,7 @@ class Costs:
             return latencies(cases, LATENCY_TURNS * self.seconds)
 
         figures = self.measure("ms", run)
-        return show([verdict for name in names for verdict in beside_other(figures, name, 1.1)])
+        return show([verdict for name in names for verdict in beside_other(figures, f"p99, {name}", 1.1)])
 
     def idle(self) -> list[Verdict]:
         """An idle cluster has a strong table and an eventual one."""
@@ -300,10 +343,11 @@ class Costs:
 
 
 PARTS = {"cost-plain": Costs.plain, "cost-strong": Costs.strong, "cost-latency": Costs.latency,
-         "cost-idle": Costs.idle, "cost-switch": Costs.switch}
+         "cost-idle": Costs.idle, "cost-switch": Costs.switch, "cost-door": Costs.door,
+         "cost-door-latency": Costs.door_latency}
 
 
 def cost(part: str, other_build: str | None, runs: int, seconds: int) -> list[Verdict]:
     """One of PARTS, or `cost`: all of them that have a target. Latency and idling have one only beside a build."""
-    parts = [part] if part in PARTS else list(PARTS) if other_build else ["cost-plain", "cost-strong"]
+    parts = [part] if part in PARTS else list(PARTS) if other_build else ["cost-door", "cost-plain", "cost-strong"]
     return [verdict for name in parts for verdict in PARTS[name](Costs(other_build, runs, seconds))]

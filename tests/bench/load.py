@@ -161,6 +161,22 @@ def filled_region(durability: str, build: str | None = None) -> Iterator[tuple[i
         yield cluster.port(USA), cluster.pid(USA)
 
 
+@contextlib.contextmanager
+def replicated(regions: Iterable[str] = REGIONS, durability: str = "os",
+               build: str | None = None) -> Iterator[Cluster]:
+    """A cluster with the global table `bench`."""
+    with PinnedCluster(regions, durability, build) as cluster:
+        cluster.client(USA).create("bench", sort=True)
+        fill(cluster.client(USA))
+        cluster.make_global("bench", create=False)
+        cluster.wait_converged("bench")
+        yield cluster
+
+
+def wait_replicated(cluster: Cluster) -> None:
+    wait_until("nothing is pending", lambda: not any(lag["pending"] for lag in lags(cluster).values()), deadline=300)
+
+
 def leader(cluster: Cluster) -> str:
     """The Region that leads most groups of the strong table `bench`."""
     leads = [g["leader"] for g in cluster.status()["groups"] if g["table"] == "bench"]

@@ -38,7 +38,10 @@ end
 bodies["query-index"] = function(t, key)
    return (bodies.query(t, key):gsub('"Limit"', '"IndexName":"by-number","Limit"'))
 end
-local targets = { get = "GetItem", put = "PutItem", update = "UpdateItem" }
+bodies.scan = function(t)
+   return '{"TableName":"' .. t .. '"}'
+end
+local targets = { scan = "Scan", get = "GetItem", put = "PutItem", update = "UpdateItem" }
 
 function init(arguments)
    local operation, table_name, region, keys = arguments[1], arguments[2], arguments[3], tonumber(arguments[4])

@@ -6,6 +6,7 @@
 #include "net/relay/relay.h"
 
 #include <http_parser.h>
+#include <unistd.h>
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -48,7 +49,7 @@ struct relay {
     struct loop *loop;
     struct relay_handler handler;
     uv_tcp_t listeners[2];
-    uint32_t listener_count, pair_count;
+    uint32_t listener_count, pair_count, pair_count_max;
     uint64_t accepted;
     struct list pairs;
 };
@@ -395,7 +396,7 @@ static void on_connection(uv_stream_t *listener, int status)
     pair->client->connected = uv_accept(listener, (uv_stream_t *)&pair->client->tcp.handle) == 0;
     loop_task_init(&pair->pump, pump);
     list_append(&relay->pairs, &pair->link);
-    if (relay->pair_count++ < RELAY_CONNECTIONS_MAX && pair->client->connected) {
+    if (relay->pair_count++ < relay->pair_count_max && pair->client->connected) {
         tcp_start(&pair->client->tcp);
         return;
     }
@@ -407,6 +408,9 @@ struct relay *relay_new(struct loop *loop, const struct relay_handler *handler)
 {
     struct relay *relay = xmalloc(sizeof(*relay));
     *relay = (struct relay){.loop = loop, .handler = *handler};
+    /* A pair takes two descriptors. Without any, libuv would drop new clients and tell nobody. */
+    uint32_t affordable = (uint32_t)getdtablesize() / 3;
+    relay->pair_count_max = affordable < RELAY_CONNECTIONS_MAX ? affordable : RELAY_CONNECTIONS_MAX;
     list_init(&relay->pairs);
     return relay;
 }

@@ -12,7 +12,7 @@
 #include "net/mux/mux_frame.h"
 #include "net/mux/mux_socket.h"
 
-enum { RUNS_MAX = 256, STREAM_NONE = UINT16_MAX };
+enum { RUNS_MAX = 256 };
 
 struct mux_request {
     struct list link; /* in `waiting` while sent_len < len, then in `written` */
@@ -29,35 +29,17 @@ struct mux_client {
     struct mux_socket socket;
     struct loop_task flush;
     struct list waiting, written;
-    uint32_t request_count;
     uint16_t stream_count, free_count; /* the arrays are set only this far */
     uint16_t free[MUX_STREAMS_MAX];
     struct mux_request *streams[MUX_STREAMS_MAX];
 };
 
-static bool take_stream(struct mux_request *request)
-{
-    struct mux_client *mux = request->mux;
-    if (request->stream != STREAM_NONE)
-        return true;
-    if (mux->free_count == 0 && mux->stream_count == MUX_STREAMS_MAX)
-        return false;
-    request->stream = mux->free_count > 0 ? mux->free[--mux->free_count] : mux->stream_count++;
-    mux->streams[request->stream] = request;
-    memcpy(request->frame + offsetof(struct mux_prefix, stream), &request->stream,
-           sizeof(request->stream));
-    return true;
-}
-
 static void finish(struct mux_request *request, const struct http_answer *answer)
 {
     struct mux_client *mux = request->mux;
     list_remove(&request->link);
-    mux->request_count--;
-    if (request->stream != STREAM_NONE) {
-        mux->streams[request->stream] = NULL;
-        mux->free[mux->free_count++] = request->stream;
-    }
+    mux->streams[request->stream] = NULL;
+    mux->free[mux->free_count++] = request->stream;
     if (request->done)
         request->done(request->context, answer);
     buf_deinit(&request->body);
@@ -75,13 +57,12 @@ static void fail_all(struct list *requests)
 
 /* ---- Requests ---- */
 
-/* Returns whether a request with a stream still waits. */
-static bool write_waiting(struct mux_client *mux)
+static void write_waiting(struct mux_client *mux)
 {
     struct iovec runs[RUNS_MAX];
     size_t count = 0;
     list_each_of(struct mux_request, request, &mux->waiting) {
-        if (count == RUNS_MAX || !take_stream(request))
+        if (count == RUNS_MAX)
             break;
         runs[count++] =
             (struct iovec){request->frame + request->sent_len, request->len - request->sent_len};
@@ -91,20 +72,20 @@ static bool write_waiting(struct mux_client *mux)
         size_t rest = request->len - request->sent_len;
         if (taken < rest) {
             request->sent_len += taken;
-            return take_stream(request);
+            return;
         }
         taken -= rest;
         request->sent_len = request->len;
         list_remove(&request->link);
         list_append(&mux->written, &request->link);
     }
-    return false;
 }
 
 static void flush(struct loop_task *task)
 {
     struct mux_client *mux = container_of(task, struct mux_client, flush);
-    mux_socket_watch(&mux->socket, true, write_waiting(mux));
+    write_waiting(mux);
+    mux_socket_watch(&mux->socket, true, !list_empty(&mux->waiting));
     if (mux->socket.refused) {
         mux->socket.loop->again = true;
         fail_all(&mux->waiting);
@@ -120,22 +101,23 @@ struct mux_request *mux_send(struct mux_client *mux, const struct client_call *c
     bool fits = bytes_is(call->method, "POST") && bytes_is(call->path, "/") && call->once &&
                 call->timeout_ms == 0 && call->header_count <= HTTP_HEADERS_MAX &&
                 len <= MUX_PIECE_BYTES;
-    if (!fits || mux->socket.refused || mux->request_count == MUX_REQUESTS_MAX)
+    if (!fits || mux->socket.refused || mux_request_count(mux) == MUX_STREAMS_MAX)
         return NULL;
     struct mux_request *request = xmalloc(sizeof(*request) + len);
-    *request = (struct mux_request){
-        .mux = mux, .done = done, .context = context, .len = len, .stream = STREAM_NONE};
+    *request = (struct mux_request){.mux = mux, .done = done, .context = context, .len = len};
+    request->stream = mux->free_count > 0 ? mux->free[--mux->free_count] : mux->stream_count++;
+    mux->streams[request->stream] = request;
+    frame.prefix.stream = request->stream;
     frame.prefix.len = (uint32_t)len;
     mux_frame_encode(&frame, request->frame);
     list_append(&mux->waiting, &request->link);
-    mux->request_count++;
     loop_soon(mux->socket.loop, &mux->flush);
     return request;
 }
 
 uint32_t mux_request_count(const struct mux_client *mux)
 {
-    return mux->request_count;
+    return (uint32_t)(mux->stream_count - mux->free_count);
 }
 
 bool mux_is_sent(const struct mux_request *request)

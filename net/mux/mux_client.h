@@ -8,8 +8,6 @@
 
 #include "net/client.h"
 
-enum { MUX_REQUESTS_MAX = 10000 };
-
 struct mux_client;
 struct mux_request;
 
@@ -19,7 +17,7 @@ struct mux_client *mux_client_open(struct loop *loop, int fd);
 void mux_client_close(struct mux_client *mux);
 
 /* As client_send, for a small POST to "/" with `once` and without a timeout. Returns NULL, and does
- * nothing, for any other call, beyond MUX_REQUESTS_MAX, and when the other end has stopped reading.
+ * nothing, for any other call, beyond MUX_STREAMS_MAX, and when the other end has stopped reading.
  */
 struct mux_request *mux_send(struct mux_client *mux, const struct client_call *call,
                              void (*done)(void *context, const struct http_answer *answer),

@@ -10,6 +10,7 @@
 #include "net/mux/mux_socket.h"
 
 enum { OUTPUT_LOW_BYTES = 6 * MUX_PIECE_BYTES, OUTPUT_KEPT_BYTES = 1 << 20 };
+enum { CONGESTED_BYTES = 64 << 20, CONGESTED_NS = 200 * 1000 * 1000 };
 
 struct stream {
     struct inner_client client;
@@ -33,6 +34,7 @@ struct mux_server {
     struct server *server;
     struct buf output;
     size_t output_sent;
+    uint64_t wrote_ns;
     struct list long_answers;
     uint64_t long_bytes, idle_count;
     uint32_t long_count;
@@ -133,7 +135,10 @@ static void write_answers(struct mux_server *mux)
     if (output->len == 0)
         return;
     struct iovec run = {output->at + mux->output_sent, output->len - mux->output_sent};
-    mux->output_sent += mux_socket_write(&mux->socket, &run, 1);
+    size_t taken = mux_socket_write(&mux->socket, &run, 1);
+    mux->output_sent += taken;
+    if (taken > 0 && mux->long_count > 0)
+        mux->wrote_ns = uv_hrtime();           /* the round may have been long */
     if (2 * mux->output_sent >= output->len) { /* so each byte is moved once, on average */
         output->len -= mux->output_sent;
         memmove(output->at, output->at + mux->output_sent, output->len);
@@ -214,6 +219,11 @@ bool mux_server_round(struct mux_server *mux, bool idle)
     bool taken = take_requests(mux);
     mux_socket_watch(&mux->socket, has_room(mux), has_output(mux));
     return taken;
+}
+
+uint64_t mux_server_congested_until(const struct mux_server *mux)
+{
+    return mux->long_bytes > CONGESTED_BYTES ? mux->wrote_ns + CONGESTED_NS : 0;
 }
 
 /* ---- Life ---- */

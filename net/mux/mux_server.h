@@ -21,6 +21,10 @@ struct mux_server *mux_server_open(struct loop *loop, int fd, struct server *ser
 /* For the end of each round's hook. `idle`: the handler has nothing to do now. Returns whether the
  * next round must begin at once. */
 bool mux_server_round(struct mux_server *mux, bool idle);
+/* A handler can make long answers faster than they leave. While many wait, it should rest until
+ * this time, or they would soon be refused. That time passes if the other end does not read. 0: few
+ * wait. */
+uint64_t mux_server_congested_until(const struct mux_server *mux);
 /* Later writes of the other end fail. What it has written is still served. */
 void mux_server_drain(struct mux_server *mux);
 /* No request is left, and no more can come. */

@@ -403,6 +403,8 @@ uint64_t node_round(struct node *node)
 {
     if (node->is_forgotten)
         return UINT64_MAX;
+    if (node->mux && node->loop->mono_ns < mux_server_congested_until(node->mux))
+        return mux_server_round(node->mux, false) ? 0 : mux_server_congested_until(node->mux);
     peers_round(node->peers);
     peer_watch_before_round(&node->peer_watch, node->peers, node->driver);
     forgotten_watch_before_round(&node->forgotten, node->driver, node->log);

@@ -22,8 +22,8 @@ struct store_read {
                            not look behind the last of them, and says `more`. Where rows are deleted
                            from the front and added at the end, that look may pass by thousands of
                            deleted rows that the store has not cleared away yet */
-    bool fresh;         /* exact: a hint that the rows were just written. They never change, and the
-                           keys of the range differ only in a big-endian number of 8 bytes at the end */
+    bool fresh;         /* exact: a hint that the rows were just written. They never change, and
+                           their keys differ only in a big-endian number of 8 bytes at the end */
     uint64_t bytes_max; /* range: stop once keys and values add up to this or more; > 0, so a range
                            that has a row always returns one */
 };

@@ -81,7 +81,7 @@ def links(seconds: int) -> list[Verdict]:
                 rate = loads(streams, processes)[0].rate
             verdicts.append(Verdict(
                 f"p99 error, ms: {operation}, {connections} connections",
-                statistics.quantiles(map(abs, errors), n=100)[98], -5,
+                statistics.quantiles([abs(error) for error in errors], n=100)[98], -5,
                 f"median {statistics.median(errors):.2f} of {len(errors)} probes, at {rate:,.0f} requests/s; "
                 f"{(stolen_seconds() - stolen) / (seconds + 1):.0%} stolen"))
     return show(verdicts)

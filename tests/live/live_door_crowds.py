@@ -81,7 +81,7 @@ class Crowds(unittest.TestCase):
                               [key for key in stored if key in outcomes])
 
     def test_small_reads_beside_the_largest_answers(self):
-        self.start()
+        self.start("--limits", f"answer-bytes-total-max={128 << 20}")  # below what is asked for at once
         keys = [item(pk=f"large-{number}") for number in range(40)]
         for key in keys:
             self.door.call("PutItem", TableName="orders", Item={**key, **item(pad=key["pk"]["S"][-1] * 400_000)})
@@ -94,7 +94,7 @@ class Crowds(unittest.TestCase):
                 read = client.call("BatchGetItem", RequestItems={"orders": {"Keys": keys}})["Responses"]["orders"]
             return sum(each["pad"]["S"].count(each["pk"]["S"][-1]) for each in read)
 
-        with ThreadPoolExecutor(4) as pool:
+        with ThreadPoolExecutor(8) as pool:
             large = [pool.submit(read_large, number) for number in range(8)]
             while not all(each.done() for each in large):
                 self.assertEqual(self.door.get("orders", pk="small"), item(pk="small"))
@@ -105,6 +105,7 @@ class Crowds(unittest.TestCase):
         self.start("--limits", "partitions=1,lease-ms=60000")
         self.zone = self.cluster.command("ranges", USA, "orders", "--json")["ranges"][0]["leader"]
         self.cluster.command("zone", "stop", USA, self.zone)
+        self.cluster.client(USA).call("ListTables")  # connects while descriptors are low enough for select
         held = [self.enterContext(send(self.cluster.front, "PutItem", Item=item(pk=f"k{n}"))) for n in range(count)]
         wait_until("all wait", lambda: f"operations_in_flight {count}\n".encode() in
                    self.cluster.client(USA).http("GET", "/metrics")[2])

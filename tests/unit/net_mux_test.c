@@ -36,7 +36,7 @@ static struct {
     int fds[2];
     bool busy;
     uint32_t asked, arrived, answered;
-    struct call calls[MUX_REQUESTS_MAX + 1];
+    struct call calls[MUX_STREAMS_MAX + 1];
     uint8_t pattern[PATTERN_BYTES];
 } f;
 
@@ -210,9 +210,9 @@ static void of_cancelled_requests_exactly_the_sent_ones_arrive(void **state)
 static void held_requests_delay_no_other_up_to_the_limits(void **state)
 {
     (void)state;
-    ask(MUX_REQUESTS_MAX + 1, 8);
-    assert_non_null(f.calls[MUX_REQUESTS_MAX - 1].request);
-    assert_null(f.calls[MUX_REQUESTS_MAX].request);
+    ask(MUX_STREAMS_MAX + 1, 8);
+    assert_non_null(f.calls[MUX_STREAMS_MAX - 1].request);
+    assert_null(f.calls[MUX_STREAMS_MAX].request);
     f.busy = true;
     resume();
     assert_int_equal(f.arrived, MUX_WORKING_MAX);
@@ -221,8 +221,7 @@ static void held_requests_delay_no_other_up_to_the_limits(void **state)
     assert_int_equal(f.arrived, MUX_WORKING_MAX + 1);
     f.busy = false;
     run();
-    assert_int_equal(f.arrived, MUX_STREAMS_MAX + 1);
-    assert_false(mux_is_sent(f.calls[f.arrived].request));
+    assert_int_equal(f.arrived, MUX_STREAMS_MAX);
 }
 
 static void a_large_request_is_not_taken(void **state)

@@ -108,8 +108,11 @@ bool door_forward_is_sent(const struct door_call *call)
 
 bool door_forward_is_under_way(const struct door_call *call)
 {
-    return door_forward_is_sent(call) ||
-           (call->stream != NULL && mux_request_count(call->region->mux) <= REGION_CONNECTIONS_MAX);
+    const struct region_process *region = call->region;
+    if (call->stream == NULL || mux_is_sent(call->stream))
+        return door_forward_is_sent(call);
+    return region->state != REGION_PAUSED ||
+           mux_request_count(region->mux) <= REGION_CONNECTIONS_MAX;
 }
 
 void door_forward_cancel(struct door_call *call)

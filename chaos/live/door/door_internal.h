@@ -128,7 +128,7 @@ void door_forward(struct door_call *call,
                   void (*done)(void *call, const struct http_answer *answer));
 /* The Region may have seen the request, and has not answered. */
 bool door_forward_is_sent(const struct door_call *call);
-/* It is sent, or among the first in line. */
+/* It is sent, or about to be, or in a short line before a paused Region. */
 bool door_forward_is_under_way(const struct door_call *call);
 void door_forward_cancel(struct door_call *call);
 /* Answers the exchange. */

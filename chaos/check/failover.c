@@ -69,6 +69,7 @@ struct successes {
 };
 
 struct survey {
+    bool recovered[UINT16_MAX + 1]; /* by table */
     const struct history *history;
     const struct failover_options *options;
     struct failover_figures *figures;
@@ -447,7 +448,8 @@ static void survey_table(struct survey *survey, struct attempts tries, struct at
         survey_item(survey, take_first(&tries, true));
     close_open_writes(survey, &survey->likely);
     close_open_writes(survey, &survey->sure);
-    if (survey->likely.table_ns != RTO_NEVER)
+    survey->recovered[table] = table != HISTORY_TABLE_NONE && survey->likely.table_ns != RTO_NEVER;
+    if (survey->recovered[table])
         numbers_raise(&survey->figures->others_ns, survey->likely.table_ns);
     else if (table != HISTORY_TABLE_NONE)
         survey->figures->stuck_tables++;
@@ -492,6 +494,6 @@ void failover_measure(const struct history *history, const struct failover_optio
     free(survey.mistakes.at);
     free(all.at);
     if (options->retries)
-        outage_measure(history, options, &survey.idle, ret);
+        outage_measure(history, options, &survey.idle, survey.recovered, ret);
     idle_deinit(&survey.idle);
 }

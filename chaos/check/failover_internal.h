@@ -60,6 +60,7 @@ uint64_t idle_find(struct idle *idle, uint8_t region, uint64_t from_ns, uint64_t
 
 /* Raises the figures, which hold the waits of the writes, to the outages. */
 void outage_measure(const struct history *history, const struct failover_options *options,
-                    struct idle *idle, struct failover_figures *figures);
+                    struct idle *idle, const bool *recovered_tables,
+                    struct failover_figures *figures);
 
 #endif

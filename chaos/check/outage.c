@@ -55,6 +55,7 @@ struct sweep {
     uint64_t *work;
     uint32_t work_count;
     const struct history_op *last_read; /* of these reads; or NULL */
+    const bool *recovered_tables;
     uint32_t next_stop;
     const struct rto_fault *stop[HISTORY_REGIONS_MAX]; /* the first one that may be news */
     uint64_t failed_ns[HISTORY_REGIONS_MAX];           /* the last end of a failure so far */
@@ -66,12 +67,14 @@ static struct series *series_of(const struct sweep *sweep, const struct history_
     return series != NULL && series->has_writes ? series : NULL;
 }
 
-static void note_wait(struct failover_figures *figures, uint64_t surely_ns, uint64_t ns,
+static void note_wait(struct sweep *sweep, uint16_t table, uint64_t surely_ns, uint64_t ns,
                       enum failover_cause cause)
 {
+    struct failover_figures *figures = sweep->figures;
     numbers_raise(&figures->surely_ns, surely_ns);
     numbers_raise(&figures->outage_ns, ns);
-    numbers_raise(&figures->others_ns, figures->stuck_tables > 0 ? ns : 0);
+    numbers_raise(&figures->others_ns,
+                  figures->stuck_tables > 0 && sweep->recovered_tables[table] ? ns : 0);
     if (ns <= figures->slowest_ns)
         return;
     figures->slowest_ns = ns;
@@ -82,7 +85,7 @@ static void note_wait(struct failover_figures *figures, uint64_t surely_ns, uint
 static void note(struct sweep *sweep, struct failover_stall outage, enum failover_cause cause)
 {
     failover_raise_stall(&sweep->figures->stall, outage);
-    note_wait(sweep->figures, outage.surely_ns, outage.ns, cause);
+    note_wait(sweep, outage.table, outage.surely_ns, outage.ns, cause);
 }
 
 /* ---- Outages that begin with a request ---- */
@@ -274,7 +277,7 @@ static void follow_items(struct sweep *sweep)
             uint64_t ns = op->return_ns - reads->from_ns;
             if (follows(reads->last, op) && history_is_good(reads->last) &&
                 op->intended_ns > reads->last->intended_ns)
-                note_wait(sweep->figures, ns, ns, FAILOVER_READ);
+                note_wait(sweep, op->table, ns, ns, FAILOVER_READ);
             *reads = (struct reads){.written_ns = op->intended_ns};
         }
     }
@@ -341,13 +344,15 @@ static void take_event(struct sweep *sweep, struct event event)
 }
 
 void outage_measure(const struct history *history, const struct failover_options *options,
-                    struct idle *idle, struct failover_figures *figures)
+                    struct idle *idle, const bool *recovered_tables,
+                    struct failover_figures *figures)
 {
     if (figures->tries == 0 || (idle->failure_count == 0 && options->stop_count == 0))
         return;
     struct sweep sweep = {.history = history,
                           .options = options,
                           .idle = idle,
+                          .recovered_tables = recovered_tables,
                           .figures = figures,
                           .all = {.table = HISTORY_TABLE_NONE},
                           .work = xcalloc((size_t)history->count + 1, sizeof(*sweep.work))};

@@ -208,6 +208,9 @@ static void one_table_does_not_recover(void **state)
     attempt(2, 1000, 1001, false)->table = 1;
     assert_int_equal(figures().stuck_tables, 1);
     assert_int_equal(figures().others_ns, 5 * MS);
+    struct history_op *unnamed = attempt(HISTORY_KEY_NONE, 500, 900, true);
+    unnamed->table = HISTORY_TABLE_NONE; /* it may be the stuck one */
+    assert_int_equal(figures().others_ns, 5 * MS);
 }
 
 static void throttle(uint32_t key, uint64_t from_ms, uint64_t to_ms)

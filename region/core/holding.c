@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "region/core/holding.h"
 
+#include "conflict/base/hash.h"
 #include "region/strong/strong.h"
 
 static struct partition_holding of_strong(const struct partition *partition)
@@ -32,4 +33,15 @@ struct partition_holding holding_of_partition(const struct table *table, uint16_
     if (seq > version_epoch_base(version_epoch(seq)))
         vv_raise(&holding.most, own, seq);
     return holding;
+}
+
+uint64_t holding_family(const struct table *table)
+{
+    return XXH3_64bits(table->has_split ? table->first_group_id : table->group_id, TABLE_ID_LEN) |
+           1;
+}
+
+uint64_t holding_strong_log(const struct table *table, uint32_t epoch)
+{
+    return XXH3_64bits_withSeed(table->group_id, TABLE_ID_LEN, epoch) | 1;
 }

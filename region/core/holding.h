@@ -16,4 +16,9 @@ struct partition_holding {
 struct partition_holding holding_of_partition(const struct table *table, uint16_t own,
                                               uint32_t index);
 
+/* A name that the replicas of a table share, and that a later table of its name lacks. Not 0. */
+uint64_t holding_family(const struct table *table);
+/* Likewise for the logs of its consensus groups in one epoch. */
+uint64_t holding_strong_log(const struct table *table, uint32_t epoch);
+
 #endif

@@ -4,6 +4,7 @@
 #include "region/core/records.h"
 
 #include "conflict/base/plant.h"
+#include "region/core/holding.h"
 #include "region/data/history.h"
 #include "region/op/op_stream.h"
 #include "region/state/range.h"
@@ -55,6 +56,16 @@ static bool is_of_shard(const struct request *request, struct bytes key)
     return ordinal == shard->ordinal;
 }
 
+static struct op_write write_of(const struct table *table, const struct history_record *row)
+{
+    struct op_write write = {holding_family(table), 0, row->version, row->expired_hlc};
+    if (row->log_index > 0) {
+        write.strong_log = holding_strong_log(table, row->epoch);
+        write.version.seq = row->log_index;
+    }
+    return write;
+}
+
 /* Moves the iterator over the rows that it takes or leaves to other shards. False: a row is
  * damaged. */
 static bool collect(const struct request *request, const struct store_rows *rows)
@@ -76,6 +87,8 @@ static bool collect(const struct request *request, const struct store_rows *rows
                                    .expired = row.kind == HISTORY_EXPIRY,
                                    .new = row.new,
                                    .old = row.old};
+        if (ask->with_writes)
+            record.write = write_of(&request->table->d.table, &row);
         record.size = records_size(ask, &record);
         bytes += record.size;
         if (ask->record_count == 0)

@@ -8,11 +8,11 @@
 #include "region/data/index.h"
 #include "region/data/overlay.h"
 
-/* The live item of a record body; an empty run for a tombstone, no row, or one that is damaged. */
-static struct bytes live_item(struct bytes body)
+/* All zero for no row, or one that is damaged. */
+static void read_row(struct bytes body, struct record *ret)
 {
-    struct record record;
-    return body.len > 0 && record_decode_body(body, &record) ? record.item : BYTES_NONE;
+    if (body.len == 0 || !record_decode_body(body, ret))
+        *ret = (struct record){0};
 }
 
 void change_follow(struct table_state *table)
@@ -29,13 +29,15 @@ void row_change(struct region *region, struct batch *batch, struct bytes key, st
         overlay_note_item(region, batch, key, old, new);
     if (!table->followed || (table->index_count == 0 && !history_kept_in(batch->partition)))
         return;
-    struct bytes before = live_item(old), after = live_item(new);
-    if (bytes_equal(before, after))
+    struct record before, after;
+    read_row(old, &before);
+    read_row(new, &after);
+    if (bytes_equal(before.item, after.item))
         return;
     /* The rows of indexes are appended last: `before` may lie in the batch's bytes, which move. */
     if (table->index_count > 0)
-        index_change(region, batch, key, before, after);
-    history_add(region, batch, key, before, after);
+        index_change(region, batch, key, before.item, after.item);
+    history_add(region, batch, key, &before, &after);
     if (table->index_count > 0)
         index_append(region, batch);
 }

@@ -9,7 +9,7 @@
 #include "region/data/window.h"
 #include "region/table/destination.h"
 
-enum { HISTORY_FORMAT = 1 };
+enum { HISTORY_FORMAT = 1, HISTORY_FORMAT_VERSIONED };
 
 /* How many bytes two runs have in common at their front, and behind these at their back. */
 static void compare_ends(struct bytes a, struct bytes b, size_t *ret_front, size_t *ret_back)
@@ -53,7 +53,8 @@ void history_encode(const struct history_record *record, struct buf *to)
 {
     size_t front, back;
     compare_ends(record->new, record->old, &front, &back);
-    buf_append_u8(to, HISTORY_FORMAT);
+    bool versioned = !version_is_none(record->version);
+    buf_append_u8(to, versioned ? HISTORY_FORMAT_VERSIONED : HISTORY_FORMAT);
     buf_append_u8(to, (uint8_t)record->kind);
     buf_append_varint(to, record->ms);
     buf_append_varint(to, record->epoch);
@@ -66,19 +67,28 @@ void history_encode(const struct history_record *record, struct buf *to)
     if (between.len > 0)
         between = bytes_make(between.at + front, between.len - front - back);
     buf_append_prefixed(to, between);
+    if (versioned) {
+        version_encode(record->version, to);
+        buf_append_varint(to, record->expired_hlc);
+    }
 }
 
 bool history_decode(struct bytes from, struct arena *room, struct history_record *ret)
 {
-    struct history_record record;
+    struct history_record record = {0};
     uint64_t epoch;
     uint8_t format, kind;
-    if (!bytes_take_u8(&from, &format) || format != HISTORY_FORMAT ||
-        !bytes_take_u8(&from, &kind) || kind < HISTORY_CHANGE || kind > HISTORY_EXPIRY ||
-        !bytes_take_varint(&from, &record.ms) || !bytes_take_varint(&from, &epoch) ||
-        epoch > UINT32_MAX || !bytes_take_varint(&from, &record.log_index) ||
-        !bytes_take_prefixed(&from, &record.key) || !bytes_take_prefixed(&from, &record.new) ||
-        !take_old(&from, record.new, room, &record.old) || from.len != 0)
+    if (!bytes_take_u8(&from, &format) || format < HISTORY_FORMAT ||
+        format > HISTORY_FORMAT_VERSIONED || !bytes_take_u8(&from, &kind) ||
+        kind < HISTORY_CHANGE || kind > HISTORY_EXPIRY || !bytes_take_varint(&from, &record.ms) ||
+        !bytes_take_varint(&from, &epoch) || epoch > UINT32_MAX ||
+        !bytes_take_varint(&from, &record.log_index) || !bytes_take_prefixed(&from, &record.key) ||
+        !bytes_take_prefixed(&from, &record.new) || !take_old(&from, record.new, room, &record.old))
+        return false;
+    if (format == HISTORY_FORMAT_VERSIONED &&
+        (!version_decode(&from, &record.version) || !bytes_take_varint(&from, &record.expired_hlc)))
+        return false;
+    if (from.len != 0)
         return false;
     record.kind = (enum history_kind_of_change)kind;
     record.epoch = (uint32_t)epoch;
@@ -198,8 +208,8 @@ void history_note_gap(struct partition *partition)
         partition->meta.history_aged = partition->meta.history_last + 1;
 }
 
-void history_add(struct region *region, struct batch *batch, struct bytes key, struct bytes before,
-                 struct bytes after)
+void history_add(struct region *region, struct batch *batch, struct bytes key,
+                 const struct record *before, const struct record *after)
 {
     if (!history_kept_in(batch->partition))
         return;
@@ -211,6 +221,10 @@ void history_add(struct region *region, struct batch *batch, struct bytes key, s
     }
     batch->partition->meta.history_torn = false;
     bool strong = batch->cause == CAUSE_STRONG;
+    struct version version = strong ? VERSION_NONE : after->version;
+    /* A table without replicas keeps no tombstone. write_add has just numbered the deletion. */
+    if (version_is_none(version) && (batch->cause == CAUSE_LOCAL || batch->cause == CAUSE_EXPIRY))
+        version = (struct version){batch->part->hlc, region->config.region, batch->part->seq};
     history_put(region, batch,
                 &(struct history_record){
                     .kind = batch->cause == CAUSE_EXPIRY ? HISTORY_EXPIRY : HISTORY_CHANGE,
@@ -218,8 +232,10 @@ void history_add(struct region *region, struct batch *batch, struct bytes key, s
                     .epoch = batch->partition->table->d.strong.epoch,
                     .log_index = strong ? batch->partition->meta.applied_index + 1 : 0,
                     .key = key,
-                    .new = after,
-                    .old = before,
+                    .new = after->item,
+                    .old = before->item,
+                    .version = version,
+                    .expired_hlc = after->kind == RECORD_TTL_DELETE ? before->version.hlc : 0,
                 });
 }
 

@@ -5,8 +5,9 @@
 /* The history of a table's items: one record for each visible change, numbered without gaps in each
  * partition, in the batch of the change. Streams show it, and images of the table go back by it.
  *
- *   record  format u8 | kind u8 | ms | epoch | log index | row key | new item | old item
+ *   record  format u8 | kind u8 | ms | epoch | log index | row key | new item | old item | write
  *   old item  front | back | the bytes between
+ *   write   version 18 | expired hlc; only in format 2
  *
  * ms is a Region's clock. The epoch is that of the consensus groups (description.h), and the log
  * index that of the entry which made the change; 0 while the table was not strong. Key and items
@@ -14,6 +15,7 @@
  * shows. Most changes are of a small part: the old item begins and ends with as many bytes of the
  * new one as `front` and `back` say. */
 
+#include "conflict/record.h"
 #include "region/data/batch.h"
 
 enum history_kind_of_change { HISTORY_CHANGE = 1, HISTORY_EXPIRY };
@@ -24,6 +26,9 @@ struct history_record {
     uint32_t epoch;
     uint64_t log_index;
     struct bytes key, new, old;
+    /* None in format 1: of a strong table, of a snapshot's sweep, or from a store of format 2. */
+    struct version version;
+    uint64_t expired_hlc; /* of the item, if Time to Live has deleted it in any Region; else 0 */
 };
 void history_encode(const struct history_record *record, struct buf *to);
 /* Views into from, but for the old item, which is put together in `room`. NULL: it is left empty.
@@ -46,9 +51,9 @@ bool history_kept_in(const struct partition *partition);
 /* Of a strong table: whether all data members record what this entry of the log changes. Other
  * entries are recorded only by a member that has a hold. */
 bool history_shared(const struct partition *partition, uint64_t log_index);
-/* row_change calls it; before and after are items that differ. */
-void history_add(struct region *region, struct batch *batch, struct bytes key, struct bytes before,
-                 struct bytes after);
+/* row_change calls it; before and after have items that differ. A missing row is all zero. */
+void history_add(struct region *region, struct batch *batch, struct bytes key,
+                 const struct record *before, const struct record *after);
 /* Adds a record that a snapshot has brought. */
 void history_put(struct region *region, struct batch *batch, const struct history_record *record);
 /* Records are missing before the next one. Numbers have no gaps, so streams take that next record

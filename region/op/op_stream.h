@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "conflict/base/bytes.h"
+#include "conflict/version.h"
 #include "region/table/table.h"
 
 enum {
@@ -54,12 +55,24 @@ struct op_shard {
     uint64_t first, last; /* sequence numbers; last: of a closed one */
 };
 
+/* If a GetRecords has this member, each record has it too, as a list of the numbers of its
+ * op_write. Only the harness asks for it. */
+#define STREAM_WRITE_MEMBER "TidemarkWrite"
+
+struct op_write {
+    uint64_t family;        /* holding_family */
+    uint64_t strong_log;    /* holding_strong_log, and version.seq is the index in it; or 0 */
+    struct version version; /* seq 0: it is not known */
+    uint64_t expired_hlc;   /* as in history.h */
+};
+
 struct op_record {
     uint64_t number; /* its sequence number */
     uint64_t ms;
     bool expired;          /* deleted by Time to Live */
     struct bytes new, old; /* items; empty for none */
     size_t size;           /* of all that the stream's view shows */
+    struct op_write write;
 };
 
 struct op_stream {
@@ -76,6 +89,7 @@ struct op_stream {
     uint64_t number;  /* SequenceNumber */
     uint64_t time_ms; /* Timestamp */
     struct shard_iterator iterator;
+    bool with_writes; /* STREAM_WRITE_MEMBER */
 
     struct shard_reading { /* GetRecords: the shard, as it was when the request came */
         uint32_t partition;

@@ -44,10 +44,10 @@
  *
  * Formats of the whole store, as the region meta says: 1 = release 0.1.0; 2 adds tags 09 to
  * 0f, 11, 21, 22, 32 to 35, 41 and 42, the feeds in tag 03, and format 2 of the ledger counts, of
- * partition metas, of table descriptors and of tag 31; 3 adds tag 10, and in table descriptors the
- * effects of KMS keys, archives, Kinesis destinations and forced splits. Every format is read. The
- * first batch that is written to a store of an earlier format raises it, and holds all that is new
- * since; a store to which nothing was written stays as it was. */
+ * partition metas, of table descriptors and of tag 31; 3 adds tag 10, format 2 of tag 32, and in
+ * table descriptors the effects of KMS keys, archives, Kinesis destinations and forced splits.
+ * Every format is read. The first batch that is written to a store of an earlier format raises it,
+ * and holds all that is new since; a store to which nothing was written stays as it was. */
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -20,6 +20,7 @@ static void use_record(struct bytes from)
     check(history_decode(buf_view(&to), &room, &again));
     check(bytes_equal(again.key, record.key) && bytes_equal(again.new, record.new) &&
           bytes_equal(again.old, record.old) && again.ms == record.ms && again.kind == record.kind);
+    check(version_is_none(record.version) || version_compare(again.version, record.version) == 0);
 }
 
 static void use_piece(struct bytes from)

@@ -9,6 +9,7 @@ import tempfile
 import threading
 import time
 import unittest
+from contextlib import closing
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
@@ -134,9 +135,8 @@ class Triggers(ClusterTest):
         self.assertEqual(sorted(numbers, key=lambda n: n % 25), sorted(range(count), key=lambda n: n % 25))
 
     def control(self, method, path):
-        client = Client(None, self.cluster.control_port)
-        self.addCleanup(client.close)
-        return self.check.exchange(method, path, None, *client.http(method, path))
+        with closing(Client(None, self.cluster.control_port)) as client:
+            return self.check.exchange(method, path, None, *client.http(method, path))
 
     def counts(self, index=0):
         changes = self.control("GET", "/v1/triggers")["functions"][index]["changes"]
@@ -165,6 +165,8 @@ class Delivery(Triggers):
             self.assert_in_order([n - 500 for n in self.handled(region) if n >= 500], 500)
             self.assertCountEqual(self.handled(region, "emulator"), own)
         self.assertEqual(self.overlaps, 0)
+        self.assertCountEqual(self.calls[0][1][0], ("eventID", "eventName", "eventVersion", "eventSource", "awsRegion",
+                                                    "dynamodb", "eventSourceARN"))
         self.assertIn(":table/orders/stream/", self.calls[0][1][0]["eventSourceARN"])
         self.assertEqual([self.counts(0), self.counts(1)], [{"handled": 1000, "twice": 1000}, {"handled": 1000}])
         self.assertRegex(self.output("report"), f"twice or more: 1,000.*same write in {USA} and {EUROPE}")
@@ -258,14 +260,14 @@ class Faults(Triggers):
         self.expect_counts(handled=18, never=5, lost=7)
         self.assertEqual(self.call("listEventSourceMappings")["EventSourceMappings"], [])
 
-    def test_counts_are_unknown_without_images_or_after_records_have_expired(self):
+    def test_counts_are_known_without_images_but_not_after_records_have_expired(self):
         self.client().create("bare", StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
         self.cluster.make_global("bare", create=False)
         self.create(table="bare")
         self.create()
         self.write([1], table="bare")
         self.settle()
-        self.assertIn("records without a new image cannot be matched", self.output("report"))
+        self.assertEqual(self.counts(), {"handled": 1})
         self.command("api", "fail", USA, "--operations", "GetRecords")
         wait_until("the counts are unknown", lambda: self.counts(1) is None)
         self.write([1])
@@ -274,15 +276,15 @@ class Faults(Triggers):
         self.settle()
         self.assertIn("records have expired", self.output("report"))
 
-    def test_a_replica_without_a_stream_may_have_what_seems_lost(self):
+    def test_a_replica_without_a_stream_keeps_changes(self):
         self.cluster.make_strong("strong", StreamSpecification={"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"})
         self.create(table="strong")
         self.write([1], table="strong")
         self.settle()
         self.command("region", "kill", USA)
-        wait_until("it is unknown", lambda: "a replica without a stream" in self.output("report"))
+        self.expect_counts(handled=1)
 
-    def test_a_repeated_image_may_be_lost(self):
+    def test_a_repeated_image_is_lost(self):
         self.create()
         self.write([1, 2], keys=1)
         self.settle()
@@ -290,9 +292,9 @@ class Faults(Triggers):
         self.write([3, 1], keys=1)
         self.command("wait", "triggers")
         self.command("region", "wipe", USA)
-        wait_until("it is unknown", lambda: "repeats an earlier image" in self.output("report"))
+        self.expect_counts(handled=4, lost=2)
 
-    def test_a_copy_may_have_what_seems_lost(self):
+    def test_a_copy_keeps_changes(self):
         self.client().create("late", StreamSpecification={"StreamEnabled": True,
                                                           "StreamViewType": "NEW_AND_OLD_IMAGES"})
         for table in "orders", "late":
@@ -305,7 +307,7 @@ class Faults(Triggers):
         self.cluster.make_global("late", create=False)
         self.settle()
         self.command("region", "kill", USA)
-        wait_until("both are unknown", lambda: self.output("report").count("from a table copy") == 2)
+        wait_until("nothing is lost", lambda: self.counts(0) == self.counts(1) == {"handled": 1})
 
     def test_counts_are_unknown_after_a_store_has_lost_its_end(self):
         self.create()
@@ -326,77 +328,6 @@ class Faults(Triggers):
         self.command("region", "restart", USA)
         self.assertIn("may skip records", self.command("wait", "triggers", "--timeout", "1s", status=3))
         self.assertIn("may skip records", self.output("status"))
-
-
-class Streams(Triggers):
-    def setUp(self):
-        super().setUp()
-        self.client().create("late", StreamSpecification={"StreamEnabled": True,
-                                                          "StreamViewType": "NEW_AND_OLD_IMAGES"})
-
-    def put(self, *numbers, region=USA):
-        for n in numbers:
-            self.client(region).call("PutItem", TableName="late", Item=item(pk="a", n=n))
-
-    def expect_unknown(self, why):
-        wait_until("it is unknown", lambda: self.assertIn(why, self.output("report")) or True)
-
-    def repeat_in_a_copy(self):
-        self.put(2, 1, 2)
-        self.cluster.make_global("late", create=False)
-        self.create(EUROPE, "late")
-        self.settle()
-        self.cluster.cut_both(USA, EUROPE)
-        self.put(1, region=EUROPE)
-        self.command("wait", "triggers")
-        self.command("region", "kill", EUROPE)
-        self.expect_unknown("repeats an earlier image")
-
-    def test_a_copy_from_before_the_first_trigger_repeats_an_image(self):
-        self.repeat_in_a_copy()
-
-    def test_a_later_copy_repeats_an_image(self):
-        self.create(table="late")
-        self.settle()
-        self.repeat_in_a_copy()
-
-    def test_a_copy_from_before_the_first_trigger_may_have_what_seems_lost(self):
-        self.put(1)
-        self.write(range(4), keys=2)
-        self.cluster.make_global("late", create=False)
-        self.command("wait", "converged")
-        self.create()
-        self.create(table="late")
-        self.settle()
-        self.command("region", "kill", USA)
-        self.expect_unknown("from a table copy")
-        self.expect_counts(handled=4)
-
-    def test_a_trigger_on_a_closed_stream_does_not_catch_up(self):
-        self.create(table="late")
-        self.put(1)
-        self.client().call("UpdateTable", TableName="late", StreamSpecification={"StreamEnabled": False})
-        self.put(2)
-        wait_until("it is told", lambda: "its stream is closed" in self.output("status"))
-        self.assertIn("its stream is closed", self.command("wait", "triggers", "--timeout", "1s", status=1))
-        wait_until("the rest is handled", lambda: self.handled() == [1])
-
-    def test_no_record_is_skipped_after_a_wipe_or_a_reset(self):
-        """It is the last test of its class, because it changes the baseline."""
-        self.client().call("DeleteTable", TableName="late")
-        self.create()
-        self.write(range(5), keys=1)
-        self.settle()
-        self.command("region", "wipe", USA)
-        self.command("heal")
-        self.command("wait", "converged")
-        self.create()
-        self.control("POST", "/v1/baseline")
-        for numbers in range(5, 8), range(8, 10):
-            self.write(numbers, keys=1)
-            self.settle()
-            self.command("reset")
-        self.assertEqual(self.handled(), list(range(10)))
 
 
 class Settings(Triggers):

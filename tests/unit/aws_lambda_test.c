@@ -88,7 +88,8 @@ static void fill(struct batcher *batcher, const struct batcher_rules *rules, int
             json_pack("{s:{s:i, s:o, s:i, s:o}}", "dynamodb", "Keys", n % KEYS, "SequenceNumber",
                       json_sprintf("1%020d", n), "ApproximateCreationDateTime", n, "NewImage",
                       json_sprintf("%*s", padding, ""));
-        batcher_add(batcher, rules, record, 0);
+        const struct change change = change_take(record);
+        batcher_add(batcher, rules, record, &change, 0);
     }
 }
 
@@ -204,47 +205,64 @@ static void answers_decide_how_many_records_are_handled(void **state)
                      BATCHER_FAILED);
 }
 
-/* ---- The tally ---- */
+/* A word is an event, a Region and a write's number. Writes 8 and 9 delete the same expired item.
+ * V: the vector reaches the number. U: likewise, during a copy. R: removed. W: wiped. */
+static void play(struct change_tally *tally, const char *story)
+{
+    for (size_t at = 0; at < strlen(story); at += 4) {
+        const char *events = "IEDH", *word = story + at, *event = strchr(events, *word);
+        uint32_t region = (uint32_t)(word[1] - '0'), seq = (uint32_t)(word[2] - '0');
+        if (event != NULL) {
+            change_note(tally, &(struct change){.write = {1, 0, {0, 1, seq}, seq >= 8}}, region,
+                        (enum change_event)(event - events), 1);
+        } else if (*word == 'W') {
+            change_wipe(tally, region);
+        } else {
+            struct change_holding *holding = change_holding_new(NULL, 2);
+            holding->replica = holding->family = *word != 'R';
+            holding->partitions[0].unsure = *word == 'U';
+            if (seq > 0)
+                vv_raise(&holding->partitions[0].vector, 1, seq);
+            change_hold(tally, region, holding);
+        }
+    }
+}
 
-/* A word such as "H0a1" is an event, a Region, the content and the number of a record of one item.
- * The events are Ignored, Early, Due, Handled and Wiped. */
 static void changes_are_counted_over_regions(void **state)
 {
     (void)state;
     static const struct {
         const char *story;
         uint64_t down, mapped;
-        const char *counts; /* handled, twice, never, lost, waiting; "?" if ambiguous */
+        const char *counts; /* handled, twice, never, lost, waiting; "?" if unknown */
     } rows[] = {
-        {"D0a1 D1a1 H0a1 H1a1", 0, 3, "11000"},
-        {"D0a1 D1a1 H0a1 H0a1", 0, 1, "11000"},
-        {"D0a1 D0a2 D1a1 D1a2 H0a1 H1a2", 0, 3, "20000"}, /* the same image twice */
-        {"E0a1 D1a1 I0b2", 0, 3, "00000"},
-        {"D0a1 D1a1 W0..", 0, 2, "00100"},
-        {"D0a1 D1a1", 1, 1, "00001"},
-        {"D1a1", 0, 1, "00001"},                          /* it is not replicated yet */
-        {"H0a1 H0b2 H0c3 D1b1 D0d4 W0..", 0, 0, "30010"}, /* b has replaced a */
-        {"H0a1", 1, 1, "10010"},
-        {"D1a1 D1b2 H0a1 H0b2 D1a3", 1, 1, "20001"},
-        {"D1a1 D1b2 H0b1 H0a2", 1, 1, "20000?"}, /* 0 has skipped the first a */
+        {"D01 D11 H01 H11", 0, 3, "11000"},
+        {"D01 D11 H01 H01", 0, 1, "11000"},
+        {"D01 D12 H01 H12", 0, 3, "20000"},
+        {"D08 D19 H08 H19", 0, 3, "11000"},
+        {"E01 D11 I02 E00", 0, 3, "00000"},
+        {"D01 D11 W00", 0, 2, "00100"},
+        {"D01 D11", 1, 1, "00001"},
+        {"D11", 0, 1, "00001"},     /* it is not replicated yet */
+        {"D11 V01", 0, 1, "00100"}, /* it came without a record */
+        {"H01 H02 H03 V12 D04 W00", 0, 0, "30010"},
+        {"H01", 1, 1, "10010"},
+        {"D01 H01 R00", 0, 1, "10010"},
+        {"D01 H01 R10 R00", 0, 1, "10000"}, /* the whole table is deleted */
+        {"D01 H01 V11 R00 R10", 0, 1, "10000"},
+        {"D11 V01", 1, 1, "00100"},
+        {"H01 U10", 1, 1, "10010?"},
+        {"D00", 0, 1, "00000?"}, /* no version */
     };
     for (size_t i = 0; i < array_len(rows); i++) {
         struct change_tally tally cleanup(change_tally_deinit) = {0};
-        for (size_t at = 0; at < strlen(rows[i].story); at += 5) {
-            const uint8_t *word = (const uint8_t *)rows[i].story + at;
-            const char *events = "IEDH";
-            if (word[0] == 'W')
-                tally.wipes[word[1] - '0']++;
-            else
-                change_note(&tally, &(struct change){1, word[2], word[1], .number = word[3]},
-                            word[1] - (uint32_t)'0',
-                            (enum change_event)(strchr(events, word[0]) - events), 1);
-        }
+        play(&tally, "V00 V10");
+        play(&tally, rows[i].story);
         struct change_counts c =
             change_count(&tally, (struct change_question){0, rows[i].down, rows[i].mapped, 2});
         char *text cleanup(text_release) =
             text_new("%d%d%d%d%d%s", (int)c.handled, (int)c.twice, (int)c.never, (int)c.lost,
-                     (int)c.waiting, c.ambiguous ? "?" : "");
+                     (int)c.waiting, c.unsure || tally.unnamed ? "?" : "");
         assert_string_equal(text, rows[i].counts);
         assert_int_equal(change_count(&tally, (struct change_question){.since_ns = 2}).handled, 0);
     }
@@ -256,7 +274,7 @@ static void a_full_tally_says_so(void **state)
     struct change_tally tally cleanup(change_tally_deinit) = {0};
     for (uint64_t n = 0; n <= CHANGES_MAX; n++) {
         assert_false(tally.full);
-        change_note(&tally, &(struct change){.content = n}, 0, CHANGE_DUE, 1);
+        change_note(&tally, &(struct change){.write.version.seq = n + 1}, 0, CHANGE_DUE, 1);
     }
     assert_true(tally.full);
 }

@@ -82,8 +82,8 @@ static const char *doubt_of(const struct audit *audit)
         return "a store came back without its newest writes, so triggers may skip records";
     if (audit->has_gap)
         return "records have expired before they were read";
-    if (audit->lacks_images && json_object_size(audit->regions) > 1)
-        return "records without a new image cannot be matched between Regions";
+    if (audit->tally.unnamed)
+        return "a record has no version, because an earlier release or a table copy made it";
     if (audit_is_failing(audit))
         return "a replica's stream cannot be read";
     if (audit_read_ns(audit) > audit->lambda->change_ns)
@@ -102,12 +102,10 @@ static bool may_deliver(const json_t *mapping)
 static struct account account_of(const struct audit *audit, uint64_t since_ns)
 {
     struct change_question question = {.since_ns = since_ns, .caught_up_ns = UINT64_MAX};
-    uint64_t replicas = 0;
     for (uint32_t i = 0; i < CLUSTER_MAX; i++) {
         struct aws_region *region = audit->replicas[i].region;
         if (region == NULL)
             continue;
-        replicas |= UINT64_C(1) << i;
         question.down |= (uint64_t)(!region->started || region->paused) << i;
         json_each_member(uuid, mapping, aws_all(region, &lambda_mappings)) {
             const struct trigger *trigger = trigger_find(audit->lambda, mapping);
@@ -120,15 +118,10 @@ static struct account account_of(const struct audit *audit, uint64_t since_ns)
         }
     }
     struct account account = {change_count(&audit->tally, question), doubt_of(audit)};
-    if (account.doubt == NULL && account.counts.lost > 0 && audit->has_streamless)
-        account.doubt = "a replica without a stream may have the changes of a lost Region";
-    if (account.doubt == NULL && account.counts.ambiguous)
-        account.doubt = "a change that repeats an earlier image of its item may be lost";
-    uint64_t copied = account.counts.lost_prior ? replicas : audit->tally.copied;
-    /* A Region cannot get its own lost changes from a copy. */
-    for (uint64_t set = copied & ~question.down; set != 0; set &= set - 1)
-        if (account.doubt == NULL && (account.counts.lost_regions & ~(set & -set)) != 0)
-            account.doubt = "a replica may have the changes of a lost Region from a table copy";
+    /* The others may have got a removed replica's last writes since they were asked. */
+    bool stale = account.counts.lost > 0 && audit_read_ns(audit) < audit->tally.removed_ns;
+    if (account.doubt == NULL && (account.counts.unsure || stale))
+        account.doubt = "a running replica cannot tell whether it has the changes of a lost one";
     return account;
 }
 
@@ -152,8 +145,10 @@ static void tell_causes(const struct audit *audit, const struct change_counts *c
                    text_counted(counts->repeated, "handled record").text);
     if (counts->never > audit->discarded)
         buf_append_text(
-            to, " No trigger delivered some changes: their trigger was lost or deleted, "
-                "or reads an older stream, and any other began later or filtered them out.");
+            to,
+            " No trigger delivered some changes: their trigger was lost or deleted, "
+            "or reads an older stream, and any other began later or filtered them out. "
+            "A stream also lacks the changes that came in a table copy or were overwritten first.");
     if (counts->lost > 0) {
         buf_append_text(to, " The lost changes were handled in ");
         name_regions(audit, counts->lost_regions, to);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads the stream of each replica of a table into the tally of one function. DescribeTable tells
- * of further replicas, and of the new stream of a table that was wiped or made again. */
+ * of further replicas, and of the new stream of a table that was wiped or made again. The Region
+ * also tells which writes its replica has. */
 
 #include "chaos/aws/lambda/filter.h"
 #include "chaos/aws/lambda/lambda_internal.h"
@@ -10,28 +11,38 @@ _Static_assert((int)CLUSTER_MAX <= (int)CHANGE_REGIONS_MAX, "the tally has room 
 static void look(void *context);
 
 static void on_record(struct follower *follower, struct follower_shard *shard, const json_t *record,
-                      bool early)
+                      const struct change *change, bool early)
 {
     (void)shard;
     struct audit *audit = container_of(follower, struct audit_replica, follower)->audit;
-    struct change change = change_of(record);
-    change.prior = early;
-    for (uint32_t i = 0; i < CLUSTER_MAX; i++) {
-        uint64_t joined_ns = audit->replicas[i].joined_ns;
-        change.missed |= (uint32_t)(joined_ns == 0 || joined_ns > follower->caught_up_ns) << i;
-    }
     enum change_event event = CHANGE_IGNORED;
     json_each_member(region, patterns, audit->filters)
         if (filter_passes(patterns, record))
             event = early && audit->from_now ? CHANGE_EARLY : CHANGE_DUE;
-    audit->lacks_images |= !json_has_text(record, "eventName", "REMOVE") &&
-                           json_object_get(json_object_get(record, "dynamodb"), "NewImage") == NULL;
-    change_note(&audit->tally, &change, follower->region->process->index, event, uv_hrtime());
+    change_note(&audit->tally, change, follower->region->process->index, event, uv_hrtime());
+}
+
+/* The replica's records from before this time are in the tally. */
+static uint64_t streamed_ns(const struct audit_replica *replica)
+{
+    const struct follower *follower = &replica->follower;
+    bool reads = follower->arn != NULL && !follower->finished;
+    return reads && follower->caught_up_ns < replica->looked_ns ? follower->caught_up_ns
+                                                                : replica->looked_ns;
+}
+
+static void pass_holding(struct audit_replica *replica)
+{
+    if (replica->holding != NULL && streamed_ns(replica) >= replica->held_ns)
+        change_hold(&replica->audit->tally, replica->region->process->index,
+                    steal(&replica->holding));
 }
 
 static void on_round(struct follower *follower)
 {
-    container_of(follower, struct audit_replica, follower)->audit->has_gap |= follower->has_gap;
+    struct audit_replica *replica = container_of(follower, struct audit_replica, follower);
+    replica->audit->has_gap |= follower->has_gap;
+    pass_holding(replica);
 }
 
 static void set_looking(struct audit_replica *replica, bool looking)
@@ -45,15 +56,11 @@ static void set_looking(struct audit_replica *replica, bool looking)
 
 static void start_replicas(struct audit *audit)
 {
-    bool begun = false;
-    for (uint32_t i = 0; i < CLUSTER_MAX; i++)
-        begun |= audit->replicas[i].region != NULL;
     cluster_each(process, audit->lambda->cluster) {
         struct audit_replica *replica = &audit->replicas[process->index];
         if (json_object_get(audit->regions, process->name) != NULL) {
-            audit->tally.copied |= (uint64_t)(begun && replica->region == NULL) << process->index;
             /* A wiped store is rewound too, but gets a new stream. */
-            bool wiped = audit->tally.wipes[process->index] > 0 && replica->follower.arn == NULL;
+            bool wiped = replica->wiped && replica->follower.arn == NULL;
             audit->rewound |= process->store.rewound && !wiped;
             replica->region = aws_region_of(process);
         }
@@ -66,14 +73,12 @@ static void start_replicas(struct audit *audit)
 static void follow(struct audit_replica *replica, const char *arn)
 {
     struct follower *follower = &replica->follower;
-    replica->audit->tally.copied |= (uint64_t)(follower->arn != NULL)
-                                    << replica->region->process->index;
     follower_deinit(follower);
     *follower = (struct follower){.region = replica->region,
                                   .since_ms = replica->since_ms,
                                   .take = on_record,
                                   .after_round = on_round};
-    replica->since_ms = replica->joined_ns = 0;
+    replica->since_ms = 0;
     follower_init(follower, arn, NULL);
     follower_run(follower, true);
 }
@@ -86,19 +91,11 @@ static void on_described(void *context, const struct aws_reply *reply)
     const char *arn = json_get_text(table, "LatestStreamArn");
     bool is_new = arn != NULL && (follower->arn == NULL || strcmp(arn, follower->arn) != 0);
     replica->undescribed = table == NULL && strcmp(reply->error, "ResourceNotFoundException") != 0;
-    bool is_whole = table != NULL && !json_has_text(table, "TableStatus", "CREATING");
-    /* LatestStreamArn stays when the stream is turned off. */
-    replica->audit->has_streamless |=
-        json_has_text(table, "TableStatus", "ACTIVE") &&
-        !json_get_flag(json_object_get(table, "StreamSpecification"), "StreamEnabled");
     if (is_new && (follower->arn == NULL || follower->finished))
         follow(replica, arn);
     else if (!is_new && !replica->undescribed)
         replica->looked_ns = replica->asked_ns;
-    if (replica->joined_ns == 0 && is_whole)
-        replica->joined_ns = uv_hrtime();
-    else if (replica->joined_ns == 0 && !replica->undescribed)
-        replica->audit->tally.copied |= UINT64_C(1) << replica->region->process->index;
+    pass_holding(replica);
     json_each(other, json_object_get(table, "Replicas"))
         json_object_set_new(replica->audit->regions, json_get_text(other, "RegionName"),
                             json_true());
@@ -109,12 +106,26 @@ static void on_described(void *context, const struct aws_reply *reply)
         aws_timer_after(replica->region, &replica->timer, FOLLOWER_IDLE_MS, look, replica);
 }
 
+static void on_holding(void *context, const struct aws_reply *reply)
+{
+    struct audit_replica *replica = context;
+    uint64_t now_ns = uv_hrtime();
+    if (reply->json != NULL && replica->holding == NULL) {
+        replica->holding = change_holding_new(reply->json, replica->asked_ns);
+        replica->held_ns = now_ns;
+    }
+    replica->asked_ns = now_ns;
+    aws_ask(replica->region, "DescribeTable",
+            json_pack("{s:s}", "TableName", replica->audit->table), on_described, replica);
+}
+
 static void look(void *context)
 {
     struct audit_replica *replica = context;
+    struct buf path cleanup(buf_deinit) = {0};
+    buf_printf(&path, "/tidemark/holding?table=%s", replica->audit->table);
     replica->asked_ns = uv_hrtime();
-    aws_ask(replica->region, "DescribeTable",
-            json_pack("{s:s}", "TableName", replica->audit->table), on_described, replica);
+    aws_ask(replica->region, buf_text(&path), NULL, on_holding, replica);
 }
 
 static bool runs(const struct audit_replica *replica)
@@ -138,11 +149,11 @@ uint64_t audit_read_ns(const struct audit *audit)
          at++) {
         if (!runs(at))
             continue;
-        if (at->looked_ns < read_ns)
-            read_ns = at->looked_ns;
-        if (at->follower.arn != NULL && !at->follower.finished &&
-            at->follower.caught_up_ns < read_ns)
-            read_ns = at->follower.caught_up_ns;
+        const struct change_holding *holding = audit->tally.holdings[at - audit->replicas];
+        if (holding == NULL)
+            return 0;
+        if (holding->asked_ns < read_ns)
+            read_ns = holding->asked_ns;
     }
     return read_ns;
 }
@@ -220,16 +231,18 @@ void audit_changed(struct audit *audit, struct aws_region *region, enum aws_chan
         set_looking(replica, false);
     if (change == AWS_WIPED) {
         follower_deinit(&replica->follower);
-        replica->joined_ns = 0;
-        audit->tally.wipes[region->process->index]++;
-        audit->tally.copied |= UINT64_C(1) << region->process->index;
+        free(steal(&replica->holding));
+        replica->wiped = true;
+        change_wipe(&audit->tally, region->process->index);
     }
 }
 
 void audit_free(struct audit *audit)
 {
-    for (uint32_t i = 0; i < CLUSTER_MAX; i++)
+    for (uint32_t i = 0; i < CLUSTER_MAX; i++) {
         follower_deinit(&audit->replicas[i].follower);
+        free(audit->replicas[i].holding);
+    }
     change_tally_deinit(&audit->tally);
     json_decref(audit->regions);
     json_decref(audit->filters);

@@ -23,10 +23,10 @@ bool batcher_has_room(const struct batcher *batcher, const struct batcher_rules 
 }
 
 void batcher_add(struct batcher *batcher, const struct batcher_rules *rules, const json_t *record,
-                 uint64_t now_ms)
+                 const struct change *change, uint64_t now_ms)
 {
     const json_t *data = json_object_get(record, "dynamodb");
-    struct batcher_record added = {.change = change_of(record),
+    struct batcher_record added = {.change = *change,
                                    .made_ms =
                                        json_get_whole(data, "ApproximateCreationDateTime") * 1000,
                                    .read_ms = now_ms,

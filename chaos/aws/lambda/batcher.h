@@ -53,7 +53,7 @@ struct batcher { /* all zero: empty */
 void batcher_deinit(struct batcher *batcher);
 bool batcher_has_room(const struct batcher *batcher, const struct batcher_rules *rules);
 void batcher_add(struct batcher *batcher, const struct batcher_rules *rules, const json_t *record,
-                 uint64_t now_ms);
+                 const struct change *change, uint64_t now_ms);
 /* The lowest sequence number that waits; UINT64_MAX: none. */
 uint64_t batcher_oldest(const struct batcher *batcher);
 

@@ -4,28 +4,19 @@
 #include <uthash.h>
 
 #include "chaos/base/text/json_get.h"
-#include "conflict/base/array.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
 #include "conflict/base/hash.h"
 #include "region/api/shape/stream_names.h"
 
-/* The records of one content in one Region. */
-struct sighting {
-    uint32_t region, wipes;
-    uint32_t counts[CHANGE_EVENT_COUNT];
-    uint32_t missed; /* as in struct change, of any record; likewise `prior` */
-    bool prior, repeated;
-    bool copied;          /* the Region had a table copy before the latest */
-    uint64_t from;        /* of the first */
-    uint64_t first, last; /* their places among the records that were read; 0: none was */
-    uint64_t number;      /* of the latest */
-    uint64_t handled_stream, handled_number; /* of the latest that was handled */
-};
-
 struct change_entry {
-    uint64_t content, item, at_ns;
-    struct sighting *sightings;
-    uint32_t count;
-    UT_hash_handle hh;
+    uint64_t id, expiry_id, at_ns;
+    struct op_write write;
+    uint32_t partition;
+    uint32_t seen; /* the Regions whose present replica has a record of it */
+    uint32_t handlers;
+    bool due, early, repeated;
+    UT_hash_handle hh, by_expiry;
 };
 
 static int add_to_hash(const char *text, size_t len, void *context)
@@ -35,233 +26,226 @@ static int add_to_hash(const char *text, size_t len, void *context)
     return 0;
 }
 
-static uint64_t hash_of(const json_t *object, const char *name, uint64_t hash)
+static uint64_t number_at(const json_t *list, size_t index)
 {
-    json_dump_callback(json_object_get(object, name), add_to_hash, &hash,
-                       JSON_COMPACT | JSON_SORT_KEYS | JSON_ENCODE_ANY);
-    return hash;
+    return (uint64_t)json_integer_value(json_array_get(list, index));
 }
 
-struct change change_of(const json_t *record)
+struct change change_take(json_t *record)
 {
     const json_t *data = json_object_get(record, "dynamodb");
-    struct change change = {.item = hash_of(data, "Keys", 0),
-                            .stream = hash_of(record, "eventSourceARN", 0)};
-    change.content = hash_of(data, "NewImage", change.item);
-    change.from = hash_of(data, "OldImage", hash_of(record, "eventName", 0));
+    const json_t *write = json_object_get(record, STREAM_WRITE_MEMBER);
+    struct version version = {number_at(write, 2), (uint16_t)number_at(write, 3),
+                              number_at(write, 4)};
+    struct change change = {
+        .write = {number_at(write, 0), number_at(write, 1), version, number_at(write, 5)}};
+    json_object_del(record, STREAM_WRITE_MEMBER);
+    json_dump_callback(json_object_get(data, "Keys"), add_to_hash, &change.item,
+                       JSON_COMPACT | JSON_SORT_KEYS | JSON_ENCODE_ANY);
     sequence_number_read(bytes_text(json_get_text_or(data, "SequenceNumber", "")), &change.number);
     return change;
 }
 
-static struct sighting *get_sighting(struct change_entry *entry, uint32_t region)
+/* Several Regions may delete the same expired item, which is one change. NULL: the tally is full.
+ */
+static struct change_entry *get_entry(struct change_tally *tally, const struct change *change)
 {
-    for (uint32_t i = 0; i < entry->count; i++)
-        if (entry->sightings[i].region == region)
-            return &entry->sightings[i];
-    entry->sightings = xrealloc(entry->sightings, (entry->count + 1) * sizeof(*entry->sightings));
-    entry->sightings[entry->count] = (struct sighting){.region = region};
-    return &entry->sightings[entry->count++];
+    const struct op_write *write = &change->write;
+    const uint64_t name[] = {write->strong_log, write->version.hlc, write->version.origin,
+                             write->version.seq};
+    uint64_t id = XXH3_64bits_withSeed(name, sizeof(name), change->item);
+    uint64_t expiry_id = change->item ^ write->expired_hlc;
+    struct change_entry *entry;
+    HASH_FIND(hh, tally->entries, &id, sizeof(id), entry);
+    if (entry == NULL && write->expired_hlc != 0)
+        HASH_FIND(by_expiry, tally->expiries, &expiry_id, sizeof(expiry_id), entry);
+    if (entry != NULL || HASH_COUNT(tally->entries) == CHANGES_MAX)
+        return entry;
+    entry = xmalloc(sizeof(*entry));
+    *entry = (struct change_entry){.id = id,
+                                   .expiry_id = expiry_id,
+                                   .write = *write,
+                                   .partition = (uint32_t)(change->number / STREAM_SEQUENCE_SPAN)};
+    check(entry->partition < TABLE_PARTITIONS_MAX);
+    HASH_ADD(hh, tally->entries, id, sizeof(id), entry);
+    if (write->expired_hlc != 0)
+        HASH_ADD(by_expiry, tally->expiries, expiry_id, sizeof(expiry_id), entry);
+    return entry;
 }
 
 void change_note(struct change_tally *tally, const struct change *change, uint32_t region,
                  enum change_event event, uint64_t now_ns)
 {
-    struct change_entry *entry;
     check(region < CHANGE_REGIONS_MAX);
-    HASH_FIND(hh, tally->entries, &change->content, sizeof(change->content), entry);
-    if (entry == NULL && HASH_COUNT(tally->entries) == CHANGES_MAX) {
+    if (change->write.version.seq == 0) {
+        tally->unnamed |= event == CHANGE_DUE || event == CHANGE_HANDLED;
+        return;
+    }
+    struct change_entry *entry = get_entry(tally, change);
+    if (entry == NULL) {
         tally->full = true;
         return;
     }
-    if (entry == NULL) {
-        entry = xcalloc(1, sizeof(*entry));
-        entry->content = change->content;
-        entry->item = change->item;
-        HASH_ADD(hh, tally->entries, content, sizeof(entry->content), entry);
-    }
-    struct sighting *sighting = get_sighting(entry, region);
     entry->at_ns = now_ns;
+    entry->due |= event == CHANGE_DUE;
+    entry->early |= event == CHANGE_EARLY;
     if (event == CHANGE_HANDLED) {
-        if (sighting->handled_stream == change->stream &&
-            sighting->handled_number >= change->number) {
-            sighting->repeated = true;
-            return;
-        }
-        sighting->handled_stream = change->stream;
-        sighting->handled_number = change->number;
+        entry->repeated |= entry->handlers >> region & 1;
+        entry->handlers |= 1U << region;
     } else {
-        sighting->last = ++tally->record_count;
-        if (sighting->first == 0) {
-            sighting->first = sighting->last;
-            sighting->from = change->from;
-        }
+        entry->seen |= 1U << region;
     }
-    sighting->missed |= change->missed;
-    sighting->prior |= change->prior;
-    sighting->copied = tally->copied >> region & 1;
-    sighting->wipes = tally->wipes[region];
-    sighting->number = change->number;
-    sighting->counts[event]++;
 }
 
 void change_tally_deinit(struct change_tally *tally)
 {
     struct change_entry *entry = tally->entries;
+    HASH_CLEAR(by_expiry, tally->expiries);
     HASH_CLEAR(hh, tally->entries);
     for (struct change_entry *next; entry != NULL; entry = next) {
         next = entry->hh.next;
-        free(entry->sightings);
         free(entry);
     }
+    for (uint32_t i = 0; i < CHANGE_REGIONS_MAX; i++)
+        free(tally->holdings[i]);
+}
+
+/* ---- What the replicas have ---- */
+
+struct change_holding *change_holding_new(const json_t *answer, uint64_t asked_ns)
+{
+    const json_t *names = json_object_get(answer, "names");
+    struct change_holding *holding = xcalloc(1, sizeof(*holding));
+    holding->asked_ns = asked_ns;
+    holding->replica = number_at(names, 0);
+    holding->family = number_at(names, 1);
+    holding->strong_log = number_at(names, 2);
+    for (uint32_t i = 0; i < TABLE_PARTITIONS_MAX; i++) {
+        const json_t *from = json_array_get(json_object_get(answer, "partitions"), i);
+        struct change_partition *to = &holding->partitions[i];
+        to->applied = json_get_whole(from, "applied");
+        to->unsure = json_get_flag(from, "unsure");
+        json_each(pair, json_object_get(from, "vector"))
+            vv_raise(&to->vector, (uint16_t)number_at(pair, 0), number_at(pair, 1));
+    }
+    return holding;
+}
+
+static uint32_t replicas_of(const struct change_tally *tally, uint64_t family)
+{
+    uint32_t set = 0;
+    for (uint32_t i = 0; i < CHANGE_REGIONS_MAX; i++)
+        set |= (uint32_t)(tally->holdings[i] != NULL && tally->holdings[i]->family == family) << i;
+    return set;
+}
+
+void change_wipe(struct change_tally *tally, uint32_t region)
+{
+    free(steal(&tally->holdings[region]));
+    for (struct change_entry *entry = tally->entries; entry != NULL; entry = entry->hh.next)
+        entry->seen &= ~(1U << region);
+}
+
+static bool covers(const struct change_holding *holding, const struct change_entry *entry)
+{
+    const struct change_partition *has = &holding->partitions[entry->partition];
+    const struct version version = entry->write.version;
+    if (entry->write.strong_log != 0)
+        return entry->write.strong_log == holding->strong_log && has->applied >= version.seq;
+    return vv_in_epoch(&has->vector, version.origin, version_epoch(version.seq)) >= version.seq;
+}
+
+/* The last replica counts as keeping what it had: deleting a whole table is no loss. */
+static void remove_replica(struct change_tally *tally, uint32_t region,
+                           const struct change_holding *had)
+{
+    bool is_last = replicas_of(tally, had->family) == 0;
+    for (struct change_entry *entry = tally->entries; entry != NULL; entry = entry->hh.next) {
+        if (is_last && covers(had, entry))
+            entry->seen |= 1U << region;
+        else if (!is_last && entry->write.family == had->family)
+            entry->seen &= ~(1U << region);
+    }
+}
+
+void change_hold(struct change_tally *tally, uint32_t region, struct change_holding *holding)
+{
+    struct change_holding *old = steal(&tally->holdings[region]);
+    if (old != NULL && old->family != 0 && old->replica != holding->replica) {
+        remove_replica(tally, region, old);
+        tally->removed_ns = holding->asked_ns;
+    }
+    free(old);
+    tally->holdings[region] = holding;
 }
 
 /* ---- Counting ---- */
 
-/* MAYBE: running Regions have records of the image, but these may be of earlier writes. */
-enum survival { SURVIVES_NOT, SURVIVES_MAYBE, SURVIVES };
-
-/* A sighting in a Region that is down, or has been wiped since. */
-struct remnant {
-    struct change_entry *entry;
-    const struct sighting *sighting;
-    uint64_t kept;          /* the running Regions that have its image */
-    enum survival survives; /* a running Region has the change too */
-    bool counts;            /* it stands for a handled change in the span that is asked for */
+struct whereabouts { /* of a change, as sets of running Regions */
+    uint64_t kept, maybe;
+    uint64_t passed;  /* their streams will get no further record of it */
+    uint64_t skipped; /* they have got it without a record; these may be down */
 };
 
-struct counting {
-    struct change_counts counts;
-    struct remnant *remnants;
-    uint32_t remnant_count, remnant_cap;
-};
-
-static uint64_t larger(uint64_t a, uint64_t b)
+static struct whereabouts locate(const struct change_tally *tally, const struct change_entry *entry,
+                                 uint64_t down)
 {
-    return a > b ? a : b;
-}
-
-/* `kept`: the running Regions that have it. */
-static void count_entry(const struct change_entry *entry, const struct change_question *question,
-                        uint64_t kept, struct change_counts *counts)
-{
-    uint64_t records = 0, early = 0, most = 0, handled = 0, handlers = 0;
-    bool repeated = false;
-    for (const struct sighting *at = entry->sightings; at < entry->sightings + entry->count; at++) {
-        records = larger(records, at->counts[CHANGE_DUE] + at->counts[CHANGE_EARLY]);
-        early = larger(early, at->counts[CHANGE_EARLY]);
-        most = larger(most, at->counts[CHANGE_HANDLED]);
-        handled += at->counts[CHANGE_HANDLED];
-        handlers |= (uint64_t)(at->counts[CHANGE_HANDLED] > 0) << at->region;
-        repeated |= at->repeated;
-    }
-    uint64_t changes = larger(records - early, most);
-    uint64_t done = handled < changes ? handled : changes, surplus = handled - done;
-    counts->handled += done;
-    counts->twice += larger(surplus < done ? surplus : done, repeated);
-    counts->twice_regions |= surplus > 0 ? handlers : 0;
-    counts->repeated += repeated;
-    if ((question->mapped & ~kept) == 0 && entry->at_ns < question->caught_up_ns)
-        counts->never += kept != 0 ? changes - done : 0;
-    else if (kept != 0 || (question->mapped & question->down) != 0)
-        counts->waiting += changes - done;
-}
-
-static uint64_t records_of(const struct sighting *sighting)
-{
-    const uint32_t *counts = sighting->counts;
-    return larger(counts[CHANGE_HANDLED],
-                  counts[CHANGE_IGNORED] + counts[CHANGE_EARLY] + counts[CHANGE_DUE]);
-}
-
-/* Then `gone` lacks that record, and its own may be of a later write. */
-static bool may_predate_copy(const struct sighting *kept, const struct sighting *gone)
-{
-    return (gone->copied && kept->missed >> gone->region & 1) ||
-           (kept->prior && !(gone->prior && gone->from == kept->from));
-}
-
-/* Takes an item's remnants oldest first. `reached` is the place at which each running Region had
- * got the earlier ones. Its record from before that place is of another write. */
-static enum survival survival_of(const struct remnant *remnant, uint64_t *reached)
-{
-    const struct change_entry *entry = remnant->entry;
-    const struct sighting *gone = remnant->sighting;
-    bool sure = false;
-    for (const struct sighting *at = entry->sightings; at < entry->sightings + entry->count; at++) {
-        if (!(remnant->kept >> at->region & 1))
+    const struct op_write *write = &entry->write;
+    const struct version version = write->version;
+    uint32_t replicas = replicas_of(tally, write->family);
+    struct whereabouts found = {0};
+    for (uint32_t i = 0; i < CHANGE_REGIONS_MAX; i++) {
+        const struct change_holding *holding = tally->holdings[i];
+        if (holding == NULL)
             continue;
-        sure |= records_of(at) >= records_of(gone) && at->last >= reached[at->region] &&
-                !may_predate_copy(at, gone);
-        reached[at->region] = larger(reached[at->region], at->first);
-    }
-    return sure ? SURVIVES : remnant->kept != 0 ? SURVIVES_MAYBE : SURVIVES_NOT;
-}
-
-/* The history of one item in one life of a Region comes together, newest first. */
-static int compare_histories(const struct remnant *a, const struct remnant *b)
-{
-    const uint64_t left[] = {a->entry->item, a->sighting->region, a->sighting->wipes};
-    const uint64_t right[] = {b->entry->item, b->sighting->region, b->sighting->wipes};
-    return memcmp(left, right, sizeof(left));
-}
-
-static int compare_remnants(const void *left, const void *right)
-{
-    const struct remnant *a = left, *b = right;
-    int order = compare_histories(a, b);
-    uint64_t first = a->sighting->number, second = b->sighting->number;
-    return order != 0 ? order : (first < second) - (first > second);
-}
-
-/* A replica that catches up may skip to an item's last change. The skipped ones are not lost. */
-static void count_lost(struct counting *counting)
-{
-    enum survival survives = SURVIVES_NOT;
-    if (counting->remnant_count > 0)
-        qsort(counting->remnants, counting->remnant_count, sizeof(struct remnant),
-              compare_remnants);
-    uint64_t reached[CHANGE_REGIONS_MAX] = {0};
-    for (uint32_t i = counting->remnant_count; i-- > 0;) {
-        struct remnant *at = &counting->remnants[i];
-        at->survives = survival_of(at, reached);
-        if (i > 0 && compare_histories(at - 1, at) != 0)
-            memset(reached, 0, sizeof(reached));
-    }
-    for (uint32_t i = 0; i < counting->remnant_count; i++) {
-        const struct remnant *at = &counting->remnants[i];
-        if (at->survives >= survives || compare_histories(at - 1, at) != 0)
-            survives = at->survives;
-        counting->counts.ambiguous |= survives == SURVIVES_MAYBE && at->counts;
-        if (survives != SURVIVES_NOT || !at->counts)
+        const struct change_partition *has = &holding->partitions[entry->partition];
+        bool is_replica = replicas >> i & 1, seen = entry->seen >> i & 1;
+        bool covered = covers(holding, entry);
+        found.skipped |= (uint64_t)(covered && !has->unsure && !seen) << i;
+        if (down >> i & 1)
             continue;
-        counting->counts.lost += at->sighting->counts[CHANGE_HANDLED];
-        counting->counts.lost_prior |= at->sighting->prior;
-        counting->counts.lost_regions |= UINT64_C(1) << at->sighting->region;
+        /* A trigger may be ahead of both the holding and the records that were noted. */
+        bool fresh = entry->handlers >> i & 1 && entry->at_ns > holding->asked_ns;
+        /* A strong replica may yet apply it, and a vector drops its oldest epochs. */
+        bool open = has->unsure || write->strong_log != 0 || holding->strong_log != 0 ||
+                    vv_knows(&has->vector, version.origin, version.seq);
+        found.kept |= (uint64_t)(covered || ((seen || fresh) && (is_replica || replicas == 0)))
+                      << i;
+        found.maybe |= (uint64_t)(is_replica && open) << i;
+        found.passed |= (uint64_t)(seen || holding->family == 0) << i;
     }
+    return found;
+}
+
+static void count_handled(const struct change_entry *entry, struct whereabouts found,
+                          struct change_counts *counts)
+{
+    bool several = __builtin_popcount(entry->handlers) > 1;
+    counts->handled++;
+    counts->twice += several || entry->repeated;
+    counts->twice_regions |= several ? entry->handlers : 0;
+    counts->repeated += entry->repeated;
+    counts->lost += found.kept == 0;
+    counts->lost_regions |= found.kept == 0 ? entry->handlers : 0;
 }
 
 struct change_counts change_count(const struct change_tally *tally, struct change_question question)
 {
-    struct counting counting = {0};
-    for (struct change_entry *entry = tally->entries; entry != NULL; entry = entry->hh.next) {
-        const struct sighting *end = entry->sightings + entry->count;
-        bool asked = entry->at_ns >= question.since_ns;
-        uint64_t kept = 0;
-        for (const struct sighting *at = entry->sightings; at < end; at++)
-            kept |=
-                (uint64_t)(at->wipes == tally->wipes[at->region]) << at->region & ~question.down;
-        if (asked)
-            count_entry(entry, &question, kept, &counting.counts);
-        for (const struct sighting *at = entry->sightings; at < end; at++) {
-            if (kept >> at->region & 1)
-                continue;
-            bool counts = asked && at->counts[CHANGE_HANDLED] > 0;
-            *array_add(counting.remnants, counting.remnant_count, counting.remnant_cap) =
-                (struct remnant){entry, at, kept, .counts = counts};
-            asked &= !counts;
-        }
+    struct change_counts counts = {0};
+    for (const struct change_entry *entry = tally->entries; entry != NULL; entry = entry->hh.next) {
+        if (entry->at_ns < question.since_ns ||
+            (entry->handlers == 0 && (!entry->due || entry->early)))
+            continue;
+        const struct whereabouts found = locate(tally, entry, question.down);
+        uint64_t readers = question.mapped & ~found.skipped;
+        counts.unsure |= found.kept == 0 && found.maybe != 0;
+        if (entry->handlers != 0)
+            count_handled(entry, found, &counts);
+        else if (readers == 0 ||
+                 ((readers & ~found.passed) == 0 && entry->at_ns < question.caught_up_ns))
+            counts.never += found.kept != 0;
+        else
+            counts.waiting += found.kept != 0 || (readers & question.down) != 0;
     }
-    count_lost(&counting);
-    free(counting.remnants);
-    return counting.counts;
+    return counts;
 }

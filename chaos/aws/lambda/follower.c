@@ -102,17 +102,15 @@ static bool read_position(const json_t *answer, const char *name, uint64_t *ret)
 static void take_record(struct follower *follower, struct follower_shard *shard, json_t *record)
 {
     const json_t *identity = json_object_get(record, "userIdentity");
-    const json_t *data = json_object_get(record, "dynamodb");
-    uint64_t number = 0;
+    const struct change change = change_take(record);
     if (identity != NULL)
         json_object_set_new(record, "userIdentity",
                             json_pack("{s:s, s:s}", "principalId",
                                       json_get_text(identity, "PrincipalId"), "type",
                                       json_get_text(identity, "Type")));
     json_object_set_new(record, "eventSourceARN", json_string(follower->arn));
-    sequence_number_read(bytes_text(json_get_text_or(data, "SequenceNumber", "")), &number);
-    shard->next = number % STREAM_SEQUENCE_SPAN + 1;
-    follower->take(follower, shard, record, shard->next <= shard->start);
+    shard->next = change.number % STREAM_SEQUENCE_SPAN + 1;
+    follower->take(follower, shard, record, &change, shard->next <= shard->start);
 }
 
 static void on_records(void *context, const struct aws_reply *reply)
@@ -143,9 +141,10 @@ static void ask_records(struct follower *follower, const struct follower_shard *
     struct shard_iterator iterator = {.next = shard->next, .born_ms = aws_now_ms(follower->region)};
     shard_name_read(bytes_text(shard->id), &iterator.shard);
     iterator_write(&text, bytes_text(follower->arn), &iterator);
-    follower->ask =
-        aws_ask(follower->region, "GetRecords",
-                json_pack("{s:s}", "ShardIterator", buf_text(&text)), on_records, follower);
+    follower->ask = aws_ask(
+        follower->region, "GetRecords",
+        json_pack("{s:s, s:b}", "ShardIterator", buf_text(&text), STREAM_WRITE_MEMBER, true),
+        on_records, follower);
 }
 
 static void on_placed(void *context, const struct aws_reply *reply)

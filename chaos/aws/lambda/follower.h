@@ -28,7 +28,7 @@ struct follower {
     const struct batcher_rules *rules; /* NULL: no batches; `take` gets the early records too */
     uint64_t since_ms; /* records before it are early; 0 once all shards are placed */
     void (*take)(struct follower *follower, struct follower_shard *shard, const json_t *record,
-                 bool early);
+                 const struct change *change, bool early);
     void (*after_round)(struct follower *follower); /* may be NULL */
 
     char *arn;

@@ -59,16 +59,17 @@ struct audit {
     uint64_t failed_calls; /* they may have run, and did not handle all their records */
     bool from_now;         /* older records are not due */
     bool rewound;          /* a store has come back without its newest writes */
-    bool lacks_images, has_gap, has_streamless;
+    bool has_gap;
     bool resting; /* the user has deleted its last mapping */
     struct audit_replica {
         struct audit *audit;
         struct aws_region *region; /* NULL: it has never had the table */
         struct follower follower;
         struct aws_timer timer;
-        bool looking, undescribed;
+        bool looking, undescribed, wiped;
         uint64_t since_ms, asked_ns;
-        uint64_t joined_ns; /* when its table was first seen whole with this stream; 0: not yet */
+        struct change_holding *holding; /* the tally gets it once the stream is read to held_ns */
+        uint64_t held_ns;
         uint64_t looked_ns; /* it had no newer stream at this time */
     } replicas[CLUSTER_MAX];
 };

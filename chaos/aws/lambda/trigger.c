@@ -177,11 +177,11 @@ static void on_round(struct follower *follower)
 }
 
 static void on_record(struct follower *follower, struct follower_shard *shard, const json_t *record,
-                      bool early)
+                      const struct change *change, bool early)
 {
     struct trigger *trigger = container_of(follower, struct trigger, follower);
     if (!early && filter_passes(trigger->patterns, record))
-        batcher_add(&shard->batcher, &trigger->rules, record, aws_now_ms(follower->region));
+        batcher_add(&shard->batcher, &trigger->rules, record, change, aws_now_ms(follower->region));
 }
 
 /* ---- Life ---- */

@@ -108,6 +108,7 @@ bool parse_get_iterator(struct request *request)
 bool parse_get_records(struct request *request)
 {
     struct op_stream *stream = begin(request, STREAM_RECORDS_MAX);
+    stream->with_writes = json_is_true(json_member(request->body, STREAM_WRITE_MEMBER));
     struct bytes arn;
     uint16_t region;
     if (!iterator_read(request_text(request, "ShardIterator"), &arn, &stream->iterator))
@@ -280,6 +281,12 @@ static void write_record(struct buf *to, const struct op *op, const struct op_re
     sequence_number_write(to, record->number);
     buf_printf(to, "\",\"SizeBytes\":%zu,\"StreamViewType\":\"%s\"}", record->size,
                stream_view_name(stream->view));
+    const struct op_write *write = &record->write;
+    if (stream->with_writes)
+        buf_printf(to, ",\"" STREAM_WRITE_MEMBER "\":[%lld,%lld,%lld,%d,%lld,%lld]",
+                   (long long)write->family, (long long)write->strong_log,
+                   (long long)write->version.hlc, write->version.origin,
+                   (long long)write->version.seq, (long long)write->expired_hlc);
     if (record->expired)
         buf_append_text(to, ",\"userIdentity\":{\"Type\":\"Service\",\"PrincipalId\":"
                             "\"dynamodb.amazonaws.com\"}");

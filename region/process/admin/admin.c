@@ -280,6 +280,6 @@ bool admin_handle(struct admin *admin, struct exchange *exchange)
             "PUT /tidemark/replication-hold, PUT /tidemark/replication-wait, PUT "
             "/tidemark/read-delay, PUT /tidemark/stale-window, PUT /tidemark/zones, PUT "
             "/tidemark/flush, PUT /tidemark/zone-wipe, PUT /tidemark/scrub, PUT "
-            "/tidemark/resources, PUT /tidemark/destinations");
+            "/tidemark/resources, PUT /tidemark/destinations, GET /tidemark/holding");
     return true;
 }

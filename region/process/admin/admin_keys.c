@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* GET /tidemark/keys?table=NAME&limit=N and GET /tidemark/schemas, as
- * region/cloudwatch/key_report.h describes them. */
+ * region/cloudwatch/key_report.h describes them, and GET /tidemark/holding?table=NAME. */
 
 #include "conflict/base/alloc.h"
+#include "conflict/base/hash.h"
 #include "net/query.h"
 #include "region/api/json/json.h"
 #include "region/cloudwatch/key_report.h"
+#include "region/core/holding.h"
 #include "region/process/admin/admin.h"
+#include "region/state/state.h"
 
 static void respond(struct exchange *exchange, json_t *answer)
 {
@@ -42,13 +45,51 @@ static void handle_schemas(const struct region *core, struct exchange *exchange)
     respond(exchange, all);
 }
 
+static json_t *describe_partition(const struct table *table, uint32_t index)
+{
+    struct region_log log = {0};
+    bool unsure = region_log_at(table, table->region, index, &log)
+                      ? log.partial || table->status == TABLE_CREATING
+                      : holding_of_partition(table, table->region, index).unsure;
+    json_t *vector = json_array();
+    for (uint32_t i = 0; i < log.vv.count; i++)
+        json_array_append_new(vector,
+                              json_pack("[iI]", log.vv.at[i].origin, (json_int_t)log.vv.at[i].seq));
+    return json_pack("{s:o, s:I, s:b}", "vector", vector, "applied",
+                     (json_int_t)table_of(table)->partitions[index].meta.applied_index, "unsure",
+                     unsure);
+}
+
+static void handle_holding(const struct region *core, struct exchange *exchange)
+{
+    const struct table *table =
+        region_table_find(core, query_value(exchange_request(exchange)->path, "table"));
+    if (!table || table_of(table)->witness) {
+        respond(exchange, json_object());
+        return;
+    }
+    json_t *partitions = json_array();
+    for (uint32_t i = 0; i < table->partition_count; i++)
+        json_array_append_new(partitions, describe_partition(table, i));
+    uint64_t strong_log = table->mode == TABLE_STRONG
+                              ? holding_strong_log(table, table_of(table)->d.strong.epoch)
+                              : 0;
+    respond(exchange,
+            json_pack("{s:[III], s:o}", "names", (json_int_t)XXH3_64bits(table->id, TABLE_ID_LEN),
+                      (json_int_t)holding_family(table), (json_int_t)strong_log, "partitions",
+                      partitions));
+}
+
 bool admin_handle_keys(const struct admin *admin, struct exchange *exchange, struct bytes path)
 {
     bool keys = bytes_is(path, "/tidemark/keys");
-    if (!keys && !bytes_is(path, "/tidemark/schemas"))
+    bool holding = bytes_is(path, "/tidemark/holding");
+    if (!keys && !holding && !bytes_is(path, "/tidemark/schemas"))
         return false;
     if (!admin->ready)
         admin_respond_error(exchange, 503, "the Region is starting");
+    else if (holding)
+        handle_holding(driver_core(admin->driver), exchange);
     else
         (keys ? handle_keys : handle_schemas)(driver_core(admin->driver), exchange);
     return true;

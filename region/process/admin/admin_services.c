@@ -120,8 +120,8 @@ static bool write_partition(struct reading *reading, const struct partition *par
             !history_decode(rows.at[i].value, &room, &change))
             return false;
         buf_append_text(reading->to, reading->count++ > 0 ? "," : "");
-        struct op_record record = {++*passed,  change.ms,  change.kind == HISTORY_EXPIRY,
-                                   change.new, change.old, 0};
+        struct op_record record = {++*passed, change.ms, change.kind == HISTORY_EXPIRY,
+                                   .new = change.new, .old = change.old};
         record.size = records_size(
             &(struct op_stream){.schema = table->schema, .view = STREAM_BOTH}, &record);
         destination_write_record(reading->to, table, destination->microseconds, change.key,

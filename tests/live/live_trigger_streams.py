@@ -1,0 +1,121 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Lambda triggers and their counts, while replicas and streams come and go."""
+
+from cluster import EUROPE, USA, item, main, wait_until
+from live_triggers import Triggers
+
+
+class Streams(Triggers):
+    def setUp(self):
+        super().setUp()
+        self.client().create("late", StreamSpecification={"StreamEnabled": True,
+                                                          "StreamViewType": "NEW_AND_OLD_IMAGES"})
+
+    def put(self, *numbers, region=USA):
+        for n in numbers:
+            self.client(region).call("PutItem", TableName="late", Item=item(pk="a", n=n))
+
+    def repeat_in_a_copy(self):
+        self.put(2, 1, 2)
+        self.cluster.make_global("late", create=False)
+        self.create(EUROPE, "late")
+        self.settle()
+        self.cluster.cut_both(USA, EUROPE)
+        self.put(1, region=EUROPE)
+        self.command("wait", "triggers")
+        self.command("region", "kill", EUROPE)
+
+    def test_a_copy_from_before_the_first_trigger_repeats_an_image(self):
+        self.repeat_in_a_copy()
+        self.expect_counts(handled=1, never=3, lost=1)
+
+    def test_a_later_copy_repeats_an_image(self):
+        self.create(table="late")
+        self.settle()
+        self.repeat_in_a_copy()
+        self.expect_counts(handled=4, lost=1)
+
+    def test_a_copy_and_a_repeated_image_precede_the_first_trigger(self):
+        self.put(2, 1, 2)
+        self.cluster.make_global("late", create=False)
+        self.command("wait", "converged")
+        self.cluster.cut_both(USA, EUROPE)
+        self.put(1, region=EUROPE)
+        self.create(EUROPE, "late")
+        self.command("wait", "triggers")
+        self.command("region", "wipe", EUROPE)
+        self.expect_counts(handled=1, never=3, lost=1)
+
+    def test_each_write_of_one_image_is_a_change(self):
+        self.cluster.make_global("late", create=False)
+        self.cluster.cut_both(USA, EUROPE)
+        for region in self.regions:
+            self.create(region, "late")
+            self.put(1, region=region)
+        self.command("heal")
+        self.settle()
+        self.assertEqual(self.counts(), {"handled": 2})
+
+    def test_changes_from_before_the_copy_are_never_handled(self):
+        self.put(1)
+        self.client().call("DeleteItem", TableName="late", Key=item(pk="a"))
+        self.put(1)
+        self.cluster.make_global("late", create=False)
+        self.create(EUROPE, "late")
+        self.settle()
+        self.expect_counts(never=3)
+
+    def test_a_removed_replica_keeps_nothing(self):
+        self.cluster.make_global("late", create=False)
+        self.create(table="late")
+        self.put(1)
+        self.settle()
+        self.client().call("UpdateTable", TableName="late", ReplicaUpdates=[{"Delete": {"RegionName": EUROPE}}])
+        wait_until("it is gone", lambda: "late" not in self.client(EUROPE).call("ListTables")["TableNames"])
+        self.command("wait", "triggers")
+        self.assertEqual(self.counts(), {"handled": 1})
+        self.command("region", "kill", USA)
+        self.expect_counts(handled=1, lost=1)
+
+    def test_a_copy_from_before_the_first_trigger_keeps_changes(self):
+        self.put(1)
+        self.write(range(4), keys=2)
+        self.cluster.make_global("late", create=False)
+        self.command("wait", "converged")
+        self.create()
+        self.create(table="late")
+        self.settle()
+        self.command("region", "kill", USA)
+        self.expect_counts(handled=4)
+        wait_until("the copy has it", lambda: self.counts(1) == {"handled": 1})
+
+    def test_a_trigger_on_a_closed_stream_does_not_catch_up(self):
+        self.create(table="late")
+        self.put(1)
+        self.client().call("UpdateTable", TableName="late", StreamSpecification={"StreamEnabled": False})
+        self.put(2)
+        wait_until("it is told", lambda: "its stream is closed" in self.output("status"))
+        self.assertIn("its stream is closed", self.command("wait", "triggers", "--timeout", "1s", status=1))
+        wait_until("the rest is handled", lambda: self.handled() == [1])
+
+    def test_no_record_is_skipped_after_a_wipe_or_a_reset(self):
+        """It is the last test of its class, because it changes the baseline."""
+        self.client().call("DeleteTable", TableName="late")
+        self.create()
+        self.write(range(5), keys=1)
+        self.settle()
+        self.command("region", "wipe", USA)
+        self.command("heal")
+        self.command("wait", "converged")
+        self.create()
+        self.control("POST", "/v1/baseline")
+        for numbers in range(5, 8), range(8, 10):
+            self.write(numbers, keys=1)
+            self.settle()
+            self.command("reset")
+        self.assertEqual(self.handled(), list(range(10)))
+
+
+if __name__ == "__main__":
+    main()

@@ -71,6 +71,24 @@ static uint64_t last_before(const struct moments *moments, uint64_t at_ns)
 
 /* ---- Two Regions take writes ---- */
 
+/* The changes that sent users to the Region while it served none. The switch may have counted it as
+ * routed until then, for stragglers or resolvers that the load does not have. */
+static struct moments list_returns(const struct user_log *log, uint8_t region)
+{
+    struct moments returns = {0};
+    uint64_t served_ns = 0;
+    user_log_each(row, log) {
+        bool own = row->region == region;
+        bool attracts = own ? row->kind == USER_ON || row->kind == USER_HEALTHY
+                            : row->kind == USER_OFF || row->kind == USER_UNHEALTHY;
+        if (own && user_is_request(row->kind))
+            numbers_raise(&served_ns, row->to_ns);
+        else if (attracts && row->to_ns > served_ns + PAUSE_NS)
+            *array_add(returns.at, returns.count, returns.cap) = row->to_ns;
+    }
+    return returns;
+}
+
 /* Adds the times in which the Region took writes. A long pause between two writes counts only if
  * the Region had users all that time, and failed none of them. */
 static void add_turns(const struct outcome *outcome, uint8_t region, struct uses *turns)
@@ -79,6 +97,7 @@ static void add_turns(const struct outcome *outcome, uint8_t region, struct uses
     struct uses writes = {0};
     struct moments routed = list_moments(log, region, 1 << USER_ROUTED);
     struct moments drained = list_moments(log, region, 1 << USER_DRAINED);
+    struct moments returns = list_returns(log, region);
     struct moments stopped = list_moments(log, region, 1 << USER_DOWN);
     struct moments failed = list_moments(log, region, 1 << USER_FAILED | 1 << USER_UNANSWERED);
     for (uint32_t i = 0; i < outcome->history.count; i++) {
@@ -93,13 +112,15 @@ static void add_turns(const struct outcome *outcome, uint8_t region, struct uses
     for (uint32_t i = 0; i < writes.count; i++) {
         uint64_t from_ns = turn != NULL ? turn->span.to_ns : 0, to_ns = writes.at[i].span.from_ns;
         bool had_users = last_before(&routed, from_ns) > last_before(&drained, to_ns) &&
-                         last_before(&failed, to_ns) < from_ns;
+                         last_before(&failed, to_ns) < from_ns &&
+                         last_before(&returns, to_ns) < from_ns;
         if (turn == NULL || turn->table != writes.at[i].table ||
             last_before(&stopped, to_ns) >= from_ns || (to_ns > from_ns + PAUSE_NS && !had_users))
             *(turn = array_add(turns->at, turns->count, turns->cap)) = writes.at[i];
         numbers_raise(&turn->span.to_ns, writes.at[i].span.to_ns);
     }
     free(writes.at), free(routed.at), free(drained.at), free(stopped.at), free(failed.at);
+    free(returns.at);
 }
 
 static void find_overlaps(struct outcome *outcome)

@@ -84,6 +84,10 @@ static const struct drawing {
     {"!No table took writes", {"R- D", "D R g"}, {"", "    w"}},
     {"No table took writes", {"R-D +Rg g", "DR g   D"}, {"      w", "   w"}}, /* a preparation */
     {"took writes for 500 ms", {"R"}, {" w    w", "   ww"}},
+    /* Only the model has stragglers; then a real one reads. */
+    {"No table took writes", {"Rg-   +g", "   ggg"}, {" w     w", "   www"}},
+    {"No table took writes", {"Rg     g", "  +ggg-"}, {" w     w", "   www"}},
+    {"took writes for 1.0 s", {"Rg-ggg+g", "   ggg"}, {" w     w", "   www"}},
 
     {"stayed green for 1.5 s while 100 %", {"pppppp"}, {"weeeew"}},
     {"stayed green for 2.0 s while 60 %", {"pppppp"}, {"ewewe"}},

@@ -10,7 +10,7 @@
 #include "region/state/step.h"
 
 enum {
-    PACING_NS = 5 * 1000 * 1000,
+    PACING_NS = 8 * 1000 * 1000,
     PACING_QUIET_NS = 20 * PACING_NS, /* since the last input that somebody may wait for */
     PACING_BYTES_MIN = 2 << 10,       /* of the last group */
     PACING_BYTES_MAX = 128 << 10      /* of the next */

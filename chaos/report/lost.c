@@ -297,6 +297,17 @@ void lost_names(const struct lost_group *group, uint32_t tables_max, uint32_t na
                    text_counted(group->table_count - tables_max, "more table").text);
 }
 
+static bool may_be_in_departed_replica(const struct lost_group *group)
+{
+    for (uint32_t i = 0; i < group->outcome->table_count; i++) {
+        const struct outcome_table *table = &group->outcome->tables[i];
+        if (table->fate == OUTCOME_TABLE_KEPT && table->final.forced_splits > 0 &&
+            (group->table == NULL || strcmp(group->table, table->name) == 0))
+            return true;
+    }
+    return false;
+}
+
 void lost_states(const struct lost_group *group, struct buf *to)
 {
     const uint32_t *states = group->states;
@@ -328,6 +339,8 @@ void lost_states(const struct lost_group *group, struct buf *to)
             buf_append_text(to, text_count(rows[i].count).text);
         buf_printf(to, " %s", rows[i].count > 1 ? rows[i].many : rows[i].one);
     }
+    if (may_be_in_departed_replica(group))
+        buf_append_text(to, ", except perhaps in a replica that was forced out");
     buf_append_text(to, ". ");
     if (group->deleted_table != NULL)
         buf_printf(to, "That was the state before table %s %s deleted. ", group->deleted_table,

@@ -230,9 +230,10 @@ void delivery_describe(const struct kinesis *kinesis, json_t *lines)
             buf_append_text(&trouble,
                             " The Region does not answer. Whether more are waiting is unknown.");
         aws_line(lines, trouble.len > 0,
-                 "Table %s in %s has sent %lld change%s to Kinesis stream %s in all.%s",
+                 "Table %s in %s has sent %lld change%s to Kinesis stream %s%s.%s",
                  json_get_text_or(tally, "table", ""), region->name, sent, sent == 1 ? "" : "s",
-                 stream_name(tally), buf_text(&trouble));
+                 stream_name(tally), active ? "" : ", before that destination was disabled",
+                 buf_text(&trouble));
     }
     if (json_object_size(kinesis->tally) == TALLIES_MAX)
         aws_line(

@@ -190,7 +190,7 @@ void keys_status(struct aws_region *region, json_t *lines)
         if (table->archived)
             aws_line(lines, true,
                      "Table %s in %s is archived, because its KMS key was unusable for 7 days. "
-                     "Restore its backup with the key enabled.",
+                     "Its backup can be restored only with that key enabled.",
                      table->name, region->name);
         else if (table->keyless)
             aws_line(lines, true,

@@ -228,16 +228,17 @@ void splitter_advance(struct region *region, enum region_input_kind input)
         return;
     splitter->awake = false;
     splitter->look_ns = region->mono_ns + LOOK_NS;
-    if (region->config.metadata_stopped) /* its start is an input, and wakes the splitter */
-        return;
+    bool may_cut = !region->config.metadata_stopped; /* its start wakes the splitter */
     for (uint32_t i = 0; i < region->named_count; i++) {
         struct table_state *table = region->tables[i];
         if (table->hidden)
             continue;
-        look_at_throughput(region, table);
+        if (may_cut)
+            look_at_throughput(region, table);
         for (uint32_t j = 0; j < table->d.table.partition_count; j++) {
             look_at_heat(region, &table->partitions[j]);
-            look_at_size(region, &table->partitions[j]);
+            if (may_cut)
+                look_at_size(region, &table->partitions[j]);
         }
     }
 }

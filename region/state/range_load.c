@@ -13,6 +13,10 @@ struct range_window {
     uint64_t weight, weight_before; /* of all keys, and of those before the candidate */
     bool follows_hot;
     struct buf candidate; /* empty: there is none */
+    /* A majority vote finds the only key that can have most of a window's weight. The next window
+     * weighs that key exactly. */
+    struct buf leading, elected;
+    uint64_t lead, weight_elected;
     struct rng rng;
     struct buf sample[RANGE_SAMPLE_KEYS];
 };
@@ -32,6 +36,8 @@ static void free_window(struct range_load *load)
     for (uint32_t i = 0; i < RANGE_SAMPLE_KEYS; i++)
         buf_deinit(&load->window->sample[i]);
     buf_deinit(&load->window->candidate);
+    buf_deinit(&load->window->leading);
+    buf_deinit(&load->window->elected);
     free(steal(&load->window));
     load->unmeasured = false;
 }
@@ -65,6 +71,21 @@ static void sample(struct range_window *window, struct bytes key, uint64_t weigh
     }
 }
 
+static void vote(struct range_window *window, struct bytes key, uint64_t weight)
+{
+    if (bytes_equal(key, buf_view(&window->elected)))
+        window->weight_elected += weight;
+    if (bytes_equal(key, buf_view(&window->leading))) {
+        window->lead += weight;
+    } else if (window->lead >= weight) {
+        window->lead -= weight;
+    } else {
+        window->lead = weight - window->lead;
+        buf_reset(&window->leading);
+        buf_append_bytes(&window->leading, key);
+    }
+}
+
 void range_load_note(const struct region *region, struct table_state *table, struct bytes key,
                      bool write, uint64_t half_units)
 {
@@ -78,6 +99,7 @@ void range_load_note(const struct region *region, struct table_state *table, str
     }
     struct range_window *window = load->window;
     uint64_t weight = half_units * (write ? METER_KEY_READ_UNITS / METER_KEY_WRITE_UNITS : 1);
+    vote(window, key, weight);
     key = range_cut_before(table, key);
     window->half_units[write] += half_units;
     window->weight += weight;
@@ -118,14 +140,19 @@ static bool judge_hot(const struct partition *partition, struct range_load *load
     buf_append_bytes(to, buf_view(&window->candidate));
     bool on_one_key = choose_candidate(window) > RANGE_SAMPLE_KEYS / 2;
     bool has_local = partition->table->d.table.schema->local_count > 0;
+    /* A local index is in the way only if the other items have enough load for one side. */
+    uint64_t others = window->weight - window->weight_elected;
+    bool on_one_item = others * (has_local ? SIDE_SHARES : 2) < window->weight;
     if (!window->follows_hot)
         return false;
     if ((before < behind ? before : behind) * SIDE_SHARES >= window->weight)
         load->unsplit = range_count_in(partition) == RANGES_MAX ? UNSPLIT_FULL : UNSPLIT_NONE;
-    else if (on_one_key)
-        load->unsplit = has_local ? UNSPLIT_ONE_COLLECTION : UNSPLIT_ONE_ITEM;
+    else if (on_one_item)
+        load->unsplit = UNSPLIT_ONE_ITEM;
+    else if (on_one_key && has_local)
+        load->unsplit = UNSPLIT_ONE_COLLECTION;
     else
-        load->unsplit = UNSPLIT_MOVING;
+        load->unsplit = UNSPLIT_UNEVEN;
     return load->unsplit == UNSPLIT_NONE;
 }
 
@@ -156,6 +183,10 @@ bool range_load_judge(const struct region *region, struct partition *partition, 
     bool passed = hot && judge_hot(partition, load, to);
     window->follows_hot = hot;
     window->begun_ms = region->wall_ms;
-    window->weight = window->weight_before = 0;
-    return passed;
+    window->weight = window->weight_before = window->weight_elected = window->lead = 0;
+    buf_reset(&window->elected);
+    buf_append_bytes(&window->elected, buf_view(&window->leading));
+    if (passed && region->config.metadata_stopped)
+        load->unsplit = UNSPLIT_METADATA;
+    return passed && !region->config.metadata_stopped;
 }

@@ -16,8 +16,9 @@ enum range_unsplit {
     UNSPLIT_NONE,
     UNSPLIT_ONE_ITEM,
     UNSPLIT_ONE_COLLECTION, /* of a table with a local index */
-    UNSPLIT_MOVING,
-    UNSPLIT_FULL /* the partition has RANGES_MAX */
+    UNSPLIT_UNEVEN,
+    UNSPLIT_FULL, /* the partition has RANGES_MAX */
+    UNSPLIT_METADATA
 };
 
 struct range_load {

@@ -304,7 +304,7 @@ static void some_hot_ranges_are_not_split(void **state)
     (void)state;
     const enum keys cases[] = {[UNSPLIT_ONE_ITEM] = ONE,
                                [UNSPLIT_ONE_COLLECTION] = RANDOM,
-                               [UNSPLIT_MOVING] = RISING,
+                               [UNSPLIT_UNEVEN] = RISING,
                                [UNSPLIT_FULL] = RANDOM};
     for (size_t why = UNSPLIT_NONE + 1; why < array_len(cases); why++) {
         begin(1, true, ON_DEMAND, why == UNSPLIT_ONE_COLLECTION);
@@ -317,6 +317,38 @@ static void some_hot_ranges_are_not_split(void **state)
         assert_int_equal(range_count(table()), why == UNSPLIT_FULL ? 64 : 4);
         assert_int_equal(load_of("1", "")->unsplit, why);
         assert_int_equal(load_of("1", "")->units[1], 0);
+        fixture_deinit(&f);
+    }
+}
+
+static void load_is_measured_without_metadata(void **state)
+{
+    (void)state;
+    begin(1, true, ON_DEMAND, false);
+    heat(ONE, 3);
+    fixture_step(&f, 0, &(struct region_input){.kind = REGION_ZONES, .stopped = ZONES_METADATA});
+    fixture_advance(&f, 3000);
+    assert_int_equal(load_of("1", "")->units[1], 0);
+    heat(TWO, 3);
+    assert_int_equal(load_of("1", "")->unsplit, UNSPLIT_METADATA);
+    assert_int_equal(range_count(table()), 4);
+    fixture_step(&f, 0, &(struct region_input){.kind = REGION_ZONES});
+    heat(TWO, 2);
+    assert_int_equal(range_count(table()), 5);
+}
+
+static void a_hot_item_is_named_among_few_requests(void **state)
+{
+    (void)state;
+    const uint32_t keys[] = {5, 5, 5, 1, 5, 5, 5, 5, 5, 9};
+    for (int local = 0; local < 2; local++) {
+        begin(1, true, ON_DEMAND, local);
+        for (uint32_t i = 0; i < 300; i++) {
+            put_units(0, 1, local ? 5 : keys[i % array_len(keys)], NULL, 90);
+            pass(100);
+            if (i > 30)
+                assert_int_equal(load_of("1", "")->unsplit, UNSPLIT_ONE_ITEM);
+        }
         fixture_deinit(&f);
     }
 }
@@ -383,6 +415,8 @@ int main(void)
                                   end_regions),
         cmocka_unit_test_teardown(transitions_prolong_the_window, end_regions),
         cmocka_unit_test_teardown(ranges_follow_the_throughput_upwards, end_regions),
+        cmocka_unit_test_teardown(load_is_measured_without_metadata, end_regions),
+        cmocka_unit_test(a_hot_item_is_named_among_few_requests),
         cmocka_unit_test(a_hot_collection_is_split),
         cmocka_unit_test(some_hot_ranges_are_not_split),
         cmocka_unit_test(a_large_range_is_cut_in_its_middle),

@@ -642,7 +642,7 @@ routes:
               write_units: {type: integer, description: The same for writes.}
               unsplit:
                 type: string
-                enum: [one_item, local_index, moving, limit]
+                enum: [one_item, local_index, uneven, limit, metadata]
                 description: Why it was not split when it was last hot.
               why: {type: string, description: That reason in words.}
     errors:

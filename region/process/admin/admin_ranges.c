@@ -25,10 +25,15 @@ static const struct wording causes[] = {[CUT_COMMAND] = {"command", "by command"
                                         [CUT_SIZE] = {"size", "for size"}};
 
 static const struct wording reasons[] = {
-    [UNSPLIT_ONE_ITEM] = {"one_item", "the load is on one item, or on pages that begin at one key"},
-    [UNSPLIT_ONE_COLLECTION] = {"local_index", "a local index keeps the item collection whole"},
-    [UNSPLIT_MOVING] = {"moving", "the load moves on, as with a rising sort key"},
-    [UNSPLIT_FULL] = {"limit", "the partition has all the ranges that it can have"}};
+    [UNSPLIT_ONE_ITEM] = {"one_item",
+                          "most load was on one item, or on pages that begin at one key"},
+    [UNSPLIT_ONE_COLLECTION] =
+        {"local_index",
+         "most sampled load was on one item collection, which a local index keeps whole"},
+    [UNSPLIT_UNEVEN] = {"uneven",
+                        "the last cut that was tried left one side under a fifth of the load"},
+    [UNSPLIT_FULL] = {"limit", "the partition has all the ranges that it can have"},
+    [UNSPLIT_METADATA] = {"metadata", "the metadata service was stopped"}};
 
 static struct range_load load_of(const struct table_state *table, struct range_id id)
 {

@@ -202,7 +202,7 @@ const struct command command_table[] = {
      .overview = {"zone|metadata|scrub ...", "stop a zone or metadata; compare copies"}},
     {"zone wipe R ZONE", "with --copies 3: erase that zone's copy",
      POST("/v1/regions/$R/zone-wipe"), .body = "{\"zone\":\"$ZONE\"}",
-     .sentence = "$R: the copy in zone $ZONE is wiped, and is rebuilt while the zone runs"},
+     .sentence = "$R: the copy in zone $ZONE is wiped, and is rebuilt while the zone runs\n"},
 
     {"metadata stop|start R", "stop the metadata service of R; start it",
      "Stops or starts the service from which a Region's routers learn where tables are.\v"

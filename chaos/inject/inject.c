@@ -134,6 +134,11 @@ static void record_fault(struct fault *fault, struct outcome_fault *record)
         api_fault_print_scope(spec->table == NULL ? "" : spec->table, &aim, &scope);
         record->scope = keep(fault, &scope);
     }
+    if (fault->verb == &verb_split) {
+        struct buf scope cleanup(buf_deinit) = {0};
+        buf_printf(&scope, "table %s", fault->active.spec->table);
+        record->scope = keep(fault, &scope);
+    }
     if (record->verb == VERB_REQUEST) {
         struct buf scope cleanup(buf_deinit) = {0};
         request_print_scope(fault->active.spec, &scope);

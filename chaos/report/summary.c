@@ -97,7 +97,7 @@ static void say_mistakes(const struct journal_tally *tally, struct buf *to)
 
 /* A short stall is only the latency of a write, unless a request to write failed in it or just
  * before it. A batch with unprocessed items has not failed. */
-static bool is_outage(const struct history *history, const struct failover_stall *stall)
+bool summary_is_outage(const struct history *history, const struct failover_stall *stall)
 {
     enum { NOTICED_NS = 1000000000 };
     if (stall->ns >= NOTICED_NS)
@@ -116,7 +116,7 @@ static void say_stall(const struct outcome *outcome, struct buf *to)
 {
     const struct failover_stall *stall = &outcome->failover.stall;
     bool never = stall->ns == RTO_NEVER, sure = stall->surely_ns == stall->ns;
-    if (!is_outage(&outcome->history, stall) || (outcome->failover.unended && !never))
+    if (!summary_is_outage(&outcome->history, stall) || (outcome->failover.unended && !never))
         return;
     buf_append_text(to, never || !sure ? "No write" : "The longest outage of writes");
     if (outcome->versions != NULL && stall->table != HISTORY_TABLE_NONE)
@@ -300,7 +300,7 @@ static void say_stale(const struct outcome *outcome, struct buf *to)
         ". ConsistentRead sees all writes of its Region, but a global index does not take it. ");
 }
 
-/* The latest event of each table and Region, which stand before its colon. */
+/* The latest event of each table and Region, which stand before its first comma. */
 static void say_ranges(const struct outcome *outcome, struct buf *to)
 {
     enum { TABLES_NAMED_MAX = 4 };
@@ -310,7 +310,7 @@ static void say_ranges(const struct outcome *outcome, struct buf *to)
         const char *text = outcome->events[i].text;
         bool wanted = strcmp(outcome->events[i].kind, "ranges") == 0;
         for (uint32_t j = 0; wanted && j < count; j++)
-            wanted = strncmp(text, said[j], strcspn(text, ":") + 1) != 0;
+            wanted = strncmp(text, said[j], strcspn(text, ",") + 1) != 0;
         if (!wanted)
             continue;
         if (count == TABLES_NAMED_MAX) {

@@ -22,6 +22,8 @@ void summary_limits(const struct outcome *outcome, enum scenario_metric metric, 
 uint8_t summary_struck_region(const struct outcome *outcome);
 /* The events that tell of a resource policy that denies replication. */
 uint32_t summary_count_denials(const struct outcome *outcome);
+
+bool summary_is_outage(const struct history *history, const struct failover_stall *stall);
 /* Whether the key service has told of an unusable key. DisableKey is in no list of faults. */
 bool summary_saw_unusable_key(const struct outcome *outcome);
 

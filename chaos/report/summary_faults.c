@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The first part of the summary: which faults struck, and when. Of many faults it names three, and
- * prefers those that take a Region away or cut it off. Of a running cluster it names the newest,
+ * chooses them by weigh(). Among equals in a running cluster it names the newest,
  * and the moves of homes too, because their fences refuse writes. */
 
 #include "chaos/report/summary.h"
@@ -129,21 +129,85 @@ static void say_fault(const struct outcome *outcome, const struct outcome_fault 
     say_end(outcome, fault, to);
 }
 
-/* `counts` holds the number of faults of each severity. */
-static void say_heaviest(const struct outcome *outcome, const uint32_t *counts, struct buf *to)
+static bool is_split(const struct outcome_fault *fault)
 {
-    uint32_t room[SEVERITY_COUNT], seen[SEVERITY_COUNT] = {0}, left = NAMED_MAX;
-    for (int severity = SEVERITY_COUNT - 1; severity >= 0; severity--) {
-        room[severity] = counts[severity] < left ? counts[severity] : left;
-        left -= room[severity];
+    return fault->verb == VERB_RANGE_SPLIT || fault->verb == VERB_STREAM_SPLIT;
+}
+
+/* Between the beginnings of both. UINT64_MAX: the fault did not hold during the stall. */
+static uint64_t distance_ns(const struct outcome_fault *fault, const struct failover_stall *stall)
+{
+    if (!struck(fault) || is_split(fault) || (fault->to_ns != 0 && fault->to_ns < stall->from_ns))
+        return UINT64_MAX;
+    if (fault->from_ns <= stall->from_ns)
+        return stall->from_ns - fault->from_ns;
+    uint64_t after_ns = fault->from_ns - stall->from_ns;
+    return after_ns < stall->ns ? after_ns : UINT64_MAX;
+}
+
+/* Of the faults that held during the longest outage, the gravest of those that began nearest to it.
+ * NULL: there is none. */
+static const struct outcome_fault *find_nearest(const struct outcome *outcome)
+{
+    const struct outcome_fault *nearest = NULL;
+    uint64_t least_ns = UINT64_MAX;
+    for (uint32_t i = 0; i < outcome->fault_count; i++) {
+        const struct outcome_fault *fault = &outcome->faults[i];
+        uint64_t ns = distance_ns(fault, &outcome->failover.stall);
+        if (ns < least_ns || (nearest != NULL && ns == least_ns &&
+                              phrase_of(fault)->severity > phrase_of(nearest)->severity)) {
+            nearest = fault;
+            least_ns = ns;
+        }
+    }
+    return summary_is_outage(&outcome->history, &outcome->failover.stall) ? nearest : NULL;
+}
+
+enum weight {
+    WEIGHT_SPLIT,
+    WEIGHT_OTHER,
+    WEIGHT_STOP,
+    WEIGHT_IN_OUTAGE,
+    WEIGHT_CUT_OFF,
+    WEIGHT_DOWN,
+    WEIGHT_NEAREST,
+    WEIGHT_WIPED,
+    WEIGHT_COUNT
+};
+
+static enum weight weigh(const struct outcome *outcome, const struct outcome_fault *fault,
+                         const struct outcome_fault *nearest)
+{
+    enum scenario_severity severity = phrase_of(fault)->severity;
+    if (severity == SEVERITY_WIPED)
+        return WEIGHT_WIPED;
+    if (nearest != NULL && fault == nearest)
+        return WEIGHT_NEAREST;
+    if (severity != SEVERITY_OTHER)
+        return severity == SEVERITY_DOWN ? WEIGHT_DOWN : WEIGHT_CUT_OFF;
+    if (nearest != NULL && distance_ns(fault, &outcome->failover.stall) != UINT64_MAX)
+        return WEIGHT_IN_OUTAGE;
+    if (scenario_verb_has(fault->verb, VERB_STOPS_PART))
+        return WEIGHT_STOP;
+    return is_split(fault) ? WEIGHT_SPLIT : WEIGHT_OTHER;
+}
+
+/* `counts` holds the number of faults of each weight. */
+static void say_heaviest(const struct outcome *outcome, const struct outcome_fault *nearest,
+                         const uint32_t *counts, struct buf *to)
+{
+    uint32_t room[WEIGHT_COUNT], seen[WEIGHT_COUNT] = {0}, left = NAMED_MAX;
+    for (int weight = WEIGHT_COUNT - 1; weight >= 0; weight--) {
+        room[weight] = counts[weight] < left ? counts[weight] : left;
+        left -= room[weight];
     }
     for (uint32_t i = 0; i < outcome->fault_count; i++) {
         const struct outcome_fault *fault = &outcome->faults[i];
-        enum scenario_severity severity = phrase_of(fault)->severity;
+        enum weight weight = weigh(outcome, fault, nearest);
         if (!struck(fault))
             continue;
-        uint32_t older = seen[severity]++, newer = counts[severity] - seen[severity];
-        if ((outcome->ongoing ? newer : older) < room[severity])
+        uint32_t older = seen[weight]++, newer = counts[weight] - seen[weight];
+        if ((outcome->ongoing ? newer : older) < room[weight])
             say_fault(outcome, fault, to);
     }
 }
@@ -235,22 +299,23 @@ static void say_denials(const struct outcome *outcome, struct buf *to)
 
 void summary_faults(const struct outcome *outcome, struct buf *to)
 {
-    uint32_t counts[SEVERITY_COUNT] = {0}, count = 0, duds = 0;
+    uint32_t counts[WEIGHT_COUNT] = {0}, count = 0, duds = 0;
+    const struct outcome_fault *nearest = find_nearest(outcome);
     for (uint32_t i = 0; i < outcome->fault_count; i++) {
         const struct outcome_fault *fault = &outcome->faults[i];
-        counts[phrase_of(fault)->severity] += struck(fault);
+        counts[weigh(outcome, fault, nearest)] += struck(fault);
         count += struck(fault);
         duds += !struck(fault) && !is_remedy(fault);
     }
     if (count + duds + summary_count_denials(outcome) == 0)
         buf_append_text(to, summary_saw_unusable_key(outcome) ? "A KMS key was unusable. "
                                                               : "No fault was injected. ");
-    say_heaviest(outcome, counts, to);
+    say_heaviest(outcome, nearest, counts, to);
     if (count > NAMED_MAX) {
         buf_printf(to, "%s took effect", text_counted(count - NAMED_MAX, "more fault").text);
-        if (counts[SEVERITY_WIPED] > NAMED_MAX)
+        if (counts[WEIGHT_WIPED] > NAMED_MAX)
             buf_printf(to, ", including %s",
-                       text_counted(counts[SEVERITY_WIPED] - NAMED_MAX, "lost disk").text);
+                       text_counted(counts[WEIGHT_WIPED] - NAMED_MAX, "lost disk").text);
         buf_append_text(to, ". ");
     }
     if (duds > 0)

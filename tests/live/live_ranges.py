@@ -105,6 +105,29 @@ class Commands(RangesTest):
             self.assertIn("the cut exists", self.cut("--key", json.dumps({"pk": {kind: good}})))
             self.assertEqual([each["key"] for each in self.ranges() if "key" in each], [{"pk": {kind: good}}])
 
+    def test_a_new_table_does_not_inherit_splits(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+
+        def report():
+            return subprocess.run([TIDEMARK, "report", "--control", self.cluster.control], cwd=folder, text=True,
+                                  capture_output=True, timeout=DEADLINE, check=False).stdout
+
+        def create_and_split():
+            self.client().create(self.table)
+            self.client().call("PutItem", TableName=self.table, Item={"pk": {"S": "a"}})
+            self.cut()
+            self.assertIn(f"{self.table} in {USA}, since its creation: 4 ranges", report())
+        self.cluster.command("reset")
+        create_and_split()
+        self.client().call("DeleteTable", TableName=self.table)
+        wait_until("the table is gone", lambda: self.table not in self.cluster.command("status"))
+        self.assertNotIn(f"{self.table} in {USA}, since", report())
+        self.assertIn(f"{self.table} in {USA}, before it was deleted or lost: 4 ranges", report())
+        self.assertIn(f"struck {USA} (table {self.table})", report())
+        create_and_split()
+        self.cluster.command("reset")
+        self.assertNotIn(self.table, report())
+
     def test_a_run_reports_its_splits(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (folder / "ranges.yaml").write_text(SCENARIO)
@@ -227,7 +250,7 @@ class Splits(RangesTest):
     def test_for_heat_until_each_item_has_a_range(self):
         client = self.client()
         client.create(self.table, sort=True)
-        text = "1 range was split for heat; 2 hot ranges were not split, because the load is on one item"
+        text = "1 range was split for heat; 2 hot ranges were not split, because most load was on one item"
 
         def heat():
             for sk in "abab":
@@ -236,7 +259,7 @@ class Splits(RangesTest):
         wait_until("both items are hot", heat)
         self.assertEqual([each["key"] for each in self.ranges() if "key" in each],
                          [{"pk": {"S": "hot"}, "sk": {"S": "b"}}])
-        self.assertIn("was not split, because the load is on one item",
+        self.assertIn("was not split, because most load was on one item",
                       self.cluster.command("ranges", USA, self.table))
         folder = self.enterContext(tempfile.TemporaryDirectory())
         self.assertIn(text, self.cluster.command("report", "--out", f"{folder}/a.html", status=3))

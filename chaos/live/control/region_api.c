@@ -68,8 +68,9 @@ void region_api_ranges(struct control_request *request)
 static json_t *on_range_split(struct control_request *request, const json_t *response)
 {
     const char *table = json_get_text(request->body, "table"), *name = request->region->name;
-    control_note(request, "split", request->region, "%s has split %s of table %s.", name,
-                 text_counted(json_get_whole(response, "split"), "key range").text, table);
+    if (json_get_whole(response, "split") > 0)
+        control_note(request, "split", request->region, "%s has split %s of table %s.", name,
+                     text_counted(json_get_whole(response, "split"), "key range").text, table);
     return status_api_copy(json_pack("{s:s, s:s, s:s*}", "region", name, "table", table, "why",
                                      json_get_text(response, "why")),
                            response, "split");

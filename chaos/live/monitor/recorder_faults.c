@@ -227,13 +227,15 @@ static uint64_t verbs_of_link(const struct cluster_link *link, uint64_t usual_de
     return verbs;
 }
 
-/* NULL: its text names none. */
-static const char *zone_of(const struct cluster_event *event)
+/* The table or zone that the event's text names, such as "zone a". The caller frees it. */
+static char *copy_scope(const struct cluster_event *event, const char *noun)
 {
-    for (uint32_t zone = 0; zone < ZONE_COUNT; zone++)
-        if (strstr(event->text, zone_part_name(zone)) != NULL)
-            return zone_part_name(zone);
-    return NULL;
+    const char *at = strstr(event->text, noun);
+    if (at == NULL)
+        return NULL;
+    const char *end = strchr(at + strlen(noun), ' ');
+    size_t len = end != NULL ? (size_t)(end - at) : strlen(at) - strlen(".");
+    return text_new("%.*s", (int)len - 1, at + 1);
 }
 
 /* These commands leave no state to read, so their event is the fault. */
@@ -242,15 +244,19 @@ static void note_action(struct recorder_faults *faults, const struct cluster_eve
     static const char *const kinds[SCENARIO_VERB_COUNT] = {[VERB_ZONE_WIPE] = "zone_wipe",
                                                            [VERB_RANGE_SPLIT] = "split",
                                                            [VERB_STREAM_SPLIT] = "stream"};
-    for (enum scenario_verb verb = 0; verb < SCENARIO_VERB_COUNT; verb++)
-        if (kinds[verb] != NULL && strcmp(kinds[verb], event->kind) == 0)
-            begin(faults, event,
-                  (struct outcome_fault){.verb = (uint8_t)verb,
-                                         .target = event->region->name,
-                                         .scope = verb == VERB_ZONE_WIPE ? zone_of(event) : NULL,
-                                         .regions = UINT64_C(1) << event->region->index,
-                                         .from_ns = event->at_ns,
-                                         .to_ns = event->at_ns});
+    for (enum scenario_verb verb = 0; verb < SCENARIO_VERB_COUNT; verb++) {
+        if (kinds[verb] == NULL || strcmp(kinds[verb], event->kind) != 0)
+            continue;
+        char *scope cleanup(text_release) =
+            copy_scope(event, verb == VERB_ZONE_WIPE ? " zone " : " table ");
+        begin(faults, event,
+              (struct outcome_fault){.verb = (uint8_t)verb,
+                                     .target = event->region->name,
+                                     .scope = scope,
+                                     .regions = UINT64_C(1) << event->region->index,
+                                     .from_ns = event->at_ns,
+                                     .to_ns = event->at_ns});
+    }
 }
 
 void recorder_faults_update(struct recorder_faults *faults, const struct cluster_event *event)

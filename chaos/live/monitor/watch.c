@@ -73,22 +73,38 @@ static void tell(const struct watched *region, const char *kind, const char *tex
 
 /* ---- Key ranges ---- */
 
+static void tell_ranges(const struct watched *region, const json_t *told, const char *when)
+{
+    char *text cleanup(text_release) =
+        text_new("Table %s in %s, %s: %s.", json_get_text(told, "name"), region->region->name, when,
+                 json_get_text(told, "text"));
+    tell(region, "ranges", text);
+}
+
+/* A new table may have the name of an old one, so the end of the old one is told first. */
 static void tell_splits(struct watched *region)
 {
     if (!region->status->ready)
         return;
-    json_t *before cleanup(json_release) = region->splits;
+    json_t *before cleanup(json_release) = region->splits, *told;
+    const char *id;
     region->splits = json_object();
+    json_object_foreach(before, id, told)
+    {
+        const char *when = "before it was deleted or lost";
+        status_each(table, region->status->tables)
+            if (strcmp(table->id, id) == 0)
+                when = *table->splits == 0 ? "at an earlier time" : NULL;
+        if (when != NULL)
+            tell_ranges(region, told, when);
+    }
     status_each(table, region->status->tables) {
         if (*table->splits == 0 || !watch_counts(region->watch, table->name))
             continue;
-        json_object_set_new(region->splits, table->id, json_string(table->splits));
-        if (json_has_text(before, table->id, table->splits))
-            continue;
-        char *text cleanup(text_release) =
-            text_new("Table %s in %s, since its creation: %s.", table->name, region->region->name,
-                     table->splits);
-        tell(region, "ranges", text);
+        told = json_pack("{s:s, s:s}", "name", table->name, "text", table->splits);
+        if (!json_equal(told, json_object_get(before, table->id)))
+            tell_ranges(region, told, "since its creation");
+        json_object_set_new(region->splits, table->id, told);
     }
 }
 

@@ -21,7 +21,7 @@ struct watched {
     size_t status_bytes;
     json_t *denied;     /* denial_changed_ms of each table that was last heard to be denied */
     uint64_t denial_ms; /* the latest change of a denial that it has told */
-    json_t *splits;     /* status_table.splits as last told, by the table's id */
+    json_t *splits;     /* {name, text} as last told, by the table's id */
     uint32_t leads_told;
     uint64_t conflicts_told, conflicts_told_ns;
     bool conflicts_heard; /* the rows of the first answer are old ones */

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which of many faults the summary names. */
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "chaos/report/report.h"
+#include "conflict/base/alloc.h"
+#include "tests/lib/report/program.h"
+
+#define MS UINT64_C(1000000)
+
+static void many_faults_do_not_hide_the_one_at_the_outage(void **state)
+{
+    (void)state;
+    struct sample_run run cleanup(outcomes_free);
+    struct buf text cleanup(buf_deinit) = {0};
+    program_begin(&run, "{}");
+    struct outcome_fault *faults = run.outcome.faults;
+    for (int outage = 0; outage < 2; outage++) {
+        run.outcome.fault_count = 0;
+        for (uint64_t i = 1; i < 9; i++)
+            *outcome_fault(&run.outcome) =
+                (struct outcome_fault){.verb = outage ? VERB_LINK_CUT : VERB_RANGE_SPLIT,
+                                       .regions = 1,
+                                       .from_ns = i * 1000 * MS,
+                                       .to_ns = 9000 * MS,
+                                       .effective = true};
+        faults[4].verb = VERB_ZONE_STOP;
+        faults[4].scope = "zone a";
+        run.outcome.failover.stall =
+            (struct failover_stall){.from_ns = 5010 * MS, .ns = outage ? 2000 * MS : 0};
+        report_sentence(&run.outcome, REPORT_FAULTS, &text);
+        assert_non_null(strstr(buf_text(&text), "zone a of us-east-1 was stopped"));
+        buf_reset(&text);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(many_faults_do_not_hide_the_one_at_the_outage),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

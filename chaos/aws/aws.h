@@ -192,6 +192,9 @@ void aws_touch(struct aws_region *region);
  */
 bool aws_tag(struct aws_call *call, const char *arn, const json_t *tags, const char *key,
              const char *value);
+/* For a resource that is new or is replaced: drops its tags, and forgets which template has made
+ * it. Otherwise as aws_tag with "Key" and "Value". */
+bool aws_tag_anew(struct aws_call *call, const char *arn, const json_t *tags);
 /* `keys` is a list of texts. NULL removes all, as the deletion of a resource must. */
 void aws_untag(struct aws_region *region, const char *arn, const json_t *keys);
 json_t *aws_tags(const struct aws_region *region, const char *arn, const char *key,

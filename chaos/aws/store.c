@@ -203,6 +203,18 @@ static void forget_made(struct aws_region *region, const char *arn)
     }
 }
 
+bool aws_tag_anew(struct aws_call *call, const char *arn, const json_t *tags)
+{
+    json_t *old cleanup(json_release) = json_incref(aws_find(call->region, &tags_kind, arn));
+    aws_remove(call->region, &tags_kind, arn);
+    bool good = aws_tag(call, arn, tags, "Key", "Value");
+    if (good)
+        forget_made(call->region, arn);
+    else if (old != NULL)
+        (void)aws_put(call->region, &tags_kind, arn, steal(&old));
+    return good;
+}
+
 void aws_untag(struct aws_region *region, const char *arn, const json_t *keys)
 {
     json_each(key, keys)

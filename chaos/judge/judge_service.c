@@ -51,7 +51,12 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
             buf_printf(to, "reads of table %s failed or hung, and no write to it followed",
                        outcome->versions->names[table].text);
     } else if (failover->untried) {
-        buf_append_text(to, "no write has succeeded or failed since a Region stopped");
+        enum scenario_verb verb = measure_deciding_stop(outcome)->verb;
+        buf_append_text(to, "no write has succeeded or failed since ");
+        if (scenario_verb_has(verb, VERB_KILLS | VERB_PAUSES))
+            buf_append_text(to, "a Region stopped");
+        else
+            buf_printf(to, "the fault %s began", scenario_verb_info(verb)->name);
     } else if (failover->idle) {
         buf_append_text(to, "the program sent no write for a while, and may have had none to send");
     } else {

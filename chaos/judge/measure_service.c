@@ -72,8 +72,19 @@ static bool begins_in_a_wait(const struct outcome *outcome)
     return bad_ns < good_ns;
 }
 
-/* Whether a Region has stopped after the program's last write. Of a finished run only the first
- * stop counts, since a drawn fault may begin in the run's last moment. */
+const struct outcome_fault *measure_deciding_stop(const struct outcome *outcome)
+{
+    const struct outcome_fault *found = NULL;
+    for (uint32_t i = 0; i < outcome->fault_count; i++) {
+        const struct outcome_fault *fault = &outcome->faults[i];
+        if (measure_stops_region(fault) &&
+            (found == NULL || (fault->from_ns >= found->from_ns) == outcome->ongoing))
+            found = fault;
+    }
+    return found;
+}
+
+/* Whether the deciding stop came after the program's last write. */
 static bool is_untried(const struct outcome *outcome, const struct failover_options *options)
 {
     if (!outcome_is_program(outcome) || options->stop_count == 0)

@@ -406,7 +406,7 @@ void load_print_row(const json_t *row, struct buf *to)
     const char *witness = json_get_text(row, "witness");
     uint64_t items = (uint64_t)json_get_integer(row, "items");
     if (regions == NULL) {
-        buf_append_text(to, "kept as it is; nothing is loaded into it");
+        buf_append_text(to, "kept as it is; gets no settings and no items");
         return;
     }
     buf_printf(to, "%" PRIu64 " item%s in", items, plural(items));

@@ -137,6 +137,16 @@ class Alarms(Case):
         self.assertRegex(str(cluster.api("GET", "/v1/events")),
                          "(?s)went from OK to ALARM.*not evaluated for 820 minutes")
 
+    def test_firing_alarms_come_first_and_then_fired_ones(self):
+        cluster = self.start(regions=(USA,))
+        cluster.tick(USA)
+        for name, states in ("calm", []), ("past", ["ALARM", "OK"]), ("now", ["ALARM"]):
+            self.put(name)
+            for state in states:
+                cluster.aws(CLOUDWATCH, "SetAlarmState", AlarmName=name, StateValue=state, StateReason="")
+        for told in cluster.command("status"), cluster.summary():
+            self.assertRegex(told, "(?s)Alarm now.*Alarm past.*Alarm calm")
+
     def test_only_a_running_region_calls_an_action(self):
         events = queue.Queue()
 
@@ -239,6 +249,11 @@ class Base(Case):
         cluster.aws(CLOUDWATCH, "DeleteAlarms", AlarmNames=["after-First"])
         cluster.command("tables", "load", str(path))
         self.assertEqual([one["ActionsEnabled"] for one in cluster.alarms().values()], [True, True])
+        for key in "owner", "team":
+            path.write_text(TEMPLATE.replace("team", key))
+            cluster.command("tables", "load", str(path))
+            tags = cluster.aws(CLOUDWATCH, "ListTagsForResource", ResourceARN=made["First"]["AlarmArn"])["Tags"]
+            self.assertEqual(tags, [{"Key": key, "Value": "7"}])
 
     @unittest.skipUnless(boto3, "boto3 is not installed")
     def test_a_call_needs_its_signature_and_its_action(self):

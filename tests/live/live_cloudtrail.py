@@ -161,6 +161,14 @@ class Sdk(Trails):
         self.sdk("dynamodb", EUROPE).list_tables()
         wait_until("it is written", lambda: "ListTables" in str(self.events("Logs", EUROPE)))
 
+    def test_a_second_load_changes_a_trail(self):
+        path = self.folder / "changed.yaml"
+        for bucket, logs in ("B", False), ("Logs", True):
+            path.write_text(TEMPLATE.replace("Logs", bucket).replace("true", json.dumps(logs)))
+            self.cluster.command("tables", "load", str(path))
+            self.assertEqual(self.trails.get_trail_status(Name="Made")["IsLogging"], logs)
+            self.assertEqual(self.trails.get_trail(Name="Made")["Trail"]["S3BucketName"], bucket)
+
     def test_changes_and_refusals(self):
         create = self.trails.create_trail
         arn = create(Name="audit", S3BucketName="first", TagsList=[{"Key": "a", "Value": "1"}])["TrailARN"]

@@ -112,7 +112,23 @@ class Scaling(Case):
             self.assertEqual(self.read(USA, units), units > 0)
             cluster.tick(USA)
             cluster.tick(USA, minutes=-1)
-        self.assertRegex(cluster.summary(), "Too few read units .* at least 2 reads in 1 minute ")
+        self.assertRegex(cluster.summary(), "was put back.* Too few read units .* at least 2 reads in 1 minute ")
+
+    def test_what_keeps_the_units_from_rising_is_named(self):
+        cluster = self.start("--capacity", "declared", regions=(USA,))
+        self.track(USA, address("Read"))
+        cluster.tick(USA)
+        cluster.command("fault", "api.error", f"region={USA}", "operations=UpdateTable")
+        for words, change in (("failed in .* from 10 to .*: Internal server error[.]", {}),
+                              ("had reached MaxCapacity", {"MaxCapacity": 10}),
+                              ("was suspended", {"SuspendedState": {"DynamicScalingOutSuspended": True}})):
+            cluster.aws(SCALING, "RegisterScalableTarget", **address("Read"), **change)
+            for _ in range(2):
+                self.read(USA, 6000)
+                cluster.tick(USA)
+            for told in cluster.command("status"), cluster.summary():
+                self.assertRegex(" ".join(told.split()), words)
+                self.assertNotRegex(told, "sees only|put back")
 
     def test_only_real_throttles_are_blamed_on_the_units(self):
         cluster = self.start("--capacity", "declared", regions=(USA,))

@@ -88,7 +88,8 @@ static void begin_round(struct alarms *alarms, uint64_t behind)
                   alarms->region->name, behind - JUMP_ROUNDS_MAX);
         alarms->minute += behind - JUMP_ROUNDS_MAX;
     }
-    alarms->minute++;
+    if (alarms->minute++ < alarms->highest_minute)
+        alarms->repeated_ns = uv_hrtime();
     json_each_member(name, alarm, aws_all(alarms->region, &alarm_kind))
         json_array_append(alarms->due, alarm);
     evaluate_next(alarms);
@@ -133,6 +134,8 @@ void alarms_go_on(struct aws_region *region)
 {
     struct alarms *alarms = alarms_of(region);
     uint64_t minute = aws_now_ms(region) / MINUTE_MS;
+    if (alarms->minute > alarms->highest_minute)
+        alarms->highest_minute = alarms->minute;
     if (minute <= alarms->minute || json_object_size(aws_all(region, &alarm_kind)) == 0) {
         alarms->minute = minute;
         rest(alarms);
@@ -167,7 +170,7 @@ void alarms_changed(struct aws_region *region, enum aws_change change)
     struct alarms *alarms = alarms_of(region);
     uint64_t minute = aws_now_ms(region) / MINUTE_MS;
     if (change == AWS_STARTED) { /* the Region has no metrics of the time before */
-        alarms->minute = minute;
+        alarms->minute = alarms->highest_minute = minute;
         alarms_wake(region);
     } else if (change == AWS_CLOCK_SET) {
         alarms->clock_checks = CLOCK_CHECKS_MAX;

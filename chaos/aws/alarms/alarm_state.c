@@ -266,8 +266,8 @@ static void tell_alarm(struct aws_region *region, const json_t *alarm, bool fire
     const char *state = json_get_text_or(alarm, "StateValue", "");
     bool fires = strcmp(state, "ALARM") == 0;
     if (!region->started || region->paused)
-        aws_line(lines, true, "Alarm %s is not evaluated, because %s does not run.", name,
-                 region->name);
+        aws_line(lines, true, "Alarm %s %sis not evaluated, because %s does not run.", name,
+                 fired ? "has fired, and now " : "", region->name);
     else
         aws_line(lines, fires || fired, "Alarm %s in %s %sis in state %s%s.", name, region->name,
                  fired && !fires ? "has fired, and now " : "", state,
@@ -276,26 +276,31 @@ static void tell_alarm(struct aws_region *region, const json_t *alarm, bool fire
                      : "");
 }
 
-/* Those that fire, or have fired since that time, come first. */
+/* Those that fire come first, then those that have fired since that time. */
 static void tell(struct aws_region *region, uint64_t since_ns, json_t *lines)
 {
     uint64_t count = 0;
-    for (int pass = 0; pass < 2; pass++) {
+    for (int pass = 0; pass < 3; pass++) {
         json_each_member(name, alarm, aws_all(region, &alarm_kind)) {
-            bool fired = json_has_text(alarm, "StateValue", "ALARM") ||
-                         json_get_whole(alarms_of(region)->fired, name) > since_ns;
-            if (fired == (pass == 0) && !is_of_scaling(alarm) && count++ < NAMED_MAX)
+            bool fires = json_has_text(alarm, "StateValue", "ALARM");
+            bool fired = fires || json_get_whole(alarms_of(region)->fired, name) > since_ns;
+            if (pass == !fires + !fired && !is_of_scaling(alarm) && count++ < NAMED_MAX)
                 tell_alarm(region, alarm, fired, lines);
         }
     }
     if (count > NAMED_MAX)
         aws_line(lines, false, "DescribeAlarms in %s shows %s.", region->name,
                  text_counted(count - NAMED_MAX, "more alarm").text);
+    if (aws_all(region, &alarm_kind) != NULL && alarms_of(region)->repeated_ns > since_ns)
+        aws_line(
+            lines, false,
+            "The clock of %s was put back, so old samples may have counted again for its alarms%s.",
+            region->name, alarms_of(region)->owner != NULL ? " and auto scaling" : "");
 }
 
 void alarms_status(struct aws_region *region, json_t *lines)
 {
-    tell(region, UINT64_MAX, lines);
+    tell(region, 0, lines);
 }
 
 void alarms_report(struct cluster *cluster, uint64_t since_ns, json_t *lines)

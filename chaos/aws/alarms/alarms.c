@@ -130,19 +130,22 @@ static json_t *resource_of(const struct aws_call *call)
     return arn != NULL ? json_incref(arn) : aws_arn(call->region, "cloudwatch", "alarm:%s", name);
 }
 
-/* As on AWS, only a new alarm gets the request's tags. */
+/* As on AWS, PutMetricAlarm gives its tags only to a new alarm. */
 static json_t *store_alarm(struct aws_call *call)
 {
     const char *name = json_get_text(call->body, "AlarmName");
     json_t *arn cleanup(json_release) = resource_of(call);
-    if (aws_find(call->region, &alarm_kind, name) == NULL &&
-        !aws_tag(call, json_string_value(arn), json_object_get(call->body, "Tags"), "Key", "Value"))
+    bool is_new = aws_find(call->region, &alarm_kind, name) == NULL;
+    if ((is_new || call->logical_id != NULL) &&
+        !aws_tag_anew(call, json_string_value(arn), json_object_get(call->body, "Tags")))
         return NULL;
     json_t *alarm = json_copy(call->body);
     json_object_del(alarm, "Tags");
     if (alarm_put(call->region, alarm))
-        return call->logical_id != NULL ? json_pack("{s:s, s:O}", "Ref", name, "Arn", arn)
-                                        : json_object();
+        return call->logical_id != NULL
+                   ? json_pack("{s:s, s:O, s:s*}", "Ref", name, "Arn", arn, "Note",
+                               is_new ? NULL : "has replaced an earlier alarm of its name")
+                   : json_object();
     aws_untag(call->region, json_string_value(arn), NULL);
     return aws_refuse(call, alarm_kind.full, "A Region has at most %u alarms.",
                       alarm_kind.count_max);

@@ -51,6 +51,8 @@ struct alarms {
     struct aws_timer timer;
     bool busy;                  /* the owner or the Region is being asked */
     uint64_t minute;            /* that began when the last round's minute ended */
+    uint64_t highest_minute;    /* since the Region started */
+    uint64_t repeated_ns;       /* when a round last was not beyond that; 0: never */
     uint32_t rounds;            /* since it was last up to date */
     uint32_t clock_checks;      /* that may still be spent on waiting for the Region's clock */
     json_t *due;                /* the alarms that this round has yet to evaluate */

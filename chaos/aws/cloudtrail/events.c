@@ -265,8 +265,12 @@ static void tell_status(struct aws_region *region, json_t *lines)
     const struct trail_log *log = *aws_state(region, &aws_cloudtrail);
     json_each_member(name, trail, aws_all(region, &trail_kind)) {
         uint64_t lost = json_get_whole(trail, "lost");
+        bool runs = (region->started && !region->paused) ||
+                    json_get_flag(json_object_get(trail, "trail"), "IsMultiRegionTrail");
         aws_line(lines, false, "Trail %s in %s is %s.", name, region->name,
-                 is_logging(trail) ? "logging" : "stopped");
+                 !is_logging(trail) ? "stopped"
+                 : runs             ? "logging"
+                                    : "idle, because its Region does not run");
         if (lost > 0)
             aws_line(lines, true, "Trail %s in %s could not write %s.", name, region->name,
                      text_counted(lost, "event").text);

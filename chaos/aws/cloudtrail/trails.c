@@ -117,8 +117,9 @@ static bool apply_settings(struct aws_call *call, json_t *trail)
     for (size_t i = 0; i < array_len(refused); i++)
         if (json_get_flag(call->body, refused[i]))
             return aws_refuse(call, NULL, "Tidemark's CloudTrail does not support %s.", refused[i]);
-    if (!check_text(call, "S3BucketName", call->logical_id != NULL ? LETTERS ".-" : LOWER ".-", 3,
-                    BUCKET_NAME_MAX, "InvalidS3BucketNameException") ||
+    if (!check_text(call, "S3BucketName", call->logical_id != NULL ? LETTERS ".-" : LOWER ".-",
+                    call->logical_id != NULL ? 1 : 3, BUCKET_NAME_MAX,
+                    "InvalidS3BucketNameException") ||
         !check_text(call, "S3KeyPrefix", LETTERS "._-=/", 0, PREFIX_MAX,
                     "InvalidS3PrefixException"))
         return false;
@@ -157,7 +158,7 @@ static json_t *trail_new(const struct aws_call *call)
                      "IsLogging", false, "selectors", selectors_default());
 }
 
-/* Only a template gives selectors and IsLogging here. */
+/* Only a template gives selectors and IsLogging here, and may replace a trail. */
 static json_t *create_trail(struct aws_call *call)
 {
     const json_t *body = call->body;
@@ -167,16 +168,25 @@ static json_t *create_trail(struct aws_call *call)
                    json_object_get(body, "AdvancedEventSelectors") != NULL;
     if (!check_text(call, "Name", LETTERS "._-", 3, TRAIL_NAME_MAX, "InvalidTrailNameException"))
         return NULL;
-    if (aws_find(call->region, &trail_kind, name) != NULL)
+    json_t *old = aws_find(call->region, &trail_kind, name);
+    if (old != NULL && call->logical_id == NULL)
         return aws_refuse(call, "TrailAlreadyExistsException", "Trail %s already exists.", name);
     if (!apply_settings(call, trail) || (selects && !apply_selectors(call, trail)) ||
-        !aws_tag(call, arn_of(trail), json_object_get(body, "TagsList"), "Key", "Value") ||
-        !aws_add(call, &trail_kind, name, json_incref(trail))) {
+        !aws_tag_anew(call, arn_of(trail), json_object_get(body, "TagsList")))
+        return NULL;
+    if (old != NULL && need_to_change(call) != NULL) {
+        json_object_set(trail, "status", json_object_get(old, "status"));
+        json_object_set(trail, "lost", json_object_get(old, "lost"));
+    }
+    if (!aws_add(call, &trail_kind, name, json_incref(trail))) {
         aws_untag(call->region, arn_of(trail), NULL);
         return NULL;
     }
-    if (json_get_flag(body, "IsLogging"))
-        set_logging(call->region, trail, true);
+    bool logs = json_get_flag(body, "IsLogging");
+    if (logs != json_get_flag(json_object_get(trail, "status"), "IsLogging"))
+        set_logging(call->region, trail, logs);
+    else
+        trail_tell_door(call->region);
     return json_incref(description_of(trail));
 }
 
@@ -185,10 +195,12 @@ static json_t *make_trail(struct aws_call *call)
     json_object_set_new(call->body, "Name",
                         json_string(json_get_text_or(call->body, "TrailName", call->logical_id)));
     json_object_set(call->body, "TagsList", json_object_get(call->body, "Tags"));
+    bool is_new = find(call, name_asked(call)) == NULL;
     json_t *made cleanup(json_release) = create_trail(call);
     return made == NULL ? NULL
-                        : json_pack("{s:O, s:s}", "Ref", name_asked(call), "Arn",
-                                    json_get_text(made, "TrailARN"));
+                        : json_pack("{s:O, s:s, s:s*}", "Ref", name_asked(call), "Arn",
+                                    json_get_text(made, "TrailARN"), "Note",
+                                    is_new ? NULL : "has replaced an earlier trail of its name");
 }
 
 static json_t *update_trail(struct aws_call *call)

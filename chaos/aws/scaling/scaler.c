@@ -156,10 +156,13 @@ static void on_updated(void *context, const struct aws_reply *reply)
     json_t *scaled = json_array_get(scaler->due, 0);
     uint64_t step = json_get_whole(scaled, "step"), at_s = json_get_whole(scaled, "wished_s");
     bool raised = step > json_get_whole(scaled, "units");
-    if (reply->json != NULL || step != json_get_whole(scaled, "refused"))
+    bool over_quota = reply->json == NULL && strcmp(reply->error, "LimitExceededException") == 0;
+    if (reply->json != NULL || step != json_get_whole(scaled, "refused") ||
+        (!over_quota && at_s / 60 != json_get_whole(scaled, "tried_minute")))
         scaling_note_step(scaler, scaled, reply->json != NULL ? NULL : reply->message);
     set_whole(scaled, "refused", reply->json != NULL ? 0 : step);
-    if (reply->json == NULL && strcmp(reply->error, "LimitExceededException") != 0) {
+    set_whole(scaled, "tried_minute", at_s / 60);
+    if (reply->json == NULL && !over_quota) {
         adjust_next(scaler);
         return;
     }
@@ -294,12 +297,30 @@ static json_t *describe_count(const json_t *scaled, uint64_t end_s)
     return request;
 }
 
+static const char *find_obstacle(const struct scaler *scaler, const json_t *scaled)
+{
+    const struct tracking tracking = tracking_of(scaled);
+    const json_t *alarm =
+        aws_find(scaler->region, &alarm_kind, json_get_text(scaled, alarm_rows[HIGH].name));
+    if (!tracking.may_raise)
+        return "scaling out was suspended";
+    if (tracking.units >= tracking.maximum)
+        return "the units had reached MaxCapacity";
+    if (json_is_false(json_object_get(alarm, "ActionsEnabled")))
+        return "the actions of the policy's alarm were disabled";
+    if (tracking_wish(&tracking, true, UINT32_MAX, json_get_whole(scaled, "uncounted_s")) ==
+        tracking.units)
+        return "ScaleOutCooldown had not passed";
+    return NULL;
+}
+
 static void on_counted(void *context, const struct aws_reply *reply)
 {
     struct scaler *scaler = context;
     double count = count_in(reply, 0) - count_in(reply, 1);
     if (count > 0)
-        scaling_note_throttled(scaler, json_array_get(scaler->due, 0), count);
+        scaling_note_throttled(scaler, json_array_get(scaler->due, 0), count,
+                               find_obstacle(scaler, json_array_get(scaler->due, 0)));
     json_object_del(json_array_get(scaler->due, 0), "uncounted_s");
     adjust_first(scaler);
 }
@@ -309,7 +330,11 @@ static void adjust_first(struct scaler *scaler)
     json_t *scaled = json_array_get(scaler->due, 0);
     uint64_t end_s = json_get_whole(scaled, "uncounted_s");
     if (scaled == NULL) {
-        memcpy(scaler->last_problem, scaler->problem, SCALER_PROBLEM_SIZE);
+        scaler->held_up = scaler->problem[0] != 0;
+        if (scaler->held_up) {
+            memcpy(scaler->last_problem, scaler->problem, SCALER_PROBLEM_SIZE);
+            scaler->held_up_ns = uv_hrtime();
+        }
         alarms_go_on(scaler->region);
     } else if (end_s == 0) {
         aws_ask(scaler->region, "DescribeTable",

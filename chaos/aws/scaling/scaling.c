@@ -27,6 +27,8 @@ static void changed(struct aws_region *region, enum aws_change change)
         alarms_wake(region);
     } else if (change == AWS_STARTED) { /* an earlier cluster may have had the option */
         scaler_prune(region, NULL);
+    } else if (change == AWS_STOPPED && scaler != NULL) {
+        scaler->held_up = false;
     } else if (change == AWS_WIPED && scaler != NULL) {
         json_array_clear(scaler->activities);
     } else if (change > AWS_WIPED && scaler != NULL) {
@@ -52,7 +54,8 @@ static void add_to_log(struct scaler *scaler, const json_t *scaled, json_t *entr
 }
 
 /* A minute ends again after the clock was put back. Only a new process counts it from zero. */
-void scaling_note_throttled(struct scaler *scaler, const json_t *scaled, double count)
+void scaling_note_throttled(struct scaler *scaler, const json_t *scaled, double count,
+                            const char *obstacle)
 {
     const struct region_process *process = scaler->region->process;
     json_t *minute cleanup(json_release) = json_sprintf(
@@ -63,7 +66,9 @@ void scaling_note_throttled(struct scaler *scaler, const json_t *scaled, double 
             json_has_text(entry, "name", json_get_text(scaled, "name")))
             added -= json_get_integer(entry, "throttled");
     if (added > 0)
-        add_to_log(scaler, scaled, json_pack("{s:I, s:O}", "throttled", added, "minute", minute));
+        add_to_log(scaler, scaled,
+                   json_pack("{s:I, s:O, s:s*}", "throttled", added, "minute", minute, "obstacle",
+                             obstacle));
 }
 
 void scaling_note_step(struct scaler *scaler, const json_t *scaled, const char *failure)
@@ -91,14 +96,14 @@ void scaling_note_step(struct scaler *scaler, const json_t *scaled, const char *
                   json_get_text(scaled, "cause"), "StartTime", json_get_integer(scaled, "wished_s"),
                   "EndTime", (json_int_t)(aws_now_ms(region) / 1000), "StatusCode",
                   failure != NULL ? "Failed" : "Successful", "StatusMessage", message));
-    if (failure != NULL) {
+    if (failure != NULL)
         aws_event(region, "Auto scaling in %s could not set the %s to %lld: %s", region->name, name,
                   to, failure);
-        return;
-    }
-    aws_event(region, "Auto scaling in %s changed the %s from %lld to %lld.", region->name, name,
-              from, to);
-    add_to_log(scaler, scaled, json_pack("{s:I, s:I}", "from", from, "to", to));
+    else
+        aws_event(region, "Auto scaling in %s changed the %s from %lld to %lld.", region->name,
+                  name, from, to);
+    add_to_log(scaler, scaled,
+               json_pack("{s:I, s:I, s:s*}", "from", from, "to", to, "failure", failure));
 }
 
 /* ---- Telling ---- */
@@ -126,18 +131,23 @@ static json_t *describe_activities(struct aws_call *call)
                : NULL;
 }
 
-static void status(struct aws_region *region, json_t *lines)
+static void report_failures(const struct aws_region *region, const char *name,
+                            const json_t *entries, json_t *lines)
 {
-    size_t count = json_object_size(aws_all(region, &scaled_kind));
-    if (count == 0)
-        return;
-    const char *problem = region->started && !region->paused ? scaler_of(region)->last_problem
-                                                             : "the Region does not run";
-    if (problem[0] != 0)
-        aws_line(lines, true, "Auto scaling in %s is held up, because %s.", region->name, problem);
-    else
-        aws_line(lines, false, "Auto scaling in %s follows %s.", region->name,
-                 text_counted(count, "target").text);
+    const json_t *last = NULL;
+    uint64_t count = 0;
+    json_each(entry, entries) {
+        if (json_get_text(entry, "failure") != NULL) {
+            last = entry;
+            count++;
+        }
+    }
+    const char *reason = json_get_text_or(last, "failure", ""), *dot = strrchr(reason, '.');
+    if (count > 0)
+        aws_line(
+            lines, true, "Auto scaling in %s failed in %s for the %s, last from %lld to %lld: %s%s",
+            region->name, text_counted(count, "step").text, name, json_get_integer(last, "from"),
+            json_get_integer(last, "to"), reason, dot != NULL && dot[1] == 0 ? "" : ".");
 }
 
 static void report_target(const struct aws_region *region, const char *name, const json_t *entries,
@@ -147,12 +157,14 @@ static void report_target(const struct aws_region *region, const char *name, con
     json_t *minutes cleanup(json_release) = json_object();
     uint64_t throttled = 0, count = 0;
     json_int_t last = 0;
+    const char *obstacle = NULL;
     json_each(entry, entries) {
         json_int_t from = json_get_integer(entry, "from");
         throttled += json_get_whole(entry, "throttled");
+        obstacle = json_get_text_or(entry, "obstacle", obstacle);
         if (from == 0)
             json_object_set_new(minutes, json_get_text(entry, "minute"), json_true());
-        if (from == 0 || count++ >= STEPS_NAMED_MAX)
+        if (from == 0 || json_get_text(entry, "failure") != NULL || count++ >= STEPS_NAMED_MAX)
             continue;
         buf_append_text(&steps, count > 1 ? ", " : "");
         if (from != last)
@@ -162,29 +174,34 @@ static void report_target(const struct aws_region *region, const char *name, con
     }
     if (count > STEPS_NAMED_MAX)
         buf_printf(&steps, ", and in %s", text_counted(count - STEPS_NAMED_MAX, "more step").text);
-    if (throttled == 0)
+    if (throttled == 0 && count > 0)
         aws_line(lines, false, "Auto scaling in %s changed the %s %s.", region->name, name,
                  buf_text(&steps));
-    else
+    else if (throttled > 0)
         aws_line(lines, true,
-                 "Too few %s in %s throttled at least %s in %s of its clock. Auto scaling sees "
-                 "only consumed units, and %s%s.",
+                 "Too few %s in %s throttled at least %s in %s of its clock. Auto scaling %s%s.",
                  name, region->name,
                  text_counted(throttled, name[0] == 'w' ? "write" : "read").text,
                  text_counted(json_object_size(minutes), "minute").text,
-                 count > 0 ? "went " : "took no step there", buf_text(&steps));
+                 count > 0 ? "sees only consumed units, and went " : "completed no step there",
+                 buf_text(&steps));
+    if (obstacle != NULL)
+        aws_line(lines, true, "In at least one minute with too few %s in %s, %s.", name,
+                 region->name, obstacle);
+    report_failures(region, name, entries, lines);
 }
 
 static void report_region(const struct scaler *scaler, uint64_t since_ns, json_t *lines)
 {
     json_t *by_name cleanup(json_release) = json_object();
     uint32_t count = 0;
-    /* Throttled targets get the first places. */
+    /* Targets with throttles or failures get the first places. */
     for (int pass = 0; pass < 2; pass++) {
         json_each(entry, scaler->log) {
             const char *name = json_get_text(entry, "name");
             if (json_get_whole(entry, "at_ns") < since_ns ||
-                (pass == 0 && json_get_whole(entry, "throttled") == 0))
+                (pass == 0 && json_get_whole(entry, "throttled") == 0 &&
+                 json_get_text(entry, "failure") == NULL))
                 continue;
             json_object_update_missing_new(by_name, json_pack("{s:[]}", name));
             if (pass == 1)
@@ -197,6 +214,24 @@ static void report_region(const struct scaler *scaler, uint64_t since_ns, json_t
     if (count > TARGETS_NAMED_MAX || scaler->dropped_ns > since_ns)
         aws_line(lines, false, "Further steps and throttled minutes in %s are not named here.",
                  scaler->region->name);
+    if (scaler->held_up_ns > since_ns &&
+        json_object_size(aws_all(scaler->region, &scaled_kind)) > 0)
+        aws_line(lines, scaler->held_up, "Auto scaling in %s %s, because %s.", scaler->region->name,
+                 scaler->held_up ? "is held up" : "was held up for a time", scaler->last_problem);
+}
+
+static void status(struct aws_region *region, json_t *lines)
+{
+    size_t count = json_object_size(aws_all(region, &scaled_kind));
+    if (count == 0)
+        return;
+    if (!region->started || region->paused)
+        aws_line(lines, true, "Auto scaling in %s is held up, because the Region does not run.",
+                 region->name);
+    else if (!scaler_of(region)->held_up)
+        aws_line(lines, false, "Auto scaling in %s follows %s.", region->name,
+                 text_counted(count, "target").text);
+    report_region(scaler_of(region), 0, lines);
 }
 
 static void report(struct cluster *cluster, uint64_t since_ns, json_t *lines)

@@ -132,8 +132,9 @@ int wait_triggers_command(struct invocation *invocation)
         if (answer == NULL)
             return EXIT_USAGE;
         json_t *result cleanup(json_release) = judge_triggers(invocation, answer, waited_ms);
-        if (json_get_flag(result, "caught_up") || json_get_whole(result, "triggers") == 0 ||
-            waited_ms >= invocation->request.wait_ms)
+        bool idle = json_get_whole(result, "triggers") == 0 &&
+                    is_within(answer, "counts_behind_ms", waited_ms);
+        if (json_get_flag(result, "caught_up") || idle || waited_ms >= invocation->request.wait_ms)
             return command_conclude(invocation, steal(&result), "caught_up", render_triggers);
     }
 }

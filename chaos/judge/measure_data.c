@@ -440,7 +440,7 @@ bool measure_of_handled_twice(const struct outcome *outcome, double *ret)
 bool measure_of_never_handled(const struct outcome *outcome, double *ret)
 {
     *ret = (double)outcome->triggers.never;
-    return outcome->triggers.counted;
+    return outcome->triggers.counted && !outcome->triggers.partial;
 }
 
 bool measure_of_handled_lost(const struct outcome *outcome, double *ret)

@@ -229,8 +229,8 @@ struct outcome {
 
     struct outcome_homes homes;
     struct user_log user_log;
-    struct outcome_triggers { /* changes, over all Lambda functions, at the end of a run */
-        bool counted;
+    struct outcome_triggers {  /* changes, over all Lambda functions, at the end of a run */
+        bool counted, partial; /* partial: `never` may be too low */
         uint64_t twice, never, lost;
     } triggers;
 

@@ -127,8 +127,8 @@ struct run {
     struct table_plans plans;
     struct table_load *table_load;
     struct cluster_wait service_wait;
-    uint32_t mapped_regions; /* those before this index have the triggers of a built-in workload */
-    uint64_t settled_ns;     /* since when the run waits only for its triggers; 0: it does not */
+    uint32_t mapping_steps; /* each Region gets a stream, and then each gets its triggers */
+    uint64_t settled_ns;    /* since when the run waits only for its triggers; 0: it does not */
     struct inject *inject;
     struct watch *watch;
     struct ledger_reading *ledger;

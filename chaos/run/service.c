@@ -91,15 +91,17 @@ static void on_loaded(void *context, const char *error)
 static void on_described(void *context, const struct aws_reply *reply)
 {
     struct run *run = context;
-    struct aws_region *region = aws_region_of(&run->cluster.regions[run->mapped_regions]);
+    struct aws_region *region = aws_region_of(
+        &run->cluster.regions[run->mapping_steps % run->scenario->cluster.data_count]);
     const json_t *described = json_object_get(reply->json, "Table");
     const json_t *table =
         described != NULL ? described : json_object_get(reply->json, "TableDescription");
     if (run->stage != STAGE_PREPARE)
         return;
     if (json_get_text(table, "LatestStreamArn") != NULL) {
-        lambda_map_table(region, table);
-        run->mapped_regions++;
+        if (run->mapping_steps >= run->scenario->cluster.data_count)
+            lambda_map_table(region, table);
+        run->mapping_steps++;
         service_prepare(run);
     } else if (described != NULL) {
         aws_ask(region, "UpdateTable",
@@ -115,9 +117,10 @@ static void on_described(void *context, const struct aws_reply *reply)
 static bool map_next_region(struct run *run)
 {
     if (run_has_program(run) || run->config.functions == NULL ||
-        run->mapped_regions == run->scenario->cluster.data_count)
+        run->mapping_steps == 2 * run->scenario->cluster.data_count)
         return false;
-    struct aws_region *region = aws_region_of(&run->cluster.regions[run->mapped_regions]);
+    struct aws_region *region = aws_region_of(
+        &run->cluster.regions[run->mapping_steps % run->scenario->cluster.data_count]);
     if (region->started)
         aws_ask(region, "DescribeTable", json_pack("{s:s}", "TableName", REQUEST_TABLE),
                 on_described, run);

@@ -3,7 +3,7 @@
 """Lambda triggers and their counts, while replicas and streams come and go."""
 
 from cluster import EUROPE, USA, item, main, wait_until
-from live_triggers import Triggers
+from live_triggers import Triggers, only_from
 
 
 class Streams(Triggers):
@@ -115,6 +115,53 @@ class Streams(Triggers):
             self.settle()
             self.command("reset")
         self.assertEqual(self.handled(), list(range(10)))
+
+
+class Exactness(Triggers):
+    def test_a_stream_that_was_off(self):
+        on = {"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"}
+        self.client().create("gap", StreamSpecification=on)
+        old = self.create(table="gap")["UUID"]
+        self.settle()
+        for stream in {"StreamEnabled": False}, on:
+            self.write([1], table="gap")
+            self.client().call("UpdateTable", TableName="gap", StreamSpecification=stream)
+        self.create(table="gap")
+        self.call("deleteEventSourceMapping", UUID=old)
+        self.settle()
+        self.assertRegex(self.output("report"), "Never handled: (unknown|at least).*stream was replaced")
+
+    def test_a_disabled_trigger_and_a_wider_filter(self):
+        uuid = self.create(Enabled=False, FilterCriteria=only_from(USA))["UUID"]
+        self.write(range(3))
+        self.command("wait", "triggers", status=3)
+        self.assertRegex(self.output("report"), "Never handled: unknown.*Not handled so far: 3")
+        self.call("updateEventSourceMapping", UUID=uuid, FilterCriteria={})
+        self.assertRegex(self.output("report"), "so far: at least 3.*filters have changed")
+
+    def test_a_dead_and_then_forgotten_region(self):
+        self.create(EUROPE)
+        self.settle()
+        self.command("region", "kill", EUROPE)
+        self.write(range(3))
+        self.expect_counts(waiting=3)
+        self.assertIn("does not run", self.control("GET", "/v1/triggers")["functions"][0]["why_at_least"])
+        self.command("region", "forget", EUROPE)
+        self.expect_counts(never=3)
+        self.assertIn("Never handled: 3.", self.output("report"))
+
+    def test_a_backlog_from_before_counting(self):
+        self.function = lambda records: "error"
+        self.write(range(3))
+        self.command("wait", "converged")
+        self.create(EUROPE, StartingPosition="LATEST")
+        uuid = self.create(Enabled=False, MaximumRetryAttempts=0)["UUID"]
+        self.settle()
+        self.assertRegex(self.output("report"), "Never handled: unknown.*backlog")
+        self.call("updateEventSourceMapping", UUID=uuid, Enabled=True)
+        self.settle()
+        self.expect_counts(never=3)
+        self.assertIn("Never handled: 3.", self.output("report"))
 
 
 if __name__ == "__main__":

@@ -413,6 +413,18 @@ class Scenario(unittest.TestCase):
                               capture_output=True, check=False, timeout=4 * DEADLINE)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
+    def test_never_handled_is_unknown_if_a_replica_returns_without_a_stream(self):
+        path = Path(self.enterContext(tempfile.TemporaryDirectory()), "wiped.yaml")
+        path.write_text("name: wiped\ncluster: {mode: strong, functions: [f=none]}\n"
+                        "workload: {kind: swap-register, rate: 50/s}\n"
+                        "phases: [{for: 2s, faults: [{at: 1s, do: disk.wipe, region: us-east-1}]}]\n"
+                        "expect: {never_handled: '<1000'}\n")
+        for words in ("run", path), ("recheck", path.parent / "run"):
+            done = subprocess.run([TIDEMARK, "chaos", *words, "--out", path.parent / words[0]], text=True,
+                                  capture_output=True, check=False, timeout=4 * DEADLINE)
+            self.assertEqual(done.returncode, 3, done.stdout + done.stderr)
+            self.assertIn("has no exact count", " ".join(done.stdout.split()))
+
 
 if __name__ == "__main__":
     main()

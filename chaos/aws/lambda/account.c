@@ -37,7 +37,7 @@ static const char *problem_of(struct trigger *trigger)
             if (shard->batcher.lanes[i].pauses > 0)
                 return buf_text(&trigger->problem);
     if (trigger->follower.closed)
-        return "its stream is closed, and later changes need a mapping on a new stream";
+        return "its stream is closed: delete this mapping, and use one on a new stream";
     return json_get_flag(trigger->mapping, "rewound") ? may_skip : NULL;
 }
 
@@ -55,6 +55,8 @@ static void tell_mappings(struct aws_region *region, bool only_stuck, json_t *li
             buf_append_text(&text, mapping_is_enabled(mapping) ? "enabled." : "disabled.");
         if (discarded > 0)
             buf_printf(&text, " It has discarded %s.", text_counted(discarded, "record").text);
+        if (problem != NULL)
+            buf_printf(&text, " Its UUID is %s.", uuid);
         if (problem != NULL || !only_stuck)
             aws_line(lines, problem != NULL || discarded > 0,
                      "The trigger of function %s on table %s in %s is %s", function_of(mapping),
@@ -71,8 +73,17 @@ void account_status(struct aws_region *region, json_t *lines)
 
 struct account {
     struct change_counts counts;
-    const char *doubt; /* why the counts are unknown; NULL: they are known */
+    const char *doubt;   /* why the counts are unknown; NULL: they are known */
+    const char *partial; /* why unhandled changes may be missing; NULL: none is */
 };
+
+/* Nobody knows whether a waiting change will come: it may have expired, or fail that filter. */
+static const char *why_at_least(const struct account *account)
+{
+    return account->partial == NULL && account->counts.waiting > 0
+               ? "some changes may or may not be handled later"
+               : account->partial;
+}
 
 static const char *doubt_of(const struct audit *audit)
 {
@@ -82,6 +93,8 @@ static const char *doubt_of(const struct audit *audit)
         return "a store came back without its newest writes, so triggers may skip records";
     if (audit->has_gap)
         return "records have expired before they were read";
+    if (audit->has_past)
+        return "a trigger ran before counting began";
     if (audit->tally.unnamed)
         return "a record has no version, because an earlier release or a table copy made it";
     if (audit_is_failing(audit))
@@ -107,6 +120,8 @@ static struct account account_of(const struct audit *audit, uint64_t since_ns)
         if (region == NULL)
             continue;
         question.down |= (uint64_t)(!region->started || region->paused) << i;
+        if (region_is_forgotten(region->process))
+            continue;
         json_each_member(uuid, mapping, aws_all(region, &lambda_mappings)) {
             const struct trigger *trigger = trigger_find(audit->lambda, mapping);
             uint64_t done_ns = trigger != NULL ? trigger->follower.caught_up_ns : 0;
@@ -117,7 +132,8 @@ static struct account account_of(const struct audit *audit, uint64_t since_ns)
                 question.caught_up_ns = done_ns;
         }
     }
-    struct account account = {change_count(&audit->tally, question), doubt_of(audit)};
+    struct account account = {change_count(&audit->tally, question), doubt_of(audit),
+                              audit_why_partial(audit)};
     /* The others may have got a removed replica's last writes since they were asked. */
     bool stale = account.counts.lost > 0 && audit_read_ns(audit) < audit->tally.removed_ns;
     if (account.doubt == NULL && (account.counts.unsure || stale))
@@ -141,27 +157,20 @@ static void tell_causes(const struct audit *audit, const struct change_counts *c
         buf_append_text(to, ", because each replica's stream has the writes of all Regions.");
     }
     if (counts->repeated > 0)
-        buf_printf(to, " It got %s again, because a trigger began at an earlier position.",
+        buf_printf(to, " It got %s again in the same Region.",
                    text_counted(counts->repeated, "handled record").text);
-    if (counts->never > audit->discarded)
-        buf_append_text(
-            to,
-            " No trigger delivered some changes: their trigger was lost or deleted, "
-            "or reads an older stream, and any other began later or filtered them out. "
-            "A stream also lacks the changes that came in a table copy or were overwritten first.");
     if (counts->lost > 0) {
         buf_append_text(to, " The lost changes were handled in ");
         name_regions(audit, counts->lost_regions, to);
         buf_append_text(to, ", and no running Region has them.");
     }
-    if (counts->waiting > 0)
-        buf_printf(to, " It has yet to handle %s.", text_counted(counts->waiting, "change").text);
 }
 
 static void tell_audit(const struct audit *audit, uint64_t since_ns, json_t *lines)
 {
     const struct account account = account_of(audit, since_ns);
     const struct change_counts *counts = &account.counts;
+    const char *why = why_at_least(&account);
     struct buf text cleanup(buf_deinit) = {0};
     if (account.doubt != NULL) {
         buf_printf(&text,
@@ -170,11 +179,19 @@ static void tell_audit(const struct audit *audit, uint64_t since_ns, json_t *lin
     } else {
         buf_printf(&text,
                    "So far, function %s has handled %s of table %s. Handled twice or more: %s. "
-                   "Never handled: %s. "
+                   "Never handled: %s%s. "
                    "Handled and then lost: %s.",
                    audit->function, text_counted(counts->handled, "change").text, audit->table,
-                   text_count(counts->twice).text, text_count(counts->never).text,
+                   text_count(counts->twice).text,
+                   why != NULL && counts->never > 0 ? "at least " : "",
+                   why != NULL && counts->never == 0 ? "unknown" : text_count(counts->never).text,
                    text_count(counts->lost).text);
+        if (counts->waiting > 0)
+            buf_printf(&text, " Not handled so far: %s%s.",
+                       account.partial != NULL ? "at least " : "",
+                       text_count(counts->waiting).text);
+        if (why != NULL)
+            buf_printf(&text, " \"Never handled\" has no exact count, because %s.", why);
         tell_causes(audit, counts, &text);
     }
     if (audit->discarded > 0)
@@ -185,8 +202,8 @@ static void tell_audit(const struct audit *audit, uint64_t since_ns, json_t *lin
                    " %s failed or broke off in all, and may have had effects that are not counted.",
                    text_counted(audit->failed_calls, "call").text);
     aws_line(lines,
-             account.doubt != NULL ||
-                 counts->twice + counts->never + counts->lost + counts->waiting > 0,
+             account.doubt != NULL || counts->twice + counts->never + counts->lost > 0 ||
+                 why != NULL,
              "%s", buf_text(&text));
 }
 
@@ -217,6 +234,7 @@ void lambda_measure(struct cluster *cluster, struct outcome *outcome)
     list_each_of(const struct audit, audit, &lambda->audits) {
         const struct account account = account_of(audit, 0);
         sum.counted &= account.doubt == NULL;
+        sum.partial |= account.partial != NULL;
         sum.twice += account.counts.twice;
         sum.never += account.counts.never + account.counts.waiting;
         sum.lost += account.counts.lost;
@@ -280,10 +298,10 @@ static json_t *describe_audit(const struct audit *audit)
             : json_pack("{s:I, s:I, s:I, s:I, s:I}", "handled", (json_int_t)counts->handled,
                         "twice", (json_int_t)counts->twice, "never", (json_int_t)counts->never,
                         "lost", (json_int_t)counts->lost, "waiting", (json_int_t)counts->waiting);
-    return json_pack("{s:s, s:s, s:o?, s:s?, s:I, s:I}", "function", audit->function, "table",
-                     audit->table, "changes", changes, "why_unknown", account.doubt,
-                     "discarded_records", (json_int_t)audit->discarded, "failed_calls",
-                     (json_int_t)audit->failed_calls);
+    return json_pack("{s:s, s:s, s:o?, s:s?, s:s?, s:I, s:I}", "function", audit->function, "table",
+                     audit->table, "changes", changes, "why_unknown", account.doubt, "why_at_least",
+                     account.doubt == NULL ? why_at_least(&account) : NULL, "discarded_records",
+                     (json_int_t)audit->discarded, "failed_calls", (json_int_t)audit->failed_calls);
 }
 
 json_t *lambda_describe(struct cluster *cluster, uint64_t regions, bool with_counts)

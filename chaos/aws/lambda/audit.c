@@ -16,9 +16,10 @@ static void on_record(struct follower *follower, struct follower_shard *shard, c
     (void)shard;
     struct audit *audit = container_of(follower, struct audit_replica, follower)->audit;
     enum change_event event = CHANGE_IGNORED;
-    json_each_member(region, patterns, audit->filters)
+    json_each_member(arn, patterns, audit->filters)
         if (filter_passes(patterns, record))
             event = early && audit->from_now ? CHANGE_EARLY : CHANGE_DUE;
+    audit->has_ignored |= event == CHANGE_IGNORED;
     change_note(&audit->tally, change, follower->region->process->index, event, uv_hrtime());
 }
 
@@ -91,6 +92,12 @@ static void on_described(void *context, const struct aws_reply *reply)
     const char *arn = json_get_text(table, "LatestStreamArn");
     bool is_new = arn != NULL && (follower->arn == NULL || strcmp(arn, follower->arn) != 0);
     replica->undescribed = table == NULL && strcmp(reply->error, "ResourceNotFoundException") != 0;
+    bool serves = json_has_text(table, "TableStatus", "ACTIVE") ||
+                  json_has_text(table, "TableStatus", "UPDATING");
+    if (serves && !json_get_flag(json_object_get(table, "StreamSpecification"), "StreamEnabled"))
+        replica->audit->blind = "a replica has had no stream";
+    else if (is_new && follower->arn != NULL)
+        replica->audit->blind = "a replica's stream was replaced";
     if (is_new && (follower->arn == NULL || follower->finished))
         follow(replica, arn);
     else if (!is_new && !replica->undescribed)
@@ -158,6 +165,29 @@ uint64_t audit_read_ns(const struct audit *audit)
     return read_ns;
 }
 
+/* Whether a Region that cannot be asked may come back with records. */
+static bool is_away(const struct audit_replica *replica)
+{
+    return replica->region != NULL && !runs(replica) &&
+           !(replica->wiped && replica->follower.arn == NULL) &&
+           !region_is_forgotten(replica->region->process);
+}
+
+const char *audit_why_partial(const struct audit *audit)
+{
+    if (audit->blind != NULL)
+        return audit->blind;
+    if (audit->resting)
+        return "nothing is counted since its last trigger was deleted";
+    for (uint32_t i = 0; i < CLUSTER_MAX; i++)
+        if (is_away(&audit->replicas[i]))
+            return "a replica's Region does not run";
+    json_each_member(uuid, open, audit->backlogs)
+        if (audit->from_now && json_is_true(open))
+            return "a trigger may have had a backlog when counting began";
+    return NULL;
+}
+
 /* ---- Life ---- */
 
 /* Tables of one name in two Regions need not be replicas of each other. */
@@ -187,6 +217,7 @@ static struct audit *find_or_begin(const struct trigger *trigger, bool from_now)
                             .table = xstrdup(json_get_text_or(trigger->mapping, "table", "")),
                             .regions = json_object(),
                             .filters = json_object(),
+                            .backlogs = json_object(),
                             .from_now = from_now};
     for (uint32_t i = 0; i < CLUSTER_MAX; i++)
         audit->replicas[i].audit = audit;
@@ -198,15 +229,53 @@ static struct audit *find_or_begin(const struct trigger *trigger, bool from_now)
     return audit;
 }
 
-struct audit *audit_join(struct trigger *trigger, bool from_now)
+static bool is_mapped(const struct audit *audit, struct aws_region *region, const char *arn)
 {
-    struct audit *audit = find_or_begin(trigger, from_now);
+    json_each_member(uuid, mapping, aws_all(region, &lambda_mappings))
+        if (json_has_text(mapping_config(mapping), "FunctionArn", arn) &&
+            audit_covers(audit, region, mapping))
+            return true;
+    return false;
+}
+
+/* A lost or deleted mapping's filter holds until its Region has another mapping. The tally keeps
+ * no records, so it cannot judge them by a new filter. */
+static void take_filter(struct audit *audit, const struct trigger *trigger)
+{
+    struct aws_region *region = trigger->follower.region;
+    const char *own = json_get_text_or(mapping_config(trigger->mapping), "FunctionArn", "");
+    json_t *here cleanup(json_release) = aws_arn(region, "lambda", "function:");
+    json_t *before cleanup(json_release) = json_copy(audit->filters);
+    bool known = false, dropped = false;
+    json_each_member(arn, patterns, before) {
+        bool same = json_equal(patterns, trigger->patterns);
+        known |= same;
+        if (strcmp(arn, own) == 0 || (bytes_starts_with(bytes_text(arn), json_text(here)) &&
+                                      !is_mapped(audit, region, arn))) {
+            dropped |= !same;
+            json_object_del(audit->filters, arn);
+        }
+    }
+    if (dropped || (!known && audit->has_ignored))
+        audit->blind = "its filters have changed";
+    json_object_set(audit->filters, own, trigger->patterns);
+}
+
+struct audit *audit_join(struct trigger *trigger, bool latest, bool has_begun)
+{
+    struct audit *audit = find_or_begin(trigger, latest || has_begun);
+    const char *uuid = mapping_uuid(trigger->mapping);
     if (audit == NULL)
         return NULL;
     audit->resting = false;
     audit->rewound |= json_get_flag(trigger->mapping, "rewound");
     json_object_update(audit->regions, json_object_get(trigger->mapping, "regions"));
-    json_object_set(audit->filters, trigger->follower.region->name, trigger->patterns);
+    if (json_object_get(audit->backlogs, uuid) == NULL) {
+        json_object_set_new(audit->backlogs, uuid, json_boolean(has_begun || !latest));
+        audit->has_past |= has_begun && !audit->from_now && audit->tally.entries != NULL;
+        audit->from_now |= has_begun;
+    }
+    take_filter(audit, trigger);
     start_replicas(audit);
     return audit;
 }
@@ -246,6 +315,7 @@ void audit_free(struct audit *audit)
     change_tally_deinit(&audit->tally);
     json_decref(audit->regions);
     json_decref(audit->filters);
+    json_decref(audit->backlogs);
     free(audit->table);
     free(audit);
 }

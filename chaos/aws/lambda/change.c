@@ -15,7 +15,7 @@ struct change_entry {
     uint32_t partition;
     uint32_t seen; /* the Regions whose present replica has a record of it */
     uint32_t handlers;
-    bool due, early, repeated;
+    bool due, early, taken, repeated;
     UT_hash_handle hh, by_expiry;
 };
 
@@ -78,7 +78,7 @@ void change_note(struct change_tally *tally, const struct change *change, uint32
 {
     check(region < CHANGE_REGIONS_MAX);
     if (change->write.version.seq == 0) {
-        tally->unnamed |= event == CHANGE_DUE || event == CHANGE_HANDLED;
+        tally->unnamed |= event != CHANGE_IGNORED && event != CHANGE_EARLY;
         return;
     }
     struct change_entry *entry = get_entry(tally, change);
@@ -92,6 +92,8 @@ void change_note(struct change_tally *tally, const struct change *change, uint32
     if (event == CHANGE_HANDLED) {
         entry->repeated |= entry->handlers >> region & 1;
         entry->handlers |= 1U << region;
+    } else if (event == CHANGE_TAKEN) {
+        entry->taken = true;
     } else {
         entry->seen |= 1U << region;
     }
@@ -234,7 +236,7 @@ struct change_counts change_count(const struct change_tally *tally, struct chang
     struct change_counts counts = {0};
     for (const struct change_entry *entry = tally->entries; entry != NULL; entry = entry->hh.next) {
         if (entry->at_ns < question.since_ns ||
-            (entry->handlers == 0 && (!entry->due || entry->early)))
+            (entry->handlers == 0 && !entry->taken && (!entry->due || entry->early)))
             continue;
         const struct whereabouts found = locate(tally, entry, question.down);
         uint64_t readers = question.mapped & ~found.skipped;

@@ -52,8 +52,12 @@ struct audit {
     struct lambda *lambda;
     const char *function;
     char *table;
-    json_t *regions; /* as of a mapping; it grows */
-    json_t *filters; /* the latest mapping's patterns, by the name of its Region */
+    json_t *regions;   /* as of a mapping; it grows */
+    json_t *filters;   /* the latest mapping's patterns, by its FunctionArn */
+    json_t *backlogs;  /* by each mapping's UUID: true while it may have early records to read */
+    const char *blind; /* why due changes may be missing for good; or NULL */
+    bool has_ignored;  /* a record has passed no filter */
+    bool has_past;     /* counted records may have been handled before the audit began */
     struct change_tally tally;
     uint64_t discarded;    /* records */
     uint64_t failed_calls; /* they may have run, and did not handle all their records */
@@ -77,6 +81,11 @@ struct audit {
 static inline json_t *mapping_config(const json_t *mapping)
 {
     return json_object_get(mapping, "config");
+}
+
+static inline const char *mapping_uuid(const json_t *mapping)
+{
+    return json_get_text(mapping_config(mapping), "UUID");
 }
 
 static inline bool mapping_is_enabled(const json_t *mapping)
@@ -106,9 +115,9 @@ void trigger_free(struct trigger *trigger);
 
 /* audit.c */
 bool audit_covers(const struct audit *audit, struct aws_region *region, const json_t *mapping);
-/* Finds or begins the audit of a trigger. A new one counts from now, or else from the streams'
- * oldest records. NULL: there are AUDITS_MAX. */
-struct audit *audit_join(struct trigger *trigger, bool from_now);
+/* Finds or begins the audit of a trigger. A new one counts from now if either flag is set, or else
+ * from the streams' oldest records. NULL: there are AUDITS_MAX. */
+struct audit *audit_join(struct trigger *trigger, bool latest, bool has_begun);
 /* After a mapping was deleted or changed. Takes NULL. */
 void audit_rest_if_unused(struct audit *audit);
 void audit_changed(struct audit *audit, struct aws_region *region, enum aws_change change);
@@ -116,6 +125,8 @@ void audit_changed(struct audit *audit, struct aws_region *region, enum aws_chan
 uint64_t audit_read_ns(const struct audit *audit);
 /* Whether a running Region refuses to be read. */
 bool audit_is_failing(const struct audit *audit);
+/* Why the tally may lack changes that are due; NULL: it has all. */
+const char *audit_why_partial(const struct audit *audit);
 /* All Regions have stopped. */
 void audit_free(struct audit *audit);
 

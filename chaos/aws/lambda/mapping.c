@@ -160,11 +160,6 @@ static json_t *mapping_new(const struct aws_region *region, const json_t *table)
                      json_get_text(table, "TableName"), "regions", regions);
 }
 
-static const char *uuid_of(const json_t *mapping)
-{
-    return json_get_text(mapping_config(mapping), "UUID");
-}
-
 static const char *arn_of(const json_t *mapping)
 {
     return json_get_text(mapping_config(mapping), "EventSourceMappingArn");
@@ -217,7 +212,7 @@ static json_t *end_creation(struct aws_call *call, json_t *wish, const struct aw
     bool listed = json_is_array(tags);
     if (!check_unique(call, NULL, stream, json_get_text(wish, "FunctionName")) ||
         !aws_tag(call, arn_of(mapping), tags, listed ? "Key" : NULL, listed ? "Value" : NULL) ||
-        !aws_add(call, &lambda_mappings, uuid_of(mapping), json_incref(mapping))) {
+        !aws_add(call, &lambda_mappings, mapping_uuid(mapping), json_incref(mapping))) {
         aws_untag(call->region, arn_of(mapping), NULL);
         return NULL;
     }
@@ -230,8 +225,9 @@ static void on_table(void *context, const struct aws_reply *reply)
     struct aws_call *call = context;
     const json_t *mapping = end_creation(call, call->body, reply);
     if (mapping != NULL && call->logical_id != NULL)
-        aws_finish(call, json_pack("{s:s, s:s, s:s}", "Ref", uuid_of(mapping), "Id",
-                                   uuid_of(mapping), "EventSourceMappingArn", arn_of(mapping)));
+        aws_finish(call,
+                   json_pack("{s:s, s:s, s:s}", "Ref", mapping_uuid(mapping), "Id",
+                             mapping_uuid(mapping), "EventSourceMappingArn", arn_of(mapping)));
     else
         aws_finish(call, mapping != NULL ? accept_as(call, mapping, "Creating") : NULL);
 }
@@ -290,7 +286,7 @@ static json_t *delete_mapping(struct aws_call *call)
     struct lambda *lambda = lambda_get(call->region->cluster);
     trigger_free(trigger_find(lambda, mapping));
     aws_untag(call->region, arn_of(mapping), NULL);
-    aws_remove(call->region, &lambda_mappings, uuid_of(mapping));
+    aws_remove(call->region, &lambda_mappings, mapping_uuid(mapping));
     list_each_of(struct audit, audit, &lambda->audits)
         if (audit_covers(audit, call->region, mapping))
             audit_rest_if_unused(audit);
@@ -424,7 +420,7 @@ void lambda_map_table(struct aws_region *region, const json_t *table)
         json_t *wish cleanup(json_release) =
             json_pack("{s:s, s:s, s:s}", "FunctionName", at->target.name, "EventSourceArn", stream,
                       "StartingPosition", "TRIM_HORIZON");
-        if (aws_put(region, &lambda_mappings, uuid_of(mapping), mapping))
+        if (aws_put(region, &lambda_mappings, mapping_uuid(mapping), mapping))
             apply(region, mapping, wish);
     }
 }

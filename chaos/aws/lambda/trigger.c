@@ -112,8 +112,10 @@ static void settle(const struct trigger_call *call, enum batcher_result result, 
         trigger->audit->failed_calls++;
     if (handled < sent && result == BATCHER_RETURNED) {
         buf_reset(&trigger->problem);
-        buf_append_text(&trigger->problem,
-                        "the function's answer has batchItemFailures, or is no JSON");
+        json_t *json cleanup(json_release) =
+            json_loadb((const char *)body.at, body.len, JSON_ALLOW_NUL, NULL);
+        buf_printf(&trigger->problem, "the function's answer %s",
+                   json != NULL ? "has batchItemFailures" : "is no JSON");
     }
     batcher_remove(&call->shard->batcher, call->lane, handled);
     save(trigger, mapping_config(trigger->mapping), "LastProcessingResult",
@@ -174,14 +176,20 @@ static void on_round(struct follower *follower)
         for (uint32_t i = 0; i < shard->batcher.lane_count; i++)
             serve_lane(trigger, shard, &shard->batcher.lanes[i]);
     save_positions(trigger);
+    if (trigger->audit != NULL && follower->caught_up_ns != 0 && !follower->has_gap)
+        json_object_set_new(trigger->audit->backlogs, mapping_uuid(trigger->mapping), json_false());
 }
 
 static void on_record(struct follower *follower, struct follower_shard *shard, const json_t *record,
                       const struct change *change, bool early)
 {
     struct trigger *trigger = container_of(follower, struct trigger, follower);
-    if (!early && filter_passes(trigger->patterns, record))
-        batcher_add(&shard->batcher, &trigger->rules, record, change, aws_now_ms(follower->region));
+    if (early || !filter_passes(trigger->patterns, record))
+        return;
+    if (trigger->audit != NULL)
+        change_note(&trigger->audit->tally, change, follower->region->process->index, CHANGE_TAKEN,
+                    uv_hrtime());
+    batcher_add(&shard->batcher, &trigger->rules, record, change, aws_now_ms(follower->region));
 }
 
 /* ---- Life ---- */
@@ -246,14 +254,17 @@ void trigger_apply(struct aws_region *region, json_t *mapping)
     trigger->running = mapping_is_enabled(mapping) && trigger->function != NULL;
     follower_run(&trigger->follower, trigger->running);
     bool has_begun = json_object_get(mapping, "positions") != NULL;
-    if (trigger->function == NULL || !(trigger->running || has_begun))
-        return;
     bool latest = json_has_text(mapping_config(mapping), "StartingPosition", "LATEST");
+    if (trigger->function == NULL || (latest && !trigger->running && !has_begun))
+        return;
     if (latest && !has_begun)
         trigger->follower.since_ms = aws_now_ms(region);
-    save_positions(trigger);
+    if (trigger->running)
+        save_positions(trigger);
     struct audit *before = trigger->audit;
-    trigger->audit = audit_join(trigger, latest || has_begun);
+    trigger->audit = audit_join(trigger, latest, has_begun);
+    if (before != NULL && before != trigger->audit && trigger->audit != NULL)
+        trigger->audit->blind = "it has taken over the trigger of another function";
     audit_rest_if_unused(before);
 }
 

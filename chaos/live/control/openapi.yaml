@@ -1769,7 +1769,7 @@ components:
           type: array
           items:
             type: object
-            required: [function, table, changes, why_unknown, discarded_records, failed_calls]
+            required: [function, table, changes, why_unknown, why_at_least, discarded_records, failed_calls]
             properties:
               function: {type: string, description: Its name.}
               table: {type: string, description: Its name.}
@@ -1782,8 +1782,9 @@ components:
                   twice: {type: integer, description: Handled more than once.}
                   never: {type: integer, description: No present mapping will deliver them.}
                   lost: {type: integer, description: "Handled, but no running Region has them."}
-                  waiting: {type: integer, description: A mapping may still deliver them.}
+                  waiting: {type: integer, description: The others that are not handled so far.}
               why_unknown: {type: [string, "null"], description: Why `changes` is null.}
+              why_at_least: {type: [string, "null"], description: Why `never` is only a lower bound.}
               discarded_records: {type: integer, description: The records of the discarded batches.}
               failed_calls: {type: integer, description: The calls that reached the function and did not succeed.}
         discarded:

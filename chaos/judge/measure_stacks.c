@@ -102,10 +102,14 @@ static void add_turns(const struct outcome *outcome, uint8_t region, struct uses
     struct moments failed = list_moments(log, region, 1 << USER_FAILED | 1 << USER_UNANSWERED);
     for (uint32_t i = 0; i < outcome->history.count; i++) {
         const struct history_op *op = &outcome->history.ops[i];
+        bool slow = op->return_ns > op->invoke_ns + PAUSE_NS; /* its Region may have been paused */
         if (op->outcome == HISTORY_OK && op->action != HISTORY_ACTION_NONE &&
             history_writer(op) == region)
             *array_add(writes.at, writes.count, writes.cap) =
-                (struct use){{op->invoke_ns, op->return_ns + 1}, op->table, region, false};
+                (struct use){{slow ? op->return_ns : op->invoke_ns, op->return_ns + 1},
+                             op->table,
+                             region,
+                             false};
     }
     sort(&writes);
     struct use *turn = NULL;

@@ -151,6 +151,35 @@ static void explain(const struct outcome *outcome, struct user_period *period)
 
 /* ---- Doubts ---- */
 
+/* For how long the Region must serve after its last error, before the errors count as ended. One
+ * answer is enough if a fault or a downtime ended with them. Otherwise the service may fail only
+ * some requests, so the calm must outlast those between its errors under the same faults. */
+static uint64_t calm_needed(const struct outcome *outcome, uint8_t region, uint64_t bad_ns,
+                            uint64_t good_ns)
+{
+    uint64_t changed_ns = 0, error_ns = 0, calm_ns = CALM_NS;
+    bool explained = false;
+    for (uint32_t i = 0; i < outcome->fault_count; i++) {
+        const struct outcome_fault *fault = &outcome->faults[i];
+        numbers_raise(&changed_ns, fault->from_ns <= bad_ns ? fault->from_ns : 0);
+        numbers_raise(&changed_ns, fault->to_ns <= bad_ns ? fault->to_ns : 0);
+        explained |= measure_may_hurt(fault) && fault->regions >> region & 1 &&
+                     fault->from_ns <= bad_ns + QUICK_NS && fault->to_ns + QUICK_NS >= bad_ns;
+    }
+    user_log_each(row, &outcome->user_log) {
+        if (row->region != region || row->to_ns < changed_ns)
+            continue;
+        explained |= row->kind == USER_UP && row->to_ns >= bad_ns;
+        if (user_is_bad(row->kind) && error_ns != 0 && row->from_ns > error_ns)
+            numbers_raise(&calm_ns, 2 * (row->from_ns - error_ns));
+        if (user_is_bad(row->kind) || row->kind == USER_ROUTED)
+            error_ns = row->kind == USER_ROUTED ? 0 : row->to_ns;
+    }
+    if (!explained)
+        return calm_ns;
+    return is_struck(outcome, region, good_ns) ? CALM_NS : 1;
+}
+
 static bool has_recovered(const struct outcome *outcome, uint8_t region)
 {
     uint64_t bad_ns = 0, good_ns = 0, elsewhere_ns = 0, drained_ns = 0, routed_ns = 0;
@@ -165,8 +194,7 @@ static bool has_recovered(const struct outcome *outcome, uint8_t region)
             routed_ns = row->to_ns;
     }
     bool left = drained_ns > bad_ns || drained_ns > routed_ns || routed_ns > bad_ns;
-    return bad_ns == 0 || good_ns >= bad_ns + CALM_NS ||
-           (good_ns > bad_ns && !is_struck(outcome, region, good_ns)) ||
+    return bad_ns == 0 || good_ns >= bad_ns + calm_needed(outcome, region, bad_ns, good_ns) ||
            (left && elsewhere_ns > bad_ns && elsewhere_ns > drained_ns);
 }
 

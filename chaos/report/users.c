@@ -173,7 +173,8 @@ static const char *effect_of(const struct outcome *outcome, uint8_t region, enum
         if (row->kind == USER_ROUTED || row->kind == USER_DRAINED) {
             begun = true;
             routed = row->kind == USER_ROUTED;
-            effect = leaving && !routed ? "Its users moved. " : effect;
+            if (leaving)
+                effect = routed ? "Its users moved, and came back. " : "Its users moved. ";
         }
         leaving &= row->kind != kind - 1; /* it is on or healthy again */
         if (row->kind != kind || !begun || row->to_ns < outcome->began_ns)

@@ -23,7 +23,7 @@ static const char letters[USER_KIND_COUNT + 1] = "g^5x#lwpfHU+-RDudc";
 static const struct drawing {
     const char *told; /* or, after a !, not told */
     const char *users[2];
-    const char *table[2]; /* w: a write; v: one to another table; e: an error */
+    const char *table[2]; /* w: a write; W: one of 3 s; v: one to another table; e: an error */
 } drawings[] = {
     {"for 3.0 s: 2.0 s until the health check of us-east-1 failed, and 1.0 s until the last user "
      "had moved. 6 of their 10",
@@ -37,13 +37,17 @@ static const struct drawing {
     {"in 2 periods", {"5-5D   R5g", "    ggg"}, {0}}, /* a failback that comes too early */
     {"These errors were in us-east-1 and eu-west-1", {"xxUxD", "    55ggg"}, {0}},
     {"took us-east-1 for healthy", {"g5555555g"}, {0}},
-    {"in us-east-1. Health checks can miss errors that last less than 3.0 s. 2 of", {"g55g"}, {0}},
+    {"in us-east-1. Health checks can miss errors that last less than 3.0 s. 2 of", {"g55gg"}, {0}},
     {"us-east-1 was off or unhealthy already", {"-xxD", "    g"}, {0}},
     {"!for healthy", {"U55g"}, {0}},
-    {"in 2 periods within 3.5 s. The longest lasted 1.0 s", {"55ggg555g"}, {0}},
+    {"in 2 periods within 3.5 s. The longest lasted 1.0 s", {"55ggg555gggggggg"}, {0}},
     {"errors for 4.0 s", {"xU      xD", "  gggggg  g"}, {0}}, /* a straggler */
     {"not seen to end", {"g!xxUx", "      g"}, {0}},
     {"not seen to end", {"g!5g5g"}, {0}},
+    {"not seen to end", {"g!xUD", "    5g5g"}, {0}}, /* the standby fails some users */
+    {"not seen to end", {"5ggg5ggg5ggg"}, {0}},
+    {"!not seen to end", {"5ggg5gggggggg"}, {0}},
+    {"!not seen to end", {"gdxxug"}, {0}},
     {"not known: no user sent a request when the fault process.kill struck us-east-1",
      {"gg!"},
      {0}},
@@ -55,7 +59,7 @@ static const struct drawing {
     {"Failover unknown", {"Rg! UD", "      g"}, {0}},
     {"Users had no errors", {"Rg    g", "  !"}, {0}}, /* a standby */
     {"still waiting", {"ggw"}, {0}},
-    {"Failover 1.0 s.", {"55ggg555g"}, {"wwwwwwwww"}},
+    {"Failover 1.0 s.", {"55ggg555gggggggg"}, {"wwwwwwwww"}},
     {"Failover at least 1.5 s.", {"g!xxxx"}, {"w"}},
     {"no Region was both healthy and switched on", {"xUxx", "-"}, {0}},
     {"!no Region was", {"xUxx", "-+"}, {0}},
@@ -69,12 +73,14 @@ static const struct drawing {
     {"!switched off", {"Rggg", "-D"}, {0}}, /* it began so */
     {"switched off. No other Region was both healthy and switched on", {"Rg-gg", "U"}, {0}},
     {"switched off. Not all its users were seen to leave", {"Rg-+g"}, {0}},
+    {"Its users moved, and came back", {"Rg-gDRg"}, {0}},
     {"1 health check of us-east-1 failed. That did not change", {"Rgfpg"}, {0}},
     {"3 health checks of us-east-1 failed. Its users moved", {"RgfffUgD", "        g"}, {0}},
     {"failed. Under the policy `manual`", {"RgfffUg"}, {0}},
 
     {"Both us-east-1 and eu-west-1 took writes for 1.0 s.", {"g"}, {"wwww", " w www"}},
     {"No table took writes", {"g"}, {"wwww", " vvv"}},
+    {"No table took writes", {"g"}, {"w     W", "  www"}},
     {"No table took writes", {"RgD  Rg"}, {" w    w", "   ww"}},
     {"No table took writes", {"R 5"}, {" w    w", "   ww"}},
     {"cost of moving is not known", {"gg-gD"}, {"ww w"}},
@@ -106,8 +112,9 @@ static void draw(struct outcome *outcome, const struct drawing *drawing, uint8_t
     uint64_t at_ns = ZERO_NS + step * STEP_NS;
     char user = letter_at(drawing->users[region], step),
          call = letter_at(drawing->table[region], step);
-    const struct history_op op = {at_ns,
-                                  at_ns,
+    uint64_t began_ns = at_ns - (call == 'W' ? 6 * STEP_NS : 0);
+    const struct history_op op = {began_ns,
+                                  began_ns,
                                   at_ns,
                                   .table = call == 'v',
                                   .region = region,

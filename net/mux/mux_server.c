@@ -15,7 +15,7 @@ enum { CONGESTED_BYTES = 64 << 20, CONGESTED_NS = 200 * 1000 * 1000 };
 struct stream {
     struct inner_client client;
     struct mux_server *mux;
-    uint64_t idle_count; /* that of `mux` when it was handed over */
+    uint64_t generation; /* that of `mux` when it was handed over */
     uint16_t id;
     struct http_header headers[]; /* and then the frame */
 };
@@ -34,12 +34,13 @@ struct mux_server {
     struct server *server;
     struct buf output;
     size_t output_sent;
-    uint64_t wrote_ns;
+    uint64_t wrote_ns, handed_ns;
     struct list long_answers;
-    uint64_t long_bytes, idle_count;
+    uint64_t long_bytes;
+    uint64_t generation; /* requests of earlier ones are held */
     uint32_t long_count;
     bool shortest_is_next;
-    uint32_t handed_count, working_count;  /* the latter: those since the handler was last idle */
+    uint32_t handed_count, working_count;  /* the latter: those of this generation */
     uint64_t connections[MUX_STREAMS_MAX]; /* for exchange_connection; 0: none yet */
 };
 
@@ -114,7 +115,7 @@ static void on_answer(struct inner_client *client, int status, const struct http
         append_frame(&mux->output, frame);
     if (status == 0) /* as if its connection were closed */
         mux->connections[stream->id] = 0;
-    mux->working_count -= stream->idle_count == mux->idle_count;
+    mux->working_count -= stream->generation == mux->generation;
     mux->handed_count--;
     free(stream);
 }
@@ -167,7 +168,7 @@ static bool hand_over(struct mux_server *mux, struct mux_prefix prefix)
         *connection = server_number_connection(mux->server);
     *stream = (struct stream){{*connection, "127.0.0.1:0", on_answer, .unsent = &mux->long_bytes},
                               mux,
-                              mux->idle_count,
+                              mux->generation,
                               prefix.stream};
     struct bytes input;
     struct mux_frame frame;
@@ -179,6 +180,7 @@ static bool hand_over(struct mux_server *mux, struct mux_prefix prefix)
     }
     mux->handed_count++;
     mux->working_count++;
+    mux->handed_ns = mux->socket.loop->mono_ns;
     inner_client_lend(&stream->client, mux->server, stream->headers, prefix.header_count,
                       frame.body);
     return true;
@@ -209,21 +211,27 @@ static bool has_output(const struct mux_server *mux)
     return mux->output.len > 0 || mux->long_count > 0;
 }
 
-bool mux_server_round(struct mux_server *mux, bool idle)
+uint64_t mux_server_round(struct mux_server *mux, uint64_t next_ns, bool holds)
 {
+    uint64_t now_ns = mux->socket.loop->mono_ns, held_ns = mux->handed_ns + MUX_HELD_NS;
     write_answers(mux);
-    if (idle) {
-        mux->idle_count++;
+    if (next_ns > now_ns && (holds || now_ns >= held_ns)) {
+        mux->generation++;
         mux->working_count = 0;
     }
-    bool taken = take_requests(mux);
+    if (take_requests(mux))
+        next_ns = 0;
     mux_socket_watch(&mux->socket, has_room(mux), has_output(mux));
-    return taken;
+    return mux->working_count > 0 && held_ns < next_ns ? held_ns : next_ns;
 }
 
-uint64_t mux_server_congested_until(const struct mux_server *mux)
+uint64_t mux_server_rest(struct mux_server *mux)
 {
-    return mux->long_bytes > CONGESTED_BYTES ? mux->wrote_ns + CONGESTED_NS : 0;
+    if (mux->long_bytes <= CONGESTED_BYTES)
+        return 0;
+    mux_server_round(mux, 0, false);
+    uint64_t until_ns = mux->wrote_ns + CONGESTED_NS;
+    return mux->long_bytes > CONGESTED_BYTES && until_ns > mux->socket.loop->mono_ns ? until_ns : 0;
 }
 
 /* ---- Life ---- */

@@ -6,25 +6,26 @@
  * to the handler each stream looks like a connection of its own. The answers of a round leave in
  * one write. Long answers go piece by piece, and shorter ones pass them.
  *
- * A small request can ask for a large answer, so only MUX_WORKING_MAX requests are worked on at
- * once. A request that has no answer when the handler falls idle is waiting for something else,
- * such as a lease. It no longer counts, and so it delays no other. */
+ * A small request can cause much work, and a burst of them can overflow the queues behind the
+ * handler. So only MUX_WORKING_MAX are worked on at once. Requests that are held no longer count,
+ * and so they delay no other. They are held if the handler is idle, and either holds requests on
+ * purpose or has been given none for MUX_HELD_NS. */
 
 #include "net/server.h"
 
-enum { MUX_WORKING_MAX = 128 };
+enum { MUX_WORKING_MAX = 256, MUX_HELD_NS = 1000 * 1000 * 1000 };
 
 struct mux_server;
 
 /* Takes one descriptor of mux_socket_pair. NULL: it is no such descriptor. */
 struct mux_server *mux_server_open(struct loop *loop, int fd, struct server *server);
-/* For the end of each round's hook. `idle`: the handler has nothing to do now. Returns whether the
- * next round must begin at once. */
-bool mux_server_round(struct mux_server *mux, bool idle);
-/* A handler can make long answers faster than they leave. While many wait, it should rest until
- * this time, or they would soon be refused. That time passes if the other end does not read. 0: few
- * wait. */
-uint64_t mux_server_congested_until(const struct mux_server *mux);
+/* For the end of each round's hook. The handler is idle until next_ns. `holds`: it holds requests
+ * on purpose. Returns next_ns, or an earlier time for the next round. */
+uint64_t mux_server_round(struct mux_server *mux, uint64_t next_ns, bool holds);
+/* A handler can make long answers faster than they leave. While many wait, it must rest, or they
+ * would soon be refused. This call then takes the place of its round, and returns when to call
+ * again. 0: it need not rest, or the other end does not read. */
+uint64_t mux_server_rest(struct mux_server *mux);
 /* Later writes of the other end fail. What it has written is still served. */
 void mux_server_drain(struct mux_server *mux);
 /* No request is left, and no more can come. */

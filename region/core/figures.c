@@ -166,3 +166,8 @@ bool region_ledger_row(const struct region *region, struct bytes value, struct l
     *ret = row;
     return true;
 }
+
+bool region_holds_requests(const struct region *region)
+{
+    return region->config.zones_stopped != 0 || region->config.transaction_hold_ms > 0;
+}

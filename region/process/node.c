@@ -401,10 +401,9 @@ static uint64_t settle(struct node *node)
 
 uint64_t node_round(struct node *node)
 {
-    if (node->is_forgotten)
-        return UINT64_MAX;
-    if (node->mux && node->loop->mono_ns < mux_server_congested_until(node->mux))
-        return mux_server_round(node->mux, false) ? 0 : mux_server_congested_until(node->mux);
+    uint64_t rest_ns = node->mux ? mux_server_rest(node->mux) : 0;
+    if (node->is_forgotten || rest_ns > 0)
+        return node->is_forgotten ? UINT64_MAX : rest_ns;
     peers_round(node->peers);
     peer_watch_before_round(&node->peer_watch, node->peers, node->driver);
     forgotten_watch_before_round(&node->forgotten, node->driver, node->log);
@@ -425,8 +424,9 @@ uint64_t node_round(struct node *node)
     node->is_forgotten =
         forgotten_watch_must_end(driver_core(node->driver), node->core.region, node->log);
     uint64_t next_ns = order_waits ? 0 : driver_deadline(node->driver);
-    if (node->mux && mux_server_round(node->mux, next_ns > node->loop->mono_ns))
-        next_ns = 0;
+    if (node->mux)
+        next_ns =
+            mux_server_round(node->mux, next_ns, region_holds_requests(driver_core(node->driver)));
     const uint64_t others_ns[] = {settle(node), scrub_ns, minute_ns, peers_deadline(node->peers),
                                   peer_watch_deadline(&node->peer_watch, node->loop->mono_ns)};
     for (size_t i = 0; i < array_len(others_ns); i++)

@@ -34,7 +34,7 @@ static struct {
     struct mux_server *answerer;
     struct mux_client *asker;
     int fds[2];
-    bool busy;
+    bool busy, holds;
     uint32_t asked, arrived, answered;
     struct call calls[MUX_STREAMS_MAX + 1];
     uint8_t pattern[PATTERN_BYTES];
@@ -72,7 +72,7 @@ static void on_round(void *context)
 {
     (void)context;
     if (f.answerer)
-        mux_server_round(f.answerer, !f.busy);
+        mux_server_round(f.answerer, f.busy ? 0 : UINT64_MAX, f.holds);
     loop_wake_at(&f.loop, 0);
 }
 
@@ -219,7 +219,14 @@ static void held_requests_delay_no_other_up_to_the_limits(void **state)
     answer(5, 0);
     run();
     assert_int_equal(f.arrived, MUX_WORKING_MAX + 1);
+    f.loop.mono_ns = 0;
+    f.loop.mono_ns = mux_server_round(f.answerer, UINT64_MAX, false);
+    assert_int_equal(f.arrived, MUX_WORKING_MAX + 1);
+    mux_server_round(f.answerer, UINT64_MAX, false);
+    run();
+    assert_int_equal(f.arrived, 2 * MUX_WORKING_MAX + 1);
     f.busy = false;
+    f.holds = true;
     run();
     assert_int_equal(f.arrived, MUX_STREAMS_MAX);
 }
@@ -240,7 +247,7 @@ static void answers_before_a_death_are_delivered(void **state)
     resume();
     answer(0, 100);
     assert_int_equal(write(f.fds[0], "?", 1), 1);
-    mux_server_round(f.answerer, true);
+    mux_server_round(f.answerer, 0, false);
     end_answerer();
     ask(1, 8);
     run();

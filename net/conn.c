@@ -320,6 +320,8 @@ static void conn_fill(struct tcp *tcp)
     struct conn *conn = conn_of_tcp(tcp);
     if (conn->life.state == CONN_HTTP2)
         h2_fill(&conn->h2, conn->host.out, H2_ROOM_BYTES);
+    else if (conn->life.state == CONN_HTTP1)
+        conn_tell_turns(conn);
     if (!conn->has_tls)
         return;
     if (conn->plain.len && !tls_write(&conn->tls, buf_view(&conn->plain))) {

@@ -49,6 +49,7 @@ void conn_drain(struct conn *conn);
 /* conn_host.c */
 void conn_host_init(struct conn *conn);
 void conn_note_addresses(struct conn *conn);
+void conn_tell_turns(struct conn *conn);
 void conn_tell_handshake_failure(struct conn *conn);
 
 #endif

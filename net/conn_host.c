@@ -73,6 +73,18 @@ void conn_note_addresses(struct conn *conn)
         known && tcp_same_machine((struct sockaddr *)&peer, (struct sockaddr *)&own);
 }
 
+void conn_tell_turns(struct conn *conn)
+{
+    while (!list_empty(&conn->h1.line) && !conn->h1.broken) {
+        struct exchange *first = container_of(conn->h1.line.next, struct exchange, link);
+        if (!first->awaits_turn || first->life.state != EXCHANGE_HANDED)
+            return;
+        first->awaits_turn = false;
+        conn->tcp.loop->again = true;
+        conn->server->handler.turn(conn->server->handler.context, first);
+    }
+}
+
 void conn_tell_handshake_failure(struct conn *conn)
 {
     struct server *server = conn->server;

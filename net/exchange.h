@@ -94,6 +94,7 @@ struct exchange {
     struct buf answer;        /* HTTP/1.1: waits for its turn */
     size_t body_at, body_end; /* HTTP/1.1, while receiving: in the block */
     bool is_head, keep_alive, is_http10, wants_continue, head_done, body_begun, still_encoded;
+    bool awaits_turn;
 };
 
 struct exchange *exchange_take(struct http_host *host);

@@ -72,7 +72,8 @@ static void answer(struct h1 *h1, struct exchange *exchange, int status,
                    const struct http_header *headers, uint32_t header_count, struct bytes body)
 {
     struct http_host *host = h1->host;
-    bool in_turn = h1->line.next == &exchange->link;
+    /* After an abort, the client would take this answer for that of the aborted request. */
+    bool in_turn = h1->line.next == &exchange->link && !h1->broken;
     host->wake(host); /* before there is output, so that the buffer is there */
     if (host->draining && h1->line.prev == &exchange->link) {
         h1->deaf = true;

@@ -70,6 +70,8 @@ struct server_handler {
      * (repeats.h). May be NULL. */
     void (*handshake_failed)(void *context, const char *client, const char *reason);
     void *context;
+    /* See exchange_await_turn. Only a handler that calls that needs it. */
+    void (*turn)(void *context, struct exchange *exchange);
 };
 
 struct server_stats {
@@ -114,6 +116,10 @@ bool exchange_gone(const struct exchange *exchange); /* its connection has close
 /* It is gone, or the client has closed its sending side. A client that gives up does that, but so
  * do a few that still read the answer, such as nc. TCP does not tell the two apart. */
 bool exchange_abandoned(const struct exchange *exchange);
+
+/* Whether an answer would wait for that of an earlier request on its connection, and be lost with
+ * it. If so, the handler's `turn` comes when that has left. */
+bool exchange_await_turn(struct exchange *exchange);
 
 /* Sends the answer: content-length is added, headers and body are copied or written at once. The
  * exchange is gone afterwards. */

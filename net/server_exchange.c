@@ -185,7 +185,7 @@ bool exchange_gone(const struct exchange *exchange)
     if (!exchange->h1 && !exchange->stream)
         return !exchange->inner;
     const struct conn *conn = container_of(exchange->host, const struct conn, host);
-    return conn->life.state == CONN_CLOSED;
+    return conn->life.state == CONN_CLOSED || (exchange->h1 && exchange->h1->broken);
 }
 
 bool exchange_abandoned(const struct exchange *exchange)
@@ -193,6 +193,12 @@ bool exchange_abandoned(const struct exchange *exchange)
     if (exchange->inner)
         return inner_host_of(exchange)->left;
     return exchange_gone(exchange) || container_of(exchange->host, const struct conn, host)->ended;
+}
+
+bool exchange_await_turn(struct exchange *exchange)
+{
+    exchange->awaits_turn = exchange->h1 && exchange->h1->line.next != &exchange->link;
+    return exchange->awaits_turn;
 }
 
 static struct server *server_of(const struct exchange *exchange)

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Clients of the front door share one connection to a Region. None may suffer from another, and the journal must know
-which requests have left. With the argument `program`, this file is the program of a run."""
+which requests have left. With the argument `give-up` or `pipeline`, this file is the program of a run."""
 
 import contextlib
 import http.client
@@ -23,12 +23,16 @@ from live_journal import Run
 CROWD, HALF_CLOSED_MAX = 2000, 1024
 
 
-def send(port, operation, **members):
+def request(operation, region=USA, **members):
     body = json.dumps({"TableName": "orders", **members})
+    return (f"POST / HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Amz-Target: DynamoDB_20120810.{operation}\r\n"
+            f"Authorization: {authorization(region)}\r\nContent-Type: application/x-amz-json-1.0\r\n"
+            f"Content-Length: {len(body)}\r\n\r\n{body}").encode()
+
+
+def send(port, operation, **members):
     connection = socket.create_connection(("127.0.0.1", port), DEADLINE)
-    connection.sendall((f"POST / HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Amz-Target: DynamoDB_20120810.{operation}\r\n"
-                        f"Authorization: {authorization(USA)}\r\nContent-Type: application/x-amz-json-1.0\r\n"
-                        f"Content-Length: {len(body)}\r\n\r\n{body}").encode())
+    connection.sendall(request(operation, **members))
     return connection
 
 
@@ -41,9 +45,8 @@ def status_of(connection):
     return None
 
 
-def program():
+def give_up(port):
     """Every third client of the crowd resets its connection, and the others close theirs."""
-    port = int(os.environ["AWS_ENDPOINT_URL_DYNAMODB"].rpartition(":")[2])
     usa, europe = Client(USA, port), Client(EUROPE, port)
     usa.create("orders")
     subprocess.run([TIDEMARK, "region", "pause", USA], check=True)
@@ -62,6 +65,22 @@ def program():
         json.dump([statuses, [each["pk"]["S"] for each in usa.scan("orders")]], file)
 
 
+def pipeline(port):
+    """The answers of two writes wait behind a request to a paused Region."""
+    europe = Client(EUROPE, port)
+    europe.create("orders")
+    for verb, answers in ("resume", 3), ("restart", 0):
+        subprocess.run([TIDEMARK, "region", "pause", USA], check=True)
+        with send(port, "ListTables") as connection:
+            connection.sendall(request("PutItem", EUROPE, Item=item(pk=verb)))
+            connection.sendall(request("PutItem", EUROPE, Item=item(pk=verb, n=2)).replace(
+                b"Host", b"Connection: close\r\nHost"))
+            wait_until("both have landed", lambda: europe.get("orders", pk=verb) == item(pk=verb, n=2))
+            subprocess.run([TIDEMARK, "region", verb, USA], check=True)
+            assert connection.makefile("rb").read().count(b"HTTP/1.1 200") == answers
+    europe.put("orders", pk="last")
+
+
 class Crowds(unittest.TestCase):
     def start(self, *options):
         self.cluster = self.enterContext(Cluster([USA], options=options))
@@ -69,7 +88,7 @@ class Crowds(unittest.TestCase):
         self.door.create("orders")
 
     def test_clients_give_up_on_a_paused_region(self):
-        run = Run(self.addCleanup, [os.path.abspath(__file__), "program"])
+        run = Run(self.addCleanup, [os.path.abspath(__file__), "give-up"])
         self.assertTrue(os.path.exists(f"{run.folder}/ledger.json"), run.verdict)
         with open(f"{run.folder}/ledger.json") as file:
             statuses, stored = json.load(file)
@@ -79,6 +98,11 @@ class Crowds(unittest.TestCase):
         self.assertEqual((len(outcomes), set(outcomes.values())), (CROWD, {"not_done", "untold", "unknown"}))
         self.assertCountEqual([key for key, outcome in outcomes.items() if outcome != "not_done"],
                               [key for key in stored if key in outcomes])
+
+    def test_a_pipelined_answer_is_told_only_in_its_turn(self):
+        run = Run(self.addCleanup, [os.path.abspath(__file__), "pipeline"])
+        self.assertEqual([json.loads(line)["outcome"] for line in run.lines() if b'"PutItem"' in line],
+                         ["done", "done", "untold", "untold", "done"], run.verdict)
 
     def test_small_reads_beside_the_largest_answers(self):
         self.start("--limits", f"answer-bytes-total-max={128 << 20}")  # below what is asked for at once
@@ -135,4 +159,7 @@ class Crowds(unittest.TestCase):
 
 if __name__ == "__main__":
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    (program if sys.argv[1:] == ["program"] else main)()
+    if program := {"give-up": give_up, "pipeline": pipeline}.get(sys.argv[-1]):
+        program(int(os.environ["AWS_ENDPOINT_URL_DYNAMODB"].rpartition(":")[2]))
+    else:
+        main()

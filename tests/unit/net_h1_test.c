@@ -514,6 +514,15 @@ static void test_the_end(void **state)
 
     open_h1(&f);
     f.net.hold = true;
+    for (int i = 0; i < 2; i++)
+        feed(&f, bytes_literal("GET / HTTP/1.1\r\nHost: a\r\n\r\n"), 1000, NULL);
+    exchange_abort(f.net.held[0]);
+    respond_text(f.net.held[1], "would pass for the first answer");
+    assert_int_equal(f.net.out.len, 0);
+    close_h1(&f);
+
+    open_h1(&f);
+    f.net.hold = true;
     feed(&f, bytes_make(one_and_a_half, sizeof(one_and_a_half) - 1), 1000, NULL);
     exchange_abort(f.net.held[0]);
     assert_true(f.h1.broken);

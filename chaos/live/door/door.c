@@ -117,7 +117,12 @@ static void keep_answer(struct door_call *call, const struct http_answer *answer
 
 static void give(struct door_call *call, const struct http_answer *answer)
 {
-    enum faults_verdict verdict = meet_rules(call, call->answer == NULL ? answer->body.len : 0);
+    size_t bytes = call->answer == NULL ? answer->body.len : 0;
+    enum faults_verdict verdict = meet_rules(call, bytes);
+    call->awaits_turn = verdict == FAULTS_PASS && !exchange_gone(call->exchange) &&
+                        exchange_await_turn(call->exchange);
+    if (call->awaits_turn)
+        verdict = call->door->held_bytes + bytes > HELD_BYTES_MAX ? FAULTS_DROP : FAULTS_HOLD;
     if (verdict == FAULTS_PASS)
         call_answer(call, answer);
     else if (verdict == FAULTS_DROP)
@@ -129,6 +134,12 @@ static void give(struct door_call *call, const struct http_answer *answer)
 void door_call_give(struct door_call *call)
 {
     give(call, &call->answer->http);
+}
+
+static void on_turn(void *context, struct exchange *exchange)
+{
+    (void)context;
+    door_call_give(exchange_user(exchange));
 }
 
 static void on_answer(void *context, const struct http_answer *answer)
@@ -241,8 +252,8 @@ static void on_abandoned(void *context, struct exchange *exchange)
     if (call == NULL) /* it is in the backlog, or chaos/aws has it */
         return;
     door_record_leave(&call->record);
-    bool goes_on = call->awaits_arrival || door_forward_is_under_way(call);
-    if (!call->disconnected && (!goes_on || exchange_gone(exchange))) {
+    bool goes_on = call->awaits_arrival || call->awaits_turn || door_forward_is_under_way(call);
+    if ((!call->disconnected || call->awaits_turn) && (!goes_on || exchange_gone(exchange))) {
         door_call_drop(call);
         return;
     }
@@ -321,6 +332,7 @@ struct door *door_open(struct cluster *cluster, const char *address, struct buf 
                                            .refuse = door_route_refuse,
                                            .abandoned = on_abandoned,
                                            .ended = on_ended,
+                                           .turn = on_turn,
                                            .handshake_failed = on_handshake_failed,
                                            .context = door};
     const struct server_tls tls = {cluster->tls.certificate_file, cluster->tls.key_file,

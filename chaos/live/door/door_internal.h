@@ -95,6 +95,7 @@ struct door_call {
     bool assumed;        /* the request named no Region */
     bool held;           /* by client.block: the answer if there is one, else the request */
     bool awaits_arrival; /* its Region was started on demand, and does not serve yet */
+    bool awaits_turn;    /* its answer is behind another on a pipelined connection */
     bool disconnected;   /* by the door; the call goes on without its client */
     struct cluster_wait arrival;
     struct mux_request *stream; /* one of these two while the Region's answer is awaited */

@@ -173,6 +173,25 @@ class Alarms(Case):
         self.assertIn("Did not execute action arn:aws:sns:::pager", str(cluster.api("GET", "/v1/events")))
         self.assertTrue(events.empty())
 
+    def test_a_function_stops_with_the_region_of_its_arn(self):
+        cluster, arn = self.start("--function", "page=none"), f"arn:aws:lambda:{EUROPE}:000000000000:function:page"
+        stopped = f"Failed to execute action {arn}, because {EUROPE} does not run"
+        for verb, summary in ("pause", stopped), ("resume", f"Invoked action {arn}"), ("kill", stopped):
+            cluster.command("region", verb, EUROPE)
+            self.put(verb, AlarmActions=[arn])
+            cluster.aws(CLOUDWATCH, "SetAlarmState", AlarmName=verb, StateValue="ALARM", StateReason="test")
+            history = cluster.aws(CLOUDWATCH, "DescribeAlarmHistory", AlarmName=verb, HistoryItemType="Action")
+            self.assertEqual([one["HistorySummary"] for one in history["AlarmHistoryItems"]], [summary])
+
+    def test_firing_alarms_that_are_not_named_are_counted(self):
+        cluster = self.start(regions=(USA,))
+        for number, states in enumerate([["OK"], ["ALARM", "OK"]] + [["ALARM"]] * 7):
+            self.put(f"a{number}")
+            for state in states:
+                cluster.aws(CLOUDWATCH, "SetAlarmState", AlarmName=f"a{number}", StateValue=state, StateReason="test")
+        for told in cluster.command("status"), cluster.summary():
+            self.assertIn("4 more alarms: 2 in state ALARM, and 1 that fired earlier.", " ".join(told.split()))
+
     def test_what_is_left_out_is_refused_by_name(self):
         self.start(regions=(USA,))
         math = {"MetricName": None, "Statistic": None, "Period": None}

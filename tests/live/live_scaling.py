@@ -102,7 +102,7 @@ class Scaling(Case):
         self.assertEqual(self.units(USA), 10)
         self.assertRegex(cluster.summary(),
                          "Too few read units of table/orders in eu-west-1 throttled at least 14 reads "
-                         f"in 14 minutes.* from 10 to {', '.join(map(str, steps[1:]))}[.]")
+                         f"in 14 minutes.* from 10 to {' to '.join(map(str, steps[1:]))}[.]")
 
     def test_a_minute_that_ends_again_adds_only_its_new_throttles(self):
         cluster = self.start("--capacity", "declared", regions=(USA,))
@@ -157,6 +157,25 @@ class Scaling(Case):
         cluster.aws(SCALING, "DeregisterScalableTarget", **address("Read"))
         cluster.aws(SCALING, "DeleteScalingPolicy", **address("Read", True), PolicyName="p")
         self.assertEqual(len(cluster.alarms()), 8)
+
+    def test_a_state_from_before_a_restart_causes_no_step(self):
+        cluster = self.start(regions=(USA,))
+        self.track(USA, address("Read"))
+        for before, load, after in (10, 840, 20), (20, 1680, 40):
+            cluster.command("region", "kill", USA)
+            cluster.command("region", "restart", USA)
+            cluster.alarms()
+            for units in before, after:
+                self.read(USA, load)
+                cluster.tick(USA)
+                self.assertEqual(self.units(USA), units)
+
+    def test_targets_of_an_on_demand_table_are_not_followed(self):
+        cluster = self.start(regions=(USA,))
+        cluster.client(USA).call("UpdateTable", TableName="orders", BillingMode="PAY_PER_REQUEST")
+        cluster.tick(USA)
+        self.assertIn("follows 0 targets. It ignores 2 targets of on-demand tables.",
+                      " ".join(cluster.command("status").split()))
 
     def test_writes_follow_the_highest_wish_and_reads_their_own_region(self):
         cluster = self.start()

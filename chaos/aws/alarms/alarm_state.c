@@ -174,6 +174,23 @@ static json_t *describe_change(const struct aws_region *region, const json_t *al
                      json_get_text(alarm, "AlarmDescription"), "metrics", metrics);
 }
 
+/* A function runs in the Region of its ARN, if the cluster has that. Returns what happened. */
+static json_t *execute(struct aws_region *region, const char *arn, const json_t *event)
+{
+    const char *service = strstr(arn, ":lambda:");
+    const char *place = service != NULL ? service + strlen(":lambda:") : "";
+    const struct region_process *process =
+        cluster_find(region->cluster, bytes_make(place, strcspn(place, ":")));
+    struct aws_region *home =
+        process != NULL && !process->witness ? aws_region_of(process) : region;
+    if (home != region && (!home->started || home->paused))
+        return json_sprintf("Failed to execute action %s, because %s does not run", arn,
+                            home->name);
+    if (service != NULL && invoke_event(home, arn, event))
+        return json_sprintf("Invoked action %s", arn);
+    return json_sprintf("Did not execute action %s, which is no function of --function", arn);
+}
+
 static void act(struct aws_region *region, const json_t *alarm, json_t *before, uint64_t at_s)
 {
     const char *list = json_has_text(alarm, "StateValue", "ALARM") ? "AlarmActions"
@@ -182,11 +199,7 @@ static void act(struct aws_region *region, const json_t *alarm, json_t *before, 
     json_t *event cleanup(json_release) = describe_change(region, alarm, before);
     json_each(action, json_object_get(alarm, list)) {
         const char *arn = json_string_value(action);
-        bool sent = strstr(arn, ":lambda:") != NULL && invoke_event(region, arn, event);
-        json_t *summary =
-            sent ? json_sprintf("Invoked action %s", arn)
-                 : json_sprintf("Did not execute action %s, which is no function of --function",
-                                arn);
+        json_t *summary = execute(region, arn, event);
         aws_event(region, "Alarm %s in %s: %s.", json_get_text(alarm, "AlarmName"), region->name,
                   json_string_value(summary));
         note(region, alarm, "Action", summary, json_pack("{s:s}", "notificationResource", arn),
@@ -255,7 +268,7 @@ double alarm_evaluate(struct aws_region *region, json_t *alarm, const struct aws
         json_object_del(alarms_of(region)->silent, json_get_text(alarm, "AlarmName"));
     if (found.state != NULL)
         alarm_set_state(region, alarm, found.state, reason, NULL, end_s);
-    return newest;
+    return found.state != NULL && strcmp(found.state, "ALARM") == 0 ? newest : NAN;
 }
 
 /* ---- Telling ---- */
@@ -280,17 +293,24 @@ static void tell_alarm(struct aws_region *region, const json_t *alarm, bool fire
 static void tell(struct aws_region *region, uint64_t since_ns, json_t *lines)
 {
     uint64_t count = 0;
+    uint32_t unnamed[3] = {0}; /* by pass */
     for (int pass = 0; pass < 3; pass++) {
         json_each_member(name, alarm, aws_all(region, &alarm_kind)) {
             bool fires = json_has_text(alarm, "StateValue", "ALARM");
             bool fired = fires || json_get_whole(alarms_of(region)->fired, name) > since_ns;
-            if (pass == !fires + !fired && !is_of_scaling(alarm) && count++ < NAMED_MAX)
+            if (pass != !fires + !fired || is_of_scaling(alarm))
+                continue;
+            if (count++ < NAMED_MAX)
                 tell_alarm(region, alarm, fired, lines);
+            else
+                unnamed[pass]++;
         }
     }
     if (count > NAMED_MAX)
-        aws_line(lines, false, "DescribeAlarms in %s shows %s.", region->name,
-                 text_counted(count - NAMED_MAX, "more alarm").text);
+        aws_line(lines, unnamed[0] + unnamed[1] > 0,
+                 "DescribeAlarms in %s shows %s: %u in state ALARM, and %u that fired earlier.",
+                 region->name, text_counted(count - NAMED_MAX, "more alarm").text, unnamed[0],
+                 unnamed[1]);
     if (aws_all(region, &alarm_kind) != NULL && alarms_of(region)->repeated_ns > since_ns)
         aws_line(
             lines, false,

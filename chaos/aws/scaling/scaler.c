@@ -131,8 +131,7 @@ static void on_evaluated(struct aws_region *region, const json_t *alarm, double 
     set_whole(scaled, "uncounted_s", end_s);
     if (json_get_whole(scaled, "wished_s") != end_s)
         json_object_del(scaled, "wish");
-    if (json_has_text(alarm, "StateValue", "ALARM") && json_get_flag(alarm, "ActionsEnabled") &&
-        wish != tracking.units)
+    if (json_get_flag(alarm, "ActionsEnabled") && wish != tracking.units)
         set_wish(
             scaled, wish,
             json_sprintf("monitor alarm %s in state ALARM triggered policy %s", name,

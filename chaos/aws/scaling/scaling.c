@@ -166,11 +166,10 @@ static void report_target(const struct aws_region *region, const char *name, con
             json_object_set_new(minutes, json_get_text(entry, "minute"), json_true());
         if (from == 0 || json_get_text(entry, "failure") != NULL || count++ >= STEPS_NAMED_MAX)
             continue;
-        buf_append_text(&steps, count > 1 ? ", " : "");
         if (from != last)
-            buf_printf(&steps, "from %lld to ", from);
+            buf_printf(&steps, "%sfrom %lld", count > 1 ? ", then " : "", from);
         last = json_get_integer(entry, "to");
-        buf_printf(&steps, "%lld", last);
+        buf_printf(&steps, " to %lld", last);
     }
     if (count > STEPS_NAMED_MAX)
         buf_printf(&steps, ", and in %s", text_counted(count - STEPS_NAMED_MAX, "more step").text);
@@ -225,9 +224,17 @@ static void status(struct aws_region *region, json_t *lines)
     size_t count = json_object_size(aws_all(region, &scaled_kind));
     if (count == 0)
         return;
+    size_t on_demand = 0;
+    json_each_member(name, scaled, aws_all(region, &scaled_kind))
+        on_demand +=
+            json_object_get(scaled, "units") != NULL && json_get_whole(scaled, "units") == 0;
     if (!region->started || region->paused)
         aws_line(lines, true, "Auto scaling in %s is held up, because the Region does not run.",
                  region->name);
+    else if (!scaler_of(region)->held_up && on_demand > 0)
+        aws_line(lines, false, "Auto scaling in %s follows %s. It ignores %s of on-demand tables.",
+                 region->name, text_counted(count - on_demand, "target").text,
+                 text_counted(on_demand, "target").text);
     else if (!scaler_of(region)->held_up)
         aws_line(lines, false, "Auto scaling in %s follows %s.", region->name,
                  text_counted(count, "target").text);

@@ -103,10 +103,11 @@ static void render_triggers(json_t *result, struct buf *to)
 {
     uint64_t count = json_get_whole(result, "triggers");
     json_each(mapping, json_object_get(result, "behind"))
-        buf_printf(to, "The trigger of function %s on table %s in %s has not caught up: %s.\n",
-                   json_get_text(mapping, "function"), json_get_text(mapping, "table"),
-                   json_get_text(mapping, "region"),
-                   json_get_text_or(mapping, "problem", "it is still at work"));
+        buf_printf(
+            to, "The trigger of function %s on table %s in %s has not caught up: %s.\n",
+            json_get_text(mapping, "function"), json_get_text(mapping, "table"),
+            json_get_text(mapping, "region"),
+            json_get_text_or(mapping, "problem", "it is still at work, or in its batching window"));
     if (json_get_flag(result, "caught_up"))
         buf_printf(to, "%u trigger%s caught up.\n", (unsigned)count,
                    count == 1 ? " has" : "s have");

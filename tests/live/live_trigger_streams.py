@@ -118,6 +118,42 @@ class Streams(Triggers):
 
 
 class Exactness(Triggers):
+    def test_a_deleted_table_is_no_loss_when_its_region_dies(self):
+        self.client().create("gone", StreamSpecification={"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"})
+        self.create(table="gone")
+        self.write(range(3), table="gone")
+        self.settle()
+        self.client().call("DeleteTable", TableName="gone")
+        wait_until("it is gone", lambda: "gone" not in self.client().call("ListTables")["TableNames"])
+        self.create()
+        self.command("wait", "triggers", "--table", "orders")
+        for fault in "kill", "wipe":
+            self.command("region", fault, USA)
+            self.assertEqual(self.counts(), {"handled": 3})
+
+    def test_latest_after_the_clock_went_back(self):
+        self.write(range(8))
+        self.command("wait", "converged")
+        self.command("clock", "offset", USA, "-60s")
+        self.create(StartingPosition="LATEST")
+        self.write([8, 9], keys=1)
+        self.settle()
+        self.assertEqual((self.handled(), self.counts()), ([8, 9], {"handled": 2}))
+
+    def test_a_trigger_gets_another_function(self):
+        uuid = self.create()["UUID"]
+        self.settle()
+        self.call("updateEventSourceMapping", UUID=uuid, FunctionName="emulator")
+        self.assertRegex(self.output("report"), "function sam .*no trigger calls it any more")
+
+    def test_a_second_trigger_brings_a_filter(self):
+        self.create(FilterCriteria=only_from(USA))
+        self.write([1], EUROPE)
+        self.settle()
+        self.create(EUROPE, FilterCriteria=only_from(EUROPE))
+        self.settle()
+        self.assertIn("a trigger with a new filter was added", self.output("report"))
+
     def test_a_stream_that_was_off(self):
         on = {"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"}
         self.client().create("gap", StreamSpecification=on)

@@ -250,6 +250,9 @@ static void changes_are_counted_over_regions(void **state)
         {"D01 H01 R00", 0, 1, "10010"},
         {"D01 H01 R10 R00", 0, 1, "10000"}, /* the whole table is deleted */
         {"D01 H01 V11 R00 R10", 0, 1, "10000"},
+        {"D01 H01 R10 R00", 1, 1, "10000"},
+        {"D01 H01 R10 R00 W00", 0, 0, "10000"},
+        {"D01 H01 W00 R10", 0, 0, "10010"}, /* it was lost before the deletion */
         {"D11 V01", 1, 1, "00100"},
         {"H01 U10", 1, 1, "10010?"},
         {"D00", 0, 1, "00000?"}, /* no version */

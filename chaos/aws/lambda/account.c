@@ -101,7 +101,7 @@ static const char *doubt_of(const struct audit *audit)
         return "a replica's stream cannot be read";
     if (audit_read_ns(audit) > audit->lambda->change_ns)
         return NULL;
-    return audit->resting ? "its mappings were deleted"
+    return audit->resting ? "no trigger calls it any more"
                           : "a replica's stream has not been read to its end yet";
 }
 

@@ -178,7 +178,7 @@ const char *audit_why_partial(const struct audit *audit)
     if (audit->blind != NULL)
         return audit->blind;
     if (audit->resting)
-        return "nothing is counted since its last trigger was deleted";
+        return "no trigger calls it any more, so counting has paused";
     for (uint32_t i = 0; i < CLUSTER_MAX; i++)
         if (is_away(&audit->replicas[i]))
             return "a replica's Region does not run";
@@ -256,8 +256,10 @@ static void take_filter(struct audit *audit, const struct trigger *trigger)
             json_object_del(audit->filters, arn);
         }
     }
-    if (dropped || (!known && audit->has_ignored))
+    if (dropped)
         audit->blind = "its filters have changed";
+    else if (!known && audit->has_ignored)
+        audit->blind = "a trigger with a new filter was added after records were filtered out";
     json_object_set(audit->filters, own, trigger->patterns);
 }
 

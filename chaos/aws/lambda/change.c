@@ -16,6 +16,7 @@ struct change_entry {
     uint32_t seen; /* the Regions whose present replica has a record of it */
     uint32_t handlers;
     bool due, early, taken, repeated;
+    bool deleted; /* with its whole table */
     UT_hash_handle hh, by_expiry;
 };
 
@@ -157,16 +158,19 @@ static bool covers(const struct change_holding *holding, const struct change_ent
     return vv_in_epoch(&has->vector, version.origin, version_epoch(version.seq)) >= version.seq;
 }
 
-/* The last replica counts as keeping what it had: deleting a whole table is no loss. */
+/* The last replica counts as keeping what it had, for good: deleting a whole table is no loss. */
 static void remove_replica(struct change_tally *tally, uint32_t region,
                            const struct change_holding *had)
 {
     bool is_last = replicas_of(tally, had->family) == 0;
     for (struct change_entry *entry = tally->entries; entry != NULL; entry = entry->hh.next) {
-        if (is_last && covers(had, entry))
+        bool seen = entry->write.family == had->family && entry->seen >> region & 1;
+        if (is_last && (seen || covers(had, entry))) {
             entry->seen |= 1U << region;
-        else if (!is_last && entry->write.family == had->family)
+            entry->deleted = true;
+        } else if (seen) {
             entry->seen &= ~(1U << region);
+        }
     }
 }
 
@@ -184,7 +188,8 @@ void change_hold(struct change_tally *tally, uint32_t region, struct change_hold
 /* ---- Counting ---- */
 
 struct whereabouts { /* of a change, as sets of running Regions */
-    uint64_t kept, maybe;
+    bool kept;       /* by one of them, or until its table was deleted */
+    uint64_t maybe;
     uint64_t passed;  /* their streams will get no further record of it */
     uint64_t skipped; /* they have got it without a record; these may be down */
 };
@@ -195,7 +200,7 @@ static struct whereabouts locate(const struct change_tally *tally, const struct 
     const struct op_write *write = &entry->write;
     const struct version version = write->version;
     uint32_t replicas = replicas_of(tally, write->family);
-    struct whereabouts found = {0};
+    struct whereabouts found = {.kept = entry->deleted};
     for (uint32_t i = 0; i < CHANGE_REGIONS_MAX; i++) {
         const struct change_holding *holding = tally->holdings[i];
         if (holding == NULL)
@@ -211,8 +216,7 @@ static struct whereabouts locate(const struct change_tally *tally, const struct 
         /* A strong replica may yet apply it, and a vector drops its oldest epochs. */
         bool open = has->unsure || write->strong_log != 0 || holding->strong_log != 0 ||
                     vv_knows(&has->vector, version.origin, version.seq);
-        found.kept |= (uint64_t)(covered || ((seen || fresh) && (is_replica || replicas == 0)))
-                      << i;
+        found.kept |= covered || ((seen || fresh) && (is_replica || replicas == 0));
         found.maybe |= (uint64_t)(is_replica && open) << i;
         found.passed |= (uint64_t)(seen || holding->family == 0) << i;
     }
@@ -227,8 +231,8 @@ static void count_handled(const struct change_entry *entry, struct whereabouts f
     counts->twice += several || entry->repeated;
     counts->twice_regions |= several ? entry->handlers : 0;
     counts->repeated += entry->repeated;
-    counts->lost += found.kept == 0;
-    counts->lost_regions |= found.kept == 0 ? entry->handlers : 0;
+    counts->lost += !found.kept;
+    counts->lost_regions |= !found.kept ? entry->handlers : 0;
 }
 
 struct change_counts change_count(const struct change_tally *tally, struct change_question question)
@@ -240,14 +244,14 @@ struct change_counts change_count(const struct change_tally *tally, struct chang
             continue;
         const struct whereabouts found = locate(tally, entry, question.down);
         uint64_t readers = question.mapped & ~found.skipped;
-        counts.unsure |= found.kept == 0 && found.maybe != 0;
+        counts.unsure |= !found.kept && found.maybe != 0;
         if (entry->handlers != 0)
             count_handled(entry, found, &counts);
         else if (readers == 0 ||
                  ((readers & ~found.passed) == 0 && entry->at_ns < question.caught_up_ns))
-            counts.never += found.kept != 0;
+            counts.never += found.kept;
         else
-            counts.waiting += found.kept != 0 || (readers & question.down) != 0;
+            counts.waiting += found.kept || (readers & question.down) != 0;
     }
     return counts;
 }

@@ -163,10 +163,10 @@ static void on_placed(void *context, const struct aws_reply *reply)
 static void ask_place(struct follower *follower, const struct follower_shard *shard)
 {
     bool is_past = follower->since_ms <= aws_now_ms(follower->region);
-    json_t *body =
-        json_pack("{s:s, s:s, s:s, s:o*}", "StreamArn", follower->arn, "ShardId", shard->id,
-                  "ShardIteratorType", is_past ? "AT_TIMESTAMP" : "LATEST", "Timestamp",
-                  is_past ? json_real((double)follower->since_ms / 1000) : NULL);
+    json_t *body = json_pack(
+        "{s:s, s:s, s:s, s:o*, s:b}", "StreamArn", follower->arn, "ShardId", shard->id,
+        "ShardIteratorType", is_past ? "AT_TIMESTAMP" : "LATEST", "Timestamp",
+        is_past ? json_real((double)follower->since_ms / 1000) : NULL, STREAM_WRITE_MEMBER, true);
     follower->ask = aws_ask(follower->region, "GetShardIterator", body, on_placed, follower);
 }
 

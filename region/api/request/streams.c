@@ -101,6 +101,7 @@ bool parse_get_iterator(struct request *request)
         !check_position(request, "Timestamp", stream->type == ITERATOR_AT_TIMESTAMP))
         return false;
     stream->time_ms = request_time_ms(request, "Timestamp", 0);
+    stream->with_writes = json_is_true(json_member(request->body, STREAM_WRITE_MEMBER));
     return !wants || sequence_number_read(number, &stream->number) ||
            request_refuse(request, "Invalid SequenceNumber");
 }

@@ -25,13 +25,15 @@ bool forget_bars_call(const struct region *region, uint16_t caller, struct descr
            (own && own->generation > forgotten_number(region, own->region));
 }
 
-/* The least id decides, since the order of the members differs from Region to Region. */
+/* A source that was forced out of the table fills nobody either. The least id decides, since the
+ * order of the members differs from Region to Region. */
 uint16_t forget_find_source(const struct description *d, const struct member *member)
 {
     bool orphan = false;
     uint16_t heir = REGION_ID_NONE;
     for (const struct member *at = d->members; at < d->members + d->member_count; at++) {
-        orphan |= at->region == member->source && at->state == MEMBER_REMOVED && at->generation > 0;
+        orphan |= at->region == member->source && at->state == MEMBER_REMOVED &&
+                  (at->generation > 0 || at->kept);
         bool complete = at->state == MEMBER_ACTIVE || at->state == MEMBER_SPLITTING;
         if (complete && (heir == REGION_ID_NONE || at->region < heir))
             heir = at->region;
@@ -58,8 +60,8 @@ static void serve_unfilled(struct region *region, struct table_state *table)
     struct change_op *change = change_new(table);
     group_set_member(region, &change->next, region->config.region, MEMBER_ACTIVE);
     trace_emit(&region->config.trace, TRACE_WARN,
-               "writes may be lost: the only complete replica is forgotten, and this one serves "
-               "the items that it has received table=%s",
+               "writes may be lost: the only complete replica is forgotten or has left, and this "
+               "one serves the items that it has received table=%s",
                table->d.table.name);
     change_write(region, change);
 }

@@ -162,6 +162,8 @@ struct aws_service {
      * the time since `since_ns` of the monotonic clock. */
     void (*status)(struct aws_region *region, json_t *lines);
     void (*report)(struct cluster *cluster, uint64_t since_ns, json_t *lines);
+    /* Whether its counts still lack writes from before `at_ns`. A report waits a while for them. */
+    bool (*is_behind)(struct aws_region *region, uint64_t at_ns);
 };
 
 /* ---- Resources ---- */

@@ -229,6 +229,18 @@ void aws_record(struct cluster *cluster, struct outcome *outcome)
         aws_host_of(cluster)->outcome = outcome;
 }
 
+bool aws_is_behind(struct cluster *cluster, uint64_t at_ns)
+{
+    bool behind = false;
+    if (cluster->aws == NULL)
+        return false;
+    aws_each_service(service, cluster)
+        cluster_each(process, cluster)
+            if (service->is_behind != NULL && !process->witness)
+                behind |= service->is_behind(aws_region_of(process), at_ns);
+    return behind;
+}
+
 void aws_report(struct cluster *cluster, struct outcome *outcome, uint64_t at_ns)
 {
     if (cluster->aws == NULL)

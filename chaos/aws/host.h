@@ -21,6 +21,8 @@ void aws_close(struct cluster *cluster);
 json_t *aws_status(struct cluster *cluster);
 /* Later events go into this outcome too; NULL: into none. */
 void aws_record(struct cluster *cluster, struct outcome *outcome);
+/* Whether a service has yet to count writes from before `at_ns`. */
+bool aws_is_behind(struct cluster *cluster, uint64_t at_ns);
 /* Adds the services' sentences about the outcome's time, as events at `at_ns`. */
 void aws_report(struct cluster *cluster, struct outcome *outcome, uint64_t at_ns);
 

@@ -128,11 +128,36 @@ json_t *findings_json(const struct outcome *outcome, bool complete)
 
 /* ---- For people ---- */
 
+/* The Regions that serve another table from the same split. */
+static uint64_t find_relatives(const struct outcome *outcome, const struct outcome_table *table)
+{
+    uint64_t regions = 0;
+    for (uint32_t i = 0; i < outcome->table_count && table->final.family != NULL; i++) {
+        const struct outcome_table *other = &outcome->tables[i];
+        if (other->fate == OUTCOME_TABLE_KEPT && !other->final.lost &&
+            other->final.family != NULL && strcmp(other->final.family, table->final.family) == 0)
+            regions |= other->regions;
+    }
+    return regions;
+}
+
 static void say_table(const struct outcome *outcome, const struct outcome_table *table, bool brief,
                       struct buf *to)
 {
     buf_printf(to, "Table %s ", table->name);
-    if (brief) {
+    uint64_t relatives = find_relatives(outcome, table);
+    if (relatives != 0 && table->final.away == 0) {
+        buf_append_text(to, "in ");
+        facts_regions(outcome, table->regions, to);
+        buf_append_text(to, " is lost. ");
+        if (brief)
+            return;
+        buf_printf(to, "%s. The table in ",
+                   table->final.forced_splits > 0 ? "It had been forced out of its global table"
+                                                  : "Its global table had been split");
+        facts_regions(outcome, relatives, to);
+        buf_append_text(to, " remains");
+    } else if (brief) {
         buf_append_text(to, table->final.away != 0 ? "is served by no Region" : "is lost");
     } else if (table->final.away != 0) {
         buf_append_text(to, "is only in ");

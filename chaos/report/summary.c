@@ -81,12 +81,18 @@ static void say_refusal(const char *refusal, struct buf *to)
                refusal[strlen(refusal) - 1] == '.' ? "" : ".");
 }
 
-static void say_mistakes(const struct journal_tally *tally, struct buf *to)
+static void say_mistakes(const struct outcome *outcome, struct buf *to)
 {
+    const struct journal_tally *tally = &outcome->tally;
+    const char *why =
+        tally->mistakes == 1 ? " as the program's own mistake" : " as the program's own mistakes";
+    for (uint32_t i = 0; i < outcome->table_count; i++)
+        if (findings_is_lost(&outcome->tables[i]) &&
+            strstr(tally->mistake, "ResourceNotFound") != NULL)
+            why = ", perhaps because a table is lost";
     if (tally->mistakes > 0) {
-        buf_printf(to, "%s %s refused as the program's own mistake%s. ",
-                   text_counted(tally->mistakes, "further request").text,
-                   tally->mistakes == 1 ? "was" : "were", plural(tally->mistakes));
+        buf_printf(to, "%s %s refused%s. ", text_counted(tally->mistakes, "further request").text,
+                   tally->mistakes == 1 ? "was" : "were", why);
         say_part(tally->denied, "was denied by a policy", "were denied by a policy", to);
     }
     if (tally->promised == 0 && tally->refusal[0] != 0)
@@ -333,7 +339,8 @@ static void say_hits(const struct outcome *outcome, struct buf *to)
                    measure_doubt(outcome, METRIC_STALE_READS) > 0 ? "at least " : "",
                    text_count(tally->hits.stale).text);
         summary_limits(outcome, METRIC_STALE_READS, to);
-        buf_append_text(to, ". DAX sees neither replicated writes nor others that go around it");
+        buf_append_text(to, ". DAX sees neither replicated writes nor others that go around it. "
+                            "A write counts even if it changed no value");
     }
     buf_append_text(to, ". ");
     if (tally->hits.doubtful > 0)
@@ -355,7 +362,7 @@ static void summary_service(const struct outcome *outcome, struct buf *to)
         buf_append_text(to, "Waiting times are not known, as not all requests could be judged. ");
     else if (requests.count == 0)
         buf_append_text(to, "No request to read or write items was measured. ");
-    say_mistakes(&outcome->tally, to);
+    say_mistakes(outcome, to);
     if (outcome->failover.tries > 0 && measure_has_all_requests(outcome)) {
         say_stall(outcome, to);
         say_failover(outcome, to);

@@ -307,9 +307,10 @@ void summary_faults(const struct outcome *outcome, struct buf *to)
         count += struck(fault);
         duds += !struck(fault) && !is_remedy(fault);
     }
-    if (count + duds + summary_count_denials(outcome) == 0)
-        buf_append_text(to, summary_saw_unusable_key(outcome) ? "A KMS key was unusable. "
-                                                              : "No fault was injected. ");
+    if (summary_saw_unusable_key(outcome))
+        buf_append_text(to, "A KMS key was unusable. ");
+    else if (count + duds + summary_count_denials(outcome) == 0)
+        buf_append_text(to, "No fault was injected. ");
     say_heaviest(outcome, nearest, counts, to);
     if (count > NAMED_MAX) {
         buf_printf(to, "%s took effect", text_counted(count - NAMED_MAX, "more fault").text);

@@ -401,7 +401,8 @@ static void tick_settle(struct run *run)
     if (!(there && console_feed_losses(run)) && (waited_ns < SETTLE_NS || is_catching_up(run)))
         return;
     run->settled_ns = run->settled_ns != 0 ? run->settled_ns : now_ns;
-    if (there && !lambda_has_caught_up(&run->cluster, run->settled_ns) &&
+    bool behind = aws_is_behind(&run->cluster, run->settled_ns);
+    if (there && (!lambda_has_caught_up(&run->cluster, run->settled_ns) || behind) &&
         now_ns - run->settled_ns < TRIGGERS_NS)
         return;
     lambda_measure(&run->cluster, &run->outcome);

@@ -79,6 +79,13 @@ class Streams(StreamTest):
             change["dynamodb"]["NewImage"].get("v") == {"N": "3"} for change in self.changes(1010, EUROPE)) == 10)
         self.assertIn(f"in {USA} has sent 1030 changes", self.shown("report", "--out", self.file({})))
 
+    def test_a_report_counts_the_latest_changes(self):
+        self.client().create(self.table)
+        self.connect()
+        for count in range(1, 6):
+            self.write([count])
+            self.assertIn(f"has sent {count} change", self.shown("report", "--out", self.file({})))
+
     def test_states_and_their_texts(self):
         self.client().create(self.table)
         self.refused("ValidationException", "Table is not in a valid state to enable Kinesis Streaming Destination: "

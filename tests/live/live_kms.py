@@ -230,6 +230,49 @@ class Long(KeyTest):
         self.assertIn("Lost 0 writes", report)
         self.assertIn(f"in {EUROPE} has left its global table, and gets no more of its writes", report)
 
+    def halt_europe(self):
+        self.cluster.make_global(self.table, self.regions)
+        self.client().put(self.table, pk="a")
+        self.cluster.wait_converged(self.table)
+        self.helper.fault("kms.disable", region=EUROPE, table=self.table)
+
+    def wipe(self, region):
+        for verb in "wipe", "restart":
+            self.cluster.command("region", verb, region)
+
+    def test_the_loss_of_a_former_replica_spares_the_global_table(self):
+        self.halt_europe()
+        self.cluster.command("clock", "offset", EUROPE, "21h")
+        wait_until("it has left", lambda: "was forced out" in self.shown("report", "--out", self.file({})))
+        self.wipe(EUROPE)
+        self.client(EUROPE).create("other")  # a Region without tables waits for its peers
+        self.refused("ResourceNotFoundException", "", self.client(EUROPE).get, self.table, pk="a")
+        report = self.shown("report", "--out", self.file({}))
+        self.assertIn(f"Lost 0 writes. Overwritten 0. Table orders in {EUROPE} is lost.", report)
+        self.assertIn(f"It had been forced out of its global table. The table in {USA} remains.", report)
+        self.assertNotIn("own mistake", report)
+
+    def test_a_refill_ends_when_its_only_source_is_forced_out(self):
+        self.halt_europe()
+        self.wipe(USA)
+        self.wait_status(USA, "CREATING")
+        self.cluster.command("clock", "offset", EUROPE, "21h")
+        self.wait_status(USA, "ACTIVE")
+        self.assertIn("Lost 1 write", self.shown("report", "--out", self.file({})))
+        self.client().call("DeleteTable", TableName=self.table)
+
+    def test_only_the_key_of_a_table_is_a_fault(self):
+        used, unused = self.key(), self.key()
+        self.create(used)
+        self.client().put(self.table, pk="a")
+        for verb in "disableKey", "enableKey":
+            self.call(verb, KeyId=unused)
+            self.assertIn("No fault was injected", self.shown("report", "--out", self.file({})))
+        self.call("scheduleKeyDeletion", KeyId=used)
+        self.restart(EUROPE)
+        self.assertRegex(self.shown("report", "--out", self.file({})),
+                         "A KMS key was unusable.* is scheduled for deletion")
+
     def test_a_disabled_key_is_a_fault(self):
         self.create("alias/here")
         self.client().put(self.table, pk="a")

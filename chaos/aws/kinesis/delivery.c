@@ -151,6 +151,7 @@ static void take_turns(struct kinesis *kinesis)
         end_turn(kinesis, stream != NULL ? "sent" : "lost", NULL);
     }
     json_decref(steal(&kinesis->page));
+    kinesis->counted_ns = kinesis->asked_ns;
     kinesis->delivering = has_work(kinesis->region);
     if (kinesis->delivering)
         aws_timer_after(kinesis->region, &kinesis->timer, kinesis->rest_ms, read_page, kinesis);
@@ -174,6 +175,7 @@ static void read_page(void *context)
 {
     struct kinesis *kinesis = context;
     json_t *positions = aws_all(kinesis->region, &position_kind);
+    kinesis->asked_ns = uv_hrtime();
     aws_ask(kinesis->region, "/tidemark/destinations",
             positions != NULL ? json_incref(positions) : json_object(), on_page, kinesis);
 }
@@ -202,6 +204,22 @@ void delivery_stop(struct kinesis *kinesis)
     json_decref(steal(&kinesis->page));
     kinesis->delivering = false;
     kinesis->unread = true;
+}
+
+/* A Region that does not answer is not waited for. */
+static bool is_behind(const struct kinesis *kinesis)
+{
+    return kinesis->delivering && !kinesis->unread && !kinesis->region->paused &&
+           kinesis->counted_ns < kinesis->wanted_ns;
+}
+
+bool delivery_is_behind(struct aws_region *region, uint64_t at_ns)
+{
+    struct kinesis *kinesis = *aws_state(region, &aws_kinesis);
+    if (kinesis == NULL)
+        return false;
+    kinesis->wanted_ns = at_ns;
+    return is_behind(kinesis);
 }
 
 void delivery_describe(const struct kinesis *kinesis, json_t *lines)
@@ -235,6 +253,9 @@ void delivery_describe(const struct kinesis *kinesis, json_t *lines)
                  stream_name(tally), active ? "" : ", before that destination was disabled",
                  buf_text(&trouble));
     }
+    if (is_behind(kinesis))
+        aws_line(lines, true, "Whether the latest changes in %s have reached Kinesis is unknown.",
+                 region->name);
     if (json_object_size(kinesis->tally) == TALLIES_MAX)
         aws_line(
             lines, true,

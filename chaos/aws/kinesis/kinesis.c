@@ -409,5 +409,6 @@ const struct aws_service aws_kinesis = {.signing_name = "kinesis",
                                         .cbor_read = cbor_read_kinesis,
                                         .cbor_write = cbor_write_kinesis,
                                         .changed = on_change,
+                                        .is_behind = delivery_is_behind,
                                         .status = status,
                                         .report = report};

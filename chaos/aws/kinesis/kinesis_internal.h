@@ -27,11 +27,14 @@ struct kinesis {
     bool delivering; /* the timer is set, or a call is under way */
     struct aws_timer timer;
     uint64_t rest_ms;
-    json_t *page;       /* the Region's answer that is being delivered */
-    void *turn;         /* an iterator of `page` */
-    bool unread;        /* the Region has not answered the last call */
-    json_t *tally;      /* by destination */
-    json_t *duplicates; /* by table */
+    uint64_t asked_ns;   /* when the latest page was asked for */
+    uint64_t counted_ns; /* the tally has all changes from before this time */
+    uint64_t wanted_ns;  /* a report has asked for those before this time */
+    json_t *page;        /* the Region's answer that is being delivered */
+    void *turn;          /* an iterator of `page` */
+    bool unread;         /* the Region has not answered the last call */
+    json_t *tally;       /* by destination */
+    json_t *duplicates;  /* by table */
     struct client *outside;
     struct client_request *sending;
 };
@@ -57,6 +60,7 @@ const char *kinesis_iterator_arn(const struct aws_call *call);
 aws_handler delivery_make_destination;
 void delivery_start(struct aws_region *region);
 void delivery_stop(struct kinesis *kinesis);
+bool delivery_is_behind(struct aws_region *region, uint64_t at_ns);
 void delivery_describe(const struct kinesis *kinesis, json_t *lines);
 
 #endif

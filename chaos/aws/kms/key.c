@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* See key.h. The service's memory holds the time at which each key was last enabled again. */
+/* See key.h. The service's memory holds, by key, when its state last changed (`at_ns`) and whether
+ * a table had it at a change (`used`). */
 
 #include "chaos/aws/kms/key.h"
 
@@ -84,21 +85,49 @@ static void publish(struct aws_region *region, const json_t *key)
                                     json_get_whole(key, "end_ms")});
 }
 
+/* `kept` is a key as a table keeps it, which may stand for an alias. */
+static bool read_kept(const struct aws_region *region, const char *kept,
+                      char ret[KMS_KEY_LEN_MAX + 1])
+{
+    json_t *named cleanup(json_release) = key_new(region, kept != NULL ? kept : "");
+    return key_read_name(region, json_get_text_or(named, "Arn", ""), ret);
+}
+
+/* The names of the keys that tables had in the Region's last answer. */
+static json_t *list_used(const struct aws_region *region)
+{
+    const struct region_status *status = region->process->last_status;
+    json_t *used = json_object();
+    char name[KMS_KEY_LEN_MAX + 1];
+    if (status == NULL)
+        return used;
+    status_each(table, status->tables)
+        if (table->kms_key[0] != 0 && read_kept(region, table->kms_key, name))
+            json_object_set_new(used, name, json_true());
+    return used;
+}
+
+static void note_change(struct aws_region *region, const char *name, bool used)
+{
+    void **changes = aws_state(region, &aws_kms);
+    *changes = *changes != NULL ? *changes : json_object();
+    used |= json_get_flag(json_object_get(*changes, name), "used");
+    json_object_set_new(
+        *changes, name,
+        json_pack("{s:I, s:b}", "at_ns", (json_int_t)region->cluster->loop->mono_ns, "used", used));
+}
+
 void key_set_state(struct aws_region *region, json_t *key, enum key_state state, uint64_t days)
 {
     uint64_t now_ms = aws_now_ms(region), end_ms = now_ms + days * DAY_MS;
-    void **enabled = aws_state(region, &aws_kms);
     if (state == key_state(key))
         return;
     if (key_state(key) == KEY_ENABLED)
         json_object_set_new(key, "lost_ms", json_integer((json_int_t)now_ms));
     json_object_update_new(key,
                            json_pack("{s:i, s:I}", "state", state, "end_ms", (json_int_t)end_ms));
-    if (state == KEY_ENABLED) {
-        *enabled = *enabled != NULL ? *enabled : json_object();
-        json_object_set_new(*enabled, key_id(key),
-                            json_integer((json_int_t)region->cluster->loop->mono_ns));
-    }
+    json_t *used cleanup(json_release) = list_used(region);
+    note_change(region, key_name(key), json_get_flag(used, key_name(key)));
     aws_touch(region);
     publish(region, key);
     aws_event(region, "KMS key %s in %s is %s.", key_id(key), region->name, states[state].words);
@@ -106,10 +135,8 @@ void key_set_state(struct aws_region *region, json_t *key, enum key_state state,
 
 const char *kms_switch(struct aws_region *region, const char *kept, bool enabled)
 {
-    json_t *named cleanup(json_release) = key_new(region, kept != NULL ? kept : "");
     char name[KMS_KEY_LEN_MAX + 1];
-    if (!key_read_name(region, json_get_text_or(named, "Arn", ""), name) ||
-        strstr(name, KMS_MANAGED_KEY_ID) != NULL)
+    if (!read_kept(region, kept, name) || strstr(name, KMS_MANAGED_KEY_ID) != NULL)
         return "it has no KMS key of yours: give it a KMSMasterKeyId, or use `tidemark fault "
                "kms.disable`";
     if (aws_find(region, &key_kind, name) == NULL &&
@@ -178,12 +205,26 @@ void keys_changed(struct aws_region *region, enum aws_change change)
         alias_publish(region, name);
 }
 
-void keys_status(struct aws_region *region, json_t *lines)
+/* Also names the keys that were enabled again since `since_ns`. */
+static void describe(struct aws_region *region, uint64_t since_ns, json_t *lines)
 {
     const struct region_status *status = region->process->last_status;
-    json_each_member(name, key, aws_all(region, &key_kind))
-        if (key_state(key) == KEY_DISABLED)
-            aws_line(lines, true, "KMS key %s in %s is disabled.", key_id(key), region->name);
+    json_t *in_use cleanup(json_release) = list_used(region);
+    json_each_member(name, key, aws_all(region, &key_kind)) {
+        const json_t *change = json_object_get(*aws_state(region, &aws_kms), name);
+        bool recent = change != NULL && json_get_whole(change, "at_ns") >= since_ns;
+        bool used = json_get_flag(in_use, name) || (recent && json_get_flag(change, "used"));
+        enum key_state state = key_state(key);
+        const char *note = used ? "" : " No table is known to use it.";
+        if (state == KEY_ENABLED && recent)
+            aws_line(lines, used, "KMS key %s in %s was disabled for a time.%s", key_id(key),
+                     region->name, note);
+        else if (state == KEY_DISABLED || (state == KEY_PENDING_DELETION && used))
+            aws_line(lines, used, "KMS key %s in %s is %s.%s", key_id(key), region->name,
+                     key_is_deleted(region, key) ? "deleted, and can never be enabled again"
+                                                 : states[state].words,
+                     note);
+    }
     if (status == NULL || region->process->wiped)
         return;
     status_each(table, status->tables)
@@ -198,20 +239,21 @@ void keys_status(struct aws_region *region, json_t *lines)
                      table->name, region->name);
 }
 
+void keys_status(struct aws_region *region, json_t *lines)
+{
+    describe(region, UINT64_MAX, lines);
+}
+
 void keys_report(struct cluster *cluster, uint64_t since_ns, json_t *lines)
 {
     size_t first = json_array_size(lines);
     cluster_each(process, cluster) {
         struct aws_region *region = aws_region_of(process);
-        if (region == NULL)
-            continue;
-        json_t *enabled = *aws_state(region, &aws_kms);
-        json_each_member(id, at_ns, enabled)
-            if ((uint64_t)json_integer_value(at_ns) >= since_ns)
-                aws_line(lines, true, "KMS key %s in %s was disabled for a time.", id,
-                         region->name);
-        keys_status(region, lines);
+        if (region != NULL)
+            describe(region, since_ns, lines);
     }
-    for (size_t i = first; i < json_array_size(lines); i++)
-        json_object_set_new(json_array_get(lines, i), "unusable_key", json_true());
+    for (size_t i = first; i < json_array_size(lines); i++) {
+        json_t *line = json_array_get(lines, i);
+        json_object_set(line, "unusable_key", json_object_get(line, "trouble"));
+    }
 }

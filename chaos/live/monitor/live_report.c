@@ -11,6 +11,7 @@
 
 #include <malloc.h>
 
+#include "chaos/aws/host.h"
 #include "chaos/base/text/text.h"
 #include "chaos/journal/block.h"
 #include "chaos/journal/quality.h"
@@ -45,7 +46,7 @@ struct live_report {
 
     struct live_report_job *job; /* that is under way; or NULL */
     uint64_t deadline_ns;        /* of its stage */
-    uint64_t asked_ns;
+    uint64_t began_ns, asked_ns;
     uint64_t inherited; /* of live_report_is_settled */
     uint64_t mark;      /* of the journal */
     struct watch_wait wait;
@@ -284,7 +285,10 @@ static void on_heard(struct watch_wait *wait, bool heard)
     }
     bool compared = job->unsettled; /* these are not the first answers */
     job->unsettled = !live_report_is_settled(&report->config, report->asked_ns, &report->inherited);
-    if (job->unsettled && (!compared || uv_hrtime() < report->deadline_ns)) {
+    bool behind =
+        job->kind != LIVE_REPORT_LOSSES && aws_is_behind(report->cluster, report->began_ns);
+    if ((job->unsettled && !compared) ||
+        ((job->unsettled || behind) && uv_hrtime() < report->deadline_ns)) {
         uv_timer_start(&report->timer, ask, STILL_MS, 0);
         return;
     }
@@ -315,7 +319,8 @@ static void begin_job(struct live_report *report)
         }
         report->job = job;
         report->inherited = UINT64_MAX;
-        report->deadline_ns = uv_hrtime() + SETTLE_MS_MAX * LIVE_REPORT_MS_NS;
+        report->began_ns = uv_hrtime();
+        report->deadline_ns = report->began_ns + SETTLE_MS_MAX * LIVE_REPORT_MS_NS;
         uv_timer_start(&report->timer, ask, 0, 0);
     }
 }

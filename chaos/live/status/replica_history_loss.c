@@ -271,11 +271,42 @@ static uint64_t count_direct_writes(const struct replica_table *table)
     return count;
 }
 
-static bool had_items(const struct replica_table *table)
+static bool covers(const struct replica_copy *heir, const struct replica_copy *copy)
+{
+    bool all = !heir->filling && heir->log_count == copy->log_count &&
+               heir->most_items >= copy->most_items;
+    for (uint32_t i = 0; all && i < copy->log_count; i++) {
+        const struct vv *known = &copy->logs[i].known;
+        all = !heir->logs[i].partial && !copy->logs[i].partial;
+        for (uint32_t j = 0; j < known->count; j++)
+            all &= vv_knows(&heir->logs[i].known, known->at[j].origin, known->at[j].seq);
+    }
+    return all;
+}
+
+/* Whether a living table from the same split has every write that this copy was seen to have. */
+static bool has_heir(const struct replica_history *replicas, const struct replica_table *table,
+                     const struct replica_copy *copy, uint64_t living)
+{
+    if (table->family == NULL || table->ever_strong || replica_history_copy_writes(copy) == 0)
+        return false;
+    for (const struct replica_table *other = replicas->tables; other; other = other->hh.next) {
+        if (other == table || other->family == NULL || strcmp(other->family, table->family) != 0)
+            continue;
+        uint64_t holders = replica_history_holders(other, living);
+        for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
+            if (holders >> i & 1 && covers(other->copies[i], copy))
+                return true;
+    }
+    return false;
+}
+
+static bool had_own_items(const struct replica_history *replicas, const struct replica_table *table,
+                          uint64_t living)
 {
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
         for (const struct replica_copy *copy = table->copies[i]; copy != NULL; copy = copy->before)
-            if (copy->most_items > 0)
+            if (copy->most_items > 0 && !has_heir(replicas, table, copy, living))
                 return true;
     return false;
 }
@@ -299,7 +330,7 @@ void replica_history_conclude(const struct replica_history *replicas, uint64_t l
         to->id = outcome_text(outcome, "%s", table->id);
         to->name = outcome_text(outcome, "%s", table->name);
         to->lost_count = replicas->disk_read && tally.why == NULL ? tally.lost : UINT64_MAX;
-        to->had_items = had_items(table);
+        to->had_items = had_own_items(replicas, table, living);
         to->stranded_count = count_stranded(replicas, table);
         to->regions = replica_history_members(replicas, table, living);
         to->missing = to->regions & ~replica_history_holders(table, living);

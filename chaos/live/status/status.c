@@ -58,6 +58,7 @@ static struct status_table read_table(struct arena *arena, const json_t *from)
     struct status_table table = {.id = text(from, "id"),
                                  .name = text(from, "name"),
                                  .first_id = text(from, "first_id"),
+                                 .kms_key = text(from, "kms_key"),
                                  .key = {json_string_value(json_array_get(key, 0)),
                                          json_string_value(json_array_get(key, 1))},
                                  .active = json_has_text(from, "status", "ACTIVE"),

@@ -42,7 +42,7 @@ struct status_log { /* of one partition of an eventual table */
 };
 
 struct status_table {
-    const char *id, *name, *first_id;
+    const char *id, *name, *first_id, *kms_key;
     const char *key[2];              /* NULL where it has none */
     bool well_formed;                /* its id, its name and its number of partitions are */
     bool active, creating, deleting; /* `status` */

@@ -137,21 +137,39 @@ struct wait {
     uint64_t ns, least_ns;
 };
 
+/* Whether service may have been normal while nobody asked. */
+static bool may_have_served(const struct rto_options *options, const struct point *before,
+                            uint64_t from_ns, uint64_t to_ns)
+{
+    if (options->clients_stay || to_ns <= from_ns + RTO_WINDOW_NS)
+        return false;
+    for (uint32_t i = 0; i < options->fault_count && !before->good; i++)
+        if (options->faults[i].from_ns <= from_ns && options->faults[i].to_ns >= to_ns)
+            return false;
+    return true;
+}
+
 /* From from_ns to the answer of point `to`, which may be beyond the last. The points from `first`
  * up to it were in vain. */
 static struct wait wait_for(const struct series *series, uint64_t from_ns, uint32_t first,
                             uint32_t to)
 {
     const struct rto_options *options = series->options;
-    uint64_t asked_ns = from_ns;
-    for (uint32_t i = first; i < to; i++)
-        numbers_raise(&asked_ns, series->points[i].end_ns);
+    const struct point *points = series->points;
+    uint64_t asked_ns = from_ns, stretch_ns = from_ns, surely_ns = 0;
+    for (uint32_t i = first; i < to; i++) {
+        if (i > first && may_have_served(options, &points[i - 1], asked_ns, points[i].start_ns))
+            stretch_ns = points[i].start_ns;
+        numbers_raise(&asked_ns, points[i].end_ns);
+        numbers_raise(&surely_ns, asked_ns - stretch_ns);
+    }
     uint64_t in_vain_ns = asked_ns - from_ns;
     if (to < series->row.count) {
         const struct point *answer = &series->points[to];
         bool stayed = options->clients_stay || answer->start_ns <= asked_ns + RTO_WINDOW_NS;
         uint64_t ns = numbers_since(from_ns, answer->end_ns);
-        return (struct wait){ns, stayed ? ns : in_vain_ns};
+        numbers_raise(&surely_ns, stayed ? numbers_since(stretch_ns, answer->end_ns) : 0);
+        return (struct wait){ns, surely_ns < ns ? surely_ns : ns};
     }
     /* A stray failure among the last requests, long after any fault began, is no lasting outage. */
     uint64_t silent_ns = options->clients_stay ? 0 : numbers_since(asked_ns, options->to_ns);
@@ -162,7 +180,7 @@ static struct wait wait_for(const struct series *series, uint64_t from_ns, uint3
         return (struct wait){in_vain_ns, in_vain_ns};
     if (silent_ns <= RTO_WINDOW_NS && silent_ns <= in_vain_ns)
         return (struct wait){RTO_NEVER, RTO_NEVER};
-    return (struct wait){RTO_UNKNOWN, in_vain_ns};
+    return (struct wait){RTO_UNKNOWN, surely_ns};
 }
 
 static void note_first_success(struct series *series, uint64_t from_ns, uint32_t first,

@@ -73,6 +73,16 @@ static void no_outage(void **state)
     assert_int_equal(row().rto_ns, 4 * MS);
 }
 
+static void silence_between_two_faults_is_no_sure_outage(void **state)
+{
+    (void)state;
+    send(10000, 2000, true);
+    send(20000, 1000, false);
+    send_each(100, 21000, 30000, true);
+    assert_int_equal(row().rto_ns, 11004 * MS);
+    assert_int_equal(row().rto_least_ns, 2000 * MS);
+}
+
 static void a_late_failure_is_no_stray_without_service_before(void **state)
 {
     (void)state;
@@ -283,6 +293,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {TEST(no_outage),
+                                       TEST(silence_between_two_faults_is_no_sure_outage),
                                        TEST(a_harmless_fault_gives_way_to_a_later_one),
                                        TEST(the_longest_of_two_counts),
                                        TEST(a_fault_of_the_region_goes_before_one_elsewhere),

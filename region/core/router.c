@@ -4,14 +4,26 @@
 #include "region/catalog/catalog.h"
 #include "region/core/core.h"
 #include "region/core/router_internal.h"
+#include "region/op/statement.h"
+
+/* Returns the stops that have counted this request before. Its statements count as one. */
+static uint32_t count_once(const struct op *op, bool refused, uint32_t stops)
+{
+    if (!op->statement || !op->statement->whole)
+        return 0;
+    uint32_t *counted = &op->statement->whole->statement->counted_stops[refused], before = *counted;
+    *counted |= stops;
+    return before;
+}
 
 /* `parts`: those whose stops are the cause. */
 static enum router_outcome refuse(struct region *region, struct op *op, uint32_t parts,
                                   const char *reason)
 {
+    uint32_t counted = count_once(op, true, parts);
     for (uint32_t part = 0; part < ZONE_PART_COUNT; part++)
-        region->zones->stops[part].refused += parts >> part & 1;
-    region->counters.router_refusals++;
+        region->zones->stops[part].refused += (parts & ~counted) >> part & 1;
+    region->counters.router_refusals += counted == 0;
     op_fail(op, API_INTERNAL, "%s. The request was not carried out, and may be retried.", reason);
     return ROUTER_REFUSED;
 }
@@ -136,9 +148,10 @@ static enum router_outcome hold(struct region *region, struct op *op, uint64_t t
         waiter->table_numbers[i] = catalog_find(region, op_table_name(op, i))->d.table.number;
     for (uint32_t i = 0; i < op->key_count; i++)
         op->keys[i].table = NULL;
+    uint32_t counted = zones->counted_holders | count_once(op, false, holders);
     for (uint32_t zone = 0; zone < ZONE_COUNT; zone++)
-        zones->stops[zone].waited += (holders & ~zones->counted_holders) >> zone & 1;
-    region->counters.lease_waits += zones->counted_holders == 0;
+        zones->stops[zone].waited += (holders & ~counted) >> zone & 1;
+    region->counters.lease_waits += counted == 0;
     list_append(&zones->waiters, &waiter->link);
     zones->waiter_count++;
     region->request_count++;

@@ -45,10 +45,11 @@ struct op_statement {
     /* An op with parts */
     struct op_statement *parts;
     uint32_t part_count;
-    uint32_t begun, ended; /* parts, counted from the first */
-    bool writes;           /* a batch of writes */
-    uint64_t token;        /* the region core's */
-    uint64_t hidden_batch; /* likewise (core/stale.h); 0: no part was struck */
+    uint32_t begun, ended;     /* parts, counted from the first */
+    bool writes;               /* a batch of writes */
+    uint64_t token;            /* the region core's */
+    uint64_t hidden_batch;     /* likewise (core/stale.h); 0: no part was struck */
+    uint32_t counted_stops[2]; /* likewise (core/router.c): for a wait, and for a refusal */
 
     /* A part */
     struct op *whole, *op; /* set by lowering */

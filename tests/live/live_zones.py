@@ -80,6 +80,15 @@ class Zones(Orders):
         self.assertRegex(self.report(), rf"zone a of {USA} was stopped: [12] of 4 ranges of orders had no leader for "
                          rf".+ s, and {len(stalled)} requests waited; batches left {len(stalled)} keys unprocessed")
 
+    def test_a_batch_of_statements_is_one_request(self):
+        self.command("zone", "stop", USA, "a")
+        inserts = [{"Statement": f"INSERT INTO orders VALUE {{'pk': '{key}'}}"} for key in KEYS]
+        batch = self.pool.submit(self.db.call, "BatchExecuteStatement", Statements=inserts)
+        wait_until("it waits", self.waits)
+        self.command("zone", "stop", USA, "b")
+        batch.result(DEADLINE)
+        self.assertRegex(self.report(), "1 request waited.* and 1 request failed")
+
     def test_many_waiters_do_not_block_the_front_door(self):
         self.command("zone", "stop", USA, "a")
         stalled, count = self.stalled_keys(), 300

@@ -188,7 +188,7 @@ static void find_moves(struct outcome *outcome)
     if (untried || only_early)
         users->move_unseen = "no user sent a request during a move";
     else if (request_ns > 0 && (outcome->user_log.moving || move_ns > request_ns))
-        users->move_unseen = "the users' last move was not over at their last request";
+        users->move_unseen = "the load ended before the last move or failback was over";
 }
 
 void measure_of_both_wrote(const struct outcome *outcome, const struct scenario_expect *expect,

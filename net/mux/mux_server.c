@@ -213,7 +213,10 @@ static bool has_output(const struct mux_server *mux)
 
 uint64_t mux_server_round(struct mux_server *mux, uint64_t next_ns, bool holds)
 {
-    uint64_t now_ns = mux->socket.loop->mono_ns, held_ns = mux->handed_ns + MUX_HELD_NS;
+    /* While many are held, as by a lost quorum, the next ones probably are too. */
+    bool many_held = mux->handed_count - mux->working_count >= MUX_WORKING_MAX;
+    uint64_t held_ns = mux->handed_ns + (many_held ? MUX_HELD_NS / 20 : MUX_HELD_NS);
+    uint64_t now_ns = mux->socket.loop->mono_ns;
     write_answers(mux);
     if (next_ns > now_ns && (holds || now_ns >= held_ns)) {
         mux->generation++;

@@ -121,6 +121,8 @@ bool exchange_abandoned(const struct exchange *exchange);
  * it. If so, the handler's `turn` comes when that has left. */
 bool exchange_await_turn(struct exchange *exchange);
 
+/* False: exchange_respond would now replace an answer of this length by a 503. */
+bool exchange_has_room(struct exchange *exchange, size_t len);
 /* Sends the answer: content-length is added, headers and body are copied or written at once. The
  * exchange is gone afterwards. */
 void exchange_respond(struct exchange *exchange, int status, const struct http_header *headers,

@@ -209,9 +209,11 @@ static struct server *server_of(const struct exchange *exchange)
 
 /* Requests are small and answers may be large, and those who ask need not read: what waits for
  * them all is bounded here, as no limit of one connection can. */
-static bool has_room(struct exchange *exchange, size_t len)
+bool exchange_has_room(struct exchange *exchange, size_t len)
 {
     struct http_host *host = exchange->host;
+    if (len <= SMALL_ANSWER_BYTES)
+        return true;
     if (exchange->h1 || exchange->stream)
         return !host->has_room || host->has_room(host, len);
     return !exchange->inner || !exchange->inner->unsent ||
@@ -222,7 +224,7 @@ void exchange_respond(struct exchange *exchange, int status, const struct http_h
                       uint32_t header_count, struct bytes body)
 {
     check(exchange->life.state == EXCHANGE_HANDED);
-    if (body.len > SMALL_ANSWER_BYTES && !has_room(exchange, body.len))
+    if (!exchange_has_room(exchange, body.len))
         refuse(server_of(exchange), exchange, 503);
     else
         respond(exchange, status, headers, header_count, body);

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Clients of the front door share one connection to a Region. None may suffer from another, and the journal must know
-which requests have left. With the argument `give-up` or `pipeline`, this file is the program of a run."""
+which requests have left. With an argument such as `give-up`, this file is the program of a run."""
 
 import contextlib
 import http.client
@@ -28,6 +28,10 @@ def request(operation, region=USA, **members):
     return (f"POST / HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Amz-Target: DynamoDB_20120810.{operation}\r\n"
             f"Authorization: {authorization(region)}\r\nContent-Type: application/x-amz-json-1.0\r\n"
             f"Content-Length: {len(body)}\r\n\r\n{body}").encode()
+
+
+def last(text):
+    return text.replace(b"Host", b"Connection: close\r\nHost")
 
 
 def send(port, operation, **members):
@@ -73,12 +77,39 @@ def pipeline(port):
         subprocess.run([TIDEMARK, "region", "pause", USA], check=True)
         with send(port, "ListTables") as connection:
             connection.sendall(request("PutItem", EUROPE, Item=item(pk=verb)))
-            connection.sendall(request("PutItem", EUROPE, Item=item(pk=verb, n=2)).replace(
-                b"Host", b"Connection: close\r\nHost"))
+            connection.sendall(last(request("PutItem", EUROPE, Item=item(pk=verb, n=2))))
             wait_until("both have landed", lambda: europe.get("orders", pk=verb) == item(pk=verb, n=2))
             subprocess.run([TIDEMARK, "region", verb, USA], check=True)
             assert connection.makefile("rb").read().count(b"HTTP/1.1 200") == answers
     europe.put("orders", pk="last")
+
+
+def fill_memory(port):
+    """Unread answers fill the door, and then unfinished bodies."""
+    usa = Client(USA, port)
+    usa.create("orders")
+    keys = [item(pk=f"k{number}") for number in range(40)]
+    for key in keys:
+        usa.call("PutItem", TableName="orders", Item={**key, **item(pad="x" * 400_000)})
+    with contextlib.ExitStack() as stack:
+        for count in 40, 20:
+            while b"200" in stack.enter_context(
+                    send(port, "BatchGetItem", RequestItems={"orders": {"Keys": keys[:count]}})).recv(12):
+                pass
+        unread = stack.enter_context(send(port, "ListTables"))
+        update = request("UpdateItem", Key=keys[0], ReturnValues="ALL_NEW", UpdateExpression="ADD n :one",
+                         ExpressionAttributeValues=item(**{":one": 1}))
+        unread.sendall(update * 59 + last(update))
+        wait_until("all have landed", lambda: usa.call(
+            "GetItem", TableName="orders", Key=keys[0], ProjectionExpression="n")["Item"] == item(n=60))
+        usa.raw("BatchGetItem", {"RequestItems": {"orders": {"Keys": keys}}})  # its answer follows the shorter ones
+        with open("ledger.json", "w") as file:
+            json.dump(unread.makefile("rb").read().count(b"ServiceUnavailable"), file)
+    with contextlib.ExitStack() as stack, contextlib.suppress(ConnectionError):
+        unfinished = request("PutItem", Item=item(pk="x" * 16_000_000))[:-1]
+        for _ in range(18):
+            stack.enter_context(socket.create_connection(("127.0.0.1", port), DEADLINE)).sendall(unfinished)
+    usa.put("orders", pk="last")
 
 
 class Crowds(unittest.TestCase):
@@ -103,6 +134,16 @@ class Crowds(unittest.TestCase):
         run = Run(self.addCleanup, [os.path.abspath(__file__), "pipeline"])
         self.assertEqual([json.loads(line)["outcome"] for line in run.lines() if b'"PutItem"' in line],
                          ["done", "done", "untold", "untold", "done"], run.verdict)
+
+    def test_the_journal_has_refusals_for_want_of_memory(self):
+        run = Run(self.addCleanup, [os.path.abspath(__file__), "fill-memory"])
+        lines = run.lines()
+        with open(f"{run.folder}/ledger.json") as file:
+            refused = json.load(file)
+        self.assertGreater(refused, 0)
+        self.assertCountEqual([json.loads(line)["outcome"] for line in lines if b'"UpdateItem"' in line],
+                              ["untold"] * refused + ["done"] * (60 - refused))
+        self.assertIn((503, "not_done"), [(row.get("status"), row.get("outcome")) for row in map(json.loads, lines)])
 
     def test_small_reads_beside_the_largest_answers(self):
         self.start("--limits", f"answer-bytes-total-max={128 << 20}")  # below what is asked for at once
@@ -159,7 +200,7 @@ class Crowds(unittest.TestCase):
 
 if __name__ == "__main__":
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    if program := {"give-up": give_up, "pipeline": pipeline}.get(sys.argv[-1]):
+    if program := {"give-up": give_up, "pipeline": pipeline, "fill-memory": fill_memory}.get(sys.argv[-1]):
         program(int(os.environ["AWS_ENDPOINT_URL_DYNAMODB"].rpartition(":")[2]))
     else:
         main()

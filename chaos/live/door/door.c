@@ -72,13 +72,19 @@ void door_call_drop(struct door_call *call)
 
 static void call_answer(struct door_call *call, const struct http_answer *answer)
 {
-    if (exchange_abandoned(call->exchange))
+    bool has_room = exchange_has_room(call->exchange, answer->body.len);
+    if (!has_room || exchange_abandoned(call->exchange))
         door_record_leave(&call->record);
     struct bytes body = door_call_record(call, answer);
     struct door_guest *guest = door_guest_of(call->exchange);
     if (guest != NULL)
         guest->tail = door_record_tail(answer);
-    door_forward_answer(call, answer, body);
+    if (has_room)
+        door_forward_answer(call, answer, body);
+    else
+        door_route_answer(
+            &call->door->route, call->exchange, API_UNAVAILABLE,
+            "The front door holds too many unread answers. The request may have been carried out.");
     call_end(call);
 }
 
@@ -262,6 +268,11 @@ static void on_abandoned(void *context, struct exchange *exchange)
         keep_half_closed(door, call);
 }
 
+static void on_refuse(void *context, int status, struct buf *body, const char **ret_content_type)
+{
+    door_route_refuse(&((struct door *)context)->route, status, body, ret_content_type);
+}
+
 static void on_ended(void *context, uint64_t connection, bool reset)
 {
     struct door *door = context;
@@ -329,7 +340,7 @@ struct door *door_open(struct cluster *cluster, const char *address, struct buf 
     char reason[256];
     struct door *door = xcalloc(1, sizeof(*door));
     const struct server_handler handler = {.request = on_request,
-                                           .refuse = door_route_refuse,
+                                           .refuse = on_refuse,
                                            .abandoned = on_abandoned,
                                            .ended = on_ended,
                                            .turn = on_turn,

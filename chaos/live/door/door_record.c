@@ -231,14 +231,20 @@ struct bytes door_record_end(struct door_recorder *recorder, struct door_record 
 void door_record_refusal(struct door_recorder *recorder, const struct exchange *exchange,
                          enum api_error error, const char *message)
 {
-    struct door_record record;
-    door_record_begin(recorder, exchange, REGION_ID_NONE, 0, &record);
+    const struct http_request unread = {0},
+                              *request = exchange ? exchange_request(exchange) : &unread;
+    struct door_record record = {.row = {.start_ns = uv_hrtime(), .region = REGION_ID_NONE},
+                                 .kept = recorder->writer != NULL};
+    if (exchange != NULL)
+        door_record_begin(recorder, exchange, REGION_ID_NONE, 0, &record);
+    else
+        recorder->requests += record.kept;
     if (!record.kept)
         return;
     const struct tail tail = tail_of_refusal(error, message);
     struct buf encoded cleanup(buf_deinit) = {0};
     tail_encode(&tail, &encoded);
     record.row.status = (uint16_t)api_error_status(error);
-    end_row(&record.row, exchange_request(exchange), &tail.head);
-    write_row(recorder, &record.row, exchange_request(exchange), &tail.head, buf_view(&encoded));
+    end_row(&record.row, request, &tail.head);
+    write_row(recorder, &record.row, request, &tail.head, buf_view(&encoded));
 }

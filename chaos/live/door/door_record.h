@@ -65,7 +65,7 @@ struct bytes door_record_end(struct door_recorder *recorder, struct door_record 
  * request's body. */
 struct journal_row door_record_so_far(const struct door_record *record,
                                       const struct exchange *exchange, uint64_t now_ns);
-/* The whole row of a request that the door refuses itself. */
+/* The whole row of a request that the door refuses itself. `exchange` is NULL if it is unread. */
 void door_record_refusal(struct door_recorder *recorder, const struct exchange *exchange,
                          enum api_error error, const char *message);
 

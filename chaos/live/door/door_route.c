@@ -70,13 +70,18 @@ void door_route_refuse_starting(struct door_route *route, struct exchange *excha
     door_route_answer(route, exchange, API_UNAVAILABLE, message);
 }
 
-void door_route_refuse(void *context, int status, struct buf *body, const char **ret_content_type)
+void door_route_refuse(struct door_route *route, int status, struct buf *body,
+                       const char **ret_content_type)
 {
-    (void)context;
-    bool large = status == 413;
-    api_respond_error(large ? API_REQUEST_TOO_LARGE : API_SERIALIZATION,
-                      large ? "The request body is too large" : "The request can't be read as HTTP",
-                      body);
+    static const char busy[] = "The front door holds too many large bodies. Try again shortly.";
+    if (status == 503) {
+        door_record_refusal(route->recorder, NULL, API_UNAVAILABLE, busy);
+        api_respond_error(API_UNAVAILABLE, busy, body);
+    } else if (status == 413) {
+        api_respond_error(API_REQUEST_TOO_LARGE, "The request body is too large", body);
+    } else {
+        api_respond_error(API_SERIALIZATION, "The request can't be read as HTTP", body);
+    }
     *ret_content_type = "application/x-amz-json-1.0";
 }
 

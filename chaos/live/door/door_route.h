@@ -26,7 +26,8 @@ void door_route_answer(struct door_route *route, struct exchange *exchange, enum
 void door_route_refuse_starting(struct door_route *route, struct exchange *exchange,
                                 const struct region_process *region, struct door_record *record);
 /* server_handler.refuse */
-void door_route_refuse(void *context, int status, struct buf *body, const char **ret_content_type);
+void door_route_refuse(struct door_route *route, int status, struct buf *body,
+                       const char **ret_content_type);
 
 /* Tells this cluster from others. The door answers GET /tidemark/cluster with it, so that `tidemark
  * tables` can check that an address is this cluster's door. */

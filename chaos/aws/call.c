@@ -177,6 +177,7 @@ static json_t *create_resource(struct aws_call *call)
     served->made_name =
         text_new("%s %016" PRIx64, call->logical_id, (uint64_t)XXH3_64bits(text.at, text.len));
     json_t *made = aws_find(call->region, &aws_made_kind, served->made_name);
+    json_object_del(made, "Change"); /* this load changes nothing */
     if (made != NULL)
         return json_incref(made);
     aws_each_service(service, call->region->cluster) {

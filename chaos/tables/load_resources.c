@@ -69,9 +69,10 @@ static void on_made(void *context, const struct caller_reply *reply)
     } else {
         json_each_member(attribute, value, reply->json)
             keep_value(plan, attribute, value);
-        if (json_get_text(reply->json, "Note") != NULL)
-            plans_note_at(load->plans, plan->file, plan->line, plan->logical_id,
-                          json_get_text(reply->json, "Note"));
+        const char *remark =
+            json_get_text_or(reply->json, "Note", json_get_text(reply->json, "Change"));
+        if (remark != NULL)
+            plans_note_at(load->plans, plan->file, plan->line, plan->logical_id, remark);
     }
     load_make_resources(load);
 }

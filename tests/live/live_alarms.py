@@ -270,7 +270,10 @@ class Base(Case):
         self.assertEqual([one["ActionsEnabled"] for one in cluster.alarms().values()], [True, True])
         for key in "owner", "team":
             path.write_text(TEMPLATE.replace("team", key))
-            cluster.command("tables", "load", str(path))
+            for changes in True, False:
+                done = subprocess.run([cluster.program, "tables", "load", str(path), "--control", cluster.control],
+                                      text=True, capture_output=True, check=True)
+                self.assertEqual("has replaced" in done.stderr, changes)
             tags = cluster.aws(CLOUDWATCH, "ListTagsForResource", ResourceARN=made["First"]["AlarmArn"])["Tags"]
             self.assertEqual(tags, [{"Key": key, "Value": "7"}])
 

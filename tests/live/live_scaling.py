@@ -114,21 +114,21 @@ class Scaling(Case):
             cluster.tick(USA, minutes=-1)
         self.assertRegex(cluster.summary(), "was put back.* Too few read units .* at least 2 reads in 1 minute ")
 
-    def test_what_keeps_the_units_from_rising_is_named(self):
+    def test_a_failed_step_is_named_and_its_retry_has_its_own_time(self):
         cluster = self.start("--capacity", "declared", regions=(USA,))
         self.track(USA, address("Read"))
         cluster.tick(USA)
-        cluster.command("fault", "api.error", f"region={USA}", "operations=UpdateTable")
-        for words, change in (("failed in .* from 10 to .*: Internal server error[.]", {}),
-                              ("had reached MaxCapacity", {"MaxCapacity": 10}),
-                              ("was suspended", {"SuspendedState": {"DynamicScalingOutSuspended": True}})):
-            cluster.aws(SCALING, "RegisterScalableTarget", **address("Read"), **change)
-            for _ in range(2):
-                self.read(USA, 6000)
-                cluster.tick(USA)
-            for told in cluster.command("status"), cluster.summary():
-                self.assertRegex(" ".join(told.split()), words)
-                self.assertNotRegex(told, "sees only|put back")
+        cluster.command("api", "fail", USA, "--operations", "UpdateTable")
+        for _ in range(2):
+            self.read(USA, 6000)
+            cluster.tick(USA)
+        for told in cluster.command("status"), cluster.summary():
+            self.assertRegex(" ".join(told.split()), "failed in .* from 10 to .*: Internal server error[.]")
+            self.assertNotRegex(told, "sees only|put back")
+        cluster.command("api", "heal", USA)
+        wait_until("the retry", lambda: self.activities(USA)[0]["StatusCode"] == "Successful")
+        retried, failed = self.activities(USA)[:2]
+        self.assertGreaterEqual(retried["StartTime"], failed["EndTime"])
 
     def test_only_real_throttles_are_blamed_on_the_units(self):
         cluster = self.start("--capacity", "declared", regions=(USA,))

@@ -143,7 +143,7 @@ static json_t *store_alarm(struct aws_call *call)
     json_object_del(alarm, "Tags");
     if (alarm_put(call->region, alarm))
         return call->logical_id != NULL
-                   ? json_pack("{s:s, s:O, s:s*}", "Ref", name, "Arn", arn, "Note",
+                   ? json_pack("{s:s, s:O, s:s*}", "Ref", name, "Arn", arn, "Change",
                                is_new ? NULL : "has replaced an earlier alarm of its name")
                    : json_object();
     aws_untag(call->region, json_string_value(arn), NULL);

@@ -199,7 +199,7 @@ static json_t *make_trail(struct aws_call *call)
     json_t *made cleanup(json_release) = create_trail(call);
     return made == NULL ? NULL
                         : json_pack("{s:O, s:s, s:s*}", "Ref", name_asked(call), "Arn",
-                                    json_get_text(made, "TrailARN"), "Note",
+                                    json_get_text(made, "TrailARN"), "Change",
                                     is_new ? NULL : "has replaced an earlier trail of its name");
 }
 

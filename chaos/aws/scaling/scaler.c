@@ -159,6 +159,9 @@ static void on_updated(void *context, const struct aws_reply *reply)
     if (reply->json != NULL || step != json_get_whole(scaled, "refused") ||
         (!over_quota && at_s / 60 != json_get_whole(scaled, "tried_minute")))
         scaling_note_step(scaler, scaled, reply->json != NULL ? NULL : reply->message);
+    if (reply->json != NULL && step == json_get_whole(scaled, "refused") &&
+        at_s / 60 == json_get_whole(scaled, "tried_minute")) /* a retry's cooldown begins now */
+        at_s = aws_now_ms(scaler->region) / 1000;
     set_whole(scaled, "refused", reply->json != NULL ? 0 : step);
     set_whole(scaled, "tried_minute", at_s / 60);
     if (reply->json == NULL && !over_quota) {
@@ -296,30 +299,12 @@ static json_t *describe_count(const json_t *scaled, uint64_t end_s)
     return request;
 }
 
-static const char *find_obstacle(const struct scaler *scaler, const json_t *scaled)
-{
-    const struct tracking tracking = tracking_of(scaled);
-    const json_t *alarm =
-        aws_find(scaler->region, &alarm_kind, json_get_text(scaled, alarm_rows[HIGH].name));
-    if (!tracking.may_raise)
-        return "scaling out was suspended";
-    if (tracking.units >= tracking.maximum)
-        return "the units had reached MaxCapacity";
-    if (json_is_false(json_object_get(alarm, "ActionsEnabled")))
-        return "the actions of the policy's alarm were disabled";
-    if (tracking_wish(&tracking, true, UINT32_MAX, json_get_whole(scaled, "uncounted_s")) ==
-        tracking.units)
-        return "ScaleOutCooldown had not passed";
-    return NULL;
-}
-
 static void on_counted(void *context, const struct aws_reply *reply)
 {
     struct scaler *scaler = context;
     double count = count_in(reply, 0) - count_in(reply, 1);
     if (count > 0)
-        scaling_note_throttled(scaler, json_array_get(scaler->due, 0), count,
-                               find_obstacle(scaler, json_array_get(scaler->due, 0)));
+        scaling_note_throttled(scaler, json_array_get(scaler->due, 0), count);
     json_object_del(json_array_get(scaler->due, 0), "uncounted_s");
     adjust_first(scaler);
 }

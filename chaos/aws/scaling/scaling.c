@@ -54,8 +54,7 @@ static void add_to_log(struct scaler *scaler, const json_t *scaled, json_t *entr
 }
 
 /* A minute ends again after the clock was put back. Only a new process counts it from zero. */
-void scaling_note_throttled(struct scaler *scaler, const json_t *scaled, double count,
-                            const char *obstacle)
+void scaling_note_throttled(struct scaler *scaler, const json_t *scaled, double count)
 {
     const struct region_process *process = scaler->region->process;
     json_t *minute cleanup(json_release) = json_sprintf(
@@ -66,9 +65,7 @@ void scaling_note_throttled(struct scaler *scaler, const json_t *scaled, double 
             json_has_text(entry, "name", json_get_text(scaled, "name")))
             added -= json_get_integer(entry, "throttled");
     if (added > 0)
-        add_to_log(scaler, scaled,
-                   json_pack("{s:I, s:O, s:s*}", "throttled", added, "minute", minute, "obstacle",
-                             obstacle));
+        add_to_log(scaler, scaled, json_pack("{s:I, s:O}", "throttled", added, "minute", minute));
 }
 
 void scaling_note_step(struct scaler *scaler, const json_t *scaled, const char *failure)
@@ -78,6 +75,7 @@ void scaling_note_step(struct scaler *scaler, const json_t *scaled, const char *
     const char *side = json_get_flag(scaled, "writes") ? "write" : "read",
                *name = json_get_text(scaled, "name");
     json_int_t from = json_get_integer(scaled, "units"), to = json_get_integer(scaled, "step");
+    json_int_t now_s = (json_int_t)(aws_now_ms(region) / 1000);
     char id[AWS_UUID_SIZE];
     aws_uuid(id);
     json_t *message =
@@ -93,9 +91,9 @@ void scaling_note_step(struct scaler *scaler, const json_t *scaled, const char *
                   "ServiceNamespace", "dynamodb", "ResourceId", json_get_text(target, "ResourceId"),
                   "ScalableDimension", json_get_text(target, "ScalableDimension"), "Description",
                   json_sprintf("Setting %s capacity units to %lld.", side, to), "Cause",
-                  json_get_text(scaled, "cause"), "StartTime", json_get_integer(scaled, "wished_s"),
-                  "EndTime", (json_int_t)(aws_now_ms(region) / 1000), "StatusCode",
-                  failure != NULL ? "Failed" : "Successful", "StatusMessage", message));
+                  json_get_text(scaled, "cause"), "StartTime", now_s, "EndTime", now_s,
+                  "StatusCode", failure != NULL ? "Failed" : "Successful", "StatusMessage",
+                  message));
     if (failure != NULL)
         aws_event(region, "Auto scaling in %s could not set the %s to %lld: %s", region->name, name,
                   to, failure);
@@ -157,11 +155,9 @@ static void report_target(const struct aws_region *region, const char *name, con
     json_t *minutes cleanup(json_release) = json_object();
     uint64_t throttled = 0, count = 0;
     json_int_t last = 0;
-    const char *obstacle = NULL;
     json_each(entry, entries) {
         json_int_t from = json_get_integer(entry, "from");
         throttled += json_get_whole(entry, "throttled");
-        obstacle = json_get_text_or(entry, "obstacle", obstacle);
         if (from == 0)
             json_object_set_new(minutes, json_get_text(entry, "minute"), json_true());
         if (from == 0 || json_get_text(entry, "failure") != NULL || count++ >= STEPS_NAMED_MAX)
@@ -184,9 +180,6 @@ static void report_target(const struct aws_region *region, const char *name, con
                  text_counted(json_object_size(minutes), "minute").text,
                  count > 0 ? "sees only consumed units, and went " : "completed no step there",
                  buf_text(&steps));
-    if (obstacle != NULL)
-        aws_line(lines, true, "In at least one minute with too few %s in %s, %s.", name,
-                 region->name, obstacle);
     report_failures(region, name, entries, lines);
 }
 

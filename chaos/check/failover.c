@@ -6,7 +6,6 @@
 #include "chaos/check/failover.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "chaos/check/failover_internal.h"
 #include "chaos/history/items.h"
@@ -14,21 +13,6 @@
 
 /* The door may hear of a retry just before it hears that the client has left the try before. */
 #define OVERLAP_NS UINT64_C(10000000)
-
-/* One try, or all tries of one call. */
-struct attempt {
-    uint64_t start_ns, end_ns, call;
-    uint32_t key, op;
-    uint16_t table;
-    bool done;
-    bool troubled; /* this try was bad, or an earlier try of the same write */
-    bool rejected; /* it ended in a failed condition */
-};
-
-struct attempts {
-    struct attempt *at;
-    uint32_t count;
-};
 
 /* What has come of a call. */
 struct sequel {
@@ -58,14 +42,6 @@ struct reading {
     uint64_t open_ns;        /* the start of the last of `open` */
     struct open_write *open; /* of this table */
     uint32_t open_count, open_cap;
-};
-
-/* The good tries of one table. */
-struct successes {
-    uint32_t count;
-    uint64_t *starts, *ends; /* each sorted by itself */
-    uint64_t *next_end;      /* [i]: the first end of those that began at starts[i] or later */
-    uint64_t *waiting;       /* [i]: the first start of the writes that end with ends[i] */
 };
 
 struct survey {
@@ -153,39 +129,6 @@ static struct attempts join_calls(struct attempts tries)
     }
     qsort(calls.at, calls.count, sizeof(*calls.at), by_start);
     return calls;
-}
-
-/* ---- A table's good writes ---- */
-
-static void successes_init(struct successes *all, struct attempts tries)
-{
-    size_t room = (size_t)tries.count + 1;
-    uint64_t *memory = xcalloc(4 * room, sizeof(*memory));
-    *all = (struct successes){0, memory, memory + room, memory + 2 * room, memory + 3 * room};
-    for (uint32_t i = 0; i < tries.count; i++) {
-        if (!tries.at[i].done)
-            continue;
-        all->starts[all->count] = tries.at[i].start_ns;
-        all->next_end[all->count++] = tries.at[i].end_ns;
-    }
-    numbers_sort_together(all->starts, all->next_end, all->count);
-    memcpy(all->ends, all->next_end, all->count * sizeof(*memory));
-    memcpy(all->waiting, all->starts, all->count * sizeof(*memory));
-    numbers_sort_together(all->ends, all->waiting, all->count);
-    numbers_lower_by_later(all->next_end, all->count);
-}
-
-static void find_stall(struct successes *all, uint16_t table, struct failover_stall *longest)
-{
-    numbers_lower_by_later(all->waiting, all->count);
-    for (uint32_t i = 0; i <= all->count; i++) {
-        uint64_t from_ns = all->waiting[i];
-        numbers_raise(&from_ns, i == 0 ? 0 : all->ends[i - 1]);
-        if (from_ns >= all->ends[i])
-            continue;
-        uint64_t ns = i == all->count ? RTO_NEVER : all->ends[i] - from_ns;
-        failover_raise_stall(longest, (struct failover_stall){from_ns, ns, ns, table});
-    }
 }
 
 /* ---- Writes ---- */
@@ -310,6 +253,17 @@ static void note_idle(struct survey *survey, const struct attempt *call, uint64_
         failover_raise_stall(&survey->figures->stall, stall);
 }
 
+/* The last end of the item's calls that hung and then succeeded; 0: there is none. */
+static uint64_t last_release(struct attempts calls)
+{
+    uint64_t end_ns = 0;
+    for (const struct attempt *call = calls.at; call < calls.at + calls.count; call++)
+        if (call->done && call->key != HISTORY_KEY_NONE &&
+            call->end_ns > call->start_ns + RTO_HUNG_NS)
+            numbers_raise(&end_ns, call->end_ns);
+    return end_ns;
+}
+
 static void read_calls(struct survey *survey, struct reading *reading, struct attempts calls,
                        uint64_t pause_ns)
 {
@@ -317,11 +271,16 @@ static void read_calls(struct survey *survey, struct reading *reading, struct at
     if (!survey->options->retries || calls.at[0].key == HISTORY_KEY_NONE)
         pause_ns = 0;
     bool singled_out = survey->options->retries && is_singled_out(survey, calls);
+    uint64_t released_ns = last_release(calls);
     for (uint32_t i = calls.count; i-- > 0;) {
         const struct attempt *call = &calls.at[i];
         next_done = call->done ? i : next_done;
         survey->sequels[i] = (struct sequel){call->end_ns, next_done, false, RTO_NEVER};
         uint64_t end_ns = call->done ? call->end_ns : follow(survey, reading, calls, i, pause_ns);
+        /* An earlier call may have waited for the lease that turned this one away. */
+        if (end_ns == RTO_NEVER && was_throttled(survey, call) &&
+            released_ns > survey->sequels[i].tried_ns)
+            end_ns = released_ns;
         if (end_ns == RTO_NEVER) {
             const struct open_write open = {call->start_ns, survey->sequels[i].tried_ns, call->op,
                                             singled_out};
@@ -453,7 +412,7 @@ static void survey_table(struct survey *survey, struct attempts tries, struct at
         numbers_raise(&survey->figures->others_ns, survey->likely.table_ns);
     else if (table != HISTORY_TABLE_NONE)
         survey->figures->stuck_tables++;
-    find_stall(&survey->successes, table, &survey->figures->stall);
+    successes_find_stall(&survey->successes, table, &survey->figures->stall);
     free(survey->successes.starts);
 }
 

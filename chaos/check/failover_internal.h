@@ -6,6 +6,35 @@
 
 #include "chaos/check/failover.h"
 
+/* ---- successes.c ---- */
+
+/* One try, or all tries of one call. */
+struct attempt {
+    uint64_t start_ns, end_ns, call;
+    uint32_t key, op;
+    uint16_t table;
+    bool done;
+    bool troubled; /* this try was bad, or an earlier try of the same write */
+    bool rejected; /* it ended in a failed condition */
+};
+
+struct attempts {
+    struct attempt *at;
+    uint32_t count;
+};
+
+/* The good tries of one table. */
+struct successes {
+    uint32_t count;
+    uint64_t *starts, *ends; /* each sorted by itself */
+    uint64_t *next_end;      /* [i]: the first end of those that began at starts[i] or later */
+    uint64_t *waiting;       /* [i]: the first start of the writes that end with ends[i] */
+};
+
+/* The caller frees `starts`. */
+void successes_init(struct successes *all, struct attempts tries);
+void successes_find_stall(struct successes *all, uint16_t table, struct failover_stall *longest);
+
 /* ---- struck.c ---- */
 
 struct struck {

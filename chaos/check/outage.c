@@ -147,15 +147,18 @@ static void take_failure(struct sweep *sweep, struct series *series, const struc
 static void take_write(struct sweep *sweep, struct series *series, const struct history_op *op)
 {
     struct outage outage = series->outage;
+    const struct history_op *before = series->written;
     series->written = op;
     series->outage.last = NULL;
     if (outage.last == NULL)
         return;
     uint64_t end_ns = find_stretch_end(sweep, &outage, op->intended_ns);
     end_stretch(&outage, end_ns == RTO_NEVER ? op->return_ns : end_ns);
+    /* The table of this write may not even have existed. */
+    bool met = outage.last->table == op->table || (before != NULL && before->table == op->table);
     note(sweep,
          (struct failover_stall){outage.from_ns, op->return_ns - outage.from_ns, outage.surely_ns,
-                                 op->table},
+                                 met ? op->table : HISTORY_TABLE_NONE},
          FAILOVER_READ);
     if (outage.last->region != op->region)
         return;
@@ -230,7 +233,10 @@ static void take_move(struct sweep *sweep, const struct history_op *op)
     numbers_raise(&from_ns, written->return_ns);
     uint64_t ns = op->return_ns - from_ns;
     bool sure = !failover_is_pause(from_ns, op->intended_ns);
-    note(sweep, (struct failover_stall){from_ns, ns, sure ? ns : 0, op->table}, FAILOVER_FAULT);
+    note(sweep,
+         (struct failover_stall){from_ns, ns, sure ? ns : 0,
+                                 written->table == op->table ? op->table : HISTORY_TABLE_NONE},
+         FAILOVER_FAULT);
 }
 
 /* ---- Waits of one item ---- */

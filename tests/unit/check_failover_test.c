@@ -239,6 +239,23 @@ static void a_throttled_item_does_not_stall_its_table(void **state)
     assert_int_equal(figures().stall.ns, RTO_NEVER);
 }
 
+static void a_waiting_write_ends_that_of_a_refused_one(void **state)
+{
+    (void)state;
+    attempt(2, 1000, 3000, true);
+    throttle(2, 1300, 1301);
+    assert_int_equal(figures().slowest_ns, 2000 * MS);
+}
+
+static void the_outage_of_a_read_names_no_other_table(void **state)
+{
+    (void)state;
+    attempt(1, 1000, 3000, true)->kind = HISTORY_READ;
+    attempt(2, 3000, 3005, true)->table = 1;
+    assert_int_equal(figures().stall.ns, 2005 * MS);
+    assert_int_equal(figures().stall.table, HISTORY_TABLE_NONE);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, write_once, forget)
@@ -247,6 +264,8 @@ int main(void)
                                        TEST(a_write_is_given_up),
                                        TEST(retries_end_in_a_failed_condition),
                                        TEST(one_table_does_not_recover),
+                                       TEST(a_waiting_write_ends_that_of_a_refused_one),
+                                       TEST(the_outage_of_a_read_names_no_other_table),
                                        TEST(a_throttled_item_does_not_stall_its_table),
                                        TEST(the_last_write_fails_by_chance),
                                        TEST(conflicts_and_unknown_items),

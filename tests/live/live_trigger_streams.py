@@ -199,6 +199,36 @@ class Exactness(Triggers):
         self.expect_counts(never=3)
         self.assertIn("Never handled: 3.", self.output("report"))
 
+    def test_a_discarded_record_stays_never_handled_when_its_region_stops(self):
+        self.function = lambda records: "error"
+        self.create(MaximumRetryAttempts=0)
+        self.write([1])
+        self.settle()
+        self.expect_counts(never=1)
+        for fault in "pause", "kill":
+            self.command("region", fault, USA)
+            self.expect_counts(never=1)
+        self.write([2], EUROPE)
+        self.expect_counts(never=1, waiting=1)
+
+    def test_records_that_another_trigger_handled_before_a_reset(self):
+        """It is the last test of its class, because it changes the baseline."""
+        first, standby = self.create()["UUID"], self.create(EUROPE, Enabled=False)["UUID"]
+        self.write(range(3))
+        self.settle()
+        self.call("updateEventSourceMapping", UUID=first, Enabled=False)
+        self.write([3])
+        self.command("wait", "converged")
+        self.control("POST", "/v1/baseline")
+        self.command("reset")
+        self.call("updateEventSourceMapping", UUID=first, Enabled=True)
+        self.settle()
+        self.assertEqual(self.counts(), {"handled": 1})
+        self.call("updateEventSourceMapping", EUROPE, UUID=standby, Enabled=True)
+        self.settle()
+        self.assertIsNone(self.counts())
+        self.assertIn("another trigger may have handled", self.output("report"))
+
 
 if __name__ == "__main__":
     main()

@@ -242,7 +242,8 @@ static void changes_are_counted_over_regions(void **state)
         {"D08 D19 H08 H19", 0, 3, "11000"},
         {"E01 D11 I02 E00", 0, 3, "00000"},
         {"D01 D11 W00", 0, 2, "00100"},
-        {"D01 D11", 1, 1, "00001"},
+        {"D01 D11", 1, 1, "00100"}, /* its trigger got past it, and then died */
+        {"D11", 1, 1, "00001"},
         {"D11", 0, 1, "00001"},     /* it is not replicated yet */
         {"D11 V01", 0, 1, "00100"}, /* it came without a record */
         {"H01 H02 H03 V12 D04 W00", 0, 0, "30010"},
@@ -262,7 +263,7 @@ static void changes_are_counted_over_regions(void **state)
         play(&tally, "V00 V10");
         play(&tally, rows[i].story);
         struct change_counts c =
-            change_count(&tally, (struct change_question){0, rows[i].down, rows[i].mapped, 2});
+            change_count(&tally, (struct change_question){0, rows[i].down, rows[i].mapped, 2, 0});
         char *text cleanup(text_release) =
             text_new("%d%d%d%d%d%s", (int)c.handled, (int)c.twice, (int)c.never, (int)c.lost,
                      (int)c.waiting, c.unsure || tally.unnamed ? "?" : "");

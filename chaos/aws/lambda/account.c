@@ -114,7 +114,9 @@ static bool may_deliver(const json_t *mapping)
 
 static struct account account_of(const struct audit *audit, uint64_t since_ns)
 {
-    struct change_question question = {.since_ns = since_ns, .caught_up_ns = UINT64_MAX};
+    struct change_question question = {.since_ns = since_ns,
+                                       .caught_up_ns = UINT64_MAX,
+                                       .resumed = json_object_size(audit->resumed)};
     for (uint32_t i = 0; i < CLUSTER_MAX; i++) {
         struct aws_region *region = audit->replicas[i].region;
         if (region == NULL)
@@ -123,8 +125,7 @@ static struct account account_of(const struct audit *audit, uint64_t since_ns)
         if (region_is_forgotten(region->process))
             continue;
         json_each_member(uuid, mapping, aws_all(region, &lambda_mappings)) {
-            const struct trigger *trigger = trigger_find(audit->lambda, mapping);
-            uint64_t done_ns = trigger != NULL ? trigger->follower.caught_up_ns : 0;
+            uint64_t done_ns = json_get_whole(audit->done_ns, uuid);
             if (!audit_covers(audit, region, mapping) || !may_deliver(mapping))
                 continue;
             question.mapped |= UINT64_C(1) << i;
@@ -134,6 +135,9 @@ static struct account account_of(const struct audit *audit, uint64_t since_ns)
     }
     struct account account = {change_count(&audit->tally, question), doubt_of(audit),
                               audit_why_partial(audit)};
+    if (account.doubt == NULL && account.counts.has_past)
+        account.doubt = "a trigger has read a record from before counting began, and another "
+                        "trigger may have handled that change earlier";
     /* The others may have got a removed replica's last writes since they were asked. */
     bool stale = account.counts.lost > 0 && audit_read_ns(audit) < audit->tally.removed_ns;
     if (account.doubt == NULL && (account.counts.unsure || stale))

@@ -16,7 +16,8 @@ struct change_entry {
     uint32_t seen; /* the Regions whose present replica has a record of it */
     uint32_t handlers;
     bool due, early, taken, repeated;
-    bool deleted; /* with its whole table */
+    bool taken_by_new; /* by a trigger that did not run before counting began */
+    bool deleted;      /* with its whole table */
     UT_hash_handle hh, by_expiry;
 };
 
@@ -93,8 +94,9 @@ void change_note(struct change_tally *tally, const struct change *change, uint32
     if (event == CHANGE_HANDLED) {
         entry->repeated |= entry->handlers >> region & 1;
         entry->handlers |= 1U << region;
-    } else if (event == CHANGE_TAKEN) {
+    } else if (event == CHANGE_TAKEN || event == CHANGE_RESUMED) {
         entry->taken = true;
+        entry->taken_by_new |= event == CHANGE_TAKEN;
     } else {
         entry->seen |= 1U << region;
     }
@@ -190,7 +192,7 @@ void change_hold(struct change_tally *tally, uint32_t region, struct change_hold
 struct whereabouts { /* of a change, as sets of running Regions */
     bool kept;       /* by one of them, or until its table was deleted */
     uint64_t maybe;
-    uint64_t passed;  /* their streams will get no further record of it */
+    uint64_t passed;  /* their streams will get no further record of it; these may be down */
     uint64_t skipped; /* they have got it without a record; these may be down */
 };
 
@@ -209,6 +211,7 @@ static struct whereabouts locate(const struct change_tally *tally, const struct 
         bool is_replica = replicas >> i & 1, seen = entry->seen >> i & 1;
         bool covered = covers(holding, entry);
         found.skipped |= (uint64_t)(covered && !has->unsure && !seen) << i;
+        found.passed |= (uint64_t)seen << i;
         if (down >> i & 1)
             continue;
         /* A trigger may be ahead of both the holding and the records that were noted. */
@@ -218,7 +221,7 @@ static struct whereabouts locate(const struct change_tally *tally, const struct 
                     vv_knows(&has->vector, version.origin, version.seq);
         found.kept |= covered || ((seen || fresh) && (is_replica || replicas == 0));
         found.maybe |= (uint64_t)(is_replica && open) << i;
-        found.passed |= (uint64_t)(seen || holding->family == 0) << i;
+        found.passed |= (uint64_t)(holding->family == 0) << i;
     }
     return found;
 }
@@ -245,6 +248,7 @@ struct change_counts change_count(const struct change_tally *tally, struct chang
         const struct whereabouts found = locate(tally, entry, question.down);
         uint64_t readers = question.mapped & ~found.skipped;
         counts.unsure |= !found.kept && found.maybe != 0;
+        counts.has_past |= entry->early && question.resumed > (entry->taken_by_new ? 0U : 1U);
         if (entry->handlers != 0)
             count_handled(entry, found, &counts);
         else if (readers == 0 ||

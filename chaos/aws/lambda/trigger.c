@@ -176,8 +176,13 @@ static void on_round(struct follower *follower)
         for (uint32_t i = 0; i < shard->batcher.lane_count; i++)
             serve_lane(trigger, shard, &shard->batcher.lanes[i]);
     save_positions(trigger);
-    if (trigger->audit != NULL && follower->caught_up_ns != 0 && !follower->has_gap)
-        json_object_set_new(trigger->audit->backlogs, mapping_uuid(trigger->mapping), json_false());
+    if (trigger->audit == NULL || follower->caught_up_ns == 0)
+        return;
+    const char *uuid = mapping_uuid(trigger->mapping);
+    json_object_set_new(trigger->audit->done_ns, uuid,
+                        json_integer((json_int_t)follower->caught_up_ns));
+    if (!follower->has_gap)
+        json_object_set_new(trigger->audit->backlogs, uuid, json_false());
 }
 
 static void on_record(struct follower *follower, struct follower_shard *shard, const json_t *record,
@@ -186,9 +191,11 @@ static void on_record(struct follower *follower, struct follower_shard *shard, c
     struct trigger *trigger = container_of(follower, struct trigger, follower);
     if (early || !filter_passes(trigger->patterns, record))
         return;
-    if (trigger->audit != NULL)
-        change_note(&trigger->audit->tally, change, follower->region->process->index, CHANGE_TAKEN,
-                    uv_hrtime());
+    if (trigger->audit != NULL) {
+        bool resumed = json_get_flag(trigger->audit->resumed, mapping_uuid(trigger->mapping));
+        change_note(&trigger->audit->tally, change, follower->region->process->index,
+                    resumed ? CHANGE_RESUMED : CHANGE_TAKEN, uv_hrtime());
+    }
     batcher_add(&shard->batcher, &trigger->rules, record, change, aws_now_ms(follower->region));
 }
 

@@ -90,7 +90,7 @@ static struct moments list_returns(const struct user_log *log, uint8_t region)
 }
 
 /* Adds the times in which the Region took writes. A long pause between two writes counts only if
- * the Region had users all that time, and failed none of them. */
+ * the Region had users all that time, and failed none of them or kept its pace. */
 static void add_turns(const struct outcome *outcome, uint8_t region, struct uses *turns)
 {
     const struct user_log *log = &outcome->user_log;
@@ -113,11 +113,14 @@ static void add_turns(const struct outcome *outcome, uint8_t region, struct uses
     }
     sort(&writes);
     struct use *turn = NULL;
+    uint64_t usual_ns = 0; /* the pause before this one */
     for (uint32_t i = 0; i < writes.count; i++) {
         uint64_t from_ns = turn != NULL ? turn->span.to_ns : 0, to_ns = writes.at[i].span.from_ns;
+        uint64_t pause_ns = turn != NULL ? numbers_since(from_ns, to_ns) : 0;
+        bool undisturbed = last_before(&failed, to_ns) < from_ns || pause_ns <= 2 * usual_ns;
+        usual_ns = pause_ns;
         bool had_users = last_before(&routed, from_ns) > last_before(&drained, to_ns) &&
-                         last_before(&failed, to_ns) < from_ns &&
-                         last_before(&returns, to_ns) < from_ns;
+                         undisturbed && last_before(&returns, to_ns) < from_ns;
         if (turn == NULL || turn->table != writes.at[i].table ||
             last_before(&stopped, to_ns) >= from_ns || (to_ns > from_ns + PAUSE_NS && !had_users))
             *(turn = array_add(turns->at, turns->count, turns->cap)) = writes.at[i];
@@ -162,13 +165,14 @@ static void find_overlaps(struct outcome *outcome)
 static void find_moves(struct outcome *outcome)
 {
     struct user_figures *users = &outcome->users;
-    uint64_t request_ns = 0, move_ns = 0, change_ns = 0, idle_move_ns = 0, known = 0;
+    uint64_t request_ns = 0, move_ns = 0, change_ns = 0, idle_move_ns = 0, known = 0, used = 0;
     bool untried = false, only_early = false;
     user_log_each(row, &outcome->user_log) {
         if (user_is_request(row->kind)) {
             untried |= idle_move_ns != 0 && row->from_ns > idle_move_ns &&
                        row->from_ns > request_ns + IDLE_NS;
             idle_move_ns = 0;
+            used |= UINT64_C(1) << row->region;
             numbers_raise(&request_ns, row->to_ns);
         } else if (row->kind == USER_ROUTED || row->kind == USER_DRAINED) {
             /* A log begins with the state of each Region. */
@@ -184,7 +188,7 @@ static void find_moves(struct outcome *outcome)
             idle_move_ns == 0)
             idle_move_ns = row->to_ns;
     }
-    users->moved = move_ns > 0;
+    users->moved = move_ns > 0 && __builtin_popcountll(used) > 1;
     if (untried || only_early)
         users->move_unseen = "no user sent a request during a move";
     else if (request_ns > 0 && (outcome->user_log.moving || move_ns > request_ns))

@@ -6,20 +6,27 @@
 #include "chaos/judge/measure.h"
 
 #define CALM_NS UINT64_C(1000000000) /* so long without an error ends a period */
+#define STRUCK_CALM_NS (5 * CALM_NS)
 #define QUICK_NS UINT64_C(250000000)
 #define BRIEF_NS UINT64_C(100000) /* a refusal takes no time, but must not pass as no outage */
 
 /* ---- Requests ---- */
 
-static bool is_struck(const struct outcome *outcome, uint8_t region, uint64_t at_ns)
+static bool is_struck_throughout(const struct outcome *outcome, uint8_t region, uint64_t from_ns,
+                                 uint64_t to_ns)
 {
     for (uint32_t i = 0; i < outcome->fault_count; i++) {
         const struct outcome_fault *fault = &outcome->faults[i];
-        if (measure_may_hurt(fault) && fault->regions >> region & 1 && fault->from_ns <= at_ns &&
-            (fault->to_ns == 0 || fault->to_ns > at_ns))
+        if (measure_may_hurt(fault) && fault->regions >> region & 1 && fault->from_ns <= from_ns &&
+            (fault->to_ns == 0 || fault->to_ns > to_ns))
             return true;
     }
     return false;
+}
+
+static bool is_struck(const struct outcome *outcome, uint8_t region, uint64_t at_ns)
+{
+    return is_struck_throughout(outcome, region, at_ns, at_ns);
 }
 
 /* A load generator that ends drops its open requests, and these are no errors. A user who gives up
@@ -70,9 +77,11 @@ static void extend(struct user_span *span, const struct user_row *row)
 
 /* A bad request begins a new period after a calm, if its Region has served meanwhile, or another
  * one has served all its users. So the last stragglers belong to the period of the others. */
-static void find_periods(const struct user_log *log, struct user_figures *users)
+static void find_periods(const struct outcome *outcome, struct user_figures *users)
 {
+    const struct user_log *log = &outcome->user_log;
     uint64_t good_ns[SCENARIO_REGIONS_MAX] = {0}, anywhere_ns = 0;
+    uint64_t stayed = 0; /* Regions that have had users since their last error */
     struct user_period period = {0};
     user_log_each(row, log) {
         if (user_is_good(row->kind)) {
@@ -80,12 +89,18 @@ static void find_periods(const struct user_log *log, struct user_figures *users)
             numbers_raise(&anywhere_ns, row->last_ns);
         } else if (row->kind == USER_ROUTED) {
             good_ns[row->region] = anywhere_ns;
+            stayed &= ~(UINT64_C(1) << row->region);
         }
         if (!user_is_bad(row->kind))
             continue;
         bool served =
             good_ns[row->region] > period.span.to_ns || !(period.regions >> row->region & 1);
-        if (users->period_count == 0 || (served && row->from_ns > period.span.to_ns + CALM_NS)) {
+        /* Under one fault, rare orders may all fail while browsing works. */
+        bool lasts = stayed >> row->region & 1 &&
+                     is_struck_throughout(outcome, row->region, period.span.to_ns, row->from_ns);
+        uint64_t calm_ns = lasts ? STRUCK_CALM_NS : CALM_NS;
+        stayed |= UINT64_C(1) << row->region;
+        if (users->period_count == 0 || (served && row->from_ns > period.span.to_ns + calm_ns)) {
             users->period_count++;
             period = (struct user_period){.region = row->region};
         }
@@ -322,7 +337,7 @@ void measure_users(struct outcome *outcome)
     if (!outcome_has_service(outcome))
         return;
     count_rows(outcome);
-    find_periods(&outcome->user_log, &outcome->users);
+    find_periods(outcome, &outcome->users);
     explain(outcome, &outcome->users.longest);
     outcome->users.doubt = find_doubt(outcome);
     measure_stacks(outcome);

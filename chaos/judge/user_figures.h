@@ -57,7 +57,7 @@ struct user_figures {
         *overlaps; /* in order: the times in which a table took writes in two Regions */
     uint32_t overlap_count;
     uint64_t overlap_ns, overlap_regions;
-    bool moved;              /* a Region got its first user, or lost its last */
+    bool moved;              /* routing has changed, and two Regions had users */
     const char *move_unseen; /* why the load has not shown what a move costs; NULL: it has */
 };
 

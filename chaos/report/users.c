@@ -163,25 +163,32 @@ static const char *effect_of(const struct outcome *outcome, uint8_t region, enum
     const struct service_settings *service = &outcome->scenario->service;
     const bool by_health = service->policy != SERVICE_MANUAL;
     unsigned sick = 0, off = 0;
-    bool begun = false, routed = false, leaving = false;
+    bool begun = false, routed = false, leaving = false, used = false, left = false;
+    static const char unused[] = "It had no users, so nobody moved. ";
     const char *effect = NULL;
     user_log_each(row, &outcome->user_log) {
         user_row_track(row, USER_UNHEALTHY, &sick);
         user_row_track(row, USER_OFF, &off);
-        if (row->region != region)
-            continue;
-        if (row->kind == USER_ROUTED || row->kind == USER_DRAINED) {
+        bool own = row->region == region;
+        used |= own && user_is_request(row->kind);
+        if (own && (row->kind == USER_ROUTED || row->kind == USER_DRAINED)) {
             begun = true;
             routed = row->kind == USER_ROUTED;
-            if (leaving)
-                effect = routed ? "Its users moved, and came back. " : "Its users moved. ";
+            left |= !routed;
+            used &= !routed || leaving;
         }
-        leaving &= row->kind != kind - 1; /* it is on or healthy again */
-        if (row->kind != kind || !begun || row->to_ns < outcome->began_ns)
-            continue;
-        leaving = routed && (by_health || kind == USER_OFF);
+        leaving &= !own || row->kind != kind - 1; /* it is on or healthy again */
+        if (own && row->kind == kind && begun && row->to_ns >= outcome->began_ns) {
+            leaving = routed && (by_health || kind == USER_OFF);
+            left = false;
+            effect = routed ? manual : unused;
+        }
         if (!leaving)
-            effect = routed ? manual : "It had no users, so nobody moved. ";
+            continue;
+        if (!used)
+            effect = unused;
+        else if (left)
+            effect = routed ? "Its users moved, and came back. " : "Its users moved. ";
         else if ((service->regions & ~off & ~(by_health ? sick : 0)) == 0)
             effect = "No other Region was both healthy and switched on. ";
         else

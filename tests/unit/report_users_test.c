@@ -74,6 +74,11 @@ static const struct drawing {
     {"switched off. No other Region was both healthy and switched on", {"Rg-gg", "U"}, {0}},
     {"switched off. Not all its users were seen to leave", {"Rg-+g"}, {0}},
     {"Its users moved, and came back", {"Rg-gDRg"}, {0}},
+    {"Not all its users were seen to leave", {"Rg-gg", "- +"}, {0}}, /* one call swaps both */
+    {"It had no users, so nobody moved", {"R - D", "Rggggg"}, {0}},
+    {"Failover none", {"R - D", "Rggggg"}, {0}},
+    {"!periods", {"g!5gg5gg5ggg"}, {0}}, /* orders fail, and browsing works */
+    {"took writes for 1.5 s", {"R 5  5  5"}, {" w  w  w", "wwwwwwwww"}},
     {"1 health check of us-east-1 failed. That did not change", {"Rgfpg"}, {0}},
     {"3 health checks of us-east-1 failed. Its users moved", {"RgfffUgD", "        g"}, {0}},
     {"failed. Under the policy `manual`", {"RgfffUg"}, {0}},

@@ -13,6 +13,8 @@
 enum { BIN_NS = 100000000, SERIES_COUNT = HISTORY_REGIONS_MAX * RTO_CLASS_COUNT };
 /* While a fault holds, a window that the end of the load cuts short needs so many requests. */
 enum { SHORT_WINDOW_MIN = 20 };
+/* While a fault holds, a last failure is a stray one only after so many good requests in a row. */
+enum { STRAY_AFTER_MIN = 99 };
 
 struct point {
     uint64_t start_ns, end_ns;
@@ -149,6 +151,22 @@ static bool may_have_served(const struct rto_options *options, const struct poin
     return true;
 }
 
+/* Whether clients that may leave last saw a failure that a fault there may have caused. */
+static bool ends_under_fault(const struct series *series, uint32_t first)
+{
+    uint32_t good = 0;
+    while (good < first && series->points[first - 1 - good].good)
+        if (++good == STRAY_AFTER_MIN)
+            return false;
+    const struct rto_options *options = series->options;
+    const struct point *last = &series->points[series->row.count - 1];
+    for (uint32_t i = 0; i < options->fault_count && !options->clients_stay && !last->good; i++)
+        if (options->faults[i].regions >> series->row.region & 1 &&
+            options->faults[i].to_ns >= last->end_ns)
+            return true;
+    return false;
+}
+
 /* From from_ns to the answer of point `to`, which may be beyond the last. The points from `first`
  * up to it were in vain. */
 static struct wait wait_for(const struct series *series, uint64_t from_ns, uint32_t first,
@@ -177,7 +195,8 @@ static struct wait wait_for(const struct series *series, uint64_t from_ns, uint3
     bool has_served = first > 0 && series->points[first - 1].good &&
                       series->points[first - 1].start_ns >= struck_ns;
     if (has_served && in_vain_ns + silent_ns < RTO_WINDOW_NS && from_ns > struck_ns + RTO_WINDOW_NS)
-        return (struct wait){in_vain_ns, in_vain_ns};
+        return (struct wait){ends_under_fault(series, first) ? RTO_UNKNOWN : in_vain_ns,
+                             in_vain_ns};
     if (silent_ns <= RTO_WINDOW_NS && silent_ns <= in_vain_ns)
         return (struct wait){RTO_NEVER, RTO_NEVER};
     return (struct wait){RTO_UNKNOWN, surely_ns};

@@ -24,7 +24,7 @@ uint8_t summary_struck_region(const struct outcome *outcome);
 uint32_t summary_count_denials(const struct outcome *outcome);
 
 bool summary_is_outage(const struct history *history, const struct failover_stall *stall);
-/* Whether the key service has told of an unusable key. DisableKey is in no list of faults. */
+/* Whether the key service has told of an unusable key, but no fault does, as in a scenario. */
 bool summary_saw_unusable_key(const struct outcome *outcome);
 
 #endif

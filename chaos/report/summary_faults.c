@@ -278,6 +278,9 @@ uint32_t summary_count_denials(const struct outcome *outcome)
 
 bool summary_saw_unusable_key(const struct outcome *outcome)
 {
+    for (uint32_t i = 0; i < outcome->fault_count; i++)
+        if (outcome->faults[i].verb == VERB_KMS_DISABLE && struck(&outcome->faults[i]))
+            return false;
     for (uint32_t i = 0; i < outcome->event_count; i++)
         if (strcmp(outcome->events[i].kind, OUTCOME_AWS_KEY) == 0)
             return true;

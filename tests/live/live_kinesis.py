@@ -61,6 +61,13 @@ class StreamTest(ServiceTest):
 
 
 class Streams(StreamTest):
+    def test_a_dead_region_may_have_a_destination_that_was_never_read(self):
+        self.call("createStream", StreamName="changes")
+        self.cluster.command("region", "kill", USA)
+        status = self.shown("status")
+        self.cluster.command("region", "restart", USA)
+        self.assertIn("waiting for Kinesis there is unknown", status)
+
     def test_each_replica_sends_every_change_that_it_sees(self):
         self.cluster.make_global(self.table, (USA, EUROPE))
         self.connect()

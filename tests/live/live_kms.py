@@ -271,7 +271,7 @@ class Long(KeyTest):
         self.call("scheduleKeyDeletion", KeyId=used)
         self.restart(EUROPE)
         self.assertRegex(self.shown("report", "--out", self.file({})),
-                         "A KMS key was unusable.* is scheduled for deletion")
+                         "KMS key was disabled in.* is scheduled for deletion")
 
     def test_a_disabled_key_is_a_fault(self):
         self.create("alias/here")
@@ -282,7 +282,21 @@ class Long(KeyTest):
             page = self.file({})
             for text in self.shown("report", "--out", page), Path(page).read_text(encoding="utf-8"):
                 self.assertNotIn("No fault was injected", text)
-                self.assertIn("A KMS key was unusable", text)
+                self.assertIn(f"KMS key was disabled in {USA}. This fault "
+                              + ("still lasts" if verb == "disable" else "ended at"), text)
+        self.cluster.command("region", "wipe", USA)
+        self.cluster.command("region", "restart", USA)
+        self.assertIn(f"KMS key was disabled in {USA}. This fault ended", self.shown("report", "--out", page))
+
+    def test_a_last_failure_under_a_disabled_key_is_no_recovery(self):
+        self.create("alias/here")
+        self.client().create("plain")
+        self.cluster.command("kms", "disable", USA, self.table)
+        self.restart(USA)
+        time.sleep(3)  # a failure so long after a fault's beginning could pass for a stray one
+        self.client().put("plain", pk="a")
+        self.refused("ValidationException", "Disabled", self.client().put, self.table, pk="a")
+        self.assertNotIn("for normal service there", self.shown("report", "--out", self.file({})))
 
     def test_a_key_stops_what_another_region_has_asked_for(self):
         usa, europe, key = self.client(), self.client(EUROPE), self.key(EUROPE)

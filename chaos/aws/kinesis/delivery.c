@@ -225,10 +225,12 @@ bool delivery_is_behind(struct aws_region *region, uint64_t at_ns)
 void delivery_describe(const struct kinesis *kinesis, json_t *lines)
 {
     const struct aws_region *region = kinesis->region;
+    bool silent = kinesis->unread || region->paused, any_active = false;
     json_each_member(id, tally, kinesis->tally) {
         struct buf trouble cleanup(buf_deinit) = {0};
         json_int_t sent = json_get_integer(tally, "sent");
         bool active = json_get_flag(tally, "active");
+        any_active |= active;
         if (json_get_whole(tally, "left") > 0)
             buf_printf(&trouble, " Not delivered yet: %lld.", json_get_integer(tally, "left"));
         if (json_get_text(tally, "failure") != NULL)
@@ -244,7 +246,7 @@ void delivery_describe(const struct kinesis *kinesis, json_t *lines)
             buf_append_text(&trouble,
                             " That destination ended when the table was deleted or the Region lost "
                             "its data. Whether its last changes arrived is unknown.");
-        else if (active && (kinesis->unread || region->paused))
+        else if (active && silent)
             buf_append_text(&trouble,
                             " The Region does not answer. Whether more are waiting is unknown.");
         aws_line(lines, trouble.len > 0,
@@ -253,6 +255,11 @@ void delivery_describe(const struct kinesis *kinesis, json_t *lines)
                  stream_name(tally), active ? "" : ", before that destination was disabled",
                  buf_text(&trouble));
     }
+    /* A destination may have been enabled since the last page. */
+    if (silent && !any_active && has_work(kinesis->region))
+        aws_line(lines, false,
+                 "%s does not answer. Whether changes are waiting for Kinesis there is unknown.",
+                 region->name);
     if (is_behind(kinesis))
         aws_line(lines, true, "Whether the latest changes in %s have reached Kinesis is unknown.",
                  region->name);

@@ -107,6 +107,27 @@ static json_t *list_used(const struct aws_region *region)
     return used;
 }
 
+struct kms_outage kms_find_outage(const struct region_process *process)
+{
+    struct aws_region *region = aws_region_of(process);
+    struct kms_outage outage = {0};
+    json_t *used cleanup(json_release) = NULL;
+    if (region == NULL)
+        return outage;
+    json_each_member(name, key, aws_all(region, &key_kind)) {
+        if (key_state(key) == KEY_ENABLED)
+            continue;
+        used = used != NULL ? used : list_used(region);
+        if (json_get_flag(used, name))
+            outage.key_id = key_id(key);
+        uint64_t at_ns =
+            json_get_whole(json_object_get(*aws_state(region, &aws_kms), name), "at_ns");
+        if (at_ns > outage.changed_ns)
+            outage.changed_ns = at_ns;
+    }
+    return outage;
+}
+
 static void note_change(struct aws_region *region, const char *name, bool used)
 {
     void **changes = aws_state(region, &aws_kms);

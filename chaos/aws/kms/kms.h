@@ -13,4 +13,10 @@ extern const struct aws_service aws_kms;
  * Returns NULL, or the reason for a refusal. */
 const char *kms_switch(struct aws_region *region, const char *kept, bool enabled);
 
+struct kms_outage {
+    const char *key_id;  /* of an unusable key that a table is known to have; NULL: none */
+    uint64_t changed_ns; /* the latest change of any key that is unusable now; 0: none */
+};
+struct kms_outage kms_find_outage(const struct region_process *process);
+
 #endif

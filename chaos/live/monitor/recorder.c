@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "chaos/aws/kms/kms.h"
 #include "chaos/base/os/handle.h"
 #include "chaos/base/os/option.h"
 #include "chaos/base/text/file.h"
@@ -43,6 +44,7 @@ struct recorder {
     struct watch_wait wait;
     uv_timer_t timer;
     uint32_t quick_rounds;
+    uint64_t heard_ns;                /* the end of the last round; 0: none */
     int stores[SCENARIO_REGIONS_MAX]; /* a file of each Region's last store; -1: none */
 };
 
@@ -78,11 +80,20 @@ static uint64_t pause_ms(const struct recorder *recorder)
            (1 + watch_answer_bytes(recorder->watch) / ROUND_BYTES);
 }
 
+static void update_keys(struct recorder *recorder, uint64_t since_ns, uint64_t now_ns)
+{
+    recorder_faults_update_keys(&recorder->faults, since_ns != 0 ? since_ns : now_ns, now_ns);
+    live_report_forget(recorder->report, recorder->faults.forgotten_ns);
+}
+
 static void on_heard(struct watch_wait *wait, bool heard)
 {
     struct recorder *recorder = container_of(wait, struct recorder, wait);
     if (!heard)
         return;
+    uint64_t now_ns = recorder->cluster->loop->mono_ns;
+    update_keys(recorder, recorder->heard_ns, now_ns);
+    recorder->heard_ns = now_ns;
     take_sample(recorder);
     live_report_forget(recorder->report,
                        watch_renew_history(recorder->watch, REPLICA_HISTORY_PAST_BYTES));
@@ -160,6 +171,13 @@ static void add_region(struct recorder *recorder, const struct region_process *r
 
 /* ---- Events ---- */
 
+static void ask_within(struct recorder *recorder, uint64_t due_ms)
+{
+    if (uv_is_active((uv_handle_t *)&recorder->timer) &&
+        uv_timer_get_due_in(&recorder->timer) > due_ms)
+        uv_timer_start(&recorder->timer, ask, due_ms, 0);
+}
+
 static void on_event(void *context, const struct cluster_event *event)
 {
     struct recorder *recorder = context;
@@ -167,6 +185,11 @@ static void on_event(void *context, const struct cluster_event *event)
     bool of_process = bytes_is(kind, "up") || bytes_is(kind, "down") || bytes_is(kind, "paused");
     if (bytes_is(kind, NEWCOMER_EVENT))
         add_region(recorder, event->region);
+    if (bytes_is(kind, OUTCOME_AWS) && event->region != NULL && !recorder->cluster->stopping) {
+        update_keys(recorder, event->at_ns, event->at_ns);
+        if (kms_find_outage(event->region).changed_ns > recorder->heard_ns)
+            ask_within(recorder, 0); /* a table that is new since then may have the key */
+    }
     if (recorder->cluster->stopping ||
         (event->command == NULL && !of_process &&
          !option_is_among(event->kind, bytes_literal("fault_over|service|route"))))
@@ -182,10 +205,7 @@ static void on_event(void *context, const struct cluster_event *event)
     else if (of_process)
         take_sample(recorder);
     recorder->quick_rounds = QUICK_ROUNDS;
-    uint64_t due_ms = bytes_is(kind, "up") ? 0 : pause_ms(recorder);
-    if (uv_is_active((uv_handle_t *)&recorder->timer) &&
-        uv_timer_get_due_in(&recorder->timer) > due_ms)
-        uv_timer_start(&recorder->timer, ask, due_ms, 0);
+    ask_within(recorder, bytes_is(kind, "up") ? 0 : pause_ms(recorder));
 }
 
 /* ---- Life ---- */

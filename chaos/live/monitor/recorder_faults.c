@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "chaos/aws/kms/kms.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/stack/stacks.h"
 #include "conflict/base/alloc.h"
@@ -112,7 +113,8 @@ static void keep_to(struct recorder_faults *faults, const struct cluster_event *
     struct outcome *record = faults->record;
     for (uint32_t i = 0; i < record->fault_count; i++) {
         struct outcome_fault *fault = &record->faults[i];
-        if (fault->to_ns != 0 || fault->target != like.target || fault->scope != NULL)
+        if (fault->to_ns != 0 || fault->target != like.target || fault->scope != NULL ||
+            fault->verb == VERB_KMS_DISABLE)
             continue;
         if (fault->verb == VERB_PROCESS_KILL && verbs >> VERB_DISK_WIPE & 1 &&
             strcmp(fault->evidence, cause_of(event)) == 0)
@@ -259,6 +261,37 @@ static void note_action(struct recorder_faults *faults, const struct cluster_eve
     }
 }
 
+/* A Region has one such fault, however many of its keys are unusable. That a table has the key may
+ * be learnt only after the key's change, so the fault is dated back, but not before another. */
+static void keep_to_keys(struct recorder_faults *faults, const struct region_process *region,
+                         uint64_t since_ns, uint64_t now_ns)
+{
+    struct kms_outage outage = kms_find_outage(region);
+    uint64_t from_ns = outage.changed_ns > since_ns ? outage.changed_ns : since_ns;
+    for (uint32_t i = 0; i < faults->record->fault_count; i++) {
+        struct outcome_fault *fault = &faults->record->faults[i];
+        if (fault->verb == VERB_KMS_DISABLE && fault->target == region->name && fault->to_ns == 0) {
+            fault->to_ns = outage.key_id == NULL ? now_ns : 0;
+            return;
+        }
+        from_ns = fault->from_ns > from_ns ? fault->from_ns : from_ns;
+    }
+    if (outage.key_id == NULL)
+        return;
+    char *text cleanup(text_release) = text_new("KMS key %s was unusable.", outage.key_id);
+    begin(faults, &(struct cluster_event){.text = text},
+          (struct outcome_fault){.verb = VERB_KMS_DISABLE,
+                                 .target = region->name,
+                                 .regions = UINT64_C(1) << region->index,
+                                 .from_ns = from_ns});
+}
+
+void recorder_faults_update_keys(struct recorder_faults *faults, uint64_t since_ns, uint64_t now_ns)
+{
+    for (uint32_t i = 0; i < faults->cluster->region_count && i < SCENARIO_REGIONS_MAX; i++)
+        keep_to_keys(faults, &faults->cluster->regions[i], since_ns, now_ns);
+}
+
 void recorder_faults_update(struct recorder_faults *faults, const struct cluster_event *event)
 {
     const struct cluster *cluster = faults->cluster;
@@ -284,6 +317,7 @@ void recorder_faults_update(struct recorder_faults *faults, const struct cluster
         if (inject_holder(faults->inject, INJECT_LINK, link->from, link->to) == NULL)
             keep_to(faults, event, like, verbs_of_link(link, faults->usual_delay_ms[i]));
     }
+    recorder_faults_update_keys(faults, event->at_ns, event->at_ns);
 }
 
 void recorder_faults_init(struct recorder_faults *faults, const struct cluster *cluster,

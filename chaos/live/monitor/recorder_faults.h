@@ -30,6 +30,9 @@ void recorder_faults_add_links(struct recorder_faults *faults);
 void recorder_faults_deinit(struct recorder_faults *faults);
 /* Begins and ends faults in the record, as of this event. */
 void recorder_faults_update(struct recorder_faults *faults, const struct cluster_event *event);
+/* The same for tables' KMS keys alone. A fault that is new has not begun before `since_ns`. */
+void recorder_faults_update_keys(struct recorder_faults *faults, uint64_t since_ns,
+                                 uint64_t now_ns);
 /* Notes a fault of `tidemark fault`, and copies its texts. */
 void recorder_faults_begin(struct recorder_faults *faults, struct outcome_fault fault);
 /* `refused`: it turned out that the fault did not happen. */

@@ -237,8 +237,8 @@ static void say_unrecovered(const struct rto_row *row, struct buf *to)
                    good.text);
     else
         buf_printf(to,
-                   "did not get fast service again: their last %s got a regular answer, but %stook "
-                   "too long, up to %s. ",
+                   "were not seen to get fast service again: their last %s got a regular answer, "
+                   "but %stook too long, up to %s. ",
                    good.text,
                    ending->slow_count < ending->good_count
                        ? text_phrase("%s ", text_count(ending->slow_count).text).text

@@ -185,7 +185,7 @@ class Regions(ClusterTest):
             self.assertEqual(region["kind"], "region")
         self.assertEqual(len(status["links"]), 6)
         for line in status["replication"]:
-            self.assertEqual(set(line), {"table", "from", "to", "pending", "oldest_ms", "lag_p50_ms",
+            self.assertEqual(set(line), {"table", "from", "to", "pending", "untimed", "oldest_ms", "lag_p50_ms",
                                          "lag_p99_ms"})
         pairs = {(line["from"], line["to"]) for line in status["replication"]
                  if line["table"] == self.table}

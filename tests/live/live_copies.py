@@ -168,6 +168,34 @@ class Directories(unittest.TestCase):
         with Cluster((USA, EUROPE), data=data, options=options) as cluster:
             wait_until("it has arrived", lambda: keys_of(cluster) == {"replicated"})
 
+    def test_writes_that_wait_for_a_quorum_are_not_called_lost(self):
+        def waits():
+            copies = cluster.region_status(USA)["copies"]
+            return copies["members"][2]["logged"] > copies["committed"]
+
+        def lost():
+            return json.loads(Client(None, cluster.control_port).http("GET", "/v1/lost")[2])
+
+        with Cluster((USA, EUROPE), options=("--copies", "3", "--limits", "log-replica-ms=3600000")) as cluster:
+            cluster.make_global("orders")
+            for zone in "ab":
+                cluster.command("zone", "stop", USA, zone)
+            cluster.client(EUROPE, through_door=True).put("orders", pk="replicated")
+            wait_until("one log has a group", waits)
+            with self.subTest("a restart forgets the age"):
+                self.assertNotIn("at least", cluster.command("status"))
+                cluster.command("region", "restart", EUROPE)
+                self.assertRegex(cluster.command("status"), r"at least \d+ ms")
+            cluster.command("region", "wipe", EUROPE)
+            answer = lost()
+            self.assertEqual((answer["counts"]["lost_with_disk"], answer["counts"]["doubtful"]), (None, 1))
+            self.assertIn("without a quorum", str(answer))
+            cluster.command("region", "kill", USA)
+            self.assertEqual(lost()["counts"]["doubtful"], 1)
+            cluster.command("heal")
+            wait_until("the doubt has ended", lambda: lost()["counts"]["doubtful"] == 0)
+            self.assertEqual(lost()["counts"]["lost_with_disk"], 1 - len(keys_of(cluster)))
+
     def test_what_needs_copies_says_so(self):
         with Cluster((USA,)) as cluster:
             for words in (f"scrub {USA}", f"zone wipe {USA} a", f"fault zone.wipe region={USA} zone=a"):

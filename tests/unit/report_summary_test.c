@@ -456,8 +456,8 @@ static void service_that_is_not_normal_is_explained(void **state)
         "failed or got no answer.");
     row.ending = (struct rto_ending){.good_count = 12, .slow_count = 11, .slowest_ns = 400 * MS};
     outcomes_summary(&run.outcome, &text);
-    has(text_of(&text), "Clients of eu-west-1 did not get fast service again: their last 12 writes "
-                        "got a regular answer, "
+    has(text_of(&text), "Clients of eu-west-1 were not seen to get fast service again: "
+                        "their last 12 writes got a regular answer, "
                         "but 11 took too long, up to 400 ms.");
     row.class = RTO_READ_WEAK;
     row.ending = (struct rto_ending){.good_count = 1};

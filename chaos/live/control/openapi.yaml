@@ -1480,13 +1480,16 @@ components:
           type: array
           items:
             type: object
-            required: [table, from, to, pending, oldest_ms, lag_p50_ms, lag_p99_ms]
+            required: [table, from, to, pending, untimed, oldest_ms, lag_p50_ms, lag_p99_ms]
             properties:
               table: {type: string, description: The table's name.}
               from: {type: string, description: The Region that sends.}
               to: {type: string, description: The Region that receives.}
               pending: {type: integer, description: The writes of `from` that `to` has not confirmed.}
               oldest_ms: {type: integer, description: The age of the oldest of them.}
+              untimed:
+                type: integer
+                description: Pending writes of unknown age, as after a restart. With any, `oldest_ms` is a lower bound.
               lag_p50_ms:
                 type: number
                 description: The median time from a write to its confirmation in the last minute. It is 0 without any.

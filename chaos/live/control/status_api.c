@@ -96,7 +96,7 @@ static json_t *describe(const struct status_poll *poll, bool console)
                       json_pack("{s:O, s:s}", "table", member(table, bytes_literal("name")), "from",
                                 name),
                       json_object_get(table, "replication"),
-                      "to pending oldest_ms lag_p50_ms lag_p99_ms");
+                      "to pending untimed oldest_ms lag_p50_ms lag_p99_ms");
         add_lines(groups, json_pack("{s:s}", "region", name), json_object_get(answer, "groups"),
                   "table partition members leader leads term commit applied last standing witness "
                   "pending");

@@ -297,6 +297,8 @@ static void on_heard(struct watch_wait *wait, bool heard)
         end_job(report);
         return;
     }
+    job->stalled = live_report_is_stalled(&report->config);
+    job->unsettled |= job->stalled;
     live_report_outcome(&report->config, report->whole_ns, report->asked_ns, job);
     report->ledger = ledger_read(report->cluster, NULL, &job->outcome, on_ledgers, report);
     uv_timer_start(&report->timer, flush_journal, report->ledger == NULL ? 0 : LEDGERS_MS_MAX, 0);

@@ -49,6 +49,7 @@ struct live_report_job {
     struct item_reads *reads; /* NULL: no item is to be read, or they all have been */
     const char *lack;         /* why the journal lacks rows although it shows no gap; or NULL */
     bool unsettled;           /* a survivor may yet get writes of a lost Region */
+    bool stalled;             /* or it may have them, and cannot store them */
     struct buf answer;        /* for LIVE_REPORT_LOSSES: one C string for each loss */
 };
 
@@ -63,6 +64,9 @@ const char *live_report_end_reason(const struct cluster *cluster);
  * `inherited` is kept from one call to the next, and begins as UINT64_MAX. */
 bool live_report_is_settled(const struct live_report_config *config, uint64_t asked_ns,
                             uint64_t *inherited);
+/* Whether a Region whose copies have no quorum has outlived another. It may hold writes of that one
+ * which it has not applied. Some may be in one zone's log, so its own death does not end that. */
+bool live_report_is_stalled(const struct live_report_config *config);
 
 /* The functions of struct control_monitor. */
 void live_report_api(void *context, struct control_request *request, bool lost);

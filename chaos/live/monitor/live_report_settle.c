@@ -3,6 +3,7 @@
  * can tell which of its writes are missing. */
 
 #include "chaos/live/monitor/live_report_internal.h"
+#include "chaos/live/render/render.h"
 
 static bool has_stopped(const struct region_process *region)
 {
@@ -56,16 +57,36 @@ static bool is_in_flight(const struct cluster *cluster, uint64_t asked_ns, uint6
     return false;
 }
 
+static uint64_t find_lost(const struct live_report_config *config)
+{
+    uint64_t lost = config->record->lost_regions;
+    cluster_each(region, config->control->cluster)
+        lost |= (uint64_t)has_stopped(region) << region->index;
+    return lost;
+}
+
+bool live_report_is_stalled(const struct live_report_config *config)
+{
+    uint64_t lost = find_lost(config);
+    cluster_each(region, config->control->cluster) {
+        if (region->wiped || region_is_forgotten(region) || region->last_status == NULL)
+            continue;
+        json_t *status = region->last_status->json;
+        if ((lost & ~(UINT64_C(1) << region->index)) != 0 &&
+            json_object_get(status, "copies") != NULL && render_lacks_quorum(status))
+            return true;
+    }
+    return false;
+}
+
 bool live_report_is_settled(const struct live_report_config *config, uint64_t asked_ns,
                             uint64_t *inherited)
 {
     const struct cluster *cluster = config->control->cluster;
-    uint64_t lost = config->record->lost_regions, before = *inherited;
-    for (uint32_t i = 0; i < cluster->region_count; i++) {
+    uint64_t lost = find_lost(config), before = *inherited;
+    for (uint32_t i = 0; i < cluster->region_count; i++)
         if (cluster->regions[i].dead_ns > asked_ns || cluster->regions[i].paused_ns > asked_ns)
             return false;
-        lost |= (uint64_t)has_stopped(&cluster->regions[i]) << i;
-    }
     if (lost == 0)
         return true;
     if (is_in_flight(cluster, asked_ns, lost)) {

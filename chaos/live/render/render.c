@@ -19,9 +19,10 @@ enum { COLUMNS_MAX = 8 };
 
 struct column {
     const char *head;
-    const char *member;   /* of a row's object */
-    const char *unit;     /* NULL: the member is a text */
-    bool zero_is_unknown; /* a lag of 0 was not measured: nothing has been sent yet */
+    const char *member;     /* of a row's object */
+    const char *unit;       /* NULL: the member is a text */
+    bool zero_is_unknown;   /* a lag of 0 was not measured: nothing has been sent yet */
+    const char *unmeasured; /* a member; above 0, it makes an integer a lower bound */
 };
 
 /* `cells` are row by row, the head first. */
@@ -51,6 +52,8 @@ static void add_cell(struct text_list *cells, json_t *row, const struct column *
         text_list_add(cells, "%s", text(row, column->member));
     else if (!json_is_number(value) || (column->zero_is_unknown && json_number_value(value) <= 0))
         text_list_add(cells, "-");
+    else if (column->unmeasured != NULL && json_get_whole(row, column->unmeasured) > 0)
+        text_list_add(cells, "at least %lld%s", json_integer_value(value), column->unit);
     else if (json_is_integer(value))
         text_list_add(cells, "%lld%s", json_integer_value(value), column->unit);
     else
@@ -174,7 +177,7 @@ static const struct column replication_columns[] = {
     {"FROM", .member = "from"},
     {"TO", .member = "to"},
     {"PENDING", "pending", .unit = ""},
-    {"OLDEST", "oldest_ms", .unit = " ms"},
+    {"OLDEST", "oldest_ms", " ms", .unmeasured = "untimed"},
     {"LAG P50", "lag_p50_ms", " ms", .zero_is_unknown = true},
     {"LAG P99", "lag_p99_ms", " ms", .zero_is_unknown = true},
 };

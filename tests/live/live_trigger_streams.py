@@ -223,7 +223,7 @@ class Exactness(Triggers):
         self.command("reset")
         self.call("updateEventSourceMapping", UUID=first, Enabled=True)
         self.settle()
-        self.assertEqual(self.counts(), {"handled": 1})
+        self.assertIsNone(self.counts())  # a deleted trigger may have handled it
         self.call("updateEventSourceMapping", EUROPE, UUID=standby, Enabled=True)
         self.settle()
         self.assertIsNone(self.counts())

@@ -263,7 +263,7 @@ static void changes_are_counted_over_regions(void **state)
         play(&tally, "V00 V10");
         play(&tally, rows[i].story);
         struct change_counts c =
-            change_count(&tally, (struct change_question){0, rows[i].down, rows[i].mapped, 2, 0});
+            change_count(&tally, (struct change_question){0, rows[i].down, rows[i].mapped, 2});
         char *text cleanup(text_release) =
             text_new("%d%d%d%d%d%s", (int)c.handled, (int)c.twice, (int)c.never, (int)c.lost,
                      (int)c.waiting, c.unsure || tally.unnamed ? "?" : "");

@@ -114,9 +114,7 @@ static bool may_deliver(const json_t *mapping)
 
 static struct account account_of(const struct audit *audit, uint64_t since_ns)
 {
-    struct change_question question = {.since_ns = since_ns,
-                                       .caught_up_ns = UINT64_MAX,
-                                       .resumed = json_object_size(audit->resumed)};
+    struct change_question question = {.since_ns = since_ns, .caught_up_ns = UINT64_MAX};
     for (uint32_t i = 0; i < CLUSTER_MAX; i++) {
         struct aws_region *region = audit->replicas[i].region;
         if (region == NULL)
@@ -135,7 +133,7 @@ static struct account account_of(const struct audit *audit, uint64_t since_ns)
     }
     struct account account = {change_count(&audit->tally, question), doubt_of(audit),
                               audit_why_partial(audit)};
-    if (account.doubt == NULL && account.counts.has_past)
+    if (account.doubt == NULL && audit->resumed && account.counts.has_past)
         account.doubt = "a trigger has read a record from before counting began, and another "
                         "trigger may have handled that change earlier";
     /* The others may have got a removed replica's last writes since they were asked. */

@@ -218,7 +218,6 @@ static struct audit *find_or_begin(const struct trigger *trigger, bool from_now)
                             .regions = json_object(),
                             .filters = json_object(),
                             .backlogs = json_object(),
-                            .resumed = json_object(),
                             .done_ns = json_object(),
                             .from_now = from_now};
     for (uint32_t i = 0; i < CLUSTER_MAX; i++)
@@ -278,8 +277,7 @@ struct audit *audit_join(struct trigger *trigger, bool latest, bool has_begun)
         json_object_set_new(audit->backlogs, uuid, json_boolean(has_begun || !latest));
         audit->has_past |= has_begun && !audit->from_now && audit->tally.entries != NULL;
         audit->from_now |= has_begun;
-        if (has_begun)
-            json_object_set_new(audit->resumed, uuid, json_true());
+        audit->resumed |= has_begun;
     }
     take_filter(audit, trigger);
     start_replicas(audit);
@@ -322,7 +320,6 @@ void audit_free(struct audit *audit)
     json_decref(audit->regions);
     json_decref(audit->filters);
     json_decref(audit->backlogs);
-    json_decref(audit->resumed);
     json_decref(audit->done_ns);
     free(audit->table);
     free(audit);

@@ -16,8 +16,7 @@ struct change_entry {
     uint32_t seen; /* the Regions whose present replica has a record of it */
     uint32_t handlers;
     bool due, early, taken, repeated;
-    bool taken_by_new; /* by a trigger that did not run before counting began */
-    bool deleted;      /* with its whole table */
+    bool deleted; /* with its whole table */
     UT_hash_handle hh, by_expiry;
 };
 
@@ -94,9 +93,8 @@ void change_note(struct change_tally *tally, const struct change *change, uint32
     if (event == CHANGE_HANDLED) {
         entry->repeated |= entry->handlers >> region & 1;
         entry->handlers |= 1U << region;
-    } else if (event == CHANGE_TAKEN || event == CHANGE_RESUMED) {
+    } else if (event == CHANGE_TAKEN) {
         entry->taken = true;
-        entry->taken_by_new |= event == CHANGE_TAKEN;
     } else {
         entry->seen |= 1U << region;
     }
@@ -248,7 +246,7 @@ struct change_counts change_count(const struct change_tally *tally, struct chang
         const struct whereabouts found = locate(tally, entry, question.down);
         uint64_t readers = question.mapped & ~found.skipped;
         counts.unsure |= !found.kept && found.maybe != 0;
-        counts.has_past |= entry->early && question.resumed > (entry->taken_by_new ? 0U : 1U);
+        counts.has_past |= entry->early;
         if (entry->handlers != 0)
             count_handled(entry, found, &counts);
         else if (readers == 0 ||

@@ -43,8 +43,7 @@ enum change_event {
     CHANGE_EARLY,   /* a stream has it from before the first mapping's starting position */
     CHANGE_DUE,     /* a stream has it, and the function should get it */
     CHANGE_HANDLED,
-    CHANGE_TAKEN,  /* a trigger has read it for the function, so it is due even if it is early */
-    CHANGE_RESUMED /* the same, by a trigger that ran before counting began */
+    CHANGE_TAKEN /* a trigger has read it for the function, so it is due even if it is early */
 };
 
 struct change_tally { /* all zero: empty */
@@ -67,7 +66,6 @@ struct change_question {
     uint64_t down;         /* Regions that do not run */
     uint64_t mapped;       /* Regions with a mapping that may yet deliver */
     uint64_t caught_up_ns; /* these are done with all their records from before this time */
-    size_t resumed;        /* how many triggers ran before counting began */
 };
 
 struct change_counts {
@@ -79,7 +77,7 @@ struct change_counts {
     uint64_t lost; /* handled, but no running Region has it */
     uint64_t lost_regions;
     bool unsure;   /* a running Region may or may not have a change that no other has */
-    bool has_past; /* one trigger took an early change that another may have handled uncounted */
+    bool has_past; /* a trigger took an early change */
 };
 
 struct change_counts change_count(const struct change_tally *tally,

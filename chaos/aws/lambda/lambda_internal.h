@@ -55,9 +55,9 @@ struct audit {
     json_t *regions;   /* as of a mapping; it grows */
     json_t *filters;   /* the latest mapping's patterns, by its FunctionArn */
     json_t *backlogs;  /* by each mapping's UUID: true while it may have early records to read */
-    json_t *resumed;   /* has the UUID of each mapping that ran before it joined */
     json_t *done_ns;   /* by UUID: its follower's caught_up_ns, which a Region's death would lose */
     const char *blind; /* why due changes may be missing for good; or NULL */
+    bool resumed;      /* a mapping ran before it joined, and others may have that are gone */
     bool has_ignored;  /* a record has passed no filter */
     bool has_past;     /* counted records may have been handled before the audit began */
     struct change_tally tally;

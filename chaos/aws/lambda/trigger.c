@@ -191,11 +191,9 @@ static void on_record(struct follower *follower, struct follower_shard *shard, c
     struct trigger *trigger = container_of(follower, struct trigger, follower);
     if (early || !filter_passes(trigger->patterns, record))
         return;
-    if (trigger->audit != NULL) {
-        bool resumed = json_get_flag(trigger->audit->resumed, mapping_uuid(trigger->mapping));
-        change_note(&trigger->audit->tally, change, follower->region->process->index,
-                    resumed ? CHANGE_RESUMED : CHANGE_TAKEN, uv_hrtime());
-    }
+    if (trigger->audit != NULL)
+        change_note(&trigger->audit->tally, change, follower->region->process->index, CHANGE_TAKEN,
+                    uv_hrtime());
     batcher_add(&shard->batcher, &trigger->rules, record, change, aws_now_ms(follower->region));
 }
 

@@ -227,7 +227,7 @@ class Exactness(Triggers):
         self.call("updateEventSourceMapping", EUROPE, UUID=standby, Enabled=True)
         self.settle()
         self.assertIsNone(self.counts())
-        self.assertIn("another trigger may have handled", self.output("report"))
+        self.assertIn("before counting began", self.output("report"))
 
 
 if __name__ == "__main__":

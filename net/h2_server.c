@@ -102,7 +102,7 @@ void h2_server_opened(struct http_host *host, struct h2_stream *stream)
 {
     /* Answers that the client's window holds back are memory; a refused stream may safely be sent
      * again. */
-    if (stream->h2->queued > host->limits->output_bytes_max) {
+    if (stream->h2->queued > host->limits->output_bytes_max && !host->limits->shares_connections) {
         h2_stream_reset(stream, NGHTTP2_REFUSED_STREAM);
         return;
     }

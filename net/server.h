@@ -32,6 +32,7 @@ struct server_limits {
     uint64_t idle_ms_max;       /* between requests; 60 s */
     uint64_t request_ms_max;    /* from a request's first byte to its last; 30 s; 408 beyond */
     uint64_t message_bytes_max; /* one gRPC message; 4 MiB; RESOURCE_EXHAUSTED beyond */
+    bool shares_connections; /* unsent HTTP/2 answers refuse no new stream; only the total holds */
 };
 struct server_limits server_limits_default(void);
 

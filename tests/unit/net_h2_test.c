@@ -191,13 +191,13 @@ static void test_gone_and_aborted(void **state)
     wire_deinit(&wire);
 }
 
-static void test_unread_answers_refuse_streams(void **state)
+static void ask_behind_an_unread_answer(bool shares_connections)
 {
-    (void)state;
     struct wire wire;
     struct answer first, second;
     wire_init(&wire);
     wire.net.limits.output_bytes_max = 1000;
+    wire.net.limits.shares_connections = shares_connections;
     wire.net.hold = true;
     h2_stream_end(request(&wire, &first, "GET", "/1", NULL, NULL), NULL, 0);
     wire_run(&wire);
@@ -208,12 +208,20 @@ static void test_unread_answers_refuse_streams(void **state)
     h2_fill(&wire.server, &wire.to_client, 1 << 30); /* as far as the windows go */
     h2_stream_end(request(&wire, &second, "GET", "/2", NULL, NULL), NULL, 0);
     wire_run(&wire);
-    assert_true(second.closed);
-    assert_int_equal(second.error, NGHTTP2_REFUSED_STREAM);
+    assert_int_equal(second.closed && second.error == NGHTTP2_REFUSED_STREAM, !shares_connections);
+    if (shares_connections)
+        exchange_abort(wire.net.held[1]);
     assert_int_equal(first.body.len, body.len);
     buf_deinit(&first.body);
     buf_deinit(&body);
     wire_deinit(&wire);
+}
+
+static void test_unread_answers_refuse_streams(void **state)
+{
+    (void)state;
+    ask_behind_an_unread_answer(false);
+    ask_behind_an_unread_answer(true);
 }
 
 /* ---- Frames by hand ---- */

@@ -349,6 +349,7 @@ struct door *door_open(struct cluster *cluster, const char *address, struct buf 
     const struct server_tls tls = {cluster->tls.certificate_file, cluster->tls.key_file,
                                    .optional = true};
     struct server_limits limits = server_limits_default();
+    limits.shares_connections = true; /* an SDK sends all its calls on one */
     door->route.cluster = cluster;
     door->route.recorder = &door->recorder;
     door->recorder.counter.traffic = cluster->traffic;

@@ -71,22 +71,40 @@ static uint64_t last_before(const struct moments *moments, uint64_t at_ns)
 
 /* ---- Two Regions take writes ---- */
 
-/* The changes that sent users to the Region while it served none. The switch may have counted it as
- * routed until then, for stragglers or resolvers that the load does not have. */
+/* The changes that sent users back to the Region while it served none. The switch may have counted
+ * it as routed until then, for stragglers or resolvers that the load does not have. */
 static struct moments list_returns(const struct user_log *log, uint8_t region)
 {
     struct moments returns = {0};
     uint64_t served_ns = 0;
+    bool repelled = false;
     user_log_each(row, log) {
         bool own = row->region == region;
         bool attracts = own ? row->kind == USER_ON || row->kind == USER_HEALTHY
                             : row->kind == USER_OFF || row->kind == USER_UNHEALTHY;
         if (own && user_is_request(row->kind))
             numbers_raise(&served_ns, row->to_ns);
-        else if (attracts && row->to_ns > served_ns + PAUSE_NS)
+        else if (attracts && repelled && row->to_ns > served_ns + PAUSE_NS)
             *array_add(returns.at, returns.count, returns.cap) = row->to_ns;
+        if (row->kind >= USER_HEALTHY && row->kind <= USER_OFF)
+            repelled |= !attracts && served_ns > 0;
     }
     return returns;
+}
+
+/* 0: its table has no write before it, or there is no such write. */
+static uint64_t pause_before(const struct uses *writes, uint32_t i)
+{
+    if (i == 0 || i >= writes->count || writes->at[i - 1].table != writes->at[i].table)
+        return 0;
+    return writes->at[i].span.from_ns - writes->at[i - 1].span.from_ns;
+}
+
+static bool keeps_pace(const struct uses *writes, uint32_t i)
+{
+    uint64_t least_ns = pause_before(writes, i) * 2 / 3;
+    return i > 0 &&
+           (pause_before(writes, i - 1) >= least_ns || pause_before(writes, i + 1) >= least_ns);
 }
 
 /* Adds the times in which the Region took writes. A long pause between two writes counts only if
@@ -113,14 +131,12 @@ static void add_turns(const struct outcome *outcome, uint8_t region, struct uses
     }
     sort(&writes);
     struct use *turn = NULL;
-    uint64_t usual_ns = 0; /* the pause before this one */
     for (uint32_t i = 0; i < writes.count; i++) {
         uint64_t from_ns = turn != NULL ? turn->span.to_ns : 0, to_ns = writes.at[i].span.from_ns;
-        uint64_t pause_ns = turn != NULL ? numbers_since(from_ns, to_ns) : 0;
-        bool undisturbed = last_before(&failed, to_ns) < from_ns || pause_ns <= 2 * usual_ns;
-        usual_ns = pause_ns;
+        bool undisturbed =
+            last_before(&failed, to_ns) < from_ns && last_before(&returns, to_ns) < from_ns;
         bool had_users = last_before(&routed, from_ns) > last_before(&drained, to_ns) &&
-                         undisturbed && last_before(&returns, to_ns) < from_ns;
+                         (undisturbed || keeps_pace(&writes, i));
         if (turn == NULL || turn->table != writes.at[i].table ||
             last_before(&stopped, to_ns) >= from_ns || (to_ns > from_ns + PAUSE_NS && !had_users))
             *(turn = array_add(turns->at, turns->count, turns->cap)) = writes.at[i];

@@ -78,7 +78,8 @@ static const struct drawing {
     {"It had no users, so nobody moved", {"R - D", "Rggggg"}, {0}},
     {"Failover none", {"R - D", "Rggggg"}, {0}},
     {"!periods", {"g!5gg5gg5ggg"}, {0}}, /* orders fail, and browsing works */
-    {"took writes for 1.5 s", {"R 5  5  5"}, {" w  w  w", "wwwwwwwww"}},
+    {"took writes for 2.0 s", {"Rg   g", "    -"}, {" w   w", "wwwwwww"}}, /* its user never left */
+    {"took writes for 3.0 s", {"R 5  5  5"}, {" w  w  w", "wwwwwwwww"}},
     {"1 health check of us-east-1 failed. That did not change", {"Rgfpg"}, {0}},
     {"3 health checks of us-east-1 failed. Its users moved", {"RgfffUgD", "        g"}, {0}},
     {"failed. Under the policy `manual`", {"RgfffUg"}, {0}},

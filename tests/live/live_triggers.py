@@ -186,7 +186,7 @@ class Delivery(Triggers):
             self.assertEqual(note["DDBStreamBatchInfo"]["endSequenceNumber"], alone[0][0]["dynamodb"]["SequenceNumber"])
         self.expect_counts(handled=99, never=1)
         self.command("region", "kill", USA)
-        self.assertEqual(self.output("status").count("It has discarded 1 record."), 2)
+        self.assertEqual(self.output("status").count("It has discarded 1 record,"), 2)
 
 
 class Faults(Triggers):

@@ -54,7 +54,8 @@ static void tell_mappings(struct aws_region *region, bool only_stuck, json_t *li
         else
             buf_append_text(&text, mapping_is_enabled(mapping) ? "enabled." : "disabled.");
         if (discarded > 0)
-            buf_printf(&text, " It has discarded %s.", text_counted(discarded, "record").text);
+            buf_printf(&text, " It has discarded %s, counting repeats.",
+                       text_counted(discarded, "record").text);
         if (problem != NULL)
             buf_printf(&text, " Its UUID is %s.", uuid);
         if (problem != NULL || !only_stuck)
@@ -197,7 +198,7 @@ static void tell_audit(const struct audit *audit, uint64_t since_ns, json_t *lin
         tell_causes(audit, counts, &text);
     }
     if (audit->discarded > 0)
-        buf_printf(&text, " Its triggers have discarded %s in all.",
+        buf_printf(&text, " Its triggers have discarded %s in all, counting repeats.",
                    text_counted(audit->discarded, "record").text);
     if (audit->failed_calls > 0)
         buf_printf(&text,

@@ -138,6 +138,12 @@ bool outcome_has_namesake(const struct outcome *outcome, const struct outcome_ta
     return false;
 }
 
+bool outcome_is_relative(const struct outcome_table *table, const struct outcome_table *other)
+{
+    return other != table && other->fate == OUTCOME_TABLE_KEPT && table->final.family != NULL &&
+           other->final.family != NULL && strcmp(table->final.family, other->final.family) == 0;
+}
+
 const char *outcome_table_text(struct outcome *outcome, const struct outcome_table *table)
 {
     if (!outcome_has_namesake(outcome, table))

@@ -320,6 +320,8 @@ bool outcome_add_stray(struct outcome *outcome, struct outcome_stray stray);
 const char *outcome_regions_text(struct outcome *outcome, uint64_t regions);
 /* Whether the table is kept, and another one of its name is too. */
 bool outcome_has_namesake(const struct outcome *outcome, const struct outcome_table *table);
+/* Whether `other` is kept, and was split from the same global table as `table`. */
+bool outcome_is_relative(const struct outcome_table *table, const struct outcome_table *other);
 /* "orders", or "orders (us-east-1)" if it has a namesake. */
 const char *outcome_table_text(struct outcome *outcome, const struct outcome_table *table);
 

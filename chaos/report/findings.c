@@ -132,10 +132,9 @@ json_t *findings_json(const struct outcome *outcome, bool complete)
 static uint64_t find_relatives(const struct outcome *outcome, const struct outcome_table *table)
 {
     uint64_t regions = 0;
-    for (uint32_t i = 0; i < outcome->table_count && table->final.family != NULL; i++) {
+    for (uint32_t i = 0; i < outcome->table_count; i++) {
         const struct outcome_table *other = &outcome->tables[i];
-        if (other->fate == OUTCOME_TABLE_KEPT && !other->final.lost &&
-            other->final.family != NULL && strcmp(other->final.family, table->final.family) == 0)
+        if (outcome_is_relative(table, other) && !other->final.lost)
             regions |= other->regions;
     }
     return regions;

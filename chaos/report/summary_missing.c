@@ -223,12 +223,6 @@ static void say_self_refused(const struct outcome *outcome, struct buf *to)
 
 /* ---- Replicas that have left ---- */
 
-static bool are_relatives(const struct outcome_table *one, const struct outcome_table *other)
-{
-    return one != other && other->fate == OUTCOME_TABLE_KEPT && other->final.family != NULL &&
-           strcmp(one->final.family, other->final.family) == 0;
-}
-
 /* A lower bound: it leaves out the partitions whose numbers are not known. */
 static uint64_t count_lacking(const struct final_state *own, const struct final_state *other)
 {
@@ -248,7 +242,7 @@ static void say_departure(const struct outcome *outcome, const struct outcome_ta
     for (uint32_t i = 0; i < outcome->table_count; i++) {
         const struct outcome_table *other = &outcome->tables[i];
         uint64_t count =
-            are_relatives(table, other) ? count_lacking(&table->final, &other->final) : 0;
+            outcome_is_relative(table, other) ? count_lacking(&table->final, &other->final) : 0;
         if (count > most) {
             most = count;
             holders = other->regions;

@@ -55,14 +55,19 @@ static void set_looking(struct audit_replica *replica, bool looking)
         look(replica);
 }
 
+/* Since its wipe, the replica has got no new stream. */
+static bool is_blank(const struct audit_replica *replica)
+{
+    return replica->wiped && replica->follower.arn == NULL;
+}
+
 static void start_replicas(struct audit *audit)
 {
     cluster_each(process, audit->lambda->cluster) {
         struct audit_replica *replica = &audit->replicas[process->index];
         if (json_object_get(audit->regions, process->name) != NULL) {
             /* A wiped store is rewound too, but gets a new stream. */
-            bool wiped = replica->wiped && replica->follower.arn == NULL;
-            audit->rewound |= process->store.rewound && !wiped;
+            audit->rewound |= process->store.rewound && !is_blank(replica);
             replica->region = aws_region_of(process);
         }
         if (replica->region != NULL && replica->region->started && !replica->looking &&
@@ -168,8 +173,7 @@ uint64_t audit_read_ns(const struct audit *audit)
 /* Whether a Region that cannot be asked may come back with records. */
 static bool is_away(const struct audit_replica *replica)
 {
-    return replica->region != NULL && !runs(replica) &&
-           !(replica->wiped && replica->follower.arn == NULL) &&
+    return replica->region != NULL && !runs(replica) && !is_blank(replica) &&
            !region_is_forgotten(replica->region->process);
 }
 

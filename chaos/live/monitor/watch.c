@@ -89,14 +89,16 @@ static void tell_splits(struct watched *region)
     json_t *before cleanup(json_release) = region->splits, *told;
     const char *id;
     region->splits = json_object();
+    json_t *has_splits cleanup(json_release) = json_object();
+    status_each(table, region->status->tables)
+        if (json_object_get(before, table->id) != NULL)
+            json_object_set_new(has_splits, table->id, json_boolean(*table->splits != 0));
     json_object_foreach(before, id, told)
     {
-        const char *when = "before it was deleted or lost";
-        status_each(table, region->status->tables)
-            if (strcmp(table->id, id) == 0)
-                when = *table->splits == 0 ? "at an earlier time" : NULL;
-        if (when != NULL)
-            tell_ranges(region, told, when);
+        const json_t *now = json_object_get(has_splits, id);
+        if (!json_is_true(now))
+            tell_ranges(region, told,
+                        now == NULL ? "before it was deleted or lost" : "at an earlier time");
     }
     status_each(table, region->status->tables) {
         if (*table->splits == 0 || !watch_counts(region->watch, table->name))

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The listening socket, the sweep over time limits, and draining. The
- * sweep's step follows the shortest limit, and it runs only while there are connections, so an idle
- * process sleeps. */
+/* The listening socket, the sweep over time limits, and draining. The sweep's step follows the
+ * shortest limit, and it runs only while there are connections, so an idle process sleeps. */
 
 #include "net/server.h"
 

@@ -223,6 +223,8 @@ static void held_requests_delay_no_other_up_to_the_limits(void **state)
     f.loop.mono_ns = mux_server_round(f.answerer, UINT64_MAX, false);
     assert_int_equal(f.arrived, MUX_WORKING_MAX + 1);
     mux_server_round(f.answerer, UINT64_MAX, false);
+    uint64_t next_ns = mux_server_round(f.answerer, UINT64_MAX, false);
+    assert_int_equal(next_ns - f.loop.mono_ns, MUX_HELD_NS / 20); /* since many are held */
     run();
     assert_int_equal(f.arrived, 2 * MUX_WORKING_MAX + 1);
     f.busy = false;

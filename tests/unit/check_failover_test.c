@@ -211,6 +211,10 @@ static void one_table_does_not_recover(void **state)
     struct history_op *unnamed = attempt(HISTORY_KEY_NONE, 500, 900, true);
     unnamed->table = HISTORY_TABLE_NONE; /* it may be the stuck one */
     assert_int_equal(figures().others_ns, 5 * MS);
+    attempt(1, 1000, 3000, false)->kind = HISTORY_READ;
+    attempt(1, 3000, 3005, true)->kind = HISTORY_READ;
+    attempt(1, 3005, 3010, true);
+    assert_true(figures().others_ns >= 2010 * MS); /* the write waited for its read */
 }
 
 static void throttle(uint32_t key, uint64_t from_ms, uint64_t to_ms)

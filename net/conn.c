@@ -306,6 +306,7 @@ static void note_unsent(struct conn *conn, uint64_t bytes)
 {
     struct server *server = conn->server;
     check(server->answer_bytes >= conn->noted_unsent);
+    loop_note_backlog(server->loop, server->answer_bytes);
     server->answer_bytes += bytes - conn->noted_unsent;
     conn->noted_unsent = bytes;
 }

@@ -9,6 +9,7 @@
 
 #include "net/loop.h"
 
+#include <malloc.h>
 #include <poll.h>
 #include <signal.h>
 #include <time.h>
@@ -134,6 +135,7 @@ void loop_init(struct loop *loop)
     check(uv_prepare_init(&loop->uv, &loop->prepare) == 0);
     check(uv_check_init(&loop->uv, &loop->check) == 0);
     check(uv_timer_init(&loop->uv, &loop->timer) == 0);
+    check(uv_timer_init(&loop->uv, &loop->trim) == 0);
     check(uv_signal_init(&loop->uv, &loop->interrupt) == 0);
     check(uv_signal_init(&loop->uv, &loop->terminate) == 0);
     loop->interrupt.data = loop->terminate.data = loop;
@@ -157,6 +159,7 @@ void loop_deinit(struct loop *loop)
     uv_close((uv_handle_t *)&loop->prepare, NULL);
     uv_close((uv_handle_t *)&loop->check, NULL);
     uv_close((uv_handle_t *)&loop->timer, NULL);
+    uv_close((uv_handle_t *)&loop->trim, NULL);
     uv_close((uv_handle_t *)&loop->interrupt, NULL);
     uv_close((uv_handle_t *)&loop->terminate, NULL);
     do {
@@ -243,4 +246,16 @@ void loop_give_buf(struct loop *loop, struct buf *buf)
     }
     loop->spares[loop->spare_count++] = *buf;
     *buf = (struct buf){0};
+}
+
+static void trim_heap(uv_timer_t *timer)
+{
+    (void)timer;
+    malloc_trim(0);
+}
+
+void loop_note_backlog(struct loop *loop, uint64_t bytes)
+{
+    if (bytes >= LOOP_TRIM_BYTES_MIN)
+        uv_timer_start(&loop->trim, trim_heap, LOOP_TRIM_MS, 0);
 }

@@ -23,6 +23,8 @@ enum { LOOP_SCRATCH_BYTES = 65536, LOOP_SPARES_MAX = 32, LOOP_SPARE_BYTES_MAX = 
 
 enum { LOOP_URGENT_NS = 500 * 1000, LOOP_SPIN_NS = 150 * 1000, LOOP_SPIN_SKIPS_MAX = 4096 };
 
+enum { LOOP_TRIM_BYTES_MIN = 8 << 20, LOOP_TRIM_MS = 1000 };
+
 /* How spinning has fared with one kind of input. Zero at first. */
 struct loop_spin {
     uint32_t penalty; /* grows when the input comes too late */
@@ -35,7 +37,7 @@ struct loop {
     uint64_t wall_ms; /* CLOCK_REALTIME, as of this round */
     uv_prepare_t prepare;
     uv_check_t check;
-    uv_timer_t timer;
+    uv_timer_t timer, trim;
     uv_signal_t interrupt, terminate;
     void (*round)(void *context); /* after the callbacks of a round, before the loop blocks */
     void *round_context;
@@ -101,5 +103,8 @@ void loop_task_cancel(struct loop_task *task);
 /* An empty buffer with memory, if there is one to spare; give it back empty. */
 struct buf loop_take_buf(struct loop *loop);
 void loop_give_buf(struct loop *loop, struct buf *buf);
+/* A queue of so many bytes is about to change. glibc keeps freed memory while anything lies above
+ * it, so the loop trims the heap LOOP_TRIM_MS after the last change of a large queue. */
+void loop_note_backlog(struct loop *loop, uint64_t bytes);
 
 #endif

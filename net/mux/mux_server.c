@@ -70,6 +70,7 @@ static void keep_long(struct mux_server *mux, struct mux_frame frame)
 static void free_long(struct mux_server *mux, struct long_answer *answer)
 {
     list_remove(&answer->link);
+    loop_note_backlog(mux->socket.loop, mux->long_bytes);
     mux->long_bytes -= answer->len;
     mux->long_count--;
     buf_deinit(&answer->last);

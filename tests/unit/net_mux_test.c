@@ -120,7 +120,7 @@ static int start(void **state)
     char error[200];
     struct server_limits limits = server_limits_default();
     limits.body_bytes_max = 20000;
-    limits.answer_bytes_total_max = 8 << 20;
+    limits.answer_bytes_total_max = 9 << 20;
     memset(&f, 0, sizeof(f));
     for (size_t i = 0; i < PATTERN_BYTES; i++)
         f.pattern[i] = (uint8_t)(i % 251);
@@ -184,6 +184,19 @@ static void a_refusal_or_an_abort_strikes_one_request(void **state)
     assert_int_equal(f.answered, f.asked);
     for (uint32_t i = 0; i < f.asked; i++)
         assert_int_equal(f.calls[i].status, statuses[i]);
+}
+
+static void the_heap_is_trimmed_after_a_large_backlog(void **state)
+{
+    (void)state;
+    ask(3, 8);
+    resume();
+    answer(0, LOOP_TRIM_BYTES_MIN / 2 + 1);
+    run();
+    assert_false(uv_is_active((uv_handle_t *)&f.loop.trim));
+    answer(1, LOOP_TRIM_BYTES_MIN / 2 + 1);
+    answer(2, LOOP_TRIM_BYTES_MIN / 2 + 1);
+    raw_until(&f.loop, uv_is_active((uv_handle_t *)&f.loop.trim));
 }
 
 static void of_cancelled_requests_exactly_the_sent_ones_arrive(void **state)
@@ -300,6 +313,7 @@ int main(void)
         TEST(shorter_answers_pass_longer_ones),
         TEST(the_oldest_answer_does_not_starve),
         TEST(a_refusal_or_an_abort_strikes_one_request),
+        TEST(the_heap_is_trimmed_after_a_large_backlog),
         TEST(of_cancelled_requests_exactly_the_sent_ones_arrive),
         TEST(held_requests_delay_no_other_up_to_the_limits),
         TEST(a_large_request_is_not_taken),

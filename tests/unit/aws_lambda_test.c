@@ -142,6 +142,24 @@ static void bisecting_isolates_a_poison_record_anywhere(void **state)
             isolate(&rules, poison);
 }
 
+static void a_blocked_batch_is_tried_again_if_new_rules_may_cut_it(void **state)
+{
+    (void)state;
+    for (int changed = 0; changed < 4; changed++) {
+        struct batcher batcher cleanup(batcher_deinit) = {0};
+        struct batcher_rules rules = usual;
+        fill(&batcher, &rules, 5, 0);
+        expect_step(&batcher, &rules, 0, BATCHER_SEND, 5);
+        batcher_answered(batcher.lanes, &rules, BATCHER_FAILED, BYTES_NONE, 0);
+        rules.retries = 0;
+        rules.bisect ^= changed == 1;
+        rules.item_failures ^= changed == 2;
+        rules.size = changed == 3 ? 1 : rules.size;
+        expect_step(&batcher, &rules, 0, changed == 0 ? BATCHER_EXHAUSTED : BATCHER_SEND,
+                    changed == 3 ? 1 : 5);
+    }
+}
+
 static void a_batch_waits_for_its_window_and_blocks_until_it_is_old(void **state)
 {
     (void)state;
@@ -288,6 +306,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(filters_match_or_are_refused),
         cmocka_unit_test(bisecting_isolates_a_poison_record_anywhere),
+        cmocka_unit_test(a_blocked_batch_is_tried_again_if_new_rules_may_cut_it),
         cmocka_unit_test(a_batch_waits_for_its_window_and_blocks_until_it_is_old),
         cmocka_unit_test(an_event_has_at_most_six_megabytes),
         cmocka_unit_test(answers_decide_how_many_records_are_handled),

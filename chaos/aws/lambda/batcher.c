@@ -90,6 +90,12 @@ static bool is_within(uint64_t now_ms, uint64_t since_ms, uint64_t span_ms)
     return now_ms >= since_ms && now_ms - since_ms < span_ms;
 }
 
+/* Whether both cut a failed batch alike. If not, a new try may save its good records. */
+static bool cut_alike(const struct batcher_rules *a, const struct batcher_rules *b)
+{
+    return a->size == b->size && a->bisect == b->bisect && a->item_failures == b->item_failures;
+}
+
 struct batcher_step batcher_next(struct batcher *batcher, const struct batcher_rules *rules,
                                  struct batcher_lane *lane, uint64_t now_ms)
 {
@@ -101,6 +107,8 @@ struct batcher_step batcher_next(struct batcher *batcher, const struct batcher_r
         old++;
     if (old > 0)
         return (struct batcher_step){BATCHER_TOO_OLD, old};
+    if (!cut_alike(rules, &lane->sent_by))
+        lane->failures = lane->pauses = 0;
     if (rules->retries >= 0 && lane->failures > rules->retries)
         return (struct batcher_step){BATCHER_EXHAUSTED, count};
     if (lane->pauses > 0 &&
@@ -112,6 +120,7 @@ struct batcher_step batcher_next(struct batcher *batcher, const struct batcher_r
         return wait;
     lane->records[count - 1].ends_batch = true;
     lane->sent = count;
+    lane->sent_by = *rules;
     return (struct batcher_step){BATCHER_SEND, count};
 }
 

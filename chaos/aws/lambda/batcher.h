@@ -41,6 +41,7 @@ struct batcher_lane {
     uint32_t failures; /* of the first batch: the calls that count against its retries */
     uint32_t pauses;
     uint64_t paused_ms;
+    struct batcher_rules sent_by; /* the rules of its last call */
 };
 
 struct batcher { /* all zero: empty */

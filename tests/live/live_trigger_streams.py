@@ -186,6 +186,16 @@ class Exactness(Triggers):
         self.expect_counts(never=3)
         self.assertIn("Never handled: 3.", self.output("report"))
 
+    def test_a_first_trigger_is_made_while_a_region_is_wiped(self):
+        self.command("region", "wipe", USA)
+        self.create(EUROPE)
+        self.write(range(4), EUROPE)
+        self.command("wait", "triggers")
+        self.assertIn("Never handled: 0.", self.output("report"))
+        self.command("region", "restart", USA)
+        self.settle()
+        self.expect_counts(handled=4)
+
     def test_a_backlog_from_before_counting(self):
         self.function = lambda records: "error"
         self.write(range(3))

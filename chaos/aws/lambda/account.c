@@ -135,8 +135,8 @@ static struct account account_of(const struct audit *audit, uint64_t since_ns)
     struct account account = {change_count(&audit->tally, question), doubt_of(audit),
                               audit_why_partial(audit)};
     if (account.doubt == NULL && audit->resumed && account.counts.has_past)
-        account.doubt = "a trigger has read a record from before counting began, and another "
-                        "trigger may have handled that change earlier";
+        account.doubt = "a trigger has read a record from before counting began, and that change "
+                        "may have been handled earlier";
     /* The others may have got a removed replica's last writes since they were asked. */
     bool stale = account.counts.lost > 0 && audit_read_ns(audit) < audit->tally.removed_ns;
     if (account.doubt == NULL && (account.counts.unsure || stale))

@@ -55,19 +55,13 @@ static void set_looking(struct audit_replica *replica, bool looking)
         look(replica);
 }
 
-/* Since its wipe, the replica has got no new stream. */
-static bool is_blank(const struct audit_replica *replica)
-{
-    return replica->wiped && replica->follower.arn == NULL;
-}
-
 static void start_replicas(struct audit *audit)
 {
     cluster_each(process, audit->lambda->cluster) {
         struct audit_replica *replica = &audit->replicas[process->index];
         if (json_object_get(audit->regions, process->name) != NULL) {
-            /* A wiped store is rewound too, but gets a new stream. */
-            audit->rewound |= process->store.rewound && !is_blank(replica);
+            /* That matters only for a stream that was read. A wiped store gets a new one. */
+            audit->rewound |= process->store.rewound && replica->follower.arn != NULL;
             replica->region = aws_region_of(process);
         }
         if (replica->region != NULL && replica->region->started && !replica->looking &&
@@ -173,7 +167,7 @@ uint64_t audit_read_ns(const struct audit *audit)
 /* Whether a Region that cannot be asked may come back with records. */
 static bool is_away(const struct audit_replica *replica)
 {
-    return replica->region != NULL && !runs(replica) && !is_blank(replica) &&
+    return replica->region != NULL && !runs(replica) && !replica->region->process->wiped &&
            !region_is_forgotten(replica->region->process);
 }
 
@@ -309,7 +303,6 @@ void audit_changed(struct audit *audit, struct aws_region *region, enum aws_chan
     if (change == AWS_WIPED) {
         follower_deinit(&replica->follower);
         free(steal(&replica->holding));
-        replica->wiped = true;
         change_wipe(&audit->tally, region->process->index);
     }
 }

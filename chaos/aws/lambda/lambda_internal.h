@@ -72,7 +72,7 @@ struct audit {
         struct aws_region *region; /* NULL: it has never had the table */
         struct follower follower;
         struct aws_timer timer;
-        bool looking, undescribed, wiped;
+        bool looking, undescribed;
         uint64_t since_ms, asked_ns;
         struct change_holding *holding; /* the tally gets it once the stream is read to held_ns */
         uint64_t held_ns;

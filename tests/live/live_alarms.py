@@ -8,13 +8,14 @@ import json
 import os
 import queue
 import shutil
+import socket
 import subprocess
 import tempfile
 import threading
 import unittest
 from pathlib import Path
 
-from cluster import DEADLINE, EUROPE, ROOT, USA, ApiError, Unknown, item, main
+from cluster import DEADLINE, EUROPE, ROOT, USA, ApiError, Unknown, item, main, wait_until
 from minutes import CLOUDWATCH, Minutes
 
 JS = Path(ROOT, "tests/live/js")
@@ -182,6 +183,16 @@ class Alarms(Case):
             cluster.aws(CLOUDWATCH, "SetAlarmState", AlarmName=verb, StateValue="ALARM", StateReason="test")
             history = cluster.aws(CLOUDWATCH, "DescribeAlarmHistory", AlarmName=verb, HistoryItemType="Action")
             self.assertEqual([one["HistorySummary"] for one in history["AlarmHistoryItems"]], [summary])
+            self.assertEqual(f"alarm {verb} in {USA} did not all succeed" in cluster.command("status"),
+                             summary == stopped)
+
+    def test_the_status_tells_of_a_function_that_cannot_be_reached(self):
+        closed = self.enterContext(socket.socket())
+        closed.bind(("127.0.0.1", 0))
+        cluster = self.start("--function", f"page=http://127.0.0.1:{closed.getsockname()[1]}")
+        self.put("late", AlarmActions=[f"arn:aws:lambda:{USA}:000000000000:function:page"])
+        cluster.aws(CLOUDWATCH, "SetAlarmState", AlarmName="late", StateValue="ALARM", StateReason="test")
+        wait_until("it is told", lambda: "because the function cannot be reached" in cluster.command("status"))
 
     def test_firing_alarms_that_are_not_named_are_counted(self):
         cluster = self.start(regions=(USA,))

@@ -32,6 +32,7 @@ struct alarms *alarms_of(struct aws_region *region)
                                   .history = json_array(),
                                   .fired = json_object(),
                                   .silent = json_object(),
+                                  .failures = json_object(),
                                   .minute = aws_now_ms(region) / MINUTE_MS,
                                   .due = json_array()};
         list_init(&alarms->arrived);
@@ -186,6 +187,7 @@ void alarms_changed(struct aws_region *region, enum aws_change change)
         json_decref(alarms->history);
         json_decref(alarms->fired);
         json_decref(alarms->silent);
+        json_decref(alarms->failures);
         json_decref(alarms->due);
         free(steal(state));
     }

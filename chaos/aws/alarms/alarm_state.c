@@ -89,6 +89,7 @@ void alarm_delete(struct aws_region *region, const char *name)
     note_configuration(region, alarm, "Delete", "deleted");
     json_object_del(alarms_of(region)->fired, name);
     json_object_del(alarms_of(region)->silent, name);
+    json_object_del(alarms_of(region)->failures, name);
     aws_untag(region, json_get_text(alarm, "AlarmArn"), NULL);
     aws_remove(region, &alarm_kind, name);
 }
@@ -175,7 +176,8 @@ static json_t *describe_change(const struct aws_region *region, const json_t *al
 }
 
 /* A function runs in the Region of its ARN, if the cluster has that. Returns what happened. */
-static json_t *execute(struct aws_region *region, const char *arn, const json_t *event)
+static json_t *execute(struct aws_region *region, const char *arn, const json_t *event,
+                       json_t *failure)
 {
     const char *service = strstr(arn, ":lambda:");
     const char *place = service != NULL ? service + strlen(":lambda:") : "";
@@ -183,10 +185,13 @@ static json_t *execute(struct aws_region *region, const char *arn, const json_t 
         cluster_find(region->cluster, bytes_make(place, strcspn(place, ":")));
     struct aws_region *home =
         process != NULL && !process->witness ? aws_region_of(process) : region;
-    if (home != region && (!home->started || home->paused))
-        return json_sprintf("Failed to execute action %s, because %s does not run", arn,
-                            home->name);
-    if (service != NULL && invoke_event(home, arn, event))
+    if (home != region && (!home->started || home->paused)) {
+        json_t *summary =
+            json_sprintf("Failed to execute action %s, because %s does not run", arn, home->name);
+        json_string_set(failure, json_string_value(summary));
+        return summary;
+    }
+    if (service != NULL && invoke_event(home, arn, event, failure))
         return json_sprintf("Invoked action %s", arn);
     return json_sprintf("Did not execute action %s, which is no function of --function", arn);
 }
@@ -197,9 +202,11 @@ static void act(struct aws_region *region, const json_t *alarm, json_t *before, 
                        : json_has_text(alarm, "StateValue", "OK")  ? "OKActions"
                                                                    : "InsufficientDataActions";
     json_t *event cleanup(json_release) = describe_change(region, alarm, before);
+    json_t *failure cleanup(json_release) = json_string("");
     json_each(action, json_object_get(alarm, list)) {
         const char *arn = json_string_value(action);
-        json_t *summary = execute(region, arn, event);
+        json_t *summary = execute(region, arn, event, failure);
+        json_object_set(alarms_of(region)->failures, json_get_text(alarm, "AlarmName"), failure);
         aws_event(region, "Alarm %s in %s: %s.", json_get_text(alarm, "AlarmName"), region->name,
                   json_string_value(summary));
         note(region, alarm, "Action", summary, json_pack("{s:s}", "notificationResource", arn),
@@ -287,6 +294,10 @@ static void tell_alarm(struct aws_region *region, const json_t *alarm, bool fire
                  json_get_flag(alarms_of(region)->silent, name)
                      ? ", without data in its last period"
                      : "");
+    const char *failure = json_get_text_or(alarms_of(region)->failures, name, "");
+    if (*failure != 0)
+        aws_line(lines, fired, "The last actions of alarm %s in %s did not all succeed. %s.", name,
+                 region->name, failure);
 }
 
 /* Those that fire come first, then those that have fired since that time. */

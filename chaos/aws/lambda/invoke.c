@@ -109,26 +109,32 @@ enum batcher_result invoke_result(const struct http_answer *answer, struct buf *
 struct notice {
     struct aws_region *region;
     const struct function *function;
+    json_t *failure; /* a reference */
 };
 
 static void on_noticed(void *context, const struct http_answer *answer)
 {
     struct notice *notice = context;
     struct buf problem cleanup(buf_deinit) = {0};
-    if (notice->region->started && invoke_result(answer, &problem) != BATCHER_RETURNED)
-        aws_event(notice->region, "Function %s in %s did not handle an event, because %s.",
-                  notice->function->target.name, notice->region->name, buf_text(&problem));
+    buf_printf(&problem, "Function %s in %s did not handle an event, because ",
+               notice->function->target.name, notice->region->name);
+    if (notice->region->started && invoke_result(answer, &problem) != BATCHER_RETURNED) {
+        aws_event(notice->region, "%s.", buf_text(&problem));
+        json_string_set(notice->failure, buf_text(&problem));
+    }
+    json_decref(notice->failure);
     free(notice);
 }
 
-bool invoke_event(struct aws_region *region, const char *function_arn, const json_t *event)
+bool invoke_event(struct aws_region *region, const char *function_arn, const json_t *event,
+                  json_t *failure)
 {
     const struct function *function = invoke_find(region, function_arn);
     if (function == NULL || function->client == NULL)
         return function != NULL;
     struct buf text cleanup(buf_deinit) = {0};
     struct notice *notice = xmalloc(sizeof(*notice));
-    *notice = (struct notice){region, function};
+    *notice = (struct notice){region, function, json_incref(failure)};
     text_json_take(json_deep_copy(event), JSON_COMPACT, &text);
     invoke_send(function, buf_view(&text), on_noticed, notice);
     return true;

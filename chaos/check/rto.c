@@ -155,15 +155,16 @@ static bool may_have_served(const struct rto_options *options, const struct poin
 static bool ends_under_fault(const struct series *series, uint32_t first)
 {
     uint32_t good = 0;
-    while (good < first && series->points[first - 1 - good].good)
-        if (++good == STRAY_AFTER_MIN)
-            return false;
+    while (good < first && good < STRAY_AFTER_MIN && series->points[first - 1 - good].good)
+        good++;
     const struct rto_options *options = series->options;
     const struct point *last = &series->points[series->row.count - 1];
-    for (uint32_t i = 0; i < options->fault_count && !options->clients_stay && !last->good; i++)
-        if (options->faults[i].regions >> series->row.region & 1 &&
-            options->faults[i].to_ns >= last->end_ns)
+    for (uint32_t i = 0; i < options->fault_count && !options->clients_stay && !last->good; i++) {
+        const struct rto_fault *fault = &options->faults[i];
+        if (fault->regions >> series->row.region & 1 && fault->to_ns >= last->end_ns &&
+            (fault->selective || good < STRAY_AFTER_MIN))
             return true;
+    }
     return false;
 }
 

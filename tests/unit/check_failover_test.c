@@ -25,7 +25,7 @@ static struct history_op *attempt(uint32_t key, uint64_t from_ms, uint64_t to_ms
 
 static struct failover_figures figures(void)
 {
-    const struct rto_fault fault = {1000 * MS, UINT64_MAX, 1};
+    const struct rto_fault fault = {1000 * MS, UINT64_MAX, .regions = 1};
     struct failover_figures found;
     failover_measure(&history, &(struct failover_options){retries, &fault, 1, false, &fault, 1},
                      &found);

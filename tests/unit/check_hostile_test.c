@@ -76,7 +76,7 @@ static void run_items(const struct history *history, bool flag)
     judge(history, &verdict);
     check_staleness(history, &(struct staleness_options){.strong_fresh = flag}, NULL, &verdict);
     judge(history, &verdict);
-    const struct rto_fault fault = {50, 500, 1};
+    const struct rto_fault fault = {50, 500, .regions = 1};
     const struct rto_options rto = {
         .to_ns = flag ? 1000 : INT64_MAX, .faults = &fault, .fault_count = 1};
     struct rto_table table;

@@ -26,7 +26,8 @@ static void send_each(uint64_t pace_ms, uint64_t from_ms, uint64_t to_ms, bool g
         send(at, 4, good);
 }
 
-static const struct rto_fault faults[] = {{10000 * MS, 13000 * MS, 1}, {20000 * MS, UINT64_MAX, 1}};
+static const struct rto_fault faults[] = {{10000 * MS, 13000 * MS, .regions = 1},
+                                          {20000 * MS, UINT64_MAX, .regions = 1}};
 static struct rto_options options;
 
 static int begin(void **state)
@@ -94,8 +95,8 @@ static void a_late_failure_is_no_stray_without_service_before(void **state)
 static void a_fault_of_the_region_goes_before_one_elsewhere(void **state)
 {
     (void)state;
-    static const struct rto_fault two[] = {{10000 * MS, UINT64_MAX, 2},
-                                           {11600 * MS, 11900 * MS, 1}};
+    static const struct rto_fault two[] = {{10000 * MS, UINT64_MAX, .regions = 2},
+                                           {11600 * MS, 11900 * MS, .regions = 1}};
     options.faults = two;
     send_each(100, 10000, 11600, true);
     send_each(100, 11600, 11900, false);
@@ -110,8 +111,8 @@ static void a_harmless_fault_gives_way_to_a_later_one(void **state)
     send_each(100, 11650, 11900, false);
     send_each(100, 11900, 30000, true);
     for (uint64_t regions = 1; regions <= 2; regions++) {
-        const struct rto_fault two[] = {{10000 * MS, UINT64_MAX, 1},
-                                        {11600 * MS, 11900 * MS, regions}};
+        const struct rto_fault two[] = {{10000 * MS, UINT64_MAX, .regions = 1},
+                                        {11600 * MS, 11900 * MS, .regions = regions}};
         options.faults = two;
         assert_int_equal(row().rto_ns, 304 * MS);
         options.faults = faults;

@@ -256,6 +256,9 @@ class Long(KeyTest):
         self.halt_europe()
         self.wipe(USA)
         self.wait_status(USA, "CREATING")
+        wait_until("the source knows", lambda: "CREATING" in str(self.client(EUROPE).describe(self.table)["Replicas"]))
+        self.wait_status(EUROPE, INACCESSIBLE)
+        self.assertIn(f"{USA}: the replica of orders is CREATING", self.shown("status"))
         self.cluster.command("clock", "offset", EUROPE, "21h")
         self.wait_status(USA, "ACTIVE")
         self.assertIn("Lost 1 write", self.shown("report", "--out", self.file({})))
@@ -294,7 +297,8 @@ class Long(KeyTest):
         self.cluster.command("kms", "disable", USA, self.table)
         self.restart(USA)
         time.sleep(3)  # a failure so long after a fault's beginning could pass for a stray one
-        self.client().put("plain", pk="a")
+        for _ in range(120):
+            self.client().put("plain", pk="a")
         self.refused("ValidationException", "Disabled", self.client().put, self.table, pk="a")
         self.assertNotIn("for normal service there", self.shown("report", "--out", self.file({})))
 

@@ -1467,6 +1467,10 @@ components:
           type: array
           items: {type: string}
           description: The tables whose replication a resource policy denies there, while there are any.
+        filling_tables:
+          type: array
+          items: {type: string}
+          description: The global tables whose replica there is still CREATING, while there are any.
 
     ClusterState:
       description: The members that the status and the console share.

@@ -42,18 +42,26 @@ static void add_lines(json_t *lines, json_t *first, const json_t *entries, const
     json_decref(first);
 }
 
+static void add_name(json_t *object, const char *list, const char *name)
+{
+    if (json_object_get(object, list) == NULL)
+        json_object_set_new(object, list, json_array());
+    json_array_append_new(json_object_get(object, list), json_string(name));
+}
+
 static json_t *describe_region(const struct region_process *region,
                                const struct region_status *status, bool console)
 {
-    json_t *json = cluster_api_region(region), *denied cleanup(json_decrefp) = json_array();
+    json_t *json = cluster_api_region(region);
     const json_t *clock = json_object_get(status->json, "clock");
     json_object_set(json, "conflicts",
                     member(json_object_get(status->json, "conflicts"), bytes_literal("rows")));
-    status_each(table, status->tables)
+    status_each(table, status->tables) {
         if (table->denied)
-            json_array_append_new(denied, json_string(table->name));
-    if (json_array_size(denied) > 0)
-        json_object_set(json, "denied_tables", denied);
+            add_name(json, "denied_tables", table->name);
+        if (table->creating && !table->loading && table->replicas.count > 0)
+            add_name(json, "filling_tables", table->name);
+    }
     (void)json_object_set(json, "copies", json_object_get(status->json, "copies"));
     (void)json_object_update(json_object_get(json, "store"),
                              json_object_get(status->json, "store"));

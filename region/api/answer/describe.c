@@ -47,14 +47,16 @@ const char *replica_status_name(enum replica_status status)
     unreachable();
 }
 
-/* An active member whose replication is denied, or whose key is lost, shows that instead. */
+/* An active member whose replication is denied, or whose key is lost, shows that instead. An update
+ * may wait for the key, so a lost key also replaces UPDATING. */
 static const char *unless_denied(const char *status, const struct table *table, uint16_t region)
 {
-    if (strcmp(status, "ACTIVE") != 0)
+    bool inaccessible = table->inaccessible_regions >> region & 1;
+    if (strcmp(status, "ACTIVE") != 0 && !(inaccessible && strcmp(status, "UPDATING") == 0))
         return status;
     if (table_is_archived(table))
         return table->archiving ? "ARCHIVING" : "ARCHIVED";
-    if (table->inaccessible_regions >> region & 1)
+    if (inaccessible)
         return INACCESSIBLE;
     return table->denied_regions >> region & 1 ? "REPLICATION_NOT_AUTHORIZED" : status;
 }

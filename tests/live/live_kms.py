@@ -156,7 +156,7 @@ class Long(KeyTest):
         with Cluster((USA,), data=data) as self.cluster:
             self.fails()
 
-    def strand_three_writes(self, halt, leave=None):
+    def strand_three_writes(self, halt):
         usa, europe = self.client(), self.client(EUROPE)
         self.create("alias/here")
         wait_until("it is added", lambda: usa.call("UpdateTable", TableName=self.table, ReplicaUpdates=[
@@ -172,8 +172,9 @@ class Long(KeyTest):
         wait_until("it shows", lambda: usa.describe(self.table)["Replicas"][0]["ReplicaStatus"] != "ACTIVE")
         for key in "de":
             usa.put(self.table, pk=key)
-        if leave:
-            leave()
+
+    def expect_forced_out(self):
+        usa, europe = self.client(), self.client(EUROPE)
         self.cluster.command("clock", "offset", EUROPE, "21h")
         wait_until("both stand alone", lambda: all("Replicas" not in c.describe(self.table) for c in (usa, europe)))
         report = self.shown("report", "--out", self.file({}))
@@ -182,20 +183,30 @@ class Long(KeyTest):
         self.assertIn(f"in {EUROPE} was forced out of its global table, and will never get at least 2 writes held in "
                       f"{USA}.", report)
 
+    def leave_unseen(self, delete):
+        self.strand_three_writes(lambda: self.cluster.command("kms", "disable", EUROPE, self.table))
+        pid = self.cluster.pid(EUROPE)
+        direct = self.cluster.client(EUROPE)
+        self.cluster.command("clock", "offset", EUROPE, f"{20 * 3600 - 3}s")
+        self.cluster.process.send_signal(signal.SIGSTOP)
+        try:
+            wait_until("it has left", lambda: "Replicas" not in direct.describe(self.table))
+            if delete:
+                direct.call("DeleteTable", TableName=self.table)
+                wait_until("it is gone", lambda: not direct.call("ListTables")["TableNames"])
+            os.kill(pid, signal.SIGKILL)
+        finally:
+            self.cluster.process.send_signal(signal.SIGCONT)
+        wait_until("its end is noticed", lambda: self.cluster.pid(EUROPE) != pid)
+        self.cluster.command("region", "restart", EUROPE)
+
     def test_a_kill_does_not_hide_that_a_replica_was_forced_out(self):
-        def leave_unseen():
-            pid = self.cluster.pid(EUROPE)
-            direct = self.cluster.client(EUROPE)
-            self.cluster.command("clock", "offset", EUROPE, f"{20 * 3600 - 3}s")
-            self.cluster.process.send_signal(signal.SIGSTOP)
-            try:
-                wait_until("it has left", lambda: "Replicas" not in direct.describe(self.table))
-                os.kill(pid, signal.SIGKILL)
-            finally:
-                self.cluster.process.send_signal(signal.SIGCONT)
-            wait_until("its end is noticed", lambda: self.cluster.pid(EUROPE) != pid)
-            self.cluster.command("region", "restart", EUROPE)
-        self.strand_three_writes(lambda: self.cluster.command("kms", "disable", EUROPE, self.table), leave_unseen)
+        self.leave_unseen(delete=False)
+        self.expect_forced_out()
+
+    def test_a_kill_does_not_hide_the_backlog_of_a_deleted_replica(self):
+        self.leave_unseen(delete=True)
+        wait_until("it is told", lambda: "Lost 3 writes" in self.shown("report", "--out", self.file({})))
 
     def test_a_replica_that_leaves_for_a_policy_loses_its_backlog(self):
         arn = f"arn:aws:dynamodb:{EUROPE}:000000000000:table/{self.table}"
@@ -204,9 +215,11 @@ class Long(KeyTest):
             "Effect": "Deny", "Action": "dynamodb:*", "Resource": arn,
             "Principal": {"AWS": f"arn:aws:iam::000000000000:role/{role}"}}]})
         self.strand_three_writes(lambda: self.client(EUROPE).call("PutResourcePolicy", ResourceArn=arn, Policy=policy))
+        self.expect_forced_out()
 
     def test_a_replica_that_leaves_for_its_key_loses_its_backlog(self):
         self.strand_three_writes(lambda: self.cluster.command("kms", "disable", EUROPE, self.table))
+        self.expect_forced_out()
         self.cluster.command("kms", "enable", EUROPE, self.table)
         self.restart(EUROPE)
         self.client(EUROPE).put(self.table, pk="shared", v=2)

@@ -55,6 +55,28 @@ static bool was_removed(const struct replica_copy *copy)
            (copy->state == REPLICA_MISSING && copy->deleting);
 }
 
+/* A replica may leave and be deleted between the last answer of its process and a kill. The next
+ * process then lacks the table, although no disk was lost. */
+static bool has_vanished(const struct replica_copy *copy, uint8_t region,
+                         const struct outcome *outcome)
+{
+    for (uint32_t i = 0; i < outcome->disk_loss_count; i++) {
+        const struct outcome_loss *loss = &outcome->disk_losses[i];
+        if (loss->region == region && loss->why != OUTCOME_LOSS_DOWN &&
+            loss->at_ns >= copy->first_ns && loss->at_ns <= copy->gone_ns)
+            return false;
+    }
+    return copy->state == REPLICA_MISSING;
+}
+
+/* Whether the table went on without this copy, and no lost disk is the reason. */
+static bool has_left(const struct replica_copy *copy, uint8_t region,
+                     const struct survivors *survivors, const struct outcome *outcome)
+{
+    return !survived(survivors, copy) &&
+           (was_removed(copy) || (survivors->count > 0 && has_vanished(copy, region, outcome)));
+}
+
 /* A replica may be added and forced out between two answers. Only its successor then tells of it.
  * Returns when that was first seen in the Region; 0: there is none. */
 static uint64_t find_unseen_exit(const struct replica_history *replicas,
@@ -75,15 +97,16 @@ static uint64_t find_unseen_exit(const struct replica_history *replicas,
 }
 
 static void list_removals(const struct replica_history *replicas, const struct replica_table *table,
-                          const struct survivors *survivors, uint64_t waiting, struct arena *arena,
-                          struct final_state *to)
+                          const struct survivors *survivors, uint64_t waiting,
+                          struct outcome *outcome, struct final_state *to)
 {
+    struct arena *arena = &outcome->arena;
     uint32_t cap = 0;
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
         for (const struct replica_copy *copy = table->copies[i]; copy != NULL;
              copy = copy->before) {
             bool under_way = waiting >> i & 1 && copy == table->copies[i] && copy->deleting;
-            if (!under_way && (!was_removed(copy) || survived(survivors, copy)))
+            if (!under_way && !has_left(copy, i, survivors, outcome))
                 continue;
             to->removals =
                 arena_grow(arena, to->removals, to->removal_count, &cap, sizeof(*to->removals));
@@ -279,7 +302,7 @@ static void list_holders(const struct replica_table *table, const struct survivo
     struct holders all = {0};
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
         for (const struct replica_copy *copy = table->copies[i]; copy != NULL; copy = copy->before)
-            if (was_removed(copy) && !survived(survivors, copy))
+            if (has_left(copy, i, survivors, outcome))
                 add_holder(&all, copy, i, FINAL_REMOVED, copy->gone_ns);
     add_losses(table, outcome, &all);
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
@@ -358,7 +381,7 @@ struct final_state replica_history_final(const struct replica_history *replicas,
     }
     note_family(table, &outcome->arena, &final);
     join_logs(replicas, table, &survivors, &outcome->arena, &final);
-    list_removals(replicas, table, &survivors, filling, &outcome->arena, &final);
+    list_removals(replicas, table, &survivors, filling, outcome, &final);
     list_holders(table, &survivors, filling, outcome, &final);
     list_absences(replicas, table, &outcome->arena, &final);
     return final;

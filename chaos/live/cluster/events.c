@@ -10,6 +10,7 @@ static struct cluster_event *clear_slot(struct event_log *log, uint64_t id)
     struct cluster_event *event = &log->ring[id % EVENTS_KEPT_MAX];
     free(steal(&event->text));
     free(steal(&event->command));
+    free(steal(&event->scope));
     return event;
 }
 
@@ -27,25 +28,31 @@ void events_deinit(struct event_log *log)
     *log = (struct event_log){0};
 }
 
-void events_add(struct cluster *cluster, const char *kind, const struct region_process *region,
-                const char *command, const char *format, ...)
+void events_take(struct cluster *cluster, struct cluster_event event)
 {
     struct event_log *log = &cluster->events;
     if (log->ring == NULL)
         log->ring = xcalloc(EVENTS_KEPT_MAX, sizeof(*log->ring));
     loop_update_time(cluster->loop);
-    struct cluster_event *event = clear_slot(log, ++log->last);
+    event.at_ms = cluster->loop->wall_ms;
+    event.at_ns = cluster->loop->mono_ns;
+    struct cluster_event *slot = clear_slot(log, ++log->last);
+    *slot = event;
+    if (log->listener != NULL)
+        log->listener(log->context, slot);
+}
+
+void events_add(struct cluster *cluster, const char *kind, const struct region_process *region,
+                const char *command, const char *format, ...)
+{
     va_list arguments;
     va_start(arguments, format);
-    *event = (struct cluster_event){.at_ms = cluster->loop->wall_ms,
-                                    .at_ns = cluster->loop->mono_ns,
-                                    .kind = kind,
-                                    .region = region,
-                                    .text = text_new_list(format, arguments),
-                                    .command = command == NULL ? NULL : xstrdup(command)};
+    events_take(cluster,
+                (struct cluster_event){.kind = kind,
+                                       .region = region,
+                                       .text = text_new_list(format, arguments),
+                                       .command = command == NULL ? NULL : xstrdup(command)});
     va_end(arguments);
-    if (log->listener != NULL)
-        log->listener(log->context, event);
 }
 
 uint64_t events_first(const struct event_log *log)

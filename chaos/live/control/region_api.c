@@ -20,6 +20,18 @@
 
 enum { SPLIT_MS_MAX = 60000 }; /* a split waits for the disk */
 
+/* Notes a fault that leaves no state behind. Takes both texts. */
+static void note_fault(const struct control_request *request, const char *kind, char *scope,
+                       char *text)
+{
+    events_take(request->control->cluster,
+                (struct cluster_event){.kind = kind,
+                                       .region = request->region,
+                                       .text = text,
+                                       .command = request_command_write(request),
+                                       .scope = scope});
+}
+
 /* The body's only member is `name`; NULL: it is not. */
 static json_t *only_member(const struct control_request *request, const char *name)
 {
@@ -34,8 +46,8 @@ static json_t *on_split(struct control_request *request, const json_t *response)
     json_t *json = cluster_api_region(request->region);
     json_object_set_new(json, "table", json_string(table));
     json_object_set(json, "shards", json_object_get(response, "shards"));
-    control_note(request, "stream", request->region, "The stream of table %s in %s is split.",
-                 table, request->region->name);
+    note_fault(request, "stream", text_new("table %s", table),
+               text_new("The stream of table %s in %s is split.", table, request->region->name));
     return json;
 }
 
@@ -69,8 +81,10 @@ static json_t *on_range_split(struct control_request *request, const json_t *res
 {
     const char *table = json_get_text(request->body, "table"), *name = request->region->name;
     if (json_get_whole(response, "split") > 0)
-        control_note(request, "split", request->region, "%s has split %s of table %s.", name,
-                     text_counted(json_get_whole(response, "split"), "key range").text, table);
+        note_fault(request, "split", text_new("table %s", table),
+                   text_new("%s has split %s of table %s.", name,
+                            text_counted(json_get_whole(response, "split"), "key range").text,
+                            table));
     return status_api_copy(json_pack("{s:s, s:s, s:s*}", "region", name, "table", table, "why",
                                      json_get_text(response, "why")),
                            response, "split");
@@ -230,8 +244,9 @@ static json_t *on_wiped(struct control_request *request, const json_t *response)
 {
     json_t *json = cluster_api_region(request->region);
     json_object_set_new(json, "copies", json_deep_copy(response));
-    control_note(request, "zone_wipe", request->region, "In %s, the copy in zone %s is wiped.",
-                 request->region->name, json_get_text(request->body, "zone"));
+    note_fault(request, "zone_wipe", text_new("zone %s", json_get_text(request->body, "zone")),
+               text_new("In %s, the copy in zone %s is wiped.", request->region->name,
+                        json_get_text(request->body, "zone")));
     return json;
 }
 

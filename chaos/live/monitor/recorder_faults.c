@@ -229,17 +229,6 @@ static uint64_t verbs_of_link(const struct cluster_link *link, uint64_t usual_de
     return verbs;
 }
 
-/* The table or zone that the event's text names, such as "zone a". The caller frees it. */
-static char *copy_scope(const struct cluster_event *event, const char *noun)
-{
-    const char *at = strstr(event->text, noun);
-    if (at == NULL)
-        return NULL;
-    const char *end = strchr(at + strlen(noun), ' ');
-    size_t len = end != NULL ? (size_t)(end - at) : strlen(at) - strlen(".");
-    return text_new("%.*s", (int)len - 1, at + 1);
-}
-
 /* These commands leave no state to read, so their event is the fault. */
 static void note_action(struct recorder_faults *faults, const struct cluster_event *event)
 {
@@ -249,12 +238,10 @@ static void note_action(struct recorder_faults *faults, const struct cluster_eve
     for (enum scenario_verb verb = 0; verb < SCENARIO_VERB_COUNT; verb++) {
         if (kinds[verb] == NULL || strcmp(kinds[verb], event->kind) != 0)
             continue;
-        char *scope cleanup(text_release) =
-            copy_scope(event, verb == VERB_ZONE_WIPE ? " zone " : " table ");
         begin(faults, event,
               (struct outcome_fault){.verb = (uint8_t)verb,
                                      .target = event->region->name,
-                                     .scope = scope,
+                                     .scope = event->scope,
                                      .regions = UINT64_C(1) << event->region->index,
                                      .from_ns = event->at_ns,
                                      .to_ns = event->at_ns});

@@ -3,7 +3,6 @@
  * can tell which of its writes are missing. */
 
 #include "chaos/live/monitor/live_report_internal.h"
-#include "chaos/live/render/render.h"
 
 static bool has_stopped(const struct region_process *region)
 {
@@ -73,7 +72,7 @@ bool live_report_is_stalled(const struct live_report_config *config)
             continue;
         json_t *status = region->last_status->json;
         if ((lost & ~(UINT64_C(1) << region->index)) != 0 &&
-            json_object_get(status, "copies") != NULL && render_lacks_quorum(status))
+            json_object_get(status, "copies") != NULL && status_lacks_quorum(status))
             return true;
     }
     return false;

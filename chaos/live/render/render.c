@@ -8,7 +8,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/live/config/setting.h"
-#include "chaos/live/render/render.h"
+#include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
@@ -120,7 +120,7 @@ static void write_notes(json_t *region, struct buf *notes)
         buf_printf(next_entry(notes), "starts again in %lld s",
                    (json_integer_value(left_ms) + 999) / 1000);
     write_zones(region, notes);
-    if (render_lacks_quorum(region))
+    if (status_lacks_quorum(region))
         buf_append_text(next_entry(notes), "no quorum of zones");
     if (json_object_get(region, "copies") != NULL)
         render_copies_note(json_object_get(region, "copies"), next_entry(notes));

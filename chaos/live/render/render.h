@@ -23,7 +23,6 @@ void render_link(json_t *link, struct buf *to);
 void render_region(json_t *region, struct buf *to);
 void render_index_delay(json_t *region, struct buf *to);
 void render_copies_note(json_t *copies, struct buf *to);
-bool render_lacks_quorum(json_t *region);
 void render_scrub(json_t *answer, struct buf *to);
 void render_zones(json_t *region, struct buf *to);
 void render_transaction_hold(json_t *region, struct buf *to);

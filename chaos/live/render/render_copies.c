@@ -4,7 +4,6 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/live/render/render.h"
 #include "chaos/live/render/render_internal.h"
-#include "conflict/zone.h"
 
 /* Under load some zone is nearly always behind by a write or two, which is no news. */
 enum { GROUPS_BEHIND_USUAL = 8 };
@@ -24,21 +23,6 @@ void render_copies_note(json_t *copies, struct buf *to)
         buf_append_text(to, ", log replica");
     if (json_is_false(json_object_get(json_object_get(copies, "scrub"), "majority")))
         buf_append_text(to, ", last scrub found no majority");
-}
-
-/* Only a Region that answers tells whether a log replica stands in. */
-bool render_lacks_quorum(json_t *region)
-{
-    json_t *copies = json_object_get(region, "copies");
-    if (copies == NULL)
-        return json_array_size(json_object_get(region, "zones_stopped")) > ZONE_COUNT / 2 &&
-               !json_is_null(json_object_get(region, "conflicts"));
-    uint32_t logs = 0;
-    json_each(member, json_object_get(copies, "members"))
-        if (json_has_text(member, "state", "whole") || json_has_text(member, "state", "behind"))
-            logs +=
-                !json_has_text(member, "name", "archive") || json_get_flag(copies, "log_replica");
-    return logs <= ZONE_COUNT / 2;
 }
 
 static void render_members(json_t *scrub, const char *list, const char *label, struct buf *to)

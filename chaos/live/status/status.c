@@ -6,6 +6,7 @@
 #include "chaos/base/text/table_name.h"
 #include "conflict/base/alloc.h"
 #include "conflict/region_id.h"
+#include "conflict/zone.h"
 
 /* Fills a STATUS_LIST from an array. `entry` is the expression for the element `json`. */
 #define READ_LIST(arena, list, array, entry)                                                       \
@@ -160,4 +161,19 @@ bool status_read_known(const struct status_log *log, struct vv *into)
             return false;
     }
     return true;
+}
+
+/* Only a Region that answers tells whether a log replica stands in. */
+bool status_lacks_quorum(const json_t *region)
+{
+    json_t *copies = json_object_get(region, "copies");
+    if (copies == NULL)
+        return json_array_size(json_object_get(region, "zones_stopped")) > ZONE_COUNT / 2 &&
+               !json_is_null(json_object_get(region, "conflicts"));
+    uint32_t logs = 0;
+    json_each(member, json_object_get(copies, "members"))
+        if (json_has_text(member, "state", "whole") || json_has_text(member, "state", "behind"))
+            logs +=
+                !json_has_text(member, "name", "archive") || json_get_flag(copies, "log_replica");
+    return logs <= ZONE_COUNT / 2;
 }

@@ -88,5 +88,7 @@ void status_release(struct region_status **status);
 
 /* Raises `into` by what a log knows. False: that is malformed. */
 bool status_read_known(const struct status_log *log, struct vv *into);
+/* Whether too few of its zones can take a write. Takes this answer, or a Region of /v1/status. */
+bool status_lacks_quorum(const json_t *region);
 
 #endif

@@ -139,6 +139,7 @@ struct history_op {
     uint8_t role;                       /* enum history_role */
     uint8_t action;                     /* enum history_action */
     bool conditional, transactional;    /* of a program's write */
+    bool abandoned;                     /* the program left before the answer */
     bool strong;                        /* a read that asked for consistency */
     bool final;                         /* part of the last look, after healing and settling */
     /* Evidence of a request that is not about items, such as a health check by DescribeTable. The

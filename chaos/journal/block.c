@@ -23,7 +23,8 @@ struct __attribute__((packed)) stored_row {
 
 struct stored_rest {
     uint64_t left_ns;
-    uint32_t request_len, kept_len;
+    uint32_t request_len;
+    uint32_t kept_len; /* beyond JOURNAL_REQUEST_MAX comes the outline */
 };
 
 _Static_assert(BLOCK_BYTES_FULL + sizeof(struct stored_row) + sizeof(uint32_t) + TAIL_BYTES_MAX +
@@ -51,7 +52,8 @@ void block_begin(const struct block_head *head, struct buf *to)
 
 void block_append_row(const struct journal_row *row, struct bytes tail, struct buf *to)
 {
-    check(tail.len <= TAIL_BYTES_MAX);
+    check(tail.len + row->outline.len <= TAIL_BYTES_MAX);
+    check(row->outline.len == 0 || row->request.len == JOURNAL_REQUEST_MAX);
     check(row->request.len <= JOURNAL_REQUEST_MAX);
     const struct stored_row stored = {
         .start_ns = row->start_ns,
@@ -76,9 +78,11 @@ void block_append_row(const struct journal_row *row, struct bytes tail, struct b
     buf_append_bytes(to, tail);
     if (row->outcome == JOURNAL_DONE)
         return;
-    const struct stored_rest rest = {row->left_ns, row->request_len, (uint32_t)row->request.len};
+    const struct stored_rest rest = {row->left_ns, row->request_len,
+                                     (uint32_t)(row->request.len + row->outline.len)};
     buf_append(to, &rest, sizeof(rest));
     buf_append_bytes(to, row->request);
+    buf_append_bytes(to, row->outline);
 }
 
 void block_append_reset(uint32_t connection, uint64_t at_ns, struct buf *to)
@@ -106,6 +110,14 @@ static bool take_copy(struct bytes *from, void *to, size_t len)
     return true;
 }
 
+static bool take_body(struct bytes *from, struct stored_rest rest, struct bytes *request,
+                      struct bytes *outline)
+{
+    uint32_t len = rest.kept_len < JOURNAL_REQUEST_MAX ? rest.kept_len : JOURNAL_REQUEST_MAX;
+    return len <= rest.request_len && rest.kept_len - len <= JOURNAL_OUTLINE_MAX &&
+           bytes_take(from, len, request) && bytes_take(from, rest.kept_len - len, outline);
+}
+
 bool block_check(struct bytes block)
 {
     struct block_head head;
@@ -118,7 +130,7 @@ bool block_take_entry(struct bytes *from, struct block_entry *ret)
 {
     struct stored_row stored;
     struct stored_rest rest = {0};
-    struct bytes tail, request = BYTES_NONE;
+    struct bytes tail, request = BYTES_NONE, outline = BYTES_NONE;
     uint32_t digest = 0, token = 0;
     if (!take_copy(from, &stored, sizeof(stored)) ||
         (stored.outcome & STORED_DIGEST &&
@@ -138,8 +150,7 @@ bool block_take_entry(struct bytes *from, struct block_entry *ret)
         return false;
     if (stored.outcome != JOURNAL_DONE && stored.outcome != STORED_RESET &&
         (!take_copy(from, &rest, sizeof(rest)) || rest.left_ns > stored.end_ns ||
-         rest.kept_len > JOURNAL_REQUEST_MAX || rest.kept_len > rest.request_len ||
-         !bytes_take(from, rest.kept_len, &request)))
+         !take_body(from, rest, &request, &outline)))
         return false;
     *ret = (struct block_entry){.reset = stored.outcome == STORED_RESET,
                                 .row = {.start_ns = stored.start_ns,
@@ -157,6 +168,7 @@ bool block_take_entry(struct bytes *from, struct block_entry *ret)
                                         .outcome = (enum journal_outcome)stored.outcome,
                                         .request = request,
                                         .request_len = rest.request_len,
+                                        .outline = outline,
                                         .loader = loader,
                                         .struck = struck},
                                 .tail = tail};

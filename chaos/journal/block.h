@@ -7,8 +7,8 @@
  * missing. Numbers have the machine's byte order: the file to keep is the text (line.h).
  *
  *   block    struct block_head | entry...
- *   entry    struct stored_row | [digest] | [token] | tail | unless done: struct stored_rest |
- * request
+ *   entry    struct stored_row | [digest] | [token] | tail | unless done: rest
+ *   rest     struct stored_rest | request | outline
  *
  * An entry is a row, or the note that a client has reset its connection. */
 

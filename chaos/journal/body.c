@@ -197,7 +197,11 @@ bool body_target_key(const struct body_target *target, const char *const names[2
 {
     json_t *key cleanup(json_release) = json_object();
     bool whole = true;
-    for (size_t i = 0; i < 2 && names[i] != NULL; i++)
-        whole &= json_object_set(key, names[i], json_object_get(target->attributes, names[i])) == 0;
+    for (size_t i = 0; i < 2 && names[i] != NULL; i++) {
+        json_t *value = json_object_get(target->attributes, names[i]);
+        /* An outline has NULL for a value that it has left out. */
+        whole &=
+            json_object_get(value, "NULL") == NULL && json_object_set(key, names[i], value) == 0;
+    }
     return whole && journal_key_text(key, to);
 }

@@ -293,6 +293,17 @@ static void add_reported(struct request *request)
     }
 }
 
+/* Nobody can tell what became of a write whose key was cut off. Rows without a digest are of a
+ * release without outlines, and keep their verdicts. */
+static void note_missing_key(const struct request *request)
+{
+    const struct journal_row *row = request->row;
+    if (request->writes && !row->loader && row->digest != 0 &&
+        row->request.len < row->request_len &&
+        (request->op.role != HISTORY_EVIDENCE || request->op.outcome == HISTORY_INFO))
+        request->builder->tally->has_gap = request->builder->tally->too_long = true;
+}
+
 static void add_target(struct request *request, const struct body_target *target)
 {
     struct journal_history *builder = request->builder;
@@ -306,6 +317,8 @@ static void add_target(struct request *request, const struct body_target *target
     buf_reset(&builder->text);
     if (body_target_key(target, versions->tables[table].final.key_names, &builder->text))
         item = versions_get_item(versions, table, buf_view(&builder->text));
+    else if (versions->tables[table].final.key_names[0] != NULL)
+        note_missing_key(request);
     struct history_op *op = add_op(request, name, item, target->action);
     if (op == NULL)
         return;
@@ -390,6 +403,8 @@ static void add_request(struct request *request, const struct body_targets *targ
     request->op.role = quality.grade == QUALITY_NEITHER ? HISTORY_EVIDENCE : HISTORY_FURTHER;
     for (uint32_t i = 0; i < targets->count; i++)
         add_target(request, &targets->at[i]);
+    if (targets->count == 0 && !request->tail->head.has_items)
+        note_missing_key(request);
     if (targets->count == 0 && request->tail->table_count > 0)
         add_reported(request);
     else if (targets->count == 0)
@@ -437,6 +452,7 @@ void journal_history_row(struct journal_history *builder, const struct journal_r
                .call = row->call,
                .digest = row->digest,
                .token = row->token,
+               .abandoned = row->left_ns != 0,
                .transactional = row->kind == OP_TRANSACT_WRITE_ITEMS,
                .client = row->connection,
                .strong = row->kind == OP_TRANSACT_GET_ITEMS}};
@@ -452,8 +468,8 @@ void journal_history_row(struct journal_history *builder, const struct journal_r
         return;
     request.writes = op_writes(row->kind);
     struct body_targets targets cleanup(body_targets_deinit);
-    body_targets_init(&targets, journal_row_called(row),
-                      tail->head.has_items ? BYTES_NONE : row->request);
+    struct bytes body = row->outline.len > 0 ? row->outline : row->request;
+    body_targets_init(&targets, journal_row_called(row), tail->head.has_items ? BYTES_NONE : body);
     add_request(&request, &targets);
 }
 

@@ -178,6 +178,7 @@ void journal_line_row(const struct journal_row *row, const struct tail *tail, ui
     }
     write_text(to, "request", utf8_prefix(row->request, JOURNAL_REQUEST_MAX));
     write_number(to, "request_bytes", row->request_len);
+    write_text(to, "outline", utf8_prefix(row->outline, JOURNAL_OUTLINE_MAX));
 }
 
 void journal_line_gap(const struct journal_gap *gap, struct buf *to)
@@ -379,6 +380,7 @@ static void read_row(struct object *object, struct journal_row *ret)
     ret->request = get_text(object, "request", JOURNAL_REQUEST_MAX);
     ret->request_len = (uint32_t)get_number(object, "request_bytes", UINT32_MAX);
     require(object, "request_bytes", ret->request.len <= ret->request_len);
+    ret->outline = get_text(object, "outline", JOURNAL_OUTLINE_MAX);
 }
 
 bool journal_line_read(const json_t *line, uint64_t began_ns, const struct journal_visitor *visitor,

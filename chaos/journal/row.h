@@ -16,7 +16,7 @@ enum journal_outcome {
     JOURNAL_OUTCOME_COUNT
 };
 
-enum { JOURNAL_REQUEST_MAX = 64 * 1024 };
+enum { JOURNAL_REQUEST_MAX = 64 * 1024, JOURNAL_OUTLINE_MAX = 448 * 1024 };
 
 /* Times are CLOCK_MONOTONIC of the door's process. */
 struct journal_row {
@@ -36,6 +36,7 @@ struct journal_row {
      * tail names no item. */
     struct bytes request;
     uint32_t request_len; /* of that whole body */
+    struct bytes outline; /* of a body that `request` cuts, if the tail names no item (outline.h) */
     bool loader;          /* `tidemark tables` sent it, so it is not the program's */
     bool struck;          /* a fault at one request has changed it or its answer */
     bool waiting;         /* its client still waits at end_ns; such a row is never stored */

@@ -31,6 +31,7 @@ struct journal_tally {
     bool loaded;          /* the table loader has written; its requests are in no other member */
     bool has_gap, full;
     bool too_many;    /* for the history (history.h); that is a gap too */
+    bool too_long;    /* the row of a failed write lacks its keys (outline.h); likewise */
     uint64_t missing; /* requests in gaps, as far as that is known */
     /* "CreateTable, ValidationException: ...", on one line; empty: nothing was refused. It is the
      * first refused write, or else the first refused read: programs often ask for a table only to

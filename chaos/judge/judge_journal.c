@@ -37,6 +37,9 @@ void judge_say_gap(const struct outcome *outcome, struct buf *to)
         buf_printf(to, "the requests name more than %" PRIu32 " items, so they are not judged%s",
                    outcome->history.count_max,
                    outcome->ongoing ? "" : ": raise `budgets.operations`");
+    else if (tally->too_long)
+        buf_append_text(to,
+                        "a write without success was too large for the journal to keep its keys");
     else if (tally->missing > 0)
         buf_printf(to, "the journal lacks %" PRIu64 " request%s", tally->missing,
                    plural(tally->missing));

@@ -14,6 +14,7 @@ import socket
 import struct
 import subprocess
 import sys
+import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -184,6 +185,35 @@ class Crowds(unittest.TestCase):
         self.cluster.command("zone", "start", USA, self.zone)
         self.assertEqual(list(map(status_of, held)), [None] * 10 + [200] * HALF_CLOSED_MAX)
         self.assertEqual(len(self.door.scan("orders")), len(held))
+
+    def report(self, status):
+        page = self.enterContext(tempfile.NamedTemporaryFile(suffix=".html"))
+        return self.cluster.command("report", "--missing", "0", "--out", page.name, status=status)
+
+    def test_a_large_late_put_overwrites_a_write(self):
+        cluster = self.cluster = self.enterContext(Cluster([USA, EUROPE]))
+        cluster.make_global("orders")
+        europe = cluster.client(EUROPE, through_door=True)
+        cluster.command("region", "pause", USA)
+        with send(cluster.front, "PutItem", Item=item(pad="x" * 70_000, pk="a")) as connection:
+            for _ in range(20):  # each is a round of the door
+                europe.call("ListTables")
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        europe.call("ListTables")
+        europe.put("orders", pk="a")
+        cluster.command("region", "resume", USA)
+        wait_until("it has landed", lambda: "pad" in europe.get("orders", pk="a"))
+        self.assertIn("Overwritten 1.", self.report(status=1))
+
+    def test_a_failed_write_that_is_too_large_for_an_outline_is_a_gap(self):
+        self.start()
+        self.door.put("orders", pk="a")
+        for attributes, status in (10_000, 0), (30_000, 3):
+            self.cluster.command("region", "kill", USA)
+            wide = item(pk="b", **{f"a{number}": 1 for number in range(attributes)})
+            self.assertIsNone(status_of(send(self.cluster.front, "PutItem", Item=wide)))
+            self.cluster.command("region", "restart", USA)
+            self.assertEqual("too large for the journal" in " ".join(self.report(status).split()), status == 3)
 
     def test_a_region_that_stops_answers_first(self):
         held = self.hold(200)

@@ -93,6 +93,8 @@ class Ledger(unittest.TestCase):
                 self.assertEqual(row["tables"][0]["id"], self.ledger["ids"][body["TableName"]])
             if row["outcome"] in ("unknown", "not_done") and not items(row):
                 self.assertEqual((row["request"], row["request_bytes"]), (entry["body"][:65536], len(entry["body"])))
+                if len(entry["body"]) > 65536:
+                    self.assertEqual(json.loads(row["outline"]).keys(), json.loads(entry["body"]).keys())
 
     def test_outcomes_under_faults(self):
         for name in "unread", "given up", "crossed":

@@ -397,7 +397,9 @@ void door_visit_under_way(const struct door *door, uint64_t now_ns,
     list_each_of(const struct door_call, call, &door->calls) {
         if (!call->record.kept)
             continue;
-        const struct journal_row row = door_record_so_far(&call->record, call->exchange, now_ns);
+        struct buf room cleanup(buf_deinit) = {0};
+        const struct journal_row row =
+            door_record_so_far(&call->record, call->exchange, now_ns, &room);
         visit(context, &row);
     }
 }

@@ -4,6 +4,7 @@
 #include "chaos/live/door/door_record.h"
 
 #include "chaos/journal/body.h"
+#include "chaos/journal/outline.h"
 #include "chaos/journal/quality.h"
 #include "conflict/base/alloc.h"
 #include "region/api/harness/faults.h"
@@ -33,10 +34,12 @@ static struct subject subject_of(const struct door_counter *counter, const struc
                               .consistent = seen->row->kind == OP_TRANSACT_GET_ITEMS};
     for (uint32_t i = 0; i < tail->table_count; i++)
         add_table(counter, seen, tail->tables[i].name, tail->tables[i].consistent, &subject);
-    if (subject.named || seen->request.len > JOURNAL_REQUEST_MAX)
+    if (subject.named)
         return subject;
     struct body_targets targets cleanup(body_targets_deinit);
-    body_targets_init(&targets, journal_row_called(seen->row), seen->request);
+    struct buf room cleanup(buf_deinit) = {0};
+    enum op_kind called = journal_row_called(seen->row);
+    body_targets_init(&targets, called, outline_make(called, seen->request, &room));
     for (uint32_t i = 0; i < targets.count; i++)
         add_table(counter, seen, targets.at[i].table, targets.at[i].consistent, &subject);
     return subject;

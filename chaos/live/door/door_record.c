@@ -2,6 +2,7 @@
 #include "chaos/live/door/door_record.h"
 
 #include "chaos/journal/body.h"
+#include "chaos/journal/outline.h"
 #include "chaos/journal/quality.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hash.h"
@@ -112,14 +113,15 @@ static enum op_outcome outcome_without_tail(const struct door_record *record,
     return OP_OUTCOME_UNKNOWN;
 }
 
-/* Without a tail, only the statements tell whether a PartiQL request reads or writes. One that is
- * too long to be parsed here counts as a write. */
+/* Without a tail, only the statements tell whether a PartiQL request reads or writes. One that
+ * has no outline counts as a write. */
 static void read_kind(struct journal_row *row, const struct http_request *request)
 {
     enum op_kind called = op_find_target(http_request_header(request, "x-amz-target"));
-    bool has_statements = called != OP_KIND_COUNT && op_shape(called) == OP_SHAPE_STATEMENT &&
-                          request->body.len <= JOURNAL_REQUEST_MAX;
-    row->kind = has_statements ? body_plain_kind(called, request->body) : called;
+    struct buf room cleanup(buf_deinit) = {0};
+    bool has_statements = called != OP_KIND_COUNT && op_shape(called) == OP_SHAPE_STATEMENT;
+    row->kind = has_statements ? body_plain_kind(called, outline_make(called, request->body, &room))
+                               : called;
     row->statement = row->kind != called;
 }
 
@@ -154,12 +156,16 @@ void door_record_count_early(struct door_recorder *recorder, struct door_record 
     count_row(recorder, record, exchange_request(exchange), BYTES_NONE, BYTES_NONE);
 }
 
-static void keep_body(struct journal_row *row, const struct http_request *request)
+/* `room` is for the outline; NULL: the row gets none. */
+static void keep_body(struct journal_row *row, const struct http_request *request, struct buf *room)
 {
     row->request_len = (uint32_t)request->body.len;
     row->request = request->body;
-    if (row->request.len > JOURNAL_REQUEST_MAX)
-        row->request.len = JOURNAL_REQUEST_MAX;
+    if (row->request.len <= JOURNAL_REQUEST_MAX)
+        return;
+    row->request.len = JOURNAL_REQUEST_MAX;
+    if (room != NULL && quality_is_about_items(row->kind))
+        row->outline = outline_make(journal_row_called(row), request->body, room);
 }
 
 static void note_digest(struct journal_row *row, const struct http_request *request)
@@ -169,7 +175,8 @@ static void note_digest(struct journal_row *row, const struct http_request *requ
 }
 
 struct journal_row door_record_so_far(const struct door_record *record,
-                                      const struct exchange *exchange, uint64_t now_ns)
+                                      const struct exchange *exchange, uint64_t now_ns,
+                                      struct buf *room)
 {
     const struct tail_head head = {.kind = OP_KIND_COUNT, .outcome = OP_OUTCOME_UNKNOWN};
     struct journal_row row = record->row;
@@ -177,7 +184,7 @@ struct journal_row door_record_so_far(const struct door_record *record,
     row.end_ns = now_ns;
     row.waiting = row.left_ns == 0;
     note_digest(&row, exchange_request(exchange));
-    keep_body(&row, exchange_request(exchange));
+    keep_body(&row, exchange_request(exchange), room);
     return row;
 }
 
@@ -185,16 +192,19 @@ static void write_row(struct door_recorder *recorder, struct journal_row *row,
                       const struct http_request *request, const struct tail_head *head,
                       struct bytes tail)
 {
+    struct buf room cleanup(buf_deinit) = {0};
     /* A request for another service may hold a secret, and the journal is passed around. */
     bool keeps_body =
         row->kind != OP_KIND_COUNT &&
         (row->outcome == JOURNAL_UNKNOWN || (row->outcome == JOURNAL_NOT_DONE && !head->has_items));
+    bool outlines = !head->has_items && tail.len + JOURNAL_OUTLINE_MAX <= TAIL_BYTES_MAX;
     if (keeps_body)
-        keep_body(row, request);
+        keep_body(row, request, outlines ? &room : NULL);
     note_digest(row, request);
     if (planted(PLANT_ROW_DROPPED) && recorder->requests % 32 == 0)
         return;
     journal_write_row(recorder->writer, row, tail);
+    row->outline = BYTES_NONE;
 }
 
 struct bytes door_record_tail(const struct http_answer *answer)

@@ -62,9 +62,10 @@ struct bytes door_record_tail(const struct http_answer *answer);
 struct bytes door_record_end(struct door_recorder *recorder, struct door_record *record,
                              const struct exchange *exchange, const struct http_answer *answer);
 /* The row of a request that is under way, as if it ended now without an answer. It borrows the
- * request's body. */
+ * request's body, and `room`. */
 struct journal_row door_record_so_far(const struct door_record *record,
-                                      const struct exchange *exchange, uint64_t now_ns);
+                                      const struct exchange *exchange, uint64_t now_ns,
+                                      struct buf *room);
 /* The whole row of a request that the door refuses itself. `exchange` is NULL if it is unread. */
 void door_record_refusal(struct door_recorder *recorder, const struct exchange *exchange,
                          enum api_error error, const char *message);

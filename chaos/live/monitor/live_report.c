@@ -140,7 +140,7 @@ static void note_unanswered(void *context, const struct journal_row *row)
     if (job->intake == NULL && (row->loader || young))
         return;
     if (!quality_is_about_items(row->kind) || job->unanswered.len > LIVE_REPORT_BODIES_BYTES_MAX)
-        kept.request = BYTES_NONE;
+        kept.request = kept.outline = BYTES_NONE;
     block_append_row(&kept, BYTES_NONE, &job->unanswered);
 }
 

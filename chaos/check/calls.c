@@ -9,9 +9,6 @@
 #include "conflict/base/array.h"
 #include "conflict/hlc.h"
 
-/* The door may hear of a retry just before it hears that the client has left the try before. */
-#define OVERLAP_NS UINT64_C(10000000)
-
 struct moment { /* sorted by all of its members, in this order */
     uint64_t group, within, at_ns;
     uint32_t version; /* of a sighting; 0 for a try */
@@ -140,7 +137,7 @@ static void join_by_body(struct joining *joining)
                joining->ops[moments[head].op].return_ns + RTO_BACKOFF_NS < moment.at_ns)
             head++;
         if (head < tail && joining->firsts[moment.op] == 0 &&
-            joining->ops[moments[head].op].return_ns <= moment.at_ns + OVERLAP_NS)
+            joining->ops[moments[head].op].return_ns <= moment.at_ns + CALLS_OVERLAP_NS)
             joining->firsts[moment.op] = 1 + first_of(joining, moments[head++].op);
         const struct history_op *op = &joining->ops[moment.op];
         if (op->outcome == HISTORY_INFO && op->reason != HISTORY_REASON_NONE &&

@@ -12,6 +12,9 @@
 
 #include "chaos/history/versions.h"
 
+/* The door may hear of a request just before it hears that the client has left the one before. */
+#define CALLS_OVERLAP_NS UINT64_C(10000000)
+
 struct call {
     uint64_t began_ns, end_ns; /* of its first and its last try */
     uint32_t first, last;      /* these tries */

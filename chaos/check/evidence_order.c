@@ -194,12 +194,24 @@ static bool may_be_restored(const struct evidence *evidence, const struct versio
            (call.unanswered > 0 && versions->items[entry->item].has_unnamed);
 }
 
+/* Whether the client may have left before that time, although the door heard of it later. */
+static bool may_have_left(const struct evidence *evidence, struct late late, uint64_t at_ns)
+{
+    const struct history_op *last =
+        &evidence->ops[calls_of(&evidence->calls, late.entry->maker).last];
+    return last->abandoned && last->invoke_ns + CALLS_OVERLAP_NS < at_ns &&
+           late.end_ns < at_ns + CALLS_OVERLAP_NS;
+}
+
 static void strike(struct evidence *evidence, struct late late, const struct versions_entry *entry)
 {
     struct evidence_mark *mark = evidence_mark_of(evidence, entry);
-    if (late.end_ns >= calls_surely_began_ns(&evidence->calls, entry->acked))
+    uint64_t began_ns = calls_surely_began_ns(&evidence->calls, entry->acked);
+    if (late.end_ns >= began_ns && !may_have_left(evidence, late, began_ns))
         return;
     enum harm harm = harm_of(evidence, late.entry, entry);
+    if (harm == HARMFUL && late.end_ns >= began_ns)
+        harm = PERHAPS_HARMFUL;
     if (late.entry->guessed && evidence->ops[late.entry->maker].action == HISTORY_ACTION_UPDATES)
         harm = PERHAPS_HARMFUL;
     if (harm == HARMFUL && may_be_restored(evidence, late.entry, entry))
@@ -241,7 +253,8 @@ static void mark_late(struct evidence *evidence, struct evidence_line line, stru
         for (size_t i = count; i-- > 0 && entry->acked != VERSIONS_NO_OP && !mark->undone;) {
             strike(evidence, lates[i], entry);
             if (entry->acked == entry->maker &&
-                evidence->ops[entry->acked].return_ns <= lates[i].end_ns)
+                evidence->ops[entry->acked].return_ns <= lates[i].end_ns &&
+                !may_have_left(evidence, lates[i], evidence->ops[entry->acked].invoke_ns))
                 lates[i] = lates[--count];
         }
         for (size_t i = 0; i < count && entry->maker != VERSIONS_NO_OP; i++)

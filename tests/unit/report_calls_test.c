@@ -10,6 +10,7 @@
 #include <cmocka.h>
 #include <math.h>
 
+#include "chaos/check/calls.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/report.h"
 #include "conflict/base/alloc.h"
@@ -173,6 +174,24 @@ static void a_late_request_without_an_answer_overwrites(void **state)
         assert_int_equal(missing->count, !rival);
         assert_true(rival || (missing->at->late && !missing->at->doubtful));
         assert_int_equal(model->outcome.exit, OUTCOME_PASS);
+        replicas_free(model);
+    }
+}
+
+static void a_write_just_before_the_client_left_is_perhaps_overwritten(void **state)
+{
+    (void)state;
+    for (uint64_t overlaps = 0; overlaps < 2; overlaps++) {
+        struct replicas *model = replicas_new(TABLE_STRONG, "");
+        model->now_ns += 2 * CALLS_OVERLAP_NS;
+        uint64_t began_ns = put(model, EU, JOURNAL_DONE)->row.start_ns;
+        model->now_ns += 2 * CALLS_OVERLAP_NS;
+        struct replicas_row *late = put(model, US, JOURNAL_UNKNOWN);
+        send_first(late);
+        late->row.left_ns = began_ns + 1 + overlaps * CALLS_OVERLAP_NS;
+        const struct missing_writes *missing = judge(model);
+        assert_int_equal(missing->count, !overlaps);
+        assert_true(overlaps || (missing->at->late && missing->at->doubtful));
         replicas_free(model);
     }
 }
@@ -378,6 +397,7 @@ int main(void)
         cmocka_unit_test(a_lock_without_an_answer_may_be_held),
         cmocka_unit_test(an_answered_write_is_not_repeated_by_an_equal_one),
         cmocka_unit_test(a_late_request_without_an_answer_overwrites),
+        cmocka_unit_test(a_write_just_before_the_client_left_is_perhaps_overwritten),
         cmocka_unit_test(a_request_that_ended_first_is_not_late),
         cmocka_unit_test(an_older_journal_leaves_unknown_what_it_lacks),
         cmocka_unit_test(stale_reads_count_only_where_they_are_known),

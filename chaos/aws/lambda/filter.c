@@ -145,19 +145,26 @@ static bool rule_matches(json_t *rule, const json_t *value)
     return json_equal(rule, value);
 }
 
-/* A list in the record matches if one of its elements does. */
-static bool matches(json_t *pattern, const json_t *value)
+/* `path` leads from `value` to what the pattern is about; NULL: it is there. A dot in a path joins
+ * two names, or is part of one. A list in the record matches if one of its elements does. */
+static bool matches(json_t *pattern, const char *path, const json_t *value)
 {
     json_each(element, value)
-        if (matches(pattern, element))
+        if (matches(pattern, path, element))
             return true;
     if (json_array_size(value) > 0)
         return false;
+    if (path != NULL) {
+        const json_t *member = json_object_get(value, path);
+        const char *dot = NULL;
+        while (member == NULL && (dot = strchr(dot != NULL ? dot + 1 : path, '.')) != NULL)
+            member = json_object_getn(value, path, (size_t)(dot - path));
+        return matches(pattern, dot != NULL ? dot + 1 : NULL, member);
+    }
     if (json_is_array(pattern))
         return rule_matches(pattern, json_is_object(value) || json_is_array(value) ? NULL : value);
     json_each_member(name, part, pattern)
-        if (strcmp(name, "$or") == 0 ? !filter_passes(part, value)
-                                     : !matches(part, json_object_get(value, name)))
+        if (strcmp(name, "$or") == 0 ? !filter_passes(part, value) : !matches(part, name, value))
             return false;
     return true;
 }
@@ -165,7 +172,7 @@ static bool matches(json_t *pattern, const json_t *value)
 bool filter_passes(const json_t *patterns, const json_t *record)
 {
     json_each(pattern, patterns)
-        if (matches(pattern, record))
+        if (matches(pattern, NULL, record))
             return true;
     return json_array_size(patterns) == 0;
 }

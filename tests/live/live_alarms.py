@@ -183,16 +183,23 @@ class Alarms(Case):
             cluster.aws(CLOUDWATCH, "SetAlarmState", AlarmName=verb, StateValue="ALARM", StateReason="test")
             history = cluster.aws(CLOUDWATCH, "DescribeAlarmHistory", AlarmName=verb, HistoryItemType="Action")
             self.assertEqual([one["HistorySummary"] for one in history["AlarmHistoryItems"]], [summary])
-            self.assertEqual(f"alarm {verb} in {USA} did not all succeed" in cluster.command("status"),
+            self.assertEqual(f"Not all actions of alarm {verb}" in cluster.command("status"),
                              summary == stopped)
 
-    def test_the_status_tells_of_a_function_that_cannot_be_reached(self):
-        closed = self.enterContext(socket.socket())
-        closed.bind(("127.0.0.1", 0))
-        cluster = self.start("--function", f"page=http://127.0.0.1:{closed.getsockname()[1]}")
+    def test_the_status_tells_of_a_call_that_fails_or_breaks_off(self):
+        port = self.enterContext(socket.socket())
+        port.bind(("127.0.0.1", 0))
+        cluster = self.start("--function", f"page=http://127.0.0.1:{port.getsockname()[1]}")
         self.put("late", AlarmActions=[f"arn:aws:lambda:{USA}:000000000000:function:page"])
         cluster.aws(CLOUDWATCH, "SetAlarmState", AlarmName="late", StateValue="ALARM", StateReason="test")
         wait_until("it is told", lambda: "because the function cannot be reached" in cluster.command("status"))
+        port.listen()
+        for state in "OK", "ALARM":
+            cluster.aws(CLOUDWATCH, "SetAlarmState", AlarmName="late", StateValue=state, StateReason="test")
+        cluster.command("region", "restart", USA)
+        self.assertIn("its Region stopped before the answer", cluster.command("status"))
+        for state in "OK", "ALARM":  # the cluster must end in order during a call
+            cluster.aws(CLOUDWATCH, "SetAlarmState", AlarmName="late", StateValue=state, StateReason="test")
 
     def test_firing_alarms_that_are_not_named_are_counted(self):
         cluster = self.start(regions=(USA,))

@@ -2,7 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Lambda triggers and their counts, while replicas and streams come and go."""
 
-from cluster import EUROPE, USA, item, main, wait_until
+import threading
+
+from cluster import DEADLINE, EUROPE, USA, item, main, wait_until
 from live_triggers import Triggers, only_from
 
 
@@ -143,8 +145,15 @@ class Exactness(Triggers):
     def test_a_trigger_gets_another_function(self):
         uuid = self.create()["UUID"]
         self.settle()
+        called, changed = threading.Event(), threading.Event()
+        self.function = lambda records: called.set() or changed.wait(DEADLINE) and None
+        self.write(range(1))
+        self.assertTrue(called.wait(DEADLINE))
         self.call("updateEventSourceMapping", UUID=uuid, FunctionName="emulator")
-        self.assertRegex(self.output("report"), "function sam .*no trigger calls it any more")
+        self.assertIsNone(self.counts())
+        changed.set()
+        self.expect_counts(handled=1)
+        self.assertRegex(self.output("report"), "function sam .*one of its triggers has got another function")
 
     def test_a_second_trigger_brings_a_filter(self):
         self.create(FilterCriteria=only_from(USA))

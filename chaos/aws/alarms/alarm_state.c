@@ -185,15 +185,16 @@ static json_t *execute(struct aws_region *region, const char *arn, const json_t 
         cluster_find(region->cluster, bytes_make(place, strcspn(place, ":")));
     struct aws_region *home =
         process != NULL && !process->witness ? aws_region_of(process) : region;
-    if (home != region && (!home->started || home->paused)) {
-        json_t *summary =
-            json_sprintf("Failed to execute action %s, because %s does not run", arn, home->name);
-        json_string_set(failure, json_string_value(summary));
-        return summary;
-    }
-    if (service != NULL && invoke_event(home, arn, event, failure))
+    bool runs = home == region || (home->started && !home->paused);
+    if (runs && service != NULL && invoke_event(home, arn, event, failure))
         return json_sprintf("Invoked action %s", arn);
-    return json_sprintf("Did not execute action %s, which is no function of --function", arn);
+    json_t *summary =
+        runs
+            ? json_sprintf("Did not execute action %s, which is no function of --function", arn)
+            : json_sprintf("Failed to execute action %s, because %s does not run", arn, home->name);
+    if (service != NULL)
+        json_string_set(failure, json_string_value(summary));
+    return summary;
 }
 
 static void act(struct aws_region *region, const json_t *alarm, json_t *before, uint64_t at_s)
@@ -202,13 +203,13 @@ static void act(struct aws_region *region, const json_t *alarm, json_t *before, 
                        : json_has_text(alarm, "StateValue", "OK")  ? "OKActions"
                                                                    : "InsufficientDataActions";
     json_t *event cleanup(json_release) = describe_change(region, alarm, before);
-    json_t *failure cleanup(json_release) = json_string("");
+    const char *name = json_get_text(alarm, "AlarmName");
+    json_t *failures = alarms_of(region)->failures;
+    json_object_update_missing_new(failures, json_pack("{s:s}", name, ""));
     json_each(action, json_object_get(alarm, list)) {
         const char *arn = json_string_value(action);
-        json_t *summary = execute(region, arn, event, failure);
-        json_object_set(alarms_of(region)->failures, json_get_text(alarm, "AlarmName"), failure);
-        aws_event(region, "Alarm %s in %s: %s.", json_get_text(alarm, "AlarmName"), region->name,
-                  json_string_value(summary));
+        json_t *summary = execute(region, arn, event, json_object_get(failures, name));
+        aws_event(region, "Alarm %s in %s: %s.", name, region->name, json_string_value(summary));
         note(region, alarm, "Action", summary, json_pack("{s:s}", "notificationResource", arn),
              at_s);
     }
@@ -296,7 +297,7 @@ static void tell_alarm(struct aws_region *region, const json_t *alarm, bool fire
                      : "");
     const char *failure = json_get_text_or(alarms_of(region)->failures, name, "");
     if (*failure != 0)
-        aws_line(lines, fired, "The last actions of alarm %s in %s did not all succeed. %s.", name,
+        aws_line(lines, fired, "Not all actions of alarm %s in %s have succeeded. %s.", name,
                  region->name, failure);
 }
 

@@ -49,7 +49,7 @@ struct alarms {
     json_t *history;                 /* as in DescribeAlarmHistory, oldest first */
     json_t *fired;                   /* by name: when it last left ALARM, in monotonic ns */
     json_t *silent;                  /* by name: true if its last period had no data */
-    json_t *failures; /* by name: why one of its last actions failed, or an empty text */
+    json_t *failures;                /* by name: how an action last failed; empty if none has */
     struct aws_timer timer;
     bool busy;                  /* the owner or the Region is being asked */
     uint64_t minute;            /* that began when the last round's minute ended */

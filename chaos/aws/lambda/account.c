@@ -92,6 +92,8 @@ static const char *doubt_of(const struct audit *audit)
         return "there are too many changes to count";
     if (audit->rewound)
         return "a store came back without its newest writes, so triggers may skip records";
+    if (audit->last_calls > 0)
+        return "it has not answered a trigger that now calls another function";
     if (audit->has_gap)
         return "records have expired before they were read";
     if (audit->has_past)

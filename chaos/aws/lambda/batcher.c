@@ -3,6 +3,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "conflict/base/array.h"
+#include "region/api/json/json.h"
 #include "region/api/shape/stream_names.h"
 
 #define EVENT_BEGIN "{\"Records\":["
@@ -144,8 +145,8 @@ static json_t *parse(struct bytes body)
 enum batcher_result batcher_result_of(int status, bool flagged, struct bytes body)
 {
     json_t *json cleanup(json_decrefp) = parse(body);
-    if (flagged || status == 502 || json_object_get(json, "errorType") != NULL ||
-        json_object_get(json, "errorMessage") != NULL ||
+    if (flagged || status == 502 || json_member(json, "errorType") != NULL ||
+        json_member(json, "errorMessage") != NULL ||
         bytes_starts_with(body, bytes_literal("Task timed out after")))
         return BATCHER_FAILED;
     return status / 100 == 2 ? BATCHER_RETURNED : BATCHER_NOT_RUN;

@@ -2,6 +2,7 @@
 #include "chaos/aws/lambda/invoke.h"
 
 #include "chaos/aws/lambda/lambda_internal.h"
+#include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
 #include "region/api/sigv4.h"
 
@@ -107,23 +108,43 @@ enum batcher_result invoke_result(const struct http_answer *answer, struct buf *
 }
 
 struct notice {
+    struct list link;
     struct aws_region *region;
     const struct function *function;
     json_t *failure; /* a reference */
+    struct client_request *request;
 };
 
-static void on_noticed(void *context, const struct http_answer *answer)
+/* `problem` is NULL if the function has returned. */
+static void end_notice(struct notice *notice, const char *problem)
 {
-    struct notice *notice = context;
-    struct buf problem cleanup(buf_deinit) = {0};
-    buf_printf(&problem, "Function %s in %s did not handle an event, because ",
-               notice->function->target.name, notice->region->name);
-    if (notice->region->started && invoke_result(answer, &problem) != BATCHER_RETURNED) {
-        aws_event(notice->region, "%s.", buf_text(&problem));
-        json_string_set(notice->failure, buf_text(&problem));
+    if (problem != NULL) {
+        char *text cleanup(text_release) =
+            text_new("The call of function %s in %s failed, because %s",
+                     notice->function->target.name, notice->region->name, problem);
+        aws_event(notice->region, "%s.", text);
+        json_string_set(notice->failure, text);
     }
+    list_remove(&notice->link);
     json_decref(notice->failure);
     free(notice);
+}
+
+static void on_noticed(void *notice, const struct http_answer *answer)
+{
+    struct buf problem cleanup(buf_deinit) = {0};
+    end_notice(notice,
+               invoke_result(answer, &problem) != BATCHER_RETURNED ? buf_text(&problem) : NULL);
+}
+
+void invoke_break_off(struct lambda *lambda, const struct aws_region *region)
+{
+    list_each_of(struct notice, notice, &lambda->notices) {
+        if (notice->region != region)
+            continue;
+        client_cancel(notice->request);
+        end_notice(notice, "its Region stopped before the answer");
+    }
 }
 
 bool invoke_event(struct aws_region *region, const char *function_arn, const json_t *event,
@@ -134,8 +155,10 @@ bool invoke_event(struct aws_region *region, const char *function_arn, const jso
         return function != NULL;
     struct buf text cleanup(buf_deinit) = {0};
     struct notice *notice = xmalloc(sizeof(*notice));
-    *notice = (struct notice){region, function, json_incref(failure)};
+    *notice =
+        (struct notice){.region = region, .function = function, .failure = json_incref(failure)};
+    list_append(&lambda_get(region->cluster)->notices, &notice->link);
     text_json_take(json_deep_copy(event), JSON_COMPACT, &text);
-    invoke_send(function, buf_view(&text), on_noticed, notice);
+    notice->request = invoke_send(function, buf_view(&text), on_noticed, notice);
     return true;
 }

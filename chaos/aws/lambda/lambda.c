@@ -23,6 +23,7 @@ struct lambda *lambda_get(struct cluster *cluster)
     lambda->notes = json_array();
     list_init(&lambda->triggers);
     list_init(&lambda->audits);
+    list_init(&lambda->notices);
     invoke_open(lambda);
     return lambda;
 }
@@ -51,6 +52,8 @@ static void on_changed(struct aws_region *region, enum aws_change change)
     if (lambda == NULL || change == AWS_CLOCK_SET)
         return;
     lambda->change_ns = uv_hrtime();
+    if (change == AWS_STOPPED)
+        invoke_break_off(lambda, region);
     list_each_of(struct trigger, trigger, &lambda->triggers)
         if (change == AWS_STOPPED && trigger->follower.region == region)
             trigger_free(trigger);

@@ -28,7 +28,7 @@ struct lambda { /* one for the cluster */
     struct cluster *cluster;
     struct function functions[FUNCTIONS_MAX];
     uint32_t function_count, audit_count;
-    struct list triggers, audits;
+    struct list triggers, audits, notices;
     json_t *notes;      /* of the newest discarded batches */
     bool audits_full;   /* a mapping has run without an audit */
     uint64_t change_ns; /* when a Region last started or stopped */
@@ -62,6 +62,7 @@ struct audit {
     bool has_past;     /* counted records may have been handled before the audit began */
     struct change_tally tally;
     uint64_t discarded;    /* records */
+    uint32_t last_calls;   /* under way, of triggers that have got another function since */
     uint64_t failed_calls; /* they may have run, and did not handle all their records */
     bool from_now;         /* older records are not due */
     bool rewound;          /* a store has come back without its newest writes */
@@ -102,6 +103,8 @@ struct lambda *lambda_get(struct cluster *cluster);
 /* invoke.c */
 void invoke_open(struct lambda *lambda);
 void invoke_close(struct lambda *lambda);
+/* The Region has stopped, so the calls of invoke_event fail there. */
+void invoke_break_off(struct lambda *lambda, const struct aws_region *region);
 /* NAME or NAME:QUALIFIER, also of an ARN. */
 const char *invoke_qualified_name(const char *name);
 

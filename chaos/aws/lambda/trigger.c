@@ -15,6 +15,8 @@ struct trigger_call {
     struct follower_shard *shard;
     struct batcher_lane *lane;
     struct client_request *request;
+    struct audit *audit; /* of the function that was called; may be NULL */
+    bool last;           /* it is among that audit's last_calls */
 };
 
 static void on_answer(void *context, const struct http_answer *answer);
@@ -98,6 +100,14 @@ static void discard(struct trigger *trigger, struct follower_shard *shard,
 
 /* ---- Calls ---- */
 
+static void free_call(struct trigger_call *call)
+{
+    if (call->last)
+        call->audit->last_calls--;
+    list_remove(&call->link);
+    free(call);
+}
+
 static void settle(const struct trigger_call *call, enum batcher_result result, struct bytes body)
 {
     struct trigger *trigger = call->trigger;
@@ -105,11 +115,11 @@ static void settle(const struct trigger_call *call, enum batcher_result result, 
     uint32_t sent = call->lane->sent;
     uint32_t handled =
         batcher_answered(call->lane, &trigger->rules, result, body, aws_now_ms(region));
-    for (uint32_t i = 0; i < handled && trigger->audit != NULL; i++)
-        change_note(&trigger->audit->tally, &call->lane->records[i].change, region->process->index,
+    for (uint32_t i = 0; i < handled && call->audit != NULL; i++)
+        change_note(&call->audit->tally, &call->lane->records[i].change, region->process->index,
                     CHANGE_HANDLED, uv_hrtime());
-    if (handled < sent && result != BATCHER_NOT_RUN && trigger->audit != NULL)
-        trigger->audit->failed_calls++;
+    if (handled < sent && result != BATCHER_NOT_RUN && call->audit != NULL)
+        call->audit->failed_calls++;
     if (handled < sent && result == BATCHER_RETURNED) {
         buf_reset(&trigger->problem);
         json_t *json cleanup(json_release) =
@@ -146,7 +156,8 @@ static void serve_lane(struct trigger *trigger, struct follower_shard *shard,
         if (step.kind == BATCHER_WAIT)
             return;
         if (step.kind == BATCHER_SEND)
-            send_batch((struct trigger_call){.trigger = trigger, .shard = shard, .lane = lane});
+            send_batch((struct trigger_call){
+                .trigger = trigger, .shard = shard, .lane = lane, .audit = trigger->audit});
         else
             discard(trigger, shard, lane, step);
     }
@@ -165,8 +176,7 @@ static void on_answer(void *context, const struct http_answer *answer)
     settle(call, result, answer->body);
     serve_lane(trigger, call->shard, call->lane);
     save_positions(trigger);
-    list_remove(&call->link);
-    free(call);
+    free_call(call);
 }
 
 static void on_round(struct follower *follower)
@@ -250,6 +260,18 @@ static void read_config(struct trigger *trigger, const json_t *config)
         invoke_find(trigger->follower.region, json_get_text_or(config, "FunctionArn", ""));
 }
 
+/* The trigger has got another function. Its calls under way still count for the former one. */
+static void hand_over(struct trigger *trigger, struct audit *former)
+{
+    former->blind = "one of its triggers has got another function";
+    if (trigger->audit != NULL)
+        trigger->audit->blind = "it has taken over the trigger of another function";
+    list_each_of(struct trigger_call, call, &trigger->calls) {
+        former->last_calls += call->audit == former && !call->last;
+        call->last |= call->audit == former;
+    }
+}
+
 void trigger_apply(struct aws_region *region, json_t *mapping)
 {
     struct trigger *trigger = trigger_find(lambda_get(region->cluster), mapping);
@@ -268,18 +290,18 @@ void trigger_apply(struct aws_region *region, json_t *mapping)
         save_positions(trigger);
     struct audit *before = trigger->audit;
     trigger->audit = audit_join(trigger, latest, has_begun);
-    if (before != NULL && before != trigger->audit && trigger->audit != NULL)
-        trigger->audit->blind = "it has taken over the trigger of another function";
+    if (before != NULL && before != trigger->audit)
+        hand_over(trigger, before);
     audit_rest_if_unused(before);
 }
 
 void trigger_free(struct trigger *trigger)
 {
     list_each_of(struct trigger_call, call, &trigger->calls) {
-        if (trigger->audit != NULL)
-            trigger->audit->failed_calls += !client_waits(call->request);
+        if (call->audit != NULL)
+            call->audit->failed_calls += !client_waits(call->request);
         client_cancel(call->request);
-        free(call);
+        free_call(call);
     }
     follower_deinit(&trigger->follower);
     json_decref(trigger->mapping);

@@ -264,6 +264,11 @@ class Long(StreamTest):
             self.write([1000])
             self.cluster.command("clock", "offset", USA, "25h")
             wait_until("the loss shows", lambda: "changes may be missing" in self.shown("status"))
+            self.write([1001])
+            wait_until("it waits", lambda: "Not delivered yet: 1." in self.shown("status"))
+            self.client().call("DeleteTable", TableName=self.table)
+            wait_until("its end shows", lambda: "not sent again: " in self.shown("status"))
+            self.assertIn("That destination ended", self.shown("status"))
 
 
 if __name__ == "__main__":

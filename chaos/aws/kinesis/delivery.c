@@ -89,6 +89,8 @@ static void on_sent(void *context, const struct http_answer *answer)
     bool taken = answer->status == 200 && json_is_array(json_object_get(body, "Records")) &&
                  json_get_integer(body, "FailedRecordCount") == 0;
     const char *refusal = json_get_text_or(body, "__type", "the server did not take all records");
+    json_each(record, json_object_get(body, "Records"))
+        refusal = json_get_text_or(record, "ErrorCode", refusal);
     kinesis->sending = NULL;
     end_turn(kinesis, "sent", taken ? NULL : answer->failure != NULL ? answer->failure : refusal);
     take_turns(kinesis);
@@ -157,6 +159,12 @@ static void take_turns(struct kinesis *kinesis)
         aws_timer_after(kinesis->region, &kinesis->timer, kinesis->rest_ms, read_page, kinesis);
 }
 
+void delivery_note_ends(struct kinesis *kinesis, const json_t *page)
+{
+    json_each_member(id, tally, kinesis->tally)
+        json_object_set_new(tally, "ended", json_boolean(json_object_get(page, id) == NULL));
+}
+
 static void on_page(void *context, const struct aws_reply *reply)
 {
     struct kinesis *kinesis = context;
@@ -164,6 +172,8 @@ static void on_page(void *context, const struct aws_reply *reply)
     json_each_member(id, position, known)
         if (reply->json != NULL && json_object_get(reply->json, id) == NULL)
             aws_remove(kinesis->region, &position_kind, id);
+    if (reply->json != NULL)
+        delivery_note_ends(kinesis, reply->json);
     kinesis->unread = reply->json == NULL;
     kinesis->rest_ms = kinesis->unread ? RETRY_MS : POLL_MS;
     kinesis->page = json_incref(reply->json);
@@ -231,8 +241,12 @@ void delivery_describe(const struct kinesis *kinesis, json_t *lines)
         json_int_t sent = json_get_integer(tally, "sent");
         bool active = json_get_flag(tally, "active");
         any_active |= active;
+        bool ended = json_get_flag(tally, "ended");
         if (json_get_whole(tally, "left") > 0)
-            buf_printf(&trouble, " Not delivered yet: %lld.", json_get_integer(tally, "left"));
+            buf_printf(&trouble,
+                       ended ? " Still waiting at the end, and not sent again: %lld."
+                             : " Not delivered yet: %lld.",
+                       json_get_integer(tally, "left"));
         if (json_get_text(tally, "failure") != NULL)
             buf_printf(&trouble, " The last PutRecords failed: %.200s.",
                        json_get_text(tally, "failure"));
@@ -241,8 +255,7 @@ void delivery_describe(const struct kinesis *kinesis, json_t *lines)
                        json_get_integer(tally, "lost"));
         if (json_get_whole(tally, "gaps") > 0)
             buf_append_text(&trouble, " The table's history had a gap, so changes may be missing.");
-        if (active && aws_find(region, &position_kind, id) == NULL &&
-            json_get_text(tally, "failure") == NULL)
+        if (active && ended)
             buf_append_text(&trouble,
                             " That destination ended when the table was deleted or the Region lost "
                             "its data. Whether its last changes arrived is unknown.");

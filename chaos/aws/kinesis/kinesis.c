@@ -323,6 +323,7 @@ static void on_change(struct aws_region *region, enum aws_change change)
     delivery_stop(kinesis);
     if (change == AWS_STOPPED)
         return;
+    delivery_note_ends(kinesis, NULL);
     list_each_of(struct data_stream, stream, &kinesis->streams)
         close_stream(stream);
     if (change == AWS_RESET)

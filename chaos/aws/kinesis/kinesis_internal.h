@@ -60,6 +60,8 @@ const char *kinesis_iterator_arn(const struct aws_call *call);
 aws_handler delivery_make_destination;
 void delivery_start(struct aws_region *region);
 void delivery_stop(struct kinesis *kinesis);
+/* The destinations that the page lacks have ended. NULL: all have. */
+void delivery_note_ends(struct kinesis *kinesis, const json_t *page);
 bool delivery_is_behind(struct aws_region *region, uint64_t at_ns);
 void delivery_describe(const struct kinesis *kinesis, json_t *lines);
 

@@ -18,7 +18,8 @@ enum { STRAY_AFTER_MIN = 99 };
 
 struct point {
     uint64_t start_ns, end_ns;
-    bool good, available;
+    uint16_t table;
+    bool good, available, cached;
     bool hurt;   /* bad or slow */
     bool steady; /* not hurt, and neither are 99 % of the window that it begins */
 };
@@ -233,11 +234,35 @@ static uint32_t find_recovery(const struct series *series, uint32_t first)
     return series->row.count;
 }
 
+/* An outage is surely over only with an answer of the Region itself. While a selective fault holds,
+ * that must be of the table that failed last. Returns when it came, or RTO_UNKNOWN. */
+static uint64_t find_proof(const struct series *series, uint32_t first, uint32_t to)
+{
+    const struct rto_options *options = series->options;
+    const struct point *points = series->points, *bad = NULL;
+    uint64_t stopped_until_ns = 0;
+    for (uint32_t i = first; i < to; i++)
+        bad = points[i].good ? bad : &points[i];
+    if (bad == NULL)
+        return points[to].end_ns;
+    for (uint32_t i = 0; i < options->fault_count; i++) {
+        const struct rto_fault *fault = &options->faults[i];
+        if (fault->selective && fault->regions >> series->row.region & 1 &&
+            fault->from_ns <= bad->end_ns)
+            numbers_raise(&stopped_until_ns, fault->to_ns);
+    }
+    for (const struct point *at = points + to; at < points + series->row.count; at++)
+        if (at->good && !at->cached &&
+            (at->table == bad->table || at->start_ns >= stopped_until_ns))
+            return at->end_ns;
+    return RTO_UNKNOWN;
+}
+
 static void find_outages(struct series *series)
 {
     const struct point *points = series->points;
     struct rto_row *row = &series->row;
-    uint64_t steady_ns = 0, zero_ns = series->options->faults[0].from_ns;
+    uint64_t steady_ns = 0, proof_ns = 0, zero_ns = series->options->faults[0].from_ns;
     note_first_success(series, zero_ns, 0, row->count);
     for (uint32_t first = 0, to; first < row->count; first = to) {
         to = first + 1;
@@ -247,7 +272,13 @@ static void find_outages(struct series *series)
             continue;
         to = find_recovery(series, first);
         uint64_t hurt_ns = points[first].start_ns;
-        struct wait wait = wait_for(series, find_beginning(series, steady_ns, first), first, to);
+        uint64_t began_ns = find_beginning(series, steady_ns, first);
+        struct wait wait = wait_for(series, began_ns, first, to);
+        if (to < row->count && proof_ns != RTO_UNKNOWN) {
+            proof_ns = find_proof(series, first, to);
+            numbers_raise(&wait.ns, proof_ns == RTO_UNKNOWN ? RTO_UNKNOWN
+                                                            : numbers_since(began_ns, proof_ns));
+        }
         numbers_raise(&row->rto_ns, wait.ns);
         numbers_raise(&row->rto_least_ns, wait.least_ns);
         if (!points[first].available && hurt_ns >= zero_ns)
@@ -302,6 +333,8 @@ static void fill(struct series *all, const struct history *history,
             series->points[series->row.count++] =
                 (struct point){.start_ns = op->intended_ns,
                                .end_ns = op->return_ns,
+                               .table = op->table,
+                               .cached = op->cached,
                                .good = history_is_good(op),
                                .available = rto_was_available(op)};
         else if (history_is_good(op))

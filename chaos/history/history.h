@@ -139,7 +139,8 @@ struct history_op {
     uint8_t role;                       /* enum history_role */
     uint8_t action;                     /* enum history_action */
     bool conditional, transactional;    /* of a program's write */
-    bool abandoned;                     /* the program left before the answer */
+    bool abandoned : 1;                 /* the program left before the answer */
+    bool cached : 1;                    /* DAX answered, and the Region was not asked */
     bool strong;                        /* a read that asked for consistency */
     bool final;                         /* part of the last look, after healing and settling */
     /* Evidence of a request that is not about items, such as a health check by DescribeTable. The

@@ -453,6 +453,7 @@ void journal_history_row(struct journal_history *builder, const struct journal_r
                .digest = row->digest,
                .token = row->token,
                .abandoned = row->left_ns != 0,
+               .cached = tail->head.cached,
                .transactional = row->kind == OP_TRANSACT_WRITE_ITEMS,
                .client = row->connection,
                .strong = row->kind == OP_TRANSACT_GET_ITEMS}};

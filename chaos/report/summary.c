@@ -250,8 +250,10 @@ static void say_unrecovered(const struct rto_row *row, struct buf *to)
 static void say_recovery(const struct outcome *outcome, struct buf *to)
 {
     const struct rto_row *worst = NULL;
+    uint64_t unknown = 0; /* the Regions in which some kind of request has no known wait */
     for (uint32_t i = 0; i < outcome->rto.count; i++) {
         const struct rto_row *row = &outcome->rto.rows[i];
+        unknown |= (uint64_t)(row->rto_ns == RTO_UNKNOWN) << row->region;
         if (row->rto_ns != RTO_UNKNOWN && row->rto_ns > (worst == NULL ? 0 : worst->rto_ns))
             worst = row;
     }
@@ -260,6 +262,10 @@ static void say_recovery(const struct outcome *outcome, struct buf *to)
     buf_printf(to, "Clients of %s ", facts_region(outcome, worst->region));
     if (worst->rto_ns == RTO_NEVER)
         say_unrecovered(worst, to);
+    else if (unknown >> worst->region & 1)
+        buf_printf(to,
+                   "waited at least %s, and were not seen to get normal service for all requests. ",
+                   text_duration(worst->rto_least_ns).text);
     else
         buf_printf(to, "waited %s%s for normal service there. ",
                    worst->rto_least_ns < worst->rto_ns ? "up to " : "",

@@ -92,6 +92,24 @@ static void a_late_failure_is_no_stray_without_service_before(void **state)
     assert_true(row().rto_ns >= RTO_UNKNOWN);
 }
 
+static void a_cache_or_a_spared_table_proves_no_recovery(void **state)
+{
+    (void)state;
+    struct rto_fault fault = {10000 * MS, UINT64_MAX, .regions = 1};
+    options.faults = &fault;
+    options.fault_count = 1;
+    send(10000, 1, false);
+    send(10100, 1, true)->cached = true;
+    assert_int_equal(row().rto_ns, RTO_UNKNOWN);
+    send(10200, 1, true)->table++;
+    assert_int_equal(row().rto_ns, 201 * MS);
+    fault.selective = true;
+    assert_int_equal(row().rto_ns, RTO_UNKNOWN);
+    send(10300, 1, true);
+    assert_int_equal(row().rto_ns, 301 * MS);
+    assert_int_equal(row().rto_least_ns, 101 * MS);
+}
+
 static void a_fault_of_the_region_goes_before_one_elsewhere(void **state)
 {
     (void)state;
@@ -297,6 +315,7 @@ int main(void)
                                        TEST(silence_between_two_faults_is_no_sure_outage),
                                        TEST(a_harmless_fault_gives_way_to_a_later_one),
                                        TEST(the_longest_of_two_counts),
+                                       TEST(a_cache_or_a_spared_table_proves_no_recovery),
                                        TEST(a_fault_of_the_region_goes_before_one_elsewhere),
                                        TEST(a_late_failure_is_no_stray_without_service_before),
                                        TEST(one_thread_blocks),

@@ -103,6 +103,7 @@ static bool settle_keys(struct region *region, struct table_state *table)
     region->checks_keys |= loss.cause || loss.effects;
     d->table.keyless_regions = d->table.inaccessible_regions = 0;
     d->table.inaccessible_ms = loss.effects & KEY_SHOWS ? loss.shown_ms : 0;
+    d->table.key_lapsed = loss.effects && !loss.cause;
     show_key(&d->table, region->config.region, loss.effects);
     for (uint32_t i = 0; i < d->member_count; i++) {
         const struct member *member = &d->members[i];

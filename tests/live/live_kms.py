@@ -294,7 +294,7 @@ class Long(KeyTest):
         self.client().put(self.table, pk="a")
         for verb in "disable", "enable":
             self.cluster.command("kms", verb, USA, self.table)
-            self.assertEqual(f"in {USA} is still stopped by its KMS key" in self.shown("heal"), verb == "disable")
+            self.assertEqual(f"in {USA} is still stopped by the loss" in self.shown("heal"), verb == "disable")
             page = self.file({})
             for text in self.shown("report", "--out", page), Path(page).read_text(encoding="utf-8"):
                 self.assertNotIn("No fault was injected", text)
@@ -314,6 +314,26 @@ class Long(KeyTest):
             self.client().put("plain", pk="a")
         self.refused("ValidationException", "Disabled", self.client().put, self.table, pk="a")
         self.assertNotIn("for normal service there", self.shown("report", "--out", self.file({})))
+
+    def test_reads_that_recover_say_nothing_of_writes(self):
+        self.create("alias/here")
+        self.client().put(self.table, pk="a")
+        self.cluster.command("kms", "disable", USA, self.table)
+        self.refused("ValidationException", "Disabled", self.client().put, self.table, pk="a")
+        self.fails()
+        self.cluster.command("kms", "enable", USA, self.table)
+        self.client().get(self.table, pk="a")
+        time.sleep(2.1)  # or the failed write would count as one that never recovers
+        self.client().get(self.table, pk="a")
+        self.assertIn("normal service for all requests", self.shown("report", "--out", self.file({})))
+
+    def test_a_strong_replica_stays_lost_after_seven_days(self):
+        self.cluster = self.enterContext(Cluster())
+        self.cluster.make_strong(self.table)
+        tidemark.attach(self.cluster.control).fault("kms.disable", region=USA, table=self.table)
+        self.assertNotIn("can only be deleted", self.shown("status"))
+        self.cluster.command("clock", "offset", USA, "P8D")
+        wait_until("it is told", lambda: "can only be deleted" in self.shown("status"))
 
     def test_a_key_stops_what_another_region_has_asked_for(self):
         usa, europe, key = self.client(), self.client(EUROPE), self.key(EUROPE)

@@ -254,6 +254,11 @@ static void describe(struct aws_region *region, uint64_t since_ns, json_t *lines
                      "Table %s in %s is archived, because its KMS key was unusable for 7 days. "
                      "Its backup can be restored only with that key enabled.",
                      table->name, region->name);
+        else if (table->key_lapsed)
+            aws_line(
+                lines, true,
+                "Table %s in %s can only be deleted, because its KMS key was unusable for 7 days.",
+                table->name, region->name);
         else if (table->keyless)
             aws_line(lines, true,
                      "Table %s in %s has lost its KMS key, so it serves and replicates no item.",

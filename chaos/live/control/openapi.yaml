@@ -1931,7 +1931,7 @@ components:
         keyless:
           type: array
           items: {$ref: "#/components/schemas/Replica"}
-          description: The replicas whose KMS key is unusable, while there are any.
+          description: The replicas whose KMS key is unusable, or was so for 7 days, while there are any.
 
     WritesAtRisk:
       description: What the loss of each Region would cost now. The counts come from the Regions' logs, so they include

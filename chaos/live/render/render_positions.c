@@ -55,8 +55,9 @@ void render_converged(json_t *answer, struct buf *to)
     json_each(entry, json_object_get(answer, "denied"))
         render_denial(text(entry, "table"), text(entry, "region"), to);
     json_each(entry, json_object_get(answer, "keyless"))
-        buf_printf(to, "  %s: its KMS key in %s is unusable\n", text(entry, "table"),
-                   text(entry, "region"));
+        buf_printf(to,
+                   "  %s: the loss of its KMS key has stopped it in %s; see `tidemark status`\n",
+                   text(entry, "table"), text(entry, "region"));
     json_each(entry, silent) {
         buf_append_text(to, "  ");
         render_silent(entry, to);

@@ -148,9 +148,10 @@ void positions_note_halted(const struct positions *sample, json_t *notes)
             if (copy != NULL && (copy->keyless || copy->denied))
                 json_array_append_new(
                     notes,
-                    json_sprintf("table %s in %s %s", table->name, region_id_name(id),
-                                 copy->keyless
-                                     ? "is still stopped by its KMS key; see `tidemark status`"
-                                     : "still has a resource policy that denies its replication"));
+                    json_sprintf(
+                        "table %s in %s %s", table->name, region_id_name(id),
+                        copy->keyless
+                            ? "is still stopped by the loss of its KMS key; see `tidemark status`"
+                            : "still has a resource policy that denies its replication"));
         }
 }

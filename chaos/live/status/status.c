@@ -75,6 +75,7 @@ static struct status_table read_table(struct arena *arena, const json_t *from)
                                  .forced_splits = json_get_whole(from, "forced_splits"),
                                  .denied = json_get_flag(from, "denied"),
                                  .keyless = json_get_flag(from, "keyless"),
+                                 .key_lapsed = json_get_flag(from, "key_lapsed"),
                                  .partitions = json_get_whole(from, "partitions"),
                                  .ranges = json_get_whole(from, "ranges"),
                                  .splits = text(from, "splits"),

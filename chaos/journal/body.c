@@ -205,3 +205,9 @@ bool body_target_key(const struct body_target *target, const char *const names[2
     }
     return whole && journal_key_text(key, to);
 }
+
+bool body_target_has_key(const struct body_target *target, const char *const names[2])
+{
+    return json_object_get(target->attributes, names[0]) != NULL &&
+           (names[1] == NULL || json_object_get(target->attributes, names[1]) != NULL);
+}

@@ -38,5 +38,7 @@ enum op_kind body_plain_kind(enum op_kind called, struct bytes body);
 void body_note_digest(struct journal_row *row, struct bytes body);
 /* Appends the text of the key (line.h). `names` are as in struct final_state. */
 bool body_target_key(const struct body_target *target, const char *const names[2], struct buf *to);
+/* Whether it has the attributes of the key, if only as stand-ins (outline.h). */
+bool body_target_has_key(const struct body_target *target, const char *const names[2]);
 
 #endif

@@ -298,10 +298,13 @@ static void add_reported(struct request *request)
 static void note_missing_key(const struct request *request)
 {
     const struct journal_row *row = request->row;
-    if (request->writes && !row->loader && row->digest != 0 &&
-        row->request.len < row->request_len &&
-        (request->op.role != HISTORY_EVIDENCE || request->op.outcome == HISTORY_INFO))
-        request->builder->tally->has_gap = request->builder->tally->too_long = true;
+    struct journal_tally *tally = request->builder->tally;
+    if (!request->writes || row->loader || row->digest == 0 || row->request.len == row->request_len)
+        return;
+    if (request->op.outcome == HISTORY_INFO)
+        tally->has_gap = tally->too_long = true;
+    else if (request->op.role != HISTORY_EVIDENCE)
+        tally->keyless_failure = true;
 }
 
 static void add_target(struct request *request, const struct body_target *target)
@@ -317,7 +320,7 @@ static void add_target(struct request *request, const struct body_target *target
     buf_reset(&builder->text);
     if (body_target_key(target, versions->tables[table].final.key_names, &builder->text))
         item = versions_get_item(versions, table, buf_view(&builder->text));
-    else if (versions->tables[table].final.key_names[0] != NULL)
+    else if (body_target_has_key(target, versions->tables[table].final.key_names))
         note_missing_key(request);
     struct history_op *op = add_op(request, name, item, target->action);
     if (op == NULL)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "chaos/journal/row.h"
+#include "conflict/region_id.h"
 
 /* A message may quote the request, and the verdict goes to a terminal. */
 static void blank_controls(char *text)
@@ -97,6 +98,10 @@ void journal_tally_row(struct journal_tally *tally, const struct journal_row *ro
         return;
     }
     tally->requests++;
+    tally->unread +=
+        row->region == REGION_ID_NONE && row->kind == OP_KIND_COUNT && error == API_UNAVAILABLE;
+    if (row->region == REGION_ID_NONE && error == API_REQUEST_TOO_LARGE)
+        journal_tally_mistake(tally, row, tail);
     tally->good +=
         done || error == API_REPLICATED_WRITE_CONFLICT || error == API_TRANSACTION_CONFLICT;
     bool doubtful = done ? row->statement && has_unknown_statement(tail) : !refused;

@@ -30,9 +30,12 @@ struct journal_tally {
     bool sampled;         /* some reads returned items that the journal does not name */
     bool loaded;          /* the table loader has written; its requests are in no other member */
     bool has_gap, full;
-    bool too_many;    /* for the history (history.h); that is a gap too */
-    bool too_long;    /* the row of a failed write lacks its keys (outline.h); likewise */
-    uint64_t missing; /* requests in gaps, as far as that is known */
+    bool too_many; /* for the history (history.h); that is a gap too */
+    bool too_long; /* a write that may have landed lacks its keys (outline.h); likewise */
+    /* Failures without an effect that name no item, so that nobody can follow their retries. */
+    uint64_t unread;      /* the front door had no room for the body */
+    bool keyless_failure; /* a write lacks its keys, as above */
+    uint64_t missing;     /* requests in gaps, as far as that is known */
     /* "CreateTable, ValidationException: ...", on one line; empty: nothing was refused. It is the
      * first refused write, or else the first refused read: programs often ask for a table only to
      * learn that they must create it. */

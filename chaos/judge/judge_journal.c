@@ -38,8 +38,8 @@ void judge_say_gap(const struct outcome *outcome, struct buf *to)
                    outcome->history.count_max,
                    outcome->ongoing ? "" : ": raise `budgets.operations`");
     else if (tally->too_long)
-        buf_append_text(to,
-                        "a write without success was too large for the journal to keep its keys");
+        buf_append_text(
+            to, "a write without an answer was too large for the journal, which found no key");
     else if (tally->missing > 0)
         buf_printf(to, "the journal lacks %" PRIu64 " request%s", tally->missing,
                    plural(tally->missing));

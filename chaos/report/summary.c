@@ -364,6 +364,11 @@ static void summary_service(const struct outcome *outcome, struct buf *to)
     if (requests.count > 0 && requests.bad == 0 && outcome->tally.promised == 0 &&
         outcome->tally.refusal[0] != 0)
         buf_append_text(to, "That counts only reads and writes of items. ");
+    if (outcome->tally.unread > 0)
+        buf_printf(to, "The front door refused %s unread, because it held too many large bodies. ",
+                   text_counted(outcome->tally.unread, "further request").text);
+    if (outcome->tally.keyless_failure)
+        buf_append_text(to, "A failed write was too large for the journal, which found no key. ");
     if (!measure_has_all_requests(outcome))
         buf_append_text(to, "Waiting times are not known, as not all requests could be judged. ");
     else if (requests.count == 0)

@@ -145,6 +145,8 @@ class Crowds(unittest.TestCase):
         self.assertCountEqual([json.loads(line)["outcome"] for line in lines if b'"UpdateItem"' in line],
                               ["untold"] * refused + ["done"] * (60 - refused))
         self.assertIn((503, "not_done"), [(row.get("status"), row.get("outcome")) for row in map(json.loads, lines)])
+        with open(f"{run.folder}/out/figures.json") as file:
+            self.assertIsNone(json.load(file)["figures"]["error_rate"])
 
     def test_small_reads_beside_the_largest_answers(self):
         self.start("--limits", f"answer-bytes-total-max={128 << 20}")  # below what is asked for at once
@@ -205,15 +207,22 @@ class Crowds(unittest.TestCase):
         wait_until("it has landed", lambda: "pad" in europe.get("orders", pk="a"))
         self.assertIn("Overwritten 1.", self.report(status=1))
 
-    def test_a_failed_write_that_is_too_large_for_an_outline_is_a_gap(self):
+    def test_a_write_that_is_too_large_for_an_outline_leaves_doubt(self):
         self.start()
         self.door.put("orders", pk="a")
-        for attributes, status in (10_000, 0), (30_000, 3):
-            self.cluster.command("region", "kill", USA)
-            wide = item(pk="b", **{f"a{number}": 1 for number in range(attributes)})
-            self.assertIsNone(status_of(send(self.cluster.front, "PutItem", Item=wide)))
+        for attributes, key, fault, doubt, status in (
+                (10_000, "pk", "kill", False, 0), (10_000, "no key", "kill", False, 0),
+                (30_000, "pk", "kill", True, 0), (30_000, "pk", "pause", True, 3)):
+            self.cluster.command("region", fault, USA)
+            wide = item(**{key: "b"}, **{f"a{number}": 1 for number in range(attributes)})
+            connection = send(self.cluster.front, "PutItem", Item=wide)
+            if fault == "pause":
+                for _ in range(20):  # each takes some rounds of the door
+                    self.cluster.command("fault", "list")
+                self.cluster.command("region", "kill", USA)
+            self.assertIsNone(status_of(connection))
             self.cluster.command("region", "restart", USA)
-            self.assertEqual("too large for the journal" in " ".join(self.report(status).split()), status == 3)
+            self.assertEqual("Waiting times are not known" in " ".join(self.report(status).split()), doubt)
 
     def test_a_region_that_stops_answers_first(self):
         held = self.hold(200)

@@ -74,11 +74,13 @@ void door_route_refuse(struct door_route *route, int status, struct buf *body,
                        const char **ret_content_type)
 {
     static const char busy[] = "The front door holds too many large bodies. Try again shortly.";
+    static const char large[] = "The request body is too large";
     if (status == 503) {
         door_record_refusal(route->recorder, NULL, API_UNAVAILABLE, busy);
         api_respond_error(API_UNAVAILABLE, busy, body);
     } else if (status == 413) {
-        api_respond_error(API_REQUEST_TOO_LARGE, "The request body is too large", body);
+        door_record_refusal(route->recorder, NULL, API_REQUEST_TOO_LARGE, large);
+        api_respond_error(API_REQUEST_TOO_LARGE, large, body);
     } else {
         api_respond_error(API_SERIALIZATION, "The request can't be read as HTTP", body);
     }

@@ -97,7 +97,9 @@ struct facts_range facts_figure(const struct outcome *outcome, enum scenario_met
 struct phrase facts_range_in(struct phrase (*text)(enum scenario_metric, double),
                              enum scenario_metric metric, struct facts_range range)
 {
-    if (range.least == range.most)
+    if (range.least == range.most ||
+        (isfinite(range.most) &&
+         strcmp(text(metric, range.least).text, text(metric, range.most).text) == 0))
         return text(metric, range.least);
     if (isfinite(range.most))
         return text_phrase("between %s and %s", text(metric, range.least).text,

@@ -40,8 +40,10 @@ TRIGGERS = """
   emulator:
     Type: AWS::Serverless::Function
     Properties:
+      AutoPublishAlias: live
       Events:
-        Web: {Type: Api, Properties: {Path: /, Method: get}}
+        Web: {Type: Api, Properties: {Path: /, Method: get, RestApiId: !ImportValue api}}
+        Far: {Type: DynamoDB, Properties: {Stream: !ImportValue stream}}
         Changes: {Type: DynamoDB, Properties: {Stream: !GetAtt Orders.StreamArn, StartingPosition: LATEST}}
 """
 
@@ -384,6 +386,9 @@ class Settings(Triggers):
         """It is the last test of its class, because it changes the baseline."""
         self.template.write_text(TABLE + TRIGGERS)
         self.assertIn("--function other=URL", self.output("tables", "load", self.template))
+        (mapping,) = self.call("listEventSourceMappings", FunctionName="emulator:live")["EventSourceMappings"]
+        self.call("deleteEventSourceMapping", UUID=mapping["UUID"])
+        self.assertIn("emulator.Far: left out", self.output("tables", "load", self.template))
         self.write(range(2))
         self.settle()
         self.control("POST", "/v1/baseline")

@@ -173,28 +173,6 @@ static json_t *accept_as(struct aws_call *call, const json_t *mapping, const cha
     return answer;
 }
 
-/* Checks a new mapping, and asks for its table. False: the call is refused. */
-static bool begin_creation(struct aws_call *call, json_t *wish, aws_done *done)
-{
-    struct stream_name stream;
-    uint16_t region;
-    if (!stream_arn_read(json_text(json_object_get(wish, "EventSourceArn")), &stream, &region) ||
-        region != call->region->process->id)
-        return aws_refuse(call, NULL,
-                          "EventSourceArn must name a table's stream in %s. Tidemark has no "
-                          "other source, such as SQS or Kinesis.",
-                          call->region->name);
-    if (json_object_get(wish, "StartingPosition") == NULL)
-        return aws_refuse(call, NULL, "The member StartingPosition is required.");
-    if (!aws_check_word(call, wish, "StartingPosition", "LATEST TRIM_HORIZON") ||
-        !check_settings(call, wish))
-        return false;
-    aws_ask(call->region, "DescribeTable",
-            json_pack("{s:s%}", "TableName", (const char *)stream.table.at, stream.table.len), done,
-            call);
-    return true;
-}
-
 /* The new mapping, borrowed. NULL: the call is refused. */
 static json_t *end_creation(struct aws_call *call, json_t *wish, const struct aws_reply *reply)
 {
@@ -234,7 +212,24 @@ static void on_table(void *context, const struct aws_reply *reply)
 
 static json_t *create_mapping(struct aws_call *call)
 {
-    return begin_creation(call, call->body, on_table) ? aws_later(call) : NULL;
+    struct stream_name stream;
+    uint16_t region;
+    if (!stream_arn_read(json_text(json_object_get(call->body, "EventSourceArn")), &stream,
+                         &region) ||
+        region != call->region->process->id)
+        return aws_refuse(call, NULL,
+                          "EventSourceArn must name a table's stream in %s. Tidemark has no "
+                          "other source, such as SQS or Kinesis.",
+                          call->region->name);
+    if (json_object_get(call->body, "StartingPosition") == NULL)
+        return aws_refuse(call, NULL, "The member StartingPosition is required.");
+    if (!aws_check_word(call, call->body, "StartingPosition", "LATEST TRIM_HORIZON") ||
+        !check_settings(call, call->body))
+        return NULL;
+    aws_ask(call->region, "DescribeTable",
+            json_pack("{s:s%}", "TableName", (const char *)stream.table.at, stream.table.len),
+            on_table, call);
+    return aws_later(call);
 }
 
 /* ---- Calls on a mapping that exists ---- */
@@ -339,55 +334,17 @@ const struct aws_operation mapping_operations[] = {
     {"UntagResource", "Resource! tagKeys[!", change_tags, .route = "DELETE" TAGS},
     {0}};
 
-/* ---- Templates. A function is only a name, but one of SAM may have mappings as its Events. ----
- */
-
-static aws_done on_table_of_event;
+/* ---- Templates. A function is only a name. ---- */
 
 static const char *name_of_function(const struct aws_call *call)
 {
     return json_get_text_or(call->body, "FunctionName", call->logical_id);
 }
 
-static json_t *refer_to_function(const struct aws_call *call)
+static json_t *make_function(struct aws_call *call)
 {
     return json_pack("{s:s, s:o}", "Ref", name_of_function(call), "Arn",
                      function_arn(call->region, name_of_function(call)));
-}
-
-/* The first event of a stream whose mapping is not made yet; or NULL. */
-static json_t *next_event(const struct aws_call *call)
-{
-    json_each_member(name, event, json_object_get(call->body, "Events"))
-        if (json_has_text(event, "Type", "DynamoDB"))
-            return event;
-    return NULL;
-}
-
-/* False: there is no further one, or the call is refused. */
-static bool begin_next_event(struct aws_call *call)
-{
-    json_t *wish = json_object_get(next_event(call), "Properties");
-    json_object_set(wish, "EventSourceArn", json_object_get(wish, "Stream"));
-    json_object_del(wish, "Stream");
-    json_object_set_new(wish, "FunctionName", json_string(name_of_function(call)));
-    return next_event(call) != NULL && aws_check(call, wish, CREATION) &&
-           begin_creation(call, wish, on_table_of_event);
-}
-
-static void on_table_of_event(void *context, const struct aws_reply *reply)
-{
-    struct aws_call *call = context;
-    json_t *event = next_event(call);
-    json_object_del(event, "Type");
-    if (end_creation(call, json_object_get(event, "Properties"), reply) == NULL ||
-        !begin_next_event(call))
-        aws_finish(call, refer_to_function(call));
-}
-
-static json_t *make_function(struct aws_call *call)
-{
-    return begin_next_event(call) ? aws_later(call) : refer_to_function(call);
 }
 
 static json_t *make_alias(struct aws_call *call)
@@ -401,7 +358,7 @@ static json_t *make_alias(struct aws_call *call)
 const struct aws_operation mapping_resources[] = {
     {"AWS::Lambda::EventSourceMapping", CREATION " Tags[", .run = create_mapping},
     {"AWS::Lambda::Function", "FunctionName", .run = make_function},
-    {"AWS::Serverless::Function", "FunctionName Events{", .run = make_function},
+    {"AWS::Serverless::Function", "FunctionName", .run = make_function},
     {"AWS::Lambda::Alias", "FunctionName! Name!", .run = make_alias},
     {0}};
 

@@ -9,6 +9,9 @@
 #include "conflict/region_id.h"
 #include "region/iam/principal.h"
 
+#define SAM_FUNCTION "AWS::Serverless::Function"
+#define MAPPING "AWS::Lambda::EventSourceMapping"
+
 static const struct resource_type {
     const char *name;
     const char *properties; /* the only ones that are read, as in " A B "; NULL: all */
@@ -19,10 +22,10 @@ static const struct resource_type {
     {"AWS::KMS::Alias", NULL},
     {"AWS::Kinesis::Stream", " Name ShardCount StreamModeDetails RetentionPeriodHours Tags "},
     {"AWS::CloudWatch::Alarm", NULL},
-    {"AWS::Lambda::EventSourceMapping", NULL},
+    {MAPPING, NULL},
     {"AWS::Lambda::Function", " FunctionName "},
     {"AWS::Lambda::Alias", " FunctionName Name "},
-    {"AWS::Serverless::Function", " FunctionName Events "},
+    {SAM_FUNCTION, " FunctionName "},
     {"AWS::DAX::Cluster",
      " ClusterName Tags Description PreferredMaintenanceWindow ParameterGroupName NodeType "
      "ReplicationFactor SSESpecification ClusterEndpointEncryptionType NetworkType "},
@@ -109,6 +112,21 @@ static json_t *dependencies(const struct template_scope *scope, const struct nod
     return list;
 }
 
+static void leave_out(const struct template_scope *scope, const char *file, uint32_t line,
+                      const char *id)
+{
+    char *note cleanup(text_release) = text_new("left out: %s", scope->reason);
+    plans_note_at(scope->plans, file, line, id, note);
+}
+
+/* Also sets the reason for the one failure of `evaluate` that gives none. */
+static bool has_room(struct template_scope *scope, const struct node *resource)
+{
+    scope_fail(scope, resource, "a text is not UTF-8");
+    return scope->plans->resource_count < RESOURCE_PLANS_MAX ||
+           scope_fail(scope, resource, "a load makes at most %d resources", RESOURCE_PLANS_MAX);
+}
+
 /* NULL: it is left out. */
 static json_t *read_request(struct template_scope *scope, const char *file,
                             const struct node *resource)
@@ -116,10 +134,7 @@ static json_t *read_request(struct template_scope *scope, const char *file,
     const struct resource_type *type = type_of(resource);
     json_t *properties = NULL;
     bool included = true;
-    scope_fail(scope, resource, "a text is not UTF-8");
-    if (scope->plans->resource_count == RESOURCE_PLANS_MAX)
-        scope_fail(scope, resource, "a load makes at most %d resources", RESOURCE_PLANS_MAX);
-    else if (!template_includes(scope, resource, &included))
+    if (!has_room(scope, resource) || !template_includes(scope, resource, &included))
         included = true;
     else if (included)
         properties = evaluate(scope, node_find(resource, "Properties"), type->properties, 0);
@@ -127,9 +142,8 @@ static json_t *read_request(struct template_scope *scope, const char *file,
         return json_pack("{s:s, s:s, s:o, s:o}", "Type", type->name, "LogicalId", resource->key,
                          "Properties", json_is_null(properties) ? json_object() : properties,
                          "DependsOn", dependencies(scope, resource));
-    char *note cleanup(text_release) = text_new("left out: %s", scope->reason);
     if (included)
-        plans_note_at(scope->plans, file, resource->line, resource->key, note);
+        leave_out(scope, file, resource->line, resource->key);
     return NULL;
 }
 
@@ -183,6 +197,53 @@ static void read_destinations(struct template_scope *scope, const struct node *r
             read_destination(scope, table, map);
 }
 
+/* As in SAM, an event of a table's stream is a mapping of its own. `plan` is the function's. */
+static void read_event(struct template_scope *scope, struct resource_plan plan,
+                       const struct node *entry, const struct node *alias)
+{
+    struct table_plans *plans = scope->plans;
+    const struct node *event;
+    json_t *properties = NULL;
+    char *id cleanup(text_release) =
+        text_new("%s.%s", plan.logical_id, entry->key != NULL ? entry->key : "");
+    bool known = template_evaluate(scope, entry, &event);
+    if (known && !node_has_text(node_find(event, "Type"), "DynamoDB"))
+        return;
+    if (known && template_evaluate(scope, alias, &alias) && has_room(scope, entry))
+        properties = plans_own(plans, evaluate(scope, node_find(event, "Properties"), NULL, 0));
+    bool has_alias = properties != NULL && alias != NULL && alias->text != NULL;
+    json_object_set(properties, "EventSourceArn", json_object_get(properties, "Stream"));
+    json_object_del(properties, "Stream");
+    json_object_set_new(properties, "FunctionName",
+                        json_sprintf(PLAN_REFERENCE "%s.Ref" PLAN_REFERENCE "%s%s", plan.logical_id,
+                                     has_alias ? ":" : "", has_alias ? alias->text : ""));
+    plan.logical_id = bytes_copy_text(&plans->arena, bytes_text(id));
+    plan.line = entry->line;
+    plan.request = plans_own(plans, json_pack("{s:s, s:s, s:O}", "Type", MAPPING, "LogicalId", id,
+                                              "Properties", properties));
+    if (plan.request == NULL)
+        leave_out(scope, plan.file, plan.line, id);
+    else
+        *arena_add(&plans->arena, plans->resources, plans->resource_count, plans->resource_cap) =
+            plan;
+}
+
+static void read_events(struct template_scope *scope, const struct node *resource)
+{
+    const struct resource_plan function = scope->plans->resources[scope->plans->resource_count - 1];
+    const struct node *globals = node_find(node_find(scope->root, "Globals"), "Function"), *map,
+                      *events;
+    if (!template_evaluate(scope, node_find(resource, "Properties"), &map) ||
+        !template_evaluate(scope, node_find(map, "Events"), &events)) {
+        leave_out(scope, function.file, function.line, function.logical_id);
+        return;
+    }
+    const struct node *alias = node_find(map, "AutoPublishAlias");
+    for (const struct node *at = events != NULL ? events->first : NULL; at != NULL; at = at->next)
+        read_event(scope, function, at,
+                   alias != NULL ? alias : node_find(globals, "AutoPublishAlias"));
+}
+
 /* Has steps and memory of its own, so that the tables' limits stay theirs. */
 void resources_read(const struct template_scope *of_tables, const char *file)
 {
@@ -217,6 +278,8 @@ void resources_read(const struct template_scope *of_tables, const char *file)
                 .values = values};
         if (request != NULL && is_table && scope.has_destination)
             read_destinations(&scope, at);
+        if (request != NULL && node_has_text(node_find(at, "Type"), SAM_FUNCTION))
+            read_events(&scope, at);
     }
     plans->resource_steps = scope.steps;
 }

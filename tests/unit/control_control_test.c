@@ -197,6 +197,7 @@ static void leaders_and_laggards_are_named(void **state)
     json_array_append_new(groups, group("a", 0, true, 5, 10, 11, "full", false));
     json_array_append_new(groups, group("b", 0, true, 6, 17, 17, "full", false));
     json_array_append_new(groups, group("c", 0, false, 6, 3, 3, "rebuilding", false));
+    json_array_append_new(groups, group("a", 1, true, 5, 3, 3, "full", false));
     json_array_append_new(groups, group("c", 1, false, 6, 3, 3, "full", false));
     json_array_append_new(groups, group("c", 99999, true, 6, 3, 3, "full", false));
     assert_shown(groups, "t             b 1, nobody 1  a, b, c  a by 7, c by 14, rebuilding\n");

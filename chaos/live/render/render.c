@@ -264,11 +264,12 @@ static void strong_collect(struct strong *strong, json_t *groups)
             strong->partition_count = partition + 1;
         if (json_get_integer(group, "commit") > strong->partitions[partition].commit)
             strong->partitions[partition].commit = json_get_integer(group, "commit");
-        if (json_get_flag(group, "leads") && (strong->partitions[partition].leader == NULL ||
-                                              term > strong->partitions[partition].term)) {
-            strong->partitions[partition].leader = text(group, "region");
+        if (term > strong->partitions[partition].term) {
+            strong->partitions[partition].leader = NULL;
             strong->partitions[partition].term = term;
         }
+        if (json_get_flag(group, "leads") && term == strong->partitions[partition].term)
+            strong->partitions[partition].leader = text(group, "region");
     }
 }
 

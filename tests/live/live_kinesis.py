@@ -237,10 +237,11 @@ class Long(StreamTest):
         self.assertIn("has dropped its oldest records early, 25 in all", self.shown("status"))
 
     def test_an_outside_server_gets_all_after_it_has_failed(self):
-        taken, works = [], threading.Event()
+        taken, works, answers = [], threading.Event(), threading.Event()
 
         class Server(http.server.BaseHTTPRequestHandler):
             def do_POST(self):
+                answers.wait(DEADLINE)
                 request, good = json.loads(self.rfile.read(int(self.headers["Content-Length"]))), works.is_set()
                 if good and request["StreamName"] == "changes":
                     taken.extend(json.loads(base64.b64decode(record["Data"])) for record in request["Records"])
@@ -255,6 +256,8 @@ class Long(StreamTest):
             self.client().create(self.table)
             self.destination("Enable")
             self.write(range(1000))
+            wait_until("the wait shows", lambda: "wait for an answer of its Kinesis" in self.shown("status"))
+            answers.set()
             wait_until("it shows", lambda: "Not delivered yet: 1000. The last PutRecords" in self.shown("status"))
         works.set()
         with Cluster((USA,), **setup) as self.cluster:

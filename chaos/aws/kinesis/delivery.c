@@ -273,6 +273,9 @@ void delivery_describe(const struct kinesis *kinesis, json_t *lines)
         aws_line(lines, false,
                  "%s does not answer. Whether changes are waiting for Kinesis there is unknown.",
                  region->name);
+    if (kinesis->sending != NULL)
+        aws_line(lines, false, "Changes of %s wait for an answer of its Kinesis server.",
+                 region->name);
     if (is_behind(kinesis))
         aws_line(lines, true, "Whether the latest changes in %s have reached Kinesis is unknown.",
                  region->name);

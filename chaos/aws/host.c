@@ -249,10 +249,14 @@ void aws_report(struct cluster *cluster, struct outcome *outcome, uint64_t at_ns
     aws_each_service(service, cluster)
         if (service->report != NULL)
             service->report(cluster, outcome->began_ns, lines);
-    json_each(line, lines)
+    json_each(line, lines) {
+        if (json_get_flag(line, "deleted_key"))
+            outcome_event(outcome, at_ns, SCENARIO_REGION_NONE, OUTCOME_KEY_DELETED,
+                          OUTCOME_KEY_DELETED_TEXT);
         outcome_event(outcome, at_ns, SCENARIO_REGION_NONE,
                       json_get_flag(line, "unusable_key") ? OUTCOME_AWS_KEY
                       : json_get_flag(line, "trouble")    ? OUTCOME_AWS_TROUBLE
                                                           : OUTCOME_AWS_SUMMARY,
                       "%s", json_get_text(line, "text"));
+    }
 }

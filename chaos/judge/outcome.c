@@ -238,3 +238,17 @@ bool outcome_add_stray(struct outcome *outcome, struct outcome_stray stray)
     homes->stray_count++;
     return true;
 }
+
+bool outcome_has_departed(const struct outcome_table *table)
+{
+    return table->fate == OUTCOME_TABLE_KEPT && table->final.family != NULL &&
+           strcmp(table->final.family, table->id) != 0;
+}
+
+bool outcome_has_event(const struct outcome *outcome, const char *kind)
+{
+    for (uint32_t i = 0; i < outcome->event_count; i++)
+        if (strcmp(outcome->events[i].kind, kind) == 0)
+            return true;
+    return false;
+}

@@ -70,6 +70,10 @@ struct outcome_event {
 #define OUTCOME_AWS_SUMMARY "aws-summary"
 #define OUTCOME_AWS_TROUBLE "aws-trouble"
 #define OUTCOME_AWS_KEY "aws-key" /* like the last, where the trouble is an unusable KMS key */
+/* Marks that nobody can read some table again. Whether its items have another copy is not known. */
+#define OUTCOME_KEY_DELETED "key-deleted"
+#define OUTCOME_KEY_DELETED_TEXT                                                                   \
+    "a table's KMS key is deleted, so that copy can never be read again"
 
 /* Why a Region has less than it had. */
 enum outcome_loss_why {
@@ -322,6 +326,9 @@ const char *outcome_regions_text(struct outcome *outcome, uint64_t regions);
 bool outcome_has_namesake(const struct outcome *outcome, const struct outcome_table *table);
 /* Whether `other` is kept, and was split from the same global table as `table`. */
 bool outcome_is_relative(const struct outcome_table *table, const struct outcome_table *other);
+/* Whether it is a former replica that lives on as a table of its own. */
+bool outcome_has_departed(const struct outcome_table *table);
+bool outcome_has_event(const struct outcome *outcome, const char *kind);
 /* "orders", or "orders (us-east-1)" if it has a namesake. */
 const char *outcome_table_text(struct outcome *outcome, const struct outcome_table *table);
 

@@ -281,10 +281,7 @@ bool summary_saw_unusable_key(const struct outcome *outcome)
     for (uint32_t i = 0; i < outcome->fault_count; i++)
         if (outcome->faults[i].verb == VERB_KMS_DISABLE && struck(&outcome->faults[i]))
             return false;
-    for (uint32_t i = 0; i < outcome->event_count; i++)
-        if (strcmp(outcome->events[i].kind, OUTCOME_AWS_KEY) == 0)
-            return true;
-    return false;
+    return outcome_has_event(outcome, OUTCOME_AWS_KEY);
 }
 
 static void say_denials(const struct outcome *outcome, struct buf *to)

@@ -88,6 +88,8 @@ static void say_doubt(const struct outcome *outcome, const struct kind *rpo,
         if (outcome->tally.has_gap) {
             buf_append_text(to, ", because ");
             judge_say_gap(outcome, to);
+        } else if (outcome_has_event(outcome, OUTCOME_KEY_DELETED)) {
+            buf_append_text(to, ", because " OUTCOME_KEY_DELETED_TEXT);
         } else if (outcome->region_rpo_why != NULL && !outcome_is_program(outcome)) {
             buf_printf(to, ": %s", outcome->region_rpo_why);
         }
@@ -266,8 +268,7 @@ static void say_departures(const struct outcome *outcome, struct buf *to)
     uint32_t count = 0;
     for (uint32_t i = 0; i < outcome->table_count; i++) {
         const struct outcome_table *table = &outcome->tables[i];
-        if (table->fate == OUTCOME_TABLE_KEPT && table->final.family != NULL &&
-            strcmp(table->final.family, table->id) != 0 && count++ < NAMED_MAX)
+        if (outcome_has_departed(table) && count++ < NAMED_MAX)
             say_departure(outcome, table, to);
     }
     if (count > NAMED_MAX)

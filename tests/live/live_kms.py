@@ -327,6 +327,18 @@ class Long(KeyTest):
         self.client().get(self.table, pk="a")
         self.assertIn("normal service for all requests", self.shown("report", "--out", self.file({})))
 
+    def test_a_deleted_key_stays_so_and_leaves_losses_unknown(self):
+        key = self.key()
+        self.create(key)
+        self.client().put(self.table, pk="a")
+        self.call("scheduleKeyDeletion", KeyId=key, PendingWindowInDays=7)
+        self.assertIn("Lost 0 writes", self.shown("report", "--out", self.file({})))
+        self.cluster.command("clock", "offset", USA, "P9D")
+        self.cluster.command("heal")
+        self.refused("NotFoundException", "", self.call, "cancelKeyDeletion", KeyId=key)
+        report = self.cluster.command("report", "--rpo", "0", "--out", self.file({}), status=3)
+        self.assertRegex(" ".join(report.split()), "Lost unknown.* because a table's KMS key is deleted")
+
     def test_a_strong_replica_stays_lost_after_seven_days(self):
         self.cluster = self.enterContext(Cluster())
         self.cluster.make_strong(self.table)

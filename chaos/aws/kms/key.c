@@ -214,10 +214,27 @@ void alias_publish(struct aws_region *region, const char *name)
 
 /* ---- Hooks ---- */
 
+/* A key that was deleted by this time stays so, although the clock may be put back. */
+static void keep_deleted(struct aws_region *region, uint64_t at_ms)
+{
+    json_each_member(name, key, aws_all(region, &key_kind)) {
+        uint64_t end_ms = json_get_whole(key, "end_ms");
+        if (key_state(key) != KEY_PENDING_DELETION || end_ms == 0 || end_ms > at_ms)
+            continue;
+        json_object_set_new(key, "end_ms", json_integer(0));
+        aws_touch(region);
+        publish(region, key);
+    }
+}
+
 void keys_changed(struct aws_region *region, enum aws_change change)
 {
     if (change == AWS_RESET || change == AWS_CLOSED)
         json_decref(steal(aws_state(region, &aws_kms)));
+    if (change == AWS_CLOCK_SET)
+        keep_deleted(region, region->process->clock_before_ms);
+    if (change == AWS_CLOCK_SET || change == AWS_STOPPED)
+        keep_deleted(region, aws_now_ms(region));
     if (change != AWS_LOADED)
         return;
     json_each_member(name, key, aws_all(region, &key_kind))
@@ -245,6 +262,9 @@ static void describe(struct aws_region *region, uint64_t since_ns, json_t *lines
                      key_is_deleted(region, key) ? "deleted, and can never be enabled again"
                                                  : states[state].words,
                      note);
+        if (key_is_deleted(region, key) && json_get_flag(in_use, name))
+            json_object_set_new(json_array_get(lines, json_array_size(lines) - 1), "deleted_key",
+                                json_true());
     }
     if (status == NULL || region->process->wiped)
         return;

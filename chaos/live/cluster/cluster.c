@@ -163,6 +163,7 @@ void region_set_clock(struct region_process *region, struct clock clock)
     uint64_t shown_ms = clock_wall_ms(&region->clock, loop->mono_ns, loop->wall_ms);
     if (shown_ms > region->clock_high_ms)
         region->clock_high_ms = shown_ms;
+    region->clock_before_ms = shown_ms;
     region->clock = clock;
     region_notify(region, NOTICE_CLOCK);
 }

@@ -76,7 +76,8 @@ struct region_process {
     const char *const *environment;
     json_t *resources; /* chaos/aws/view owns it; may be NULL */
     struct clock clock;
-    uint64_t clock_high_ms; /* the latest time that it showed before a change */
+    uint64_t clock_high_ms;   /* the latest time that it showed before a change */
+    uint64_t clock_before_ms; /* what it showed before the last change */
     bool ttl_held;
     struct setting_value settings[SETTING_COUNT];
     uint8_t stopped; /* zones and metadata; see region_set_stopped */

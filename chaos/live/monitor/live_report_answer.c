@@ -38,8 +38,10 @@ static void say_incomplete(const struct live_report_job *job, struct buf *to)
     say_unseen(job, to);
     if (to->len > 0)
         return;
-    if (measure_doubt(outcome, METRIC_RPO_COUNT) > 0 ||
-        measure_doubt(outcome, METRIC_LOST_UPDATES) > 0)
+    if (outcome_has_event(outcome, OUTCOME_KEY_DELETED))
+        buf_append_text(to, OUTCOME_KEY_DELETED_TEXT);
+    else if (measure_doubt(outcome, METRIC_RPO_COUNT) > 0 ||
+             measure_doubt(outcome, METRIC_LOST_UPDATES) > 0)
         buf_append_text(
             to,
             job->stalled ? "a Region without a quorum may hold the doubtful writes: start its zones"

@@ -368,7 +368,13 @@ static void say_facts(const struct outcome *outcome, struct buf *to)
                    outcome->tally.hits.stale);
     say_findings(outcome, to);
     say_phases(outcome, to);
-    if (!measure_data(outcome, METRIC_CONVERGED, &value))
+    uint32_t departed = 0;
+    for (uint32_t i = 0; i < outcome->table_count; i++)
+        departed += outcome_has_departed(&outcome->tables[i]);
+    if (departed > 0)
+        buf_printf(to, ", %u replica%s left a global table and may differ from it", departed,
+                   plural(departed));
+    if (!measure_data(outcome, METRIC_CONVERGED, &value) || (value != 0 && departed > 0))
         return;
     if (value == 0)
         buf_append_text(to, ", Regions differ in the end");

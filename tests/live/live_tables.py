@@ -122,7 +122,8 @@ class Tables(unittest.TestCase):
                     "table orders (us-east-1) does not replicate")
 
     def test_disassociated_replica_is_a_table_of_its_own(self):
-        self.assertIn("staleness", self.judged("split", 0, "table orders (us-east-1) does not replicate"))
+        self.assertIn("staleness", self.judged("split", 0, "1 replica left a global table",
+                                               "table orders (us-east-1) does not replicate"))
         self.assertNotIn("staleness", self.judged("split_loss", 0, "RPO 7 writes"))
 
     def test_regions_are_equal_while_the_program_rests(self):

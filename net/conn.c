@@ -73,7 +73,7 @@ static void h2_wake(struct h2 *h2)
     tcp_wake(&conn_of_h2(h2)->tcp);
 }
 
-static const struct h2_owner h2_owner = {h2_opened, NULL, h2_wake};
+static const struct h2_owner h2_owner = {h2_opened, NULL, h2_wake, conn_tell_unsent};
 
 static void become_http2(struct conn *conn)
 {

@@ -50,6 +50,7 @@ void conn_drain(struct conn *conn);
 void conn_host_init(struct conn *conn);
 void conn_note_addresses(struct conn *conn);
 void conn_tell_turns(struct conn *conn);
+void conn_tell_unsent(struct h2 *h2, uint64_t mark);
 void conn_tell_handshake_failure(struct conn *conn);
 
 #endif

@@ -85,6 +85,14 @@ void conn_tell_turns(struct conn *conn)
     }
 }
 
+void conn_tell_unsent(struct h2 *h2, uint64_t mark)
+{
+    const struct conn *conn = container_of(h2, struct conn, h2);
+    const struct server_handler *handler = &conn->server->handler;
+    if (!conn->server->closing)
+        handler->unsent(handler->context, conn->host.number, mark);
+}
+
 void conn_tell_handshake_failure(struct conn *conn)
 {
     struct server *server = conn->server;

@@ -48,6 +48,8 @@ static void stream_free(struct h2_stream *stream)
 void h2_stream_recycle(struct h2_stream *stream)
 {
     struct h2 *h2 = stream->h2;
+    if (stream->mark != 0 && h2_stream_queued(stream) > 0)
+        h2->owner->unsent(h2, stream->mark);
     h2->queued -= h2_stream_queued(stream);
     list_remove(&stream->link);
     if (--h2->stream_count == 0)

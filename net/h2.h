@@ -37,6 +37,8 @@ struct h2_owner {
     void (*settled)(struct h2 *h2);
     /* There is output, or the end of the connection to be noticed. */
     void (*wake)(struct h2 *h2);
+    /* A stream with a mark has closed while bytes were queued. Only an owner of marks needs it. */
+    void (*unsent)(struct h2 *h2, uint64_t mark);
 };
 
 struct h2_stream {
@@ -45,6 +47,7 @@ struct h2_stream {
     int32_t id;
     const struct h2_sink *sink; /* NULL: nobody cares for it any more */
     void *user;
+    uint64_t mark;     /* 0: none */
     uint64_t since_ms; /* its beginning, or the last progress of its output */
     struct head head;  /* what was received last */
     uint64_t head_bytes;

@@ -168,7 +168,7 @@ static void wake(struct h2 *h2)
     tcp_wake(&conn_of_h2(h2)->tcp);
 }
 
-static const struct h2_owner h2_owner = {NULL, settled, wake};
+static const struct h2_owner h2_owner = {NULL, settled, .wake = wake};
 
 static uint8_t *space(struct tcp *tcp, size_t *ret_len)
 {

@@ -73,6 +73,8 @@ struct server_handler {
     void *context;
     /* See exchange_await_turn. Only a handler that calls that needs it. */
     void (*turn)(void *context, struct exchange *exchange);
+    /* Likewise for exchange_mark. Not called after server_close. */
+    void (*unsent)(void *context, uint64_t connection, uint64_t mark);
 };
 
 struct server_stats {
@@ -121,6 +123,9 @@ bool exchange_abandoned(const struct exchange *exchange);
 /* Whether an answer would wait for that of an earlier request on its connection, and be lost with
  * it. If so, the handler's `turn` comes when that has left. */
 bool exchange_await_turn(struct exchange *exchange);
+/* HTTP/2 may hold an answer back for the client's window. If the stream closes meanwhile, the
+ * handler's `unsent` gets this number, which is not 0. An HTTP/1.1 client resets its connection. */
+void exchange_mark(struct exchange *exchange, uint64_t mark);
 
 /* False: exchange_respond would now replace an answer of this length by a 503. */
 bool exchange_has_room(struct exchange *exchange, size_t len);

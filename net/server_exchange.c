@@ -201,6 +201,12 @@ bool exchange_await_turn(struct exchange *exchange)
     return exchange->awaits_turn;
 }
 
+void exchange_mark(struct exchange *exchange, uint64_t mark)
+{
+    if (exchange->stream)
+        exchange->stream->mark = mark;
+}
+
 static struct server *server_of(const struct exchange *exchange)
 {
     return exchange->inner ? inner_host_of(exchange)->server

@@ -85,10 +85,10 @@ void block_append_row(const struct journal_row *row, struct bytes tail, struct b
     buf_append_bytes(to, row->outline);
 }
 
-void block_append_reset(uint32_t connection, uint64_t at_ns, struct buf *to)
+void block_append_reset(uint32_t connection, uint64_t start_ns, uint64_t at_ns, struct buf *to)
 {
     const struct stored_row stored = {
-        .end_ns = at_ns, .connection = connection, .outcome = STORED_RESET};
+        .start_ns = start_ns, .end_ns = at_ns, .connection = connection, .outcome = STORED_RESET};
     buf_append(to, &stored, sizeof(stored));
 }
 

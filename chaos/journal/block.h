@@ -10,7 +10,7 @@
  *   entry    struct stored_row | [digest] | [token] | tail | unless done: rest
  *   rest     struct stored_rest | request | outline
  *
- * An entry is a row, or the note that a client has reset its connection. */
+ * An entry is a row, or the note that a client has reset its connection or one stream. */
 
 #include "chaos/journal/row.h"
 
@@ -30,7 +30,7 @@ struct block_head {
 };
 
 struct block_entry {
-    bool reset; /* then only the row's connection and end_ns are set */
+    bool reset; /* then only the row's connection and times are set */
     struct journal_row row;
     struct bytes tail; /* empty: there is none */
 };
@@ -38,7 +38,7 @@ struct block_entry {
 /* Empties `to` and writes the head. Checksum and length are left to block_seal. */
 void block_begin(const struct block_head *head, struct buf *to);
 void block_append_row(const struct journal_row *row, struct bytes tail, struct buf *to);
-void block_append_reset(uint32_t connection, uint64_t at_ns, struct buf *to);
+void block_append_reset(uint32_t connection, uint64_t start_ns, uint64_t at_ns, struct buf *to);
 void block_seal(struct buf *block);
 
 /* Whether these are the bytes of one sealed block. */

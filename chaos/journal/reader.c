@@ -14,7 +14,10 @@
 
 struct reset {
     UT_hash_handle hh;
-    uint64_t key; /* life and connection */
+    struct reset_key {
+        uint64_t connection; /* with the life */
+        uint64_t start_ns;   /* of the one request that it is about; else 0 */
+    } key;
     uint64_t at_ns;
     uint64_t gaps;     /* before it in the journal */
     uint64_t heard_ns; /* start of the connection's last request */
@@ -141,14 +144,14 @@ static uint32_t find_first_file(struct reading *reading)
 
 /* ---- The three walks ---- */
 
-static uint64_t key_of(const struct reading *reading, const struct journal_row *row)
+static struct reset_key key_of(const struct reading *reading, const struct journal_row *row,
+                               uint64_t start_ns)
 {
-    return reading->place.lives << 32 | row->connection;
+    return (struct reset_key){reading->place.lives << 32 | row->connection, start_ns};
 }
 
-static struct reset *find_reset(const struct reading *reading, const struct journal_row *row)
+static struct reset *find_reset(const struct reading *reading, struct reset_key key)
 {
-    uint64_t key = key_of(reading, row);
     struct reset *reset;
     HASH_FIND(hh, reading->resets, &key, sizeof(key), reset);
     return reset;
@@ -156,10 +159,11 @@ static struct reset *find_reset(const struct reading *reading, const struct jour
 
 static void note_reset(struct reading *reading, struct block_entry *entry)
 {
-    if (!entry->reset || find_reset(reading, &entry->row) != NULL)
+    const struct reset_key key = key_of(reading, &entry->row, entry->row.start_ns);
+    if (!entry->reset || find_reset(reading, key) != NULL)
         return;
     struct reset *reset = arena_new(&reading->reset_arena, struct reset);
-    reset->key = key_of(reading, &entry->row);
+    reset->key = key;
     reset->at_ns = entry->row.end_ns;
     reset->gaps = reading->place.gaps;
     HASH_ADD(hh, reading->resets, key, sizeof(reset->key), reset);
@@ -167,7 +171,7 @@ static void note_reset(struct reading *reading, struct block_entry *entry)
 
 static void note_request(struct reading *reading, struct block_entry *entry)
 {
-    struct reset *reset = find_reset(reading, &entry->row);
+    struct reset *reset = find_reset(reading, key_of(reading, &entry->row, 0));
     if (reset != NULL && entry->row.start_ns > reset->heard_ns)
         reset->heard_ns = entry->row.start_ns;
 }
@@ -175,9 +179,15 @@ static void note_request(struct reading *reading, struct block_entry *entry)
 /* A gap between a row and the reset may hide later requests: then the reset says nothing of it. */
 static void apply_reset(const struct reading *reading, struct journal_row *row)
 {
-    const struct reset *reset = find_reset(reading, row);
-    if (reset == NULL || reset->gaps != reading->place.gaps || row->left_ns != 0 ||
-        (row->start_ns < reset->heard_ns && row->end_ns <= reset->heard_ns))
+    const struct reset *reset =
+        row->start_ns != 0 ? find_reset(reading, key_of(reading, row, row->start_ns)) : NULL;
+    if (reset == NULL) {
+        reset = find_reset(reading, key_of(reading, row, 0));
+        if (reset == NULL || reset->gaps != reading->place.gaps ||
+            (row->start_ns < reset->heard_ns && row->end_ns <= reset->heard_ns))
+            return;
+    }
+    if (row->left_ns != 0)
         return;
     row->left_ns = reset->at_ns;
     if (row->outcome == JOURNAL_DONE)

@@ -157,10 +157,10 @@ void journal_write_row(struct journal_writer *writer, const struct journal_row *
     keep_entry(writer, len);
 }
 
-void journal_write_reset(struct journal_writer *writer, uint32_t connection)
+void journal_write_reset(struct journal_writer *writer, uint32_t connection, uint64_t start_ns)
 {
     size_t len = writer->filling.len;
-    block_append_reset(connection, uv_hrtime(), &writer->filling);
+    block_append_reset(connection, start_ns, uv_hrtime(), &writer->filling);
     keep_entry(writer, len);
 }
 

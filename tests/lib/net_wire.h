@@ -30,8 +30,8 @@ static inline void wire_opened(struct h2 *h2, struct h2_stream *stream)
 
 static inline void wire_init(struct wire *wire)
 {
-    static const struct h2_owner server_owner = {wire_opened, NULL, wire_wake};
-    static const struct h2_owner client_owner = {NULL, NULL, wire_wake};
+    static const struct h2_owner server_owner = {wire_opened, NULL, .wake = wire_wake};
+    static const struct h2_owner client_owner = {NULL, NULL, .wake = wire_wake};
     *wire = (struct wire){.now_ms = 1000, .step = 1 << 20};
     net_host_init(&wire->net);
     wire->net.host.now_ms = wire->now_ms;

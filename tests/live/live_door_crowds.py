@@ -19,6 +19,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import DEADLINE, EUROPE, TIDEMARK, USA, Client, Cluster, authorization, item, main, wait_until
+from live_hostile import PREFACE, frame
 from live_journal import Run
 
 CROWD, HALF_CLOSED_MAX = 2000, 1024
@@ -29,6 +30,11 @@ def request(operation, region=USA, **members):
     return (f"POST / HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Amz-Target: DynamoDB_20120810.{operation}\r\n"
             f"Authorization: {authorization(region)}\r\nContent-Type: application/x-amz-json-1.0\r\n"
             f"Content-Length: {len(body)}\r\n\r\n{body}").encode()
+
+
+def literal(text):
+    """As in HPACK, for up to 254 bytes."""
+    return bytes([len(text)] if len(text) < 127 else [127, len(text) - 127]) + text.encode()
 
 
 def last(text):
@@ -191,6 +197,23 @@ class Crowds(unittest.TestCase):
     def report(self, status):
         page = self.enterContext(tempfile.NamedTemporaryFile(suffix=".html"))
         return self.cluster.command("report", "--missing", "0", "--out", page.name, status=status)
+
+    def test_an_http2_answer_that_never_left_is_untold(self):
+        self.start()
+        headers = {":method": "POST", ":scheme": "http", ":path": "/", ":authority": "localhost",
+                   "x-amz-target": "DynamoDB_20120810.PutItem", "content-type": "application/x-amz-json-1.0",
+                   "authorization": authorization(USA)}
+        head = b"".join(b"\0" + literal(name) + literal(value) for name, value in headers.items())
+        with socket.create_connection(("127.0.0.1", self.cluster.front), DEADLINE) as connection:
+            connection.sendall(PREFACE + frame(4, 0, 0, struct.pack(">HI", 4, 0)))  # streams begin without a window
+            for stream in 1, 3, 5:
+                body = json.dumps({"TableName": "orders", "Item": item(pk=str(stream))}).encode()
+                connection.sendall(frame(1, 4, stream, head) + frame(0, 1, stream, body))
+            wait_until("all have landed", lambda: len(self.door.scan("orders")) == 3)
+            connection.sendall(frame(3, 0, 1, struct.pack(">I", 8)) + frame(8, 0, 5, struct.pack(">I", 100)))
+            wait_until("the cancelled one is told", lambda: re.search(r"\b1 of \d+ requests failed", self.report(0)))
+            connection.recv(65536)  # so that closing is no reset
+        wait_until("the one that was left is told", lambda: re.search(r"\b2 of \d+ requests failed", self.report(0)))
 
     def test_a_large_late_put_overwrites_a_write(self):
         cluster = self.cluster = self.enterContext(Cluster([USA, EUROPE]))

@@ -148,10 +148,10 @@ static void a_reset_puts_only_unread_answers_in_doubt(void **state)
     write_done(1, 10, 20);
     write_done(1, 30, 40);
     write_done(2, 30, 41);
-    journal_write_reset(writer, 1);
+    journal_write_reset(writer, 1, 0);
     write_done(3, 50, 60); /* two streams at once */
     write_done(3, 51, 61);
-    journal_write_reset(writer, 3);
+    journal_write_reset(writer, 3, 0);
     end();
     begin(MIB, false);
     write_done(1, 70, 80); /* another connection with that number */
@@ -212,7 +212,7 @@ static void a_full_disk_leaves_a_gap(void **state)
     write_done(1, 0, 0);
     write_large(20);
     write_done(2, 30, 40);
-    journal_write_reset(writer, 1); /* its last request may be in the gap */
+    journal_write_reset(writer, 1, 0); /* its last request may be in the gap */
     end();
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &before), 0);
     assert_string_equal(read_all(), "|DN(missing)D");

@@ -79,6 +79,8 @@ static void call_answer(struct door_call *call, const struct http_answer *answer
     struct door_guest *guest = door_guest_of(call->exchange);
     if (guest != NULL)
         guest->tail = door_record_tail(answer);
+    if (call->record.kept)
+        exchange_mark(call->exchange, call->record.row.start_ns);
     if (has_room)
         door_forward_answer(call, answer, body);
     else
@@ -277,7 +279,13 @@ static void on_ended(void *context, uint64_t connection, bool reset)
 {
     struct door *door = context;
     if (reset && door->recorder.writer != NULL && !planted(PLANT_UNTOLD_PROMISED))
-        journal_write_reset(door->recorder.writer, (uint32_t)connection);
+        journal_write_reset(door->recorder.writer, (uint32_t)connection, 0);
+}
+
+static void on_unsent(void *context, uint64_t connection, uint64_t start_ns)
+{
+    struct door *door = context;
+    journal_write_reset(door->recorder.writer, (uint32_t)connection, start_ns);
 }
 
 /* ---- client.block ---- */
@@ -344,6 +352,7 @@ struct door *door_open(struct cluster *cluster, const char *address, struct buf 
                                            .abandoned = on_abandoned,
                                            .ended = on_ended,
                                            .turn = on_turn,
+                                           .unsent = on_unsent,
                                            .handshake_failed = on_handshake_failed,
                                            .context = door};
     const struct server_tls tls = {cluster->tls.certificate_file, cluster->tls.key_file,

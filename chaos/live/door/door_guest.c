@@ -31,7 +31,7 @@ void door_enter(struct door *door, struct door_guest *guest, const char *operati
 void door_guest_untold(struct door *door, uint64_t connection)
 {
     if (door->recorder.writer != NULL)
-        journal_write_reset(door->recorder.writer, (uint32_t)connection);
+        journal_write_reset(door->recorder.writer, (uint32_t)connection, 0);
 }
 
 struct door_guest *door_guest_of(const struct exchange *exchange)

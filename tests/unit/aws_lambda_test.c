@@ -183,6 +183,17 @@ static void a_batch_waits_for_its_window_and_blocks_until_it_is_old(void **state
     expect_step(&batcher, &rules, 62001, BATCHER_TOO_OLD, 2);
 }
 
+static void a_young_record_shields_no_old_one(void **state)
+{
+    (void)state;
+    struct batcher batcher cleanup(batcher_deinit) = {0};
+    struct batcher_rules rules = usual;
+    rules.age_ms = 60000;
+    fill(&batcher, &rules, 3, 0);
+    batcher.lanes->records->made_ms = 600000;
+    expect_step(&batcher, &rules, 100000, BATCHER_SEND, 1);
+}
+
 static void an_event_has_at_most_six_megabytes(void **state)
 {
     (void)state;
@@ -282,8 +293,8 @@ static void changes_are_counted_over_regions(void **state)
         struct change_tally tally cleanup(change_tally_deinit) = {0};
         play(&tally, "V00 V10");
         play(&tally, rows[i].story);
-        struct change_counts c =
-            change_count(&tally, (struct change_question){0, rows[i].down, rows[i].mapped, 2});
+        struct change_counts c = change_count(
+            &tally, (struct change_question){0, rows[i].down, rows[i].mapped, .caught_up_ns = 2});
         char *text cleanup(text_release) =
             text_new("%d%d%d%d%d%s", (int)c.handled, (int)c.twice, (int)c.never, (int)c.lost,
                      (int)c.waiting, c.unsure || tally.unnamed ? "?" : "");
@@ -310,6 +321,7 @@ int main(void)
         cmocka_unit_test(bisecting_isolates_a_poison_record_anywhere),
         cmocka_unit_test(a_blocked_batch_is_tried_again_if_new_rules_may_cut_it),
         cmocka_unit_test(a_batch_waits_for_its_window_and_blocks_until_it_is_old),
+        cmocka_unit_test(a_young_record_shields_no_old_one),
         cmocka_unit_test(an_event_has_at_most_six_megabytes),
         cmocka_unit_test(answers_decide_how_many_records_are_handled),
         cmocka_unit_test(changes_are_counted_over_regions),

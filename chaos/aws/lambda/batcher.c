@@ -91,6 +91,12 @@ static bool is_within(uint64_t now_ms, uint64_t since_ms, uint64_t span_ms)
     return now_ms >= since_ms && now_ms - since_ms < span_ms;
 }
 
+static bool is_old(const struct batcher_record *record, const struct batcher_rules *rules,
+                   uint64_t now_ms)
+{
+    return record->made_ms + rules->age_ms < now_ms;
+}
+
 /* Whether both cut a failed batch alike. If not, a new try may save its good records. */
 static bool cut_alike(const struct batcher_rules *a, const struct batcher_rules *b)
 {
@@ -103,11 +109,13 @@ struct batcher_step batcher_next(struct batcher *batcher, const struct batcher_r
     const struct batcher_step wait = {BATCHER_WAIT, 0};
     if (lane->count == 0 || lane->sent > 0)
         return wait;
-    uint32_t count = first_batch(lane, rules), old = 0;
-    while (old < count && lane->records[old].made_ms + rules->age_ms < now_ms)
-        old++;
-    if (old > 0)
-        return (struct batcher_step){BATCHER_TOO_OLD, old};
+    /* After a clock was set back, an old record may follow a young one. */
+    bool old = is_old(lane->records, rules, now_ms);
+    uint32_t most = first_batch(lane, rules), count = 1;
+    while (count < most && is_old(&lane->records[count], rules, now_ms) == old)
+        count++;
+    if (old)
+        return (struct batcher_step){BATCHER_TOO_OLD, count};
     if (!cut_alike(rules, &lane->sent_by))
         lane->failures = lane->pauses = 0;
     if (rules->retries >= 0 && lane->failures > rules->retries)

@@ -205,6 +205,14 @@ class Exactness(Triggers):
         self.settle()
         self.expect_counts(handled=4)
 
+    def test_a_blocked_trigger_has_got_past_what_it_discarded(self):
+        self.function = lambda records: "error"
+        self.write(range(3), keys=1)
+        self.command("clock", "offset", USA, "2h")
+        self.write([3], keys=1)
+        self.create(MaximumRecordAgeInSeconds=3600)
+        self.expect_counts(never=3, waiting=1)
+
     def test_a_backlog_from_before_counting(self):
         self.function = lambda records: "error"
         self.write(range(3))

@@ -129,6 +129,10 @@ static struct account account_of(const struct audit *audit, uint64_t since_ns)
             uint64_t done_ns = json_get_whole(audit->done_ns, uuid);
             if (!audit_covers(audit, region, mapping) || !may_deliver(mapping))
                 continue;
+            bool alone = !(question.mapped >> i & 1);
+            question.discarding &= ~(UINT64_C(1) << i);
+            question.discarding |= (uint64_t)(alone && json_get_whole(mapping, "discarded") > 0)
+                                   << i;
             question.mapped |= UINT64_C(1) << i;
             if (done_ns < question.caught_up_ns)
                 question.caught_up_ns = done_ns;

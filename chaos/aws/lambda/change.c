@@ -14,7 +14,7 @@ struct change_entry {
     struct op_write write;
     uint32_t partition;
     uint32_t seen; /* the Regions whose present replica has a record of it */
-    uint32_t handlers;
+    uint32_t handlers, discarders;
     bool due, early, taken, repeated;
     bool deleted; /* with its whole table */
     UT_hash_handle hh, by_expiry;
@@ -95,6 +95,9 @@ void change_note(struct change_tally *tally, const struct change *change, uint32
         entry->handlers |= 1U << region;
     } else if (event == CHANGE_TAKEN) {
         entry->taken = true;
+        entry->discarders &= ~(1U << region);
+    } else if (event == CHANGE_DISCARDED) {
+        entry->discarders |= 1U << region;
     } else {
         entry->seen |= 1U << region;
     }
@@ -244,7 +247,8 @@ struct change_counts change_count(const struct change_tally *tally, struct chang
             (entry->handlers == 0 && !entry->taken && (!entry->due || entry->early)))
             continue;
         const struct whereabouts found = locate(tally, entry, question.down);
-        uint64_t readers = question.mapped & ~found.skipped;
+        uint64_t readers =
+            question.mapped & ~found.skipped & ~(entry->discarders & question.discarding);
         counts.unsure |= !found.kept && found.maybe != 0;
         counts.has_past |= entry->early;
         if (entry->handlers != 0)

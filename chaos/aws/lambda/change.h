@@ -43,7 +43,8 @@ enum change_event {
     CHANGE_EARLY,   /* a stream has it from before the first mapping's starting position */
     CHANGE_DUE,     /* a stream has it, and the function should get it */
     CHANGE_HANDLED,
-    CHANGE_TAKEN /* a trigger has read it for the function, so it is due even if it is early */
+    CHANGE_TAKEN, /* a trigger has read it for the function, so it is due even if it is early */
+    CHANGE_DISCARDED
 };
 
 struct change_tally { /* all zero: empty */
@@ -66,6 +67,7 @@ struct change_question {
     uint64_t down;         /* Regions that do not run */
     uint64_t mapped;       /* Regions with a mapping that may yet deliver */
     uint64_t caught_up_ns; /* these are done with all their records from before this time */
+    uint64_t discarding;   /* Regions with only one such mapping, which has discarded records */
 };
 
 struct change_counts {

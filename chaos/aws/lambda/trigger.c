@@ -93,8 +93,11 @@ static void discard(struct trigger *trigger, struct follower_shard *shard,
                   step.kind == BATCHER_TOO_OLD ? "as too old" : "after the last retry");
     save(trigger, trigger->mapping, "discarded",
          json_integer(json_get_integer(trigger->mapping, "discarded") + step.count));
-    if (trigger->audit != NULL)
-        trigger->audit->discarded += step.count;
+    for (uint32_t i = 0; i < step.count && trigger->audit != NULL; i++) {
+        change_note(&trigger->audit->tally, &lane->records[i].change, region->process->index,
+                    CHANGE_DISCARDED, uv_hrtime());
+        trigger->audit->discarded++;
+    }
     batcher_remove(&shard->batcher, lane, step.count);
 }
 

@@ -155,6 +155,14 @@ class Exactness(Triggers):
         self.expect_counts(handled=1)
         self.assertRegex(self.output("report"), "function sam .*one of its triggers has got another function")
 
+    def test_a_new_filter_is_harmless_for_records_from_before_counting(self):
+        self.write(range(3), EUROPE)
+        self.command("wait", "converged")
+        for region in self.regions:
+            self.create(region, StartingPosition="LATEST", FilterCriteria=only_from(region))
+            self.settle()
+        self.assertIn("Never handled: 0.", self.output("report"))
+
     def test_a_second_trigger_brings_a_filter(self):
         self.create(FilterCriteria=only_from(USA))
         self.write([1], EUROPE)

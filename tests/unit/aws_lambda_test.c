@@ -299,6 +299,9 @@ static void changes_are_counted_over_regions(void **state)
             text_new("%d%d%d%d%d%s", (int)c.handled, (int)c.twice, (int)c.never, (int)c.lost,
                      (int)c.waiting, c.unsure || tally.unnamed ? "?" : "");
         assert_string_equal(text, rows[i].counts);
+        bool expired = strchr(rows[i].story, '9') != NULL;
+        assert_int_equal(c.twice_expired, expired);
+        assert_true(!expired || c.twice_regions == 0);
         assert_int_equal(change_count(&tally, (struct change_question){.since_ns = 2}).handled, 0);
     }
 }

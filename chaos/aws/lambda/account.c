@@ -165,6 +165,11 @@ static void tell_causes(const struct audit *audit, const struct change_counts *c
         name_regions(audit, counts->twice_regions, to);
         buf_append_text(to, ", because each replica's stream has the writes of all Regions.");
     }
+    if (counts->twice_expired > 0)
+        buf_printf(to,
+                   " It fired in several Regions for %s, because each replica deletes such an item "
+                   "or receives its deletion.",
+                   text_counted(counts->twice_expired, "expired item").text);
     if (counts->repeated > 0)
         buf_printf(to, " It got %s again in the same Region.",
                    text_counted(counts->repeated, "handled record").text);

@@ -19,7 +19,7 @@ static void on_record(struct follower *follower, struct follower_shard *shard, c
     json_each_member(arn, patterns, audit->filters)
         if (filter_passes(patterns, record))
             event = early && audit->from_now ? CHANGE_EARLY : CHANGE_DUE;
-    audit->has_ignored |= event == CHANGE_IGNORED;
+    audit->has_ignored |= event == CHANGE_IGNORED && !(early && audit->from_now);
     change_note(&audit->tally, change, follower->region->process->index, event, uv_hrtime());
 }
 
@@ -94,7 +94,7 @@ static void on_described(void *context, const struct aws_reply *reply)
     bool serves = json_has_text(table, "TableStatus", "ACTIVE") ||
                   json_has_text(table, "TableStatus", "UPDATING");
     if (serves && !json_get_flag(json_object_get(table, "StreamSpecification"), "StreamEnabled"))
-        replica->audit->blind = "a replica has had no stream";
+        replica->audit->blind = "a replica has had no stream for some time";
     else if (is_new && follower->arn != NULL)
         replica->audit->blind = "a replica's stream was replaced";
     if (is_new && (follower->arn == NULL || follower->finished))

@@ -233,7 +233,8 @@ static void count_handled(const struct change_entry *entry, struct whereabouts f
     bool several = __builtin_popcount(entry->handlers) > 1;
     counts->handled++;
     counts->twice += several || entry->repeated;
-    counts->twice_regions |= several ? entry->handlers : 0;
+    counts->twice_expired += several && entry->write.expired_hlc != 0;
+    counts->twice_regions |= several && entry->write.expired_hlc == 0 ? entry->handlers : 0;
     counts->repeated += entry->repeated;
     counts->lost += !found.kept;
     counts->lost_regions |= !found.kept ? entry->handlers : 0;

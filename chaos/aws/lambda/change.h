@@ -74,6 +74,7 @@ struct change_counts {
     uint64_t handled;       /* at least once */
     uint64_t twice;         /* more than once */
     uint64_t twice_regions; /* the Regions that have handled the same change as another */
+    uint64_t twice_expired; /* of `twice`: deletions by TTL, which `twice_regions` leaves out */
     uint64_t repeated;      /* of `twice`: one Region has handled the same record again */
     uint64_t never, waiting;
     uint64_t lost; /* handled, but no running Region has it */

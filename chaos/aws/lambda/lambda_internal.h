@@ -58,7 +58,7 @@ struct audit {
     json_t *done_ns;   /* by UUID: its follower's caught_up_ns, which a Region's death would lose */
     const char *blind; /* why due changes may be missing for good; or NULL */
     bool resumed;      /* a mapping ran before it joined, and others may have that are gone */
-    bool has_ignored;  /* a record has passed no filter */
+    bool has_ignored;  /* a record that is not early has passed no filter */
     bool has_past;     /* counted records may have been handled before the audit began */
     struct change_tally tally;
     uint64_t discarded;    /* records */

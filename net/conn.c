@@ -363,7 +363,7 @@ static void conn_flushed(struct tcp *tcp)
     note_unsent(conn, answer_bytes(conn));
     conn_update_time(conn);
     if (conn->life.state == CONN_HTTP1) {
-        if (conn->h1.broken) {
+        if (conn->h1.broken && sent && !conn->h1.pipelined) {
             conn_close(conn);
             return;
         }
@@ -373,7 +373,7 @@ static void conn_flushed(struct tcp *tcp)
                 client_ended(conn);
             tcp->loop->again = true;
         }
-        if (conn->h1.finished && sent) {
+        if ((conn->h1.finished || conn->h1.broken) && sent) { /* earlier answers must arrive */
             linger(conn);
             return;
         }

@@ -11,6 +11,7 @@ enum { LINGER_MS_MAX = 2000 };
 static void time_out(struct conn *conn)
 {
     conn->server->stats.timeouts++;
+    conn->tcp.reset |= tcp_queued(&conn->tcp) > 0; /* the client misses an answer */
     conn_close(conn);
 }
 

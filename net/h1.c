@@ -18,7 +18,7 @@ static int message_began(struct http_parser *parser)
     struct exchange *exchange = exchange_take(h1->host);
     exchange->h1 = h1;
     list_append(&h1->line, &exchange->link);
-    h1->line_len++;
+    h1->pipelined |= h1->line_len++ > 0;
     h1->since_ms = h1->host->now_ms;
     h1->receiving = exchange;
     h1->in_value = true; /* so that the first name begins a header */

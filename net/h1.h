@@ -27,6 +27,7 @@ struct h1 {
     uint64_t held_bytes; /* answers that wait for their turn */
     uint64_t since_ms;   /* the request's first byte; while idle, the end of the last answer */
     int refuse_status;   /* found inside the parser's callbacks */
+    bool pipelined;      /* it has had several requests in line */
     bool in_value;
     bool in_chunk;    /* the parser is in the data of a chunk */
     uint8_t due_byte; /* the next byte of a head or a chunked body must be this one; 0: any */

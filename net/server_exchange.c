@@ -192,7 +192,11 @@ bool exchange_abandoned(const struct exchange *exchange)
 {
     if (exchange->inner)
         return inner_host_of(exchange)->left;
-    return exchange_gone(exchange) || container_of(exchange->host, const struct conn, host)->ended;
+    if (exchange_gone(exchange))
+        return true;
+    /* A full pipeline is not read, so its end would go unseen. */
+    const struct conn *conn = container_of(exchange->host, const struct conn, host);
+    return conn->ended || (conn->h1.pipelined && !conn->tcp.reading && tcp_has_ended(&conn->tcp));
 }
 
 bool exchange_await_turn(struct exchange *exchange)

@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <netdb.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -41,6 +42,11 @@ static bool has_pending_reset(const struct tcp *tcp)
     socklen_t len = sizeof(error);
     return getsockopt(descriptor_of(tcp), SOL_SOCKET, SO_ERROR, &error, &len) == 0 &&
            (error == EPIPE || error == ECONNRESET);
+}
+
+bool tcp_has_ended(const struct tcp *tcp)
+{
+    return poll(&(struct pollfd){.fd = descriptor_of(tcp), .events = POLLRDHUP}, 1, 0) > 0;
 }
 
 void tcp_close(struct tcp *tcp)

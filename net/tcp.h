@@ -48,7 +48,7 @@ struct tcp {
     uv_shutdown_t shutdown;
     uv_connect_t connect;
     bool write_busy, reading, finishing, shut, closing;
-    bool reset;             /* it has failed because the other side reset it */
+    bool reset;             /* the other side has reset it, or stalled it for too long */
     uint64_t busy_since_ms; /* uv_now when write_busy was set */
 };
 
@@ -63,6 +63,8 @@ void tcp_wake(struct tcp *tcp);
 /* Sends what is queued, then says that no more comes; reading goes on. */
 void tcp_finish(struct tcp *tcp);
 void tcp_close(struct tcp *tcp);
+/* Whether the other side has closed, although input may still be unread. Asks the kernel. */
+bool tcp_has_ended(const struct tcp *tcp);
 /* Bytes that the kernel has not taken. */
 static inline size_t tcp_queued(const struct tcp *tcp)
 {

@@ -198,6 +198,36 @@ class Crowds(unittest.TestCase):
         page = self.enterContext(tempfile.NamedTemporaryFile(suffix=".html"))
         return self.cluster.command("report", "--missing", "0", "--out", page.name, status=status)
 
+    def acknowledged(self):
+        page = self.enterContext(tempfile.NamedTemporaryFile(suffix=".html"))
+        return self.cluster.command("report", "--json", "--out", page.name)["figures"]["writes"]
+
+    def test_a_kill_takes_no_answer_that_was_given_before_it(self):
+        cluster = self.cluster = self.enterContext(Cluster([USA, EUROPE]))
+        europe = cluster.client(EUROPE, through_door=True)
+        europe.create("orders")
+        europe.put("orders", pk="a", pad="x" * 390_000)
+        cluster.command("region", "pause", USA)
+        update = request("UpdateItem", EUROPE, Key=item(pk="a"), ReturnValues="ALL_NEW", UpdateExpression="ADD n :one",
+                         ExpressionAttributeValues=item(**{":one": 1}))
+        with socket.create_connection(("127.0.0.1", cluster.front), DEADLINE) as connection:
+            connection.sendall(update * 20 + request("ListTables") * 100)
+            wait_until("answers wait in the door", lambda: self.acknowledged() > 10)
+            cluster.command("region", "kill", USA)
+            answers = connection.makefile("rb").read().count(b'xx"}')
+        self.assertEqual(self.acknowledged(), 1 + answers)
+
+    def test_a_client_leaves_behind_a_full_pipeline(self):
+        self.start()
+        self.door.put("orders", pk="first")
+        self.cluster.command("region", "pause", USA)
+        with socket.create_connection(("127.0.0.1", self.cluster.front), DEADLINE) as connection:
+            connection.sendall(b"".join(request("PutItem", Item=item(pk=str(number))) for number in range(65)))
+            self.cluster.command("fault", "list")
+        self.cluster.command("region", "resume", USA)
+        wait_until("they have landed", lambda: len(self.door.scan("orders")) > 64)
+        wait_until("none is acknowledged", lambda: self.acknowledged() == 1)
+
     def test_an_http2_answer_that_never_left_is_untold(self):
         self.start()
         headers = {":method": "POST", ":scheme": "http", ":path": "/", ":authority": "localhost",

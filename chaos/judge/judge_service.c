@@ -99,9 +99,8 @@ static void say_failover(const struct outcome *outcome, struct buf *to)
         say_time(", failover time at least ", failover->surely_ns, to);
         return;
     }
-    if (failover_all_ended(failover)) {
-        say_time(failover->bad_tries > 0 ? ", failover time " : ", no write took longer than ",
-                 failover->slowest_ns, to);
+    if (failover_all_ended(failover) && failover->bad_tries == 0) {
+        say_time(", no write took longer than ", failover->slowest_ns, to);
     } else if (failover->surely_ns < failover->slowest_ns) {
         say_time(", failover time between ", failover->surely_ns, to);
         say_time(" and ", failover->slowest_ns, to);

@@ -45,7 +45,7 @@ class Program(unittest.TestCase):
         ran = Run(self.addCleanup, [f"{HERE}/stopwatch_program.py"],
                   expect={"failover": "<5m", "error_rate": {USA: ">0"}, "latency_p99": "<5m", "unknown_rate": 0})
         self.assertEqual(ran.verdict[0], PASS, ran.verdict[1])
-        self.assertRegex(ran.verdict[1], r"failover time \d")
+        self.assertRegex(ran.verdict[1], r"failover time (between )?\d")
         self.assertNotIn("given up", ran.verdict[1])
         with open(f"{ran.folder}/stopwatch.json") as own, open(f"{ran.folder}/out/result.json") as result:
             writes, told = json.load(own), {e["metric"]: e["actual"] for e in json.load(result)["expectations"]}

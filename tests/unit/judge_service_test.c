@@ -93,6 +93,12 @@ static void the_verdict_tells_both_bounds_of_a_wait(void **state)
     buf_append_u8(&said, 0);
     assert_string_equal(said.at, ", failover time between 110 ms and 3 s, "
                                  "1 failed write given up");
+    write_at(&made, 1, 2, 8090, true);
+    rto_table_deinit(&made.outcome.rto);
+    measure_service(&made.outcome);
+    buf_reset(&said);
+    judge_say_service(&made.outcome, &said);
+    assert_string_equal(buf_text(&said), ", failover time between 110 ms and 3 s");
     buf_deinit(&said);
     free_run(&made);
 }

@@ -162,8 +162,8 @@ static bool ends_under_fault(const struct series *series, uint32_t first)
     const struct point *last = &series->points[series->row.count - 1];
     for (uint32_t i = 0; i < options->fault_count && !options->clients_stay && !last->good; i++) {
         const struct rto_fault *fault = &options->faults[i];
-        if (fault->regions >> series->row.region & 1 && fault->to_ns >= last->end_ns &&
-            (fault->selective || good < STRAY_AFTER_MIN))
+        if (fault->regions >> series->row.region & 1 &&
+            (fault->selective || (fault->to_ns >= last->end_ns && good < STRAY_AFTER_MIN)))
             return true;
     }
     return false;
@@ -234,26 +234,24 @@ static uint32_t find_recovery(const struct series *series, uint32_t first)
     return series->row.count;
 }
 
-/* An outage is surely over only with an answer of the Region itself. While a selective fault holds,
+/* An outage is surely over only with an answer of the Region itself. After a selective fault,
  * that must be of the table that failed last. Returns when it came, or RTO_UNKNOWN. */
 static uint64_t find_proof(const struct series *series, uint32_t first, uint32_t to)
 {
     const struct rto_options *options = series->options;
     const struct point *points = series->points, *bad = NULL;
-    uint64_t stopped_until_ns = 0;
+    bool selective = false;
     for (uint32_t i = first; i < to; i++)
         bad = points[i].good ? bad : &points[i];
     if (bad == NULL)
         return points[to].end_ns;
     for (uint32_t i = 0; i < options->fault_count; i++) {
         const struct rto_fault *fault = &options->faults[i];
-        if (fault->selective && fault->regions >> series->row.region & 1 &&
-            fault->from_ns <= bad->end_ns)
-            numbers_raise(&stopped_until_ns, fault->to_ns);
+        selective |= fault->selective && fault->regions >> series->row.region & 1 &&
+                     fault->from_ns <= bad->end_ns;
     }
     for (const struct point *at = points + to; at < points + series->row.count; at++)
-        if (at->good && !at->cached &&
-            (at->table == bad->table || at->start_ns >= stopped_until_ns))
+        if (at->good && !at->cached && (at->table == bad->table || !selective))
             return at->end_ns;
     return RTO_UNKNOWN;
 }

@@ -33,7 +33,7 @@ static inline bool rto_was_available(const struct history_op *op)
 struct rto_fault {
     uint64_t from_ns, to_ns; /* to: UINT64_MAX if it never ended */
     uint64_t regions;        /* bits: those that it struck */
-    bool selective;          /* it stops some tables wholly, and spares the others */
+    bool selective;          /* it stops some tables, perhaps for good, and spares the others */
 };
 
 struct rto_options {

@@ -95,7 +95,7 @@ static void a_late_failure_is_no_stray_without_service_before(void **state)
 static void a_cache_or_a_spared_table_proves_no_recovery(void **state)
 {
     (void)state;
-    struct rto_fault fault = {10000 * MS, UINT64_MAX, .regions = 1};
+    struct rto_fault fault = {10000 * MS, 10050 * MS, .regions = 1};
     options.faults = &fault;
     options.fault_count = 1;
     send(10000, 1, false);

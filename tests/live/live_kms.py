@@ -343,7 +343,7 @@ class Long(KeyTest):
         self.cluster = self.enterContext(Cluster())
         self.cluster.make_strong(self.table)
         tidemark.attach(self.cluster.control).fault("kms.disable", region=USA, table=self.table)
-        self.assertNotIn("can only be deleted", self.shown("status"))
+        self.assertNotRegex(self.shown("status"), rf"can only be deleted|STRONG TABLE.*{USA} \d")
         self.cluster.command("clock", "offset", USA, "P8D")
         wait_until("it is told", lambda: "can only be deleted" in self.shown("status"))
 

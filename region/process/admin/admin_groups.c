@@ -20,6 +20,8 @@ static const char *const standing_names[] = {
 
 static void write_group(const struct region_group *group, struct buf *to)
 {
+    /* An idle leader does not notice that it is cut off by the loss of its key. */
+    bool leads = group->leads && !(group->table->keyless_regions >> group->table->region & 1);
     buf_append_text(to, "{\"table\":");
     json_write_string(to, bytes_text(group->table->name));
     admin_write_id(to, group->table->group_id);
@@ -31,15 +33,15 @@ static void write_group(const struct region_group *group, struct buf *to)
         buf_append_text(to, "null");
     else
         buf_printf(to, "\"%s\"", region_id_name(group->leader));
-    buf_printf(
-        to,
-        ",\"leads\":%s,\"serving\":%s,\"witness\":%s,\"standing\":\"%s\",\"quiet\":%s,"
-        "\"term\":%" PRIu64 ",\"commit\":%" PRIu64 ",\"applied\":%" PRIu64 ",\"durable\":%" PRIu64
-        ",\"last\":%" PRIu64 ",\"log_bytes\":%" PRIu64 ",\"log_full\":%s,\"pending\":%" PRIu64 "}",
-        admin_boolean(group->leads), admin_boolean(group->serving), admin_boolean(group->witness),
-        standing_names[group->standing], admin_boolean(group->quiet), group->term, group->commit,
-        group->stored, group->durable, group->last, group->log_bytes,
-        admin_boolean(group->log_full), group->pending);
+    buf_printf(to,
+               ",\"leads\":%s,\"serving\":%s,\"witness\":%s,\"standing\":\"%s\",\"quiet\":%s,"
+               "\"term\":%" PRIu64 ",\"commit\":%" PRIu64 ",\"applied\":%" PRIu64
+               ",\"durable\":%" PRIu64 ",\"last\":%" PRIu64 ",\"log_bytes\":%" PRIu64
+               ",\"log_full\":%s,\"pending\":%" PRIu64 "}",
+               admin_boolean(leads), admin_boolean(group->serving), admin_boolean(group->witness),
+               standing_names[group->standing], admin_boolean(group->quiet), group->term,
+               group->commit, group->stored, group->durable, group->last, group->log_bytes,
+               admin_boolean(group->log_full), group->pending);
 }
 
 void admin_write_groups(const struct region *core, struct buf *to)

@@ -21,6 +21,7 @@ enum {
 
 struct aws_service;
 struct door;
+struct door_answered;
 struct op_caller;
 
 /* The services' side of one Region with data. It never moves, and outlives resets. */
@@ -158,6 +159,8 @@ struct aws_service {
     void (*changed)(struct aws_region *region, enum aws_change change);
     /* Sees each answered call of every service. `answer` is NULL after a refusal. */
     void (*observe)(const struct aws_call *call, const json_t *answer);
+    /* Sees each call that a Region has answered through the front door; see aws_observe_items. */
+    void (*observe_region)(const struct door_answered *call);
     /* Both append with aws_line: for `tidemark status`, also of a dead Region; and for a report on
      * the time since `since_ns` of the monotonic clock. */
     void (*status)(struct aws_region *region, json_t *lines);
@@ -165,6 +168,9 @@ struct aws_service {
     /* Whether its counts still lack writes from before `at_ns`. A report waits a while for them. */
     bool (*is_behind)(struct aws_region *region, uint64_t at_ns);
 };
+
+/* Whether `observe_region` also gets the calls on items and records. At first it does not. */
+void aws_observe_items(struct cluster *cluster, bool items);
 
 /* ---- Resources ---- */
 

@@ -10,6 +10,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/judge/outcome.h"
+#include "chaos/live/door/door_observer.h"
 #include "region/api/users.h"
 
 static void tell(struct aws_region *region, enum aws_change change)
@@ -127,12 +128,25 @@ static void on_notice(struct region_process *process, enum region_notice notice)
     }
 }
 
+static void on_answered(const struct door_answered *call)
+{
+    aws_each_service(service, call->region->cluster)
+        if (service->observe_region != NULL)
+            service->observe_region(call);
+}
+
+void aws_observe_items(struct cluster *cluster, bool items)
+{
+    door_observe(aws_host_of(cluster)->door, on_answered, items);
+}
+
 bool aws_open(struct cluster *cluster, struct door *door, const struct aws_service *const *services,
               struct buf *error)
 {
     struct aws_host *host = xmalloc(sizeof(*host));
     *host = (struct aws_host){{aws_claims, aws_serve, on_notice}, door, .services = services};
     cluster->aws = &host->hooks;
+    aws_observe_items(cluster, false);
     cluster_each(process, cluster)
         if (!process->witness && aws_site_of(aws_region_of(process))->unreadable)
             return text_fail(error, "region %s can't start without its AWS resources",
@@ -149,6 +163,7 @@ void aws_close(struct cluster *cluster)
         return;
     struct aws_host *host = aws_host_of(cluster);
     host->outcome = NULL;
+    door_observe(host->door, NULL, false);
     cluster_each(process, cluster)
         on_notice(process, NOTICE_ENDING);
     cluster_each(process, cluster)

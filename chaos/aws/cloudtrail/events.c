@@ -15,7 +15,6 @@
 
 /* An event shows no larger answer, and no larger parameters. Texts of clients are cut. */
 enum { ELEMENTS_BYTES_MAX = 100 * 1024, TEXT_BYTES_MAX = 1024 };
-enum { INFLATED_BYTES_MAX = 32 * 1024 * 1024 }; /* an error may come with whole items */
 
 struct trail_log *trail_log_of(struct aws_region *region)
 {
@@ -153,16 +152,6 @@ static bool begins_with_any(const char *text, const char *words)
     return false;
 }
 
-static json_t *read_answer(const struct door_answered *seen)
-{
-    struct buf plain cleanup(buf_deinit) = {0};
-    if (http_answer_header(seen->answer, "content-encoding").len == 0)
-        return region_json_parse(seen->body);
-    return http_inflate(seen->body, INFLATED_BYTES_MAX, &plain) == HTTP_INFLATED
-               ? region_json_parse(buf_view(&plain))
-               : NULL;
-}
-
 static void on_answered(const struct door_answered *seen)
 {
     const struct http_request *http = exchange_request(seen->exchange);
@@ -175,7 +164,7 @@ static void on_answered(const struct door_answered *seen)
         tail = (struct tail){.head.kind = OP_KIND_COUNT};
     bool failed = seen->answer->status != 200, read_only = !op_writes(seen->kind);
     json_t *answer cleanup(json_release) =
-        failed || (!read_only && !seen->data) ? read_answer(seen) : NULL;
+        failed || (!read_only && !seen->data) ? door_answered_json(seen) : NULL;
     const char *type = json_get_text_or(answer, "__type", "InternalFailure"),
                *mark = strchr(type, '#');
     const char *error = !failed ? NULL : mark != NULL ? mark + 1 : type;
@@ -241,7 +230,7 @@ void trail_tell_door(struct aws_region *region)
             json_each_member(name, trail, aws_all(aws_region_of(process), &trail_kind))
                 data |=
                     is_logging(trail) && selectors_want_data(json_object_get(trail, "selectors"));
-    door_observe(region->door, on_answered, data);
+    aws_observe_items(region->cluster, data);
 }
 
 static void on_changed(struct aws_region *region, enum aws_change change)
@@ -249,8 +238,6 @@ static void on_changed(struct aws_region *region, enum aws_change change)
     void **state = aws_state(region, &aws_cloudtrail);
     if (change == AWS_STARTED)
         trail_tell_door(region);
-    if (change == AWS_CLOSED)
-        door_observe(region->door, NULL, false);
     if (*state == NULL)
         return;
     delivery_flush(*state);
@@ -290,5 +277,6 @@ const struct aws_service aws_cloudtrail = {
     .resource_of = trail_resource_of,
     .changed = on_changed,
     .observe = on_call,
+    .observe_region = on_answered,
     .status = tell_status,
 };

@@ -2,8 +2,8 @@
 #ifndef LIVE_DOOR_DOOR_OBSERVER_H
 #define LIVE_DOOR_DOOR_OBSERVER_H
 
-/* Shows CloudTrail each call that a Region has answered, whether or not its client gets the answer.
- */
+/* Shows the AWS services each call that a Region has answered, whether or not its client gets the
+ * answer. */
 
 #include "chaos/live/door/door.h"
 #include "region/op/op.h"
@@ -16,6 +16,9 @@ struct door_answered { /* borrowed for the callback */
     enum op_kind kind;       /* as in the journal */
     bool data;               /* the call is on items or records */
 };
+
+/* The answer's tree, which the caller releases. NULL: it has none, or is too large. */
+json_t *door_answered_json(const struct door_answered *call);
 
 typedef void door_observer(const struct door_answered *call);
 

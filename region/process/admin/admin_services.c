@@ -108,7 +108,7 @@ static bool write_partition(struct reading *reading, const struct partition *par
         .rows_max = reading->share,
         .bytes_max = READ_BYTES_MAX};
     struct store_rows rows = {0};
-    if (*passed < last && reading->to->len < PAGE_BYTES_FULL &&
+    if (*passed < last && reading->share > 0 && reading->to->len < PAGE_BYTES_FULL &&
         reading->store->ops->read(reading->store, &read, &rows) != STORE_OK)
         return false;
     for (uint32_t i = 0; i < rows.count && *passed < last && reading->to->len < PAGE_BYTES_FULL;
@@ -131,11 +131,11 @@ static bool write_partition(struct reading *reading, const struct partition *par
     return true;
 }
 
-static bool write_destination(struct reading reading, const struct table *table,
+static bool write_destination(struct reading *reading, const struct table *table,
                               const json_t *positions)
 {
-    const struct destination *destination = reading.destination;
-    struct buf id cleanup(buf_deinit) = {0}, next cleanup(buf_deinit) = {0}, *to = reading.to;
+    const struct destination *destination = reading->destination;
+    struct buf id cleanup(buf_deinit) = {0}, next cleanup(buf_deinit) = {0}, *to = reading->to;
     describe_id(&id, table->id);
     buf_printf(&id, "/%" PRIu64, destination->serial);
     const json_t *known = json_object_getn(positions, (const char *)id.at, id.len);
@@ -147,12 +147,36 @@ static bool write_destination(struct reading reading, const struct table *table,
     for (uint32_t i = 0; i < table->partition_count; i++) {
         uint64_t passed =
             known ? (uint64_t)json_integer_value(json_array_get(known, i)) : destination->begin[i];
-        if (!write_partition(&reading, &table_of(table)->partitions[i], &passed))
+        if (!write_partition(reading, &table_of(table)->partitions[i], &passed))
             return false;
         buf_printf(&next, "%s%" PRIu64, i > 0 ? "," : "", passed);
     }
     buf_printf(to, "],\"position\":[%.*s],\"left\":%" PRIu64 ",\"gap\":%s}", (int)next.len,
-               (const char *)next.at, reading.left, admin_boolean(reading.gap));
+               (const char *)next.at, reading->left, admin_boolean(reading->gap));
+    return true;
+}
+
+/* A destination waits for the backlog of an earlier one in its stream, so that items keep their
+ * order. */
+static bool write_destinations(struct store *store, const struct table *table,
+                               const json_t *positions, struct buf *to)
+{
+    struct destinations all;
+    bool has_backlog[DESTINATIONS_MAX] = {0};
+    destinations_get(table, &all);
+    for (uint32_t i = 0; i < all.count; i++) {
+        struct reading reading = {store, &all.at[i], to,
+                                  .share = PAGE_RECORDS_MAX / table->partition_count};
+        if (all.at[i].state > DESTINATION_DISABLED)
+            continue;
+        for (uint32_t earlier = 0; earlier < i; earlier++)
+            if (has_backlog[earlier] && bytes_equal(all.at[earlier].arn, all.at[i].arn))
+                reading.share = 0;
+        buf_append_text(to, to->len > 1 ? "," : "");
+        if (!write_destination(&reading, table, positions))
+            return false;
+        has_backlog[i] = reading.count + reading.left > 0;
+    }
     return true;
 }
 
@@ -167,20 +191,9 @@ struct admin_refusal admin_write_destinations(const struct admin *admin, struct 
     if (!admin->ready)
         return (struct admin_refusal){503, "the Region is starting"};
     buf_append_u8(to, '{');
-    for (uint32_t i = 0; i < region_table_count(core); i++) {
-        const struct table *table = region_table_at(core, i);
-        struct destinations all;
-        destinations_get(table, &all);
-        for (uint32_t j = 0; j < all.count; j++) {
-            struct reading reading = {store, &all.at[j], to,
-                                      .share = PAGE_RECORDS_MAX / table->partition_count};
-            if (all.at[j].state > DESTINATION_DISABLED)
-                continue;
-            buf_append_text(to, to->len > 1 ? "," : "");
-            if (!write_destination(reading, table, positions))
-                return (struct admin_refusal){500, "a record of the history cannot be read"};
-        }
-    }
+    for (uint32_t i = 0; i < region_table_count(core); i++)
+        if (!write_destinations(store, region_table_at(core, i), positions, to))
+            return (struct admin_refusal){500, "a record of the history cannot be read"};
     buf_append_u8(to, '}');
     return (struct admin_refusal){0};
 }

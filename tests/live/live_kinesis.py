@@ -3,18 +3,20 @@
 """Kinesis and the destinations of tables, with @aws-sdk/client-kinesis and the AWS CLI."""
 
 import base64
+import contextlib
 import hashlib
 import http.server
 import json
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 import threading
 import unittest
 
 from aws_call import SCHEMA, ServiceTest
-from cluster import DEADLINE, EUROPE, REGIONS, USA, Cluster, authorization, item, main, wait_until
+from cluster import DEADLINE, EUROPE, REGIONS, TIDEMARK, USA, Cluster, authorization, item, main, wait_until
 
 SHARD = "shardId-000000000000"
 
@@ -92,6 +94,17 @@ class Streams(StreamTest):
         for count in range(1, 6):
             self.write([count])
             self.assertIn(f"has sent {count} change", self.shown("report", "--out", self.file({})))
+
+    def test_a_table_that_is_deleted_at_once_is_told(self):
+        self.call("createStream", StreamName="changes")
+        for _ in range(3):
+            self.client().create(self.table)
+            self.destination("Enable")
+            self.write([1])
+            self.client().call("DeleteTable", TableName=self.table)
+            wait_until("it is gone", lambda: self.table not in self.client().call("ListTables")["TableNames"])
+        report = self.shown("report", "--out", self.file({}))
+        self.assertEqual((report.count("to Kinesis stream"), report.count("That destination ended")), (3, 3), report)
 
     def test_states_and_their_texts(self):
         self.client().create(self.table)
@@ -236,42 +249,107 @@ class Long(StreamTest):
         wait_until("all are sent", lambda: "has sent 150 changes" in self.shown("status"), poll=0.3)
         self.assertIn("has dropped its oldest records early, 25 in all", self.shown("status"))
 
-    def test_an_outside_server_gets_all_after_it_has_failed(self):
-        taken, works, answers = [], threading.Event(), threading.Event()
 
-        class Server(http.server.BaseHTTPRequestHandler):
-            def do_POST(self):
-                answers.wait(DEADLINE)
-                request, good = json.loads(self.rfile.read(int(self.headers["Content-Length"]))), works.is_set()
-                if good and request["StreamName"] == "changes":
-                    taken.extend(json.loads(base64.b64decode(record["Data"])) for record in request["Records"])
-                self.wfile.write(b'HTTP/1.0 200 OK\r\n\r\n{"Records": [], "FailedRecordCount": %d}' % (not good))
-        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Server))
-        threading.Thread(target=server.serve_forever).start()
+class OutsideServer(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        test = self.server.test
+        test.answers.wait(DEADLINE)
+        records = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["Records"]
+        refusal = test.refusal
+        test.calls += 1
+        if refusal is None:
+            test.taken.extend(json.loads(base64.b64decode(record["Data"])) for record in records)
+        with contextlib.suppress(ConnectionError):  # a wiped Region has hung up
+            self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n" + json.dumps({"Records": [], **(refusal or {})}).encode())
+
+
+class Outside(StreamTest):
+    def setUp(self):
+        super().setUp()
+        self.taken, self.calls, self.refusal, self.answers = [], 0, {"FailedRecordCount": 1}, threading.Event()
+        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), OutsideServer))
+        server.test = self
+        threading.Thread(target=server.serve_forever, args=(0.05,)).start()
         self.addCleanup(server.shutdown)
-        setup = {"data": self.enterContext(tempfile.TemporaryDirectory()),
-                 "options": ("--kinesis", f"{USA}=http://127.0.0.1:{server.server_port}")}
-        with Cluster((USA,), **setup) as self.cluster:
-            self.refused("InvalidArgumentException", "--kinesis", self.connect)
-            self.client().create(self.table)
-            self.destination("Enable")
-            self.write(range(1000))
-            wait_until("the wait shows", lambda: "wait for an answer of its Kinesis" in self.shown("status"))
-            answers.set()
-            wait_until("it shows", lambda: "Not delivered yet: 1000. The last PutRecords" in self.shown("status"))
-        works.set()
-        with Cluster((USA,), **setup) as self.cluster:
-            wait_until("all arrive", lambda: "has sent 1000 changes" in self.shown("status"))
-            self.assertEqual(sorted(keys(taken)), list(range(1000)))
-            works.clear()
+        self.addCleanup(self.answers.set)
+        self.setup = {"data": self.enterContext(tempfile.TemporaryDirectory()),
+                      "options": ("--kinesis", f"{USA}=http://127.0.0.1:{server.server_port}")}
+        self.first_run = self.enterContext(contextlib.ExitStack())
+        self.cluster = self.first_run.enter_context(Cluster((USA,), **self.setup))
+        self.client().create(self.table)
+        self.destination("Enable")
+
+    def await_status(self, text):
+        wait_until(f"the status says {text}", lambda: text in self.shown("status"))
+
+    def test_it_gets_all_after_it_has_failed(self):
+        self.refused("InvalidArgumentException", "--kinesis", self.connect)
+        self.write(range(1000))
+        self.await_status("wait for an answer of its Kinesis")
+        self.answers.set()
+        self.await_status("Not delivered yet: 1000. The last PutRecords")
+        self.first_run.close()
+        self.refusal = None
+        with Cluster((USA,), **self.setup) as self.cluster:
+            self.await_status("has sent 1000 changes")
+            self.assertEqual(sorted(keys(self.taken)), list(range(1000)))
+            self.refusal = {"Records": [{"ErrorCode": "InternalFailure"}]}
             self.write([1000])
+            self.await_status("Not delivered yet: 1. The last PutRecords failed: InternalFailure")
             self.cluster.command("clock", "offset", USA, "25h")
-            wait_until("the loss shows", lambda: "changes may be missing" in self.shown("status"))
+            self.await_status("changes may be missing")
             self.write([1001])
-            wait_until("it waits", lambda: "Not delivered yet: 1." in self.shown("status"))
+            self.await_status("Not delivered yet: 1.")
             self.client().call("DeleteTable", TableName=self.table)
-            wait_until("its end shows", lambda: "not sent again: " in self.shown("status"))
+            self.await_status("not sent again: ")
             self.assertIn("That destination ended", self.shown("status"))
+
+    def test_a_new_destination_waits_for_the_backlog_of_its_stream(self):
+        self.answers.set()
+        for version in range(100):
+            self.write([1], v=version)
+        for verb in "Disable", "Enable":
+            self.destination(verb)
+        self.write([1], v=100)
+        self.await_status("Not delivered yet: 1.")
+        self.refusal = None
+        wait_until("all arrive", lambda: len(self.taken) == 101)
+        self.assertEqual([int(change["dynamodb"]["NewImage"]["v"]["N"]) for change in self.taken], list(range(101)))
+
+    def test_destinations_that_end_while_it_does_not_answer_are_told(self):
+        self.write([1])
+        self.await_status("wait for an answer of its Kinesis")
+        self.table = "fresh"
+        self.client().create(self.table)
+        self.destination("Enable", stream=arn(EUROPE))
+        self.destination("Enable")
+        self.write([2])
+        self.cluster.command("region", "wipe", USA)
+        status = self.shown("status")
+        self.assertIn("Still waiting at the end, and not sent again: 1. That destination ended", status)
+        self.assertEqual(status.count("Table fresh"), 1, status)
+        self.assertIn(f"fresh in {USA} has sent 0 changes to Kinesis stream changes. That destination ended", status)
+
+    def test_refused_repeats_are_no_effect_of_the_fault(self):
+        self.answers.set()
+        program = f"""
+import os, sys
+sys.path.insert(0, {os.path.dirname(os.path.abspath(__file__))!r})
+from cluster import Client
+client = Client({USA!r}, int(os.environ["TIDEMARK_ENDPOINT"].rpartition(":")[2]))
+client.create("orders")
+client.call("EnableKinesisStreamingDestination", TableName="orders", StreamArn={arn()!r})
+client.put("orders", pk="1")"""
+        scenario = self.file({
+            "name": "refused", "seed": 1,
+            "cluster": {"mode": "eventual", "regions": [USA, EUROPE], "kinesis": [self.setup["options"][1]]},
+            "workload": {"kind": "exec", "exec": [sys.executable, "-c", program]},
+            "phases": [{"name": "only", "for": "6s", "faults": [
+                {"at": "0s", "do": "kinesis.duplicate", "region": USA, "table": "orders"}]}]})
+        done = subprocess.run([TIDEMARK, "chaos", "run", scenario, "--out", self.setup["data"] + "/run"], text=True,
+                              capture_output=True, timeout=3 * DEADLINE, check=False)
+        self.assertGreater(self.calls, 0)
+        self.assertIn("hit nothing: 0 records repeated", " ".join(done.stdout.split()), done.stdout + done.stderr)
 
 
 if __name__ == "__main__":

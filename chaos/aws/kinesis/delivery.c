@@ -5,6 +5,7 @@
 
 #include "chaos/aws/kinesis/kinesis_internal.h"
 #include "chaos/base/text/text.h"
+#include "chaos/live/door/door_observer.h"
 #include "net/client.h"
 
 enum { POLL_MS = 100, RETRY_MS = 500, OUTSIDE_MS_MAX = 10000, TALLIES_MAX = 1000 };
@@ -31,8 +32,8 @@ uint64_t kinesis_duplicate(struct aws_region *region, const char *table, double 
     return hits;
 }
 
-/* A struck record A before B gives B A A, and B A A B if B is struck too. Hits are spread evenly.
- */
+/* A struck record A before B gives B A A, and B A A B if B is struck too. Strikes are spread
+ * evenly. They count as hits only when the stream has taken them. */
 static json_t *disturb(json_t *fault, json_t *records)
 {
     json_t *sent = json_array();
@@ -42,14 +43,92 @@ static json_t *disturb(json_t *fault, json_t *records)
         place = overtakes ? place : json_array_size(sent);
         json_array_insert(sent, place, record);
         add(fault, "seen", 1);
-        bool struck = json_get_number(fault, "hits") <
+        bool struck = json_get_number(fault, "struck") <
                       json_get_number(fault, "seen") * json_get_number(fault, "share");
         if (struck)
             json_array_append(sent, record);
-        add(fault, "hits", struck);
+        add(fault, "struck", struck);
         overtakes = struck && !overtakes;
     }
     return sent;
+}
+
+/* ---- The tally ---- */
+
+/* Borrowed. NULL: there are TALLIES_MAX. */
+static json_t *add_tally(struct kinesis *kinesis, const char *id)
+{
+    if (json_object_size(kinesis->tally) < TALLIES_MAX)
+        json_object_set_new(kinesis->tally, id,
+                            json_pack("{s:n, s:n, s:n, s:b}", "table", "arn", "left", "active", 1));
+    return json_object_get(kinesis->tally, id);
+}
+
+/* The id of a live tally of this table and stream that has the flag; or NULL. */
+static const char *find_tally(const struct kinesis *kinesis, const json_t *destination,
+                              const char *flag)
+{
+    json_each_member(id, tally, kinesis->tally)
+        if (json_get_flag(tally, flag) && json_get_flag(tally, "active") &&
+            !json_get_flag(tally, "ended") &&
+            json_has_text(tally, "table", json_get_text_or(destination, "table", "")) &&
+            json_has_text(tally, "arn", json_get_text_or(destination, "arn", "")))
+            return id;
+    return NULL;
+}
+
+/* A destination may end before a page has listed it, with changes waiting. So the answer to Enable
+ * begins a tally that is `unlisted`, until a page replaces it. If the page has come first, its
+ * tally is `unannounced` until that answer. */
+static void announce(struct aws_region *region, const json_t *answer)
+{
+    struct kinesis *kinesis = kinesis_of(region);
+    const char *arn = json_get_text_or(answer, "StreamArn", "");
+    json_t *here cleanup(json_release) = aws_arn(region, "kinesis", "stream/");
+    json_t *fresh cleanup(json_release) =
+        json_pack("{s:s, s:s, s:b, s:I}", "table", json_get_text_or(answer, "TableName", ""), "arn",
+                  arn, "unlisted", true, "announced_ns", (json_int_t)uv_hrtime());
+    const char *listed = find_tally(kinesis, fresh, "unannounced");
+    char id[AWS_UUID_SIZE];
+    aws_uuid(id);
+    if (listed != NULL)
+        json_object_del(json_object_get(kinesis->tally, listed), "unannounced");
+    else if (bytes_starts_with(bytes_text(arn), json_text(here)) &&
+             (kinesis->outside != NULL || kinesis_find(region, arn) != NULL))
+        json_object_update(add_tally(kinesis, id), fresh);
+}
+
+void delivery_observe(const struct door_answered *call)
+{
+    if (call->kind != OP_ENABLE_DESTINATION || call->answer->status != 200)
+        return;
+    json_t *answer cleanup(json_release) = door_answered_json(call);
+    announce(aws_region_of(call->region), answer);
+}
+
+/* The records of a page are left until the stream has taken them. */
+static void take_page(struct kinesis *kinesis, json_t *page)
+{
+    json_each_member(id, part, page) {
+        json_t *tally = json_object_get(kinesis->tally, id);
+        if (tally == NULL) {
+            const char *announced = find_tally(kinesis, part, "unlisted");
+            bool known = announced != NULL && json_object_del(kinesis->tally, announced) == 0;
+            tally = add_tally(kinesis, id);
+            json_object_set_new(tally, "unannounced", json_boolean(!known));
+        }
+        json_object_update_existing(tally, part);
+        add(tally, "left", json_array_size(json_object_get(part, "records")));
+        add(tally, "gaps", json_get_flag(part, "gap"));
+    }
+    delivery_note_ends(kinesis, page);
+}
+
+void delivery_note_ends(struct kinesis *kinesis, const json_t *page)
+{
+    json_each_member(id, tally, kinesis->tally)
+        if (page == NULL || json_get_whole(tally, "announced_ns") < kinesis->asked_ns)
+            json_object_set_new(tally, "ended", json_boolean(json_object_get(page, id) == NULL));
 }
 
 /* ---- One destination's turn ---- */
@@ -61,15 +140,15 @@ static void end_turn(struct kinesis *kinesis, const char *fate, const char *fail
     json_t *part = json_object_iter_value(kinesis->turn),
            *position = json_object_get(part, "position");
     size_t count = json_array_size(json_object_get(part, "records"));
-    if (json_object_get(kinesis->tally, id) == NULL &&
-        json_object_size(kinesis->tally) < TALLIES_MAX)
-        json_object_set_new(kinesis->tally, id,
-                            json_pack("{s:n, s:n, s:n, s:n}", "table", "arn", "left", "active"));
     json_t *tally = json_object_get(kinesis->tally, id);
-    json_object_update_existing(tally, part);
     json_object_set_new(tally, "failure", json_pack("s?", failure));
-    add(tally, failure != NULL ? "left" : fate, count);
-    add(tally, "gaps", json_get_flag(part, "gap"));
+    if (failure == NULL) {
+        json_object_set(tally, "left", json_object_get(part, "left"));
+        add(tally, fate, count);
+    }
+    if (failure == NULL && strcmp(fate, "sent") == 0)
+        add(json_object_get(kinesis->duplicates, json_get_text(part, "table")), "hits",
+            kinesis->repeats);
     if (failure == NULL && !json_equal(position, aws_find(kinesis->region, &position_kind, id)))
         (void)aws_put(kinesis->region, &position_kind, id, json_incref(position));
     if (failure == NULL && count > 0 && json_get_whole(part, "left") > 0)
@@ -89,8 +168,10 @@ static void on_sent(void *context, const struct http_answer *answer)
     bool taken = answer->status == 200 && json_is_array(json_object_get(body, "Records")) &&
                  json_get_integer(body, "FailedRecordCount") == 0;
     const char *refusal = json_get_text_or(body, "__type", "the server did not take all records");
-    json_each(record, json_object_get(body, "Records"))
+    json_each(record, json_object_get(body, "Records")) {
+        taken &= json_get_text(record, "ErrorCode") == NULL;
         refusal = json_get_text_or(record, "ErrorCode", refusal);
+    }
     kinesis->sending = NULL;
     end_turn(kinesis, "sent", taken ? NULL : answer->failure != NULL ? answer->failure : refusal);
     take_turns(kinesis);
@@ -142,6 +223,8 @@ static void take_turns(struct kinesis *kinesis)
         json_t *records cleanup(json_release) =
             disturb(json_object_get(kinesis->duplicates, json_get_text(part, "table")),
                     json_object_get(part, "records"));
+        kinesis->repeats =
+            json_array_size(records) - json_array_size(json_object_get(part, "records"));
         if (kinesis->outside != NULL && json_array_size(records) > 0) {
             send_outside(kinesis, stream_name(part), records);
             return;
@@ -159,12 +242,6 @@ static void take_turns(struct kinesis *kinesis)
         aws_timer_after(kinesis->region, &kinesis->timer, kinesis->rest_ms, read_page, kinesis);
 }
 
-void delivery_note_ends(struct kinesis *kinesis, const json_t *page)
-{
-    json_each_member(id, tally, kinesis->tally)
-        json_object_set_new(tally, "ended", json_boolean(json_object_get(page, id) == NULL));
-}
-
 static void on_page(void *context, const struct aws_reply *reply)
 {
     struct kinesis *kinesis = context;
@@ -173,7 +250,7 @@ static void on_page(void *context, const struct aws_reply *reply)
         if (reply->json != NULL && json_object_get(reply->json, id) == NULL)
             aws_remove(kinesis->region, &position_kind, id);
     if (reply->json != NULL)
-        delivery_note_ends(kinesis, reply->json);
+        take_page(kinesis, reply->json);
     kinesis->unread = reply->json == NULL;
     kinesis->rest_ms = kinesis->unread ? RETRY_MS : POLL_MS;
     kinesis->page = json_incref(reply->json);
@@ -256,9 +333,10 @@ void delivery_describe(const struct kinesis *kinesis, json_t *lines)
         if (json_get_whole(tally, "gaps") > 0)
             buf_append_text(&trouble, " The table's history had a gap, so changes may be missing.");
         if (active && ended)
-            buf_append_text(&trouble,
-                            " That destination ended when the table was deleted or the Region lost "
-                            "its data. Whether its last changes arrived is unknown.");
+            buf_append_text(
+                &trouble, " That destination ended when the table was deleted or the Region lost "
+                          "its data, so it gets no later change. Whether its last ones arrived is "
+                          "unknown.");
         else if (active && silent)
             buf_append_text(&trouble,
                             " The Region does not answer. Whether more are waiting is unknown.");
@@ -288,8 +366,11 @@ void delivery_describe(const struct kinesis *kinesis, json_t *lines)
 
 /* ---- KinesisStreamSpecification in a template ---- */
 
-static void on_enabled(void *call, const struct aws_reply *reply)
+static void on_enabled(void *context, const struct aws_reply *reply)
 {
+    struct aws_call *call = context;
+    if (reply->json != NULL)
+        announce(call->region, reply->json);
     aws_finish(call,
                reply->json != NULL ? json_object() : aws_refuse(call, NULL, "%s", reply->message));
 }

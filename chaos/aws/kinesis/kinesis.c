@@ -410,6 +410,7 @@ const struct aws_service aws_kinesis = {.signing_name = "kinesis",
                                         .cbor_read = cbor_read_kinesis,
                                         .cbor_write = cbor_write_kinesis,
                                         .changed = on_change,
+                                        .observe_region = delivery_observe,
                                         .is_behind = delivery_is_behind,
                                         .status = status,
                                         .report = report};

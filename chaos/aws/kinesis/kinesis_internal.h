@@ -32,8 +32,9 @@ struct kinesis {
     uint64_t wanted_ns;  /* a report has asked for those before this time */
     json_t *page;        /* the Region's answer that is being delivered */
     void *turn;          /* an iterator of `page` */
+    size_t repeats;      /* which the fault has added to the records of this turn */
     bool unread;         /* the Region has not answered the last call */
-    json_t *tally;       /* by destination */
+    json_t *tally;       /* by destination; see `announce` for those that no page has listed */
     json_t *duplicates;  /* by table */
     struct client *outside;
     struct client_request *sending;
@@ -60,6 +61,7 @@ const char *kinesis_iterator_arn(const struct aws_call *call);
 aws_handler delivery_make_destination;
 void delivery_start(struct aws_region *region);
 void delivery_stop(struct kinesis *kinesis);
+void delivery_observe(const struct door_answered *call);
 /* The destinations that the page lacks have ended. NULL: all have. */
 void delivery_note_ends(struct kinesis *kinesis, const json_t *page);
 bool delivery_is_behind(struct aws_region *region, uint64_t at_ns);

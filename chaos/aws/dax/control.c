@@ -260,6 +260,9 @@ static struct dax_node *need_node(struct aws_call *call, struct dax_cluster *clu
 static json_t *increase(struct aws_call *call)
 {
     struct dax_cluster *cluster = need(call);
+    if (cluster != NULL && count_nodes(cluster->saved) == DAX_NODES_MAX)
+        return aws_refuse(call, NULL, "The cluster has %d nodes, which is the limit.",
+                          DAX_NODES_MAX);
     if (cluster == NULL || !aws_check_range(call, call->body, "NewReplicationFactor",
                                             count_nodes(cluster->saved) + 1, DAX_NODES_MAX))
         return NULL;
@@ -271,6 +274,8 @@ static json_t *increase(struct aws_call *call)
 static json_t *decrease(struct aws_call *call)
 {
     struct dax_cluster *cluster = need(call);
+    if (cluster != NULL && count_nodes(cluster->saved) == 1)
+        return aws_refuse(call, NULL, "The cluster must keep its only node.");
     if (cluster == NULL || !aws_check_range(call, call->body, "NewReplicationFactor", 1,
                                             count_nodes(cluster->saved) - 1))
         return NULL;

@@ -120,14 +120,18 @@ static void put_metrics_by_table(struct buf *to, const struct dax_request *reque
 static void put_item(struct buf *to, const struct dax_request *request,
                      const struct dax_target *target, struct bytes item)
 {
-    if (item.len == 0)
+    size_t start = to->len;
+    if (item.len == 0) {
         buf_append_u8(to, DAX_NULL);
-    else if (target->projection.count > 0)
-        dax_put_projected(to, target->projection, item);
-    else
+    } else if (target->projection.count == 0) {
         dax_put_attributes(to, request->lists, &target->schema, item,
                            request->returns == DAX_UPDATED_OLD ||
                                request->returns == DAX_UPDATED_NEW);
+    } else if (!dax_put_projected(to, target->projection, item) &&
+               request->frame.method == DAX_TRANSACT_GET) { /* only it leaves an empty item out */
+        to->len = start;
+        buf_append_u8(to, DAX_NULL);
+    }
 }
 
 static void put_page(struct buf *to, const struct dax_request *request, const json_t *items)
@@ -326,7 +330,8 @@ void dax_put_failure(struct buf *to, const struct dax_request *request, int stat
                      const json_t *answer)
 {
     const char *type = "InternalServerError",
-               *message = "DynamoDB gave DAX no answer. A write may have been carried out.";
+               *message =
+                   "DynamoDB gave DAX no answer. If the call writes, it may have been carried out.";
     json_t *reasons = NULL;
     json_unpack((json_t *)answer, "{s?s, s?s, s?s, s?o}", "__type", &type, "message", &message,
                 "Message", &message, "CancellationReasons", &reasons);

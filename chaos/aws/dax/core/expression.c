@@ -167,6 +167,10 @@ void dax_placeholders_end(struct dax_placeholders *placeholders, struct buf *jso
 
 /* ---- Projections ---- */
 
+#define CLASH(verb)                                                                                \
+    "Invalid ProjectionExpression: Two document paths " verb                                       \
+    " with each other; must remove or rewrite one of these paths"
+
 static struct bytes take_path(struct dax_reader *from)
 {
     uint64_t left = dax_take(from, DAX_ARRAY), position;
@@ -180,6 +184,22 @@ static struct bytes take_path(struct dax_reader *from)
     return bytes_make(path.at, path.len - from->rest.len);
 }
 
+/* NULL: both paths may stand in one projection. */
+static const char *find_clash(struct bytes one, struct bytes other)
+{
+    const char *problem = NULL;
+    struct dax_reader a = {one, &problem}, b = {other, &problem};
+    while (a.rest.len > 0 && b.rest.len > 0 && problem == NULL) {
+        uint64_t at_a, at_b;
+        bool in_list = take_position(&a, &at_a);
+        if (in_list != take_position(&b, &at_b))
+            return CLASH("conflict");
+        if (in_list ? at_a != at_b : !bytes_equal(dax_take_text(&a), dax_take_text(&b)))
+            return NULL;
+    }
+    return CLASH("overlap");
+}
+
 struct dax_projection dax_take_projection(struct dax_reader *from, struct arena *arena)
 {
     struct dax_projection projection = {0};
@@ -191,10 +211,9 @@ struct dax_projection dax_take_projection(struct dax_reader *from, struct arena 
     for (uint64_t left = dax_take(&tree, DAX_ARRAY); dax_more(&tree, &left);) {
         struct bytes path = take_path(&tree);
         for (uint32_t i = 0; i < projection.count; i++) {
-            if (bytes_starts_with(path, projection.paths[i]) ||
-                bytes_starts_with(projection.paths[i], path))
-                dax_fail(from, "Invalid ProjectionExpression: Two document paths overlap with each "
-                               "other; must remove or rewrite one of these paths");
+            const char *clash = find_clash(path, projection.paths[i]);
+            if (clash != NULL)
+                dax_fail(from, clash);
         }
         if (projection.count == DAX_PATHS_MAX)
             dax_fail(from, TOO_LARGE);
@@ -240,7 +259,7 @@ static bool descend(struct dax_reader *path, struct value *value)
     return false;
 }
 
-void dax_put_projected(struct buf *to, struct dax_projection projection, struct bytes item)
+bool dax_put_projected(struct buf *to, struct dax_projection projection, struct bytes item)
 {
     size_t start = to->len;
     uint32_t count = 0;
@@ -258,4 +277,5 @@ void dax_put_projected(struct buf *to, struct dax_projection projection, struct 
         count++;
     }
     dax_put_before(to, start, DAX_MAP, count);
+    return count > 0;
 }

@@ -32,7 +32,7 @@ void dax_projection_to_json(struct dax_projection projection, struct dax_placeho
 void dax_placeholders_end(struct dax_placeholders *placeholders, struct buf *json);
 
 struct dax_projection dax_take_projection(struct dax_reader *from, struct arena *arena);
-/* A map from the position of each path that the item has to its value. */
-void dax_put_projected(struct buf *to, struct dax_projection projection, struct bytes item);
+/* A map from the position of each path that the item has to its value. False: it is empty. */
+bool dax_put_projected(struct buf *to, struct dax_projection projection, struct bytes item);
 
 #endif

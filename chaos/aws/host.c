@@ -265,13 +265,17 @@ void aws_report(struct cluster *cluster, struct outcome *outcome, uint64_t at_ns
         if (service->report != NULL)
             service->report(cluster, outcome->began_ns, lines);
     json_each(line, lines) {
+        bool unseen = json_get_flag(line, "unseen_calls");
+        if (unseen && !outcome_is_program(outcome))
+            continue;
         if (json_get_flag(line, "deleted_key"))
             outcome_event(outcome, at_ns, SCENARIO_REGION_NONE, OUTCOME_KEY_DELETED,
                           OUTCOME_KEY_DELETED_TEXT);
         outcome_event(outcome, at_ns, SCENARIO_REGION_NONE,
-                      json_get_flag(line, "unusable_key") ? OUTCOME_AWS_KEY
-                      : json_get_flag(line, "trouble")    ? OUTCOME_AWS_TROUBLE
-                                                          : OUTCOME_AWS_SUMMARY,
+                      unseen                                ? OUTCOME_AWS_UNSEEN
+                      : json_get_flag(line, "unusable_key") ? OUTCOME_AWS_KEY
+                      : json_get_flag(line, "trouble")      ? OUTCOME_AWS_TROUBLE
+                                                            : OUTCOME_AWS_SUMMARY,
                       "%s", json_get_text(line, "text"));
     }
 }

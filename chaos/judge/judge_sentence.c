@@ -364,7 +364,7 @@ static void say_facts(const struct outcome *outcome, struct buf *to)
                    measure_doubt(outcome, METRIC_STALE_READS) > 0 ? "at least " : "", value,
                    value == 1 ? "" : "s");
     if (outcome->tally.hits.stale > 0)
-        buf_printf(to, ", %" PRIu64 " of them from a DAX cache that a write had gone around",
+        buf_printf(to, ", %" PRIu64 " of them from a DAX cache that lacked a newer write",
                    outcome->tally.hits.stale);
     say_findings(outcome, to);
     say_phases(outcome, to);
@@ -415,7 +415,8 @@ static void say_aws(const struct outcome *outcome, struct buf *to)
 {
     for (uint32_t i = 0; i < outcome->event_count; i++) {
         if (strcmp(outcome->events[i].kind, OUTCOME_AWS_TROUBLE) != 0 &&
-            strcmp(outcome->events[i].kind, OUTCOME_AWS_KEY) != 0)
+            strcmp(outcome->events[i].kind, OUTCOME_AWS_KEY) != 0 &&
+            strcmp(outcome->events[i].kind, OUTCOME_AWS_UNSEEN) != 0)
             continue;
         buf_printf(to, ". %s", outcome->events[i].text);
         to->len -= to->at[to->len - 1] == '.';

@@ -70,6 +70,8 @@ struct outcome_event {
 #define OUTCOME_AWS_SUMMARY "aws-summary"
 #define OUTCOME_AWS_TROUBLE "aws-trouble"
 #define OUTCOME_AWS_KEY "aws-key" /* like the last, where the trouble is an unusable KMS key */
+#define OUTCOME_AWS_UNSEEN                                                                         \
+    "aws-unseen" /* likewise: the journal may lack calls to DAX that failed */
 /* Marks that nobody can read some table again. Whether its items have another copy is not known. */
 #define OUTCOME_KEY_DELETED "key-deleted"
 #define OUTCOME_KEY_DELETED_TEXT                                                                   \

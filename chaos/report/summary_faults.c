@@ -310,7 +310,9 @@ void summary_faults(const struct outcome *outcome, struct buf *to)
     if (summary_saw_unusable_key(outcome))
         buf_append_text(to, "A KMS key was unusable. ");
     else if (count + duds + summary_count_denials(outcome) == 0)
-        buf_append_text(to, "No fault was injected. ");
+        buf_append_text(to, outcome_has_event(outcome, OUTCOME_AWS_UNSEEN)
+                                ? "DAX did not serve all the time. "
+                                : "No fault was injected. ");
     say_heaviest(outcome, nearest, counts, to);
     if (count > NAMED_MAX) {
         buf_printf(to, "%s took effect", text_counted(count - NAMED_MAX, "more fault").text);

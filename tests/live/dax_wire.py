@@ -16,10 +16,14 @@ def connect(url: str) -> socket.socket:
     return connection
 
 
-def get_item(table: str, key: str) -> bytes:
+def get_item(table: str, key: str, method: str = "1a0fb0cc6a") -> bytes:
     """For a table whose only key is a text."""
     strings = b"".join(bytes([0x58, len(text)]) + text.encode() for text in (table, key))
-    return bytes.fromhex("011a0fb0cc6a") + strings + b"\xf6"
+    return bytes.fromhex("01" + method) + strings + b"\xf6"
+
+
+def delete_item(table: str, key: str) -> bytes:
+    return get_item(table, key, "1a3c696221")
 
 
 def ask(connection: socket.socket, request: bytes) -> bytes:

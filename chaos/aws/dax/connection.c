@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A connection serves one call at a time, and begins the next when the last answer has left. It is
  * never closed for being idle, and it outlives a reset: JavaScript's clients hang on a pooled
- * socket that the server has closed. If its client leaves, a write still reaches the cache. */
+ * socket that the server has closed. If its client leaves, a write still reaches the cache. The
+ * calls of a paused Region wait in the front door, so that the journal has their true times. */
 
 #include "chaos/aws/dax/signature.h"
+#include "chaos/base/text/region_json.h"
 #include "chaos/live/door/door_guest.h"
 #include "net/tcp.h"
 #include "net/tls/tls.h"
 
 enum { SMALL_BYTES = 64 * 1024 }; /* an idle connection keeps no more memory than this */
+enum { HUNG_NS = 1000000000 }; /* a question of DAX's own that takes so long has stalled its call */
 
 struct connection {
     struct list link;
@@ -16,6 +19,8 @@ struct connection {
     struct tcp tcp;
     struct tls tls;
     bool shaken, filling, gone;
+    bool recorded;    /* the journal has the present call */
+    uint64_t hung_ns; /* of a question of DAX's own: from then on it has stalled the call */
     char peer[64];
     uint64_t number; /* among the front door's connections */
     struct buf in;
@@ -77,6 +82,33 @@ static void on_failed(struct tcp *tcp, const char *reason)
 
 /* ---- Calls ---- */
 
+static void note_wait(const struct connection *connection, bool failed)
+{
+    if (connection->guest.kind == GUEST_OWN && (failed || uv_hrtime() >= connection->hung_ns))
+        dax_note_unseen(connection->node->cluster->region,
+                        "a call waited or failed while DAX asked its Region about a table");
+}
+
+void dax_note_waits(struct dax_cluster *cluster)
+{
+    list_each_of(const struct connection, connection, &cluster->connections)
+        if (is_waiting(connection))
+            note_wait(connection, false);
+}
+
+static bool is_success(const struct buf *answer)
+{
+    return answer->len == 0 || answer->at[0] == DAX_SUCCESS;
+}
+
+/* Whether the error is the program's own mistake. */
+static bool is_mistake(struct bytes body)
+{
+    json_t *error cleanup(json_release) = region_json_parse(body);
+    const char *type = json_get_text_or(error, "__type", "");
+    return strstr(type, "#ResourceNotFound") != NULL || strstr(type, "#Validation") != NULL;
+}
+
 /* The cache learns of a write at once. A hit that came between would count as stale. */
 static void on_reply(struct inner_client *client, int status, const struct http_header *headers,
                      uint32_t header_count, struct bytes body)
@@ -85,6 +117,11 @@ static void on_reply(struct inner_client *client, int status, const struct http_
     struct connection *connection = container_of(client, struct connection, guest.client);
     dax_call_step(&connection->call, (struct dax_reply){status, body, connection->guest.tail},
                   aws_now_ms(connection->node->cluster->region));
+    note_wait(connection, !is_success(&connection->call.answer) && status != 200 &&
+                              connection->guest.kind == GUEST_OWN && !is_mistake(body));
+    /* To client.block, a call after one that it has dropped comes on a new connection. */
+    if (status == 0)
+        connection->number = door_guest_number(connection->node->cluster->region->door);
     if (connection->gone) {
         buf_reset(&connection->call.answer); /* the door knows that the client has left */
         end(connection);
@@ -110,6 +147,9 @@ static void go_on(struct connection *connection)
                   : call->stage == DAX_ASKING ? GUEST_PROGRAM
                                               : GUEST_OWN;
     guest->client.connection = guest->kind == GUEST_OWN ? 0 : connection->number;
+    connection->recorded |= guest->kind != GUEST_OWN;
+    if (guest->kind == GUEST_OWN)
+        connection->hung_ns = cluster->region->paused ? 0 : uv_hrtime() + HUNG_NS;
     door_enter(cluster->region->door, guest, call->operation, buf_view(&call->question));
 }
 
@@ -158,6 +198,7 @@ static void begin(struct connection *connection, struct dax_frame frame)
 {
     struct dax_cluster *cluster = connection->node->cluster;
     struct dax_call *call = &connection->call;
+    connection->recorded = false;
     if (frame.method == DAX_GREETING ||
         (frame.method == DAX_AUTHORIZE && cluster->region->cluster->config->auth == NULL))
         return;
@@ -205,6 +246,8 @@ static void send_answer(struct connection *connection)
 {
     struct dax_call *call = &connection->call;
     struct tcp *tcp = &connection->tcp;
+    if (!connection->recorded && !is_success(&call->answer))
+        dax_note_refusal(connection->node->cluster->region);
     if (tcp->out.cap == 0)
         tcp->out = loop_take_buf(tcp->loop);
     if (connection->tls.ssl == NULL)
@@ -221,8 +264,8 @@ static void send_answer(struct connection *connection)
 static bool can_work(const struct connection *connection)
 {
     const struct aws_region *region = connection->node->cluster->region;
-    return region->started && !region->paused && !is_waiting(connection) &&
-           !connection->tcp.closing && !connection->tcp.write_busy;
+    return region->started && !is_waiting(connection) && !connection->tcp.closing &&
+           !connection->tcp.write_busy;
 }
 
 static void on_fill(struct tcp *tcp)
@@ -253,8 +296,10 @@ static void on_flushed(struct tcp *tcp)
     size_t held = connection->in.len + size_of_call(&connection->call) + tcp_queued(tcp);
     cluster->held_bytes += held - connection->held_bytes;
     connection->held_bytes = held;
-    if (cluster->held_bytes > DAX_HELD_BYTES_MAX && held > SMALL_BYTES)
+    if (cluster->held_bytes > DAX_HELD_BYTES_MAX && held > SMALL_BYTES) {
+        dax_note_unseen(cluster->region, "a cluster had no memory left for a connection");
         tcp_close(tcp);
+    }
     tcp_read(tcp, can_work(connection) || connection->in.len == connection->taken);
 }
 
@@ -304,6 +349,7 @@ void dax_accept(uv_stream_t *listener, int status)
     tcp_init(&connection->tcp, cluster->region->cluster->loop, &owner);
     if (uv_accept(listener, (uv_stream_t *)&connection->tcp.handle) < 0 ||
         cluster->connection_count > DAX_CONNECTIONS_MAX) {
+        dax_note_unseen(cluster->region, "a cluster could not take a connection");
         end(connection);
         return;
     }
@@ -318,8 +364,10 @@ void dax_accept(uv_stream_t *listener, int status)
 void dax_disconnect(struct dax_node *node)
 {
     list_each_of(struct connection, connection, &node->cluster->connections) {
-        if (connection->node == node)
-            end(connection);
+        if (connection->node != node)
+            continue;
+        dax_note_unseen(node->cluster->region, "a node has closed its connections");
+        end(connection);
     }
 }
 

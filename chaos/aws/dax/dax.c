@@ -8,6 +8,8 @@
 
 #include "chaos/aws/dax/groups.h"
 #include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
+#include "chaos/live/door/door.h"
 #include "net/tls/tls.h"
 
 enum { FIRST_PORT = 8111 };
@@ -16,6 +18,12 @@ enum { FIRST_PORT = 8111 };
 struct state {
     struct list clusters;
     struct dax_cache lists;
+    struct gaps {     /* in the journal, since the last reset */
+        bool stopped; /* the Region has closed the ports of its clusters */
+        const char *why;
+        uint64_t unseen_ns; /* the latest call of dax_note_unseen */
+        uint64_t refusals, refused_ns;
+    } gaps;
 };
 
 static struct state *state_of(struct aws_region *region)
@@ -35,6 +43,57 @@ struct dax_cluster *dax_find(struct aws_region *region, const char *name)
             return cluster;
     }
     return NULL;
+}
+
+/* ---- Calls that the journal lacks ---- */
+
+void dax_note_unseen(struct aws_region *region, const char *why)
+{
+    state_of(region)->gaps.why = why;
+    state_of(region)->gaps.unseen_ns = uv_hrtime();
+}
+
+void dax_note_refusal(struct aws_region *region)
+{
+    state_of(region)->gaps.refusals++;
+    state_of(region)->gaps.refused_ns = uv_hrtime();
+}
+
+/* Notes what lasts until now. */
+static void note_outages(struct aws_region *region)
+{
+    list_each_of(struct dax_cluster, cluster, &state_of(region)->clusters) {
+        dax_note_waits(cluster);
+        for (uint32_t i = 0; i < DAX_NODES_MAX; i++)
+            if (cluster->nodes[i].rebooting)
+                dax_note_unseen(region, "a node has rebooted");
+    }
+    if (state_of(region)->gaps.stopped)
+        dax_note_unseen(region, "its ports were closed with its Region");
+}
+
+static void on_report(struct cluster *cluster, uint64_t since_ns, json_t *lines)
+{
+    cluster_each(process, cluster) {
+        struct aws_region *region = aws_region_of(process);
+        if (state_of(region) == NULL)
+            continue;
+        const struct gaps *gaps = &state_of(region)->gaps;
+        note_outages(region);
+        if (gaps->why != NULL && gaps->unseen_ns >= since_ns) {
+            aws_line(lines, true,
+                     "Calls to DAX in %s may have failed or waited without being counted, because "
+                     "%s.",
+                     region->name, gaps->why);
+            json_object_set_new(json_array_get(lines, json_array_size(lines) - 1), "unseen_calls",
+                                json_true());
+        }
+        if (gaps->refusals > 0 && gaps->refused_ns >= since_ns)
+            aws_line(lines, false,
+                     "DAX in %s has itself refused %s in all, as for a missing permission or "
+                     "table. The other counts leave these out.",
+                     region->name, text_counted(gaps->refusals, "call").text);
+    }
 }
 
 /* ---- Nodes ---- */
@@ -208,6 +267,7 @@ static void update_or_tell(struct aws_region *region)
 static void on_rebooted(void *context)
 {
     struct dax_node *node = context;
+    note_outages(node->cluster->region);
     node->rebooting = false;
     update_or_tell(node->cluster->region);
 }
@@ -242,12 +302,20 @@ static bool on_open(struct cluster *cluster, struct buf *error)
 static void on_changed(struct aws_region *region, enum aws_change change)
 {
     struct state *state = state_of(region);
+    if (state != NULL && (change == AWS_STARTED || change == AWS_STOPPED)) {
+        note_outages(region);
+        state->gaps.stopped = change == AWS_STOPPED && !list_empty(&state->clusters);
+    }
     if (change == AWS_STARTED)
         dax_apply_option(region);
     if (change == AWS_STARTED || change == AWS_STOPPED || change == AWS_RESUMED)
         update_or_tell(region);
     if (state == NULL)
         return;
+    if (change == AWS_RESUMED)
+        door_release(region->door, region->process);
+    if (change == AWS_RESET)
+        state->gaps = (struct gaps){0};
     list_each_of(struct dax_cluster, cluster, &state->clusters) {
         if (change == AWS_CLOSED ||
             (change == AWS_WIPED && strcmp(name_of(cluster), DAX_OPTION_CLUSTER) != 0))
@@ -289,7 +357,8 @@ const struct aws_service aws_dax = {"dax",
                                     .resource_of = dax_resource_of,
                                     .open = on_open,
                                     .changed = on_changed,
-                                    .status = on_status};
+                                    .status = on_status,
+                                    .report = on_report};
 
 /* ---- The control API ---- */
 

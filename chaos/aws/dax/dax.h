@@ -3,7 +3,8 @@
 #define AWS_DAX_DAX_H
 
 /* DynamoDB Accelerator: a write-through cache before one Region, for AWS's DAX clients. Its misses,
- * writes and hits all pass the front door, so faults strike them and the journal has them. */
+ * writes and hits all pass the front door, so faults strike them and the journal has them. A call
+ * that meets a closed port leaves no trace, so reports then call waiting times unknown. */
 
 #include "chaos/aws/aws.h"
 

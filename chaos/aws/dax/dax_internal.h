@@ -66,11 +66,18 @@ struct dax_cluster *dax_find(struct aws_region *region, const char *name);
 /* Address, Port and URL. */
 json_t *dax_endpoint(const struct dax_node *node);
 void dax_reboot(struct dax_node *node);
+/* Calls may have failed or waited just now, and the journal lacks that. `why` is a static clause.
+ */
+void dax_note_unseen(struct aws_region *region, const char *why);
+/* DAX has refused a call that has no row in the journal. */
+void dax_note_refusal(struct aws_region *region);
 
 /* ---- connection.c ---- */
 
 void dax_accept(uv_stream_t *listener, int status);
 void dax_disconnect(struct dax_node *node);
+/* Calls dax_note_unseen for the calls that still wait outside the journal. */
+void dax_note_waits(struct dax_cluster *cluster);
 /* Lets the connections go on after a wait. `interrupt` fails the calls that are under way. */
 void dax_wake(struct dax_cluster *cluster, bool interrupt);
 

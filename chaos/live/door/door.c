@@ -99,6 +99,8 @@ static enum faults_verdict meet_rules(struct door_call *call, size_t bytes)
     call_set_held(call, false);
     enum faults_verdict verdict = faults_client(&door->blocks[call->region->index],
                                                 exchange_connection(call->exchange), false);
+    if (verdict == FAULTS_PASS && call->record.hit && call->region->state == REGION_PAUSED)
+        verdict = FAULTS_HOLD; /* a cache stands still with its Region */
     if (verdict != FAULTS_HOLD)
         return verdict;
     if (door->held_count == HELD_MAX || door->held_bytes + bytes > HELD_BYTES_MAX ||
@@ -293,9 +295,13 @@ static void on_unsent(void *context, uint64_t connection, uint64_t start_ns)
 void door_block(struct door *door, const struct region_process *region, struct bytes rules)
 {
     struct buf error cleanup(buf_deinit) = {0};
-    if (!faults_set(&door->blocks[region->index], rules, server_stats(door->server).accepted,
-                    &error))
-        return;
+    if (faults_set(&door->blocks[region->index], rules, server_stats(door->server).accepted,
+                   &error))
+        door_release(door, region);
+}
+
+void door_release(struct door *door, const struct region_process *region)
+{
     list_each_of(struct door_call, call, &door->calls) {
         if (!call->held || call->region != region)
             continue;

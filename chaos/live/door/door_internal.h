@@ -93,7 +93,7 @@ struct door_call {
     struct exchange *exchange;
     struct region_process *region;
     bool assumed;        /* the request named no Region */
-    bool held;           /* by client.block: the answer if there is one, else the request */
+    bool held;           /* by client.block, or as a paused hit: its answer, or else its request */
     bool awaits_arrival; /* its Region was started on demand, and does not serve yet */
     bool awaits_turn;    /* its answer is behind another on a pipelined connection */
     bool disconnected;   /* by the door; the call goes on without its client */

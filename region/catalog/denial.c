@@ -196,15 +196,17 @@ bool denial_advance(struct region *region, struct table_state *table, const stru
         retry_at(region, region->mono_ns + DENIAL_LOOK_NS);
     struct key_loss loss = own_key(region, table);
     bool lapsed = denial_has_lapsed(d, own), strong = d->table.mode == TABLE_STRONG;
+    uint64_t wait_ms = strong ? DENIAL_STRONG_MS : DENIAL_EVENTUAL_MS;
+    /* After a jump of the clock, the key could return while its loss is still being written. */
+    bool key_over = d->table.mode != TABLE_REGIONAL && own->state != MEMBER_DELETING &&
+                    key_loss_has_lasted(region, loss, wait_ms);
     if (table->denied != (since_ms > 0) ||
-        (loss.effects != (own->denial.key & (KEY_FAILS | KEY_SHOWS)) && !lapsed)) {
+        (loss.effects != (own->denial.key & (KEY_FAILS | KEY_SHOWS)) && !lapsed && !key_over)) {
         since_ms = since_ms > 0 ? since_ms : region->wall_ms + (region->wall_ms == 0);
         write_denial(region, table, table->denied ? since_ms : 0, lapsed ? d->strong.epoch : 0);
         return true;
     }
-    uint64_t wait_ms = strong ? DENIAL_STRONG_MS : DENIAL_EVENTUAL_MS;
-    bool over = (table->denied && region->wall_ms >= since_ms + wait_ms) ||
-                (d->table.mode != TABLE_REGIONAL && key_loss_has_lasted(region, loss, wait_ms));
+    bool over = key_over || (table->denied && region->wall_ms >= since_ms + wait_ms);
     if (!over || lapsed || own->state == MEMBER_DELETING)
         return false;
     if (strong)

@@ -143,7 +143,7 @@ static bool admits_table(const struct region *region, struct op *op,
                    KEY_LOSS_MESSAGE_START "of table %s was inaccessible for 7 days. %s",
                    table->name,
                    table_is_archived(table) ? "The table is archived: restore its backup."
-                                            : "This replica can only be deleted.");
+                                            : "This replica cannot return to its global table.");
 }
 
 bool key_loss_admits_items(const struct region *region, struct op *op)

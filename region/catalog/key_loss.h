@@ -7,7 +7,7 @@
  *      after 5 minutes    requests fail, and denial.h halts the replica's replication
  *      after 40 minutes   the status shows it, until 40 minutes after the key is enabled
  *      20 hours later     an eventual replica becomes a table of its own (denial.h)
- *      7 days later       a regional table is archived, and a strong replica is lost for good
+ *      7 days later       a regional table is archived, and a strong replica is out for good
  *
  * Only the last two rows are stored. The others follow from the Region's list of resources and its
  * clock. */

@@ -270,7 +270,7 @@ static void take_timeout(struct region *region, const struct region_input *in)
     transaction_timeout(region);
     struct replicator_input to = {.kind = REPLICATOR_TIMEOUT};
     replicate(region, &to);
-    if (region->mono_ns < region->retry_at_ns)
+    if (region->mono_ns < region->retry_at_ns && !in->clock_set)
         return;
     region->retry_at_ns = UINT64_MAX;
     forgotten_write(region);

@@ -167,9 +167,10 @@ struct region_input {
     bool unsent;                   /* CALL_DONE, failed: the call never left this Region */
     enum expiry_order order;       /* EXPIRY */
     uint8_t stopped;               /* ZONES: a set of parts (conflict/zone.h) */
-    bool stands_in;                /* LOG_REPLICA */
-    uint64_t ms;                   /* the delays, HOLD, STALE_WINDOW */
-    uint32_t percent;              /* READ_DELAY */
+    bool clock_set;   /* TIMEOUT: the wall clock was set, which may have ended long waits */
+    bool stands_in;   /* LOG_REPLICA */
+    uint64_t ms;      /* the delays, HOLD, STALE_WINDOW */
+    uint32_t percent; /* READ_DELAY */
     struct generation generation;  /* FORGET */
     struct s3_task *task;          /* S3_DONE */
     struct cut_order *cut;         /* CUT (data/cut.h): lent until it has an outcome */

@@ -145,11 +145,45 @@ static void a_strong_replica_is_lost_after_seven_days(void **state)
     tell(&fault);
     at_minute(DENIAL_STRONG_MS / 60000);
     fixture_restart(&f, 0);
-    call(0, "Scan", TABLE, "can only be deleted");
+    call(0, "Scan", TABLE, "cannot return to its global table");
     call(0, "DescribeTable", TABLE, INACCESSIBLE);
     accept(&f, 1, fixture_dissolve(&f, "tbl", "us-east-1", JAPAN, NULL));
     fixture_advance(&f, 6000);
     assert_null(fixture_table(&f, 0, "tbl"));
+}
+
+/* The key returns before any timer has come due. */
+static void jump_and_enable(uint64_t ms)
+{
+    f.nodes[0].wall_offset_ms = (int64_t)ms;
+    fixture_step(&f, 0, &(struct region_input){.kind = REGION_TIMEOUT, .clock_set = true});
+    tell(NULL);
+}
+
+static void a_jump_of_the_clock_archives_at_once(void **state)
+{
+    (void)state;
+    create_with_key(0);
+    disable();
+    jump_and_enable(DENIAL_STRONG_MS);
+    call(0, "DescribeTable", TABLE, "ARCHIVED");
+}
+
+static void a_jump_of_the_clock_forces_a_replica_out_at_once(void **state)
+{
+    (void)state;
+    create_with_key(0);
+    call(0, "UpdateTable",
+         "{'TableName':'tbl','ReplicaUpdates':[{'Create':{'RegionName':'eu-west-1','KMSMasterKeyId'"
+         ":'" ID "'}}]}",
+         "UPDATING");
+    fixture_advance(&f, 3000);
+    assert_int_equal(fixture_table(&f, 0, "tbl")->mode, TABLE_EVENTUAL);
+    f.config.transitions_speed = 1;
+    fixture_restart(&f, 0);
+    disable();
+    jump_and_enable(DENIAL_EVENTUAL_MS + 3600000);
+    assert_int_equal(fixture_table(&f, 0, "tbl")->mode, TABLE_REGIONAL);
 }
 
 static void a_replica_without_its_key_can_be_deleted(void **state)
@@ -212,6 +246,8 @@ int main(void)
         TEST(items_expire_for_thirty_minutes),
         TEST(a_strong_replica_is_lost_after_seven_days),
         TEST(a_replica_without_its_key_can_be_deleted),
+        TEST(a_jump_of_the_clock_archives_at_once),
+        TEST(a_jump_of_the_clock_forces_a_replica_out_at_once),
         TEST(a_destination_takes_time_to_change),
         TEST(the_oldest_destination_is_forgotten),
     };

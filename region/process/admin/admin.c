@@ -102,8 +102,10 @@ static void handle_clock(struct admin *admin, struct exchange *exchange)
         admin_respond_error(exchange, 400, "expected " CLOCK_JSON_EXPECTED ", both optional");
         return;
     }
-    /* Point-in-time recovery must see a setback when it happens (region/data/window.h). */
-    driver_push(admin->driver, &(struct region_input){.kind = REGION_TIMEOUT}, 0);
+    /* Point-in-time recovery must see a setback when it happens (region/data/window.h). And a wait
+     * of region/catalog/denial.h must end before its cause can. */
+    driver_push(admin->driver, &(struct region_input){.kind = REGION_TIMEOUT, .clock_set = true},
+                0);
     int64_t offset_ms = admin->clock->offset_ms, rate_ppm = admin->clock->rate_ppm;
     log_line(admin->log, TRACE_INFO, "clock: offset %" PRId64 " ms, rate %" PRId64 " ppm",
              offset_ms, rate_ppm);

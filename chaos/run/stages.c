@@ -7,6 +7,7 @@
 
 #include "chaos/aws/host.h"
 #include "chaos/aws/lambda/lambda.h"
+#include "chaos/live/status/status.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/tables/load.h"
 #include "conflict/base/check.h"
@@ -382,8 +383,29 @@ static bool is_catching_up(const struct run *run)
            now_ns - run->stage_ns < SETTLE_MAX_NS;
 }
 
+/* The checkers of built-in workloads take each Region for a replica. False: the run has failed. */
+static bool keeps_replicas(struct run *run)
+{
+    cluster_each(region, &run->cluster) {
+        if (region->last_status == NULL)
+            continue;
+        status_each(table, region->last_status->tables) {
+            if (table->forced_splits == 0 && !table->key_lapsed)
+                continue;
+            run_fail(run,
+                     "the replica in %s has left its global table for good, because its KMS key "
+                     "was unusable for too long; only a workload of kind exec can be judged then",
+                     region->name);
+            return false;
+        }
+    }
+    return true;
+}
+
 static void tick_settle(struct run *run)
 {
+    if (!run_has_program(run) && !keeps_replicas(run))
+        return;
     uint64_t now_ns = run->loop.mono_ns, since_ns = run->stage_ns;
     bool there = is_strong(run) && !run_has_program(run)
                      ? watch_caught_up(run->watch, since_ns) && watch_led(run->watch, since_ns)

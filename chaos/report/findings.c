@@ -156,6 +156,10 @@ static void say_table(const struct outcome *outcome, const struct outcome_table 
                                                   : "Its global table had been split");
         facts_regions(outcome, relatives, to);
         buf_append_text(to, " remains");
+    } else if (relatives != 0 && brief) {
+        buf_append_text(to, "of ");
+        facts_regions(outcome, table->final.away, to);
+        buf_append_text(to, " is not served");
     } else if (brief) {
         buf_append_text(to, table->final.away != 0 ? "is served by no Region" : "is lost");
     } else if (table->final.away != 0) {

@@ -62,11 +62,10 @@ class Keys(KeyTest):
         self.cluster.command("kms", "disable", EUROPE, self.table)
         self.cluster.command("clock", "offset", EUROPE, "19h")
         self.restart(EUROPE)
-        time.sleep(0.3)  # a Region looks at its clock four times a second
         self.assertIn("Replicas", europe.describe(self.table))
         self.cluster.command("clock", "offset", EUROPE, "21h")
+        self.call("enableKey", EUROPE, KeyId=key)
         wait_until("both stand alone", lambda: all("Replicas" not in c.describe(self.table) for c in (usa, europe)))
-        self.cluster.command("kms", "enable", EUROPE, self.table)
         self.assertEqual(len(europe.scan(self.table)), 100)
 
     def test_a_table_is_archived_and_restored(self):
@@ -343,9 +342,9 @@ class Long(KeyTest):
         self.cluster = self.enterContext(Cluster())
         self.cluster.make_strong(self.table)
         tidemark.attach(self.cluster.control).fault("kms.disable", region=USA, table=self.table)
-        self.assertNotRegex(self.shown("status"), rf"can only be deleted|STRONG TABLE.*{USA} \d")
+        self.assertNotRegex(self.shown("status"), rf"cannot return|STRONG TABLE.*{USA} \d")
         self.cluster.command("clock", "offset", USA, "P8D")
-        wait_until("it is told", lambda: "can only be deleted" in self.shown("status"))
+        wait_until("it is told", lambda: "cannot return to its global table" in self.shown("status"))
 
     def test_a_key_stops_what_another_region_has_asked_for(self):
         usa, europe, key = self.client(), self.client(EUROPE), self.key(EUROPE)
@@ -378,13 +377,27 @@ class Long(KeyTest):
             self.call("createStream", StreamName="mine")
             self.refused("AccessDeniedException", "deny", self.call, "createStream", StreamName="theirs")
 
-    def test_a_run_names_the_key(self):
+    def run_without_key(self, *faults):
         scenario = self.file({
             "name": "key", "cluster": {"regions": self.regions}, "workload": {"kind": "set"},
             "phases": [{"for": "2s", "faults": [
-                {"at": "500ms", "for": "1s", "do": "kms.disable", "region": EUROPE, "table": "tidemark-chaos"}]}]})
-        done = subprocess.run([TIDEMARK, "chaos", "run", scenario], text=True, capture_output=True, check=False,
+                {"at": "500ms", "for": "1s", "do": "kms.disable", "region": EUROPE, "table": "tidemark-chaos"},
+                *faults]}]})
+        return subprocess.run([TIDEMARK, "chaos", "run", scenario], text=True, capture_output=True, check=False,
                               cwd=self.enterContext(tempfile.TemporaryDirectory()), timeout=4 * DEADLINE)
+
+    def test_a_built_in_workload_is_not_judged_after_a_replica_has_left(self):
+        done = self.run_without_key({"at": "600ms", "do": "clock.offset", "region": EUROPE, "offset": "21h"})
+        self.assertEqual(done.returncode, 2, done)
+        self.assertIn(f"the replica in {EUROPE} has left its global table", " ".join(done.stdout.split()))
+
+    def test_a_fault_on_an_absent_table_is_told(self):
+        self.helper.fault("kms.disable", region=USA, table="typo")
+        report = self.cluster.command("report", "--out", self.file({}), status=3)
+        self.assertIn(f"kms.disable names table typo, which {USA} does not have", " ".join(report.split()))
+
+    def test_a_run_names_the_key(self):
+        done = self.run_without_key()
         self.assertEqual(done.returncode, 0, done)
         self.assertIn("a Region has said that the table lost its key", done.stdout + done.stderr)
         self.assertRegex(done.stdout, r"[1-9]\d* failed writes")

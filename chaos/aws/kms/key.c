@@ -243,6 +243,16 @@ void keys_changed(struct aws_region *region, enum aws_change change)
         alias_publish(region, name);
 }
 
+static void describe_absent_tables(struct aws_region *region, json_t *lines)
+{
+    json_t *absent cleanup(json_release) = json_copy(view_rows(region, RESOURCE_TABLE));
+    status_each(table, region->process->last_status->tables)
+        json_object_del(absent, table->name);
+    json_each_member(name, row, absent)
+        aws_line(lines, false, "The fault kms.disable names table %s, which %s does not have.",
+                 name, region->name);
+}
+
 /* Also names the keys that were enabled again since `since_ns`. */
 static void describe(struct aws_region *region, uint64_t since_ns, json_t *lines)
 {
@@ -268,17 +278,19 @@ static void describe(struct aws_region *region, uint64_t since_ns, json_t *lines
     }
     if (status == NULL || region->process->wiped)
         return;
+    if (status->ready)
+        describe_absent_tables(region, lines);
     status_each(table, status->tables)
         if (table->archived)
             aws_line(lines, true,
                      "Table %s in %s is archived, because its KMS key was unusable for 7 days. "
-                     "Its backup can be restored only with that key enabled.",
+                     "Its backup can be restored only while the key is usable.",
                      table->name, region->name);
         else if (table->key_lapsed)
-            aws_line(
-                lines, true,
-                "Table %s in %s can only be deleted, because its KMS key was unusable for 7 days.",
-                table->name, region->name);
+            aws_line(lines, true,
+                     "Table %s in %s cannot return to its global table, because its KMS key was "
+                     "unusable for 7 days. Delete this replica, or all others.",
+                     table->name, region->name);
         else if (table->keyless)
             aws_line(lines, true,
                      "Table %s in %s has lost its KMS key, so it serves and replicates no item.",

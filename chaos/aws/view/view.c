@@ -101,6 +101,11 @@ void view_set(struct aws_region *region, enum resource_kind kind, const char *na
     publish(view);
 }
 
+json_t *view_rows(struct aws_region *region, enum resource_kind kind)
+{
+    return find_view(region) != NULL ? find_view(region)->rows[kind] : NULL;
+}
+
 bool view_is_settled(struct aws_region *region)
 {
     const struct view *view = region != NULL && region->started ? find_view(region) : NULL;

@@ -23,6 +23,8 @@ struct view_row {
 /* NULL removes the row. A wipe and a reset remove all rows but those of faults. */
 void view_set(struct aws_region *region, enum resource_kind kind, const char *name,
               const struct view_row *row);
+/* Borrowed: an object whose keys are the names of the rows. It may be NULL. */
+json_t *view_rows(struct aws_region *region, enum resource_kind kind);
 /* Whether the Region has the present list, or is not there to be told. Takes NULL. */
 bool view_is_settled(struct aws_region *region);
 /* Only while it is not settled. `told` is false if the Region stops first. */

@@ -254,6 +254,11 @@ bool client_waits(const struct client_request *request)
     return !request->conn && !request->failure;
 }
 
+bool client_is_sent(const struct client_request *request)
+{
+    return request->sent;
+}
+
 void client_cancel(struct client_request *request)
 {
     struct client *client = request->client;

@@ -65,6 +65,8 @@ struct client_request *client_send(struct client *client, const struct client_ca
                                    void *context);
 /* It is in line because all connections are busy. */
 bool client_waits(const struct client_request *request);
+/* The server may have got it. */
+bool client_is_sent(const struct client_request *request);
 /* done is not called any more; the connection is closed. */
 void client_cancel(struct client_request *request);
 

@@ -302,7 +302,7 @@ void trigger_free(struct trigger *trigger)
 {
     list_each_of(struct trigger_call, call, &trigger->calls) {
         if (call->audit != NULL)
-            call->audit->failed_calls += !client_waits(call->request);
+            call->audit->failed_calls += client_is_sent(call->request);
         client_cancel(call->request);
         free_call(call);
     }

@@ -34,6 +34,7 @@ static void filters_match_or_are_refused(void **state)
         {"{'s':['x','Abc'],'n':[5.0]}", YES},
         {"{'s':['Abc'],'n':[6]}", NO},
         {"{'z':[null]}", YES},
+        {"{'s':['A\\u0000']}", NO},
         {"{'absent':[null]}", NO},
         {"{'s':[{'prefix':'Ab'}]}", YES},
         {"{'s':[{'prefix':'b'}]}", NO},

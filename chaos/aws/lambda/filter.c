@@ -220,6 +220,12 @@ json_t *filter_parse(struct bytes text, struct buf *error)
         buf_printf(error, "the pattern has more than %d bytes", FILTER_BYTES_MAX);
         return NULL;
     }
-    json_t *pattern cleanup(json_decrefp) = json_loadb((const char *)text.at, text.len, 0, NULL);
+    json_error_t syntax;
+    json_t *pattern cleanup(json_decrefp) =
+        json_loadb((const char *)text.at, text.len, JSON_DECODE_ANY | JSON_ALLOW_NUL, &syntax);
+    if (pattern == NULL) {
+        buf_printf(error, "the pattern cannot be read as JSON at byte %d", syntax.position);
+        return NULL;
+    }
     return check_pattern("the pattern", pattern, 0, error) ? steal(&pattern) : NULL;
 }

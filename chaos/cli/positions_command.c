@@ -89,7 +89,9 @@ static json_t *judge_triggers(const struct invocation *invocation, const json_t 
         if (is_within(mapping, "behind_ms", waited_ms))
             continue;
         json_array_append(behind, mapping);
-        late |= json_is_integer(json_object_get(mapping, "waiting"));
+        late |= json_get_whole(mapping, "waiting") > 0 ||
+                (json_is_integer(json_object_get(mapping, "waiting")) &&
+                 json_get_text(mapping, "problem") != NULL);
         known = false;
     }
     return json_pack("{s:o?, s:i, s:o}", "caught_up",
@@ -103,11 +105,14 @@ static void render_triggers(json_t *result, struct buf *to)
 {
     uint64_t count = json_get_whole(result, "triggers");
     json_each(mapping, json_object_get(result, "behind"))
-        buf_printf(
-            to, "The trigger of function %s on table %s in %s has not caught up: %s.\n",
-            json_get_text(mapping, "function"), json_get_text(mapping, "table"),
-            json_get_text(mapping, "region"),
-            json_get_text_or(mapping, "problem", "it is still at work, or in its batching window"));
+        buf_printf(to,
+                   "The trigger of function %s on table %s in %s was not seen to catch up: %s.\n",
+                   json_get_text(mapping, "function"), json_get_text(mapping, "table"),
+                   json_get_text(mapping, "region"),
+                   json_get_text_or(mapping, "problem",
+                                    json_get_whole(mapping, "waiting") > 0
+                                        ? "it is still at work, or in its batching window"
+                                        : "it is still reading its stream"));
     if (json_get_flag(result, "caught_up"))
         buf_printf(to, "%u trigger%s caught up.\n", (unsigned)count,
                    count == 1 ? " has" : "s have");

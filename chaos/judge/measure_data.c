@@ -355,6 +355,8 @@ double measure_doubt(const struct outcome *outcome, enum scenario_metric metric)
                        scenario_has_copies(&outcome->scenario->cluster)
                    ? INFINITY
                    : (double)(outcome->tally.stale.doubtful + outcome->tally.hits.doubtful);
+    if (metric == METRIC_NEVER_HANDLED)
+        return outcome->triggers.partial ? INFINITY : 0;
     if (metric == METRIC_REPEATED_WRITES)
         return gap || outcome->missing.repeats_unknown ? INFINITY
                                                        : (double)outcome->missing.perhaps_repeated;
@@ -442,7 +444,7 @@ bool measure_of_handled_twice(const struct outcome *outcome, double *ret)
 bool measure_of_never_handled(const struct outcome *outcome, double *ret)
 {
     *ret = (double)outcome->triggers.never;
-    return outcome->triggers.counted && !outcome->triggers.partial;
+    return outcome->triggers.counted;
 }
 
 bool measure_of_handled_lost(const struct outcome *outcome, double *ret)

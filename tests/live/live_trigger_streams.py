@@ -171,6 +171,36 @@ class Exactness(Triggers):
         self.settle()
         self.assertIn("a trigger with a new filter was added", self.output("report"))
 
+    def test_calls_that_wait_in_line_have_not_failed(self):
+        entered, done = threading.Event(), threading.Event()
+        self.addCleanup(done.set)
+        self.function = lambda records: entered.set() or done.wait(DEADLINE) and None
+        self.write(range(25))
+        mapping = self.create(FunctionName="emulator", ParallelizationFactor=3)
+        self.assertTrue(entered.wait(DEADLINE))
+        self.call("deleteEventSourceMapping", UUID=mapping["UUID"])
+        self.assertEqual(self.control("GET", "/v1/triggers")["functions"][0]["failed_calls"], 1)
+
+    def test_a_replica_that_does_not_answer_leaves_the_count_open(self):
+        self.create()
+        self.write(range(1))
+        self.settle()
+        self.command("fault", "client.block", f"region={EUROPE}", "how=blackhole")
+        self.assertIn("Never handled: unknown", self.output("report"))
+
+    def test_a_replica_that_refuses_lets_the_counts_age(self):
+        self.create()
+        self.settle()
+        self.command("api", "fail", EUROPE)
+        wait_until("the counts age", lambda: self.control("GET", "/v1/triggers")["counts_behind_ms"] > 1000)
+        self.command("wait", "triggers", "--timeout", "300ms", status=3)
+        self.command("wait", "triggers", "--regions", USA)
+
+    def test_an_idle_trigger_is_not_called_late(self):
+        self.create()
+        self.settle()
+        self.command("wait", "triggers", "--timeout", "0s", status=3)
+
     def test_a_stream_that_was_off(self):
         on = {"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"}
         self.client().create("gap", StreamSpecification=on)

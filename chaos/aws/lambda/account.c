@@ -5,6 +5,9 @@
 #include "chaos/base/text/text_output.h"
 #include "chaos/judge/outcome.h"
 
+#define ALL_REGIONS UINT64_MAX
+#define FRESH_NS UINT64_C(5000000000) /* for GET /v1/triggers, which waits for nothing */
+
 /* ---- One mapping ---- */
 
 static const char *function_of(const json_t *mapping)
@@ -49,8 +52,8 @@ static void tell_mappings(struct aws_region *region, bool only_stuck, json_t *li
         uint64_t discarded = json_get_whole(mapping, "discarded");
         struct buf text cleanup(buf_deinit) = {0};
         if (problem != NULL)
-            buf_printf(&text, "%s, because %s.", problem == may_skip ? "unreliable" : "stuck",
-                       problem);
+            buf_printf(&text, "%s, because %s%s", problem == may_skip ? "unreliable" : "stuck",
+                       problem, *problem != 0 && problem[strlen(problem) - 1] == '.' ? "" : ".");
         else
             buf_append_text(&text, mapping_is_enabled(mapping) ? "enabled." : "disabled.");
         if (discarded > 0)
@@ -102,7 +105,7 @@ static const char *doubt_of(const struct audit *audit)
         return "a record has no version, because an earlier release or a table copy made it";
     if (audit_is_failing(audit))
         return "a replica's stream cannot be read";
-    if (audit_read_ns(audit) > audit->lambda->change_ns)
+    if (audit_read_ns(audit, ALL_REGIONS) > audit->lambda->change_ns)
         return NULL;
     return audit->resting ? "no trigger calls it any more"
                           : "a replica's stream has not been read to its end yet";
@@ -115,7 +118,8 @@ static bool may_deliver(const json_t *mapping)
            !json_has_text(mapping_config(mapping), "StartingPosition", "LATEST");
 }
 
-static struct account account_of(const struct audit *audit, uint64_t since_ns)
+/* The counts are exact only if the streams have been read to `until_ns`. */
+static struct account account_of(const struct audit *audit, uint64_t since_ns, uint64_t until_ns)
 {
     struct change_question question = {.since_ns = since_ns, .caught_up_ns = UINT64_MAX};
     for (uint32_t i = 0; i < CLUSTER_MAX; i++) {
@@ -140,11 +144,14 @@ static struct account account_of(const struct audit *audit, uint64_t since_ns)
     }
     struct account account = {change_count(&audit->tally, question), doubt_of(audit),
                               audit_why_partial(audit)};
+    uint64_t read_ns = audit_read_ns(audit, ALL_REGIONS);
+    if (account.partial == NULL && read_ns < until_ns)
+        account.partial = "a replica's newest records have not been read";
     if (account.doubt == NULL && audit->resumed && account.counts.has_past)
         account.doubt = "a trigger has read a record from before counting began, and that change "
                         "may have been handled earlier";
     /* The others may have got a removed replica's last writes since they were asked. */
-    bool stale = account.counts.lost > 0 && audit_read_ns(audit) < audit->tally.removed_ns;
+    bool stale = account.counts.lost > 0 && read_ns < audit->tally.removed_ns;
     if (account.doubt == NULL && (account.counts.unsure || stale))
         account.doubt = "a running replica cannot tell whether it has the changes of a lost one";
     return account;
@@ -162,6 +169,8 @@ static void tell_causes(const struct audit *audit, const struct change_counts *c
 {
     if (counts->twice_regions != 0) {
         buf_append_text(to, " It fired for the same write in ");
+        if (__builtin_popcountll(counts->twice_regions) > 2)
+            buf_append_text(to, "two or more of ");
         name_regions(audit, counts->twice_regions, to);
         buf_append_text(to, ", because each replica's stream has the writes of all Regions.");
     }
@@ -182,7 +191,7 @@ static void tell_causes(const struct audit *audit, const struct change_counts *c
 
 static void tell_audit(const struct audit *audit, uint64_t since_ns, json_t *lines)
 {
-    const struct account account = account_of(audit, since_ns);
+    const struct account account = account_of(audit, since_ns, audit->lambda->wanted_ns);
     const struct change_counts *counts = &account.counts;
     const char *why = why_at_least(&account);
     struct buf text cleanup(buf_deinit) = {0};
@@ -246,7 +255,7 @@ void lambda_measure(struct cluster *cluster, struct outcome *outcome)
     struct outcome_triggers sum = {.counted = !lambda->audits_full};
     uint64_t handled = 0;
     list_each_of(const struct audit, audit, &lambda->audits) {
-        const struct account account = account_of(audit, 0);
+        const struct account account = account_of(audit, 0, lambda->wanted_ns);
         sum.counted &= account.doubt == NULL;
         sum.partial |= account.partial != NULL;
         sum.twice += account.counts.twice;
@@ -258,13 +267,27 @@ void lambda_measure(struct cluster *cluster, struct outcome *outcome)
     outcome->triggers = sum;
 }
 
-static uint64_t counted_ns(const struct lambda *lambda)
+static uint64_t counted_ns(const struct lambda *lambda, uint64_t regions)
 {
     uint64_t least_ns = uv_hrtime();
     list_each_of(const struct audit, audit, &lambda->audits)
-        if (!audit->resting && !audit_is_failing(audit) && audit_read_ns(audit) < least_ns)
-            least_ns = audit_read_ns(audit);
+        if (!audit->resting && audit_read_ns(audit, regions) < least_ns)
+            least_ns = audit_read_ns(audit, regions);
     return least_ns;
+}
+
+/* A replica that refuses to be read is not waited for. */
+bool account_is_behind(struct aws_region *region, uint64_t at_ns)
+{
+    struct lambda *lambda = lambda_find(region->cluster);
+    if (lambda == NULL)
+        return false;
+    lambda->wanted_ns = at_ns;
+    list_each_of(const struct audit, audit, &lambda->audits)
+        if (!audit->resting && !audit_is_failing(audit) &&
+            audit_read_ns(audit, UINT64_C(1) << region->process->id) < at_ns)
+            return true;
+    return false;
 }
 
 bool lambda_has_caught_up(struct cluster *cluster, uint64_t since_ns)
@@ -275,7 +298,7 @@ bool lambda_has_caught_up(struct cluster *cluster, uint64_t since_ns)
     list_each_of(const struct trigger, trigger, &lambda->triggers)
         if (trigger->running && trigger->follower.caught_up_ns < since_ns)
             return false;
-    return counted_ns(lambda) >= since_ns;
+    return true;
 }
 
 /* Rounded up, so that no client takes the moment for a later one. */
@@ -304,7 +327,8 @@ static void describe_mappings(struct lambda *lambda, struct aws_region *region, 
 
 static json_t *describe_audit(const struct audit *audit)
 {
-    const struct account account = account_of(audit, 0);
+    uint64_t now_ns = uv_hrtime();
+    const struct account account = account_of(audit, 0, now_ns > FRESH_NS ? now_ns - FRESH_NS : 0);
     const struct change_counts *counts = &account.counts;
     json_t *changes =
         account.doubt != NULL
@@ -329,6 +353,6 @@ json_t *lambda_describe(struct cluster *cluster, uint64_t regions, bool with_cou
         if (with_counts)
             json_array_append_new(functions, describe_audit(audit));
     return json_pack("{s:o, s:o, s:o*, s:O*}", "mappings", mappings, "counts_behind_ms",
-                     age_of(counted_ns(lambda)), "functions", functions, "discarded",
+                     age_of(counted_ns(lambda, regions)), "functions", functions, "discarded",
                      with_counts ? lambda->notes : NULL);
 }

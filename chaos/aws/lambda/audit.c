@@ -148,12 +148,12 @@ bool audit_is_failing(const struct audit *audit)
     return false;
 }
 
-uint64_t audit_read_ns(const struct audit *audit)
+uint64_t audit_read_ns(const struct audit *audit, uint64_t regions)
 {
     uint64_t read_ns = UINT64_MAX;
     for (const struct audit_replica *at = audit->replicas; at < audit->replicas + CLUSTER_MAX;
          at++) {
-        if (!runs(at))
+        if (!runs(at) || !(regions >> at->region->process->id & 1))
             continue;
         const struct change_holding *holding = audit->tally.holdings[at - audit->replicas];
         if (holding == NULL)

@@ -73,4 +73,5 @@ const struct aws_service aws_lambda = {
     .changed = on_changed,
     .status = account_status,
     .report = account_report,
+    .is_behind = account_is_behind,
 };

@@ -13,7 +13,7 @@ extern const struct aws_service aws_lambda;
 /* The answer of GET /v1/triggers. `regions` is a set of their ids. */
 json_t *lambda_describe(struct cluster *cluster, uint64_t regions, bool with_counts);
 /* Whether the enabled mappings of the running Regions are done with all records from before this
- * time, and these records are counted. */
+ * time. */
 bool lambda_has_caught_up(struct cluster *cluster, uint64_t since_ns);
 /* Fills outcome->triggers. */
 void lambda_measure(struct cluster *cluster, struct outcome *outcome);

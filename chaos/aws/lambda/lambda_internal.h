@@ -32,6 +32,7 @@ struct lambda { /* one for the cluster */
     json_t *notes;      /* of the newest discarded batches */
     bool audits_full;   /* a mapping has run without an audit */
     uint64_t change_ns; /* when a Region last started or stopped */
+    uint64_t wanted_ns; /* a report has asked for the records from before this time */
 };
 
 struct trigger {
@@ -126,8 +127,9 @@ struct audit *audit_join(struct trigger *trigger, bool latest, bool has_begun);
 /* After a mapping was deleted or changed. Takes NULL. */
 void audit_rest_if_unused(struct audit *audit);
 void audit_changed(struct audit *audit, struct aws_region *region, enum aws_change change);
-/* The running Regions' records from before this time are in the tally. */
-uint64_t audit_read_ns(const struct audit *audit);
+/* The records from before this time are in the tally, for the running ones among `regions`. That is
+ * a set of Region ids. */
+uint64_t audit_read_ns(const struct audit *audit, uint64_t regions);
 /* Whether a running Region refuses to be read. */
 bool audit_is_failing(const struct audit *audit);
 /* Why the tally may lack changes that are due; NULL: it has all. */
@@ -137,6 +139,7 @@ void audit_free(struct audit *audit);
 
 /* account.c */
 void account_status(struct aws_region *region, json_t *lines);
+bool account_is_behind(struct aws_region *region, uint64_t at_ns);
 void account_report(struct cluster *cluster, uint64_t since_ns, json_t *lines);
 
 #endif

@@ -1770,7 +1770,7 @@ components:
         mappings: {type: array, items: {$ref: "#/components/schemas/Trigger"}, description: Also of dead Regions.}
         counts_behind_ms:
           type: [integer, "null"]
-          description: The counts have all records that the running Regions had so long ago. Null if unknown.
+          description: The counts have all records that the running Regions among `regions` had so long ago. Null if unknown.
         functions:
           description: One for each pair of a function and a table, over all replicas.
           type: array

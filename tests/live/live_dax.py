@@ -19,7 +19,7 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 from botocore.exceptions import ClientError
 
-from cluster import DEADLINE, EUROPE, REGIONS, TIDEMARK, USA, ApiError, ClusterTest, item, main, wait_until
+from cluster import DEADLINE, EUROPE, REGIONS, TIDEMARK, USA, ApiError, Cluster, ClusterTest, item, main, wait_until
 from dax_wire import NO_ITEM, ask, connect, delete_item, get_item
 
 HERE = Path(__file__).parent / "js"
@@ -418,6 +418,10 @@ class Outages(DaxTest):
         self.assertIn("closed with its Region", self.report("--failover", "1h", status=3))
         self.cluster.command("region", "restart", USA)
         self.assertIn("Failover unknown.", self.report("--failover", "1h", status=3))
+
+    def test_a_new_cluster_has_had_no_outage(self):
+        with Cluster(self.regions, options=OPTIONS) as fresh, tempfile.TemporaryDirectory() as out:
+            self.assertNotIn("DAX", fresh.command("report", "--out", f"{out}/report.html", status=3))
 
     def test_a_reboot_leaves_times_unknown(self):
         aws(self.cluster, "dax").reboot_node(ClusterName="tidemark", NodeId="tidemark-a")

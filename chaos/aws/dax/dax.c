@@ -190,7 +190,7 @@ static struct dax_cluster *get_cluster(struct aws_region *region, const char *na
 {
     struct state *state = state_of(region);
     if (state == NULL) {
-        state = *aws_state(region, &aws_dax) = xmalloc(sizeof(*state));
+        state = *aws_state(region, &aws_dax) = xcalloc(1, sizeof(*state));
         list_init(&state->clusters);
         dax_cache_init(&state->lists, DAX_LIST_BYTES_MAX);
     }

@@ -264,6 +264,12 @@ static uint64_t last_release(struct attempts calls)
     return end_ns;
 }
 
+static uint64_t first_end_after(const struct successes *all, uint64_t at_ns)
+{
+    size_t at = numbers_below(all->ends, all->count, at_ns);
+    return at < all->count ? all->ends[at] : RTO_NEVER;
+}
+
 static void read_calls(struct survey *survey, struct reading *reading, struct attempts calls,
                        uint64_t pause_ns)
 {
@@ -281,6 +287,9 @@ static void read_calls(struct survey *survey, struct reading *reading, struct at
         if (end_ns == RTO_NEVER && was_throttled(survey, call) &&
             released_ns > survey->sequels[i].tried_ns)
             end_ns = released_ns;
+        /* A conflict is no outage, so it may end with a write that had begun before it. */
+        if (end_ns == RTO_NEVER && !call->troubled)
+            end_ns = first_end_after(&survey->successes, survey->sequels[i].tried_ns);
         if (end_ns == RTO_NEVER) {
             const struct open_write open = {call->start_ns, survey->sequels[i].tried_ns, call->op,
                                             singled_out};

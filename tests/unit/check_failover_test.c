@@ -107,6 +107,14 @@ static void the_last_write_fails_by_chance(void **state)
     assert_int_equal(figures().slowest_ns, RTO_NEVER);
 }
 
+static void a_conflict_ends_with_the_write_that_it_met(void **state)
+{
+    (void)state;
+    attempt(2, 1000, 3500, true);
+    attempt(2, 1300, 1301, false)->reason = HISTORY_REASON_CONFLICT;
+    assert_int_equal(figures().slowest_ns, 2500 * MS);
+}
+
 static void conflicts_and_unknown_items(void **state)
 {
     (void)state;
@@ -273,6 +281,7 @@ int main(void)
                                        TEST(a_throttled_item_does_not_stall_its_table),
                                        TEST(the_last_write_fails_by_chance),
                                        TEST(conflicts_and_unknown_items),
+                                       TEST(a_conflict_ends_with_the_write_that_it_met),
                                        TEST(against_a_stopwatch)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

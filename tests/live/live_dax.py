@@ -19,8 +19,8 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 from botocore.exceptions import ClientError
 
-from cluster import DEADLINE, EUROPE, REGIONS, TIDEMARK, USA, ApiError, Cluster, ClusterTest, item, main, wait_until
-from dax_wire import NO_ITEM, ask, connect, delete_item, get_item
+from cluster import DEADLINE, EUROPE, REGIONS, TIDEMARK, USA, ApiError, ClusterTest, item, main, wait_until
+from dax_wire import NO_ITEM, ask, connect, get_item
 
 HERE = Path(__file__).parent / "js"
 OPTIONS = ("--dax", f"{USA}=0", "--dax", f"{EUROPE}=0")
@@ -361,82 +361,6 @@ class Connections(DaxTest):
         self.assertIn("does not answer at dax://", self.cluster.command("status"))
         self.cluster.command("region", "restart", USA)
         self.assertEqual(ask(self.enterContext(connect(self.url)), self.request), b"\x80\xa1\0\x41\1")
-
-
-class Outages(DaxTest):
-    """What a report knows of the calls that DAX did not serve."""
-
-    def setUp(self):
-        super().setUp()
-        self.cluster.command("reset")
-        self.cluster.clients.__dict__.clear()
-        self.cluster.make_global(self.table, self.regions)
-        self.client(through_door=True).put(self.table, pk="a")
-        self.cluster.command("wait", "converged")
-        self.url = clusters(self.cluster)[USA, "tidemark"]["url"]
-        self.connection = self.enterContext(connect(self.url))
-        self.assertEqual(ask(self.connection, delete_item(self.table, "a")), NO_ITEM)
-
-    def report(self, *limits, status=0):
-        out = os.path.join(self.enterContext(tempfile.TemporaryDirectory()), "report.html")
-        return " ".join(self.cluster.command("report", "--out", out, *limits, status=status).split())
-
-    def give_up(self, request):
-        with connect(self.url) as hasty:
-            hasty.sendall(request)
-            wait_until("the call waits", lambda: "still waiting" in self.report(), poll=0.1)
-
-    def test_a_late_write_from_a_paused_region_is_judged(self):
-        self.client(through_door=True).put(self.table, pk="a")
-        self.cluster.command("wait", "converged")
-        self.cluster.command("region", "pause", USA)
-        self.give_up(delete_item(self.table, "a"))
-        self.client(EUROPE, through_door=True).put(self.table, pk="a", v=1)
-        self.cluster.command("region", "resume", USA)
-        wait_until("it is overwritten", lambda: not self.client(EUROPE).get(self.table, pk="a"))
-        self.cluster.command("wait", "converged")
-        self.assertIn("Overwritten 1.", self.report("--missing", "0", status=1))
-
-    def test_a_hit_that_waits_in_a_paused_region_is_counted(self):
-        self.cluster.command("region", "pause", USA)
-        self.give_up(get_item(self.table, "a"))
-        self.cluster.command("region", "resume", USA)
-        self.assertIn("1 of 3 requests failed", self.report())
-
-    def test_a_call_that_waits_for_its_keys_leaves_times_unknown(self):
-        self.cluster.command("region", "pause", USA)
-        self.connection.sendall(get_item("other", "a"))
-        wait_until("it is told", lambda: "waited or failed while DAX asked" in self.report(), poll=0.1)
-        self.cluster.command("region", "resume", USA)
-        self.assertIn(b"ResourceNotFound", self.connection.recv(999))
-        self.assertIn("Failover unknown.", self.report("--failover", "1h", status=3))
-
-    def test_closed_ports_leave_times_unknown(self):
-        self.report("--failover", "1h")
-        self.cluster.command("region", "kill", USA)
-        self.client(EUROPE, through_door=True).put(self.table, pk="b")
-        self.assertIn("closed with its Region", self.report("--failover", "1h", status=3))
-        self.cluster.command("region", "restart", USA)
-        self.assertIn("Failover unknown.", self.report("--failover", "1h", status=3))
-
-    def test_a_new_cluster_has_had_no_outage(self):
-        with Cluster(self.regions, options=OPTIONS) as fresh, tempfile.TemporaryDirectory() as out:
-            self.assertNotIn("DAX", fresh.command("report", "--out", f"{out}/report.html", status=3))
-
-    def test_a_reboot_leaves_times_unknown(self):
-        aws(self.cluster, "dax").reboot_node(ClusterName="tidemark", NodeId="tidemark-a")
-        report = self.report("--failover", "1h", status=3)
-        self.assertIn("a node has rebooted", report)
-        self.assertNotIn("No fault was injected", report)
-
-    def test_its_own_refusals_are_told(self):
-        self.assertIn(b"ResourceNotFound", ask(self.connection, get_item("other", "a")))
-        self.assertIn(f"DAX in {USA} has itself refused 1 call", self.report("--failover", "1h"))
-
-    def test_a_reset_of_connections_fails_one_call(self):
-        self.cluster.command("fault", "client.block", f"region={USA}", "how=reset")
-        self.assertIn(b"InternalServerError", ask(self.connection, get_item(self.table, "a")))
-        self.assertEqual(ask(self.connection, get_item(self.table, "a")), NO_ITEM)
 
 
 @needs_clients

@@ -19,7 +19,7 @@ struct connection {
     struct tcp tcp;
     struct tls tls;
     bool shaken, filling, gone;
-    bool recorded;    /* the journal has the present call */
+    bool recorded;    /* reports know of the present call */
     uint64_t hung_ns; /* of a question of DAX's own: from then on it has stalled the call */
     char peer[64];
     uint64_t number; /* among the front door's connections */
@@ -117,8 +117,10 @@ static void on_reply(struct inner_client *client, int status, const struct http_
     struct connection *connection = container_of(client, struct connection, guest.client);
     dax_call_step(&connection->call, (struct dax_reply){status, body, connection->guest.tail},
                   aws_now_ms(connection->node->cluster->region));
-    note_wait(connection, !is_success(&connection->call.answer) && status != 200 &&
-                              connection->guest.kind == GUEST_OWN && !is_mistake(body));
+    bool failed = connection->guest.kind == GUEST_OWN && status != 200 &&
+                  !is_success(&connection->call.answer) && !is_mistake(body);
+    note_wait(connection, failed);
+    connection->recorded |= failed;
     /* To client.block, a call after one that it has dropped comes on a new connection. */
     if (status == 0)
         connection->number = door_guest_number(connection->node->cluster->region->door);

@@ -240,6 +240,7 @@ static json_t *delete_cluster(struct aws_call *call)
         return aws_refuse(call, "InvalidClusterStateFault",
                           "The cluster of --dax cannot be deleted.");
     json_t *answer = json_pack("{s:o}", "Cluster", describe(cluster, "deleting"));
+    dax_note_deletion(call->region);
     forget(call->region, dax_name(call, "ClusterName"));
     return answer;
 }

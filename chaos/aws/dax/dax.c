@@ -20,6 +20,7 @@ struct state {
     struct dax_cache lists;
     struct gaps {     /* in the journal, since the last reset */
         bool stopped; /* the Region has closed the ports of its clusters */
+        bool deleted; /* a cluster, whose clients may still try its ports */
         const char *why;
         uint64_t unseen_ns; /* the latest call of dax_note_unseen */
         uint64_t refusals, refused_ns;
@@ -59,6 +60,11 @@ void dax_note_refusal(struct aws_region *region)
     state_of(region)->gaps.refused_ns = uv_hrtime();
 }
 
+void dax_note_deletion(struct aws_region *region)
+{
+    state_of(region)->gaps.deleted = true;
+}
+
 /* Notes what lasts until now. */
 static void note_outages(struct aws_region *region)
 {
@@ -68,6 +74,8 @@ static void note_outages(struct aws_region *region)
             if (cluster->nodes[i].rebooting)
                 dax_note_unseen(region, "a node has rebooted");
     }
+    if (state_of(region)->gaps.deleted)
+        dax_note_unseen(region, "a cluster was deleted");
     if (state_of(region)->gaps.stopped)
         dax_note_unseen(region, "its ports were closed with its Region");
 }
@@ -317,8 +325,9 @@ static void on_changed(struct aws_region *region, enum aws_change change)
     if (change == AWS_RESET)
         state->gaps = (struct gaps){0};
     list_each_of(struct dax_cluster, cluster, &state->clusters) {
-        if (change == AWS_CLOSED ||
-            (change == AWS_WIPED && strcmp(name_of(cluster), DAX_OPTION_CLUSTER) != 0))
+        bool wiped = change == AWS_WIPED && strcmp(name_of(cluster), DAX_OPTION_CLUSTER) != 0;
+        state->gaps.deleted |= wiped;
+        if (change == AWS_CLOSED || wiped)
             free_cluster(cluster);
         else if (change == AWS_RESET) /* they are empty, and the counts begin anew */
             dax_caches_init(&cluster->caches, &state->lists);

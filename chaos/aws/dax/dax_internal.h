@@ -69,6 +69,8 @@ void dax_reboot(struct dax_node *node);
 /* Calls may have failed or waited just now, and the journal lacks that. `why` is a static clause.
  */
 void dax_note_unseen(struct aws_region *region, const char *why);
+/* Likewise, from now until the next reset. */
+void dax_note_deletion(struct aws_region *region);
 /* DAX has refused a call that has no row in the journal. */
 void dax_note_refusal(struct aws_region *region);
 

@@ -62,7 +62,8 @@ static void duplicate_evidence(struct fault *fault)
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         hits += fault->hits[target->index].now;
     fault->seen = hits > 0;
-    fault_note(fault, "%" PRIu64 " record%s repeated", hits, plural(hits));
+    fault_note(fault, "%" PRIu64 " record%s repeated in batches that arrived whole", hits,
+               plural(hits));
 }
 
 const struct verb verb_key = {

@@ -54,6 +54,18 @@ static void keep_value(struct resource_plan *plan, const char *attribute, json_t
     json_object_set(plan->values, name, value);
 }
 
+/* A new table gets its destination without a note. */
+static void note_destination(struct table_load *load, const struct resource_plan *plan)
+{
+    const json_t *properties = json_object_get(plan->request, "Properties");
+    char *text cleanup(text_release) =
+        text_new("enabled in %s, although the table is kept", region_id_name(plan->region));
+    for (uint32_t i = 0; i < load->plans->count; i++)
+        if (load->jobs[i].finding == JOB_KEPT &&
+            json_has_text(properties, "TableName", load->jobs[i].plan->name))
+            plans_note_at(load->plans, plan->file, plan->line, plan->logical_id, text);
+}
+
 static void on_made(void *context, const struct caller_reply *reply)
 {
     struct table_load *load = context;
@@ -71,7 +83,9 @@ static void on_made(void *context, const struct caller_reply *reply)
             keep_value(plan, attribute, value);
         const char *remark =
             json_get_text_or(reply->json, "Note", json_get_text(reply->json, "Change"));
-        if (remark != NULL)
+        if (remark != NULL && json_has_text(plan->request, "Type", PLAN_DESTINATION))
+            note_destination(load, plan);
+        else if (remark != NULL)
             plans_note_at(load->plans, plan->file, plan->line, plan->logical_id, remark);
     }
     load_make_resources(load);

@@ -95,6 +95,15 @@ class Streams(StreamTest):
             self.write([count])
             self.assertIn(f"has sent {count} change", self.shown("report", "--out", self.file({})))
 
+    def test_a_report_waits_for_a_backlog(self):
+        self.client().create(self.table)
+        self.call("createStream", StreamName="changes")
+        for number in range(8):
+            self.destination("Enable")
+            self.write([number])
+            self.destination("Disable")
+        self.assertEqual(self.shown("report", "--out", self.file({})).count("has sent 1 change"), 8)
+
     def test_a_table_that_is_deleted_at_once_is_told(self):
         self.call("createStream", StreamName="changes")
         for _ in range(3):
@@ -104,7 +113,7 @@ class Streams(StreamTest):
             self.client().call("DeleteTable", TableName=self.table)
             wait_until("it is gone", lambda: self.table not in self.client().call("ListTables")["TableNames"])
         report = self.shown("report", "--out", self.file({}))
-        self.assertEqual((report.count("to Kinesis stream"), report.count("That destination ended")), (3, 3), report)
+        self.assertEqual((report.count("to Kinesis stream"), report.count("The Region no longer has")), (3, 3), report)
 
     def test_states_and_their_texts(self):
         self.client().create(self.table)
@@ -206,6 +215,28 @@ class Streams(StreamTest):
 
 
 class Wipe(StreamTest):
+    def test_a_second_load_enables_only_the_lost_destination(self):
+        self.cluster = self.enterContext(Cluster((USA, EUROPE)))
+        template = self.file({"Resources": {"orders": {"Type": "AWS::DynamoDB::GlobalTable", "Properties": {
+            **SCHEMA, "StreamSpecification": {"StreamViewType": "KEYS_ONLY"}, "Replicas": [
+                {"Region": region, "KinesisStreamSpecification": {"StreamArn": arn(region)}}
+                for region in (USA, EUROPE)]}}}})
+
+        def load(*regions):
+            for region in regions:
+                self.call("createStream", region, StreamName="changes")
+            done = subprocess.run([TIDEMARK, "tables", "load", template, "--control", self.cluster.control], text=True,
+                                  capture_output=True, check=True, timeout=DEADLINE)
+            return done.stdout + done.stderr
+        self.assertNotIn("Kinesis", load(USA, EUROPE))
+        self.destination("Disable", EUROPE)
+        for verb in "wipe", "restart":
+            self.cluster.command("region", verb, USA)
+        self.cluster.wait_members(self.table, (USA, EUROPE))
+        self.assertRegex(load(USA), f"KinesisStreamSpecification: enabled in {USA}, although")
+        self.assertEqual([self.destination("Describe", region)["KinesisDataStreamDestinations"][0]["DestinationStatus"]
+                          for region in (USA, EUROPE)], ["ACTIVE", "DISABLED"])
+
     def test_the_table_returns_without_its_destination(self):
         self.cluster.make_global(self.table, (USA, EUROPE))
         self.connect(EUROPE)
@@ -214,7 +245,7 @@ class Wipe(StreamTest):
         for verb in "wipe", "restart":
             self.cluster.command("region", verb, EUROPE)
         wait_until("the item is back", lambda: self.client(EUROPE).get(self.table, pk="1"))
-        self.assertIn("That destination ended when the table was deleted or the Region lost", self.shown("status"))
+        self.assertIn("no longer has that destination", self.shown("status"))
 
 
 class Long(StreamTest):
@@ -302,7 +333,7 @@ class Outside(StreamTest):
             self.await_status("Not delivered yet: 1.")
             self.client().call("DeleteTable", TableName=self.table)
             self.await_status("not sent again: ")
-            self.assertIn("That destination ended", self.shown("status"))
+            self.assertIn("The Region no longer has", self.shown("status"))
 
     def test_a_new_destination_waits_for_the_backlog_of_its_stream(self):
         self.answers.set()
@@ -326,9 +357,9 @@ class Outside(StreamTest):
         self.write([2])
         self.cluster.command("region", "wipe", USA)
         status = self.shown("status")
-        self.assertIn("Still waiting at the end, and not sent again: 1. That destination ended", status)
+        self.assertIn("Still waiting at the end, and not sent again: 1. The Region no longer has", status)
         self.assertEqual(status.count("Table fresh"), 1, status)
-        self.assertIn(f"fresh in {USA} has sent 0 changes to Kinesis stream changes. That destination ended", status)
+        self.assertIn(f"fresh in {USA} has sent 0 changes to Kinesis stream changes. The Region no longer has", status)
 
     def test_refused_repeats_are_no_effect_of_the_fault(self):
         self.answers.set()

@@ -151,9 +151,9 @@ static void end_turn(struct kinesis *kinesis, const char *fate, const char *fail
             kinesis->repeats);
     if (failure == NULL && !json_equal(position, aws_find(kinesis->region, &position_kind, id)))
         (void)aws_put(kinesis->region, &position_kind, id, json_incref(position));
-    if (failure == NULL && count > 0 && json_get_whole(part, "left") > 0)
-        kinesis->rest_ms = 0;
-    else if (failure != NULL && kinesis->rest_ms > 0)
+    kinesis->moved |= failure == NULL && count > 0;
+    kinesis->has_more |= failure == NULL && json_get_whole(part, "left") > 0;
+    if (failure != NULL)
         kinesis->rest_ms = RETRY_MS;
     kinesis->turn = json_object_iter_next(kinesis->page, kinesis->turn);
 }
@@ -236,7 +236,10 @@ static void take_turns(struct kinesis *kinesis)
         end_turn(kinesis, stream != NULL ? "sent" : "lost", NULL);
     }
     json_decref(steal(&kinesis->page));
-    kinesis->counted_ns = kinesis->asked_ns;
+    if (kinesis->moved && kinesis->has_more)
+        kinesis->rest_ms = 0;
+    else
+        kinesis->counted_ns = kinesis->asked_ns;
     kinesis->delivering = has_work(kinesis->region);
     if (kinesis->delivering)
         aws_timer_after(kinesis->region, &kinesis->timer, kinesis->rest_ms, read_page, kinesis);
@@ -251,6 +254,7 @@ static void on_page(void *context, const struct aws_reply *reply)
             aws_remove(kinesis->region, &position_kind, id);
     if (reply->json != NULL)
         take_page(kinesis, reply->json);
+    kinesis->moved = kinesis->has_more = false;
     kinesis->unread = reply->json == NULL;
     kinesis->rest_ms = kinesis->unread ? RETRY_MS : POLL_MS;
     kinesis->page = json_incref(reply->json);
@@ -334,9 +338,9 @@ void delivery_describe(const struct kinesis *kinesis, json_t *lines)
             buf_append_text(&trouble, " The table's history had a gap, so changes may be missing.");
         if (active && ended)
             buf_append_text(
-                &trouble, " That destination ended when the table was deleted or the Region lost "
-                          "its data, so it gets no later change. Whether its last ones arrived is "
-                          "unknown.");
+                &trouble,
+                " The Region no longer has that destination, as after a wipe or a deletion, so it "
+                "gets no later change. Whether its last ones arrived is unknown.");
         else if (active && silent)
             buf_append_text(&trouble,
                             " The Region does not answer. Whether more are waiting is unknown.");
@@ -371,20 +375,37 @@ static void on_enabled(void *context, const struct aws_reply *reply)
     struct aws_call *call = context;
     if (reply->json != NULL)
         announce(call->region, reply->json);
-    aws_finish(call,
-               reply->json != NULL ? json_object() : aws_refuse(call, NULL, "%s", reply->message));
+    aws_finish(call, reply->json != NULL ? json_pack("{s:s}", "Change", "enabled")
+                                         : aws_refuse(call, NULL, "%s", reply->message));
 }
 
-json_t *delivery_make_destination(struct aws_call *call)
+/* A replica that has had this destination keeps it as it is, also if it is disabled. */
+static void on_described(void *context, const struct aws_reply *reply)
 {
     static const char precision[] = "ApproximateCreationDateTimePrecision";
+    struct aws_call *call = context;
     const char *arn = json_get_text_or(call->body, "StreamArn", "");
-    if (kinesis_of(call->region)->outside == NULL && kinesis_find(call->region, arn) == NULL)
-        return aws_refuse(call, NULL, "%s has no stream %s.", call->region->name, arn);
+    json_each(known, json_object_get(reply->json, "KinesisDataStreamDestinations")) {
+        if (json_has_text(known, "StreamArn", arn) &&
+            !json_has_text(known, "DestinationStatus", "ENABLE_FAILED")) {
+            aws_finish(call, json_object());
+            return;
+        }
+    }
     aws_ask(call->region, "EnableKinesisStreamingDestination",
             json_pack("{s:s, s:s, s:{s:s*}}", "TableName", json_get_text(call->body, "TableName"),
                       "StreamArn", arn, "EnableKinesisStreamingConfiguration", precision,
                       json_get_text(call->body, precision)),
             on_enabled, call);
+}
+
+json_t *delivery_make_destination(struct aws_call *call)
+{
+    const char *arn = json_get_text_or(call->body, "StreamArn", "");
+    if (kinesis_of(call->region)->outside == NULL && kinesis_find(call->region, arn) == NULL)
+        return aws_refuse(call, NULL, "%s has no stream %s.", call->region->name, arn);
+    aws_ask(call->region, "DescribeKinesisStreamingDestination",
+            json_pack("{s:s}", "TableName", json_get_text(call->body, "TableName")), on_described,
+            call);
     return aws_later(call);
 }

@@ -27,15 +27,16 @@ struct kinesis {
     bool delivering; /* the timer is set, or a call is under way */
     struct aws_timer timer;
     uint64_t rest_ms;
-    uint64_t asked_ns;   /* when the latest page was asked for */
-    uint64_t counted_ns; /* the tally has all changes from before this time */
-    uint64_t wanted_ns;  /* a report has asked for those before this time */
-    json_t *page;        /* the Region's answer that is being delivered */
-    void *turn;          /* an iterator of `page` */
-    size_t repeats;      /* which the fault has added to the records of this turn */
-    bool unread;         /* the Region has not answered the last call */
-    json_t *tally;       /* by destination; see `announce` for those that no page has listed */
-    json_t *duplicates;  /* by table */
+    uint64_t asked_ns;    /* when the latest page was asked for */
+    uint64_t counted_ns;  /* the changes from before this time are delivered, or are stuck */
+    uint64_t wanted_ns;   /* a report has asked for those before this time */
+    json_t *page;         /* the Region's answer that is being delivered */
+    void *turn;           /* an iterator of `page` */
+    size_t repeats;       /* which the fault has added to the records of this turn */
+    bool moved, has_more; /* of this page: a stream has taken records; further ones are ready */
+    bool unread;          /* the Region has not answered the last call */
+    json_t *tally;        /* by destination; see `announce` for those that no page has listed */
+    json_t *duplicates;   /* by table */
     struct client *outside;
     struct client_request *sending;
 };

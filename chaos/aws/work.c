@@ -141,10 +141,14 @@ struct aws_ask *aws_ask(struct aws_region *region, const char *operation, json_t
     snprintf(target, sizeof(target), "%s%s",
              kind == OP_KIND_COUNT ? CLOUDWATCH_SERVICE "." : service->target_prefix, operation);
     json_append(body, &text);
-    struct http_header headers[4] = {
+    /* The services lie within their Region. The door's word takes them past client.block. */
+    char word[DOOR_WORD_LEN + 2];
+    snprintf(word, sizeof(word), "%s%c", region->cluster->door_word, '0' + OP_DETAIL_NONE);
+    struct http_header headers[5] = {
         {bytes_literal("content-type"), bytes_text(service->content_type)},
-        {bytes_literal("x-amz-target"), bytes_text(target)}};
-    uint32_t count = 2;
+        {bytes_literal("x-amz-target"), bytes_text(target)},
+        {bytes_literal(DOOR_WORD_HEADER), bytes_text(word)}};
+    uint32_t count = 3;
     if (*key != 0)
         headers[count++] = (struct http_header){bytes_literal(CLUSTER_KEY_HEADER), bytes_text(key)};
     /* With the loader's header, polling for settings appears in no metric. */

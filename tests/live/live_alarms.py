@@ -119,6 +119,18 @@ class Alarms(Case):
             env={**os.environ, "AWS_ENDPOINT_URL_CLOUDWATCH": self.cluster.endpoint(), "STATES": states})
         self.assertIn("# pass 3\n", done.stdout, done.stdout + done.stderr)
 
+    def test_alarms_go_on_while_clients_are_blocked(self):
+        cluster = self.start()
+        cluster.make_global("orders")
+        cluster.command("fault", "client.block", f"region={EUROPE}")
+        cluster.tick(EUROPE)
+        self.put("busy", "ConsumedWriteCapacityUnits", {"TableName": "orders"}, region=EUROPE, Threshold=0,
+                 EvaluationPeriods=1)
+        cluster.client(USA).put("orders", pk="k")
+        cluster.command("wait", "converged")
+        cluster.tick(EUROPE)
+        self.assertEqual(self.states(EUROPE), {"busy": "ALARM"})
+
     def test_a_cut_leaves_the_default_alarm_ok(self):
         cluster = self.start()
         cluster.make_global("orders")

@@ -154,8 +154,11 @@ static json_t *store_alarm(struct aws_call *call)
 static void on_tried(void *context, const struct aws_reply *reply)
 {
     struct aws_call *call = context;
+    if (reply->http->status == 0)
+        call->status = 500;
     if (reply->json == NULL)
-        aws_finish(call, aws_refuse(call, NULL, "%s", reply->message));
+        aws_finish(call, aws_refuse(call, call->status == 500 ? "InternalFailure" : NULL, "%s",
+                                    reply->message));
     else if (json_array_size(json_object_get(reply->json, "MetricDataResults")) != 1)
         aws_finish(call, aws_refuse(call, NULL,
                                     "Exactly one element of the metrics list should return data."));

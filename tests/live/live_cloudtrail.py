@@ -161,6 +161,20 @@ class Sdk(Trails):
         self.sdk("dynamodb", EUROPE).list_tables()
         wait_until("it is written", lambda: "ListTables" in str(self.events("Logs", EUROPE)))
 
+    def test_each_region_has_its_own_state_of_delivery(self):
+        blocked = self.folder / f"s3/half/AWSLogs/000000000000/CloudTrail/{USA}"
+        blocked.parent.mkdir(parents=True)
+        blocked.touch()
+        arn = self.trails.create_trail(Name="half", S3BucketName="half", IsMultiRegionTrail=True)["TrailARN"]
+        self.trails.start_logging(Name=arn)
+        wait_until("it fails", lambda: "LatestDeliveryError" in self.trails.get_trail_status(Name=arn))
+        self.trails.put_event_selectors(TrailName=arn, EventSelectors=[{"ReadWriteType": "WriteOnly"}])
+        self.sdk("kms", EUROPE).create_key()
+        wait_until("it is written", lambda: "CreateKey" in str(self.events("half", EUROPE)))
+        near, far = (self.sdk("cloudtrail", region).get_trail_status(Name=arn) for region in self.regions)
+        self.assertEqual([{"LatestDeliveryError", "LatestDeliveryTime"} & set(status) for status in (near, far)],
+                         [{"LatestDeliveryError"}, {"LatestDeliveryTime"}])
+
     def test_a_second_load_changes_a_trail(self):
         path = self.folder / "changed.yaml"
         for bucket, logs in ("B", False), ("Logs", True):

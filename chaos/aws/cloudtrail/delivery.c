@@ -55,9 +55,20 @@ static bool write_file(const struct aws_region *region, const json_t *trail, str
     return write_gzip(buf_text(&path), text);
 }
 
+json_t *delivery_status(const struct aws_region *region, json_t *trail)
+{
+    json_t *all = json_object_get(trail, "status");
+    if (json_object_get(all, TRAIL_DELIVERIES) == NULL)
+        json_object_set_new(all, TRAIL_DELIVERIES, json_object());
+    all = json_object_get(all, TRAIL_DELIVERIES);
+    if (json_object_get(all, region->name) == NULL)
+        json_object_set_new(all, region->name, json_object());
+    return json_object_get(all, region->name);
+}
+
 static void deliver(struct aws_region *region, struct trail_file *file)
 {
-    json_t *status = json_object_get(file->trail, "status");
+    json_t *status = delivery_status(region, file->trail);
     buf_append_text(&file->text, "]}");
     if (write_file(region, json_object_get(file->trail, "trail"), buf_view(&file->text))) {
         json_object_del(status, "LatestDeliveryError");

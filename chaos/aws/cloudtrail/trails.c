@@ -271,7 +271,10 @@ static json_t *get_trail(struct aws_call *call)
 
 static json_t *get_status(struct aws_call *call)
 {
-    return json_copy(json_object_get(need(call), "status"));
+    json_t *trail = need(call), *status = json_copy(json_object_get(trail, "status"));
+    json_object_update(status, delivery_status(call->region, trail));
+    json_object_del(status, TRAIL_DELIVERIES);
+    return status;
 }
 
 static json_t *describe_trails(struct aws_call *call)

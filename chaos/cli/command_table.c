@@ -366,7 +366,7 @@ const struct command command_table[] = {
      "Waits until each enabled Lambda trigger is done with its stream's records. Use `wait "
      "converged` first, for the writes of other Regions.\v"
      "Exit code: 0 caught up, 1 a trigger is behind, 2 not understood or no cluster,\n"
-     "3 no trigger is enabled, or a Region did not answer.",
+     "3 no trigger is enabled, or a stream was not read to its end.",
      OPTIONS({"table", "NAME", "Only those of this table", MEMBER(table)},
              {"regions", "A,B", "Only those of these Regions", MEMBER(regions)},
              {"timeout", "TIME", "Give up after it (default: 30s)", MEMBER(wait)}),

@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Lambda triggers and their counts, while replicas and streams come and go."""
 
+import os
+import signal
 import threading
 
 from cluster import DEADLINE, EUROPE, USA, item, main, wait_until
@@ -67,6 +69,35 @@ class Streams(Triggers):
         self.create(EUROPE, "late")
         self.settle()
         self.expect_counts(never=3)
+
+    def test_a_copy_of_records_that_were_never_read(self):
+        self.create(table="late", Enabled=False)
+        self.command("fault", "api.error", f"region={USA}", "operations=GetRecords")
+        self.put(1, 2)
+        self.cluster.make_global("late", create=False)
+        self.create(EUROPE, "late")
+        self.put(3)
+        self.command("wait", "converged")
+        self.command("region", "wipe", USA)
+        self.settle("--regions", EUROPE)
+        self.assertIn("no stream that was read", self.control("GET", "/v1/triggers")["functions"][0]["why_at_least"])
+
+    def test_a_table_is_deleted_just_before_a_wipe(self):
+        self.create(table="late")
+        self.put(1)
+        self.settle()
+        self.client(through_door=True).call("DeleteTable", TableName="late")
+        self.control("POST", f"/v1/regions/{USA}/wipe")
+        self.assertIn(self.counts(), (None, {"handled": 1}))
+
+    def test_a_trigger_on_a_closed_stream_is_not_stuck_while_it_delivers(self):
+        done = threading.Event()
+        self.addCleanup(done.set)
+        self.function = lambda records: done.wait(DEADLINE) and None
+        self.put(1)
+        self.create(table="late")
+        self.client().call("UpdateTable", TableName="late", StreamSpecification={"StreamEnabled": False})
+        self.assertIn("still at work", self.command("wait", "triggers", "--timeout", "1s", status=1))
 
     def test_a_removed_replica_keeps_nothing(self):
         self.cluster.make_global("late", create=False)
@@ -185,8 +216,16 @@ class Exactness(Triggers):
         self.create()
         self.write(range(1))
         self.settle()
-        self.command("fault", "client.block", f"region={EUROPE}", "how=blackhole")
-        self.assertIn("Never handled: unknown", self.output("report"))
+        pid = self.cluster.pid(EUROPE)
+        os.kill(pid, signal.SIGSTOP)
+        self.addCleanup(os.kill, pid, signal.SIGCONT)
+        wait_until("it is told", lambda: self.control("GET", "/v1/triggers")["functions"][0]["why_at_least"], poll=0.2)
+
+    def test_a_trigger_goes_on_while_clients_are_blocked(self):
+        self.create()
+        self.command("fault", "client.block", f"region={USA}")
+        self.write(range(3), EUROPE)
+        self.expect_counts(handled=3)
 
     def test_a_replica_that_refuses_lets_the_counts_age(self):
         self.create()

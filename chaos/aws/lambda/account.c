@@ -39,7 +39,7 @@ static const char *problem_of(struct trigger *trigger)
         for (uint32_t i = 0; i < shard->batcher.lane_count; i++)
             if (shard->batcher.lanes[i].pauses > 0)
                 return buf_text(&trigger->problem);
-    if (trigger->follower.closed)
+    if (trigger->follower.closed && trigger->follower.finished)
         return "its stream is closed: delete this mapping, and use one on a new stream";
     return json_get_flag(trigger->mapping, "rewound") ? may_skip : NULL;
 }
@@ -52,8 +52,8 @@ static void tell_mappings(struct aws_region *region, bool only_stuck, json_t *li
         uint64_t discarded = json_get_whole(mapping, "discarded");
         struct buf text cleanup(buf_deinit) = {0};
         if (problem != NULL)
-            buf_printf(&text, "%s, because %s%s", problem == may_skip ? "unreliable" : "stuck",
-                       problem, *problem != 0 && problem[strlen(problem) - 1] == '.' ? "" : ".");
+            buf_printf(&text, "%s, because %s.", problem == may_skip ? "unreliable" : "stuck",
+                       problem);
         else
             buf_append_text(&text, mapping_is_enabled(mapping) ? "enabled." : "disabled.");
         if (discarded > 0)
@@ -147,6 +147,10 @@ static struct account account_of(const struct audit *audit, uint64_t since_ns, u
     uint64_t read_ns = audit_read_ns(audit, ALL_REGIONS);
     if (account.partial == NULL && read_ns < until_ns)
         account.partial = "a replica's newest records have not been read";
+    if (account.partial == NULL && account.counts.unread)
+        account.partial = "a replica has writes of a lost one that were in no stream that was read";
+    if (account.doubt == NULL && account.counts.lost > 0 && audit_may_be_deleted(audit))
+        account.doubt = "its table was being deleted when the Region stopped";
     if (account.doubt == NULL && audit->resumed && account.counts.has_past)
         account.doubt = "a trigger has read a record from before counting began, and that change "
                         "may have been handled earlier";
@@ -189,22 +193,37 @@ static void tell_causes(const struct audit *audit, const struct change_counts *c
     }
 }
 
+/* With its Regions if the function also has a trigger on another table of that name. */
+static void name_table(const struct audit *audit, struct buf *to)
+{
+    uint64_t regions = 0;
+    bool has_namesake = false;
+    list_each_of(const struct audit, other, &audit->lambda->audits)
+        has_namesake |= other != audit && strcmp(other->table, audit->table) == 0 &&
+                        strcmp(other->function, audit->function) == 0;
+    for (uint32_t i = 0; i < CLUSTER_MAX && has_namesake; i++)
+        regions |= (uint64_t)(audit->replicas[i].region != NULL) << i;
+    buf_printf(to, "%s%s", audit->table, regions != 0 ? " in " : "");
+    name_regions(audit, regions, to);
+}
+
 static void tell_audit(const struct audit *audit, uint64_t since_ns, json_t *lines)
 {
     const struct account account = account_of(audit, since_ns, audit->lambda->wanted_ns);
     const struct change_counts *counts = &account.counts;
     const char *why = why_at_least(&account);
-    struct buf text cleanup(buf_deinit) = {0};
+    struct buf text cleanup(buf_deinit) = {0}, table cleanup(buf_deinit) = {0};
+    name_table(audit, &table);
     if (account.doubt != NULL) {
         buf_printf(&text,
                    "It is unknown whether function %s handled each change of table %s once: %s.",
-                   audit->function, audit->table, account.doubt);
+                   audit->function, buf_text(&table), account.doubt);
     } else {
         buf_printf(&text,
                    "So far, function %s has handled %s of table %s. Handled twice or more: %s. "
                    "Never handled: %s%s. "
                    "Handled and then lost: %s.",
-                   audit->function, text_counted(counts->handled, "change").text, audit->table,
+                   audit->function, text_counted(counts->handled, "change").text, buf_text(&table),
                    text_count(counts->twice).text,
                    why != NULL && counts->never > 0 ? "at least " : "",
                    why != NULL && counts->never == 0 ? "unknown" : text_count(counts->never).text,

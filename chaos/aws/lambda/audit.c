@@ -5,6 +5,7 @@
 
 #include "chaos/aws/lambda/filter.h"
 #include "chaos/aws/lambda/lambda_internal.h"
+#include "chaos/live/door/door_observer.h"
 
 _Static_assert((int)CLUSTER_MAX <= (int)CHANGE_REGIONS_MAX, "the tally has room for all Regions");
 
@@ -34,9 +35,11 @@ static uint64_t streamed_ns(const struct audit_replica *replica)
 
 static void pass_holding(struct audit_replica *replica)
 {
-    if (replica->holding != NULL && streamed_ns(replica) >= replica->held_ns)
-        change_hold(&replica->audit->tally, replica->region->process->index,
-                    steal(&replica->holding));
+    if (replica->holding == NULL || streamed_ns(replica) < replica->held_ns)
+        return;
+    if (replica->holding->family == 0)
+        replica->deleting = false;
+    change_hold(&replica->audit->tally, replica->region->process->index, steal(&replica->holding));
 }
 
 static void on_round(struct follower *follower)
@@ -118,8 +121,10 @@ static void on_holding(void *context, const struct aws_reply *reply)
     uint64_t now_ns = uv_hrtime();
     if (reply->json != NULL && replica->holding == NULL) {
         replica->holding = change_holding_new(reply->json, replica->asked_ns);
+        replica->holding->settled_origins = replica->settled_origins;
         replica->held_ns = now_ns;
     }
+    replica->settled_origins = 0;
     replica->asked_ns = now_ns;
     aws_ask(replica->region, "DescribeTable",
             json_pack("{s:s}", "TableName", replica->audit->table), on_described, replica);
@@ -171,6 +176,27 @@ static bool is_away(const struct audit_replica *replica)
            !region_is_forgotten(replica->region->process);
 }
 
+void audit_observe(const struct door_answered *call)
+{
+    struct lambda *lambda = lambda_find(call->region->cluster);
+    if (lambda == NULL || call->kind != OP_DELETE_TABLE || call->answer->status != 200)
+        return;
+    json_t *answer cleanup(json_release) = door_answered_json(call);
+    const json_t *table = json_object_get(answer, "TableDescription");
+    list_each_of(struct audit, audit, &lambda->audits)
+        if (json_has_text(table, "TableName", audit->table) &&
+            json_array_size(json_object_get(table, "Replicas")) == 0)
+            audit->replicas[call->region->index].deleting = true;
+}
+
+bool audit_may_be_deleted(const struct audit *audit)
+{
+    bool found = audit->lost_deleted;
+    for (const struct audit_replica *at = audit->replicas; at < audit->replicas + CLUSTER_MAX; at++)
+        found |= at->deleting && at->region != NULL && !runs(at);
+    return found;
+}
+
 const char *audit_why_partial(const struct audit *audit)
 {
     if (audit->blind != NULL)
@@ -200,6 +226,11 @@ bool audit_covers(const struct audit *audit, struct aws_region *region, const js
     return false;
 }
 
+static bool is_replica(const json_t *mapping, const struct region_process *process)
+{
+    return json_object_get(json_object_get(mapping, "regions"), process->name) != NULL;
+}
+
 static struct audit *find_or_begin(const struct trigger *trigger, bool from_now)
 {
     struct lambda *lambda = trigger->lambda;
@@ -220,9 +251,19 @@ static struct audit *find_or_begin(const struct trigger *trigger, bool from_now)
                             .from_now = from_now};
     for (uint32_t i = 0; i < CLUSTER_MAX; i++)
         audit->replicas[i].audit = audit;
+    /* An earlier write counts only if a stream has it. Its writer's stream is the one to wait for.
+     */
+    uint64_t writers = 0;
     cluster_each(process, lambda->cluster)
+        if (!from_now && !process->wiped && is_replica(trigger->mapping, process))
+            writers |= UINT64_C(1) << process->id;
+    cluster_each(process, lambda->cluster) {
+        struct audit_replica *replica = &audit->replicas[process->index];
         if (aws_region_of(process) != NULL)
-            audit->replicas[process->index].since_ms = aws_now_ms(aws_region_of(process));
+            replica->since_ms = aws_now_ms(aws_region_of(process));
+        if (!process->wiped && is_replica(trigger->mapping, process))
+            replica->settled_origins = ~writers | UINT64_C(1) << process->id;
+    }
     lambda->audit_count++;
     list_append(&lambda->audits, &audit->link);
     return audit;
@@ -303,6 +344,9 @@ void audit_changed(struct audit *audit, struct aws_region *region, enum aws_chan
     if (change == AWS_WIPED) {
         follower_deinit(&replica->follower);
         free(steal(&replica->holding));
+        audit->lost_deleted |= replica->deleting && replica->region != NULL;
+        replica->deleting = false;
+        replica->settled_origins = 0;
         change_wipe(&audit->tally, region->process->index);
     }
 }

@@ -74,6 +74,15 @@ static struct change_entry *get_entry(struct change_tally *tally, const struct c
     return entry;
 }
 
+/* A later record tells nothing of the writes before it, which may have come in a copy. */
+static void note_read(struct vv *read, struct version version)
+{
+    uint64_t epoch = version_epoch(version.seq);
+    if (version.seq == version_epoch_base(epoch) + 1 ||
+        version.seq == vv_in_epoch(read, version.origin, epoch) + 1)
+        vv_raise(read, version.origin, version.seq);
+}
+
 void change_note(struct change_tally *tally, const struct change *change, uint32_t region,
                  enum change_event event, uint64_t now_ns)
 {
@@ -87,6 +96,8 @@ void change_note(struct change_tally *tally, const struct change *change, uint32
         tally->full = true;
         return;
     }
+    if (change->write.strong_log == 0)
+        note_read(&tally->read[entry->partition], change->write.version);
     entry->at_ns = now_ns;
     entry->due |= event == CHANGE_DUE;
     entry->early |= event == CHANGE_EARLY;
@@ -131,6 +142,8 @@ struct change_holding *change_holding_new(const json_t *answer, uint64_t asked_n
         struct change_partition *to = &holding->partitions[i];
         to->applied = json_get_whole(from, "applied");
         to->unsure = json_get_flag(from, "unsure");
+        to->own = (struct version){0, (uint16_t)number_at(json_object_get(from, "own"), 0),
+                                   number_at(json_object_get(from, "own"), 1)};
         json_each(pair, json_object_get(from, "vector"))
             vv_raise(&to->vector, (uint16_t)number_at(pair, 0), number_at(pair, 1));
     }
@@ -177,8 +190,22 @@ static void remove_replica(struct change_tally *tally, uint32_t region,
     }
 }
 
+static bool is_own(const struct change_partition *has, uint16_t origin, uint64_t seq)
+{
+    return has->own.origin == origin && version_epoch(has->own.seq) == version_epoch(seq);
+}
+
 void change_hold(struct change_tally *tally, uint32_t region, struct change_holding *holding)
 {
+    for (uint32_t i = 0; i < TABLE_PARTITIONS_MAX; i++) {
+        const struct change_partition *has = &holding->partitions[i];
+        for (uint32_t j = 0; j < has->vector.count; j++) {
+            uint16_t origin = has->vector.at[j].origin;
+            uint64_t seq = has->vector.at[j].seq;
+            if (is_own(has, origin, seq) || (origin < 64 && holding->settled_origins >> origin & 1))
+                vv_raise(&tally->read[i], origin, seq);
+        }
+    }
     struct change_holding *old = steal(&tally->holdings[region]);
     if (old != NULL && old->family != 0 && old->replica != holding->replica) {
         remove_replica(tally, region, old);
@@ -227,6 +254,30 @@ static struct whereabouts locate(const struct change_tally *tally, const struct 
     return found;
 }
 
+/* Whether the writer's own stream may still be read. */
+static bool has_writer(const struct change_tally *tally, uint32_t partition, uint16_t origin,
+                       uint64_t seq, uint64_t down)
+{
+    for (uint32_t i = 0; i < CHANGE_REGIONS_MAX; i++)
+        if (tally->holdings[i] != NULL && !(down >> i & 1) &&
+            is_own(&tally->holdings[i]->partitions[partition], origin, seq))
+            return true;
+    return false;
+}
+
+static bool has_unread(const struct change_tally *tally, const struct change_holding *holding,
+                       uint64_t down)
+{
+    for (uint32_t i = 0; i < TABLE_PARTITIONS_MAX; i++) {
+        const struct vv *vector = &holding->partitions[i].vector;
+        for (uint32_t j = 0; j < vector->count; j++)
+            if (!vv_knows(&tally->read[i], vector->at[j].origin, vector->at[j].seq) &&
+                !has_writer(tally, i, vector->at[j].origin, vector->at[j].seq, down))
+                return true;
+    }
+    return false;
+}
+
 static void count_handled(const struct change_entry *entry, struct whereabouts found,
                           struct change_counts *counts)
 {
@@ -243,6 +294,9 @@ static void count_handled(const struct change_entry *entry, struct whereabouts f
 struct change_counts change_count(const struct change_tally *tally, struct change_question question)
 {
     struct change_counts counts = {0};
+    for (uint32_t i = 0; i < CHANGE_REGIONS_MAX; i++)
+        counts.unread |= tally->holdings[i] != NULL && !(question.down >> i & 1) &&
+                         has_unread(tally, tally->holdings[i], question.down);
     for (const struct change_entry *entry = tally->entries; entry != NULL; entry = entry->hh.next) {
         if (entry->at_ns < question.since_ns ||
             (entry->handlers == 0 && !entry->taken && (!entry->due || entry->early)))

@@ -28,10 +28,13 @@ struct change_holding {
     uint64_t asked_ns;
     uint64_t replica;            /* the hash of its TableId */
     uint64_t family, strong_log; /* as in op_write; all 0 without the table */
+    uint64_t
+        settled_origins; /* bits of ids: no other stream is to be read for their writes so far */
     struct change_partition {
         struct vv vector;
-        uint64_t applied; /* of strong_log */
-        bool unsure;      /* rows are on their way in */
+        struct version own; /* its last write, or the base of its epoch */
+        uint64_t applied;   /* of strong_log */
+        bool unsure;        /* rows are on their way in */
     } partitions[TABLE_PARTITIONS_MAX];
 };
 
@@ -50,6 +53,7 @@ enum change_event {
 struct change_tally { /* all zero: empty */
     struct change_entry *entries, *expiries;
     struct change_holding *holdings[CHANGE_REGIONS_MAX]; /* NULL: not known */
+    struct vv read[TABLE_PARTITIONS_MAX];                /* all records of these writes are noted */
     uint64_t removed_ns; /* when a replica was last found to be gone */
     bool unnamed;        /* a change without a version was due or handled */
     bool full;           /* changes beyond CHANGES_MAX were left out */
@@ -81,6 +85,7 @@ struct change_counts {
     uint64_t lost_regions;
     bool unsure;   /* a running Region may or may not have a change that no other has */
     bool has_past; /* a trigger took an early change */
+    bool unread; /* a running Region has writes of a lost replica whose records may not be noted */
 };
 
 struct change_counts change_count(const struct change_tally *tally,

@@ -60,6 +60,7 @@ static bool take_reply(struct follower *follower, const struct aws_reply *reply)
         return true;
     buf_reset(&follower->problem);
     buf_printf(&follower->problem, "the stream cannot be read: %s", reply->message);
+    follower->problem.len -= follower->problem.at[follower->problem.len - 1] == '.';
     follower->finished = strcmp(reply->error, "ResourceNotFoundException") == 0;
     follower->busy = false;
     end_round(follower);

@@ -68,7 +68,8 @@ struct audit {
     bool from_now;         /* older records are not due */
     bool rewound;          /* a store has come back without its newest writes */
     bool has_gap;
-    bool resting; /* the user has deleted its last mapping */
+    bool lost_deleted; /* a Region was wiped while its table was being deleted */
+    bool resting;      /* the user has deleted its last mapping */
     struct audit_replica {
         struct audit *audit;
         struct aws_region *region; /* NULL: it has never had the table */
@@ -76,6 +77,8 @@ struct audit {
         struct aws_timer timer;
         bool looking, undescribed;
         uint64_t since_ms, asked_ns;
+        uint64_t settled_origins;       /* for its first holding */
+        bool deleting;                  /* its whole table, which no holding has shown yet */
         struct change_holding *holding; /* the tally gets it once the stream is read to held_ns */
         uint64_t held_ns;
         uint64_t looked_ns; /* it had no newer stream at this time */
@@ -127,6 +130,10 @@ struct audit *audit_join(struct trigger *trigger, bool latest, bool has_begun);
 /* After a mapping was deleted or changed. Takes NULL. */
 void audit_rest_if_unused(struct audit *audit);
 void audit_changed(struct audit *audit, struct aws_region *region, enum aws_change change);
+/* A call at the front door. */
+void audit_observe(const struct door_answered *call);
+/* Whether the changes of a stopped Region may have gone with their table. */
+bool audit_may_be_deleted(const struct audit *audit);
 /* The records from before this time are in the tally, for the running ones among `regions`. That is
  * a set of Region ids. */
 uint64_t audit_read_ns(const struct audit *audit, uint64_t regions);

@@ -55,7 +55,8 @@ static json_t *describe_partition(const struct table *table, uint32_t index)
     for (uint32_t i = 0; i < log.vv.count; i++)
         json_array_append_new(vector,
                               json_pack("[iI]", log.vv.at[i].origin, (json_int_t)log.vv.at[i].seq));
-    return json_pack("{s:o, s:I, s:b}", "vector", vector, "applied",
+    return json_pack("{s:o, s:[iI], s:I, s:b}", "vector", vector, "own", table->region,
+                     (json_int_t)log.last, "applied",
                      (json_int_t)table_of(table)->partitions[index].meta.applied_index, "unsure",
                      unsure);
 }

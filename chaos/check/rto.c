@@ -186,7 +186,7 @@ static struct wait wait_for(const struct series *series, uint64_t from_ns, uint3
     uint64_t in_vain_ns = asked_ns - from_ns;
     if (to < series->row.count) {
         const struct point *answer = &series->points[to];
-        bool stayed = options->clients_stay || answer->start_ns <= asked_ns + RTO_WINDOW_NS;
+        bool stayed = answer->start_ns <= asked_ns + RTO_WINDOW_NS;
         uint64_t ns = numbers_since(from_ns, answer->end_ns);
         numbers_raise(&surely_ns, stayed ? numbers_since(stretch_ns, answer->end_ns) : 0);
         return (struct wait){ns, surely_ns < ns ? surely_ns : ns};

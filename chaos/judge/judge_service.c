@@ -135,7 +135,8 @@ static void say_users(const struct outcome *outcome, struct buf *to)
 void judge_say_service(const struct outcome *outcome, struct buf *to)
 {
     const struct scenario_expect rto = {.metric = METRIC_RTO, .region = SCENARIO_REGION_ALL};
-    uint64_t rto_ns = measure_bounds(outcome, &rto).most_ns;
+    const struct measure_bounds bounds = measure_bounds(outcome, &rto);
+    uint64_t rto_ns = bounds.most_ns;
     say_failover(outcome, to);
     if (outcome_has_service(outcome))
         say_users(outcome, to);
@@ -144,7 +145,7 @@ void judge_say_service(const struct outcome *outcome, struct buf *to)
     if (rto_ns == RTO_NEVER)
         buf_append_text(to, ", RTO not seen");
     else if (rto_ns > 0)
-        say_time(", RTO ", rto_ns, to);
+        say_time(bounds.least_ns < rto_ns ? ", RTO at most " : ", RTO ", rto_ns, to);
 }
 
 bool judge_say_bounds(const struct outcome *outcome, const struct scenario_expect *expect,

@@ -57,6 +57,17 @@ static struct rto_row row(void)
     return only;
 }
 
+static void clients_that_stay_may_ask_seldom(void **state)
+{
+    (void)state;
+    options.clients_stay = true;
+    options.fault_count = 1;
+    send_each(100, 10000, 13000, false);
+    send_each(100, 16000, 30000, true);
+    assert_int_equal(row().rto_least_ns, 2904 * MS);
+    assert_int_equal(row().rto_ns, 6004 * MS);
+}
+
 static void no_outage(void **state)
 {
     (void)state;
@@ -312,6 +323,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {TEST(no_outage),
+                                       TEST(clients_that_stay_may_ask_seldom),
                                        TEST(silence_between_two_faults_is_no_sure_outage),
                                        TEST(a_harmless_fault_gives_way_to_a_later_one),
                                        TEST(the_longest_of_two_counts),

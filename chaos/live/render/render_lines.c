@@ -268,7 +268,9 @@ void render_ttl_sweep(json_t *region, struct buf *to)
         buf_printf(to, "deleted %s of %zu table%s",
                    render_count(region, "deleted", "expired item").text, tables, plural(tables));
     if (!json_get_flag(region, "complete"))
-        buf_append_text(to, "; some may be left, as the store failed or a table is changing");
+        buf_append_text(
+            to,
+            "; some may be left, as the store failed, or a table is changing or lacks its KMS key");
     buf_append_u8(to, '\n');
 }
 

@@ -146,7 +146,7 @@ static bool find_strong_fate(const struct evidence *evidence, const struct versi
         ret->last.reason = MISSING_DOWN;
     ret->unsure = ret->held_by != 0 ? are_several(deaths.disks & ~final->strangers)
                                     : evidence->versions->items[entry->item].behind;
-    return (deaths.any & ~final->strangers) != 0;
+    return (deaths.any & ~final->strangers) != 0 || (final->lost && final->away != 0);
 }
 
 enum holding { LACKS, PERHAPS_HOLDS, HOLDS };

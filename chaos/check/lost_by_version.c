@@ -146,13 +146,16 @@ static struct missing_write describe(const struct evidence *evidence, uint32_t a
     const struct history_op *op = &evidence->ops[acked];
     const struct versions_item *item = &versions->items[op->key];
     const struct versions_table *table = &versions->tables[item->table];
+    /* The user may have deleted only a replica, while another was split off. */
+    bool outlived = table->final.family != NULL && table->final.removal_count > 0;
     struct missing_write loss = {.table = versions->names[table->name].text,
                                  .table_id = table->id,
                                  .key = item->key,
                                  .version = version,
                                  .op = acked,
                                  .state = (uint8_t)state_of(evidence, op, version),
-                                 .table_deleted = table->final.deleted && !table->retired,
+                                 .table_deleted =
+                                     table->final.deleted && !table->retired && !outlived,
                                  .deletion = op->kind == HISTORY_DELETE};
     loss.now = (uint8_t)(table->final.deleted ? MISSING_DELETED_LATER : loss.state);
     return loss;

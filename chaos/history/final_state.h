@@ -34,7 +34,8 @@ struct final_log {    /* of one partition */
 struct final_removal { /* of a replica, while the table lived on elsewhere */
     uint64_t at_ns;    /* the replica took no write that began after this time */
     uint8_t region;
-    bool under_way; /* it serves no more, and still sends its writes; only in a cluster that runs */
+    bool under_way; /* it serves no more, and still has its writes; only in a cluster that runs */
+    bool keyless;   /* with `under_way`: it is not being removed, but lacks its KMS key */
 };
 
 /* A copy of the table that is no survivor. Its numbers are those of its last answer. */

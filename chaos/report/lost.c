@@ -43,12 +43,14 @@ struct standing {
     const char *name, *words;
 };
 
-/* A Region that runs, and holds a write that it can't show, is being filled or removed. */
+/* A Region that runs, and holds a write that it can't show, is being filled or removed, or lacks
+ * its key. */
 static const struct standing *standing_of(const struct outcome *outcome, uint8_t region)
 {
     static const struct standing paused = {"paused", "paused"}, dead = {"dead", "down"},
                                  filling = {"filling", "still being filled"},
-                                 leaving = {"removing", "being removed"};
+                                 leaving = {"removing", "being removed"},
+                                 keyless = {"keyless", "without the table's KMS key"};
     if (outcome->paused_regions >> region & 1)
         return &paused;
     if (outcome->down_regions >> region & 1 || !outcome->ongoing)
@@ -57,7 +59,7 @@ static const struct standing *standing_of(const struct outcome *outcome, uint8_t
         const struct final_state *final = &outcome->tables[i].final;
         for (uint32_t j = 0; j < final->removal_count; j++)
             if (final->removals[j].under_way && final->removals[j].region == region)
-                return &leaving;
+                return final->removals[j].keyless ? &keyless : &leaving;
     }
     return &filling;
 }

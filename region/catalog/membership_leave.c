@@ -175,6 +175,7 @@ static void give_up(struct region *region, struct table_state *table, uint16_t l
 
 bool leave_advance(struct region *region, struct table_state *table, const struct member *own)
 {
+    table->hands_over |= own->state == MEMBER_DELETING && table->d.table.mode == TABLE_EVENTUAL;
     if (leave_is_due(table, own) ||
         (own->state == MEMBER_DELETING && may_drop(region, table, own))) {
         struct change_op *change = change_new(table);

@@ -54,8 +54,9 @@ struct region_unrecorded region_unrecorded(const struct table *table);
 struct region_removed {
     char name[TABLE_NAME_MAX + 1];
     uint8_t group_id[TABLE_ID_LEN];
-    bool kept;      /* the replica was disassociated, and goes on under a new id */
-    bool has_split; /* these three as in struct table */
+    bool kept;       /* the replica was disassociated, and goes on under a new id */
+    bool as_replica; /* it was deleted as one replica of several */
+    bool has_split;  /* these three as in struct table */
     uint8_t first_group_id[TABLE_ID_LEN];
     uint32_t forced_splits;
     struct region_unrecorded unrecorded;

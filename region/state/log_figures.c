@@ -40,6 +40,7 @@ void log_figures_keep(struct region *region, const struct table *table, bool kep
     memcpy(removed->name, table->name, sizeof(removed->name));
     memcpy(removed->group_id, table->group_id, TABLE_ID_LEN);
     removed->kept = kept;
+    removed->as_replica = table_of(table)->hands_over;
     removed->forced_splits = table->forced_splits;
     removed->has_split = table->has_split;
     memcpy(removed->first_group_id, table->first_group_id, TABLE_ID_LEN);

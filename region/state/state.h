@@ -211,6 +211,7 @@ struct table_state {
     } joins[VV_MAX];        /* by index of config.peers: what the replicator was told */
 
     struct leave_watch own_leave, leaves[VV_MAX]; /* by index of config.peers */
+    bool hands_over; /* it was deleted as a replica, and not as a table of its own */
     struct split_watch split;
     bool denied; /* its replication is, by a policy in this Region; catalog/denial.h */
     bool halted; /* it is denied, or its key fails: nothing is replicated */

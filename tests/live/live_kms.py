@@ -29,6 +29,9 @@ class KeyTest(ServiceTest):
     def fails(self, region=USA, text="DisabledException"):
         self.refused("ValidationException", text, self.client(region).get, self.table, pk="a")
 
+    def lost(self):
+        return self.helper.request("GET", "/v1/lost")["lost"]
+
     def wait_status(self, region, status):
         wait_until(status, lambda: self.client(region).describe(self.table)["TableStatus"] == status)
 
@@ -222,9 +225,46 @@ class Long(KeyTest):
         self.cluster.command("kms", "enable", EUROPE, self.table)
         self.restart(EUROPE)
         self.client(EUROPE).put(self.table, pk="shared", v=2)
-        lost = self.helper.request("GET", "/v1/lost")["lost"]
-        self.assertEqual([(row["key"]["pk"]["S"], row["why"]) for row in lost],
+        self.assertEqual([(row["key"]["pk"]["S"], row["why"]) for row in self.lost()],
                          [(key, "replica_removed") for key in "abc"])
+
+    def test_a_deleted_replica_loses_what_it_could_not_hand_over(self):
+        usa, europe = self.client(), self.client(EUROPE)
+        self.cluster.make_global(self.table, self.regions)
+        europe.put(self.table, pk="a")
+        self.cluster.wait_converged(self.table)
+        self.helper.fault("kms.disable", region=USA, table=self.table)
+        for key in "bcd":
+            europe.put(self.table, pk=key)
+        usa.call("UpdateTable", TableName=self.table, ReplicaUpdates=[{"Delete": {"RegionName": EUROPE}}])
+        wait_until("it is leaving", lambda: europe.describe(self.table)["TableStatus"] == "DELETING")
+        self.cluster.command("clock", "offset", USA, "21h")
+        wait_until("it is gone", lambda: not europe.call("ListTables")["TableNames"])
+        self.assertEqual([row["why"] for row in self.lost()], ["replica_removed"] * 3)
+
+    def test_a_table_that_is_deleted_after_a_departure_loses_nothing(self):
+        self.halt_europe()
+        self.client().put(self.table, pk="b")
+        self.cluster.command("clock", "offset", EUROPE, "21h")
+        wait_until("it stands alone", lambda: stands_alone(self.client(), self.table))
+        self.client().call("DeleteTable", TableName=self.table)
+        wait_until("it is gone", lambda: not self.client().call("ListTables")["TableNames"])
+        self.assertEqual(self.lost(), [])
+
+    def test_a_write_that_only_a_replica_without_its_key_has_is_missing(self):
+        self.strand_three_writes(lambda: self.cluster.command("kms", "disable", EUROPE, self.table))
+        self.assertEqual([(row["why"], row["held_by"]) for row in self.lost()],
+                         [("region_down", [{"region": EUROPE, "state": "keyless"}])] * 3)
+        self.cluster.command("kms", "enable", EUROPE, self.table)
+        self.assertEqual(self.lost(), [])
+
+    def test_a_strong_table_without_any_key_has_lost_nothing_for_good(self):
+        self.cluster = self.enterContext(Cluster())
+        self.helper = tidemark.attach(self.cluster.control)
+        self.cluster.make_strong(self.table)
+        wait_until("it is written", lambda: self.cluster.client(USA, through_door=True).put(self.table, pk="a") or True)
+        self.helper.fault("kms.disable", region="all", table=self.table)
+        self.assertEqual({row["why"] for row in self.lost()}, {"region_down"})
 
     def test_a_voluntary_departure_beside_a_forced_one_loses_nothing(self):
         self.cluster = self.enterContext(Cluster())

@@ -289,7 +289,8 @@ static void describe(struct aws_region *region, uint64_t since_ns, json_t *lines
         else if (table->key_lapsed)
             aws_line(lines, true,
                      "Table %s in %s cannot return to its global table, because its KMS key was "
-                     "unusable for 7 days. Delete this replica, or all others.",
+                     "unusable for 7 days. Delete it together with another member, or delete all "
+                     "others.",
                      table->name, region->name);
         else if (table->keyless)
             aws_line(lines, true,

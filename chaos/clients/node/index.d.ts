@@ -399,7 +399,7 @@ export interface LostWrite {
   /** A request that its client had given up overwrote it. */
   late: boolean;
   /** Where it still lies. A Region that is `serving` will overwrite it when it hears of the winner. */
-  held_by: { region: string; state: 'serving' | 'dead' | 'paused' | 'filling' | 'removing' }[];
+  held_by: { region: string; state: 'serving' | 'dead' | 'paused' | 'filling' | 'removing' | 'keyless' }[];
   /** The Region whose loss took the last copy. */
   lost_in: string | null;
   /** What it wrote, if a Region or the ledger still has that. */

@@ -2041,7 +2041,7 @@ components:
         - `lost_with_disk`: the last copy was lost with the data of a Region. That includes a Region that was forgotten,
           or came back with an older store.
         - `replica_removed`: the last copy was in a replica that was removed.
-        - `region_down`: only Regions that are dead, paused, being filled or being removed have the write. It leaves the
+        - `region_down`: only Regions that are dead, paused, being filled or removed, or without their KMS key have the write. It leaves the
           list when one of them serves again.
         - `overwritten`: a write that had not seen it won, or a late request replaced it. It is listed even before the
           Regions have heard of each other's write.
@@ -2104,7 +2104,7 @@ components:
               region: {type: string, description: The Region's name.}
               state:
                 type: string
-                enum: [dead, paused, filling, removing, serving]
+                enum: [dead, paused, filling, removing, keyless, serving]
                 description: The state of the Region, or of its replica.
         lost_in:
           type: [string, "null"]

@@ -146,6 +146,7 @@ static void read_copy(struct replica_history *replicas, const struct status_tabl
 {
     copy->deleting = shown->deleting;
     copy->split = shown->disassociated;
+    copy->as_replica = shown->as_replica;
     copy->direct_writes = shown->direct_writes;
     copy->replicas = 0;
     status_each(replica, shown->replicas)
@@ -204,6 +205,9 @@ static void hear_table(struct replica_history *replicas,
     uint64_t writes = replica_history_copy_writes(copy), items = shown->items;
     uint64_t direct_before = copy->direct_writes;
     read_copy(replicas, shown, copy);
+    /* A table that was forced out for its key has no writes of its own until the key returns. */
+    table->had_key |= !shown->keyless || shown->forced_splits == 0;
+    copy->keyless = shown->keyless && !shown->archived && table->had_key;
     if (copy->direct_writes > direct_before)
         table->direct_ns = answer->answered_ns;
     if (table->counted && (replica_history_copy_writes(copy) > writes || items > copy->most_items))

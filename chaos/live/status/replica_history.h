@@ -60,6 +60,8 @@ struct replica_copy {
     uint64_t replicas;     /* the other Regions that it names, but for those that are leaving */
     uint64_t others_heard; /* the Regions whose answers are in `others_knew` */
     bool deleting, filling;
+    bool keyless;       /* it serves nothing for want of its KMS key, and has no backup for that */
+    bool as_replica;    /* it was deleted as one replica of several */
     bool split;         /* it was disassociated, and goes on as a copy of another table */
     uint32_t log_count; /* 0: the table was strong in every answer */
     struct replica_history_log *logs;
@@ -73,6 +75,7 @@ struct replica_table {
     bool counted;           /* workload.tables does not leave it out */
     bool ever_strong;       /* the logs do not number all its writes */
     bool expiring;          /* some answer showed Time to Live */
+    bool had_key;           /* it has not lacked its KMS key ever since it was forced out */
     uint64_t forced_splits; /* as in struct final_state */
     struct replica_copy *copies[SCENARIO_REGIONS_MAX]; /* the newest; NULL: never there */
     struct replica_copy *on_disk; /* of replica_history_read_disk; NULL: the disk did not have it */

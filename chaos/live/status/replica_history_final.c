@@ -41,6 +41,25 @@ static bool ended_last(const struct replica_history_fate *fate, const struct rep
     return true;
 }
 
+/* Whether the other replica was split off while this one was handing its writes over to it. */
+static bool has_outlived(const struct replica_copy *other, const struct replica_copy *copy)
+{
+    return other != NULL && copy != NULL && other->split && copy->as_replica &&
+           other->gone_ns >= copy->serving_ns;
+}
+
+/* Whether the table ended with this copy, and not just one of its replicas. */
+static bool is_last_copy(const struct replica_history_fate *fate, const struct replica_copy *copy)
+{
+    bool outlives = false;
+    for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
+        if (has_outlived(fate->ended[i], copy))
+            return false;
+        outlives |= has_outlived(copy, fate->ended[i]);
+    }
+    return outlives || (!copy->split && ended_last(fate, copy));
+}
+
 static bool survived(const struct survivors *survivors, const struct replica_copy *copy)
 {
     for (uint32_t i = 0; i < survivors->count; i++)
@@ -105,13 +124,15 @@ static void list_removals(const struct replica_history *replicas, const struct r
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
         for (const struct replica_copy *copy = table->copies[i]; copy != NULL;
              copy = copy->before) {
-            bool under_way = waiting >> i & 1 && copy == table->copies[i] && copy->deleting;
+            bool under_way =
+                waiting >> i & 1 && copy == table->copies[i] && (copy->deleting || copy->keyless);
             if (!under_way && !has_left(copy, i, survivors, outcome))
                 continue;
             to->removals =
                 arena_grow(arena, to->removals, to->removal_count, &cap, sizeof(*to->removals));
             to->removals[to->removal_count++] =
-                (struct final_removal){under_way ? copy->last_ns : copy->gone_ns, i, under_way};
+                (struct final_removal){under_way ? copy->last_ns : copy->gone_ns, i, under_way,
+                                       under_way && !copy->deleting};
         }
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
         uint64_t at_ns = find_unseen_exit(replicas, table, i);
@@ -119,7 +140,7 @@ static void list_removals(const struct replica_history *replicas, const struct r
             continue;
         to->removals =
             arena_grow(arena, to->removals, to->removal_count, &cap, sizeof(*to->removals));
-        to->removals[to->removal_count++] = (struct final_removal){at_ns, i, false};
+        to->removals[to->removal_count++] = (struct final_removal){at_ns, .region = i};
     }
 }
 
@@ -325,14 +346,16 @@ static void list_holders(const struct replica_table *table, const struct survivo
 
 /* ---- All ---- */
 
-/* The replicas that are being filled, or are leaving a table that lives on. The end of a run has
- * waited for its replicas, and judges such a one. */
+/* The replicas that are being filled, lack their key, or are leaving a table that lives on. The end
+ * of a run has waited for its replicas, and judges such a one. */
 static uint64_t find_waiting(const struct replica_table *table, const struct outcome *outcome,
                              uint64_t holders)
 {
     uint64_t filling = 0, leaving = 0;
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX && outcome->ongoing; i++) {
-        filling |= (uint64_t)(holders >> i & 1 && table->copies[i]->filling) << i;
+        filling |=
+            (uint64_t)(holders >> i & 1 && (table->copies[i]->filling || table->copies[i]->keyless))
+            << i;
         leaving |= (uint64_t)(holders >> i & 1 && table->copies[i]->deleting) << i;
     }
     return filling | ((holders & ~filling & ~leaving) != 0 ? leaving : 0);
@@ -369,7 +392,7 @@ struct final_state replica_history_final(const struct replica_history *replicas,
         final.key_names[i] = bytes_copy_text(&outcome->arena, bytes_text(table->key[i]));
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX && !final.lost; i++) {
         const struct replica_copy *copy = table->copies[i], *ended = fate->ended[i];
-        if (ended != NULL && !ended->split && ended_last(fate, ended)) {
+        if (ended != NULL && is_last_copy(fate, ended)) {
             survivors.at[survivors.count++] =
                 (struct survivor){ended, ended->state != REPLICA_REMOVED};
         } else if (ended == NULL && serving >> i & 1) {

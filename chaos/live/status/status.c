@@ -71,6 +71,7 @@ static struct status_table read_table(struct arena *arena, const json_t *from)
                                  .ever_strong = json_get_flag(from, "ever_strong"),
                                  .expiring = json_get_flag(from, "expiring"),
                                  .disassociated = json_get_flag(from, "disassociated"),
+                                 .as_replica = json_get_flag(from, "as_replica"),
                                  .archived = json_get_flag(from, "archived"),
                                  .forced_splits = json_get_whole(from, "forced_splits"),
                                  .denied = json_get_flag(from, "denied"),

@@ -48,7 +48,7 @@ struct status_table {
     bool active, creating, deleting; /* `status` */
     bool strong, regional;           /* `mode` */
     bool loading; /* a restore or an import fills it; it is creating, but is no replica that lags */
-    bool ever_strong, expiring, disassociated, archived;
+    bool ever_strong, expiring, disassociated, as_replica, archived;
     uint64_t forced_splits;
     bool denied;        /* a resource policy denies its replication in this Region */
     bool keyless;       /* its KMS key is unusable in this Region */

@@ -112,6 +112,8 @@ static void write_removed(const struct region *core, uint64_t from, struct buf *
             write_descent(to, removed->first_group_id, removed->forced_splits);
         if (removed->kept)
             buf_append_text(to, ",\"disassociated\":true");
+        if (removed->as_replica)
+            buf_append_text(to, ",\"as_replica\":true");
         write_unrecorded(removed->unrecorded, to);
         buf_append_text(to, ",\"logs\":[");
         for (uint32_t i = 0; i < removed->log_count; i++)

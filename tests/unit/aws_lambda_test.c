@@ -235,6 +235,11 @@ static void answers_decide_how_many_records_are_handled(void **state)
     }
     assert_int_equal(batcher_result_of(200, false, quoted("Task timed out after 3.00 seconds")),
                      BATCHER_FAILED);
+    assert_int_equal(batcher_result_of(200, false, quoted("{'errorMessage':'half \\ud83d'}")),
+                     BATCHER_FAILED);
+    assert_int_equal(
+        batcher_result_of(200, false, quoted("{'errorType':null,'n':1234567890123456789012345}")),
+        BATCHER_RETURNED);
 }
 
 /* A word is an event, a Region and a write's number. Writes 8 and 9 delete the same expired item.

@@ -146,15 +146,26 @@ void batcher_write_event(const struct batcher_lane *lane, struct buf *to)
 
 static json_t *parse(struct bytes body)
 {
-    return json_loadb((const char *)body.at, body.len, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
+    return json_loadb((const char *)body.at, body.len,
+                      JSON_DECODE_ANY | JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+}
+
+/* An error's message may hold what is no valid JSON, such as half a character. */
+static bool has_member(const json_t *json, struct bytes body, const char *quoted_name)
+{
+    size_t len = strlen(quoted_name);
+    if (json == NULL)
+        return body.len > 0 && memmem(body.at, body.len, quoted_name, len) != NULL;
+    const json_t *value = json_object_getn(json, quoted_name + 1, len - 2);
+    return value != NULL && !json_is_null(value);
 }
 
 /* AWS's Runtime Interface Emulator sends no header, so its errors are known by their bodies. */
 enum batcher_result batcher_result_of(int status, bool flagged, struct bytes body)
 {
     json_t *json cleanup(json_decrefp) = parse(body);
-    if (flagged || status == 502 || json_member(json, "errorType") != NULL ||
-        json_member(json, "errorMessage") != NULL ||
+    if (flagged || status == 502 || has_member(json, body, "\"errorType\"") ||
+        has_member(json, body, "\"errorMessage\"") ||
         bytes_starts_with(body, bytes_literal("Task timed out after")))
         return BATCHER_FAILED;
     return status / 100 == 2 ? BATCHER_RETURNED : BATCHER_NOT_RUN;

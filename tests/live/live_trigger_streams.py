@@ -99,6 +99,33 @@ class Streams(Triggers):
         self.client().call("UpdateTable", TableName="late", StreamSpecification={"StreamEnabled": False})
         self.assertIn("still at work", self.command("wait", "triggers", "--timeout", "1s", status=1))
 
+    def test_a_replica_is_added_just_before_its_source_is_lost(self):
+        self.create(table="late")
+        self.put(1)
+        self.settle()
+        self.command("fault", "api.error", f"region={USA}", "operations=DescribeTable")
+        self.client().call("UpdateTable", TableName="late", ReplicaUpdates=[{"Create": {"RegionName": EUROPE}}])
+        wait_until("it is filled", lambda: self.client(EUROPE).describe("late")["TableStatus"] == "ACTIVE")
+        self.command("region", "wipe", USA)
+        self.put(2, region=EUROPE)
+        self.expect_counts(handled=1, never=1)
+
+    def test_a_namesake_becomes_a_replica(self):
+        self.client(EUROPE).create("late", StreamSpecification={"StreamEnabled": True,
+                                                                "StreamViewType": "NEW_AND_OLD_IMAGES"})
+        first = self.create(EUROPE, "late")["UUID"]
+        self.create(USA, "late")
+        self.settle()
+        self.assertIn(f"of table late in {EUROPE}.", self.output("report"))
+        self.call("deleteEventSourceMapping", EUROPE, UUID=first)
+        self.client(EUROPE).call("DeleteTable", TableName="late")
+        wait_until("it is gone", lambda: "late" not in self.client(EUROPE).call("ListTables")["TableNames"])
+        self.cluster.make_global("late", create=False)
+        self.create(EUROPE, "late")
+        self.put(1)
+        self.settle()
+        self.assertEqual([self.counts(0), self.counts(1)], [None, None])
+
     def test_a_removed_replica_keeps_nothing(self):
         self.cluster.make_global("late", create=False)
         self.create(table="late")

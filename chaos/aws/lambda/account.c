@@ -149,6 +149,8 @@ static struct account account_of(const struct audit *audit, uint64_t since_ns, u
         account.partial = "a replica's newest records have not been read";
     if (account.partial == NULL && account.counts.unread)
         account.partial = "a replica has writes of a lost one that were in no stream that was read";
+    if (account.doubt == NULL && (account.counts.mixed || audit_overlaps(audit)))
+        account.doubt = "tables of that name have been both replicas and separate tables";
     if (account.doubt == NULL && account.counts.lost > 0 && audit_may_be_deleted(audit))
         account.doubt = "its table was being deleted when the Region stopped";
     if (account.doubt == NULL && audit->resumed && account.counts.has_past)

@@ -139,6 +139,32 @@ static void look(void *context)
     aws_ask(replica->region, buf_text(&path), NULL, on_holding, replica);
 }
 
+static void on_probed(void *context, const struct aws_reply *reply)
+{
+    struct audit_replica *replica = context;
+    const struct aws_region *region = steal(&replica->probed);
+    json_t *known = replica->audit->regions;
+    json_each(other, json_object_get(json_object_get(reply->json, "Table"), "Replicas"))
+        if (json_object_get(known, json_get_text_or(other, "RegionName", "")) != NULL)
+            json_object_set_new(known, region->name, json_true());
+    start_replicas(replica->audit);
+}
+
+/* A replica that has stopped cannot tell of those that were added since its last answer. */
+static void probe_others(struct audit *audit)
+{
+    cluster_each(process, audit->lambda->cluster) {
+        struct audit_replica *replica = &audit->replicas[process->index];
+        struct aws_region *region = aws_region_of(process);
+        if (region == NULL || !region->started || replica->region != NULL ||
+            replica->probed != NULL)
+            continue;
+        replica->probed = region;
+        aws_ask(region, "DescribeTable", json_pack("{s:s}", "TableName", audit->table), on_probed,
+                replica);
+    }
+}
+
 static bool runs(const struct audit_replica *replica)
 {
     return replica->region != NULL && replica->region->started && !replica->region->paused;
@@ -158,6 +184,8 @@ uint64_t audit_read_ns(const struct audit *audit, uint64_t regions)
     uint64_t read_ns = UINT64_MAX;
     for (const struct audit_replica *at = audit->replicas; at < audit->replicas + CLUSTER_MAX;
          at++) {
+        if (at->probed != NULL && !at->probed->paused)
+            return 0;
         if (!runs(at) || !(regions >> at->region->process->id & 1))
             continue;
         const struct change_holding *holding = audit->tally.holdings[at - audit->replicas];
@@ -187,6 +215,19 @@ void audit_observe(const struct door_answered *call)
         if (json_has_text(table, "TableName", audit->table) &&
             json_array_size(json_object_get(table, "Replicas")) == 0)
             audit->replicas[call->region->index].deleting = true;
+}
+
+bool audit_overlaps(const struct audit *audit)
+{
+    list_each_of(const struct audit, other, &audit->lambda->audits) {
+        if (other == audit || strcmp(other->table, audit->table) != 0 ||
+            strcmp(other->function, audit->function) != 0)
+            continue;
+        json_each_member(name, unused, other->regions)
+            if (json_object_get(audit->regions, name) != NULL)
+                return true;
+    }
+    return false;
 }
 
 bool audit_may_be_deleted(const struct audit *audit)
@@ -339,8 +380,12 @@ void audit_changed(struct audit *audit, struct aws_region *region, enum aws_chan
     struct audit_replica *replica = &audit->replicas[region->process->index];
     if (change == AWS_STARTED)
         start_replicas(audit);
-    if (change == AWS_STOPPED)
+    if (change == AWS_STOPPED) {
         set_looking(replica, false);
+        replica->probed = NULL;
+    }
+    if (change == AWS_STARTED || change == AWS_PAUSED || change == AWS_STOPPED)
+        probe_others(audit);
     if (change == AWS_WIPED) {
         follower_deinit(&replica->follower);
         free(steal(&replica->holding));

@@ -7,6 +7,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"
+#include "conflict/region_id.h"
 #include "region/api/shape/stream_names.h"
 
 struct change_entry {
@@ -96,7 +97,7 @@ void change_note(struct change_tally *tally, const struct change *change, uint32
         tally->full = true;
         return;
     }
-    if (change->write.strong_log == 0)
+    if (change->write.strong_log == 0 && region_id_valid(change->write.version.origin))
         note_read(&tally->read[entry->partition], change->write.version);
     entry->at_ns = now_ns;
     entry->due |= event == CHANGE_DUE;
@@ -202,7 +203,8 @@ void change_hold(struct change_tally *tally, uint32_t region, struct change_hold
         for (uint32_t j = 0; j < has->vector.count; j++) {
             uint16_t origin = has->vector.at[j].origin;
             uint64_t seq = has->vector.at[j].seq;
-            if (is_own(has, origin, seq) || (origin < 64 && holding->settled_origins >> origin & 1))
+            if (is_own(has, origin, seq) ||
+                (region_id_valid(origin) && holding->settled_origins >> origin & 1))
                 vv_raise(&tally->read[i], origin, seq);
         }
     }
@@ -294,9 +296,15 @@ static void count_handled(const struct change_entry *entry, struct whereabouts f
 struct change_counts change_count(const struct change_tally *tally, struct change_question question)
 {
     struct change_counts counts = {0};
-    for (uint32_t i = 0; i < CHANGE_REGIONS_MAX; i++)
-        counts.unread |= tally->holdings[i] != NULL && !(question.down >> i & 1) &&
-                         has_unread(tally, tally->holdings[i], question.down);
+    uint64_t family = 0;
+    for (uint32_t i = 0; i < CHANGE_REGIONS_MAX; i++) {
+        const struct change_holding *holding = tally->holdings[i];
+        if (holding == NULL || holding->family == 0 || question.down >> i & 1)
+            continue;
+        counts.unread |= has_unread(tally, holding, question.down);
+        counts.mixed |= family != 0 && family != holding->family;
+        family = holding->family;
+    }
     for (const struct change_entry *entry = tally->entries; entry != NULL; entry = entry->hh.next) {
         if (entry->at_ns < question.since_ns ||
             (entry->handlers == 0 && !entry->taken && (!entry->due || entry->early)))

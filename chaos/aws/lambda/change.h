@@ -85,6 +85,7 @@ struct change_counts {
     uint64_t lost_regions;
     bool unsure;   /* a running Region may or may not have a change that no other has */
     bool has_past; /* a trigger took an early change */
+    bool mixed;    /* the tables of the running Regions are not all of one family */
     bool unread; /* a running Region has writes of a lost replica whose records may not be noted */
 };
 

@@ -76,6 +76,7 @@ struct audit {
         struct follower follower;
         struct aws_timer timer;
         bool looking, undescribed;
+        struct aws_region *probed; /* it is being asked whether it has become a replica; or NULL */
         uint64_t since_ms, asked_ns;
         uint64_t settled_origins;       /* for its first holding */
         bool deleting;                  /* its whole table, which no holding has shown yet */
@@ -132,6 +133,8 @@ void audit_rest_if_unused(struct audit *audit);
 void audit_changed(struct audit *audit, struct aws_region *region, enum aws_change change);
 /* A call at the front door. */
 void audit_observe(const struct door_answered *call);
+/* Whether another audit of its function has come to share a Region with it. */
+bool audit_overlaps(const struct audit *audit);
 /* Whether the changes of a stopped Region may have gone with their table. */
 bool audit_may_be_deleted(const struct audit *audit);
 /* The records from before this time are in the tally, for the running ones among `regions`. That is

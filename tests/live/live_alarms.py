@@ -216,11 +216,13 @@ class Alarms(Case):
     def test_firing_alarms_that_are_not_named_are_counted(self):
         cluster = self.start(regions=(USA,))
         for number, states in enumerate([["OK"], ["ALARM", "OK"]] + [["ALARM"]] * 7):
-            self.put(f"a{number}")
+            page = [f"arn:aws:lambda:{USA}:000000000000:function:absent"]
+            self.put(f"a{number}", AlarmActions=page, OKActions=page)
             for state in states:
                 cluster.aws(CLOUDWATCH, "SetAlarmState", AlarmName=f"a{number}", StateValue=state, StateReason="test")
         for told in cluster.command("status"), cluster.summary():
-            self.assertIn("4 more alarms: 2 in state ALARM, and 1 that fired earlier.", " ".join(told.split()))
+            self.assertIn("4 more alarms: 2 last in state ALARM, 1 that fired earlier, and 4 with a failed action.",
+                          " ".join(told.split()))
 
     def test_what_is_left_out_is_refused_by_name(self):
         self.start(regions=(USA,))

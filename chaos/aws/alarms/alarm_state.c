@@ -305,24 +305,27 @@ static void tell_alarm(struct aws_region *region, const json_t *alarm, bool fire
 static void tell(struct aws_region *region, uint64_t since_ns, json_t *lines)
 {
     uint64_t count = 0;
-    uint32_t unnamed[3] = {0}; /* by pass */
+    uint32_t unnamed[3] = {0}, failed = 0; /* the first by pass */
     for (int pass = 0; pass < 3; pass++) {
         json_each_member(name, alarm, aws_all(region, &alarm_kind)) {
             bool fires = json_has_text(alarm, "StateValue", "ALARM");
             bool fired = fires || json_get_whole(alarms_of(region)->fired, name) > since_ns;
             if (pass != !fires + !fired || is_of_scaling(alarm))
                 continue;
-            if (count++ < NAMED_MAX)
+            if (count++ < NAMED_MAX) {
                 tell_alarm(region, alarm, fired, lines);
-            else
-                unnamed[pass]++;
+                continue;
+            }
+            unnamed[pass]++;
+            failed += *json_get_text_or(alarms_of(region)->failures, name, "") != 0;
         }
     }
     if (count > NAMED_MAX)
-        aws_line(lines, unnamed[0] + unnamed[1] > 0,
-                 "DescribeAlarms in %s shows %s: %u in state ALARM, and %u that fired earlier.",
+        aws_line(lines, unnamed[0] + unnamed[1] + failed > 0,
+                 "%s has %s: %u last in state ALARM, %u that fired earlier, and %u with a failed "
+                 "action.",
                  region->name, text_counted(count - NAMED_MAX, "more alarm").text, unnamed[0],
-                 unnamed[1]);
+                 unnamed[1], failed);
     if (aws_all(region, &alarm_kind) != NULL && alarms_of(region)->repeated_ns > since_ns)
         aws_line(
             lines, false,

@@ -52,8 +52,11 @@ static bool enable(const struct region *region, struct op *op, const struct tabl
         return op_fail(op, API_VALIDATION,
                        WRONG_STATE "EnableKinesisStreamingDestination must be DISABLED or "
                                    "ENABLE_FAILED to perform ENABLE operation.");
+    /* By the time, a store that has lost its newest writes gives no serial number out again. */
+    uint64_t serial =
+        last && last->serial >= region->machine_ms ? last->serial + 1 : region->machine_ms;
     struct destination added = {
-        .arn = ask->arn, .microseconds = ask->microseconds, .serial = last ? last->serial + 1 : 1};
+        .arn = ask->arn, .microseconds = ask->microseconds, .serial = serial};
     if (ask->elsewhere)
         added.state = DESTINATION_OTHER_REGION;
     else if (ask->stream.len == 0 ||

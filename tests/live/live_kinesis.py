@@ -14,6 +14,7 @@ import sys
 import tempfile
 import threading
 import unittest
+from pathlib import Path
 
 from aws_call import SCHEMA, ServiceTest
 from cluster import DEADLINE, EUROPE, REGIONS, TIDEMARK, USA, Cluster, authorization, item, main, wait_until
@@ -123,7 +124,9 @@ class Streams(StreamTest):
         self.refused("ValidationException", "StreamArn", self.destination, "Enable", stream="x" * 40)
         for stream in arn(name="absent"), arn(EUROPE):
             self.assertEqual(self.destination("Enable", stream=stream)["DestinationStatus"], "ENABLING")
+        self.assertIn(f"could not be enabled, because that Region had no stream {arn(EUROPE)}", self.shown("status"))
         self.connect(ShardCount=1)
+        self.assertNotIn("could not be enabled", self.shown("status"))
         self.refused("ValidationException", "EnableKinesisStreamingDestination must be DISABLED or ENABLE_FAILED to "
                      "perform ENABLE operation.", self.destination, "Enable")
         self.write([1])
@@ -215,6 +218,25 @@ class Streams(StreamTest):
 
 
 class Wipe(StreamTest):
+    def test_a_destination_that_the_store_has_lost_keeps_its_own_count(self):
+        self.cluster = self.enterContext(Cluster((USA,)))
+        self.client().create(self.table)
+        sizes = {log: log.stat().st_size for log in Path(self.cluster.data, "regions", USA).glob("[0-9]*.log")}
+        if not sizes:
+            self.skipTest("the store is not LevelDB")
+        self.connect()
+        self.write(range(2))
+        self.changes(2)
+        self.cluster.command("region", "kill", USA)
+        for log, size in sizes.items():
+            log.write_bytes(log.read_bytes()[:size])
+        self.cluster.command("region", "restart", USA)
+        self.cluster.clients.__dict__.clear()
+        self.destination("Enable")
+        self.write(range(3))
+        self.assertRegex(self.shown("report", "--out", self.file({})),
+                         r"sent 2 changes to Kinesis stream changes\. The Region no longer.*sent 3 changes")
+
     def test_a_second_load_enables_only_the_lost_destination(self):
         self.cluster = self.enterContext(Cluster((USA, EUROPE)))
         template = self.file({"Resources": {"orders": {"Type": "AWS::DynamoDB::GlobalTable", "Properties": {
@@ -357,7 +379,7 @@ class Outside(StreamTest):
         self.write([2])
         self.cluster.command("region", "wipe", USA)
         status = self.shown("status")
-        self.assertIn("Still waiting at the end, and not sent again: 1. The Region no longer has", status)
+        self.assertIn("Still waiting at the end, and not sent again: at least 1. The Region no longer has", status)
         self.assertEqual(status.count("Table fresh"), 1, status)
         self.assertIn(f"fresh in {USA} has sent 0 changes to Kinesis stream changes. The Region no longer has", status)
 

@@ -84,18 +84,22 @@ static void announce(struct aws_region *region, const json_t *answer)
 {
     struct kinesis *kinesis = kinesis_of(region);
     const char *arn = json_get_text_or(answer, "StreamArn", "");
+    const char *table = json_get_text_or(answer, "TableName", "");
     json_t *here cleanup(json_release) = aws_arn(region, "kinesis", "stream/");
     json_t *fresh cleanup(json_release) =
-        json_pack("{s:s, s:s, s:b, s:I}", "table", json_get_text_or(answer, "TableName", ""), "arn",
-                  arn, "unlisted", true, "announced_ns", (json_int_t)uv_hrtime());
+        json_pack("{s:s, s:s, s:b, s:I}", "table", table, "arn", arn, "unlisted", true,
+                  "announced_ns", (json_int_t)uv_hrtime());
     const char *listed = find_tally(kinesis, fresh, "unannounced");
     char id[AWS_UUID_SIZE];
     aws_uuid(id);
+    json_object_del(kinesis->refused, table);
     if (listed != NULL)
         json_object_del(json_object_get(kinesis->tally, listed), "unannounced");
     else if (bytes_starts_with(bytes_text(arn), json_text(here)) &&
              (kinesis->outside != NULL || kinesis_find(region, arn) != NULL))
         json_object_update(add_tally(kinesis, id), fresh);
+    else if (json_object_size(kinesis->refused) < TALLIES_MAX)
+        json_object_set_new(kinesis->refused, table, json_string(arn));
 }
 
 void delivery_observe(const struct door_answered *call)
@@ -325,7 +329,7 @@ void delivery_describe(const struct kinesis *kinesis, json_t *lines)
         bool ended = json_get_flag(tally, "ended");
         if (json_get_whole(tally, "left") > 0)
             buf_printf(&trouble,
-                       ended ? " Still waiting at the end, and not sent again: %lld."
+                       ended ? " Still waiting at the end, and not sent again: at least %lld."
                              : " Not delivered yet: %lld.",
                        json_get_integer(tally, "left"));
         if (json_get_text(tally, "failure") != NULL)
@@ -344,12 +348,19 @@ void delivery_describe(const struct kinesis *kinesis, json_t *lines)
         else if (active && silent)
             buf_append_text(&trouble,
                             " The Region does not answer. Whether more are waiting is unknown.");
+        if (!active && sent == 0 && trouble.len == 0)
+            continue;
         aws_line(lines, trouble.len > 0,
                  "Table %s in %s has sent %lld change%s to Kinesis stream %s%s.%s",
                  json_get_text_or(tally, "table", ""), region->name, sent, sent == 1 ? "" : "s",
                  stream_name(tally), active ? "" : ", before that destination was disabled",
                  buf_text(&trouble));
     }
+    json_each_member(table, arn, kinesis->refused)
+        aws_line(lines, true,
+                 "The last Kinesis destination of table %s in %s could not be enabled, because "
+                 "that Region had no stream %s.",
+                 table, region->name, json_string_value(arn));
     /* A destination may have been enabled since the last page. */
     if (silent && !any_active && has_work(kinesis->region))
         aws_line(lines, false,

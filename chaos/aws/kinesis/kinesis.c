@@ -29,7 +29,8 @@ struct kinesis *kinesis_of(struct aws_region *region)
     struct kinesis *kinesis = *aws_state(region, &aws_kinesis);
     if (kinesis == NULL) {
         *aws_state(region, &aws_kinesis) = kinesis = xmalloc(sizeof(*kinesis));
-        *kinesis = (struct kinesis){region, .tally = json_object(), .duplicates = json_object()};
+        *kinesis = (struct kinesis){region, .tally = json_object(), .refused = json_object(),
+                                    .duplicates = json_object()};
         list_init(&kinesis->streams);
     }
     return kinesis;
@@ -326,11 +327,14 @@ static void on_change(struct aws_region *region, enum aws_change change)
     delivery_note_ends(kinesis, NULL);
     list_each_of(struct data_stream, stream, &kinesis->streams)
         close_stream(stream);
-    if (change == AWS_RESET)
+    if (change == AWS_RESET) {
         json_object_clear(kinesis->tally);
+        json_object_clear(kinesis->refused);
+    }
     if (change != AWS_CLOSED)
         return;
     json_decref(kinesis->tally);
+    json_decref(kinesis->refused);
     json_decref(kinesis->duplicates);
     free(steal(aws_state(region, &aws_kinesis)));
 }

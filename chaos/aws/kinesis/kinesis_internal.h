@@ -36,6 +36,7 @@ struct kinesis {
     bool moved, has_more; /* of this page: a stream has taken records; further ones are ready */
     bool unread;          /* the Region has not answered the last call */
     json_t *tally;        /* by destination; see `announce` for those that no page has listed */
+    json_t *refused;      /* by table: the ARN of its last Enable, if that has failed */
     json_t *duplicates;   /* by table */
     struct client *outside;
     struct client_request *sending;

@@ -355,6 +355,9 @@ double measure_doubt(const struct outcome *outcome, enum scenario_metric metric)
                        scenario_has_copies(&outcome->scenario->cluster)
                    ? INFINITY
                    : (double)(outcome->tally.stale.doubtful + outcome->tally.hits.doubtful);
+    if (metric == METRIC_STALENESS_P50 || metric == METRIC_STALENESS_P99 ||
+        metric == METRIC_STALENESS_MAX)
+        return outcome->tally.hits.doubtful > 0 ? INFINITY : 0;
     if (metric == METRIC_NEVER_HANDLED)
         return outcome->triggers.partial ? INFINITY : 0;
     if (metric == METRIC_REPEATED_WRITES)

@@ -269,6 +269,7 @@ class Caches(DaxTest):
         self.around("a", 2)
         self.assertEqual([self.get("a"), self.get("a")], [1, 1])
         self.assertIn("The staleness of 2 hits is not known", self.report())
+        self.assertIsNone(self.cluster.command("report", "--json")["figures"]["staleness_max"])
 
     def test_the_report_counts_lost_writes(self):
         self.cluster.make_global(self.table, create=False)

@@ -268,9 +268,9 @@ void aws_report(struct cluster *cluster, struct outcome *outcome, uint64_t at_ns
         bool unseen = json_get_flag(line, "unseen_calls");
         if (unseen && !outcome_is_program(outcome))
             continue;
-        if (json_get_flag(line, "deleted_key"))
-            outcome_event(outcome, at_ns, SCENARIO_REGION_NONE, OUTCOME_KEY_DELETED,
-                          OUTCOME_KEY_DELETED_TEXT);
+        const char *why = json_get_text(line, "unreadable");
+        if (why != NULL && !(outcome->ongoing && json_get_flag(line, "listed_live")))
+            outcome_event(outcome, at_ns, SCENARIO_REGION_NONE, OUTCOME_UNREADABLE, "%s", why);
         outcome_event(outcome, at_ns, SCENARIO_REGION_NONE,
                       unseen                                ? OUTCOME_AWS_UNSEEN
                       : json_get_flag(line, "unusable_key") ? OUTCOME_AWS_KEY

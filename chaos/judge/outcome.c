@@ -245,10 +245,10 @@ bool outcome_has_departed(const struct outcome_table *table)
            strcmp(table->final.family, table->id) != 0;
 }
 
-bool outcome_has_event(const struct outcome *outcome, const char *kind)
+const char *outcome_find_event(const struct outcome *outcome, const char *kind)
 {
     for (uint32_t i = 0; i < outcome->event_count; i++)
         if (strcmp(outcome->events[i].kind, kind) == 0)
-            return true;
-    return false;
+            return outcome->events[i].text;
+    return NULL;
 }

@@ -72,10 +72,9 @@ struct outcome_event {
 #define OUTCOME_AWS_KEY "aws-key" /* like the last, where the trouble is an unusable KMS key */
 #define OUTCOME_AWS_UNSEEN                                                                         \
     "aws-unseen" /* likewise: the journal may lack calls to DAX that failed */
-/* Marks that nobody can read some table again. Whether its items have another copy is not known. */
-#define OUTCOME_KEY_DELETED "key-deleted"
-#define OUTCOME_KEY_DELETED_TEXT                                                                   \
-    "a table's KMS key is deleted, so that copy can never be read again"
+/* Marks that nobody can read some table, and that it is not known whether its items have another
+ * copy. The text is a clause that says why. */
+#define OUTCOME_UNREADABLE "unreadable"
 
 /* Why a Region has less than it had. */
 enum outcome_loss_why {
@@ -330,7 +329,12 @@ bool outcome_has_namesake(const struct outcome *outcome, const struct outcome_ta
 bool outcome_is_relative(const struct outcome_table *table, const struct outcome_table *other);
 /* Whether it is a former replica that lives on as a table of its own. */
 bool outcome_has_departed(const struct outcome_table *table);
-bool outcome_has_event(const struct outcome *outcome, const char *kind);
+/* The text of the first event of that kind; NULL: there is none. */
+const char *outcome_find_event(const struct outcome *outcome, const char *kind);
+static inline bool outcome_has_event(const struct outcome *outcome, const char *kind)
+{
+    return outcome_find_event(outcome, kind) != NULL;
+}
 /* "orders", or "orders (us-east-1)" if it has a namesake. */
 const char *outcome_table_text(struct outcome *outcome, const struct outcome_table *table);
 

@@ -50,7 +50,7 @@ static const struct standing *standing_of(const struct outcome *outcome, uint8_t
     static const struct standing paused = {"paused", "paused"}, dead = {"dead", "down"},
                                  filling = {"filling", "still being filled"},
                                  leaving = {"removing", "being removed"},
-                                 keyless = {"keyless", "without the table's KMS key"};
+                                 keyless = {"keyless", "stopped by the loss of a KMS key"};
     if (outcome->paused_regions >> region & 1)
         return &paused;
     if (outcome->down_regions >> region & 1 || !outcome->ongoing)

@@ -88,8 +88,8 @@ static void say_doubt(const struct outcome *outcome, const struct kind *rpo,
         if (outcome->tally.has_gap) {
             buf_append_text(to, ", because ");
             judge_say_gap(outcome, to);
-        } else if (outcome_has_event(outcome, OUTCOME_KEY_DELETED)) {
-            buf_append_text(to, ", because " OUTCOME_KEY_DELETED_TEXT);
+        } else if (outcome_has_event(outcome, OUTCOME_UNREADABLE)) {
+            buf_printf(to, ", because %s", outcome_find_event(outcome, OUTCOME_UNREADABLE));
         } else if (outcome->region_rpo_why != NULL && !outcome_is_program(outcome)) {
             buf_printf(to, ": %s", outcome->region_rpo_why);
         }

@@ -6,6 +6,7 @@ import json
 import os
 import signal
 import subprocess
+import sys
 import tempfile
 import time
 from pathlib import Path
@@ -92,6 +93,7 @@ class Keys(KeyTest):
         self.restart(USA)
         self.fails(text="is archived")
         wait_until("the status says so", lambda: f"Table orders in {USA} is archived" in self.shown("status"))
+        self.assertEqual([row["why"] for row in self.lost()], ["region_down"])
         usa.call("DeleteTable", TableName=self.table)
         usa.call("RestoreTableFromBackup", **restore)
         wait_until("the item is back", lambda: usa.get("again", pk="a"))
@@ -249,6 +251,7 @@ class Long(KeyTest):
         wait_until("it stands alone", lambda: stands_alone(self.client(), self.table))
         self.client().call("DeleteTable", TableName=self.table)
         wait_until("it is gone", lambda: not self.client().call("ListTables")["TableNames"])
+        self.cluster.command("fault", "end")
         self.assertEqual(self.lost(), [])
 
     def test_a_write_that_only_a_replica_without_its_key_has_is_missing(self):
@@ -257,6 +260,20 @@ class Long(KeyTest):
                          [("region_down", [{"region": EUROPE, "state": "keyless"}])] * 3)
         self.cluster.command("kms", "enable", EUROPE, self.table)
         self.assertEqual(self.lost(), [])
+
+    def test_writes_that_only_a_departed_table_without_its_key_has_are_in_doubt(self):
+        self.halt_europe()
+        self.cluster.command("clock", "offset", EUROPE, "21h")
+        wait_until("it has left", lambda: "was forced out" in self.shown("report", "--out", self.file({})))
+        self.cluster.command("region", "wipe", USA)
+        self.assertIn("no other copy serves", self.helper.request("GET", "/v1/lost")["why_incomplete"])
+
+    def test_a_replica_without_its_key_serves_nothing_beside_one_that_is_deleted(self):
+        self.cluster.make_global(self.table, self.regions)
+        self.helper.fault("kms.disable", region=USA, table=self.table)
+        self.client(EUROPE).put(self.table, pk="b")
+        self.client().call("UpdateTable", TableName=self.table, ReplicaUpdates=[{"Delete": {"RegionName": EUROPE}}])
+        wait_until("it is missing", lambda: [row["why"] for row in self.lost()] == ["region_down"])
 
     def test_a_strong_table_without_any_key_has_lost_nothing_for_good(self):
         self.cluster = self.enterContext(Cluster())
@@ -375,7 +392,7 @@ class Long(KeyTest):
         self.cluster.command("clock", "offset", USA, "P9D")
         self.cluster.command("heal")
         self.refused("NotFoundException", "", self.call, "cancelKeyDeletion", KeyId=key)
-        report = self.cluster.command("report", "--rpo", "0", "--out", self.file({}), status=3)
+        report = self.cluster.command("report", "--rpo", "0", "--out", self.file({}), status=1)
         self.assertRegex(" ".join(report.split()), "Lost unknown.* because a table's KMS key is deleted")
 
     def test_a_strong_replica_stays_lost_after_seven_days(self):
@@ -430,6 +447,23 @@ class Long(KeyTest):
         done = self.run_without_key({"at": "600ms", "do": "clock.offset", "region": EUROPE, "offset": "21h"})
         self.assertEqual(done.returncode, 2, done)
         self.assertIn(f"the replica in {EUROPE} has left its global table", " ".join(done.stdout.split()))
+
+    def test_a_run_that_ends_without_the_only_key_is_unknown(self):
+        program = f"""
+import os, sys
+sys.path.insert(0, {os.path.dirname(os.path.abspath(__file__))!r})
+from cluster import Client
+client = Client({USA!r}, int(os.environ["TIDEMARK_ENDPOINT"].rpartition(":")[2]))
+client.create("vault", SSESpecification={{"SSEType": "KMS", "KMSMasterKeyId": "alias/vault"}})
+client.put("vault", pk="a")
+os.execl({os.path.abspath(TIDEMARK)!r}, "tidemark", "kms", "disable", {USA!r}, "vault")"""
+        scenario = self.file({"name": "key", "cluster": {"regions": self.regions}, "phases": [{"for": "4s"}],
+                              "workload": {"kind": "exec", "exec": [sys.executable, "-c", program]},
+                              "expect": {"missing": 0, "exit_code": 0}})
+        done = subprocess.run([TIDEMARK, "chaos", "run", scenario], text=True, capture_output=True, check=False,
+                              cwd=self.enterContext(tempfile.TemporaryDirectory()), timeout=4 * DEADLINE)
+        self.assertEqual(done.returncode, 3, done)
+        self.assertIn("has lost its KMS key", " ".join(done.stdout.split()))
 
     def test_a_fault_on_an_absent_table_is_told(self):
         self.helper.fault("kms.disable", region=USA, table="typo")

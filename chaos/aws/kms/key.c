@@ -253,6 +253,31 @@ static void describe_absent_tables(struct aws_region *region, json_t *lines)
                  name, region->name);
 }
 
+static const char *family_of(const struct status_table *table)
+{
+    return table->first_id[0] != 0 ? table->first_id : table->id;
+}
+
+/* Whether a running Region serves the table, or another from the same global table. */
+static bool is_served(const struct cluster *cluster, const struct status_table *table)
+{
+    cluster_each(process, cluster) {
+        if (process->state != REGION_RUNNING || process->last_status == NULL)
+            continue;
+        status_each(other, process->last_status->tables)
+            if (!other->keyless && !other->creating && !other->deleting &&
+                strcmp(family_of(other), family_of(table)) == 0)
+                return true;
+    }
+    return false;
+}
+
+/* Takes `members`, which are for aws_report. */
+static void mark_last(json_t *lines, json_t *members)
+{
+    json_object_update_new(json_array_get(lines, json_array_size(lines) - 1), members);
+}
+
 /* Also names the keys that were enabled again since `since_ns`. */
 static void describe(struct aws_region *region, uint64_t since_ns, json_t *lines)
 {
@@ -272,30 +297,32 @@ static void describe(struct aws_region *region, uint64_t since_ns, json_t *lines
                      key_is_deleted(region, key) ? "deleted, and can never be enabled again"
                                                  : states[state].words,
                      note);
-        if (key_is_deleted(region, key) && json_get_flag(in_use, name))
-            json_object_set_new(json_array_get(lines, json_array_size(lines) - 1), "deleted_key",
-                                json_true());
+        if (since_ns != UINT64_MAX && key_is_deleted(region, key) && json_get_flag(in_use, name))
+            mark_last(
+                lines,
+                json_pack("{s:s}", "unreadable",
+                          "a table's KMS key is deleted, so that copy can never be read again"));
     }
     if (status == NULL || region->process->wiped)
         return;
     if (status->ready)
         describe_absent_tables(region, lines);
-    status_each(table, status->tables)
-        if (table->archived)
-            aws_line(lines, true,
-                     "Table %s in %s is archived, because its KMS key was unusable for 7 days. "
-                     "Its backup can be restored only while the key is usable.",
-                     table->name, region->name);
-        else if (table->key_lapsed)
-            aws_line(lines, true,
-                     "Table %s in %s cannot return to its global table, because its KMS key was "
-                     "unusable for 7 days. Delete it together with another member, or delete all "
-                     "others.",
-                     table->name, region->name);
-        else if (table->keyless)
-            aws_line(lines, true,
-                     "Table %s in %s has lost its KMS key, so it serves and replicates no item.",
-                     table->name, region->name);
+    status_each(table, status->tables) {
+        if (!table->keyless)
+            continue;
+        aws_line(lines, true, "Table %s in %s %s.", table->name, region->name,
+                 table->archived ? "is archived, because its KMS key was unusable for 7 days. A "
+                                   "backup of it needs that key too"
+                 : table->key_lapsed
+                     ? "cannot return to its global table, because its KMS key was unusable for 7 "
+                       "days. Delete it together with another member, or delete all others"
+                     : "has lost its KMS key, so it serves and replicates no item");
+        /* A live report lists such writes, unless the table is forced out of its global table. */
+        if (since_ns != UINT64_MAX && !is_served(region->cluster, table))
+            mark_last(lines, json_pack("{s:s, s:b}", "unreadable",
+                                       "a table has lost its KMS key, and no other copy serves",
+                                       "listed_live", table->forced_splits == 0));
+    }
 }
 
 void keys_status(struct aws_region *region, json_t *lines)

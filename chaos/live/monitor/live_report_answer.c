@@ -38,8 +38,8 @@ static void say_incomplete(const struct live_report_job *job, struct buf *to)
     say_unseen(job, to);
     if (to->len > 0)
         return;
-    if (outcome_has_event(outcome, OUTCOME_KEY_DELETED))
-        buf_append_text(to, OUTCOME_KEY_DELETED_TEXT);
+    if (outcome_has_event(outcome, OUTCOME_UNREADABLE))
+        buf_append_text(to, outcome_find_event(outcome, OUTCOME_UNREADABLE));
     else if (measure_doubt(outcome, METRIC_RPO_COUNT) > 0 ||
              measure_doubt(outcome, METRIC_LOST_UPDATES) > 0)
         buf_append_text(

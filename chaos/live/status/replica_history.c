@@ -207,7 +207,7 @@ static void hear_table(struct replica_history *replicas,
     read_copy(replicas, shown, copy);
     /* A table that was forced out for its key has no writes of its own until the key returns. */
     table->had_key |= !shown->keyless || shown->forced_splits == 0;
-    copy->keyless = shown->keyless && !shown->archived && table->had_key;
+    copy->keyless = shown->keyless && table->had_key;
     if (copy->direct_writes > direct_before)
         table->direct_ns = answer->answered_ns;
     if (table->counted && (replica_history_copy_writes(copy) > writes || items > copy->most_items))

@@ -60,7 +60,7 @@ struct replica_copy {
     uint64_t replicas;     /* the other Regions that it names, but for those that are leaving */
     uint64_t others_heard; /* the Regions whose answers are in `others_knew` */
     bool deleting, filling;
-    bool keyless;       /* it serves nothing for want of its KMS key, and has no backup for that */
+    bool keyless;       /* the loss of its KMS key has stopped it */
     bool as_replica;    /* it was deleted as one replica of several */
     bool split;         /* it was disassociated, and goes on as a copy of another table */
     uint32_t log_count; /* 0: the table was strong in every answer */

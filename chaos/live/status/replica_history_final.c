@@ -351,14 +351,13 @@ static void list_holders(const struct replica_table *table, const struct survivo
 static uint64_t find_waiting(const struct replica_table *table, const struct outcome *outcome,
                              uint64_t holders)
 {
-    uint64_t filling = 0, leaving = 0;
+    uint64_t filling = 0, leaving = 0, keyless = 0;
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX && outcome->ongoing; i++) {
-        filling |=
-            (uint64_t)(holders >> i & 1 && (table->copies[i]->filling || table->copies[i]->keyless))
-            << i;
+        filling |= (uint64_t)(holders >> i & 1 && table->copies[i]->filling) << i;
         leaving |= (uint64_t)(holders >> i & 1 && table->copies[i]->deleting) << i;
+        keyless |= (uint64_t)(holders >> i & 1 && table->copies[i]->keyless) << i;
     }
-    return filling | ((holders & ~filling & ~leaving) != 0 ? leaving : 0);
+    return filling | (keyless & ~leaving) | ((holders & ~filling & ~leaving) != 0 ? leaving : 0);
 }
 
 static void note_family(const struct replica_table *table, struct arena *arena,

@@ -62,9 +62,14 @@ bool evidence_first_death(const struct evidence *evidence, const struct final_st
     return ret->at_ns != UINT64_MAX;
 }
 
-static struct deaths_since find_deaths(const struct evidence *evidence, uint64_t since_ns)
+/* A replica without its key is as good as down. */
+static struct deaths_since find_deaths(const struct evidence *evidence,
+                                       const struct final_state *final, uint64_t since_ns)
 {
     struct deaths_since found = {0};
+    for (uint32_t i = 0; i < final->removal_count; i++)
+        found.down |= (uint64_t) final->removals[i].keyless << final->removals[i].region;
+    found.any = found.down;
     for (uint32_t i = 0; i < evidence->options->death_count; i++) {
         const struct region_death *death = &evidence->options->deaths[i];
         uint64_t bit = death->at_ns >= since_ns ? UINT64_C(1) << death->region : 0;
@@ -97,7 +102,7 @@ static enum evidence_arrival arrival_of(const struct evidence *evidence,
     const struct versions_item *item = &evidence->versions->items[entry->item];
     const struct final_state *final = final_of(evidence, entry);
     const struct version version = entry->version;
-    const struct deaths_since deaths = find_deaths(evidence, began_ns(evidence, entry));
+    const struct deaths_since deaths = find_deaths(evidence, final, began_ns(evidence, entry));
     struct region_death death;
     bool at_risk = evidence_first_death(evidence, final, evidence_origin(evidence, version),
                                         began_ns(evidence, entry), &death);
@@ -129,7 +134,7 @@ static bool find_strong_fate(const struct evidence *evidence, const struct versi
                              struct evidence_fate *ret)
 {
     const struct final_state *final = final_of(evidence, entry);
-    const struct deaths_since deaths = find_deaths(evidence, began_ns(evidence, entry));
+    const struct deaths_since deaths = find_deaths(evidence, final, began_ns(evidence, entry));
     uint64_t lacking = final->strangers;
     for (uint32_t i = 0; i < evidence->options->death_count; i++) {
         const struct region_death *death = &evidence->options->deaths[i];
@@ -146,7 +151,7 @@ static bool find_strong_fate(const struct evidence *evidence, const struct versi
         ret->last.reason = MISSING_DOWN;
     ret->unsure = ret->held_by != 0 ? are_several(deaths.disks & ~final->strangers)
                                     : evidence->versions->items[entry->item].behind;
-    return (deaths.any & ~final->strangers) != 0 || (final->lost && final->away != 0);
+    return (deaths.any & ~final->strangers) != 0;
 }
 
 enum holding { LACKS, PERHAPS_HOLDS, HOLDS };

@@ -88,9 +88,13 @@ static void say_count(uint32_t count, const char *one, const char *many, struct 
 void report_remarks(const struct outcome *outcome, struct buf *to)
 {
     struct buf text cleanup(buf_deinit) = {0};
-    say_count(count_of(outcome, LOST_DOWN),
-              "is in no serving Region, and is lost unless its Region comes back",
-              "are in no serving Region, and are lost unless their Region comes back", &text);
+    if (outcome_has_event(outcome, OUTCOME_AWS_KEY))
+        say_count(count_of(outcome, LOST_DOWN), "is in no replica that serves",
+                  "are in no replica that serves", &text);
+    else
+        say_count(count_of(outcome, LOST_DOWN),
+                  "is in no serving Region, and is lost unless its Region comes back",
+                  "are in no serving Region, and are lost unless their Region comes back", &text);
     say_count(count_of(outcome, LOST_PENDING), "will be overwritten", "will be overwritten", &text);
     findings_say_tables(outcome, true, &text);
     findings_say(outcome, true, &text);

@@ -95,7 +95,7 @@ static struct key_loss own_key(const struct region *region, const struct table_s
     return table->witness ? (struct key_loss){0} : key_loss_of(region, &table->d);
 }
 
-/* Returns whether the key halts replication. A replica that is deleted must let its log end. */
+/* Returns whether the key halts replication. A deleted strong replica must let its log end. */
 static bool settle_keys(struct region *region, struct table_state *table)
 {
     struct description *d = &table->d;
@@ -110,7 +110,8 @@ static bool settle_keys(struct region *region, struct table_state *table)
         if (member->region != region->config.region && member->state != MEMBER_REMOVED)
             show_key(&d->table, member->region, member->denial.key);
     }
-    return (loss.effects & KEY_FAILS) && d->table.status != TABLE_DELETING;
+    return (loss.effects & KEY_FAILS) &&
+           (d->table.status != TABLE_DELETING || d->table.mode != TABLE_STRONG);
 }
 
 void denial_settle(struct region *region, struct table_state *table)

@@ -130,8 +130,10 @@ static bool may_drop(struct region *region, struct table_state *table, const str
     /* The others must also know what was decided here, and a member that is being filled from here
      * must become active. */
     bool done = !table->dirty && !group_charges(region, table);
+    /* Without its KMS key, the replica cannot hand its log over. */
+    bool keyless = table->d.table.keyless_regions >> region->config.region & 1;
     uint64_t progress = 0;
-    for (uint32_t i = 0; i < table->d.member_count; i++) {
+    for (uint32_t i = 0; i < table->d.member_count && !keyless; i++) {
         if (stays(&table->d.members[i]))
             done &= handed_over(table, table->d.members[i].region, &progress);
     }

@@ -258,6 +258,14 @@ static const char *family_of(const struct status_table *table)
     return table->first_id[0] != 0 ? table->first_id : table->id;
 }
 
+static bool is_rebuilding(const struct region_status *status, const struct status_table *table)
+{
+    status_each(group, status->groups)
+        if (!group->full && strcmp(group->id, table->id) == 0)
+            return true;
+    return false;
+}
+
 /* Whether a running Region serves the table, or another from the same global table. */
 static bool is_served(const struct cluster *cluster, const struct status_table *table)
 {
@@ -266,7 +274,8 @@ static bool is_served(const struct cluster *cluster, const struct status_table *
             continue;
         status_each(other, process->last_status->tables)
             if (!other->keyless && !other->creating && !other->deleting &&
-                strcmp(family_of(other), family_of(table)) == 0)
+                strcmp(family_of(other), family_of(table)) == 0 &&
+                !is_rebuilding(process->last_status, other))
                 return true;
     }
     return false;

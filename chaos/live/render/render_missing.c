@@ -25,7 +25,11 @@ static void say_holders(json_t *write, bool with_state, struct buf *to)
 static void say_reason(json_t *write, struct buf *to)
 {
     if (json_has_text(write, "why", "region_down")) {
-        buf_append_text(to, "not lost for good, but only in ");
+        bool returns = false; /* a key may be gone for good */
+        json_each(holder, json_object_get(write, "held_by"))
+            returns |= !json_has_text(holder, "state", "keyless");
+        buf_append_text(to,
+                        returns ? "not lost for good, but only in " : "unreadable, and only in ");
         say_holders(write, true, to);
     } else if (json_has_text(write, "why", "lost_with_disk")) {
         buf_printf(to, "lost with the data of %s", text(write, "lost_in"));

@@ -13,9 +13,10 @@
 struct risk {
     const struct positions_table *table;
     uint16_t region;
-    uint64_t others; /* the table's other members */
-    uint64_t whole;  /* of these, with a copy that is not being filled */
-    uint64_t unsure; /* of these, that may have more than the sample shows */
+    uint64_t others;  /* the table's other members */
+    uint64_t whole;   /* of these, with a copy that is not being filled */
+    uint64_t unsure;  /* of these, that may have more than the sample shows */
+    uint64_t keyless; /* of these, that cannot be read for want of their KMS key */
 };
 
 static json_t *figure(uint64_t value)
@@ -35,9 +36,11 @@ static bool has_applied_all(const struct risk *risk, uint16_t other)
 /* An acknowledged write is on two disks, unless one of them has been lost since. */
 static uint64_t count_strong(const struct risk *risk, bool intact)
 {
-    bool safe = intact || __builtin_popcountll(risk->whole) == CONSENSUS_MEMBERS - 1;
+    uint64_t readable = risk->whole & ~risk->keyless;
+    bool safe =
+        (intact && risk->keyless == 0) || __builtin_popcountll(readable) == CONSENSUS_MEMBERS - 1;
     for (uint16_t id = 1; id <= REGION_ID_MAX; id++)
-        safe |= risk->whole >> id & 1 && has_applied_all(risk, id);
+        safe |= readable >> id & 1 && has_applied_all(risk, id);
     return safe ? 0 : UNKNOWN;
 }
 
@@ -53,7 +56,7 @@ static uint64_t count_eventual(const struct risk *risk)
     if (risk->table->copies[risk->region]->ever_strong && risk->whole == 0)
         return UNKNOWN;
     for (uint16_t origin = 1; origin <= REGION_ID_MAX; origin++)
-        count += count_of(risk, origin, risk->others);
+        count += count_of(risk, origin, risk->others & ~risk->keyless);
     return count;
 }
 
@@ -103,12 +106,13 @@ static json_t *table_json(const struct risk_view *view, const struct positions_t
         if (!(risk.others >> id & 1) || table->copies[id] == NULL)
             continue;
         risk.unsure |= (uint64_t)table->copies[id]->filling << id;
+        risk.keyless |= (uint64_t)table->copies[id]->keyless << id;
         risk.whole |= (uint64_t)!table->copies[id]->filling << id;
     }
     uint64_t gone = copy->strong ? count_strong(&risk, view->intact) : count_eventual(&risk);
     const char *kind = copy->strong ? "strong" : risk.others == 0 ? "alone" : "eventual";
     bool estimate = gone != 0 && gone != UNKNOWN && may_be_carried(&risk, view->wiped);
-    bool exact = gone == 0 || (gone != UNKNOWN && risk.unsure == 0 && !estimate);
+    bool exact = gone == 0 || (gone != UNKNOWN && (risk.unsure | risk.keyless) == 0 && !estimate);
     return json_pack("{s:s, s:s, s:o, s:o, s:b, s:o*, s:o, s:o}", "table", table->name, "kind",
                      kind, "items", figure(copy->items), "gone", figure(gone), "exact", exact,
                      "estimate", estimate ? json_true() : NULL, "oldest_ms",

@@ -1,0 +1,212 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""The writes that a replica strands when it loses its KMS key, or is forced out of its global table."""
+
+import json
+import os
+import signal
+
+from aws_call import tidemark
+from cluster import EUROPE, USA, Cluster, main, wait_until
+from live_kms import INACCESSIBLE, KeyTest
+from tables_program import stands_alone, write_while_leaving
+
+
+class Losses(KeyTest):
+    def strand_three_writes(self, halt):
+        usa, europe = self.client(), self.client(EUROPE)
+        self.create("alias/here")
+        wait_until("it is added", lambda: usa.call("UpdateTable", TableName=self.table, ReplicaUpdates=[
+            {"Create": {"RegionName": EUROPE, "KMSMasterKeyId": "alias/there"}}]))
+        self.cluster.wait_members(self.table, self.regions)
+        europe.put(self.table, pk="shared")
+        self.cluster.wait_converged(self.table)
+        self.cluster.cut(EUROPE, USA)
+        for key in "abc":
+            europe.put(self.table, pk=key)
+        halt()
+        self.cluster.heal(EUROPE, USA)
+        wait_until("it shows", lambda: usa.describe(self.table)["Replicas"][0]["ReplicaStatus"] != "ACTIVE")
+        for key in "de":
+            usa.put(self.table, pk=key)
+
+    def expect_forced_out(self):
+        usa, europe = self.client(), self.client(EUROPE)
+        self.cluster.command("clock", "offset", EUROPE, "21h")
+        wait_until("both stand alone", lambda: all("Replicas" not in c.describe(self.table) for c in (usa, europe)))
+        report = self.shown("report", "--out", self.file({}))
+        self.assertIn("Lost 3 writes", report)
+        self.assertIn("are gone, except perhaps in a replica that was forced out.", report)
+        self.assertIn(f"in {EUROPE} was forced out of its global table, and will never get at least 2 writes held in "
+                      f"{USA}.", report)
+
+    def leave_unseen(self, delete):
+        self.strand_three_writes(lambda: self.cluster.command("kms", "disable", EUROPE, self.table))
+        pid = self.cluster.pid(EUROPE)
+        direct = self.cluster.client(EUROPE)
+        self.cluster.command("clock", "offset", EUROPE, f"{20 * 3600 - 3}s")
+        self.cluster.process.send_signal(signal.SIGSTOP)
+        try:
+            wait_until("it has left", lambda: "Replicas" not in direct.describe(self.table))
+            if delete:
+                direct.call("DeleteTable", TableName=self.table)
+                wait_until("it is gone", lambda: not direct.call("ListTables")["TableNames"])
+            os.kill(pid, signal.SIGKILL)
+        finally:
+            self.cluster.process.send_signal(signal.SIGCONT)
+        wait_until("its end is noticed", lambda: self.cluster.pid(EUROPE) != pid)
+        self.cluster.command("region", "restart", EUROPE)
+
+    def test_a_kill_does_not_hide_that_a_replica_was_forced_out(self):
+        self.leave_unseen(delete=False)
+        self.expect_forced_out()
+
+    def test_a_kill_does_not_hide_the_backlog_of_a_deleted_replica(self):
+        self.leave_unseen(delete=True)
+        wait_until("it is told", lambda: "Lost 3 writes" in self.shown("report", "--out", self.file({})))
+
+    def test_a_replica_that_leaves_for_a_policy_loses_its_backlog(self):
+        arn = f"arn:aws:dynamodb:{EUROPE}:000000000000:table/{self.table}"
+        role = "aws-service-role/replication.dynamodb.amazonaws.com/AWSServiceRoleForDynamoDBReplication"
+        policy = json.dumps({"Version": "2012-10-17", "Statement": [{
+            "Effect": "Deny", "Action": "dynamodb:*", "Resource": arn,
+            "Principal": {"AWS": f"arn:aws:iam::000000000000:role/{role}"}}]})
+        self.strand_three_writes(lambda: self.client(EUROPE).call("PutResourcePolicy", ResourceArn=arn, Policy=policy))
+        self.expect_forced_out()
+
+    def test_a_replica_that_leaves_for_its_key_loses_its_backlog(self):
+        self.strand_three_writes(lambda: self.cluster.command("kms", "disable", EUROPE, self.table))
+        self.expect_forced_out()
+        self.cluster.command("kms", "enable", EUROPE, self.table)
+        self.restart(EUROPE)
+        self.client(EUROPE).put(self.table, pk="shared", v=2)
+        self.assertEqual([(row["key"]["pk"]["S"], row["why"]) for row in self.lost()],
+                         [(key, "replica_removed") for key in "abc"])
+
+    def test_a_deleted_replica_loses_what_it_could_not_hand_over(self):
+        usa, europe = self.client(), self.client(EUROPE)
+        self.cluster.make_global(self.table, self.regions)
+        europe.put(self.table, pk="a")
+        self.cluster.wait_converged(self.table)
+        self.helper.fault("kms.disable", region=USA, table=self.table)
+        for key in "bcd":
+            europe.put(self.table, pk=key)
+        usa.call("UpdateTable", TableName=self.table, ReplicaUpdates=[{"Delete": {"RegionName": EUROPE}}])
+        wait_until("it is leaving", lambda: europe.describe(self.table)["TableStatus"] == "DELETING")
+        self.cluster.command("clock", "offset", USA, "21h")
+        wait_until("it is gone", lambda: not europe.call("ListTables")["TableNames"])
+        self.assertEqual([row["why"] for row in self.lost()], ["replica_removed"] * 3)
+
+    def test_a_table_that_is_deleted_after_a_departure_loses_nothing(self):
+        self.halt_europe()
+        self.client().put(self.table, pk="b")
+        self.cluster.command("clock", "offset", EUROPE, "21h")
+        wait_until("it stands alone", lambda: stands_alone(self.client(), self.table))
+        self.client().call("DeleteTable", TableName=self.table)
+        wait_until("it is gone", lambda: not self.client().call("ListTables")["TableNames"])
+        self.cluster.command("fault", "end")
+        self.assertEqual(self.lost(), [])
+
+    def test_a_write_that_only_a_replica_without_its_key_has_is_missing(self):
+        self.strand_three_writes(lambda: self.cluster.command("kms", "disable", EUROPE, self.table))
+        self.assertEqual([(row["why"], row["held_by"]) for row in self.lost()],
+                         [("region_down", [{"region": EUROPE, "state": "keyless"}])] * 3)
+        self.cluster.command("kms", "enable", EUROPE, self.table)
+        self.assertEqual(self.lost(), [])
+
+    def test_writes_that_only_a_departed_table_without_its_key_has_are_in_doubt(self):
+        self.halt_europe()
+        self.cluster.command("clock", "offset", EUROPE, "21h")
+        wait_until("it has left", lambda: "was forced out" in self.shown("report", "--out", self.file({})))
+        self.cluster.command("region", "wipe", USA)
+        self.assertIn("no other copy serves", self.helper.request("GET", "/v1/lost")["why_incomplete"])
+
+    def test_a_replica_without_its_key_serves_nothing_beside_one_that_is_deleted(self):
+        self.cluster.make_global(self.table, self.regions)
+        self.helper.fault("kms.disable", region=USA, table=self.table)
+        self.client(EUROPE).put(self.table, pk="b")
+        self.client().call("UpdateTable", TableName=self.table, ReplicaUpdates=[{"Delete": {"RegionName": EUROPE}}])
+        wait_until("it is missing", lambda: [row["why"] for row in self.lost()] == ["region_down"])
+
+    def test_a_strong_table_without_any_key_has_lost_nothing_for_good(self):
+        self.cluster = self.enterContext(Cluster())
+        self.helper = tidemark.attach(self.cluster.control)
+        self.cluster.make_strong(self.table)
+        wait_until("it is written", lambda: self.cluster.client(USA, through_door=True).put(self.table, pk="a") or True)
+        self.helper.fault("kms.disable", region="all", table=self.table)
+        self.assertEqual({row["why"] for row in self.lost()}, {"region_down"})
+
+    def test_a_voluntary_departure_beside_a_forced_one_loses_nothing(self):
+        self.cluster = self.enterContext(Cluster())
+        self.helper, third = tidemark.attach(self.cluster.control), self.cluster.regions[2]
+        self.cluster.make_global(self.table)
+        self.helper.fault("kms.disable", region=third, table=self.table)
+        self.cluster.command("clock", "offset", third, "21h")
+        self.cluster.wait_members(self.table, self.regions)
+        self.cluster.command("link", "delay", EUROPE, USA, "100")
+        write_while_leaving(self.client(EUROPE), self.table)
+        self.helper.request("POST", f"/v1/links/{EUROPE}/{USA}/cut")  # drops the writes that are still on the link
+        self.cluster.heal(EUROPE, USA)
+        wait_until("both stand alone", lambda: stands_alone(self.client(), self.table))
+        report = self.shown("report", "--out", self.file({}))
+        self.assertIn("Lost 0 writes", report)
+        self.assertIn(f"in {EUROPE} has left its global table, and gets no more of its writes", report)
+
+    def halt_europe(self):
+        self.cluster.make_global(self.table, self.regions)
+        self.client().put(self.table, pk="a")
+        self.cluster.wait_converged(self.table)
+        self.helper.fault("kms.disable", region=EUROPE, table=self.table)
+
+    def wipe(self, region):
+        for verb in "wipe", "restart":
+            self.cluster.command("region", verb, region)
+
+    def test_the_loss_of_a_former_replica_spares_the_global_table(self):
+        self.halt_europe()
+        self.cluster.command("clock", "offset", EUROPE, "21h")
+        wait_until("it has left", lambda: "was forced out" in self.shown("report", "--out", self.file({})))
+        self.wipe(EUROPE)
+        self.client(EUROPE).create("other")  # a Region without tables waits for its peers
+        self.refused("ResourceNotFoundException", "", self.client(EUROPE).get, self.table, pk="a")
+        report = self.shown("report", "--out", self.file({}))
+        self.assertIn(f"Lost 0 writes. Overwritten 0. Table orders in {EUROPE} is lost.", report)
+        self.assertIn(f"It had been forced out of its global table. The table in {USA} remains.", report)
+        self.assertNotIn("own mistake", report)
+
+    def test_a_refill_ends_when_its_only_source_is_forced_out(self):
+        self.halt_europe()
+        self.wipe(USA)
+        self.wait_status(USA, "CREATING")
+        wait_until("the source knows", lambda: "CREATING" in str(self.client(EUROPE).describe(self.table)["Replicas"]))
+        self.wait_status(EUROPE, INACCESSIBLE)
+        self.assertIn(f"{USA}: the replica of orders is CREATING", self.shown("status"))
+        self.cluster.command("clock", "offset", EUROPE, "21h")
+        self.wait_status(USA, "ACTIVE")
+        self.assertIn("Lost 1 write", self.shown("report", "--out", self.file({})))
+        self.client().call("DeleteTable", TableName=self.table)
+
+    def test_a_replica_without_its_key_hands_nothing_over(self):
+        self.strand_three_writes(lambda: self.cluster.command("kms", "disable", EUROPE, self.table))
+        self.client().call("UpdateTable", TableName=self.table, ReplicaUpdates=[{"Delete": {"RegionName": EUROPE}}])
+        wait_until("it is gone", lambda: not self.client(EUROPE).call("ListTables")["TableNames"], deadline=30)
+        self.assertEqual([row["why"] for row in self.lost()], ["replica_removed"] * 3)
+
+    def test_a_replica_without_its_key_is_no_safe_copy(self):
+        self.halt_europe()
+        self.assertIn("orders: up to 1 write would be lost", self.cluster.command("rpo", "--from", USA, status=3))
+
+    def test_an_empty_member_beside_one_without_its_key_has_no_strong_write(self):
+        self.cluster = self.enterContext(Cluster((USA, EUROPE), witnesses=("ap-northeast-1",)))
+        self.helper = tidemark.attach(self.cluster.control)
+        self.cluster.make_strong(self.table)
+        wait_until("it is written", lambda: self.cluster.client(USA, through_door=True).put(self.table, pk="a") or True)
+        self.helper.fault("kms.disable", region=USA, table=self.table)
+        self.assertIsNone(self.helper.request("GET", f"/v1/rpo?from={EUROPE}")["regions"][0]["tables"][0]["gone"])
+        self.wipe(EUROPE)
+        wait_until("it is back", lambda: self.cluster.client(EUROPE).describe(self.table)["TableStatus"] == "ACTIVE")
+        self.assertNotEqual(self.lost(), [])
+
+
+if __name__ == "__main__":
+    main()

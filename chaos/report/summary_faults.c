@@ -75,6 +75,8 @@ static void say_end(const struct outcome *outcome, const struct outcome_fault *f
         buf_append_text(to, outcome->ongoing ? "It is still off. " : "It stayed off. ");
     } else if (fault->verb == VERB_ROUTE_OFF) {
         buf_printf(to, "That ended at %s. ", summary_moment(outcome, fault->to_ns).text);
+    } else if (fault->verb == VERB_REQUEST && fault->to_ns == 0) { /* it may have struck its last */
+        buf_append_text(to, "It has not been cleared. ");
     } else if (fault->to_ns == 0) {
         buf_append_text(to, outcome->ongoing ? "This fault still lasts. "
                                              : "This fault lasted to the end. ");

@@ -131,6 +131,23 @@ class Alarms(Case):
         cluster.tick(EUROPE)
         self.assertEqual(self.states(EUROPE), {"busy": "ALARM"})
 
+    def jump_with_many_alarms(self):
+        cluster = self.start(regions=(USA,))
+        cluster.tick(USA)
+        for number in range(200):
+            self.put(f"idle{number}", EvaluationPeriods=30, TreatMissingData="breaching", Threshold=-1,
+                     ComparisonOperator="LessThanThreshold")
+        cluster.api("POST", f"/v1/regions/{USA}/clock", offset_ms=3 * 3600 * 1000)
+        return cluster
+
+    def test_a_report_waits_for_the_skipped_minutes_or_says_so(self):
+        self.assertRegex(self.jump_with_many_alarms().summary(), r"195 last in state ALARM|still being\sevaluated")
+
+    def test_minutes_that_a_clock_has_left_again_are_told(self):
+        cluster = self.jump_with_many_alarms()
+        cluster.api("POST", f"/v1/regions/{USA}/clock", offset_ms=0)
+        self.assertIn("were not evaluated", " ".join(cluster.summary().split()))
+
     def test_a_cut_leaves_the_default_alarm_ok(self):
         cluster = self.start()
         cluster.make_global("orders")

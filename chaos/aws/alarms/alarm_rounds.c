@@ -45,6 +45,7 @@ static void begin_turn(void *context)
 {
     struct alarms *alarms = context;
     alarms->busy = true;
+    alarms->turn_ns = uv_hrtime();
     list_append_all(&alarms->ready, &alarms->arrived);
     if (alarms->owner != NULL)
         alarms->owner->adjust(alarms->region);
@@ -123,6 +124,7 @@ static void rest(struct alarms *alarms)
     }
     alarms->busy = false;
     alarms->rounds = 0;
+    alarms->rested_ns = alarms->turn_ns;
     if (!list_empty(&alarms->arrived))
         alarms_wake(region);
     else if (alarms->owner != NULL)
@@ -154,6 +156,23 @@ void alarms_wake(struct aws_region *region)
         aws_timer_after(region, &alarms->timer, 0, begin_turn, alarms);
 }
 
+bool alarms_owe_round(struct aws_region *region, uint64_t now_ms)
+{
+    return json_object_size(aws_all(region, &alarm_kind)) > 0 &&
+           (alarms_of(region)->minute < now_ms / MINUTE_MS ||
+            json_array_size(alarms_of(region)->due) > 0);
+}
+
+/* A whole turn after that time also lets auto scaling finish its step. */
+bool alarms_are_behind(struct aws_region *region, uint64_t at_ns)
+{
+    if (!region->started || region->paused || json_object_size(aws_all(region, &alarm_kind)) == 0 ||
+        alarms_of(region)->rested_ns >= at_ns)
+        return false;
+    alarms_wake(region);
+    return true;
+}
+
 json_t *alarms_await(struct aws_call *call, aws_handler *handler)
 {
     struct waiting_call *waiting = xmalloc(sizeof(*waiting));
@@ -170,6 +189,12 @@ void alarms_changed(struct aws_region *region, enum aws_change change)
         return;
     struct alarms *alarms = alarms_of(region);
     uint64_t minute = aws_now_ms(region) / MINUTE_MS;
+    uint64_t before_ms = region->process->clock_before_ms;
+    if (change == AWS_STOPPED
+            ? alarms_owe_round(region, aws_now_ms(region))
+            : change == AWS_CLOCK_SET && region->started && minute < before_ms / MINUTE_MS &&
+                  alarms_owe_round(region, before_ms))
+        alarms->missed_ns = uv_hrtime();
     if (change == AWS_STARTED) { /* the Region has no metrics of the time before */
         alarms->minute = alarms->highest_minute = minute;
         alarms_wake(region);

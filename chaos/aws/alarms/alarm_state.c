@@ -326,6 +326,15 @@ static void tell(struct aws_region *region, uint64_t since_ns, json_t *lines)
                  "action.",
                  region->name, text_counted(count - NAMED_MAX, "more alarm").text, unnamed[0],
                  unnamed[1], failed);
+    if (region->started && !region->paused && alarms_owe_round(region, aws_now_ms(region)))
+        aws_line(lines, true,
+                 "The alarms of %s are still being evaluated, so their states may be out of date.",
+                 region->name);
+    if (aws_all(region, &alarm_kind) != NULL && alarms_of(region)->missed_ns > since_ns)
+        aws_line(lines, true,
+                 "Some minutes were not evaluated for the alarms of %s, because its clock was put "
+                 "back or it stopped first.",
+                 region->name);
     if (aws_all(region, &alarm_kind) != NULL && alarms_of(region)->repeated_ns > since_ns)
         aws_line(
             lines, false,

@@ -417,5 +417,6 @@ const struct aws_service aws_alarms = {.signing_name = "monitoring",
                                        .resources = resources,
                                        .resource_of = resource_of,
                                        .changed = alarms_changed,
+                                       .is_behind = alarms_are_behind,
                                        .status = alarms_status,
                                        .report = alarms_report};

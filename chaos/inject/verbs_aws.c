@@ -19,8 +19,7 @@ static void apply(struct fault *fault, bool holds)
         if (spec->verb == VERB_KMS_DISABLE)
             view_set(region, RESOURCE_TABLE, spec->table, holds ? &row : NULL);
         else
-            fault->hits[target->index].now =
-                kinesis_duplicate(region, spec->table, holds ? spec->share : 0);
+            kinesis_duplicate(region, spec->table, holds ? spec->share : 0);
     }
 }
 
@@ -56,16 +55,31 @@ static void key_evidence(struct fault *fault)
     fault_note(fault, "%s Region has said that the table lost its key", fault->seen ? "a" : "no");
 }
 
+static bool duplicate_settled(struct fault *fault)
+{
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
+        struct aws_region *region = aws_region_of(target->region);
+        if (region != NULL && kinesis_awaits_repeats(region, fault->active.spec->table))
+            return false;
+    }
+    return true;
+}
+
 static void duplicate_evidence(struct fault *fault)
 {
     uint64_t hits = 0;
-    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
-        hits += fault->hits[target->index].now;
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
+        struct aws_region *region = aws_region_of(target->region);
+        hits += region != NULL ? kinesis_take_repeats(region, fault->active.spec->table) : 0;
+    }
     fault->seen = hits > 0;
+    if (!duplicate_settled(fault))
+        fault_note(fault, "a batch is still unanswered");
     fault_note(fault, "%" PRIu64 " record%s repeated in batches that arrived whole", hits,
                plural(hits));
 }
 
 const struct verb verb_key = {
     .begin = begin, .end = end, .settled = fault_targets_settled, .evidence = key_evidence};
-const struct verb verb_duplicate = {.begin = begin, .end = end, .evidence = duplicate_evidence};
+const struct verb verb_duplicate = {
+    .begin = begin, .end = end, .settled = duplicate_settled, .evidence = duplicate_evidence};

@@ -383,8 +383,7 @@ class Outside(StreamTest):
         self.assertEqual(status.count("Table fresh"), 1, status)
         self.assertIn(f"fresh in {USA} has sent 0 changes to Kinesis stream changes. The Region no longer has", status)
 
-    def test_refused_repeats_are_no_effect_of_the_fault(self):
-        self.answers.set()
+    def run_with_repeats(self):
         program = f"""
 import os, sys
 sys.path.insert(0, {os.path.dirname(os.path.abspath(__file__))!r})
@@ -398,11 +397,22 @@ client.put("orders", pk="1")"""
             "cluster": {"mode": "eventual", "regions": [USA, EUROPE], "kinesis": [self.setup["options"][1]]},
             "workload": {"kind": "exec", "exec": [sys.executable, "-c", program]},
             "phases": [{"name": "only", "for": "6s", "faults": [
-                {"at": "0s", "do": "kinesis.duplicate", "region": USA, "table": "orders"}]}]})
-        done = subprocess.run([TIDEMARK, "chaos", "run", scenario, "--out", self.setup["data"] + "/run"], text=True,
-                              capture_output=True, timeout=3 * DEADLINE, check=False)
+                {"at": "0s", "do": "kinesis.duplicate", "region": USA, "table": "orders"}]},
+                {"name": "after", "do": "heal-all", "for": "100ms"}]})
+        return self.enterContext(subprocess.Popen(
+            [TIDEMARK, "chaos", "run", scenario, "--out", self.setup["data"] + "/run"], text=True,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
+
+    def test_refused_repeats_are_no_effect_of_the_fault(self):
+        self.answers.set()
+        self.assertIn("hit nothing: 0 records repeated", self.run_with_repeats().stdout.read())
         self.assertGreater(self.calls, 0)
-        self.assertIn("hit nothing: 0 records repeated", " ".join(done.stdout.split()), done.stdout + done.stderr)
+
+    def test_repeats_count_although_their_answer_comes_after_the_fault(self):
+        self.refusal, run = None, self.run_with_repeats()
+        told = next(line for line in run.stdout if "phase after" in line)
+        self.answers.set()
+        self.assertIn("1 record repeated", run.stdout.read(), told)
 
 
 if __name__ == "__main__":

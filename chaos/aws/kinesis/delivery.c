@@ -21,13 +21,27 @@ static void add(json_t *counts, const char *name, size_t count)
 
 /* ---- kinesis.duplicate ---- */
 
-uint64_t kinesis_duplicate(struct aws_region *region, const char *table, double share)
+void kinesis_duplicate(struct aws_region *region, const char *table, double share)
 {
     json_t *all = kinesis_of(region)->duplicates;
-    uint64_t hits = json_get_whole(json_object_get(all, table), "hits");
     if (share > 0)
         json_object_set_new(all, table, json_pack("{s:f}", "share", share));
     else
+        json_object_del(json_object_get(all, table), "share");
+}
+
+bool kinesis_awaits_repeats(struct aws_region *region, const char *table)
+{
+    const struct kinesis *kinesis = kinesis_of(region);
+    return kinesis->sending != NULL && kinesis->repeats > 0 &&
+           json_has_text(json_object_iter_value(kinesis->turn), "table", table);
+}
+
+uint64_t kinesis_take_repeats(struct aws_region *region, const char *table)
+{
+    json_t *all = kinesis_of(region)->duplicates, *fault = json_object_get(all, table);
+    uint64_t hits = json_get_whole(fault, "hits");
+    if (json_object_get(fault, "share") == NULL) /* else the next fault has begun */
         json_object_del(all, table);
     return hits;
 }
@@ -330,7 +344,8 @@ void delivery_describe(const struct kinesis *kinesis, json_t *lines)
         if (json_get_whole(tally, "left") > 0)
             buf_printf(&trouble,
                        ended ? " Still waiting at the end, and not sent again: at least %lld."
-                             : " Not delivered yet: %lld.",
+                       : kinesis->sending != NULL ? " Not delivered yet: at least %lld."
+                                                  : " Not delivered yet: %lld.",
                        json_get_integer(tally, "left"));
         if (json_get_text(tally, "failure") != NULL)
             buf_printf(&trouble, " The last PutRecords failed: %.200s.",
@@ -353,7 +368,7 @@ void delivery_describe(const struct kinesis *kinesis, json_t *lines)
         aws_line(lines, trouble.len > 0,
                  "Table %s in %s has sent %lld change%s to Kinesis stream %s%s.%s",
                  json_get_text_or(tally, "table", ""), region->name, sent, sent == 1 ? "" : "s",
-                 stream_name(tally), active ? "" : ", before that destination was disabled",
+                 stream_name(tally), active ? "" : ", whose destination is now disabled",
                  buf_text(&trouble));
     }
     json_each_member(table, arn, kinesis->refused)

@@ -7,7 +7,7 @@ import signal
 import threading
 
 from cluster import DEADLINE, EUROPE, USA, item, main, wait_until
-from live_triggers import Triggers, only_from
+from live_triggers import Triggers, number, only_from
 
 
 class Streams(Triggers):
@@ -316,6 +316,16 @@ class Exactness(Triggers):
         self.write([3], keys=1)
         self.create(MaximumRecordAgeInSeconds=3600)
         self.expect_counts(never=3, waiting=1)
+
+    def test_a_discarded_record_behind_an_open_call_may_come_again(self):
+        done = threading.Event()
+        self.addCleanup(done.set)
+        self.function = lambda records: done.wait(DEADLINE) and None if number(records[0]) == 0 else "error"
+        self.write(range(25))
+        self.create(BatchSize=1, ParallelizationFactor=10, MaximumRetryAttempts=0)
+        wait_until("most are discarded", lambda: (self.counts() or {}).get("never", 0) > 20)
+        self.command("region", "kill", USA)
+        self.expect_counts(waiting=25)
 
     def test_a_backlog_from_before_counting(self):
         self.function = lambda records: "error"

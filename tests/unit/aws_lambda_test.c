@@ -218,6 +218,7 @@ static void answers_decide_how_many_records_are_handled(void **state)
                 {"{'batchItemFailures':[" FAILURE(4) "," FAILURE(3) "]}", 200, 2, 1},
                 {"{'batchItemFailures':[" FAILURE(9) "]}", 200, 0, 1},
                 {"{'batchItemFailures':[{}]}", 200, 0, 1},
+                {"{'cut':'\\ud83d','batchItemFailures' : [" FAILURE(3) "],'n':1e999}", 200, 2, 1},
                 {"{", 200, 0, 1},
                 {"{'errorType':'E'}", 200, 0, 1},
                 {"", 502, 0, 1},

@@ -135,8 +135,11 @@ static struct account account_of(const struct audit *audit, uint64_t since_ns, u
                 continue;
             bool alone = !(question.mapped >> i & 1);
             question.discarding &= ~(UINT64_C(1) << i);
-            question.discarding |= (uint64_t)(alone && json_get_whole(mapping, "discarded") > 0)
-                                   << i;
+            /* A restart goes back to the slowest lane, and delivers what others have discarded. */
+            bool repeats = !region->started &&
+                           json_get_whole(mapping_config(mapping), "ParallelizationFactor") > 1;
+            question.discarding |=
+                (uint64_t)(alone && !repeats && json_get_whole(mapping, "discarded") > 0) << i;
             question.mapped |= UINT64_C(1) << i;
             if (done_ns < question.caught_up_ns)
                 question.caught_up_ns = done_ns;
@@ -357,8 +360,13 @@ static json_t *describe_audit(const struct audit *audit)
             : json_pack("{s:I, s:I, s:I, s:I, s:I}", "handled", (json_int_t)counts->handled,
                         "twice", (json_int_t)counts->twice, "never", (json_int_t)counts->never,
                         "lost", (json_int_t)counts->lost, "waiting", (json_int_t)counts->waiting);
-    return json_pack("{s:s, s:s, s:o?, s:s?, s:s?, s:I, s:I}", "function", audit->function, "table",
-                     audit->table, "changes", changes, "why_unknown", account.doubt, "why_at_least",
+    json_t *regions = json_array();
+    for (const struct audit_replica *at = audit->replicas; at < audit->replicas + CLUSTER_MAX; at++)
+        if (at->region != NULL)
+            json_array_append_new(regions, json_string(at->region->name));
+    return json_pack("{s:s, s:s, s:o, s:o?, s:s?, s:s?, s:I, s:I}", "function", audit->function,
+                     "table", audit->table, "regions", regions, "changes", changes, "why_unknown",
+                     account.doubt, "why_at_least",
                      account.doubt == NULL ? why_at_least(&account) : NULL, "discarded_records",
                      (json_int_t)audit->discarded, "failed_calls", (json_int_t)audit->failed_calls);
 }

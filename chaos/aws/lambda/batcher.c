@@ -171,10 +171,24 @@ enum batcher_result batcher_result_of(int status, bool flagged, struct bytes bod
     return status / 100 == 2 ? BATCHER_RETURNED : BATCHER_NOT_RUN;
 }
 
+json_t *batcher_read_answer(struct bytes body)
+{
+    static const char name[] = "\"batchItemFailures\"";
+    json_t *json = parse(body);
+    const uint8_t *at =
+        json == NULL && body.len > 0 ? memmem(body.at, body.len, name, strlen(name)) : NULL;
+    const uint8_t *colon = at != NULL ? memchr(at, ':', (size_t)(body.at + body.len - at)) : NULL;
+    if (colon == NULL)
+        return json;
+    return json_pack("{s:o}", "batchItemFailures",
+                     json_loadb((const char *)colon + 1, (size_t)(body.at + body.len - colon - 1),
+                                JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK, NULL));
+}
+
 /* The records before the lowest of batchItemFailures. A malformed list fails the whole batch. */
 static uint32_t count_before_failure(const struct batcher_lane *lane, struct bytes body)
 {
-    json_t *json cleanup(json_decrefp) = parse(body);
+    json_t *json cleanup(json_decrefp) = batcher_read_answer(body);
     const json_t *failures = json_object_get(json, "batchItemFailures");
     uint32_t lowest = lane->sent;
     if ((json == NULL && body.len > 0) ||

@@ -71,6 +71,9 @@ void batcher_write_event(const struct batcher_lane *lane, struct buf *to);
 enum batcher_result { BATCHER_RETURNED, BATCHER_FAILED, BATCHER_NOT_RUN };
 /* Judges an answer to Invoke. `flagged`: it has the header X-Amz-Function-Error. */
 enum batcher_result batcher_result_of(int status, bool flagged, struct bytes body);
+/* The tree of an answer. If another member is unreadable, as with half a character, it has only
+ * batchItemFailures. NULL: not even that can be read. */
+json_t *batcher_read_answer(struct bytes body);
 /* Returns how many records at the front are handled. They need batcher_remove. */
 uint32_t batcher_answered(struct batcher_lane *lane, const struct batcher_rules *rules,
                           enum batcher_result result, struct bytes body, uint64_t now_ms);

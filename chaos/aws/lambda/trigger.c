@@ -125,10 +125,9 @@ static void settle(const struct trigger_call *call, enum batcher_result result, 
         call->audit->failed_calls++;
     if (handled < sent && result == BATCHER_RETURNED) {
         buf_reset(&trigger->problem);
-        json_t *json cleanup(json_release) =
-            json_loadb((const char *)body.at, body.len, JSON_ALLOW_NUL, NULL);
+        json_t *json cleanup(json_release) = batcher_read_answer(body);
         buf_printf(&trigger->problem, "the function's answer %s",
-                   json != NULL ? "has batchItemFailures" : "is no JSON");
+                   json != NULL ? "has batchItemFailures" : "cannot be read as JSON");
     }
     batcher_remove(&call->shard->batcher, call->lane, handled);
     save(trigger, mapping_config(trigger->mapping), "LastProcessingResult",

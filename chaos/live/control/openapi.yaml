@@ -1776,10 +1776,11 @@ components:
           type: array
           items:
             type: object
-            required: [function, table, changes, why_unknown, why_at_least, discarded_records, failed_calls]
+            required: [function, table, regions, changes, why_unknown, why_at_least, discarded_records, failed_calls]
             properties:
               function: {type: string, description: Its name.}
               table: {type: string, description: Its name.}
+              regions: {type: array, items: {type: string}, description: Those that have had a replica of it.}
               changes:
                 description: Null if the counts are unknown.
                 type: [object, "null"]
@@ -1787,7 +1788,7 @@ components:
                 properties:
                   handled: {type: integer, description: Handled at least once.}
                   twice: {type: integer, description: Handled more than once.}
-                  never: {type: integer, description: No present mapping will deliver them.}
+                  never: {type: integer, description: "No present mapping will deliver them. With `why_at_least`, only a lower bound."}
                   lost: {type: integer, description: "Handled, but no running Region has them."}
                   waiting: {type: integer, description: The others that are not handled so far.}
               why_unknown: {type: [string, "null"], description: Why `changes` is null.}

@@ -70,8 +70,8 @@ struct outcome_event {
 #define OUTCOME_AWS_SUMMARY "aws-summary"
 #define OUTCOME_AWS_TROUBLE "aws-trouble"
 #define OUTCOME_AWS_KEY "aws-key" /* like the last, where the trouble is an unusable KMS key */
-#define OUTCOME_AWS_UNSEEN                                                                         \
-    "aws-unseen" /* likewise: the journal may lack calls to DAX that failed */
+/* Likewise, where the journal may lack calls to DAX that failed. */
+#define OUTCOME_AWS_UNSEEN "aws-unseen"
 /* Marks that nobody can read some table, and that it is not known whether its items have another
  * copy. The text is a clause that says why. */
 #define OUTCOME_UNREADABLE "unreadable"

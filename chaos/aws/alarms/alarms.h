@@ -56,8 +56,8 @@ struct alarms {
     uint64_t highest_minute; /* since the Region started */
     uint64_t repeated_ns;    /* when a round last was not beyond that; 0: never */
     uint64_t missed_ns;      /* when a minute was last left without its round; 0: never */
-    uint64_t turn_ns,
-        rested_ns;         /* when the present turn began, and the last one that found no work */
+    uint64_t turn_ns; /* when the present turn began */
+    uint64_t rested_ns; /* when the last turn that found no work began */
     uint32_t rounds;       /* since it was last up to date */
     uint32_t clock_checks; /* that may still be spent on waiting for the Region's clock */
     json_t *due;           /* the alarms that this round has yet to evaluate */
@@ -65,10 +65,10 @@ struct alarms {
 };
 
 struct alarms *alarms_of(struct aws_region *region);
-/* Begins the rounds that are due, unless they are under way. */
 /* Whether a minute has ended that some alarm has not seen. */
 bool alarms_owe_round(struct aws_region *region, uint64_t now_ms);
 bool alarms_are_behind(struct aws_region *region, uint64_t at_ns);
+/* Begins the rounds that are due, unless they are under way. */
 void alarms_wake(struct aws_region *region);
 void alarms_go_on(struct aws_region *region);
 /* Runs the handler when all past minutes are evaluated, so that a test can move a clock and then

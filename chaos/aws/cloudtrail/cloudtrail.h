@@ -51,11 +51,11 @@ aws_handler lookup_events;
 
 /* delivery.c */
 void delivery_add(struct trail_log *log, json_t *trail, struct bytes event);
-/* Takes a struct trail_log. */
 /* Borrowed: the latest delivery's members of GetTrailStatus. A trail keeps them by Region, in this
  * member of its status. */
 #define TRAIL_DELIVERIES "deliveries"
 json_t *delivery_status(const struct aws_region *region, json_t *trail);
+/* Takes a struct trail_log. */
 void delivery_flush(void *context);
 
 #endif

@@ -66,8 +66,7 @@ struct dax_cluster *dax_find(struct aws_region *region, const char *name);
 /* Address, Port and URL. */
 json_t *dax_endpoint(const struct dax_node *node);
 void dax_reboot(struct dax_node *node);
-/* Calls may have failed or waited just now, and the journal lacks that. `why` is a static clause.
- */
+/* Calls may have failed or waited just now, outside the journal. `why` is a static clause. */
 void dax_note_unseen(struct aws_region *region, const char *why);
 /* Likewise, from now until the next reset. */
 void dax_note_deletion(struct aws_region *region);

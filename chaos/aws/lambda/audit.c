@@ -292,8 +292,7 @@ static struct audit *find_or_begin(const struct trigger *trigger, bool from_now)
                             .from_now = from_now};
     for (uint32_t i = 0; i < CLUSTER_MAX; i++)
         audit->replicas[i].audit = audit;
-    /* An earlier write counts only if a stream has it. Its writer's stream is the one to wait for.
-     */
+    /* An earlier write counts only if a stream has it. Only its writer's stream is waited for. */
     uint64_t writers = 0;
     cluster_each(process, lambda->cluster)
         if (!from_now && !process->wiped && is_replica(trigger->mapping, process))

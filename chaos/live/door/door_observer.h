@@ -2,8 +2,7 @@
 #ifndef LIVE_DOOR_DOOR_OBSERVER_H
 #define LIVE_DOOR_DOOR_OBSERVER_H
 
-/* Shows the AWS services each call that a Region has answered, whether or not its client gets the
- * answer. */
+/* Shows the AWS services each call that a Region has answered, even if the answer gets lost. */
 
 #include "chaos/live/door/door.h"
 #include "region/op/op.h"

@@ -54,6 +54,8 @@ static void add_write(struct cutter *cutter, uint32_t number)
     struct history_op op =
         entry->named ? cutter->whole->ops[entry->op] : op_of_item(cutter->versions, entry->item);
     op.return_ns = history_end(&op);
+    if (cutter->reads == EXCERPT_READS && entry->acked != VERSIONS_NO_OP && !entry->guessed)
+        op.return_ns = cutter->whole->ops[entry->acked].return_ns; /* this may be a retry */
     op.kind = HISTORY_PUT;
     op.written = number;
     add(cutter->excerpt, op, entry->parent, entry->named ? entry->op : VERSIONS_NO_OP);

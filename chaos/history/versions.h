@@ -42,7 +42,6 @@ struct versions_item {
     uint32_t table;
     uint32_t last;       /* judged: the version that the item has in the end */
     uint64_t deleted_ns; /* start of the last acknowledged request to delete it; 0: none */
-    uint32_t newest;     /* of the versions whose answers the door has given so far; 0: none */
     uint8_t partition, modes;
     bool unanswered_delete;
     bool read;        /* judged: the Regions were asked for its rows */
@@ -65,6 +64,7 @@ struct versions_entry {
     uint32_t twin;  /* another version that its call made */
     uint8_t mode;
     bool named, deletion;
+    bool told;    /* the door has given the answer that names it, if only to the table loader */
     bool guessed; /* calls.h: a try with another body may as well be its maker */
     bool kept;    /* judged: the item's last version is this one or descends from it */
 };

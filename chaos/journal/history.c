@@ -4,6 +4,7 @@
 #include "chaos/check/rto.h"
 #include "chaos/history/versions.h"
 #include "chaos/journal/body.h"
+#include "chaos/journal/hits.h"
 #include "chaos/journal/quality.h"
 #include "conflict/base/array.h"
 #include "conflict/base/check.h"
@@ -165,10 +166,7 @@ static void note_written(const struct request *request, const struct tail_item *
     entry->made_ns = request->row->end_ns;
     entry->parent = (uint32_t)op->value;
     entry->mode = mode;
-    if (request->row->outcome == JOURNAL_DONE &&
-        (item->newest == 0 ||
-         version_compare(entry->version, versions->at[item->newest].version) > 0))
-        item->newest = number;
+    entry->told = request->row->outcome == JOURNAL_DONE;
     item->modes |= mode;
     versions->tables[item->table].modes |= mode;
     op->written = number;
@@ -358,35 +356,6 @@ static void give_roles(const struct request *request)
         history->ops[chosen].role = HISTORY_REQUEST;
 }
 
-/* A hit is stale if a newer version of one of its items had been acknowledged in any Region. An
- * entry can outlive its table, and the versions of two tables cannot be compared. */
-static void count_hit(const struct request *request)
-{
-    const struct journal_history *builder = request->builder;
-    const struct versions *versions = builder->versions;
-    bool stale = false, doubtful = versions->keys_unknown || !request->tail->head.has_items;
-    for (uint32_t i = request->first; i < builder->history->count; i++) {
-        const struct history_op *op = &builder->history->ops[i];
-        doubtful |= op->key != HISTORY_KEY_NONE &&
-                    versions->items[op->key].table != versions->names[op->table].served[op->region];
-        if (op->key == HISTORY_KEY_NONE || versions->items[op->key].newest == 0) {
-            doubtful |= versions->has_past;
-            continue;
-        }
-        const struct versions_entry *newest = &versions->at[versions->items[op->key].newest];
-        const struct versions_entry *found =
-            op->saw == HISTORY_SAW_VALUE ? &versions->at[op->value] : NULL;
-        bool both_absent = newest->deletion && (found == NULL || found->deletion);
-        if (both_absent || (found != NULL && version_compare(found->version, newest->version) >= 0))
-            continue;
-        stale |= newest->made_ns <= request->row->start_ns;
-        doubtful = true;
-    }
-    builder->tally->hits.count++;
-    builder->tally->hits.stale += stale;
-    builder->tally->hits.doubtful += doubtful && !stale;
-}
-
 static void add_request(struct request *request, const struct body_targets *targets)
 {
     const struct journal_row *row = request->row;
@@ -415,7 +384,7 @@ static void add_request(struct request *request, const struct body_targets *targ
     give_roles(request);
     if (request->tail->head.cached && row->outcome == JOURNAL_DONE &&
         request->first < builder->history->count)
-        count_hit(request);
+        journal_hits_add(builder, request->first, !request->tail->head.has_items);
     context.cut_off = true;
     if (row->left_ns != 0 && quality_of(row, request->tail, context).grade == QUALITY_NEITHER)
         *array_add(builder->departures, builder->departure_count, builder->departure_cap) =
@@ -491,5 +460,6 @@ void journal_history_end(struct journal_history *builder, uint64_t stopped_ns)
 void journal_history_deinit(struct journal_history *builder)
 {
     free(builder->departures);
+    free(builder->hits);
     buf_deinit(&builder->text);
 }

@@ -32,6 +32,8 @@ struct journal_history {
     struct buf text;
     struct departure *departures; /* requests whose client left soon */
     uint32_t departure_count, departure_cap;
+    struct journal_hit *hits; /* hits.h */
+    uint32_t hit_count, hit_cap;
     uint64_t last_start_ns;
     bool has_failed_write;
 };

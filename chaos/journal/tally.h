@@ -51,7 +51,7 @@ struct journal_tally {
         uint64_t doubtful;              /* further batches, of whose tables only some count */
         char table[TABLE_NAME_MAX + 1]; /* of the first that read one table; may be empty */
     } stale;
-    /* Answers from DAX's caches. The history counts them, as only it knows the newest versions. */
+    /* Answers from DAX's caches. hits.h counts them, as it needs the history. */
     struct {
         uint64_t count, stale;
         uint64_t doubtful; /* pages, and items whose writes the journal may lack */

@@ -5,7 +5,7 @@
 import os
 import tempfile
 
-from cluster import EUROPE, USA, Cluster, main, wait_until
+from cluster import EUROPE, USA, Cluster, Unknown, item, main, wait_until
 from dax_wire import NO_ITEM, ask, connect, delete_item, get_item
 from live_dax import OPTIONS, DaxTest, aws, clusters
 
@@ -55,6 +55,27 @@ class Outages(DaxTest):
         self.cluster.command("region", "resume", USA)
         self.assertIn(b"ResourceNotFound", self.connection.recv(999))
         self.assertIn("Failover unknown.", self.report("--failover", "1h", status=3))
+
+    def retried(self, operation, **request):
+        self.cluster.command("request", "lost-answer")
+        with self.assertRaises(Unknown):
+            self.client(through_door=True).call(operation, **request)
+        self.client(through_door=True).call(operation, **request)
+
+    def staleness_of_a_hit(self):
+        self.assertEqual(ask(self.connection, get_item(self.table, "a")), NO_ITEM)
+        figures = self.cluster.command("report", "--json")["figures"]
+        return figures["stale_reads"], figures["staleness_max"] > 0
+
+    def test_a_write_that_only_its_retry_acknowledges_makes_a_hit_stale(self):
+        put = {"Put": {"TableName": self.table, "Item": item(pk="a")}}
+        self.retried("TransactWriteItems", TransactItems=[put], ClientRequestToken="one")
+        self.assertEqual(self.staleness_of_a_hit(), (1, True))
+
+    def test_a_retried_deletion_makes_an_absence_current(self):
+        self.client(through_door=True).put(self.table, pk="a")
+        self.retried("DeleteItem", TableName=self.table, Key=item(pk="a"))
+        self.assertEqual(self.staleness_of_a_hit()[0], 0)
 
     def test_closed_ports_leave_times_unknown(self):
         self.report("--failover", "1h")

@@ -4,7 +4,7 @@
 #include <math.h>
 
 #include "chaos/check/calls.h"
-#include "chaos/journal/history.h"
+#include "chaos/journal/hits.h"
 #include "chaos/journal/quality.h"
 
 enum { CLOCK_SLACK_MS = 5 };
@@ -166,6 +166,7 @@ void intake_end(struct intake *intake)
 {
     const struct outcome *outcome = intake->outcome;
     uint32_t phases = outcome->phase_count;
+    journal_hits_judge(&intake->builder);
     if (outcome->tally.has_gap && !outcome->ongoing) {
         clear_history(intake);
         return;

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "chaos/journal/hits.h"
+
+#include "chaos/check/calls.h"
+#include "conflict/base/array.h"
+
+struct journal_hit {
+    uint32_t first, end; /* its operations */
+    bool doubtful;
+};
+
+struct known { /* of one item, up to some row */
+    uint64_t acked_ns;
+    uint32_t acked, made; /* the newest acknowledged version, and the newest of all */
+    bool unseen;          /* since then, a retry has acknowledged what no Region has told */
+};
+
+/* An entry can outlive its table, and the versions of two tables cannot be compared. */
+void journal_hits_add(struct journal_history *builder, uint32_t first, bool doubtful)
+{
+    const struct versions *versions = builder->versions;
+    for (uint32_t i = first; i < builder->history->count; i++) {
+        const struct history_op *op = &builder->history->ops[i];
+        doubtful |= op->key != HISTORY_KEY_NONE &&
+                    versions->items[op->key].table != versions->names[op->table].served[op->region];
+    }
+    builder->tally->hits.count++;
+    *array_add(builder->hits, builder->hit_count, builder->hit_cap) =
+        (struct journal_hit){first, builder->history->count, doubtful || versions->keys_unknown};
+}
+
+static bool is_newer(const struct versions *versions, uint32_t one, uint32_t other)
+{
+    return other == 0 ||
+           version_compare(versions->at[one].version, versions->at[other].version) > 0;
+}
+
+static void follow_write(const struct calls *calls, const struct versions *versions, uint32_t index,
+                         struct known *known)
+{
+    const struct history_op *op = &calls->history->ops[index];
+    const struct call call = calls_of(calls, index);
+    uint32_t version = op->written != 0 ? (uint32_t)op->written : call.version;
+    const struct versions_entry *entry = &versions->at[version];
+    bool acked = op->written != 0 ? entry->told : op->outcome == HISTORY_OK;
+    if (op->written == 0 && (version == 0 || entry->guessed || entry->maker > index)) {
+        known->unseen |= acked && call.unanswered > 0;
+        return;
+    }
+    if (is_newer(versions, version, known->made))
+        known->made = version;
+    if (acked && is_newer(versions, version, known->acked))
+        *known = (struct known){op->written != 0 ? entry->made_ns : op->return_ns, .acked = version,
+                                .made = known->made};
+}
+
+static void judge(struct journal_history *builder, struct journal_hit hit, const struct known *all)
+{
+    const struct versions *versions = builder->versions;
+    bool stale = false;
+    for (uint32_t i = hit.first; i < hit.end; i++) {
+        const struct history_op *op = &builder->history->ops[i];
+        const struct known *known = &all[op->key == HISTORY_KEY_NONE ? 0 : op->key];
+        uint32_t found = op->saw == HISTORY_SAW_VALUE ? (uint32_t)op->value : 0;
+        bool absent = found == 0 || versions->at[found].deletion;
+        hit.doubtful |= known->unseen || (known->acked == 0 && versions->has_past);
+        if (known->acked == 0 || !is_newer(versions, known->acked, found) ||
+            (absent && (versions->at[known->acked].deletion || versions->at[known->made].deletion)))
+            continue;
+        bool may_be_deleted = versions->keys_unknown || versions->items[op->key].unanswered_delete;
+        stale |= known->acked_ns <= op->invoke_ns && !(absent && may_be_deleted);
+        hit.doubtful = true;
+    }
+    builder->tally->hits.stale += stale;
+    builder->tally->hits.doubtful += hit.doubtful && !stale;
+}
+
+void journal_hits_judge(struct journal_history *builder)
+{
+    if (builder->hit_count == 0)
+        return;
+    struct versions *versions = builder->versions;
+    struct known *known cleanup(array_free) = xcalloc(versions->item_count, sizeof(*known));
+    struct calls calls cleanup(calls_deinit);
+    calls_init(&calls, builder->history, versions, builder->region_ids);
+    for (uint32_t nth = 0, index = 0; nth < builder->hit_count; nth++) {
+        for (; index < builder->hits[nth].first; index++) {
+            const struct history_op *op = &builder->history->ops[index];
+            if (op->kind != HISTORY_READ && op->key != HISTORY_KEY_NONE)
+                follow_write(&calls, versions, index, &known[op->key]);
+        }
+        judge(builder, builder->hits[nth], known);
+    }
+    builder->hit_count = 0;
+}

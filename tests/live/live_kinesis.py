@@ -201,6 +201,17 @@ class Streams(StreamTest):
         self.refused("ExpiredIteratorException", "expired", self.call, "getRecords", ShardIterator=latest)
         self.assertEqual(self.read(), [])
 
+    def test_expired_records_stay_away(self):
+        self.call("createStream", StreamName="changes", ShardCount=1)
+        for offset, data in ("48h", "ahead"), ("0s", "old"):
+            self.cluster.command("clock", "offset", USA, offset)
+            self.call("putRecord", StreamARN=arn(), PartitionKey="k", ExplicitHashKey="0", Data=data)
+        self.cluster.command("clock", "offset", USA, "30h")
+        self.assertEqual([record["Data"] for record in self.read()], ["ahead"])
+        self.cluster.command("clock", "offset", USA, "73h")
+        self.call("increaseStreamRetentionPeriod", StreamARN=arn(), RetentionPeriodHours=48)
+        self.assertEqual(self.read(), [])
+
     def test_cbor(self):
         def send(operation, **members):
             def string(value):
@@ -312,8 +323,9 @@ class OutsideServer(http.server.BaseHTTPRequestHandler):
         test.calls += 1
         if refusal is None:
             test.taken.extend(json.loads(base64.b64decode(record["Data"])) for record in records)
+        answer = {"Records": [{}] * len(records), **(refusal or {})}
         with contextlib.suppress(ConnectionError):  # a wiped Region has hung up
-            self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n" + json.dumps({"Records": [], **(refusal or {})}).encode())
+            self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n" + json.dumps(answer).encode())
 
 
 class Outside(StreamTest):

@@ -183,7 +183,10 @@ static void on_sent(void *context, const struct http_answer *answer)
     struct kinesis *kinesis = context;
     json_t *body cleanup(json_release) =
         json_loadb((const char *)answer->body.at, answer->body.len, 0, NULL);
-    bool taken = answer->status == 200 && json_is_array(json_object_get(body, "Records")) &&
+    const json_t *sent = json_object_get(json_object_iter_value(kinesis->turn), "records");
+    bool taken = answer->status == 200 &&
+                 json_array_size(json_object_get(body, "Records")) ==
+                     json_array_size(sent) + kinesis->repeats &&
                  json_get_integer(body, "FailedRecordCount") == 0;
     const char *refusal = json_get_text_or(body, "__type", "the server did not take all records");
     json_each(record, json_object_get(body, "Records")) {

@@ -277,6 +277,7 @@ static json_t *set_retention(struct aws_call *call)
     if (!aws_check_range(call, call->body, RETENTION, raises ? hours : HOURS_MIN,
                          raises ? HOURS_MAX : hours))
         return NULL;
+    kinesis_expire(stream, aws_now_ms(call->region));
     json_object_set(stream->saved, RETENTION, json_object_get(call->body, RETENTION));
     aws_touch(call->region);
     return json_object();

@@ -55,6 +55,9 @@ bool kinesis_find_outside(const struct aws_region *region, struct address *ret);
 aws_handler kinesis_put_record, kinesis_put_records, kinesis_get_iterator, kinesis_get_records;
 /* Stores a valid element of PutRecords, and returns its result. */
 json_t *kinesis_store(struct aws_region *region, struct data_stream *stream, const json_t *record);
+/* Returns the time before which records have expired. After a clock was put back, some of them
+ * stay in the log, behind a record with a later time. */
+uint64_t kinesis_expire(struct data_stream *stream, uint64_t now_ms);
 json_t *kinesis_describe_shard(const struct data_stream *stream, uint32_t shard);
 /* The ARN of the stream whose iterator the call has, or NULL. */
 const char *kinesis_iterator_arn(const struct aws_call *call);

@@ -40,10 +40,12 @@ json_t *kinesis_describe_shard(const struct data_stream *stream, uint32_t shard)
                      sequence_number(stream, shard, 0));
 }
 
-static void expire(struct data_stream *stream, uint64_t now_ms)
+uint64_t kinesis_expire(struct data_stream *stream, uint64_t now_ms)
 {
     uint64_t kept_ms = json_get_whole(stream->saved, "RetentionPeriodHours") * 3600 * 1000;
-    record_log_trim(&stream->log, now_ms > kept_ms ? now_ms - kept_ms : 0);
+    uint64_t oldest_ms = now_ms > kept_ms ? now_ms - kept_ms : 0;
+    record_log_trim(&stream->log, oldest_ms);
+    return oldest_ms;
 }
 
 /* ---- Writing ---- */
@@ -53,7 +55,7 @@ static void keep_limit(struct kinesis *kinesis, struct data_stream *largest, uin
 {
     size_t bytes = 0;
     list_each_of(struct data_stream, stream, &kinesis->streams) {
-        expire(stream, now_ms);
+        kinesis_expire(stream, now_ms);
         bytes += stream->log.bytes;
         largest = stream->log.bytes > largest->log.bytes ? stream : largest;
     }
@@ -208,7 +210,7 @@ json_t *kinesis_get_records(struct aws_call *call)
     if (now_ms > at.born_ms + ITERATOR_MS_MAX)
         return aws_refuse(call, "ExpiredIteratorException",
                           "Iterator expired. It is valid for %d milliseconds.", ITERATOR_MS_MAX);
-    expire(stream, now_ms);
+    uint64_t oldest_ms = kinesis_expire(stream, now_ms);
     json_t *records = json_array();
     const struct kinesis_record *record;
     for (size_t bytes = 0;
@@ -217,7 +219,7 @@ json_t *kinesis_get_records(struct aws_call *call)
         if (json_array_size(records) == (limit > 0 ? limit : GET_RECORDS_MAX) ||
             bytes >= GET_BYTES_FULL)
             break;
-        if (record->arrived_ms < at.from_ms)
+        if (record->arrived_ms < at.from_ms || record->arrived_ms < oldest_ms)
             continue;
         at.from_ms = 0;
         bytes += record->size;

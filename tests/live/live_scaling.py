@@ -228,6 +228,11 @@ class Slow(Case):
         wait_until("it is named", lambda: "DescribeTable has failed for the write units of table/orders" in " ".join(
             cluster.command("status").split()))
 
+    def test_a_region_without_metrics_holds_scaling_up(self):
+        self.start("--limits", "metrics-bytes-max=0", regions=(USA,))
+        self.cluster.command("clock", "offset", USA, "5m")
+        wait_until("it is told", lambda: "Region gives no metrics" in " ".join(self.cluster.command("status").split()))
+
     def test_a_strong_table_scales(self):
         cluster = self.cluster = self.enterContext(Minutes("--auto-scaling", "on", regions=REGIONS))
         cluster.tick(*REGIONS)

@@ -65,7 +65,8 @@ static void on_data(void *context, const struct aws_reply *reply)
     if (aws_find(alarms->region, &alarm_kind, json_get_text(alarm, "AlarmName")) == alarm) {
         double newest = alarm_evaluate(alarms->region, alarm, reply, alarms->minute * 60);
         if (alarms->owner != NULL)
-            alarms->owner->evaluated(alarms->region, alarm, newest, alarms->minute * 60);
+            alarms->owner->evaluated(alarms->region, alarm, newest, alarms->minute * 60,
+                                     reply->json == NULL && reply->http->status != 0);
     }
     json_array_remove(alarms->due, 0);
     evaluate_next(alarms);

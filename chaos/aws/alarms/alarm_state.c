@@ -269,7 +269,7 @@ double alarm_evaluate(struct aws_region *region, json_t *alarm, const struct aws
     double newest = points[0];
     free(points);
     char *reason cleanup(text_release) = text_new(
-        "%s: %u of the last %u datapoints breached the threshold (%g), and %u were missing.",
+        "%s: %u of the last %u datapoints breached the threshold (%.15g), and %u were missing.",
         found.real > 0 ? "Threshold Crossed" : "Insufficient Data", found.breaching, periods,
         rule.threshold, periods - found.real);
     if (!isnan(newest))

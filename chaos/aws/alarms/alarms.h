@@ -39,8 +39,9 @@ struct alarm_owner {
     /* Comes before and after each round, and once a second. Must lead to alarms_go_on, but not
      * from within this call. */
     void (*adjust)(struct aws_region *region);
-    void (*evaluated)(struct aws_region *region, const json_t *alarm, double newest,
-                      uint64_t end_s);
+    /* `refused`: the Region has answered the question for the alarm's metric with an error. */
+    void (*evaluated)(struct aws_region *region, const json_t *alarm, double newest, uint64_t end_s,
+                      bool refused);
 };
 
 struct alarms {
@@ -51,16 +52,16 @@ struct alarms {
     json_t *silent;                  /* by name: true if its last period had no data */
     json_t *failures;                /* by name: how an action last failed; empty if none has */
     struct aws_timer timer;
-    bool busy;               /* the owner or the Region is being asked */
-    uint64_t minute;         /* that began when the last round's minute ended */
-    uint64_t highest_minute; /* since the Region started */
-    uint64_t repeated_ns;    /* when a round last was not beyond that; 0: never */
-    uint64_t missed_ns;      /* when a minute was last left without its round; 0: never */
-    uint64_t turn_ns; /* when the present turn began */
-    uint64_t rested_ns; /* when the last turn that found no work began */
-    uint32_t rounds;       /* since it was last up to date */
-    uint32_t clock_checks; /* that may still be spent on waiting for the Region's clock */
-    json_t *due;           /* the alarms that this round has yet to evaluate */
+    bool busy;                  /* the owner or the Region is being asked */
+    uint64_t minute;            /* that began when the last round's minute ended */
+    uint64_t highest_minute;    /* since the Region started */
+    uint64_t repeated_ns;       /* when a round last was not beyond that; 0: never */
+    uint64_t missed_ns;         /* when a minute was last left without its round; 0: never */
+    uint64_t turn_ns;           /* when the present turn began */
+    uint64_t rested_ns;         /* when the last turn that found no work began */
+    uint32_t rounds;            /* since it was last up to date */
+    uint32_t clock_checks;      /* that may still be spent on waiting for the Region's clock */
+    json_t *due;                /* the alarms that this round has yet to evaluate */
     struct list arrived, ready; /* calls that came during the owner's last turn, and before it */
 };
 

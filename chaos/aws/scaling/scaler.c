@@ -119,13 +119,14 @@ static void set_alarm(struct aws_region *region, json_t *scaled, size_t row)
 }
 
 static void on_evaluated(struct aws_region *region, const json_t *alarm, double newest,
-                         uint64_t end_s)
+                         uint64_t end_s, bool refused)
 {
     json_t *scaled = aws_find(region, &scaled_kind, json_get_text(alarm, "AlarmDescription"));
     const char *name = json_get_text(alarm, "AlarmName");
     bool high = json_has_text(scaled, alarm_rows[HIGH].name, name);
     if (!high && !json_has_text(scaled, alarm_rows[LOW].name, name))
         return;
+    scaler_of(region)->unmeasured = refused;
     const struct tracking tracking = tracking_of(scaled);
     uint64_t wish = tracking_wish(&tracking, high, newest, end_s);
     set_whole(scaled, "uncounted_s", end_s);
@@ -416,7 +417,8 @@ static void adjust(struct aws_region *region)
     struct scaler *scaler = scaler_of(region);
     json_object_clear(scaler->listed);
     json_array_clear(scaler->due);
-    scaler->problem[0] = 0;
+    snprintf(scaler->problem, SCALER_PROBLEM_SIZE, "%s",
+             scaler->unmeasured ? "the Region gives no metrics" : "");
     ask_page(scaler, false, NULL);
 }
 

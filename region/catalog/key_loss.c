@@ -48,8 +48,8 @@ struct key_loss key_loss_of(const struct region *region, const struct descriptio
         return (struct key_loss){.effects = KEY_FAILS | KEY_SHOWS, .stops_expiry = true};
     const struct resource *fault =
         resource_find(&region->resources, RESOURCE_TABLE, bytes_text(d->table.name));
-    const struct resource *key =
-        fault ? fault : find_key(region, table_key_find(&d->table, region->config.region));
+    const struct resource *own = find_key(region, table_key_find(&d->table, region->config.region));
+    const struct resource *key = fault ? fault : own;
     if (!key)
         return (struct key_loss){0};
     uint64_t fails_ms = fault ? 0 : region_config_scale_ms(&region->config, FAILS_MS);
@@ -63,6 +63,11 @@ struct key_loss key_loss_of(const struct region *region, const struct descriptio
     uint64_t age_ms = elapsed_ms(key->lost_ms, region->wall_ms);
     loss.effects = (age_ms >= fails_ms ? KEY_FAILS : 0U) | (age_ms >= shows_ms ? KEY_SHOWS : 0U);
     loss.stops_expiry = age_ms >= EXPIRY_STOPS_MS;
+    if (fault && own && own->state != KEY_ENABLED) { /* the fault does not restart its times */
+        uint64_t shown_ms = own->lost_ms + region_config_scale_ms(&region->config, SHOWS_MS);
+        loss.shown_ms = shown_ms < loss.shown_ms ? shown_ms : loss.shown_ms;
+        loss.stops_expiry |= elapsed_ms(own->lost_ms, region->wall_ms) >= EXPIRY_STOPS_MS;
+    }
     return loss;
 }
 
@@ -171,15 +176,17 @@ bool key_loss_admits_control(const struct region *region, struct op *op)
     if (!take_key(region, op, &control->sse_key))
         return false;
     bool changes_key = control->sse_given;
+    uint64_t rekeyed = control->sse_given ? UINT64_MAX : 0; /* Regions */
     for (uint32_t i = 0; i < control->replica_count; i++) {
         struct op_replica_update *update = &control->replicas[i];
         changes_key |= update->kms_key_given || update->kind == REPLICA_UPDATE_CREATE;
-        if (region_id_find(update->region) == region->config.region &&
-            !take_key(region, op, &update->kms_key))
+        uint16_t id = region_id_find(update->region);
+        rekeyed |= (uint64_t)update->kms_key_given << id;
+        if (id == region->config.region && !take_key(region, op, &update->kms_key))
             return false;
     }
     const struct table_state *table =
-        region->checks_keys ? catalog_find(region, op->table_name) : NULL;
+        region->checks_keys || rekeyed ? catalog_find(region, op->table_name) : NULL;
     if (!table)
         return true;
     bool needs_key = op->kind == OP_UPDATE_TABLE
@@ -187,5 +194,11 @@ bool key_loss_admits_control(const struct region *region, struct op *op)
                          : op->kind == OP_UPDATE_EXPIRY || op->kind == OP_CREATE_BACKUP ||
                                op->kind == OP_UPDATE_INSIGHTS || op->kind == OP_START_EXPORT ||
                                op->kind == OP_START_BULK_PUT;
-    return !needs_key || admits_table(region, op, table);
+    if (needs_key && !admits_table(region, op, table))
+        return false;
+    uint64_t keyless = op->kind == OP_UPDATE_TABLE ? rekeyed & table->d.table.keyless_regions : 0;
+    return keyless == 0 || op_fail(op, API_VALIDATION,
+                                   KEY_LOSS_MESSAGE_START
+                                   "of the replica in %s is inaccessible, so it cannot be changed.",
+                                   region_id_name((uint16_t)__builtin_ctzll(keyless)));
 }

@@ -46,6 +46,7 @@ struct evidence_line { /* the versions of one item, ascending */
 struct evidence_fate {
     struct region_death last; /* the event that took the last copy; MISSING_DOWN: one is left */
     uint64_t until_ns;        /* when its last holder stopped serving */
+    bool or_witness;          /* as in struct missing_write */
     uint64_t held_by;         /* MISSING_DOWN: bits */
     bool unsure;              /* it may lie elsewhere than this says */
 };

@@ -149,6 +149,9 @@ static bool find_strong_fate(const struct evidence *evidence, const struct versi
     ret->held_by = final->away | (deaths.down & ~final->strangers);
     if (ret->held_by != 0)
         ret->last.reason = MISSING_DOWN;
+    bool has_witness = __builtin_popcountll(final->serving | final->away) <= 2; /* of three */
+    ret->or_witness =
+        ret->held_by != 0 && evidence->options->ongoing && deaths.disks != 0 && has_witness;
     ret->unsure = ret->held_by != 0 ? are_several(deaths.disks & ~final->strangers)
                                     : evidence->versions->items[entry->item].behind;
     return (deaths.any & ~final->strangers) != 0;

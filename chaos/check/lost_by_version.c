@@ -169,6 +169,7 @@ static void note_fate(const struct evidence *evidence, const struct evidence_fat
     loss->lost_in = fate->last.region;
     loss->lost_ns = fate->last.at_ns;
     loss->held_by = fate->held_by;
+    loss->or_witness = fate->or_witness;
     loss->age_ns = fate->until_ns > acked_ns ? fate->until_ns - acked_ns : 0;
     loss->doubtful |= fate->unsure;
 }

@@ -48,7 +48,8 @@ struct missing_write {
     uint64_t held_by;
     uint64_t lost_ns; /* DISK, REMOVED: the time and Region of the event that took its last copy */
     uint8_t lost_in;
-    uint32_t op; /* the acknowledged try, which has its Region, times and the item's number */
+    bool or_witness; /* DOWN: the table's witness may have it in place of `held_by` */
+    uint32_t op;     /* the acknowledged try, which has its Region, times and the item's number */
     uint32_t bytes;
     uint8_t reason; /* enum missing_reason */
     uint8_t now;    /* enum missing_state */

@@ -163,7 +163,8 @@ static void say_table(const struct outcome *outcome, const struct outcome_table 
     } else if (brief) {
         buf_append_text(to, table->final.away != 0 ? "is served by no Region" : "is lost");
     } else if (table->final.away != 0) {
-        buf_append_text(to, "is only in ");
+        buf_append_text(to, relatives != 0 ? "has been split, and one part is only in "
+                                           : "is only in ");
         lost_holders(outcome, table->final.away, to);
     } else {
         bool alone = table->fate == OUTCOME_TABLE_GONE_ALONE;

@@ -74,7 +74,7 @@ static void put_holders(const struct outcome *outcome, const struct missing_writ
                    facts_region(outcome, region),
                    loss->reason == MISSING_DOWN ? standing_of(outcome, region)->name : "serving");
     }
-    buf_append_text(to, "],\"lost_in\":");
+    buf_append_text(to, loss->or_witness ? "],\"or_witness\":true,\"lost_in\":" : "],\"lost_in\":");
     if (loss->reason == MISSING_DISK || loss->reason == MISSING_REMOVED)
         text_json(facts_region(outcome, loss->lost_in), to);
     else
@@ -229,6 +229,7 @@ static void count_writes(struct lost_group *group, uint32_t reasons, struct lost
             continue;
         group->writes++;
         group->held_by |= loss->held_by;
+        group->or_witness |= loss->or_witness;
         tables[op_of(outcome, i)->table].writes++;
         if (loss->table_deleted && group->deleted_table == NULL)
             group->deleted_table = loss->table;

@@ -73,6 +73,7 @@ static void say_waiting(const struct outcome *outcome, const struct kind *kind, 
         return;
     say_subject(kind, "is only in ", "are only in ", to);
     lost_holders(outcome, kind->group.held_by, to);
+    buf_append_text(to, kind->group.or_witness ? LOST_OR_WITNESS : "");
     say_names(&kind->group, to);
 }
 

@@ -196,6 +196,26 @@ class Losses(KeyTest):
         self.halt_europe()
         self.assertIn("orders: up to 1 write would be lost", self.cluster.command("rpo", "--from", USA, status=3))
 
+    def test_a_replica_that_left_unheard_makes_the_forecast_a_bound(self):
+        self.halt_europe()
+        self.cluster.cut(EUROPE, USA)
+        self.cluster.command("clock", "offset", EUROPE, "21h")
+        wait_until("it stands alone", lambda: "Replicas" not in self.client(EUROPE).describe(self.table))
+        self.assertIn("orders: up to 1 write would be lost", self.cluster.command("rpo", "--from", USA, status=3))
+
+    def test_the_fault_does_not_restart_the_times_of_a_disabled_key(self):
+        self.strand_three_writes(lambda: self.cluster.command("kms", "disable", EUROPE, self.table))
+        self.cluster.command("clock", "offset", EUROPE, "15h")
+        self.helper.fault("kms.disable", region=EUROPE, table=self.table)
+        self.expect_forced_out()
+
+    def test_no_other_region_replaces_a_lost_key(self):
+        self.strand_three_writes(lambda: self.cluster.command("kms", "disable", EUROPE, self.table))
+        for change in ({"SSESpecification": {"Enabled": False}},
+                       {"ReplicaUpdates": [{"Update": {"RegionName": EUROPE, "KMSMasterKeyId": "alias/new"}}]}):
+            self.refused("ValidationException", f"replica in {EUROPE} is inaccessible", self.client().call,
+                         "UpdateTable", TableName=self.table, **change)
+
     def test_an_empty_member_beside_one_without_its_key_has_no_strong_write(self):
         self.cluster = self.enterContext(Cluster((USA, EUROPE), witnesses=("ap-northeast-1",)))
         self.helper = tidemark.attach(self.cluster.control)
@@ -203,7 +223,10 @@ class Losses(KeyTest):
         wait_until("it is written", lambda: self.cluster.client(USA, through_door=True).put(self.table, pk="a") or True)
         self.helper.fault("kms.disable", region=USA, table=self.table)
         self.assertIsNone(self.helper.request("GET", f"/v1/rpo?from={EUROPE}")["regions"][0]["tables"][0]["gone"])
-        self.wipe(EUROPE)
+        self.cluster.command("region", "wipe", EUROPE)
+        self.assertEqual([row.get("or_witness") for row in self.lost()], [True])
+        self.assertIn("the loss of a KMS key, or in a witness", self.shown("report", "--out", self.file({})))
+        self.cluster.command("region", "restart", EUROPE)
         wait_until("it is back", lambda: self.cluster.client(EUROPE).describe(self.table)["TableStatus"] == "ACTIVE")
         self.assertNotEqual(self.lost(), [])
 

@@ -2107,6 +2107,9 @@ components:
                 type: string
                 enum: [dead, paused, filling, removing, keyless, serving]
                 description: The state of the Region, or of its replica.
+        or_witness:
+          type: boolean
+          description: Present if the witness of a strong table may have the write in place of `held_by`.
         lost_in:
           type: [string, "null"]
           description: The Region whose loss or removal took the last copy, if there is one.

@@ -160,6 +160,7 @@ struct cost {
     uint32_t others;  /* writes whose last copy another loss took */
     uint32_t waiting; /* writes that only Regions have which do not serve */
     uint64_t held_by;
+    bool or_witness;
 };
 
 /* A doubtful write may belong to any loss after it began. */
@@ -175,6 +176,7 @@ static struct cost cost_of(const struct outcome *outcome, const struct outcome_l
         if (lost_is_in(write, LOST_DOWN)) {
             cost.waiting++;
             cost.held_by |= write->held_by;
+            cost.or_witness |= write->or_witness;
         }
         if (!own && !(write->doubtful && missing_is_rpo(write) && op->invoke_ns <= loss->at_ns)) {
             cost.others += lost_is_in(write, 1 << MISSING_DISK);
@@ -215,6 +217,7 @@ static void say_cost(const struct live_report_job *job, const struct outcome_los
         buf_printf(to, "; %s %s only in ", text_counted(cost.waiting, "write").text,
                    cost.waiting == 1 ? "is" : "are");
         lost_holders(&job->outcome, cost.held_by, to);
+        buf_append_text(to, cost.or_witness ? LOST_OR_WITNESS : "");
     }
 }
 

@@ -31,6 +31,7 @@ static void say_reason(json_t *write, struct buf *to)
         buf_append_text(to,
                         returns ? "not lost for good, but only in " : "unreadable, and only in ");
         say_holders(write, true, to);
+        buf_append_text(to, json_get_flag(write, "or_witness") ? " or in a witness" : "");
     } else if (json_has_text(write, "why", "lost_with_disk")) {
         buf_printf(to, "lost with the data of %s", text(write, "lost_in"));
     } else if (json_has_text(write, "why", "replica_removed")) {

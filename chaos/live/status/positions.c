@@ -64,6 +64,8 @@ static bool read_table(struct positions *sample, uint16_t region, const struct s
     struct positions_table *table = find_or_add(sample, shown);
     struct positions_copy *copy = arena_new(&sample->arena, struct positions_copy);
     table->copies[region] = copy;
+    if (shown->first_id[0] != 0)
+        table->first_id = bytes_copy_text(&sample->arena, bytes_text(shown->first_id));
     table->named |= read_members(shown, region);
     table->members = table->named & sample->regions;
     copy->strong = shown->strong;

@@ -43,6 +43,7 @@ struct positions_copy { /* one table in one Region */
 
 struct positions_table {
     const char *id, *name; /* tables of different Regions may share a name */
+    const char *first_id;  /* after a split: of the global table from which it descends; or NULL */
     uint32_t partition_count;
     uint64_t members; /* that have it or are named as its replicas, but for those that leave */
     uint64_t named;   /* the same with Regions outside the sample, such as a forgotten one */

@@ -28,7 +28,7 @@ static void put_why(struct page *page, const struct missing_write *loss, const c
         break;
     case MISSING_DOWN:
         lost_holders(page->outcome, loss->held_by, &holders);
-        page_put(page, "only in %s", buf_text(&holders));
+        page_put(page, "only in %s%s", buf_text(&holders), loss->or_witness ? LOST_OR_WITNESS : "");
         break;
     case MISSING_OVERWRITTEN:
     case MISSING_UNEXPLAINED:

@@ -271,6 +271,22 @@ class Caches(DaxTest):
         self.assertIn("The staleness of 2 hits is not known", self.report())
         self.assertIsNone(self.cluster.command("report", "--json")["figures"]["staleness_max"])
 
+    def test_a_write_that_is_sent_again_around_dax_is_one_call(self):
+        update = dict(TableName=self.table, Key=item(pk="a"), UpdateExpression="add n :one SET #s = :set, l[0] = :one",
+                      ConditionExpression="(attribute_exists(pk)) and (n > :one or n in (:one))",
+                      ExpressionAttributeNames={"#s": "s"},
+                      ExpressionAttributeValues={":one": {"N": "1.0"}, ":set": {"NS": ["20", "1e0"]}})
+        other = {**update, "UpdateExpression": "add n :one SET #s = :one, l[0] = :set"}
+        put = dict(TableName=self.table, Item={**item(pk="b"), **VALUES})
+        door = self.client(through_door=True)
+        door.call("PutItem", TableName=self.table, Item={**item(pk="a", n=1), "l": {"L": [{"N": "1"}]}})
+        for repeats, operation, first, second in ((1, "PutItem", put, put), (2, "UpdateItem", update, update),
+                                                  (2, "UpdateItem", other, update)):
+            self.cluster.command("request", "lost-answer")
+            self.refused("InternalServerErrorException", "", self.dax, operation, **first)
+            door.call(operation, **second)
+            self.assertEqual(self.cluster.command("report", "--json")["figures"]["repeated_writes"], repeats)
+
     def test_the_report_counts_lost_writes(self):
         self.cluster.make_global(self.table, create=False)
         self.cluster.cut(EUROPE, USA)

@@ -9,7 +9,7 @@
 #include "chaos/aws/dax/groups.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/live/door/door.h"
+#include "chaos/live/door/door_guest.h"
 #include "net/tls/tls.h"
 
 enum { FIRST_PORT = 8111 };
@@ -199,6 +199,7 @@ static struct dax_cluster *get_cluster(struct aws_region *region, const char *na
     struct state *state = state_of(region);
     if (state == NULL) {
         state = *aws_state(region, &aws_dax) = xcalloc(1, sizeof(*state));
+        door_expect_guests(region->door);
         list_init(&state->clusters);
         dax_cache_init(&state->lists, DAX_LIST_BYTES_MAX);
     }

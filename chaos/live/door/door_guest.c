@@ -5,6 +5,11 @@
 
 #include "chaos/live/door/door_internal.h"
 
+void door_expect_guests(struct door *door)
+{
+    door->recorder.by_meaning = true;
+}
+
 uint64_t door_guest_number(struct door *door)
 {
     return server_number_connection(door->server);

@@ -20,6 +20,8 @@ struct door_guest {
     struct bytes tail; /* during client.done: the Region's, with all items that were named */
 };
 
+/* From now on, a write has one digest whether it comes from a guest or from an SDK. */
+void door_expect_guests(struct door *door);
 /* For client.connection. */
 uint64_t door_guest_number(struct door *door);
 /* `operation` is one of DynamoDB's. client.done may come from within this call. */

@@ -35,12 +35,14 @@ struct door_recorder {
     uint64_t sample_ns;            /* from then on the next sample may be asked for */
     struct door_counter counter;
     const char *cluster_key; /* NULL without --auth; else only its holder can be the table loader */
+    bool by_meaning;         /* digests are those of meaning.h, which cost more */
 };
 
 struct door_record {
     enum op_detail detail; /* to ask the Region for */
     bool kept;             /* a journal keeps the row */
     bool to_count;         /* it has a row, which is not counted yet */
+    bool by_meaning;       /* as in the recorder */
     bool hit;              /* GUEST_HIT of door_guest.h */
     uint32_t region_index;
     struct journal_row row;

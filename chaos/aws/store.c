@@ -3,12 +3,14 @@
  * kinds, "format" has the number of this layout. */
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #include "chaos/aws/aws_internal.h"
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
+#include "conflict/base/crc32c.h"
 #include "conflict/region_id.h"
 #include "region/iam/principal.h"
 
@@ -240,6 +242,23 @@ json_t *aws_tags(const struct aws_region *region, const char *arn, const char *k
 
 /* ---- Pages ---- */
 
+static uint32_t mark_of(const json_t *element)
+{
+    char *text cleanup(text_release) = json_dumps(element, JSON_COMPACT | JSON_ENCODE_ANY);
+    return text != NULL ? crc32c(0, bytes_text(text)) : 0;
+}
+
+/* A token has the number of elements that were left, and a mark of the first of them. So a client
+ * may delete what it has listed, and elements may be added anywhere. */
+static size_t find_place(const json_t *list, uint64_t token)
+{
+    size_t count = json_array_size(list), left = token >> 32, at = left < count ? count - left : 0;
+    for (size_t i = 0; i < count; i++)
+        if (mark_of(json_array_get(list, (at + count - i) % count)) == (uint32_t)token)
+            return (at + count - i) % count;
+    return at;
+}
+
 json_t *aws_page(struct aws_call *call, const struct aws_paging *paging, json_t *all)
 {
     json_t *list cleanup(json_release) = all;
@@ -247,13 +266,16 @@ json_t *aws_page(struct aws_call *call, const struct aws_paging *paging, json_t 
     uint64_t at = 0, limit = json_get_whole(call->body, paging->limit);
     if (!aws_check_range(call, call->body, paging->limit, 1, paging->most))
         return NULL;
-    if (*token != 0 && !text_parse_whole(token, UINT32_MAX, &at))
+    if (*token != 0 && (!text_parse_whole(token, INT64_MAX, &at) || at >> 32 == 0))
         return aws_refuse(call, NULL, "%s is not from an earlier answer.", paging->token);
+    at = at != 0 ? find_place(list, at) : 0;
     json_t *page = json_array(), *answer = json_pack("{s:o}", paging->list, page);
     for (uint64_t end = at + (limit > 0 ? limit : paging->usual);
          at < end && at < json_array_size(list); at++)
         json_array_append(page, json_array_get(list, at));
     if (at < json_array_size(list))
-        json_object_set_new(answer, paging->next, json_sprintf("%u", (unsigned)at));
+        json_object_set_new(answer, paging->next,
+                            json_sprintf("%" PRIu64, (json_array_size(list) - at) << 32 |
+                                                         mark_of(json_array_get(list, at))));
     return answer;
 }

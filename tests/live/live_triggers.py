@@ -366,6 +366,19 @@ class Settings(Triggers):
         self.settle()
         self.assertEqual(self.counts(), {"handled": 3, "twice": 3})
 
+    def test_a_mapping_that_was_never_enabled_is_named(self):
+        self.create(StartingPosition="LATEST", Enabled=False)
+        self.assertIn("is disabled. No count includes", self.output("report"))
+
+    def test_pages_skip_no_mapping_while_listed_ones_are_deleted(self):
+        for name in "sam", "far", "emulator":
+            self.create(EUROPE, FunctionName=name, Enabled=False)
+        pages = [self.call("listEventSourceMappings", EUROPE, MaxItems=1)]
+        while "NextMarker" in pages[-1]:
+            self.call("deleteEventSourceMapping", EUROPE, UUID=pages[-1]["EventSourceMappings"][0]["UUID"])
+            pages.append(self.call("listEventSourceMappings", EUROPE, MaxItems=1, Marker=pages[-1]["NextMarker"]))
+        self.assertEqual([len(page["EventSourceMappings"]) for page in pages], [1, 1, 1])
+
     def test_refusals(self):
         stream = f"arn:aws:dynamodb:{USA}:000000000000:table/orders/stream/2020-01-01T00:00:00.000"
         for name, value, words in (

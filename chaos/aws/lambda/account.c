@@ -44,6 +44,14 @@ static const char *problem_of(struct trigger *trigger)
     return json_get_flag(trigger->mapping, "rewound") ? may_skip : NULL;
 }
 
+static bool is_counted(struct aws_region *region, const json_t *mapping)
+{
+    list_each_of(const struct audit, audit, &lambda_get(region->cluster)->audits)
+        if (audit_covers(audit, region, mapping))
+            return true;
+    return false;
+}
+
 static void tell_mappings(struct aws_region *region, bool only_stuck, json_t *lines)
 {
     json_each_member(uuid, mapping, aws_all(region, &lambda_mappings)) {
@@ -61,8 +69,10 @@ static void tell_mappings(struct aws_region *region, bool only_stuck, json_t *li
                        text_counted(discarded, "record").text);
         if (problem != NULL)
             buf_printf(&text, " Its UUID is %s.", uuid);
-        if (problem != NULL || !only_stuck)
-            aws_line(lines, problem != NULL || discarded > 0,
+        bool uncounted = only_stuck && !mapping_is_enabled(mapping) && !is_counted(region, mapping);
+        buf_append_text(&text, uncounted ? " No count includes the changes that it misses." : "");
+        if (problem != NULL || uncounted || !only_stuck)
+            aws_line(lines, problem != NULL || uncounted || discarded > 0,
                      "The trigger of function %s on table %s in %s is %s", function_of(mapping),
                      json_get_text(mapping, "table"), region->name, buf_text(&text));
     }

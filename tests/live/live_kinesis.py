@@ -137,7 +137,7 @@ class Streams(StreamTest):
         self.assertEqual(keys(self.changes(2)), [1, 3])
         self.call("deleteStream", StreamName="changes")
         self.write([4])
-        wait_until("the loss shows", lambda: "Lost because the stream was deleted: 1." in self.shown("status"))
+        wait_until("the loss shows", lambda: "Lost because there was no such stream: 1." in self.shown("status"))
         self.assertEqual([(entry["DestinationStatus"], entry.get("DestinationStatusDescription"))
                           for entry in self.destination("Describe")["KinesisDataStreamDestinations"]], [
             ("ACTIVE", None),
@@ -247,6 +247,23 @@ class Wipe(StreamTest):
         self.write(range(3))
         self.assertRegex(self.shown("report", "--out", self.file({})),
                          r"sent 2 changes to Kinesis stream changes\. The Region no longer.*sent 3 changes")
+
+    def test_a_destination_that_comes_back_is_told(self):
+        self.cluster = self.enterContext(Cluster((USA,)))
+        self.client().create(self.table)
+        self.connect()
+        self.write(range(2))
+        self.changes(2)
+        sizes = {log: log.stat().st_size for log in Path(self.cluster.data, "regions", USA).glob("[0-9]*.log")}
+        if not sizes:
+            self.skipTest("the store is not LevelDB")
+        self.client().call("DeleteTable", TableName=self.table)
+        wait_until("it has ended", lambda: "no longer has that destination" in self.shown("status"))
+        self.cluster.command("region", "kill", USA)
+        for log, size in sizes.items():
+            log.write_bytes(log.read_bytes()[:size])
+        self.cluster.command("region", "restart", USA)
+        wait_until("it is back", lambda: "may have been sent and counted twice" in self.shown("status"))
 
     def test_a_second_load_enables_only_the_lost_destination(self):
         self.cluster = self.enterContext(Cluster((USA, EUROPE)))

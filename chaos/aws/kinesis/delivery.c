@@ -135,6 +135,7 @@ static void take_page(struct kinesis *kinesis, json_t *page)
             tally = add_tally(kinesis, id);
             json_object_set_new(tally, "unannounced", json_boolean(!known));
         }
+        add(tally, "returns", json_get_flag(tally, "ended"));
         json_object_update_existing(tally, part);
         add(tally, "left", json_array_size(json_object_get(part, "records")));
         add(tally, "gaps", json_get_flag(part, "gap"));
@@ -354,10 +355,13 @@ void delivery_describe(const struct kinesis *kinesis, json_t *lines)
             buf_printf(&trouble, " The last PutRecords failed: %.200s.",
                        json_get_text(tally, "failure"));
         if (json_get_whole(tally, "lost") > 0)
-            buf_printf(&trouble, " Lost because the stream was deleted: %lld.",
+            buf_printf(&trouble, " Lost because there was no such stream: %lld.",
                        json_get_integer(tally, "lost"));
         if (json_get_whole(tally, "gaps") > 0)
             buf_append_text(&trouble, " The table's history had a gap, so changes may be missing.");
+        if (json_get_whole(tally, "returns") > 0)
+            buf_append_text(&trouble, " That destination had ended and came back, so changes may "
+                                      "have been sent and counted twice.");
         if (active && ended)
             buf_append_text(
                 &trouble,

@@ -175,10 +175,11 @@ static void write_denial(struct region *region, struct table_state *table, uint6
 /* As a replica that is disassociated, but without the exchange of pending writes. */
 static void leave_group(struct region *region, struct table_state *table)
 {
-    trace_emit(&region->config.trace, TRACE_WARN,
-               "replication was halted for 20 hours: the replica becomes a table of its own "
-               "table=%s",
-               table->d.table.name);
+    trace_emit(
+        &region->config.trace, TRACE_WARN,
+        "a denial or the loss of a key is 20 hours old: the replica becomes a table of its own "
+        "table=%s",
+        table->d.table.name);
     struct change_op *change = change_new(table);
     group_set_member(region, &change->next, region->config.region, MEMBER_REMOVED);
     group_member(&change->next, region->config.region)->kept = true;

@@ -129,10 +129,18 @@ static bool refuse(const struct region *region, struct op *op, const struct reso
                    code);
 }
 
-bool key_loss_admits_key(const struct region *region, struct op *op, const char *key)
+static bool admits_key(const struct region *region, struct op *op, const char *key)
 {
     const struct resource *found = find_key(region, key);
     return !found || found->state == KEY_ENABLED || refuse(region, op, found, key);
+}
+
+bool key_loss_admits_source(const struct region *region, struct op *op, const struct table *source)
+{
+    const char *key = table_key_find(source, region->config.region);
+    const struct resource *fault =
+        resource_find(&region->resources, RESOURCE_TABLE, bytes_text(source->name));
+    return fault ? refuse(region, op, fault, key) : admits_key(region, op, key);
 }
 
 static bool admits_table(const struct region *region, struct op *op,
@@ -165,7 +173,7 @@ static bool take_key(const struct region *region, struct op *op, const char **ke
 {
     if (*key)
         *key = bytes_copy_text(op->arena, bytes_text(follow_alias(region, *key)));
-    return key_loss_admits_key(region, op, *key);
+    return admits_key(region, op, *key);
 }
 
 bool key_loss_admits_control(const struct region *region, struct op *op)

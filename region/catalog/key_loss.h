@@ -43,8 +43,8 @@ void key_loss_take_resources(struct region *region, struct bytes list);
 /* Follows the clock. True: the change that archives the table has begun. */
 bool key_loss_advance(struct region *region, struct table_state *table);
 
-/* These return false if they have refused the operation. `key` may be NULL. */
-bool key_loss_admits_key(const struct region *region, struct op *op, const char *key);
+/* These return false if they have refused the operation. `source` is that of a restore. */
+bool key_loss_admits_source(const struct region *region, struct op *op, const struct table *source);
 bool key_loss_admits_items(const struct region *region, struct op *op);
 /* This one also replaces the aliases in the request with their keys. */
 bool key_loss_admits_control(const struct region *region, struct op *op);

@@ -24,11 +24,6 @@ bool restore_refuse_missing(struct op *op, const char *why)
                    (const char *)backup->arn.at, why);
 }
 
-static bool has_key(const struct region *region, struct op *op, const struct table *source)
-{
-    return key_loss_admits_key(region, op, table_key_find(source, region->config.region));
-}
-
 static bool find_backup(struct region *region, struct op *op, uint64_t holder, struct image **ret)
 {
     struct op_backup *backup = op->control->backup;
@@ -40,7 +35,7 @@ static bool find_backup(struct region *region, struct op *op, uint64_t holder, s
                        (int)backup->arn.len, (const char *)backup->arn.at);
     backup->source.at_ms = image->id.ms;
     *ret = image;
-    return has_key(region, op, &image->source.table);
+    return key_loss_admits_source(region, op, &image->source.table);
 }
 
 bool restore_find_source(struct region *region, struct op *op, uint64_t holder,
@@ -56,7 +51,7 @@ bool restore_find_source(struct region *region, struct op *op, uint64_t holder,
         recovery_window(region, *ret_table, &window);
         source->at_ms = window.latest_ms;
     }
-    return has_key(region, op, &(*ret_table)->d.table) &&
+    return key_loss_admits_source(region, op, &(*ret_table)->d.table) &&
            recovery_check(region, op, *ret_table, source->at_ms);
 }
 

@@ -133,10 +133,24 @@ class Keys(KeyTest):
             self.fails()
             self.cluster.command("reset")
 
+    def test_an_alias_that_leaves_a_disabled_key_ends_the_fault(self):
+        self.create("alias/late")
+        bad, good = self.key(), self.key()
+        self.call("createAlias", AliasName="alias/late", TargetKeyId=bad)
+        self.call("disableKey", KeyId=bad)
+        report = "report", "--out", self.file({})
+        wait_until("it is told", lambda: "still lasts" in " ".join(self.cluster.command(*report, status=3).split()))
+        self.call("updateAlias", AliasName="alias/late", TargetKeyId=good)
+        self.client().put(self.table, pk="a")
+        self.assertNotIn("still lasts", self.shown(*report))
+
     def test_the_fault_needs_no_key(self):
         self.client().create(self.table)
+        backup = self.client().call("CreateBackup", TableName=self.table, BackupName="one")["BackupDetails"]
         with self.helper.fault("kms.disable", region=USA, table=self.table):
             self.fails()
+            self.refused("ValidationException", "is disabled", self.client().call, "RestoreTableFromBackup",
+                         TargetTableName="again", BackupArn=backup["BackupArn"])
         self.client().put(self.table, pk="a")
         self.helper.fault("kms.disable", region=USA, table=self.table)
         self.helper.reset()

@@ -307,6 +307,8 @@ static json_t *put_alias(struct aws_call *call)
         !aws_add(call, &alias_kind, name, alias_new(call->region, name, key_id(key))))
         return NULL;
     alias_publish(call->region, name);
+    aws_event(call->region, "The KMS alias %s in %s now names key %s.", name, call->region->name,
+              key_id(key));
     return view_answer(call, json_pack("{s:s*}", "Ref", call->logical_id != NULL ? name : NULL));
 }
 
@@ -318,6 +320,7 @@ static json_t *delete_alias(struct aws_call *call)
     aws_remove(call->region, &alias_kind, name);
     aws_untag(call->region, name, NULL);
     alias_publish(call->region, name);
+    aws_event(call->region, "The KMS alias %s in %s is deleted.", name, call->region->name);
     return view_answer(call, json_object());
 }
 

@@ -143,7 +143,7 @@ tm_library(scenario DIRS chaos/scenario chaos/scenario/import LINKS text conflic
 include(chaos/base/text/embed.cmake)
 tm_embed(scenario shipped_scenario FILES chaos/scenarios/*.yaml)
 tm_library(check DIRS chaos/history chaos/check LINKS conflict)
-tm_library(journal DIRS chaos/journal LINKS check net region_api)
+tm_library(journal DIRS chaos/journal LINKS check net region_api text)
 tm_library(judge DIRS chaos/judge LINKS check scenario)
 tm_library(report DIRS chaos/report chaos/report/html chaos/report/record LINKS judge journal)
 tm_embed(report page_style COMPACT FILES chaos/report/html/page.css)

@@ -327,9 +327,23 @@ class Tables(DaxTest):
         self.assertNotIn("Item", dax("GetItem", **key))
         for returns in "NONE", "UPDATED_NEW":
             dax("UpdateItem", **key, UpdateExpression="ADD v :n", ReturnValues=returns, **with_values(n=1))
+        self.assertEqual(dax("GetItem", **key)["Item"], item(pk="a", v=2))
         wait_until("the write is taken", lambda: self.client(EUROPE).put(self.table, pk="a", v=9) is not None)
         self.assertEqual(dax("GetItem", **key)["Item"], item(pk="a", v=2))
         self.assertEqual(dax("GetItem", **key, ConsistentRead=True)["Item"], item(pk="a", v=9))
+
+    def test_the_report_has_the_time_that_a_call_has_waited_for_a_reread(self):
+        dax, key = Clients(type(self)).of(), dict(TableName=self.table, Key=item(pk="a"))
+        self.cluster.make_strong(self.table)
+        update = dict(**key, UpdateExpression="ADD v :n", ReturnValues="UPDATED_NEW", **with_values(n=1))
+        wait_until("it is written", lambda: dax("UpdateItem", **update))
+        for region in REGIONS[1:]:
+            self.cluster.command("link", "delay", "--both", USA, region, "100")
+        self.addCleanup(self.cluster.command, "heal")
+        for _ in range(2):
+            dax("UpdateItem", **update)
+        figures = self.cluster.command("report", "--json")["figures"]
+        self.assertGreaterEqual(figures["failover"] or 1, 0.35)  # two round trips, or unknown
 
     def test_a_throttled_key_comes_back_and_is_not_cached(self):
         dax, asked = Clients(type(self)).of(), {self.table: {"Keys": [item(pk="hot"), item(pk="a")]}}

@@ -2,7 +2,8 @@
 /* A connection serves one call at a time, and begins the next when the last answer has left. It is
  * never closed for being idle, and it outlives a reset: JavaScript's clients hang on a pooled
  * socket that the server has closed. If its client leaves, a write still reaches the cache. The
- * calls of a paused Region wait in the front door, so that the journal has their true times. */
+ * calls of a paused Region wait in the front door, so that the journal has their true times. For
+ * the same reason a row begins when its frame has come, and no answer waits for DAX's rereading. */
 
 #include "chaos/aws/dax/signature.h"
 #include "chaos/base/text/region_json.h"
@@ -21,6 +22,7 @@ struct connection {
     bool shaken, filling, gone;
     bool recorded;    /* reports know of the present call */
     uint64_t hung_ns; /* of a question of DAX's own: from then on it has stalled the call */
+    uint64_t first_ns, last_ns; /* when the first and the last bytes that are not taken came */
     char peer[64];
     uint64_t number; /* among the front door's connections */
     struct buf in;
@@ -65,9 +67,26 @@ static void end(struct connection *connection)
     free(connection);
 }
 
+/* Whether a call of the client waits for a question of DAX's own, and so has no row yet. */
+static bool is_held_up(const struct connection *connection)
+{
+    return connection->guest.kind == GUEST_OWN &&
+           (connection->call.stage == DAX_DESCRIBING ||
+            (connection->call.stage == DAX_REREADING && connection->in.len > connection->taken));
+}
+
+static void note_wait(const struct connection *connection, bool failed)
+{
+    if (failed || uv_hrtime() >= connection->hung_ns)
+        dax_note_unseen(connection->node->cluster->region,
+                        "a call waited or failed while DAX asked its Region for keys or items");
+}
+
 static void on_gone(struct tcp *tcp)
 {
     struct connection *connection = connection_of(tcp);
+    if (connection->node != NULL && is_held_up(connection))
+        note_wait(connection, true);
     inner_client_leave(&connection->guest.client);
     connection->gone = true;
     if (!is_waiting(connection))
@@ -82,17 +101,10 @@ static void on_failed(struct tcp *tcp, const char *reason)
 
 /* ---- Calls ---- */
 
-static void note_wait(const struct connection *connection, bool failed)
-{
-    if (connection->guest.kind == GUEST_OWN && (failed || uv_hrtime() >= connection->hung_ns))
-        dax_note_unseen(connection->node->cluster->region,
-                        "a call waited or failed while DAX asked its Region about a table");
-}
-
 void dax_note_waits(struct dax_cluster *cluster)
 {
     list_each_of(const struct connection, connection, &cluster->connections)
-        if (is_waiting(connection))
+        if (is_waiting(connection) && is_held_up(connection))
             note_wait(connection, false);
 }
 
@@ -115,11 +127,13 @@ static void on_reply(struct inner_client *client, int status, const struct http_
 {
     (void)headers, (void)header_count;
     struct connection *connection = container_of(client, struct connection, guest.client);
+    bool held_up = is_held_up(connection);
     dax_call_step(&connection->call, (struct dax_reply){status, body, connection->guest.tail},
                   aws_now_ms(connection->node->cluster->region));
     bool failed = connection->guest.kind == GUEST_OWN && status != 200 &&
                   !is_success(&connection->call.answer) && !is_mistake(body);
-    note_wait(connection, failed);
+    if (held_up)
+        note_wait(connection, failed);
     connection->recorded |= failed;
     /* To client.block, a call after one that it has dropped comes on a new connection. */
     if (status == 0)
@@ -137,7 +151,6 @@ static void go_on(struct connection *connection)
     struct dax_call *call = &connection->call;
     const struct dax_cluster *cluster = connection->node->cluster;
     if (call->stage == DAX_DECODED) {
-        connection->guest.hit_ns = uv_hrtime();
         if (dax_signature_allows(connection->signature, cluster, &call->request, &call->answer))
             dax_call_step(call, (struct dax_reply){0}, aws_now_ms(cluster->region));
         else
@@ -227,6 +240,8 @@ static bool take_frame(struct connection *connection)
     enum dax_framing framing = dax_frame(&connection->framer, rest, &frame);
     if (framing == DAX_WHOLE) {
         connection->taken += frame.len;
+        connection->guest.began_ns = connection->first_ns;
+        connection->first_ns = connection->last_ns;
         begin(connection, frame);
     } else if (framing == DAX_BROKEN) {
         tcp_close(&connection->tcp);
@@ -257,8 +272,6 @@ static void send_answer(struct connection *connection)
     else if (!tls_write(&connection->tls, buf_view(&call->answer)))
         tcp_close(tcp);
     buf_reset(&call->answer);
-    if (size_of_call(call) > SMALL_BYTES)
-        dax_call_deinit(call);
 }
 
 /* ---- The socket ---- */
@@ -275,15 +288,20 @@ static void on_fill(struct tcp *tcp)
     struct connection *connection = connection_of(tcp);
     connection->filling = true;
     while (can_work(connection)) {
-        if (connection->call.stage != DAX_ANSWERED) {
+        struct dax_call *call = &connection->call;
+        bool answers = call->stage == DAX_ANSWERED || call->stage == DAX_REREADING;
+        if (call->stage != DAX_ANSWERED)
             go_on(connection);
-        } else if (connection->call.answer.len > 0) {
+        if (answers && call->answer.len > 0) {
             send_answer(connection);
             break;
-        } else if (!take_frame(connection)) {
-            break;
         }
+        if (answers && call->stage == DAX_ANSWERED && !take_frame(connection))
+            break;
     }
+    if (connection->call.stage == DAX_ANSWERED && connection->call.answer.len == 0 &&
+        size_of_call(&connection->call) > SMALL_BYTES)
+        dax_call_deinit(&connection->call);
     connection->filling = false;
     if (connection->tls.ssl != NULL && !tcp->closing)
         tls_drain(&connection->tls, &tcp->out);
@@ -315,6 +333,9 @@ static void on_received(struct tcp *tcp, size_t len)
 {
     struct connection *connection = connection_of(tcp);
     uint8_t *scratch = tcp->loop->scratch;
+    connection->last_ns = uv_hrtime();
+    if (connection->in.len == connection->taken)
+        connection->first_ns = connection->last_ns;
     tcp_wake(tcp);
     if (connection->tls.ssl == NULL) {
         buf_append(&connection->in, scratch, len);

@@ -53,6 +53,6 @@ void door_guest_begin(const struct door_guest *guest, struct door_call *call)
     else if (call->record.detail == OP_DETAIL_NONE)
         call->record.detail = OP_DETAIL_ITEMS;
     call->record.hit = guest->kind == GUEST_HIT;
-    if (call->record.hit)
-        call->record.row.start_ns = guest->hit_ns;
+    if (guest->kind != GUEST_OWN)
+        call->record.row.start_ns = guest->began_ns;
 }

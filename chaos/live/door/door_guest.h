@@ -16,7 +16,7 @@ struct door_guest {
         GUEST_OWN,     /* it asks for itself, and counts as the table loader */
         GUEST_HIT      /* a cache has the answer: the body is its tail, and no Region is asked */
     } kind;
-    uint64_t hit_ns;   /* GUEST_HIT: when the cache was read */
+    uint64_t began_ns; /* unless GUEST_OWN: when the program's call came */
     struct bytes tail; /* during client.done: the Region's, with all items that were named */
 };
 

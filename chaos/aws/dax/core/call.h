@@ -37,7 +37,7 @@ enum dax_stage {
     DAX_DESCRIBING, /* DAX's own question for a table's keys */
     DAX_DECODED,    /* no question: the owner may now check the request against policies */
     DAX_ASKING,     /* the client's request, without its hits */
-    DAX_REREADING,  /* DAX's own question for the items that a write has left */
+    DAX_REREADING,  /* DAX's own question for the items that a write has left; `answer` is ready */
     DAX_HITTING     /* `question` is the tail of the hits, for the journal */
 };
 

@@ -212,17 +212,20 @@ static void answers_decide_how_many_records_are_handled(void **state)
         const char *body;
         int status;
         uint32_t handled, failures;
-    } rows[] = {{"", 200, 5, 0},
-                {"null", 200, 5, 0},
-                {"{'batchItemFailures':[]}", 200, 5, 0},
-                {"{'batchItemFailures':[" FAILURE(4) "," FAILURE(3) "]}", 200, 2, 1},
-                {"{'batchItemFailures':[" FAILURE(9) "]}", 200, 0, 1},
-                {"{'batchItemFailures':[{}]}", 200, 0, 1},
-                {"{'cut':'\\ud83d','batchItemFailures' : [" FAILURE(3) "],'n':1e999}", 200, 2, 1},
-                {"{", 200, 0, 1},
-                {"{'errorType':'E'}", 200, 0, 1},
-                {"", 502, 0, 1},
-                {"", 429, 0, 0}};
+    } rows[] = {
+        {"", 200, 5, 0},
+        {"null", 200, 5, 0},
+        {"{'batchItemFailures':[]}", 200, 5, 0},
+        {"{'batchItemFailures':[" FAILURE(4) "," FAILURE(3) "]}", 200, 2, 1},
+        {"{'batchItemFailures':[" FAILURE(9) "]}", 200, 0, 1},
+        {"{'batchItemFailures':[{}]}", 200, 0, 1},
+        {"{'cut':'\\ud83d','batchItemFailures' : [" FAILURE(3) "],'n':1e999}", 200, 2, 1},
+        {"{'in':{'batchItemFailures':[]},'batchItemFailures':[" FAILURE(3) "],'n':NaN}", 200, 2, 1},
+        {"{'errorMessage':null,'a\\u0000':['\\\\','\\uD83D\xff',-Infinity]}", 200, 5, 0},
+        {"{", 200, 0, 1},
+        {"{'errorType':'E'}", 200, 0, 1},
+        {"", 502, 0, 1},
+        {"", 429, 0, 0}};
     struct batcher_rules rules = usual;
     rules.item_failures = true;
     for (size_t i = 0; i < array_len(rows); i++) {

@@ -297,6 +297,10 @@ void lambda_measure(struct cluster *cluster, struct outcome *outcome)
         sum.lost += account.counts.lost;
         handled += account.counts.handled;
     }
+    cluster_each(process, cluster)
+        if (aws_region_of(process) != NULL)
+            json_each_member(uuid, mapping, aws_all(aws_region_of(process), &lambda_mappings))
+                sum.partial |= !is_counted(aws_region_of(process), mapping);
     sum.counted &= handled + sum.never > 0;
     outcome->triggers = sum;
 }

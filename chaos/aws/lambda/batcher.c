@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/aws/lambda/batcher.h"
 
+#include <ctype.h>
+#include <strings.h>
+
 #include "chaos/base/text/json_get.h"
 #include "conflict/base/array.h"
 #include "region/api/json/json.h"
@@ -144,13 +147,50 @@ void batcher_write_event(const struct batcher_lane *lane, struct buf *to)
 
 /* ---- Answers ---- */
 
-static json_t *parse(struct bytes body)
+static json_t *parse(const void *text, size_t len)
 {
-    return json_loadb((const char *)body.at, body.len,
-                      JSON_DECODE_ANY | JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+    return json_loadb(text, len, JSON_DECODE_ANY | JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
 }
 
-/* An error's message may hold what is no valid JSON, such as half a character. */
+/* The length of the number at the front, also if it is spelled as by Python; or 0. */
+static size_t measure_number(const char *text)
+{
+    size_t sign = *text == '-';
+    return strncmp(text + sign, "Infinity", 8) == 0 ? sign + 8
+           : strncmp(text, "NaN", 3) == 0           ? 3
+           : isdigit((unsigned char)text[sign])     ? strspn(text, "0123456789+-.eE")
+                                                    : 0;
+}
+
+json_t *batcher_read_answer(struct bytes body)
+{
+    json_t *json = parse(body.at, body.len);
+    if (json != NULL || body.len == 0)
+        return json;
+    char *text = xcalloc(body.len + 1, 1);
+    memcpy(text, body.at, body.len);
+    bool quoted = false;
+    for (size_t at = 0, len; at<body.len; at += len> 0 ? len : 1) {
+        len = quoted ? 0 : measure_number(text + at);
+        if (len > 0) {
+            memset(text + at, ' ', len);
+            text[at] = '0';
+        } else if (quoted && text[at] == '\\') {
+            len = 2;
+            if (strncasecmp(text + at, "\\ud", 3) == 0 || strncmp(text + at, "\\u0000", 6) == 0)
+                text[at + 2] = 'f';
+        } else if (quoted && (text[at] & 0x80) != 0) {
+            text[at] = '?';
+        } else {
+            quoted ^= text[at] == '"';
+        }
+    }
+    json = parse(text, body.len);
+    free(text);
+    return json;
+}
+
+/* An error may come as broken JSON. */
 static bool has_member(const json_t *json, struct bytes body, const char *quoted_name)
 {
     size_t len = strlen(quoted_name);
@@ -163,26 +203,12 @@ static bool has_member(const json_t *json, struct bytes body, const char *quoted
 /* AWS's Runtime Interface Emulator sends no header, so its errors are known by their bodies. */
 enum batcher_result batcher_result_of(int status, bool flagged, struct bytes body)
 {
-    json_t *json cleanup(json_decrefp) = parse(body);
+    json_t *json cleanup(json_decrefp) = batcher_read_answer(body);
     if (flagged || status == 502 || has_member(json, body, "\"errorType\"") ||
         has_member(json, body, "\"errorMessage\"") ||
         bytes_starts_with(body, bytes_literal("Task timed out after")))
         return BATCHER_FAILED;
     return status / 100 == 2 ? BATCHER_RETURNED : BATCHER_NOT_RUN;
-}
-
-json_t *batcher_read_answer(struct bytes body)
-{
-    static const char name[] = "\"batchItemFailures\"";
-    json_t *json = parse(body);
-    const uint8_t *at =
-        json == NULL && body.len > 0 ? memmem(body.at, body.len, name, strlen(name)) : NULL;
-    const uint8_t *colon = at != NULL ? memchr(at, ':', (size_t)(body.at + body.len - at)) : NULL;
-    if (colon == NULL)
-        return json;
-    return json_pack("{s:o}", "batchItemFailures",
-                     json_loadb((const char *)colon + 1, (size_t)(body.at + body.len - colon - 1),
-                                JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK, NULL));
 }
 
 /* The records before the lowest of batchItemFailures. A malformed list fails the whole batch. */

@@ -71,8 +71,8 @@ void batcher_write_event(const struct batcher_lane *lane, struct buf *to);
 enum batcher_result { BATCHER_RETURNED, BATCHER_FAILED, BATCHER_NOT_RUN };
 /* Judges an answer to Invoke. `flagged`: it has the header X-Amz-Function-Error. */
 enum batcher_result batcher_result_of(int status, bool flagged, struct bytes body);
-/* The tree of an answer. If another member is unreadable, as with half a character, it has only
- * batchItemFailures. NULL: not even that can be read. */
+/* The tree of an answer. If it has what runtimes write and jansson refuses, such as half a
+ * character or NaN, then only its ASCII texts are true. NULL: it is no JSON. */
 json_t *batcher_read_answer(struct bytes body);
 /* Returns how many records at the front are handled. They need batcher_remove. */
 uint32_t batcher_answered(struct batcher_lane *lane, const struct batcher_rules *rules,

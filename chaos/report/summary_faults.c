@@ -317,7 +317,10 @@ void summary_faults(const struct outcome *outcome, struct buf *to)
                                 : "No fault was injected. ");
     say_heaviest(outcome, nearest, counts, to);
     if (count > NAMED_MAX) {
-        buf_printf(to, "%s took effect", text_counted(count - NAMED_MAX, "more fault").text);
+        buf_printf(to, "%s %s", text_counted(count - NAMED_MAX, "more fault").text,
+                   !outcome->ongoing        ? "took effect"
+                   : count - NAMED_MAX == 1 ? "was injected"
+                                            : "were injected");
         if (counts[WEIGHT_WIPED] > NAMED_MAX)
             buf_printf(to, ", including %s",
                        text_counted(counts[WEIGHT_WIPED] - NAMED_MAX, "lost disk").text);

@@ -347,7 +347,8 @@ struct scenario_phrase {
     VERB(KINESIS_DUPLICATE, "kinesis.duplicate", HOLDS, ITEMS,                                     \
          PARAM_BIT(REGION) | PARAM_BIT(TABLE), PARAM_BIT(PERCENT), HEAL_ALL,                       \
          "Repeats and swaps the table's Kinesis records",                                          \
-         .flags = VERB_COUNTS_HITS | VERB_AFTER_0_1_0)                                             \
+         .flags = VERB_COUNTS_HITS | VERB_AFTER_0_1_0,                                             \
+         .phrase = {"the fault kinesis.duplicate was set in ", "", SEVERITY_OTHER})                \
     VERB(UNDO, "undo", ONCE, FAULTS, PARAM_BIT(FAULT), 0, HEAL_ALL,                                \
          "Ends the fault that has this id", .flags = VERB_ENDS_OTHERS)                             \
     VERB(HEAL_ALL, "heal-all", ONCE, FAULTS, 0, 0, HEAL_ALL, "Ends all faults",                    \

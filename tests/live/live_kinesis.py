@@ -173,6 +173,13 @@ class Streams(StreamTest):
         self.write([25])
         self.assertEqual(len(self.changes(51)), 51)
 
+    def test_a_fault_that_repeats_nothing_is_told(self):
+        def report():
+            return " ".join(self.cluster.command("report", "--out", self.file({}), status=3).split())
+        with self.helper.fault("kinesis.duplicate", region=USA, table="typo"):
+            self.assertIn("has repeated 0 records of table typo", report())
+        self.assertIn("1 fault had no effect", report())
+
     def test_positions(self):
         for region in USA, EUROPE:
             self.call("createStream", region, StreamName="changes", ShardCount=3)

@@ -307,7 +307,7 @@ static void a_running_cluster_tells_its_newest_faults(void **state)
     outcomes_summary(&run.outcome, &text);
     has(text_of(&text),
         "At 12:00:08 UTC, " WIPED
-        "It was back at 12:00:08 UTC. 1 more fault took effect, including 1 lost disk.");
+        "It was back at 12:00:08 UTC. 1 more fault was injected, including 1 lost disk.");
     faults[0].verb = VERB_PARTITION;
     faults[1].verb = VERB_LINK_DELAY;
     outcomes_summary(&run.outcome, &text);

@@ -5,6 +5,7 @@
 
 #include "chaos/aws/kinesis/kinesis_internal.h"
 #include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/live/door/door_observer.h"
 #include "net/client.h"
 
@@ -383,6 +384,10 @@ void delivery_describe(const struct kinesis *kinesis, json_t *lines)
                  "The last Kinesis destination of table %s in %s could not be enabled, because "
                  "that Region had no stream %s.",
                  table, region->name, json_string_value(arn));
+    json_each_member(table, fault, kinesis->duplicates)
+        aws_line(lines, false,
+                 "So far, the fault kinesis.duplicate has repeated %s of table %s in %s.",
+                 text_counted(json_get_whole(fault, "hits"), "record").text, table, region->name);
     /* A destination may have been enabled since the last page. */
     if (silent && !any_active && has_work(kinesis->region))
         aws_line(lines, false,

@@ -94,13 +94,14 @@ static void end_fault(const struct recorder_faults *faults, struct outcome_fault
     fault->to_ns = at_ns;
 }
 
-void recorder_faults_end(struct recorder_faults *faults, const char *id, bool refused)
+void recorder_faults_end(struct recorder_faults *faults, const char *id, bool refused, bool missed)
 {
     for (uint32_t i = 0; i < faults->record->fault_count; i++) {
         struct outcome_fault *fault = &faults->record->faults[i];
         if (strcmp(fault->id, id) == 0) {
             end_fault(faults, fault, faults->cluster->loop->mono_ns);
             fault->refused = refused;
+            fault->effective = !missed;
         }
     }
 }

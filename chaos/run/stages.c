@@ -393,7 +393,7 @@ static bool keeps_replicas(struct run *run)
             if (table->forced_splits == 0 && !table->key_lapsed)
                 continue;
             run_fail(run,
-                     "the replica in %s has left its global table for good, because its KMS key "
+                     "the replica in %s cannot return to its global table, because its KMS key "
                      "was unusable for too long; only a workload of kind exec can be judged then",
                      region->name);
             return false;

@@ -285,7 +285,7 @@ class Long(KeyTest):
     def test_a_built_in_workload_is_not_judged_after_a_replica_has_left(self):
         done = self.run_without_key({"at": "600ms", "do": "clock.offset", "region": EUROPE, "offset": "21h"})
         self.assertEqual(done.returncode, 2, done)
-        self.assertIn(f"the replica in {EUROPE} has left its global table", " ".join(done.stdout.split()))
+        self.assertIn(f"the replica in {EUROPE} cannot return to its global table", " ".join(done.stdout.split()))
 
     def test_a_run_that_ends_without_the_only_key_is_unknown(self):
         program = f"""
@@ -308,6 +308,8 @@ os.execl({os.path.abspath(TIDEMARK)!r}, "tidemark", "kms", "disable", {USA!r}, "
         self.helper.fault("kms.disable", region=USA, table="typo")
         report = self.cluster.command("report", "--out", self.file({}), status=3)
         self.assertIn(f"kms.disable names table typo, which {USA} does not have", " ".join(report.split()))
+        self.cluster.command("heal")
+        self.assertIn("1 fault had no effect", self.cluster.command("report", "--out", self.file({}), status=3))
 
     def test_a_run_names_the_key(self):
         done = self.run_without_key()

@@ -144,6 +144,13 @@ class Keys(KeyTest):
         self.client().put(self.table, pk="a")
         self.assertNotIn("still lasts", self.shown(*report))
 
+    def test_a_dead_region_is_known_only_by_its_last_answer(self):
+        self.client().create(self.table)
+        with self.helper.fault("kms.disable", region=USA, table=self.table):
+            self.assertIn("has lost its KMS key", self.shown("status"))
+            self.cluster.command("region", "kill", USA)
+        self.assertIn("had lost its KMS key when that Region last answered", self.shown("status"))
+
     def test_the_fault_needs_no_key(self):
         self.client().create(self.table)
         backup = self.client().call("CreateBackup", TableName=self.table, BackupName="one")["BackupDetails"]

@@ -325,7 +325,8 @@ static void describe(struct aws_region *region, uint64_t since_ns, json_t *lines
                  : table->key_lapsed
                      ? "cannot return to its global table, because its KMS key was unusable for 7 "
                        "days. Delete it together with another member, or delete all others"
-                     : "has lost its KMS key, so it serves and replicates no item");
+                 : !region->started ? "had lost its KMS key when that Region last answered"
+                                    : "has lost its KMS key, so it serves and replicates no item");
         /* A live report lists such writes, unless the table is forced out of its global table. */
         if (since_ns != UINT64_MAX && !is_served(region->cluster, table))
             mark_last(lines, json_pack("{s:s, s:b}", "unreadable",

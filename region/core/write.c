@@ -37,7 +37,7 @@ static void refuse_claimed(struct region *region, struct request *request, uint3
 {
     region->counters.transaction_conflicts++;
     if (request->op->kind == OP_BATCH_WRITE_ITEM)
-        request->op->keys[index].unprocessed = true;
+        request->op->keys[index].unprocessed = request->op->keys[index].claimed = true;
     else
         request_fail(request, API_TRANSACTION_CONFLICT, "Transaction is ongoing for the item");
 }

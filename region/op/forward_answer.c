@@ -22,7 +22,13 @@ enum {
     MESSAGE_BYTES_MAX = 32 * 1024,
     CHARGES_MAX = TRANSACT_ACTIONS_MAX * (1 + INDEX_REGISTERS_MAX)
 };
-enum { KEY_EFFECT = 7, KEY_FOUND = 1 << 3, KEY_DELETED = 1 << 4, KEY_UNPROCESSED = 1 << 5 };
+enum {
+    KEY_EFFECT = 7,
+    KEY_FOUND = 1 << 3,
+    KEY_DELETED = 1 << 4,
+    KEY_UNPROCESSED = 1 << 5,
+    KEY_CLAIMED = 1 << 6
+};
 enum { CHARGE_VECTOR = 2 };
 
 /* ---- Writing ---- */
@@ -40,9 +46,10 @@ static void append_result(const struct op_result *result, struct buf *to)
 static void append_key(const struct op_key *key, struct buf *to)
 {
     bool found = !version_is_none(key->found);
-    buf_append_u8(to, (uint8_t)(key->effect | (found ? KEY_FOUND : 0) |
-                                (key->found_deleted ? KEY_DELETED : 0) |
-                                (key->unprocessed ? KEY_UNPROCESSED : 0)));
+    buf_append_u8(
+        to,
+        (uint8_t)(key->effect | (found ? KEY_FOUND : 0) | (key->found_deleted ? KEY_DELETED : 0) |
+                  (key->unprocessed ? KEY_UNPROCESSED : 0) | (key->claimed ? KEY_CLAIMED : 0)));
     if (found)
         version_encode(key->found, to);
     if (op_effect_writes(key->effect)) {
@@ -157,6 +164,7 @@ static bool take_key(struct bytes *from, const struct op *op, struct answered_ke
     key->effect = (enum op_effect)(flags & KEY_EFFECT);
     key->found_deleted = flags & KEY_DELETED;
     key->unprocessed = flags & KEY_UNPROCESSED;
+    key->claimed = flags & KEY_CLAIMED;
     if (key->effect >= OP_EFFECT_COUNT || key->effect == OP_EFFECT_CHECK ||
         (flags & KEY_FOUND ? !take_version(from, &key->found) : key->found_deleted))
         return false;

@@ -120,6 +120,7 @@ struct op_key {
     /* Filled by op_execute_key: */
     bool done;
     bool unprocessed;
+    bool claimed;            /* it is unprocessed because a transaction has its item */
     bool struck;             /* a fault has throttled it before the op came to the core */
     struct bytes item;       /* read or returned; empty for none */
     struct bytes collection; /* written, if wanted and the table has local indexes: an item of its

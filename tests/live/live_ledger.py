@@ -6,6 +6,7 @@ Each write adds 1 to a counter and its own name to a set, so the items tell whic
 
 import json
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 import time
 import unittest
 
@@ -209,6 +210,17 @@ class WhatTheLedgerLacks(unittest.TestCase):
                               text=True, capture_output=True, check=True)
         self.assertEqual(done.stdout, "[]\n")
         self.assertIn("some writes have not reached all Regions", done.stderr)
+
+    def test_a_batch_that_meets_a_transaction_is_not_throttled(self):
+        self.start()
+        self.cluster.command("transaction", "hold", USA, "2000")
+        door, put = self.cluster.client(USA, through_door=True), {"PutRequest": {"Item": item(pk="a")}}
+        with ThreadPoolExecutor() as pool:
+            pool.submit(self.cluster.client(USA, through_door=True, timeout=30).call, "TransactWriteItems",
+                        TransactItems=[{"Put": {"TableName": TABLE, "Item": item(pk="a")}}])
+            wait_until("it meets it",
+                       lambda: door.call("BatchWriteItem", RequestItems={TABLE: [put]})["UnprocessedItems"])
+        self.assertEqual(self.cluster.command("report", "--json")["figures"]["error_rate"], 0)
 
     def test_a_late_request_is_told(self):
         self.start()

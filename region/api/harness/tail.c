@@ -98,6 +98,8 @@ static struct tail_item item_of(struct op *op, const struct op_key *key, enum op
                              .partition = key_partition(key->key, table->partition_count)};
     if (op_writes(op->kind))
         note_action(op, key, &item);
+    if (key->claimed && outcome == OP_OUTCOME_DONE)
+        item.error = API_TRANSACTION_CONFLICT;
     if (outcome == OP_OUTCOME_NOT_DONE || key->unprocessed || key->effect == OP_EFFECT_NONE)
         return item;
     item.effect = key->effect;

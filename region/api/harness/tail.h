@@ -48,7 +48,7 @@ struct tail_item {
     struct version found, version; /* as in struct op_key */
     uint32_t size;                 /* PUT: of the new item, as AWS counts it */
     /* BatchExecuteStatement: the error of this item's statement, and whether it may have been
-     * carried out all the same. */
+     * carried out all the same. BatchWriteItem: the conflict that has left it unprocessed. */
     enum api_error error;
     bool unknown;
 };

@@ -272,6 +272,7 @@ class Faults(Triggers):
         self.assertEqual(self.counts(), {"handled": 1})
         self.command("api", "fail", USA, "--operations", "GetRecords")
         wait_until("the counts are unknown", lambda: self.counts(1) is None)
+        self.command("wait", "triggers", "--timeout", "500ms", status=3)
         self.write([1])
         self.command("clock", "offset", USA, "90000000")
         self.command("api", "heal", USA)

@@ -108,7 +108,7 @@ static const char *doubt_of(const struct audit *audit)
     if (audit->last_calls > 0)
         return "it has not answered a trigger that now calls another function";
     if (audit->has_gap)
-        return "records have expired before they were read";
+        return "records have expired before they were read for the count";
     if (audit->has_past)
         return "a trigger ran before counting began";
     if (audit->tally.unnamed)
@@ -353,6 +353,7 @@ static void describe_mappings(struct lambda *lambda, struct aws_region *region, 
         bool known = trigger != NULL && !region->paused && !json_get_flag(mapping, "rewound");
         uint64_t done_ns = known && !trigger->follower.closed ? trigger->follower.caught_up_ns : 0;
         bool enabled = mapping_is_enabled(mapping);
+        known = known && (trigger->follower.problem.len == 0 || count_waiting(trigger) > 0);
         json_array_append_new(
             list, json_pack("{s:s, s:s, s:s, s:s, s:b, s:o?, s:o, s:o}", "uuid", uuid, "region",
                             region->name, "function", function_of(mapping), "table",

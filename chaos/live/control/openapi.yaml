@@ -1788,7 +1788,8 @@ components:
                 properties:
                   handled: {type: integer, description: Handled at least once.}
                   twice: {type: integer, description: Handled more than once.}
-                  never: {type: integer, description: "No present mapping will deliver them. With `why_at_least`, only a lower bound."}
+                  never: {type: integer, description: "No present mapping will deliver them, unless a restart repeats them.
+                    With `why_at_least`, only a lower bound."}
                   lost: {type: integer, description: "Handled, but no running Region has them."}
                   waiting: {type: integer, description: The others that are not handled so far.}
               why_unknown: {type: [string, "null"], description: Why `changes` is null.}
@@ -1813,6 +1814,7 @@ components:
         waiting:
           type: [integer, "null"]
           description: The records that are read and not done. Null if the Region does not run, or has lost records.
+            Null in place of 0 while the stream cannot be read.
         behind_ms:
           type: [integer, "null"]
           description: It is done with all records that its stream had so long ago. Null if unknown.

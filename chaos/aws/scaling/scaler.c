@@ -157,6 +157,11 @@ static void on_updated(void *context, const struct aws_reply *reply)
     uint64_t step = json_get_whole(scaled, "step"), at_s = json_get_whole(scaled, "wished_s");
     bool raised = step > json_get_whole(scaled, "units");
     bool over_quota = reply->json == NULL && strcmp(reply->error, "LimitExceededException") == 0;
+    if (reply->json == NULL && strstr(reply->message, "will not change") != NULL) {
+        json_object_del(scaled, "wish"); /* another Region has just made this step */
+        adjust_next(scaler);
+        return;
+    }
     if (reply->json != NULL || step != json_get_whole(scaled, "refused") ||
         (!over_quota && at_s / 60 != json_get_whole(scaled, "tried_minute")))
         scaling_note_step(scaler, scaled, reply->json != NULL ? NULL : reply->message);

@@ -161,6 +161,19 @@ static struct missing_write describe(const struct evidence *evidence, uint32_t a
     return loss;
 }
 
+/* A table from the same split that is down, or lacks its key, tells no log numbers. */
+static bool has_silent_relative(const struct versions *versions, const struct versions_table *table)
+{
+    for (uint32_t i = versions->names[table->name].table; i != 0;
+         i = versions->tables[i].namesake) {
+        const struct final_state *other = &versions->tables[i].final;
+        if (other != &table->final && other->lost && other->away != 0 && other->family != NULL &&
+            table->final.family != NULL && strcmp(other->family, table->final.family) == 0)
+            return true;
+    }
+    return false;
+}
+
 static void note_fate(const struct evidence *evidence, const struct evidence_fate *fate,
                       struct missing_write *loss)
 {
@@ -171,7 +184,11 @@ static void note_fate(const struct evidence *evidence, const struct evidence_fat
     loss->held_by = fate->held_by;
     loss->or_witness = fate->or_witness;
     loss->age_ns = fate->until_ns > acked_ns ? fate->until_ns - acked_ns : 0;
-    loss->doubtful |= fate->unsure;
+    const struct versions *versions = evidence->versions;
+    const struct versions_table *table =
+        &versions->tables[versions->items[evidence->ops[loss->op].key].table];
+    loss->doubtful |= fate->unsure || (table->final.lost && fate->held_by == 0 &&
+                                       has_silent_relative(versions, table));
 }
 
 static struct missing_write explain(const struct evidence *evidence,

@@ -128,14 +128,13 @@ json_t *findings_json(const struct outcome *outcome, bool complete)
 
 /* ---- For people ---- */
 
-/* The Regions that serve another table from the same split. Beside a table that is only away, those
- * that merely have one count too. */
+/* The Regions that still have another table from the same split. */
 static uint64_t find_relatives(const struct outcome *outcome, const struct outcome_table *table)
 {
     uint64_t regions = 0;
     for (uint32_t i = 0; i < outcome->table_count; i++) {
         const struct outcome_table *other = &outcome->tables[i];
-        if (outcome_is_relative(table, other) && (!other->final.lost || table->final.away != 0))
+        if (outcome_is_relative(table, other) && (!other->final.lost || other->final.away != 0))
             regions |= other->regions;
     }
     return regions;

@@ -121,6 +121,31 @@ class Losses(KeyTest):
         self.cluster.command("region", "wipe", USA)
         self.assertIn("no other copy serves", self.helper.request("GET", "/v1/lost")["why_incomplete"])
 
+    def test_a_former_replica_without_its_key_may_have_what_a_wipe_took(self):
+        self.halt_europe()
+        self.cluster.command("clock", "offset", EUROPE, "21h")
+        wait_until("it has left", lambda: "was forced out" in self.shown("report", "--out", self.file({})))
+        self.cluster.command("fault", "end")
+        self.cluster.command("region", "wipe", USA)
+        self.assertEqual(self.lost(), [])
+        self.helper.fault("kms.disable", region=EUROPE, table=self.table)
+        self.assertEqual([row["doubtful"] for row in self.lost()], [True])
+
+    def test_a_table_that_left_early_stands_in_for_none_that_left_later(self):
+        self.cluster = self.enterContext(Cluster())
+        self.helper, third = tidemark.attach(self.cluster.control), self.cluster.regions[2]
+        self.cluster.make_global(self.table)
+        with self.helper.fault("kms.disable", region=third, table=self.table):
+            self.cluster.command("clock", "offset", third, "21h")
+            self.cluster.wait_members(self.table, self.regions)
+        self.client(EUROPE).put(self.table, pk="a")
+        self.cluster.command("wait", "converged")
+        self.helper.fault("kms.disable", region=USA, table=self.table)
+        self.cluster.command("clock", "offset", USA, "21h")
+        wait_until("it stands alone", lambda: stands_alone(self.client(EUROPE), self.table))
+        self.helper.fault("kms.disable", region=EUROPE, table=self.table)
+        self.assertFalse(self.helper.request("GET", "/v1/lost")["complete"])
+
     def test_a_replica_without_its_key_serves_nothing_beside_one_that_is_deleted(self):
         self.cluster.make_global(self.table, self.regions)
         self.helper.fault("kms.disable", region=USA, table=self.table)

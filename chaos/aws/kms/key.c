@@ -266,7 +266,8 @@ static bool is_rebuilding(const struct region_status *status, const struct statu
     return false;
 }
 
-/* Whether a running Region serves the table, or another from the same global table. */
+/* Whether a running Region serves the table, or another from the same global table. One that was
+ * forced out stands in for no other such table: it may have left earlier. */
 static bool is_served(const struct cluster *cluster, const struct status_table *table)
 {
     cluster_each(process, cluster) {
@@ -275,6 +276,8 @@ static bool is_served(const struct cluster *cluster, const struct status_table *
         status_each(other, process->last_status->tables)
             if (!other->keyless && !other->creating && !other->deleting &&
                 strcmp(family_of(other), family_of(table)) == 0 &&
+                (table->forced_splits == 0 || other->forced_splits == 0 ||
+                 strcmp(other->id, table->id) == 0) &&
                 !is_rebuilding(process->last_status, other))
                 return true;
     }
@@ -329,9 +332,11 @@ static void describe(struct aws_region *region, uint64_t since_ns, json_t *lines
                                     : "has lost its KMS key, so it serves and replicates no item");
         /* A live report lists such writes, unless the table is forced out of its global table. */
         if (since_ns != UINT64_MAX && !is_served(region->cluster, table))
-            mark_last(lines, json_pack("{s:s, s:b}", "unreadable",
-                                       "a table has lost its KMS key, and no other copy serves",
-                                       "listed_live", table->forced_splits == 0));
+            mark_last(
+                lines,
+                json_pack("{s:s, s:b}", "unreadable",
+                          "a table has lost its KMS key, and no other copy serves all that it has",
+                          "listed_live", table->forced_splits == 0));
     }
 }
 

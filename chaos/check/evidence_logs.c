@@ -149,8 +149,8 @@ static bool find_strong_fate(const struct evidence *evidence, const struct versi
     ret->held_by = final->away | (deaths.down & ~final->strangers);
     if (ret->held_by != 0)
         ret->last.reason = MISSING_DOWN;
-    bool has_witness =
-        __builtin_popcountll(final->serving | final->away | deaths.disks) <= 2; /* of three */
+    uint64_t replicas = final->serving | final->away | deaths.disks;
+    bool has_witness = !are_several(replicas & (replicas - 1)); /* at most two of three members */
     ret->or_witness =
         ret->held_by != 0 && evidence->options->ongoing && deaths.disks != 0 && has_witness;
     ret->unsure = ret->held_by != 0 ? are_several(deaths.disks & ~final->strangers)

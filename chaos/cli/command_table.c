@@ -105,7 +105,8 @@ const struct command command_table[] = {
      "the data that the cluster held when it became ready, or when the last `tidemark tables load` "
      "ended. All later writes are deleted. A fault of `tidemark request --every` stays.\v"
      EXIT_CODES,
-     .sentence = "the cluster is reset to its baseline ($took_ms ms): it holds what it held after " "`up`, the last `tables load` or POST /v1/baseline\n",
+     .sentence = "the cluster is reset to its baseline ($took_ms ms): it holds what it held after "
+                 "`up`, the last `tables load` or POST /v1/baseline\n",
      .run = reset_command},
 
     {"health", "tell whether a cluster is ready",

@@ -282,10 +282,8 @@ static void finish(struct fault_api *api, struct live_fault *fault)
 {
     const struct scenario_verb_info *verb = scenario_verb_info(fault->spec.verb);
     bool failed = verb->lasting == VERB_ONCE && !fault->record.effective;
-    bool of_table =
-        fault->spec.verb == VERB_KMS_DISABLE || fault->spec.verb == VERB_KINESIS_DUPLICATE;
     recorder_faults_end(api->recorder, fault->id, failed && !(verb->flags & VERB_KILLS),
-                        of_table && !fault->record.effective);
+                        !fault->record.effective);
     list_remove(&fault->link);
     close_to_new_regions(api);
     api->count--;

@@ -35,7 +35,8 @@ void recorder_faults_update_keys(struct recorder_faults *faults, uint64_t since_
                                  uint64_t now_ns);
 /* Notes a fault of `tidemark fault`, and copies its texts. */
 void recorder_faults_begin(struct recorder_faults *faults, struct outcome_fault fault);
-/* `refused`: it turned out that the fault did not happen. `missed`: it has hit nothing. */
+/* `refused`: it turned out that the fault did not happen. `missed`: no effect was seen, which
+ * counts only for the faults of a table. */
 void recorder_faults_end(struct recorder_faults *faults, const char *id, bool refused, bool missed);
 /* The evidence of a stop that still lasts is its effect so far. The caller frees the text. */
 char *recorder_faults_copy_evidence(const struct cluster *cluster,

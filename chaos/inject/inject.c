@@ -134,7 +134,7 @@ static void record_fault(struct fault *fault, struct outcome_fault *record)
         api_fault_print_scope(spec->table == NULL ? "" : spec->table, &aim, &scope);
         record->scope = keep(fault, &scope);
     }
-    if (fault->verb == &verb_split || fault->verb == &verb_key || fault->verb == &verb_duplicate) {
+    if (scenario_verb_info(record->verb)->required & PARAM_BIT(TABLE)) {
         struct buf scope cleanup(buf_deinit) = {0};
         buf_printf(&scope, "table %s", fault->active.spec->table);
         record->scope = keep(fault, &scope);

@@ -119,6 +119,12 @@ class Alarms(Case):
             env={**os.environ, "AWS_ENDPOINT_URL_CLOUDWATCH": self.cluster.endpoint(), "STATES": states})
         self.assertIn("# pass 3\n", done.stdout, done.stdout + done.stderr)
 
+    def test_a_reason_has_the_whole_threshold(self):
+        cluster = self.start(regions=(USA,))
+        self.put("large", Threshold=1234567, TreatMissingData="breaching")
+        cluster.tick(USA)
+        self.assertIn("(1234567)", cluster.alarms(USA)["large"]["StateReason"])
+
     def test_alarms_go_on_while_clients_are_blocked(self):
         cluster = self.start()
         cluster.make_global("orders")

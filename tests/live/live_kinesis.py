@@ -385,6 +385,8 @@ class Outside(StreamTest):
             self.refusal = {"Records": [{"ErrorCode": "InternalFailure"}]}
             self.write([1000])
             self.await_status("Not delivered yet: 1. The last PutRecords failed: InternalFailure")
+            self.refusal = {"Records": []}
+            self.await_status("Not delivered yet: 1. The last PutRecords failed: the server did not take all")
             self.cluster.command("clock", "offset", USA, "25h")
             self.await_status("changes may be missing")
             self.write([1001])

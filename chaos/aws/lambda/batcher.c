@@ -170,9 +170,11 @@ json_t *batcher_read_answer(struct bytes body)
     char *text = xcalloc(body.len + 1, 1);
     memcpy(text, body.at, body.len);
     bool quoted = false;
-    for (size_t at = 0, len; at<body.len; at += len> 0 ? len : 1) {
-        len = quoted ? 0 : measure_number(text + at);
-        if (len > 0) {
+    for (size_t at = 0, len; at < body.len; at += len) {
+        size_t number = quoted ? 0 : measure_number(text + at);
+        len = 1;
+        if (number > 0) {
+            len = number;
             memset(text + at, ' ', len);
             text[at] = '0';
         } else if (quoted && text[at] == '\\') {

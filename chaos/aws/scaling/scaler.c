@@ -93,6 +93,8 @@ static void set_alarm(struct aws_region *region, json_t *scaled, size_t row)
         alarm_delete(region, json_get_text(scaled, kind));
         return;
     }
+    if (json_get_whole(scaled, "unmeasured") != 0)
+        snprintf(scaler_of(region)->problem, SCALER_PROBLEM_SIZE, "the Region gives no metrics");
     if (json_get_text(scaled, kind) == NULL) {
         char id[AWS_UUID_SIZE];
         aws_uuid(id);
@@ -126,7 +128,7 @@ static void on_evaluated(struct aws_region *region, const json_t *alarm, double 
     bool high = json_has_text(scaled, alarm_rows[HIGH].name, name);
     if (!high && !json_has_text(scaled, alarm_rows[LOW].name, name))
         return;
-    scaler_of(region)->unmeasured = refused;
+    set_whole(scaled, "unmeasured", refused);
     const struct tracking tracking = tracking_of(scaled);
     uint64_t wish = tracking_wish(&tracking, high, newest, end_s);
     set_whole(scaled, "uncounted_s", end_s);
@@ -422,8 +424,7 @@ static void adjust(struct aws_region *region)
     struct scaler *scaler = scaler_of(region);
     json_object_clear(scaler->listed);
     json_array_clear(scaler->due);
-    snprintf(scaler->problem, SCALER_PROBLEM_SIZE, "%s",
-             scaler->unmeasured ? "the Region gives no metrics" : "");
+    scaler->problem[0] = 0;
     ask_page(scaler, false, NULL);
 }
 

@@ -25,7 +25,6 @@ struct scaler {
     json_t *activities;  /* as in DescribeScalingActivities, newest first */
     json_t *log;         /* {name, at_ns} with {from, to, failure} or {throttled, minute} */
     uint64_t dropped_ns; /* the log lacks entries up to this time */
-    bool unmeasured;     /* the Region has refused the metric of the last alarm */
     bool held_up;        /* the last turn left a target out */
     uint64_t held_up_ns; /* when a turn last did so */
                          /* Why this turn, and that one, did so; or empty. */

@@ -414,7 +414,7 @@ void door_visit_under_way(const struct door *door, uint64_t now_ns,
             continue;
         struct buf room cleanup(buf_deinit) = {0};
         const struct journal_row row =
-            door_record_so_far(&call->record, call->exchange, now_ns, &room);
+            door_record_so_far(&door->recorder, &call->record, call->exchange, now_ns, &room);
         visit(context, &row);
     }
 }

@@ -84,7 +84,6 @@ void door_record_begin(struct door_recorder *recorder, const struct exchange *ex
         return;
     recorder->requests += !ret->row.loader;
     ret->kept = true;
-    ret->by_meaning = recorder->by_meaning;
     ret->detail = OP_DETAIL_ITEMS;
     ret->row.connection = (uint32_t)exchange_connection(exchange);
     for (uint32_t i = 0; i < request->header_count; i++) {
@@ -170,17 +169,18 @@ static void keep_body(struct journal_row *row, const struct http_request *reques
         row->outline = outline_make(journal_row_called(row), request->body, room);
 }
 
-static void note_digest(const struct door_record *record, struct journal_row *row,
+static void note_digest(const struct door_recorder *recorder, struct journal_row *row,
                         const struct http_request *request)
 {
     if (!quality_is_about_items(row->kind) || !op_writes(row->kind) || request->body.len == 0)
         return;
     body_note_digest(row, request->body);
-    uint32_t meaning = record->by_meaning ? meaning_digest(request->body) : 0;
+    uint32_t meaning = recorder->by_meaning ? meaning_digest(request->body) : 0;
     row->digest = meaning != 0 ? meaning : row->digest;
 }
 
-struct journal_row door_record_so_far(const struct door_record *record,
+struct journal_row door_record_so_far(const struct door_recorder *recorder,
+                                      const struct door_record *record,
                                       const struct exchange *exchange, uint64_t now_ns,
                                       struct buf *room)
 {
@@ -189,16 +189,15 @@ struct journal_row door_record_so_far(const struct door_record *record,
     end_row(&row, exchange_request(exchange), &head);
     row.end_ns = now_ns;
     row.waiting = row.left_ns == 0;
-    note_digest(record, &row, exchange_request(exchange));
+    note_digest(recorder, &row, exchange_request(exchange));
     keep_body(&row, exchange_request(exchange), room);
     return row;
 }
 
-static void write_row(struct door_recorder *recorder, struct door_record *record,
+static void write_row(struct door_recorder *recorder, struct journal_row *row,
                       const struct http_request *request, const struct tail_head *head,
                       struct bytes tail)
 {
-    struct journal_row *row = &record->row;
     struct buf room cleanup(buf_deinit) = {0};
     /* A request for another service may hold a secret, and the journal is passed around. */
     bool keeps_body =
@@ -207,7 +206,7 @@ static void write_row(struct door_recorder *recorder, struct door_record *record
     bool outlines = !head->has_items && tail.len + JOURNAL_OUTLINE_MAX <= TAIL_BYTES_MAX;
     if (keeps_body)
         keep_body(row, request, outlines ? &room : NULL);
-    note_digest(record, row, request);
+    note_digest(recorder, row, request);
     if (planted(PLANT_ROW_DROPPED) && recorder->requests % 32 == 0)
         return;
     journal_write_row(recorder->writer, row, tail);
@@ -240,7 +239,8 @@ struct bytes door_record_end(struct door_recorder *recorder, struct door_record 
     end_row(&record->row, request, &head);
     count_row(recorder, record, request, body, tail);
     if (record->kept) /* the body of a hit is no request */
-        write_row(recorder, record, record->hit ? &(struct http_request){0} : request, &head, tail);
+        write_row(recorder, &record->row, record->hit ? &(struct http_request){0} : request, &head,
+                  tail);
     return body;
 }
 
@@ -262,5 +262,5 @@ void door_record_refusal(struct door_recorder *recorder, const struct exchange *
     tail_encode(&tail, &encoded);
     record.row.status = (uint16_t)api_error_status(error);
     end_row(&record.row, request, &tail.head);
-    write_row(recorder, &record, request, &tail.head, buf_view(&encoded));
+    write_row(recorder, &record.row, request, &tail.head, buf_view(&encoded));
 }

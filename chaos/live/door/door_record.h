@@ -42,7 +42,6 @@ struct door_record {
     enum op_detail detail; /* to ask the Region for */
     bool kept;             /* a journal keeps the row */
     bool to_count;         /* it has a row, which is not counted yet */
-    bool by_meaning;       /* as in the recorder */
     bool hit;              /* GUEST_HIT of door_guest.h */
     uint32_t region_index;
     struct journal_row row;
@@ -65,7 +64,8 @@ struct bytes door_record_end(struct door_recorder *recorder, struct door_record 
                              const struct exchange *exchange, const struct http_answer *answer);
 /* The row of a request that is under way, as if it ended now without an answer. It borrows the
  * request's body, and `room`. */
-struct journal_row door_record_so_far(const struct door_record *record,
+struct journal_row door_record_so_far(const struct door_recorder *recorder,
+                                      const struct door_record *record,
                                       const struct exchange *exchange, uint64_t now_ns,
                                       struct buf *room);
 /* The whole row of a request that the door refuses itself. `exchange` is NULL if it is unread. */

@@ -101,8 +101,8 @@ void recorder_faults_end(struct recorder_faults *faults, const char *id, bool re
         if (strcmp(fault->id, id) == 0) {
             end_fault(faults, fault, faults->cluster->loop->mono_ns);
             fault->refused = refused;
-            fault->effective = !missed || (fault->verb != VERB_KMS_DISABLE &&
-                                           fault->verb != VERB_KINESIS_DUPLICATE);
+            fault->effective =
+                !missed || !(scenario_verb_info(fault->verb)->required & PARAM_BIT(TABLE));
         }
     }
 }

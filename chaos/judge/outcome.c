@@ -61,10 +61,20 @@ const char *outcome_text(struct outcome *outcome, const char *format, ...)
     return text;
 }
 
+/* Verdicts ask whether a kind has occurred, so the last places are for one event of each kind. */
+static bool has_room(const struct outcome *outcome, const char *kind)
+{
+    enum { KINDS_MAX = 64 };
+    for (uint32_t i = OUTCOME_EVENTS_MAX - KINDS_MAX; i < outcome->event_count; i++)
+        if (strcmp(outcome->events[i].kind, kind) == 0)
+            return false;
+    return outcome->event_count < OUTCOME_EVENTS_MAX;
+}
+
 void outcome_event(struct outcome *outcome, uint64_t at_ns, uint8_t region, const char *kind,
                    const char *format, ...)
 {
-    if (outcome->event_count == OUTCOME_EVENTS_MAX)
+    if (!has_room(outcome, kind))
         return;
     va_list arguments;
     va_start(arguments, format);

@@ -75,11 +75,22 @@ static void test_losses(void **state)
         assert_true(*outcome_loss_text((enum outcome_loss_why)why) != 0);
 }
 
+static void test_many_events_hide_no_doubt(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < OUTCOME_EVENTS_MAX; i++)
+        happens(i, 0, "note");
+    happens(OUTCOME_EVENTS_MAX, 0, OUTCOME_UNREADABLE);
+    assert_true(outcome_has_event(&outcome, OUTCOME_UNREADABLE));
+    assert_true(outcome.event_count <= OUTCOME_EVENTS_MAX);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_death, begin, end),
         cmocka_unit_test_setup_teardown(test_losses, begin, end),
+        cmocka_unit_test_setup_teardown(test_many_events_hide_no_doubt, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -374,10 +374,30 @@ static void no_table_of_a_template_is_passed_over(void **state)
         assert_read(cases[i][0], NULL, NULL, cases[i][1]);
 }
 
+#define STATE_OF(type, attributes)                                                                 \
+    "{terraform_version: 1, resources: [{type: " type                                              \
+    ", name: a, instances: [{attributes: {" attributes "}}]}]}"
+
+static void what_would_act_on_a_table_is_noted(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {NAMED("aaa") "functions: {f: {events: [{stream: {arn: a}}]}}", "functions: left out"},
+        {NAMED("aaa") "functions: ${file(part.yml)}", "functions: left out"},
+        {"Resources: {P: {Type: AWS::Pipes::Pipe}}", "P: left out"},
+        {STATE_OF("aws_lambda_event_source_mapping", ""), "mapping.a: left out"},
+        {STATE_OF("aws_cloudwatch_metric_alarm", "namespace: AWS/DynamoDB"), "alarm.a: left out"},
+        {STATE_OF("aws_dax_cluster", ""), "cluster.a: left out"},
+    };
+    for (size_t i = 0; i < array_len(cases); i++)
+        assert_read(cases[i][0], NULL, NULL, cases[i][1]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_table_of_a_template_is_passed_over),
+        cmocka_unit_test(what_would_act_on_a_table_is_noted),
         cmocka_unit_test(variables_of_the_serverless_framework_are_resolved),
         cmocka_unit_test(the_parts_of_resources_are_merged),
         cmocka_unit_test(the_provider_describes_the_stack),

@@ -185,6 +185,22 @@ static void note_plugins(struct reader *reader, struct table_plans *plans, const
                           "`serverless package` writes");
 }
 
+/* A file that is included here is not read, and may have such an event. */
+static bool may_be_stream_event(const struct node *node)
+{
+    return node_find(node, "stream") != NULL ||
+           (node->text != NULL && strncmp(node->text, "${file(", 7) == 0);
+}
+
+static void note_triggers(struct reader *reader, struct table_plans *plans, const struct node *root)
+{
+    const struct node *functions = node_find(root, "functions");
+    if (functions != NULL && template_holds(functions, may_be_stream_event))
+        plans_note_at(plans, reader->file, functions->key_line, functions->key,
+                      "left out: any `stream` event; for its trigger, give the template that "
+                      "`serverless package` writes");
+}
+
 /* False: the reader has been told why. */
 static bool read_provider(struct reader *reader, struct service *service)
 {
@@ -229,6 +245,7 @@ const struct node *serverless_template(struct reader *reader, struct template_sc
     find_section(&service, template, "Resources");
     json_object_set_new(scope->plans->used_parameters, "opt:stage", json_true());
     note_plugins(reader, scope->plans, document);
+    note_triggers(reader, scope->plans, document);
     const struct node *resources = node_find(document, "resources");
     if (resources == NULL)
         return template;

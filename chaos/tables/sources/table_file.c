@@ -116,6 +116,9 @@ static void check_other_resource(struct reader *reader, struct template_scope *s
     else if (strcmp(resource->key, "Fn::Transform") == 0)
         plans_note_at(scope->plans, reader->file, resource->line, resource->key,
                       "left out: Tidemark runs no macro, so name an included template too");
+    else if (node_has_text(type, "AWS::Pipes::Pipe"))
+        plans_note_at(scope->plans, reader->file, resource->line, resource->key,
+                      "left out: Tidemark runs no EventBridge pipe");
     const char *meant =
         type != NULL && type->text != NULL ? template_nearest_type(type->text) : NULL;
     if (meant != NULL)

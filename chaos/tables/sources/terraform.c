@@ -73,9 +73,7 @@ static void add_resource(struct terraform *terraform, const struct node *resourc
                          const char *address, const struct node *values)
 {
     const char *type = text_of(resource, "type");
-    bool scales = strcmp(type, "aws_appautoscaling_target") == 0 &&
-                  node_has_text(node_find(values, "service_namespace"), "dynamodb");
-    if ((!scales && strstr(type, "_dynamodb_") == NULL) ||
+    if (!terraform_concerns_tables(type, values) ||
         node_has_text(node_find(resource, "mode"), "data"))
         return;
     terraform->resources = arena_grow(terraform->scope->arena, terraform->resources,

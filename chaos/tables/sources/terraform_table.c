@@ -8,6 +8,24 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
+bool terraform_concerns_tables(const char *type, const struct node *values)
+{
+    static const struct {
+        const char *type, *key, *part; /* a plan may not know the attribute `key` yet */
+    } others[] = {{"aws_appautoscaling_target", "service_namespace", "dynamodb"},
+                  {"aws_lambda_event_source_mapping", "event_source_arn", ":dynamodb:"},
+                  {"aws_pipes_pipe", "source", ":dynamodb:"},
+                  {"aws_cloudwatch_metric_alarm", "namespace", "AWS/DynamoDB"}};
+    for (size_t i = 0; i < array_len(others); i++) {
+        if (strcmp(type, others[i].type) != 0)
+            continue;
+        const struct node *value = node_find(values, others[i].key);
+        return value == NULL || value->text == NULL || node_is_null(value) || *value->text == 0 ||
+               strstr(value->text, others[i].part) != NULL;
+    }
+    return strstr(type, "_dynamodb_") != NULL || strcmp(type, "aws_dax_cluster") == 0;
+}
+
 /* A new reference. NULL: the attribute is not set. */
 static json_t *get(const json_t *values, const char *key)
 {

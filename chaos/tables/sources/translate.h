@@ -17,6 +17,8 @@ struct reader;
 bool terraform_is(const struct node *document);
 void terraform_read(struct reader *reader, struct template_scope *scope,
                     const struct node *document);
+/* Whether a resource is DynamoDB's own, or acts on its tables. `values` may be NULL. */
+bool terraform_concerns_tables(const char *type, const struct node *values);
 /* The Table of a description, from the attributes of an aws_dynamodb_table. */
 json_t *terraform_table(const json_t *values);
 /* An element of its Replicas, from the attributes of an aws_dynamodb_table_replica. */

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the status and the counts say of a template's triggers that a load has left out."""
 
+import re
 import tempfile
 import unittest
 from pathlib import Path
@@ -13,7 +14,7 @@ from live_triggers import TABLE, TRIGGERS
 class LeftOut(unittest.TestCase):
     def test_a_trigger_that_was_left_out_is_told(self):
         path = Path(self.enterContext(tempfile.TemporaryDirectory()), "template.yaml")
-        path.write_text(TABLE + TRIGGERS.replace("FunctionName: other", "FunctionName: other, MetricsConfig: {}"))
+        path.write_text(TABLE + TRIGGERS.replace("FunctionName: other", "FunctionName: other, KmsKeyArn: a"))
         with Cluster((USA, EUROPE), options=("--tables", str(path), "--function", "sam=none,other=none")) as cluster:
             cluster.command("reset")
             cluster.client(USA, through_door=True).put("orders", pk="a")
@@ -23,6 +24,16 @@ class LeftOut(unittest.TestCase):
             for verb in "kill", "wipe", "restart":
                 cluster.command("region", verb, USA)
                 self.assertIn(f"trigger Unknown in {USA} was left out", " ".join(cluster.command("status").split()))
+
+    def test_a_function_without_a_trigger_is_named(self):
+        path = Path(self.enterContext(tempfile.TemporaryDirectory()), "template.yaml")
+        path.write_text(TABLE + TRIGGERS.replace("FunctionName: other", "FunctionName: other, MetricsConfig: {}"))
+        functions = f"sam=none,other=none,idle=none,{EUROPE}:idle=none"
+        with Cluster((USA, EUROPE), options=("--tables", str(path), "--function", functions)) as cluster:
+            cluster.client(USA, through_door=True).put("orders", pk="a")
+            cluster.command("wait", "converged")
+            report = " ".join(cluster.command("report", "--out", f"{path}.html").split())
+            self.assertEqual(re.findall(r"No trigger of function (\w+)", report), ["idle"])
 
     def test_a_trigger_past_the_limit_of_a_load_is_told(self):
         path = Path(self.enterContext(tempfile.TemporaryDirectory()), "template.yaml")

@@ -297,6 +297,22 @@ static void tell_audit(const struct audit *audit, uint64_t since_ns, json_t *lin
              "%s", buf_text(&text));
 }
 
+/* Its trigger may be in a file that Tidemark does not read, and the others' counts look whole. */
+static void tell_uncounted(const struct lambda *lambda, const struct function *function,
+                           json_t *lines)
+{
+    const char *name = function->target.name;
+    for (const struct function *at = lambda->functions; at < function; at++)
+        if (strcmp(at->target.name, name) == 0)
+            return;
+    list_each_of(const struct audit, audit, &lambda->audits)
+        if (strcmp(audit->function, name) == 0)
+            return;
+    aws_line(lines, false,
+             "No trigger of function %s has run since counting began, so the counts leave it out.",
+             name);
+}
+
 void account_report(struct cluster *cluster, uint64_t since_ns, json_t *lines)
 {
     struct lambda *lambda = lambda_find(cluster);
@@ -307,6 +323,9 @@ void account_report(struct cluster *cluster, uint64_t since_ns, json_t *lines)
     if (lambda->audits_full)
         aws_line(lines, true, "Only the first %d pairs of a function and a table are counted.",
                  AUDITS_MAX);
+    else if (lambda->audit_count > 0)
+        for (uint32_t i = 0; i < lambda->function_count; i++)
+            tell_uncounted(lambda, &lambda->functions[i], lines);
     cluster_each(process, cluster)
         if (aws_region_of(process) != NULL)
             tell_mappings(aws_region_of(process), true, lines);

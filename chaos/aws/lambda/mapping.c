@@ -399,7 +399,7 @@ static json_t *make_alias(struct aws_call *call)
 }
 
 const struct aws_operation mapping_resources[] = {
-    {PLAN_MAPPING, CREATION " Tags[", .run = create_mapping},
+    {PLAN_MAPPING, CREATION " Tags[ MetricsConfig{", .run = create_mapping},
     {PLAN_LEFT_OUT_MAPPING, "Perhaps?", .run = left_out_add},
     {"AWS::Lambda::Function", "FunctionName", .run = make_function},
     {"AWS::Serverless::Function", "FunctionName AutoPublishAlias", .run = make_function},

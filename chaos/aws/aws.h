@@ -191,8 +191,8 @@ bool aws_put(struct aws_region *region, const struct aws_kind *kind, const char 
 bool aws_add(struct aws_call *call, const struct aws_kind *kind, const char *name,
              json_t *resource);
 void aws_remove(struct aws_region *region, const struct aws_kind *kind, const char *name);
-/* To be called after a resource was changed in place. The file is written before the next answer
- * or baseline, and otherwise within a second. */
+/* To be called after a resource was changed in place. The file is written before the next baseline
+ * or answer to a user, and otherwise within a second. */
 void aws_touch(struct aws_region *region);
 
 /* Tags are kept by ARN. `tags` is a list of objects with the members `key` and `value`, or, if

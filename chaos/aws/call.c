@@ -50,9 +50,9 @@ void aws_finish(struct aws_call *call, json_t *answer)
 {
     struct served *served = served_of(call);
     check(answer != NULL || call->error != NULL);
-    if (call->error == NULL && served->made_name != NULL)
+    if (call->error == NULL && served->made_name != NULL) {
         (void)aws_add(call, &aws_made_kind, served->made_name, json_deep_copy(answer));
-    if (call->error == NULL && !call->service->global && !aws_save(call->region)) {
+    } else if (call->error == NULL && !call->service->global && !aws_save(call->region)) {
         call->status = 500;
         aws_refuse(call, "InternalFailure", "The resources of %s could not be saved: %s",
                    call->region->name, strerror(errno));
@@ -192,8 +192,17 @@ static json_t *create_resource(struct aws_call *call)
     return aws_refuse(call, NULL, "Tidemark does not make a resource of type %s.", type);
 }
 
+/* aws_finish does the work. */
+static json_t *save_resources(struct aws_call *call)
+{
+    (void)call;
+    return json_object();
+}
+
 static const struct aws_operation loader_operations[] = {
-    {CALLER_RESOURCE, "Type! LogicalId! Properties{!", .run = create_resource}, {0}};
+    {CALLER_RESOURCE, "Type! LogicalId! Properties{!", .run = create_resource},
+    {CALLER_SAVE, "", .run = save_resources},
+    {0}};
 static const struct aws_service loader = {"tidemark", "loader", .operations = loader_operations};
 
 static const struct aws_service *find_service(const struct cluster *cluster,
@@ -202,7 +211,9 @@ static const struct aws_service *find_service(const struct cluster *cluster,
     struct bytes target = http_request_header(request, "x-amz-target");
     if (bytes_starts_with(target, bytes_literal("DynamoDB")))
         return NULL;
-    return bytes_is(target, CALLER_RESOURCE) ? &loader : aws_service_asked(cluster, request);
+    return bytes_starts_with(target, bytes_literal(CALLER_LOADER))
+               ? &loader
+               : aws_service_asked(cluster, request);
 }
 
 bool aws_claims(const struct cluster *cluster, const struct http_request *request)

@@ -197,12 +197,14 @@ bool aws_tag(struct aws_call *call, const char *arn, const json_t *tags, const c
 /* The next load of its template makes a deleted resource again. */
 static void forget_made(struct aws_region *region, const char *arn)
 {
-    json_t *all cleanup(json_release) = json_copy(aws_all(region, &aws_made_kind));
-    json_each_member(name, made, all) {
+    json_t *names cleanup(json_release) = json_array();
+    json_each_member(name, made, aws_all(region, &aws_made_kind)) {
         json_each_member(attribute, value, made)
-            if (json_has_text(made, attribute, arn))
-                aws_remove(region, &aws_made_kind, name);
+            if (bytes_is(json_text(value), arn))
+                json_array_append_new(names, json_string(name));
     }
+    json_each(name, names)
+        aws_remove(region, &aws_made_kind, json_string_value(name));
 }
 
 bool aws_tag_anew(struct aws_call *call, const char *arn, const json_t *tags)

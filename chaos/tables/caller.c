@@ -118,7 +118,9 @@ static void send_now(uv_timer_t *timer)
     const struct api_service *service = api_service_of(op_find(bytes_text(request->name)));
     char target[HEADER_BYTES_MAX], host[HEADER_BYTES_MAX];
     snprintf(target, sizeof(target), "%s%s",
-             strcmp(request->name, CALLER_RESOURCE) == 0 ? "" : service->target_prefix,
+             bytes_starts_with(bytes_text(request->name), bytes_literal(CALLER_LOADER))
+                 ? ""
+                 : service->target_prefix,
              request->name);
     snprintf(host, sizeof(host), "%s.localhost", region_id_name(request->region));
     const struct http_header headers[] = {

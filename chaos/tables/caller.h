@@ -10,8 +10,11 @@
 
 enum { CALLER_PATIENCE_MS = 30000 }; /* for one answer, and for the repetitions of one request */
 
-/* The operation that makes a resource of chaos/aws from {Type, LogicalId, Properties}. */
-#define CALLER_RESOURCE "TidemarkCreateResource"
+/* The loader's operations in chaos/aws. The first makes a resource from {Type, LogicalId,
+ * Properties}. The second writes the Region's file, which takes too long to do for each one. */
+#define CALLER_LOADER "TidemarkLoader"
+#define CALLER_RESOURCE CALLER_LOADER "Create"
+#define CALLER_SAVE CALLER_LOADER "Save"
 
 struct caller;
 

@@ -36,6 +36,7 @@ struct table_load {
     bool over;                      /* `done` has come */
     json_t *regions;                /* GET /v1/regions */
     struct resource_plan *resource; /* that is being made */
+    uint64_t unsaved;               /* the Regions that have made one, as bits by ID */
     void (*done)(void *context, const char *error);
     void *context;
 };

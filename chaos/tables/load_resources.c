@@ -79,6 +79,7 @@ static void on_made(void *context, const struct caller_reply *reply)
         keep_value(plan, "StreamArn", json_object_get(table, "LatestStreamArn"));
         keep_value(plan, "TableId", json_object_get(table, "TableId"));
     } else {
+        load->unsaved |= UINT64_C(1) << plan->region;
         json_each_member(attribute, value, reply->json)
             keep_value(plan, attribute, value);
         const char *remark =
@@ -94,6 +95,9 @@ static void on_made(void *context, const struct caller_reply *reply)
 /* Whether a request was sent. `last`: no other resource will be made any more. */
 static bool try_resource(struct table_load *load, struct resource_plan *plan, bool last)
 {
+    if (!last && plan->awaited != NULL &&
+        !json_is_string(json_object_get(plan->values, plan->awaited)))
+        return false;
     struct buf missing cleanup(buf_deinit) = {0};
     json_t *body cleanup(json_release) = resolve(plan->request, plan->values, &missing);
     const char *obstacle = load_find_obstacle(load, plan->region, false);
@@ -109,6 +113,7 @@ static bool try_resource(struct table_load *load, struct resource_plan *plan, bo
         json_t *unmade cleanup(json_release) = steal(&body);
         body = plan_left_out_mapping(plan->logical_id, json_object_get(unmade, "Properties"));
     } else if (plan->ended || missing.len > 0) {
+        plan->awaited = bytes_copy_text(&load->plans->arena, buf_view(&missing));
         return false;
     }
     if (body == NULL)
@@ -119,6 +124,19 @@ static bool try_resource(struct table_load *load, struct resource_plan *plan, bo
     load->resource = plan;
     caller_send_json(load->caller, request, steal(&body), on_made, load);
     return true;
+}
+
+static void save_next(void *context, const struct caller_reply *reply)
+{
+    struct table_load *load = context;
+    if (reply->failure != NULL || load->unsaved == 0) {
+        load_finish(load, reply->failure);
+        return;
+    }
+    const struct caller_request request = {(uint16_t)__builtin_ctzll(load->unsaved), CALLER_SAVE,
+                                           .once = true};
+    load->unsaved &= load->unsaved - 1;
+    caller_send_json(load->caller, request, json_object(), save_next, load);
 }
 
 /* A destination may name a stream of any template by its ARN, so it goes late. */
@@ -134,5 +152,5 @@ void load_make_resources(struct table_load *load)
             if (try_resource(load, plan, pass == UNRESOLVED))
                 return;
         }
-    load_finish(load, NULL);
+    save_next(load, &(struct caller_reply){0});
 }

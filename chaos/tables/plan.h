@@ -69,9 +69,10 @@ struct resource_plan {
     uint32_t line;
     uint16_t region;
     bool is_table;
-    bool ended;      /* the load has made it, or has left it out */
-    json_t *request; /* of CALLER_RESOURCE, or of DescribeTable */
-    json_t *values;  /* of the names that are known so far; one template shares them */
+    bool ended;          /* the load has made it, or has left it out */
+    json_t *request;     /* of CALLER_RESOURCE, or of DescribeTable */
+    json_t *values;      /* of the names that are known so far; one template shares them */
+    const char *awaited; /* a name that had no value at the last try; or NULL */
 };
 
 /* Whether a mapping's EventSourceArn surely means no table. A mistaken one may. */

@@ -349,6 +349,18 @@ class Base(Case):
             tags = cluster.aws(CLOUDWATCH, "ListTagsForResource", ResourceARN=made["First"]["AlarmArn"])["Tags"]
             self.assertEqual(tags, [{"Key": key, "Value": "7"}])
 
+    def test_a_load_succeeds_only_if_its_resources_are_saved(self):
+        data, path = self.folder(), self.folder() / "stack.yaml"
+        path.write_text(TEMPLATE)
+        cluster = self.start(data=str(data), regions=(USA,))
+        saved = data / "regions" / f"{USA}.aws"
+        saved.mkdir()
+        self.assertRaisesRegex(AssertionError, "could not be saved", cluster.command, "tables", "load", str(path))
+        saved.rmdir()
+        cluster.command("tables", "load", str(path))
+        cluster.kill()
+        self.assertEqual(list(self.start(data=str(data), regions=(USA,)).alarms()), ["First", "after-First"])
+
     @unittest.skipUnless(boto3, "boto3 is not installed")
     def test_a_call_needs_its_signature_and_its_action(self):
         folder = self.folder()

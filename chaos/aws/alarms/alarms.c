@@ -136,8 +136,9 @@ static json_t *store_alarm(struct aws_call *call)
     const char *name = json_get_text(call->body, "AlarmName");
     json_t *arn cleanup(json_release) = resource_of(call);
     bool is_new = aws_find(call->region, &alarm_kind, name) == NULL;
-    if ((is_new || call->logical_id != NULL) &&
-        !aws_tag_anew(call, json_string_value(arn), json_object_get(call->body, "Tags")))
+    const json_t *tags = json_object_get(call->body, "Tags");
+    if (is_new ? !aws_tag(call, json_string_value(arn), tags, "Key", "Value")
+               : call->logical_id != NULL && !aws_tag_anew(call, json_string_value(arn), tags))
         return NULL;
     json_t *alarm = json_copy(call->body);
     json_object_del(alarm, "Tags");

@@ -191,9 +191,11 @@ static void what_tidemark_lacks_is_noted(void **state)
     assert_json(json_object_get(plan->create, "SSESpecification"),
                 "{'Enabled':true,'SSEType':'KMS'}");
     assert_json(plan->replicas[0].tags, "[{'Key':'b','Value':'2'}]");
-    assert_string_equal(reading.plans.notes.at,
-                        "dir/f:2: Orders: left out: a tag that only a deployment knows, "
-                        "KMSMasterKeyId\ndir/f:3: Orders: left out: KinesisStreamSpecification\n");
+    assert_string_equal(
+        reading.plans.notes.at,
+        "dir/f:2: Orders: only a deployment knows K.Arn: give it with --parameters K.Arn=VALUE\n"
+        "dir/f:2: Orders: left out: a tag that only a deployment knows, "
+        "KMSMasterKeyId\ndir/f:3: Orders: left out: KinesisStreamSpecification\n");
 }
 
 static void recovery_is_read_with_its_period(void **state)

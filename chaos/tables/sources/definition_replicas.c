@@ -119,6 +119,8 @@ static const char *read_key(struct definition *definition, const struct node *no
     definition->scope->refer = NULL;
     if (known && value == NULL)
         return NULL;
+    if (!known)
+        plans_note(definition->scope->plans, definition->plan, "%s", definition->scope->reason);
     char *text cleanup(text_release) =
         name_alias(definition, value != NULL && value->text != NULL ? value->text : "");
     enum kms_outcome outcome = kms_key_read(bytes_text(text), region, IAM_ACCOUNT_ID, kept);

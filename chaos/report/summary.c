@@ -366,6 +366,13 @@ static void say_hits(const struct outcome *outcome, struct buf *to)
                             "A write counts even if it changed no value");
     }
     buf_append_text(to, ". ");
+    uint64_t age_ns = 0;
+    for (uint32_t i = 0; i < outcome->staleness.count && tally->hits.stale > 0; i++)
+        if (outcome->staleness.rows[i].age_max_ns > age_ns)
+            age_ns = outcome->staleness.rows[i].age_max_ns;
+    if (age_ns > 0)
+        buf_printf(to, "One read, from DAX or from a table, missed a write that was %s old. ",
+                   text_duration(age_ns).text);
     if (tally->hits.doubtful > 0)
         buf_printf(to, "The staleness of %s is not known. ",
                    text_counted(tally->hits.doubtful, "hit").text);

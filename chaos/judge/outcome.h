@@ -240,7 +240,7 @@ struct outcome {
         bool counted, partial; /* partial: `never` may be too low */
         uint64_t twice, never, lost;
         bool left_out; /* a template's trigger was not made, so all counts are lower bounds */
-        uint64_t perhaps_twice, perhaps_lost; /* further ones, of calls that broke off */
+        uint64_t perhaps_twice, perhaps_lost; /* further ones, which are in doubt */
     } triggers;
 
     struct ledgers_row *ledger; /* of all Regions that were alive at the end (eventual) */

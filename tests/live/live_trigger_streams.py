@@ -126,6 +126,30 @@ class Streams(Triggers):
         self.settle()
         self.assertEqual([self.counts(0), self.counts(1)], [None, None])
 
+    def test_a_replica_without_its_key_or_its_global_table_may_lose_changes(self):
+        def bounds():
+            return self.command("report", "--json", status=3).get("bounds", {}).get("handled_lost")
+
+        self.client().call("UpdateTable", TableName="late",
+                           SSESpecification={"Enabled": True, "SSEType": "KMS", "KMSMasterKeyId": "alias/late"})
+        self.client().call("UpdateTable", TableName="late",
+                           ReplicaUpdates=[{"Create": {"RegionName": EUROPE, "KMSMasterKeyId": "alias/late"}}])
+        wait_until("it is active", lambda: self.client(EUROPE).describe("late")["TableStatus"] == "ACTIVE")
+        self.create(table="late")
+        self.put(1)
+        self.settle()
+        self.cluster.cut(USA, EUROPE)
+        self.put(2, 3)
+        self.command("wait", "triggers")
+        for verb, expected in ("disable", {"at_least": 0, "at_most": 2}), ("enable", None):
+            self.command("kms", verb, USA, "late")
+            self.assertEqual(bounds(), expected)
+        self.command("kms", "disable", USA, "late")
+        self.command("clock", "offset", USA, str(21 * 3600000))
+        wait_until("it has left", lambda: not self.client().describe("late").get("Replicas"))
+        self.command("kms", "enable", USA, "late")
+        self.assertEqual(bounds(), {"at_least": 0, "at_most": 2})
+
     def test_a_removed_replica_keeps_nothing(self):
         self.cluster.make_global("late", create=False)
         self.create(table="late")

@@ -105,6 +105,11 @@ static const char *why_at_least(const struct account *account)
                : account->partial;
 }
 
+static uint64_t perhaps_lost(const struct change_counts *counts)
+{
+    return counts->perhaps_lost + counts->stranded;
+}
+
 static const char *doubt_of(const struct audit *audit)
 {
     if (audit->tally.full)
@@ -218,6 +223,11 @@ static void tell_causes(const struct audit *audit, const struct change_counts *c
         if (perhaps[i].count > 0)
             buf_printf(to, " With the calls that broke off, it may have handled %s %s.",
                        text_counted(perhaps[i].count, perhaps[i].noun).text, perhaps[i].fate);
+    if (counts->stranded > 0)
+        buf_printf(to,
+                   " It got %s that may be lost: each copy in a running Region has lost its KMS "
+                   "key, or was forced out of the global table.",
+                   text_counted(counts->stranded, "change").text);
     if (counts->lost > 0) {
         buf_append_text(to, " The lost changes were handled in ");
         name_regions(audit, counts->lost_regions, to);
@@ -233,11 +243,12 @@ static void tell_earlier(const struct audit *audit, const struct change_counts *
         return;
     const struct account all = account_of(audit, 0, audit->lambda->wanted_ns);
     uint64_t never = all.counts.never - recent->never, lost = all.counts.lost - recent->lost;
-    if (all.doubt == NULL && never + lost > 0)
+    uint64_t doubtful = perhaps_lost(&all.counts) - perhaps_lost(recent);
+    if (all.doubt == NULL && never + lost + doubtful > 0)
         buf_printf(to,
                    " Of the changes from before this report's time, never handled: at least %s; "
-                   "handled and then lost: %s.",
-                   text_count(never).text, text_count(lost).text);
+                   "handled and then lost: %s%s.",
+                   text_count(never).text, doubtful > 0 ? "at least " : "", text_count(lost).text);
 }
 
 /* With its Regions if the function also has a trigger on another table of that name. */
@@ -274,7 +285,7 @@ static void tell_audit(const struct audit *audit, uint64_t since_ns, json_t *lin
                    counts->perhaps_twice > 0 ? "at least " : "", text_count(counts->twice).text,
                    why != NULL && counts->never > 0 ? "at least " : "",
                    why != NULL && counts->never == 0 ? "unknown" : text_count(counts->never).text,
-                   counts->perhaps_lost > 0 ? "at least " : "", text_count(counts->lost).text);
+                   perhaps_lost(counts) > 0 ? "at least " : "", text_count(counts->lost).text);
         if (counts->waiting > 0)
             buf_printf(&text, " Not handled so far: %s%s.",
                        account.partial != NULL ? "at least " : "",
@@ -293,7 +304,7 @@ static void tell_audit(const struct audit *audit, uint64_t since_ns, json_t *lin
                    text_counted(audit->failed_calls, "call").text);
     aws_line(lines,
              account.doubt != NULL || counts->twice + counts->never + counts->lost > 0 ||
-                 counts->perhaps_twice + counts->perhaps_lost > 0 || why != NULL,
+                 counts->perhaps_twice + perhaps_lost(counts) > 0 || why != NULL,
              "%s", buf_text(&text));
 }
 
@@ -362,7 +373,7 @@ void lambda_measure(struct cluster *cluster, struct outcome *outcome)
                                  ? account.counts.handled - account.counts.twice +
                                        account.counts.waiting + account.counts.perhaps_lost
                                  : account.counts.perhaps_twice;
-        sum.perhaps_lost += account.counts.perhaps_lost;
+        sum.perhaps_lost += perhaps_lost(&account.counts);
         handled += account.counts.handled;
     }
     cluster_each(process, cluster) {
@@ -457,7 +468,7 @@ static json_t *describe_audit(const struct audit *audit)
         "why_at_least", account.doubt == NULL ? why_at_least(&account) : NULL, "discarded_records",
         (json_int_t)audit->discarded, "failed_calls", (json_int_t)audit->failed_calls,
         "perhaps_twice", (json_int_t)counts->perhaps_twice, "perhaps_lost",
-        (json_int_t)counts->perhaps_lost, "perhaps_handled", (json_int_t)counts->perhaps_handled);
+        (json_int_t)perhaps_lost(counts), "perhaps_handled", (json_int_t)counts->perhaps_handled);
 }
 
 json_t *lambda_describe(struct cluster *cluster, uint64_t regions, bool with_counts)

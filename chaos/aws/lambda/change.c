@@ -142,6 +142,8 @@ struct change_holding *change_holding_new(const json_t *answer, uint64_t asked_n
     holding->replica = number_at(names, 0);
     holding->family = number_at(names, 1);
     holding->strong_log = number_at(names, 2);
+    holding->forced_splits = json_get_whole(answer, "forced_splits");
+    holding->keyless = json_get_flag(answer, "keyless");
     for (uint32_t i = 0; i < TABLE_PARTITIONS_MAX; i++) {
         const json_t *from = json_array_get(json_object_get(answer, "partitions"), i);
         struct change_partition *to = &holding->partitions[i];
@@ -225,10 +227,23 @@ void change_hold(struct change_tally *tally, uint32_t region, struct change_hold
 
 struct whereabouts { /* of a change, as sets of running Regions */
     bool kept;       /* by one of them, or until its table was deleted */
+    bool served;     /* likewise, and not only by stranded replicas */
     uint64_t maybe;
     uint64_t passed;  /* their streams will get no further record of it; these may be down */
     uint64_t skipped; /* they have got it without a record; these may be down */
 };
+
+/* Whether the replica has no key, or was forced out of a table that another one still has. */
+static bool is_stranded(const struct change_tally *tally, const struct change_holding *holding)
+{
+    for (uint32_t i = 0; i < CHANGE_REGIONS_MAX && holding->forced_splits > 0; i++) {
+        const struct change_holding *other = tally->holdings[i];
+        if (other != NULL && other->family == holding->family &&
+            other->forced_splits < holding->forced_splits)
+            return true;
+    }
+    return holding->keyless;
+}
 
 static struct whereabouts locate(const struct change_tally *tally, const struct change_entry *entry,
                                  uint64_t down)
@@ -236,7 +251,7 @@ static struct whereabouts locate(const struct change_tally *tally, const struct 
     const struct op_write *write = &entry->write;
     const struct version version = write->version;
     uint32_t replicas = replicas_of(tally, write->family);
-    struct whereabouts found = {.kept = entry->deleted};
+    struct whereabouts found = {.kept = entry->deleted, .served = entry->deleted};
     for (uint32_t i = 0; i < CHANGE_REGIONS_MAX; i++) {
         const struct change_holding *holding = tally->holdings[i];
         if (holding == NULL)
@@ -253,7 +268,9 @@ static struct whereabouts locate(const struct change_tally *tally, const struct 
         /* A strong replica may yet apply it, and a vector drops its oldest epochs. */
         bool open = has->unsure || write->strong_log != 0 || holding->strong_log != 0 ||
                     vv_knows(&has->vector, version.origin, version.seq);
-        found.kept |= covered || ((seen || fresh) && (is_replica || replicas == 0));
+        bool keeps = covered || ((seen || fresh) && (is_replica || replicas == 0));
+        found.kept |= keeps;
+        found.served |= keeps && !is_stranded(tally, holding);
         found.maybe |= (uint64_t)(is_replica && open) << i;
         found.passed |= (uint64_t)(holding->family == 0) << i;
     }
@@ -328,6 +345,8 @@ struct change_counts change_count(const struct change_tally *tally, struct chang
             question.mapped & ~found.skipped & ~(entry->discarders & question.discarding);
         counts.unsure |= recent && !found.kept && found.maybe != 0;
         counts.has_past |= recent && entry->early;
+        counts.stranded += recent && found.kept && !found.served &&
+                           (entry->handlers != 0 || entry->broken_calls > 0);
         if (recent && entry->broken_calls > 0)
             count_broken(entry, found, &counts);
         if (entry->handlers != 0)

@@ -30,7 +30,9 @@ struct change_holding {
     uint64_t replica;            /* the hash of its TableId */
     uint64_t family, strong_log; /* as in op_write; all 0 without the table */
     uint64_t
-        settled_origins; /* bits of ids: no other stream is to be read for their writes so far */
+        settled_origins;    /* bits of ids: no other stream is to be read for their writes so far */
+    uint64_t forced_splits; /* as in struct table */
+    bool keyless;           /* the loss of its KMS key stops it */
     struct change_partition {
         struct vv vector;
         struct version own; /* its last write, or the base of its epoch */
@@ -88,10 +90,11 @@ struct change_counts {
     uint64_t perhaps_handled; /* of these two, likewise */
     uint64_t lost;            /* handled, but no running Region has it */
     uint64_t lost_regions;
-    bool unsure;      /* a running Region may or may not have a change that no other has */
-    bool has_earlier; /* some changes lie before since_ns */
-    bool has_past;    /* a trigger took an early change */
-    bool mixed;       /* the tables of the running Regions are not all of one family */
+    uint64_t stranded; /* perhaps lost too: only replicas that are keyless or forced out have it */
+    bool unsure;       /* a running Region may or may not have a change that no other has */
+    bool has_earlier;  /* some changes lie before since_ns */
+    bool has_past;     /* a trigger took an early change */
+    bool mixed;        /* the tables of the running Regions are not all of one family */
     bool unread; /* a running Region has writes of a lost replica whose records may not be noted */
 };
 

@@ -1796,7 +1796,9 @@ components:
               why_at_least: {type: [string, "null"], description: Why `never` is only a lower bound.}
               discarded_records: {type: integer, description: The records of the discarded batches.}
               perhaps_twice: {type: integer, description: By so many `twice` rises if broken-off calls did their work.}
-              perhaps_lost: {type: integer, description: Likewise for `lost`.}
+              perhaps_lost:
+                type: integer
+                description: Likewise for `lost`, plus the changes that only keyless or forced-out replicas have.
               perhaps_handled: {type: integer, description: So many of `never` and `waiting` were in such calls.}
               failed_calls: {type: integer, description: The calls that reached the function and did not succeed.}
         discarded:

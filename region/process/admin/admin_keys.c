@@ -6,6 +6,7 @@
 #include "conflict/base/hash.h"
 #include "net/query.h"
 #include "region/api/json/json.h"
+#include "region/catalog/key_loss.h"
 #include "region/cloudwatch/key_report.h"
 #include "region/core/holding.h"
 #include "region/process/admin/admin.h"
@@ -78,11 +79,14 @@ static void handle_holding(const struct region *core, struct exchange *exchange)
     uint64_t strong_log = table->mode == TABLE_STRONG
                               ? holding_strong_log(table, table_of(table)->d.strong.epoch)
                               : 0;
-    respond(exchange, json_pack("{s:[III], s:o, s:{s:I, s:o}}", "names",
+    bool keyless = table->keyless_regions >> table->region & 1 || table->key_lapsed ||
+                   table_is_archived(table);
+    respond(exchange, json_pack("{s:[III], s:o, s:{s:I, s:o}, s:b, s:I}", "names",
                                 (json_int_t)XXH3_64bits(table->id, TABLE_ID_LEN),
                                 (json_int_t)holding_family(table), (json_int_t)strong_log,
                                 "partitions", partitions, "stream_end", "label_ms",
-                                (json_int_t)table->stream_wall_ms, "numbers", ends));
+                                (json_int_t)table->stream_wall_ms, "numbers", ends, "keyless",
+                                keyless, "forced_splits", (json_int_t)table->forced_splits));
 }
 
 bool admin_handle_keys(const struct admin *admin, struct exchange *exchange, struct bytes path)

@@ -60,6 +60,8 @@ struct aws_call {
     const struct aws_operation *operation; /* NULL: the request names none that is served */
     json_t *body;                          /* an object; the handler may change and keep it */
     const char *logical_id;                /* of a template's resource; else NULL */
+    uint64_t
+        place; /* of a template's mapping: the same in each load of its file for the same tables */
     struct exchange *exchange;
     const struct op_caller *caller; /* NULL without --auth, and for the cluster's own calls */
     const char *error;              /* the type of the first refusal; NULL: none */

@@ -8,6 +8,7 @@
 #include "chaos/aws/aws_internal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/tables/caller.h"
+#include "chaos/tables/plan.h"
 #include "conflict/base/hash.h"
 #include "region/api/authenticate.h"
 #include "region/api/users.h"
@@ -50,9 +51,10 @@ void aws_finish(struct aws_call *call, json_t *answer)
 {
     struct served *served = served_of(call);
     check(answer != NULL || call->error != NULL);
-    if (call->error == NULL && served->made_name != NULL) {
+    if (call->error == NULL && served->made_name != NULL)
         (void)aws_add(call, &aws_made_kind, served->made_name, json_deep_copy(answer));
-    } else if (call->error == NULL && !call->service->global && !aws_save(call->region)) {
+    if (call->error == NULL && call->logical_id == NULL && !call->service->global &&
+        !aws_save(call->region)) {
         call->status = 500;
         aws_refuse(call, "InternalFailure", "The resources of %s could not be saved: %s",
                    call->region->name, strerror(errno));
@@ -166,6 +168,8 @@ static bool check_members(struct aws_call *call)
 static json_t *create_resource(struct aws_call *call)
 {
     struct served *served = served_of(call);
+    call->place = json_get_whole(call->body, "Place");
+    json_object_del(call->body, "Place");
     char *text cleanup(text_release) = json_dumps(call->body, JSON_COMPACT | JSON_SORT_KEYS);
     check(text != NULL);
     json_t *resource cleanup(json_release) = steal(&call->body);
@@ -175,8 +179,9 @@ static json_t *create_resource(struct aws_call *call)
         bytes_copy_text(&served->arena, bytes_text(json_get_text(resource, "LogicalId")));
     if (!is_trusted(call))
         return aws_refuse(call, "AccessDeniedException", "Only the cluster may load a template.");
-    served->made_name =
-        text_new("%s %016" PRIx64, call->logical_id, (uint64_t)XXH3_64bits(text, strlen(text)));
+    if (strcmp(type, PLAN_LEFT_OUT_MAPPING) != 0)
+        served->made_name =
+            text_new("%s %016" PRIx64, call->logical_id, (uint64_t)XXH3_64bits(text, strlen(text)));
     json_t *made = aws_find(call->region, &aws_made_kind, served->made_name);
     json_object_del(made, "Change"); /* this load changes nothing */
     if (made != NULL)
@@ -200,7 +205,7 @@ static json_t *save_resources(struct aws_call *call)
 }
 
 static const struct aws_operation loader_operations[] = {
-    {CALLER_RESOURCE, "Type! LogicalId! Properties{!", .run = create_resource},
+    {CALLER_RESOURCE, "Type! LogicalId! Properties{! Place#", .run = create_resource},
     {CALLER_SAVE, "", .run = save_resources},
     {0}};
 static const struct aws_service loader = {"tidemark", "loader", .operations = loader_operations};

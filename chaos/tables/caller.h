@@ -11,7 +11,8 @@
 enum { CALLER_PATIENCE_MS = 30000 }; /* for one answer, and for the repetitions of one request */
 
 /* The loader's operations in chaos/aws. The first makes a resource from {Type, LogicalId,
- * Properties}. The second writes the Region's file, which takes too long to do for each one. */
+ * Properties, Place}. The second writes the Region's file, which takes too long to do for each one.
+ */
 #define CALLER_LOADER "TidemarkLoader"
 #define CALLER_RESOURCE CALLER_LOADER "Create"
 #define CALLER_SAVE CALLER_LOADER "Save"

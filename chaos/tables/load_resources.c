@@ -7,6 +7,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/hash.h"
 #include "conflict/region_id.h"
 
 static json_t *resolve_text(const char *text, const json_t *values, struct buf *missing)
@@ -92,6 +93,22 @@ static void on_made(void *context, const struct caller_reply *reply)
     load_make_resources(load);
 }
 
+/* By its place, Lambda knows a mapping that an earlier load could not evaluate. One file may serve
+ * two stacks, so the tables count too. What is perhaps hidden in a mapping stays so when that
+ * mapping is made. */
+static void add_place(const struct table_plans *plans, const struct resource_plan *plan,
+                      json_t *body)
+{
+    if ((!json_has_text(body, "Type", PLAN_MAPPING) &&
+         !json_has_text(body, "Type", PLAN_LEFT_OUT_MAPPING)) ||
+        json_get_flag(json_object_get(body, "Properties"), "Perhaps"))
+        return;
+    uint64_t place = XXH3_64bits_withSeed(plan->file, strlen(plan->file), plan->line);
+    for (const struct table_plan *table = plans->first; table != NULL; table = table->next)
+        place += XXH3_64bits(table->name, strlen(table->name));
+    json_object_set_new(body, "Place", json_integer((json_int_t)(place >> 12 | 1)));
+}
+
 /* Whether a request was sent. `last`: no other resource will be made any more. */
 static bool try_resource(struct table_load *load, struct resource_plan *plan, bool last)
 {
@@ -121,6 +138,7 @@ static bool try_resource(struct table_load *load, struct resource_plan *plan, bo
     const struct caller_request request = {
         plan->region, plan->is_table ? "DescribeTable" : CALLER_RESOURCE, .once = !plan->is_table};
     json_object_del(body, "DependsOn");
+    add_place(load->plans, plan, body);
     load->resource = plan;
     caller_send_json(load->caller, request, steal(&body), on_made, load);
     return true;

@@ -98,7 +98,8 @@ class LeftOut(unittest.TestCase):
         path = Path(self.enterContext(tempfile.TemporaryDirectory()), "template.yaml")
         cluster = self.enterContext(Cluster((USA, EUROPE), options=("--function", "sam=none")))
         for table, size, count in (("bills", -1, 1), ("cars", 5, 1), ("bills", 5, 0), ("bills", 5, 0), ("bills", 6, 1),
-                                   ("dogs", "!ImportValue size", 2), ("dogs", 5, 2)):
+                                   ("dogs", "!ImportValue size", 2), ("eels", 5, 2), ("dogs", 5, 1),
+                                   ("dogs", "!ImportValue size", 2), ("dogs", 5, 1)):
             path.write_text(TABLE.replace("orders", table) + f"""
   Mapping:
     Type: AWS::Lambda::EventSourceMapping

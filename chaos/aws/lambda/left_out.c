@@ -1,19 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The mappings of templates that a load has not made. Nobody counts the changes that they miss. */
 
+#include <inttypes.h>
+
 #include "chaos/aws/lambda/lambda_internal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/tables/plan.h"
 
 static const struct aws_kind left_out_kind = {"refused mapping", RESOURCE_PLANS_MAX, NULL, NULL};
 
-/* Two stacks may use one logical ID. A mapping that could not be evaluated has nothing else, so no
- * later one counts as the same. The caller frees the name. */
+/* Two stacks may use one logical ID. The caller frees the name. */
 static char *name_of(const struct aws_call *call)
 {
     return text_new("%s %s %s", call->logical_id,
                     json_get_text_or(call->body, "EventSourceArn", ""),
                     json_get_text_or(call->body, "FunctionName", ""));
+}
+
+/* Likewise for a mapping that could not be evaluated. */
+static char *name_by_place(const struct aws_call *call)
+{
+    return text_new("%s %" PRIu64, call->logical_id, call->place);
 }
 
 static void keep(const struct aws_call *call, const char *name)
@@ -26,13 +33,17 @@ static void keep(const struct aws_call *call, const char *name)
 
 json_t *left_out_add(struct aws_call *call)
 {
-    char *name cleanup(text_release) = name_of(call);
+    char *name cleanup(text_release) = name_by_place(call);
     keep(call, name);
     return json_object();
 }
 
 void left_out_observe(const struct aws_call *call, const json_t *answer)
 {
+    if (answer != NULL && call->place != 0 && call->operation->run != left_out_add) {
+        char *earlier cleanup(text_release) = name_by_place(call);
+        aws_remove(call->region, &left_out_kind, earlier);
+    }
     if (call->operation != &mapping_resources[0] || call->logical_id == NULL)
         return;
     char *name cleanup(text_release) = name_of(call);

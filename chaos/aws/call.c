@@ -25,6 +25,8 @@ struct served {
     bool later;
 };
 
+static const struct aws_service loader;
+
 static struct served *served_of(struct aws_call *call)
 {
     return container_of(call, struct served, call);
@@ -63,8 +65,10 @@ void aws_finish(struct aws_call *call, json_t *answer)
         json_decref(steal(&answer));
     if ((call->error != NULL) != (call->status >= 400) || call->logical_id != NULL)
         call->status = 0;
+    bool observed =
+        !call->service->global && (call->service != &loader || call->logical_id != NULL);
     aws_each_service(service, call->region->cluster)
-        if (service->observe != NULL && !call->service->global)
+        if (service->observe != NULL && observed)
             service->observe(call, answer);
     aws_respond(call, answer);
     json_decref(answer);

@@ -191,6 +191,7 @@ class Sdk(Trails):
             self.cluster.command("tables", "load", str(path))
             self.assertEqual(self.trails.get_trail_status(Name="Made")["IsLogging"], logs)
             self.assertEqual(self.trails.get_trail(Name="Made")["Trail"]["S3BucketName"], bucket)
+        self.assertNotIn("tidemark.amazonaws.com", str(self.trails.lookup_events()))
 
     def test_changes_and_refusals(self):
         create = self.trails.create_trail

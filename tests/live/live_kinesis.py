@@ -261,7 +261,7 @@ class Wipe(StreamTest):
         self.destination("Enable")
         self.write(range(3))
         self.assertRegex(self.shown("report", "--out", self.file({})),
-                         r"sent 2 changes to Kinesis stream changes\. The Region no longer.*sent 3 changes")
+                         r"sent 2 changes to Kinesis stream changes by an earlier destination\..*sent 3 changes")
 
     def test_a_destination_that_comes_back_is_told(self):
         self.cluster = self.enterContext(Cluster((USA,)))
@@ -427,7 +427,7 @@ class Outside(StreamTest):
         status = self.shown("status")
         self.assertIn("Still waiting at the end, and not sent again: at least 1. The Region no longer has", status)
         self.assertEqual(status.count("Table fresh"), 1, status)
-        self.assertIn(f"fresh in {USA} has sent 0 changes to Kinesis stream changes. The Region no longer has", status)
+        self.assertIn(f"fresh in {USA} has sent 0 changes to Kinesis stream changes by an earlier destination", status)
 
     def run_with_repeats(self):
         program = f"""

@@ -376,7 +376,10 @@ void delivery_describe(const struct kinesis *kinesis, json_t *lines)
         aws_line(lines, trouble.len > 0,
                  "Table %s in %s has sent %lld change%s to Kinesis stream %s%s.%s",
                  json_get_text_or(tally, "table", ""), region->name, sent, sent == 1 ? "" : "s",
-                 stream_name(tally), active ? "" : ", whose destination is now disabled",
+                 stream_name(tally),
+                 active && ended ? " by an earlier destination"
+                 : active        ? ""
+                                 : ", whose destination is now disabled",
                  buf_text(&trouble));
     }
     json_each_member(table, arn, kinesis->refused)

@@ -133,6 +133,13 @@ static void on_answer(void *context, const struct http_answer *answer)
 struct aws_ask *aws_ask(struct aws_region *region, const char *operation, json_t *body,
                         aws_done *done, void *context)
 {
+    bool describes = bytes_starts_with(bytes_text(operation), bytes_literal("Describe"));
+    return aws_ask_measured(region, !describes, operation, body, done, context);
+}
+
+struct aws_ask *aws_ask_measured(struct aws_region *region, bool measured, const char *operation,
+                                 json_t *body, aws_done *done, void *context)
+{
     check(region->started);
     bool is_path = operation[0] == '/';
     enum op_kind kind = op_find(bytes_text(operation));
@@ -154,8 +161,7 @@ struct aws_ask *aws_ask(struct aws_region *region, const char *operation, json_t
     uint32_t count = 4;
     if (*key != 0)
         headers[count++] = (struct http_header){bytes_literal(CLUSTER_KEY_HEADER), bytes_text(key)};
-    /* With the loader's header, polling for settings appears in no metric. */
-    if (strncmp(operation, "Describe", strlen("Describe")) == 0)
+    if (!measured)
         headers[count++] = (struct http_header){bytes_literal(LOAD_HEADER), bytes_literal("1")};
     const struct client_call call = {.method = bytes_text(!is_path       ? "POST"
                                                           : body != NULL ? "PUT"

@@ -130,7 +130,8 @@ void monitor_answered(struct monitor *monitor, const struct op *op, uint64_t lat
     bool records = op->kind == OP_GET_RECORDS && op->stream;
     bool throttled = (error != API_OK || op->statement) && add_refusals(&answered);
     bool of_system = error != API_OK && api_error_status(error) >= 500;
-    if (error != API_OK && !of_system && !throttled && error != API_CONDITION_FAILED)
+    if (error != API_OK && !of_system && !throttled && error != API_CONDITION_FAILED &&
+        !op->of_service)
         monitor_add(monitor, (struct series_name){.metric = METRIC_USER_ERRORS}, 1);
     if ((error != API_OK || op->group_count > 0) && is_of_items(op->kind))
         add_struck(&answered);

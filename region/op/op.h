@@ -315,9 +315,10 @@ struct op {
     bool return_old_on_failure;
     enum return_capacity return_capacity;
     bool return_collection_metrics;
-    bool metered;   /* result.capacity is wanted, whatever return_capacity says */
-    bool exempt;    /* a request of `tidemark tables`: no bucket, no transition, no quota */
-    bool monitored; /* between monitor_begin and monitor_end */
+    bool metered;    /* result.capacity is wanted, whatever return_capacity says */
+    bool exempt;     /* a request of `tidemark tables`: no bucket, no transition, no quota */
+    bool of_service; /* a request of a trigger or of auto scaling: its error is not the user's */
+    bool monitored;  /* between monitor_begin and monitor_end */
     struct op_throttle *throttle; /* throttle.h; NULL: no fault or bucket had a part in it */
     struct bytes *arn_tables;     /* the names of the tables that the request gave as ARNs */
     uint32_t arn_table_count, arn_table_cap;

@@ -12,10 +12,12 @@ import socket
 import subprocess
 import tempfile
 import threading
+import time
 import unittest
 from pathlib import Path
 
 from cluster import DEADLINE, EUROPE, ROOT, USA, ApiError, Unknown, item, main, wait_until
+from live_triggers import TABLE, TRIGGERS
 from minutes import CLOUDWATCH, Minutes
 
 JS = Path(ROOT, "tests/live/js")
@@ -348,6 +350,26 @@ class Base(Case):
                 self.assertEqual("has replaced" in done.stderr, changes)
             tags = cluster.aws(CLOUDWATCH, "ListTagsForResource", ResourceARN=made["First"]["AlarmArn"])["Tags"]
             self.assertEqual(tags, [{"Key": key, "Value": "7"}])
+
+    def test_metrics_have_the_records_of_a_trigger_and_no_other_work_of_it(self):
+        def total(region, metric, **dimensions):
+            return sum(point["Sum"] for point in cluster.aws(
+                CLOUDWATCH, "GetMetricStatistics", region, Namespace="AWS/DynamoDB", MetricName=metric, Period=60,
+                Dimensions=[{"Name": name, "Value": value} for name, value in dimensions.items()], Statistics=["Sum"],
+                StartTime=time.time() - 600, EndTime=time.time() + 600)["Datapoints"])
+
+        path = self.folder() / "stack.yaml"
+        path.write_text(TABLE + TRIGGERS)
+        cluster = self.start("--tables", str(path), "--function", "sam=none")
+        cluster.client(USA).put("orders", pk="a")
+        cluster.command("wait", "converged")
+        cluster.command("wait", "triggers")
+        self.assertEqual([total(region, "ReturnedRecordsCount", TableName="orders", Operation="GetRecords",
+                                StreamLabel=cluster.client(region).describe("orders")["LatestStreamLabel"])
+                          for region in (USA, EUROPE)], [1, 0])
+        cluster.command("api", "fail", USA, "--operations=GetRecords", "--error=ExpiredIteratorException")
+        wait_until("the trigger has met it", lambda: "stuck" in cluster.command("status"))
+        self.assertEqual(total(USA, "UserErrors"), 0)
 
     def test_a_load_succeeds_only_if_its_resources_are_saved(self):
         data, path = self.folder(), self.folder() / "stack.yaml"

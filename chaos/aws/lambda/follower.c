@@ -180,11 +180,12 @@ static void on_records(void *context, const struct aws_reply *reply)
 static void ask_records(struct follower *follower, const struct follower_shard *shard)
 {
     struct buf text cleanup(buf_deinit) = {0};
-    struct shard_iterator iterator = {.next = shard->next, .born_ms = aws_now_ms(follower->region)};
+    /* It must not expire if the clock jumps while the call is under way. */
+    struct shard_iterator iterator = {.next = shard->next, .born_ms = UINT64_MAX};
     shard_name_read(bytes_text(shard->id), &iterator.shard);
     iterator_write(&text, bytes_text(follower->arn), &iterator);
-    follower->ask = aws_ask(
-        follower->region, "GetRecords",
+    follower->ask = aws_ask_measured(
+        follower->region, follower->rules != NULL, "GetRecords",
         json_pack("{s:s, s:b}", "ShardIterator", buf_text(&text), STREAM_WRITE_MEMBER, true),
         on_records, follower);
 }

@@ -24,7 +24,7 @@ struct follower_shard {
 struct follower {
     /* The owner sets these. */
     struct aws_region *region;
-    const struct batcher_rules *rules; /* NULL: no batches */
+    const struct batcher_rules *rules; /* NULL: no batches, and no metric has its reads */
     const json_t *start; /* a `stream_end`, after which it begins; NULL: at the oldest record */
     void (*take)(struct follower *follower, struct follower_shard *shard, const json_t *record,
                  const struct change *change);

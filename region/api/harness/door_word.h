@@ -18,7 +18,7 @@
 
 /* Marks the requests of `tidemark tables`. Home rules and reports neither judge nor count them. */
 #define LOAD_HEADER "x-tidemark-load"
-/* If a request has this header, so has its answer where a fault has made the error. */
+/* Marks the requests of chaos/aws. The answer has it too where a fault has made the error. */
 #define INJECTED_HEADER "x-tidemark-injected"
 
 enum { DOOR_WORD_LEN = 16, DOOR_WORD_ABSENT = -1 };

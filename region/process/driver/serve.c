@@ -109,6 +109,7 @@ static void measure_struck(struct serve *serve, const struct http_request *http,
     struct op *op = api_parse(&(struct api_config){.region = serve->api.region}, &api, &arena);
     op->result.error = error;
     op->exempt = http_request_header(http, LOAD_HEADER).len > 0;
+    op->of_service = http_request_header(http, INJECTED_HEADER).len > 0;
     monitor_answered(serve->monitor, op, 0, serve_find_table, serve);
 }
 
@@ -175,28 +176,30 @@ static bool admit(struct serve *serve, struct op *op, int strike)
     return faults_admit_strike(op, serve_find_table, serve);
 }
 
-void serve_request(struct serve *serve, struct exchange *exchange)
+/* Whether the request has got an answer that does not depend on its body. */
+static bool answer_unread(struct serve *serve, struct exchange *exchange)
 {
-    if (has_faults(serve) && strike_request(serve, exchange))
-        return;
-    if (cors_is_preflight(exchange_request(exchange))) {
+    const struct http_request *http = exchange_request(exchange);
+    if (cors_is_preflight(http))
         serve_answer_preflight(serve, exchange);
-        return;
-    }
-    if (serve->witness) {
-        struct bytes target = http_request_header(exchange_request(exchange), "x-amz-target");
-        serve_answer_error(serve, exchange, api_witness_error(target), SERVE_WITNESS_TEXT);
-        return;
-    }
-    if (exchange_is_still_encoded(exchange)) {
+    else if (serve->witness)
+        serve_answer_error(serve, exchange,
+                           api_witness_error(http_request_header(http, "x-amz-target")),
+                           SERVE_WITNESS_TEXT);
+    else if (exchange_is_still_encoded(exchange))
         serve_answer_error(serve, exchange, API_INTERNAL, API_UNKNOWN_ENCODING);
-        return;
-    }
-    if (!serve->driver) {
+    else if (!serve->driver)
         serve_answer_error(serve, exchange, API_UNAVAILABLE,
                            "The Region is starting. Try again shortly.");
+    else
+        return false;
+    return true;
+}
+
+void serve_request(struct serve *serve, struct exchange *exchange)
+{
+    if ((has_faults(serve) && strike_request(serve, exchange)) || answer_unread(serve, exchange))
         return;
-    }
     const struct http_request *http = exchange_request(exchange);
     struct request *request = request_take(serve);
     request->exchange = exchange;
@@ -204,7 +207,7 @@ void serve_request(struct serve *serve, struct exchange *exchange)
     struct api_request api = {
         .method = http->method, .path = http->path, .host = http->host, .body = http->body};
     struct bytes word = BYTES_NONE;
-    bool of_loader = false;
+    bool of_loader = false, of_service = false;
     /* One pass: the headers that matter are few among many. */
     for (uint32_t i = 0; i < http->header_count; i++) {
         struct bytes name = http->headers[i].name;
@@ -223,6 +226,8 @@ void serve_request(struct serve *serve, struct exchange *exchange)
             word = value;
         else if (bytes_is(name, LOAD_HEADER))
             of_loader = value.len > 0;
+        else if (bytes_is(name, INJECTED_HEADER))
+            of_service = true;
     }
     int digit = door_word_digit(serve->door_word, word);
     struct api_client client;
@@ -236,6 +241,7 @@ void serve_request(struct serve *serve, struct exchange *exchange)
     op->detail = serve_detail_of(digit);
     op->direct = digit == DOOR_WORD_ABSENT;
     op->exempt = of_loader;
+    op->of_service = of_service && !op->caller;
     op->loads = op->kind == OP_BATCH_WRITE_ITEM && of_loader;
     if (!admit(serve, op, op->direct ? 0 : door_word_strike(word))) {
         finish(serve, request, op);

@@ -277,6 +277,21 @@ static void reset_overrides(struct region *region, struct description *d, uint16
     }
 }
 
+/* A new replica begins with the targets for reads of the Region that adds it. */
+static void inherit_read_scaling(struct region *region, struct description *d, uint16_t replica)
+{
+    uint32_t at = THROUGHPUT_TABLE;
+    do {
+        const struct table_lists *lists = description_own_lists(d);
+        struct register_key key = {throughput_subject(&d->table, at), REGISTER_READ_SCALING,
+                                   region->config.region};
+        const struct table_register *own = registers_resolve(lists, key);
+        key.region = replica;
+        if (own && own->key.region != 0)
+            throughput_set(region, d, (struct table_register){.key = key, .target = own->target});
+    } while (throughput_next(&d->table, &at));
+}
+
 static void set_override(struct region *region, struct description *d, uint16_t replica,
                          const struct op_override *one)
 {
@@ -304,8 +319,10 @@ void overrides_set(struct region *region, const struct op_control *control,
         uint16_t replica = region_id_find(update->region);
         if (replica == REGION_ID_NONE || update->kind == REPLICA_UPDATE_DELETE)
             continue;
-        if (update->kind == REPLICA_UPDATE_CREATE)
+        if (update->kind == REPLICA_UPDATE_CREATE && next->table.lists) {
             reset_overrides(region, next, replica);
+            inherit_read_scaling(region, next, replica);
+        }
         if (next->table.billing == BILLING_PROVISIONED)
             keep_warm(region, next);
         for (uint32_t j = 0; j < update->override_count; j++)

@@ -258,6 +258,18 @@ class Scaling(Case):
         cluster.tick(USA, minutes=18)
         wait_until("the writes have fallen", lambda: self.units(EUROPE, "Write") == 10)
 
+    def test_a_new_replica_inherits_targets_that_are_younger_than_the_global_table(self):
+        cluster = self.start()
+        self.track(USA, address("Read"), 7)
+        self.track(USA, address("Read", True), 8)
+        self.track(EUROPE, address("Read"), 9)
+        for action, members in ("Delete", [USA]), ("Create", [USA, EUROPE]):
+            wait_until(action, lambda: cluster.client(USA).call(
+                "UpdateTable", TableName="orders", ReplicaUpdates=[{action: {"RegionName": EUROPE}}]))
+            cluster.wait_members("orders", members)
+        targets = cluster.aws(SCALING, "DescribeScalableTargets", EUROPE, ServiceNamespace="dynamodb")
+        self.assertEqual([target["MinCapacity"] for target in targets["ScalableTargets"]], [7, 10, 8, 10])
+
     def test_a_step_applies_only_to_the_units_that_it_has_read(self):
         client = self.start(regions=(USA,), mode="off").client(USA)
         client.call("UpdateTable", TableName="orders", ProvisionedThroughput={**UNITS, "ReadCapacityUnits": 30})

@@ -249,7 +249,8 @@ static void answers_decide_how_many_records_are_handled(void **state)
 }
 
 /* A word is an event, a Region and a write's number. Writes 8 and 9 delete the same expired item.
- * V: the vector reaches the number. U: likewise, during a copy. R: removed. W: wiped. */
+ * V: the vector reaches the number. U: likewise, during a copy. R: removed. W: wiped.
+ * S: like V, after it has split off. F: likewise, by force. */
 static void play(struct change_tally *tally, const char *story)
 {
     for (size_t at = 0; at < strlen(story); at += 4) {
@@ -263,6 +264,8 @@ static void play(struct change_tally *tally, const char *story)
         } else {
             struct change_holding *holding = change_holding_new(NULL, 2);
             holding->replica = holding->family = *word != 'R';
+            holding->group = *word == 'S' || *word == 'F';
+            holding->forced_splits = *word == 'F';
             holding->partitions[0].unsure = *word == 'U';
             if (seq > 0)
                 vv_raise(&holding->partitions[0].vector, 1, seq);
@@ -277,7 +280,7 @@ static void changes_are_counted_over_regions(void **state)
     static const struct {
         const char *story;
         uint64_t down, mapped;
-        const char *counts; /* handled, twice, never, lost, waiting; "?" if unknown */
+        const char *counts; /* handled, twice, never, lost, waiting; "?": unknown; "+": stranded */
     } rows[] = {
         {"D01 D11 H01 H11", 0, 3, "11000"},
         {"D01 D11 H01 H01", 0, 1, "11000"},
@@ -297,7 +300,13 @@ static void changes_are_counted_over_regions(void **state)
         {"D01 H01 V11 R00 R10", 0, 1, "10000"},
         {"D01 H01 R10 R00", 1, 1, "10000"},
         {"D01 H01 R10 R00 W00", 0, 0, "10000"},
-        {"D01 H01 W00 R10", 0, 0, "10010"}, /* it was lost before the deletion */
+        {"D01 H01 W00 R10", 0, 0, "10010"},     /* it was lost before the deletion */
+        {"S00 D01 H01 R00 V00", 0, 1, "10000"}, /* a table of its own is deleted */
+        {"F00 D01 H01", 0, 1, "10000+"},
+        {"F00 D01 H01 R00 V00", 0, 1, "10000+"},
+        {"F00 D01 R00 V00", 0, 3, "00100"},
+        {"F00 D11 H11 R10", 0, 2, "10000"},
+        {"D01 H01 V11 S01 R00 W10", 0, 1, "10010"}, /* the other table has lost it */
         {"D11 V01", 1, 1, "00100"},
         {"H01 U10", 1, 1, "10010?"},
         {"D00", 0, 1, "00000?"}, /* no version */
@@ -308,9 +317,9 @@ static void changes_are_counted_over_regions(void **state)
         play(&tally, rows[i].story);
         struct change_counts c = change_count(
             &tally, (struct change_question){0, rows[i].down, rows[i].mapped, .caught_up_ns = 2});
-        char *text cleanup(text_release) =
-            text_new("%d%d%d%d%d%s", (int)c.handled, (int)c.twice, (int)c.never, (int)c.lost,
-                     (int)c.waiting, c.unsure || tally.unnamed ? "?" : "");
+        char *text cleanup(text_release) = text_new(
+            "%d%d%d%d%d%s%s", (int)c.handled, (int)c.twice, (int)c.never, (int)c.lost,
+            (int)c.waiting, c.unsure || tally.unnamed ? "?" : "", c.stranded > 0 ? "+" : "");
         assert_string_equal(text, rows[i].counts);
         bool expired = strchr(rows[i].story, '9') != NULL;
         assert_int_equal(c.twice_expired, expired);

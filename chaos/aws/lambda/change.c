@@ -17,7 +17,8 @@ struct change_entry {
     uint32_t seen; /* the Regions whose present replica has a record of it */
     uint32_t handlers, discarders, broken_calls;
     bool due, early, taken, repeated;
-    bool deleted; /* with its whole table */
+    bool deleted;    /* with its whole table */
+    bool forced_out; /* that table was, so the global table may have been owed the change */
     UT_hash_handle hh, by_expiry;
 };
 
@@ -142,6 +143,7 @@ struct change_holding *change_holding_new(const json_t *answer, uint64_t asked_n
     holding->replica = number_at(names, 0);
     holding->family = number_at(names, 1);
     holding->strong_log = number_at(names, 2);
+    holding->group = number_at(names, 3);
     holding->forced_splits = json_get_whole(answer, "forced_splits");
     holding->keyless = json_get_flag(answer, "keyless");
     for (uint32_t i = 0; i < TABLE_PARTITIONS_MAX; i++) {
@@ -181,16 +183,37 @@ static bool covers(const struct change_holding *holding, const struct change_ent
     return vv_in_epoch(&has->vector, version.origin, version_epoch(version.seq)) >= version.seq;
 }
 
-/* The last replica counts as keeping what it had, for good: deleting a whole table is no loss. */
+/* Out of a table that another replica still has. */
+static bool is_forced_out(const struct change_tally *tally, const struct change_holding *holding)
+{
+    for (uint32_t i = 0; i < CHANGE_REGIONS_MAX && holding->forced_splits > 0; i++) {
+        const struct change_holding *other = tally->holdings[i];
+        if (other != NULL && other->family == holding->family &&
+            other->forced_splits < holding->forced_splits)
+            return true;
+    }
+    return false;
+}
+
+/* The last replica of a table counts as keeping for good what it alone had: deleting a whole table
+ * is no loss. A replica that has left its global table is a table of its own. */
 static void remove_replica(struct change_tally *tally, uint32_t region,
                            const struct change_holding *had)
 {
-    bool is_last = replicas_of(tally, had->family) == 0;
+    uint32_t others = replicas_of(tally, had->family);
+    bool forced_out = is_forced_out(tally, had);
     for (struct change_entry *entry = tally->entries; entry != NULL; entry = entry->hh.next) {
+        if (entry->deleted)
+            continue;
         bool seen = entry->write.family == had->family && entry->seen >> region & 1;
+        bool is_last = (entry->seen & others) == 0;
+        for (uint32_t i = 0; i < CHANGE_REGIONS_MAX && is_last; i++)
+            is_last = !(others >> i & 1) || (tally->holdings[i]->group != had->group &&
+                                             !covers(tally->holdings[i], entry));
         if (is_last && (seen || covers(had, entry))) {
-            entry->seen |= 1U << region;
+            entry->seen |= others | 1U << region;
             entry->deleted = true;
+            entry->forced_out = forced_out;
         } else if (seen) {
             entry->seen &= ~(1U << region);
         }
@@ -227,23 +250,11 @@ void change_hold(struct change_tally *tally, uint32_t region, struct change_hold
 
 struct whereabouts { /* of a change, as sets of running Regions */
     bool kept;       /* by one of them, or until its table was deleted */
-    bool served;     /* likewise, and not only by stranded replicas */
+    bool served;     /* likewise, and not only by replicas that are keyless or forced out */
     uint64_t maybe;
     uint64_t passed;  /* their streams will get no further record of it; these may be down */
     uint64_t skipped; /* they have got it without a record; these may be down */
 };
-
-/* Whether the replica has no key, or was forced out of a table that another one still has. */
-static bool is_stranded(const struct change_tally *tally, const struct change_holding *holding)
-{
-    for (uint32_t i = 0; i < CHANGE_REGIONS_MAX && holding->forced_splits > 0; i++) {
-        const struct change_holding *other = tally->holdings[i];
-        if (other != NULL && other->family == holding->family &&
-            other->forced_splits < holding->forced_splits)
-            return true;
-    }
-    return holding->keyless;
-}
 
 static struct whereabouts locate(const struct change_tally *tally, const struct change_entry *entry,
                                  uint64_t down)
@@ -251,7 +262,8 @@ static struct whereabouts locate(const struct change_tally *tally, const struct 
     const struct op_write *write = &entry->write;
     const struct version version = write->version;
     uint32_t replicas = replicas_of(tally, write->family);
-    struct whereabouts found = {.kept = entry->deleted, .served = entry->deleted};
+    struct whereabouts found = {.kept = entry->deleted,
+                                .served = entry->deleted && !entry->forced_out};
     for (uint32_t i = 0; i < CHANGE_REGIONS_MAX; i++) {
         const struct change_holding *holding = tally->holdings[i];
         if (holding == NULL)
@@ -268,9 +280,10 @@ static struct whereabouts locate(const struct change_tally *tally, const struct 
         /* A strong replica may yet apply it, and a vector drops its oldest epochs. */
         bool open = has->unsure || write->strong_log != 0 || holding->strong_log != 0 ||
                     vv_knows(&has->vector, version.origin, version.seq);
-        bool keeps = covered || ((seen || fresh) && (is_replica || replicas == 0));
+        bool keeps =
+            covered || (!entry->deleted && (seen || fresh) && (is_replica || replicas == 0));
         found.kept |= keeps;
-        found.served |= keeps && !is_stranded(tally, holding);
+        found.served |= keeps && !holding->keyless && !is_forced_out(tally, holding);
         found.maybe |= (uint64_t)(is_replica && open) << i;
         found.passed |= (uint64_t)(holding->family == 0) << i;
     }

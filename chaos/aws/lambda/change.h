@@ -29,6 +29,7 @@ struct change_holding {
     uint64_t asked_ns;
     uint64_t replica;            /* the hash of its TableId */
     uint64_t family, strong_log; /* as in op_write; all 0 without the table */
+    uint64_t group;              /* the same in the replicas of one table; a split changes it */
     uint64_t
         settled_origins;    /* bits of ids: no other stream is to be read for their writes so far */
     uint64_t forced_splits; /* as in struct table */

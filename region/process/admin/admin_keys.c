@@ -81,9 +81,10 @@ static void handle_holding(const struct region *core, struct exchange *exchange)
                               : 0;
     bool keyless = table->keyless_regions >> table->region & 1 || table->key_lapsed ||
                    table_is_archived(table);
-    respond(exchange, json_pack("{s:[III], s:o, s:{s:I, s:o}, s:b, s:I}", "names",
+    respond(exchange, json_pack("{s:[IIII], s:o, s:{s:I, s:o}, s:b, s:I}", "names",
                                 (json_int_t)XXH3_64bits(table->id, TABLE_ID_LEN),
                                 (json_int_t)holding_family(table), (json_int_t)strong_log,
+                                (json_int_t)XXH3_64bits(table->group_id, TABLE_ID_LEN),
                                 "partitions", partitions, "stream_end", "label_ms",
                                 (json_int_t)table->stream_wall_ms, "numbers", ends, "keyless",
                                 keyless, "forced_splits", (json_int_t)table->forced_splits));

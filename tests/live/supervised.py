@@ -34,7 +34,7 @@ class Region:
         self.peer_port = self.port + 1
         self.holds = [hold_port(self.port), hold_port(self.peer_port)]
         self.exits = []  # the status of each process that has ended; a signal is negative
-        self.process, self.supervisor, self.ending = None, None, False
+        self.process, self.supervisor, self.ending, self.again = None, None, False, True
         self.ready, self.lock = threading.Event(), threading.Lock()
 
     def __enter__(self):
@@ -48,16 +48,17 @@ class Region:
                 "--listen", f"127.0.0.1:{self.port}", "--peer-listen", f"127.0.0.1:{self.peer_port}",
                 *(("--store", self.store) if self.store else ()), *self.options]
 
-    def launch(self, again=True):
+    def launch(self, again=True, until_ready=False):
         """Does not wait until the Region serves. Without `again`, the first exit is the last."""
-        self.ending = not again
+        self.ending, self.again = not again and not until_ready, again
         self._spawn()
         self.supervisor = threading.Thread(target=self._supervise, daemon=True)
         self.supervisor.start()
         return self
 
     def start(self, again=True):
-        return self.launch(again).wait_ready()
+        """A start that a slow server has broken off is repeated, also without `again`."""
+        return self.launch(again, until_ready=True).wait_ready()
 
     def _spawn(self):
         with open(os.path.join(self.directory, "log"), "ab") as log:
@@ -69,6 +70,8 @@ class Region:
             with self.process.stdout as lines:
                 for line in lines:
                     if line.startswith("ready"):
+                        if not self.again:
+                            self.ending = True
                         self.ready.set()
             self.ready.clear()
             self.exits.append(warden.wait(self.process))

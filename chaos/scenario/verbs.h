@@ -63,7 +63,8 @@
     PARAM(BITS, "bits", WHOLE, bits, 1, 1000000, NULL, "1",                                        \
           "The number of bits to flip, each in another place")                                     \
     PARAM(SIZE, "size", BYTES, size, 1, 0, NULL, "4KiB", "The bytes to cut off the end")           \
-    PARAM(TABLE, "table", TEXT, table, 1, 255, NULL, NULL, "The table; all if none is named")      \
+    PARAM(TABLE, "table", TEXT, table, 1, 255, NULL, NULL,                                         \
+          "The table; where it is optional, all by default")                                       \
     PARAM(OPERATIONS, "operations", TEXTS, operations, 1, 64, NULL, NULL,                          \
           "Names of DynamoDB operations such as PutItem; all if none are named")                   \
     PARAM(ERROR, "error", TEXT, error, 1, 128, NULL, "InternalServerError",                        \

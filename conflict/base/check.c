@@ -12,3 +12,12 @@ void check_failed(const char *expression, const char *file, int line)
     fprintf(stderr, "%s:%d: check failed: %s\n", file, line, expression);
     abort();
 }
+
+#ifdef __SANITIZE_ADDRESS__
+/* In the preset asan, UBSan's checks of pointers trap. AddressSanitizer then prints the stack. */
+const char *__asan_default_options(void);
+const char *__asan_default_options(void)
+{
+    return "handle_sigill=1:handle_sigtrap=1";
+}
+#endif

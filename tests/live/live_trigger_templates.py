@@ -33,7 +33,7 @@ class LeftOut(unittest.TestCase):
             cluster.client(USA, through_door=True).put("orders", pk="a")
             cluster.command("wait", "converged")
             report = " ".join(cluster.command("report", "--out", f"{path}.html").split())
-            self.assertEqual(re.findall(r"No trigger of function (\w+)", report), ["idle"])
+            self.assertEqual(re.findall(r"No stream trigger of function (\w+)", report), ["idle"])
 
     def test_a_trigger_past_the_limit_of_a_load_is_told(self):
         path = Path(self.enterContext(tempfile.TemporaryDirectory()), "template.yaml")

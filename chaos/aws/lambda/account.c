@@ -321,7 +321,8 @@ static void tell_uncounted(const struct lambda *lambda, const struct function *f
         if (strcmp(audit->function, name) == 0)
             return;
     aws_line(lines, false,
-             "No trigger of function %s has run since counting began, so the counts leave it out.",
+             "No stream trigger of function %s has run since counting began, so the counts of "
+             "changes leave it out.",
              name);
 }
 

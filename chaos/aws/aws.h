@@ -245,7 +245,8 @@ typedef void aws_done(void *context, const struct aws_reply *reply);
  * `body`. `done` may be NULL, and never comes from within this call. */
 struct aws_ask *aws_ask(struct aws_region *region, const char *operation, json_t *body,
                         aws_done *done, void *context);
-/* A call that is not `measured` appears in no metric. For aws_ask, these are the Describe calls. */
+/* A call that is not `measured` appears in no metric, and in no fault's hits. For aws_ask, these
+ * are the Describe calls. */
 struct aws_ask *aws_ask_measured(struct aws_region *region, bool measured, const char *operation,
                                  json_t *body, aws_done *done, void *context);
 void aws_ask_cancel(struct aws_ask *ask);

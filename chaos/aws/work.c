@@ -156,7 +156,7 @@ struct aws_ask *aws_ask_measured(struct aws_region *region, bool measured, const
     struct http_header headers[6] = {
         {bytes_literal("content-type"), bytes_text(service->content_type)},
         {bytes_literal("x-amz-target"), bytes_text(target)},
-        {bytes_literal(INJECTED_HEADER), bytes_literal("1")},
+        {bytes_literal(INJECTED_HEADER), bytes_text(measured ? "1" : INJECTED_POLL)},
         {bytes_literal(DOOR_WORD_HEADER), bytes_text(word)}};
     uint32_t count = 4;
     if (*key != 0)

@@ -318,6 +318,7 @@ struct op {
     bool metered;    /* result.capacity is wanted, whatever return_capacity says */
     bool exempt;     /* a request of `tidemark tables`: no bucket, no transition, no quota */
     bool of_service; /* a request of a trigger or of auto scaling: its error is not the user's */
+    bool polls;      /* a service's request that AWS would not make: no fault counts it as a hit */
     bool monitored;  /* between monitor_begin and monitor_end */
     struct op_throttle *throttle; /* throttle.h; NULL: no fault or bucket had a part in it */
     struct bytes *arn_tables;     /* the names of the tables that the request gave as ARNs */

@@ -24,7 +24,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check(faults.count == 2 * faults.standing_count);
     for (uint64_t i = 0; i < 10; i++) {
         (void)faults_message(&faults, (uint16_t)i);
-        check(faults_error_text(faults_request(&faults, bytes_make(data, size))) != NULL);
+        check(faults_error_text(faults_request(&faults, bytes_make(data, size), false)) != NULL);
         (void)faults_client(&faults, i, i % 2 == 0);
     }
     faults_write(&faults, &text);

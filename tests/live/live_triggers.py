@@ -435,6 +435,18 @@ class Scenario(unittest.TestCase):
         self.assertIn("1000: at least 0", (path.parent / "run/junit.xml").read_text())
         self.assertIn("has not finished", " ".join(done.stdout.split()))
 
+    def test_a_fault_that_strikes_only_our_own_polling_has_hit_nothing(self):
+        path = Path(self.enterContext(tempfile.TemporaryDirectory()), "idle.yaml")
+        path.write_text(f"name: idle\ncluster: {{auto_scaling: 'on', functions: ['{USA}:f=none']}}\n"
+                        f"workload: {{kind: set, rate: 20/s}}\nphases: [{{for: 2s, writers: [{USA}], faults: ["
+                        f"{{do: api.error, region: {USA}, operations: [GetRecords]}}, "
+                        f"{{do: api.error, region: {EUROPE}, operations: [GetRecords, DescribeScalableTargets]}}]}}]")
+        done = subprocess.run([TIDEMARK, "chaos", "run", path, "--out", path.parent / "run"], text=True,
+                              capture_output=True, check=False, timeout=4 * DEADLINE)
+        self.assertEqual(done.returncode, 2)
+        self.assertRegex(done.stdout + done.stderr, "f1 is over: [1-9]")
+        self.assertIn("f2 is over: NOT EFFECTIVE", done.stdout + done.stderr)
+
     def test_each_replica_of_a_strong_table_gets_a_stream(self):
         path = Path(self.enterContext(tempfile.TemporaryDirectory()), "strong.yaml")
         path.write_text("name: strong\ncluster: {mode: strong, functions: [f=none]}\n"

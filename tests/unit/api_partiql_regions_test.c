@@ -213,7 +213,7 @@ static const char *under_fault(const char *members, const char *statements)
     assert_true(faults_set(&faults, bytes_text(with_quotes(list)), 0, &error));
     struct op *op = parse_statements(&f, US, statements, NULL);
     const char *target = text_of(&f, "DynamoDB_20120810.%s", op_name(op_called(op)));
-    enum api_error early = faults_request(&faults, bytes_text(target));
+    enum api_error early = faults_request(&faults, bytes_text(target), false);
     if (early != API_OK)
         return api_error_name(early);
     return faults_admit(&faults, op) ? finish(&f, US, op) : show_answer(&f, op);

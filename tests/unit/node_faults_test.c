@@ -243,7 +243,7 @@ static void requests_are_struck(void **state)
         {"DynamoDB_20120810.", API_OK},
     };
     for (size_t i = 0; i < sizeof(requests) / sizeof(*requests); i++)
-        assert_int_equal(faults_request(&faults, bytes_text(requests[i].target)),
+        assert_int_equal(faults_request(&faults, bytes_text(requests[i].target), false),
                          requests[i].error);
     assert_int_equal(faults.rules[0].hits, 2);
     for (enum api_error each = API_OK + 1; each < API_ERROR_COUNT; each++)

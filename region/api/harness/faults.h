@@ -82,8 +82,9 @@ void faults_write(const struct faults *faults, struct buf *to);
 enum faults_verdict { FAULTS_PASS, FAULTS_DROP, FAULTS_HOLD };
 /* A request has come on this connection, or its answer is ready. */
 enum faults_verdict faults_client(struct faults *faults, uint64_t connection, bool from_door);
-/* The error for a request that is not parsed yet, or API_OK; target is its x-amz-target. */
-enum api_error faults_request(struct faults *faults, struct bytes target);
+/* The error for a request that is not parsed yet, or API_OK; target is its x-amz-target.
+ * `polls` is as in struct op. */
+enum api_error faults_request(struct faults *faults, struct bytes target, bool polls);
 /* Applies the rules that need the parsed request: those for one table, and those that strike single
  * keys. A struck key of a batch becomes `unprocessed`; a struck action cancels its transaction;
  * a struck statement of a batch gets the error.

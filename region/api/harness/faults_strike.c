@@ -27,10 +27,10 @@ static bool draw(struct faults *faults, struct fault_rule *rule)
     return rule->struck;
 }
 
-static bool strikes(struct faults *faults, struct fault_rule *rule)
+static bool strikes(struct faults *faults, struct fault_rule *rule, bool counts)
 {
     bool struck = draw(faults, rule);
-    rule->hits += struck;
+    rule->hits += struck && counts;
     return struck;
 }
 
@@ -85,13 +85,13 @@ static bool is_of_keys(enum op_kind kind, enum api_error error)
     return transacts && (busy || of_item);
 }
 
-enum api_error faults_request(struct faults *faults, struct bytes target)
+enum api_error faults_request(struct faults *faults, struct bytes target, bool polls)
 {
     enum op_kind kind = op_find_target(target);
     for (uint32_t i = 0; i < faults->count; i++) {
         struct fault_rule *rule = &faults->rules[i];
         if (concerns(rule, kind) && rule->table[0] == 0 && !is_of_keys(kind, rule->error) &&
-            strikes(faults, rule))
+            strikes(faults, rule, !polls))
             return rule->error;
     }
     return API_OK;
@@ -195,7 +195,8 @@ bool faults_admit(struct faults *faults, struct op *op)
             struck += strike_keys(faults, rule, op);
             if (!op->transaction && struck == op->key_count)
                 return fail(op, rule->error);
-        } else if (rule->table[0] != 0 && names_table(op, rule->table) && strikes(faults, rule)) {
+        } else if (rule->table[0] != 0 && names_table(op, rule->table) &&
+                   strikes(faults, rule, !op->polls)) {
             return fail(op, rule->error);
         }
     }
@@ -275,7 +276,7 @@ struct faults_message faults_message(struct faults *faults, uint16_t peer)
     for (uint32_t i = 0; i < faults->count; i++) {
         struct fault_rule *rule = &faults->rules[i];
         if (rule->kind > FAULTS_REORDER || (rule->peer != REGION_ID_NONE && rule->peer != peer) ||
-            !strikes(faults, rule))
+            !strikes(faults, rule, true))
             continue;
         message.lost |= rule->kind == FAULTS_LOSS;
         message.twice |= rule->kind == FAULTS_DUPLICATE;

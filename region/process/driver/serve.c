@@ -89,6 +89,11 @@ static bool has_faults(const struct serve *serve)
     return serve->faults && serve->faults->count > 0;
 }
 
+static bool is_poll(const struct http_request *http)
+{
+    return bytes_is(http_request_header(http, INJECTED_HEADER), INJECTED_POLL);
+}
+
 static enum faults_verdict strike_client(struct serve *serve, const struct exchange *exchange)
 {
     struct bytes value = http_request_header(exchange_request(exchange), DOOR_WORD_HEADER);
@@ -133,7 +138,7 @@ static bool strike_request(struct serve *serve, struct exchange *exchange)
     if (monitoring_is_asked(http))
         return false;
     struct bytes target = http_request_header(http, "x-amz-target");
-    enum api_error error = faults_request(serve->faults, target);
+    enum api_error error = faults_request(serve->faults, target, is_poll(http));
     if (error != API_OK && serve->monitor)
         measure_struck(serve, http, error);
     if (error != API_OK)
@@ -242,6 +247,7 @@ void serve_request(struct serve *serve, struct exchange *exchange)
     op->direct = digit == DOOR_WORD_ABSENT;
     op->exempt = of_loader;
     op->of_service = of_service && !op->caller;
+    op->polls = op->of_service && is_poll(http);
     op->loads = op->kind == OP_BATCH_WRITE_ITEM && of_loader;
     if (!admit(serve, op, op->direct ? 0 : door_word_strike(word))) {
         finish(serve, request, op);

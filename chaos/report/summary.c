@@ -371,8 +371,9 @@ static void say_hits(const struct outcome *outcome, struct buf *to)
         if (outcome->staleness.rows[i].age_max_ns > age_ns)
             age_ns = outcome->staleness.rows[i].age_max_ns;
     if (age_ns > 0)
-        buf_printf(to, "One read, from DAX or from a table, missed a write that was %s old. ",
-                   text_duration(age_ns).text);
+        buf_printf(
+            to, "The oldest write that a read of DAX or of a table was seen to miss was %s old. ",
+            text_duration(age_ns).text);
     if (tally->hits.doubtful > 0)
         buf_printf(to, "The staleness of %s is not known. ",
                    text_counted(tally->hits.doubtful, "hit").text);

@@ -260,7 +260,7 @@ class Caches(DaxTest):
         self.cluster.command("clock", "offset", USA, "5m")
         self.assertEqual(self.get("a"), 2)
         self.assertIn("DAX answered 2 reads from its caches, and 1 of them missed an earlier write", self.report())
-        self.assertRegex(self.report(), r"missed a write that was \S+ \S*s old")
+        self.assertRegex(self.report(), r"was seen to miss was \S+ \S*s old")
 
     def test_a_hit_from_an_earlier_table_is_in_doubt(self):
         self.put("a", 1)

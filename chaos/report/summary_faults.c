@@ -65,6 +65,11 @@ static void say_end(const struct outcome *outcome, const struct outcome_fault *f
 {
     bool down = phrase_of(fault)->severity >= SEVERITY_DOWN;
     uint64_t back = down ? back_ns(outcome, fault) : 0;
+    for (const struct outcome_fault *next = fault + 1;
+         next < outcome->faults + outcome->fault_count; next++)
+        if (next->from_ns < back && next->regions == fault->regions && struck(next) &&
+            phrase_of(next)->severity > phrase_of(fault)->severity)
+            return; /* the return is told after the graver fault */
     if (back != 0) {
         bool several = __builtin_popcountll(fault->regions) > 1;
         buf_printf(to, "%s back at %s. ", several ? "They were" : "It was",

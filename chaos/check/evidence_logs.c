@@ -20,6 +20,7 @@
 
 struct deaths_since { /* Regions, as bits */
     uint64_t any, damaged, down, disks;
+    uint64_t lasting; /* before that time, and not known to be over */
 };
 
 uint64_t evidence_origin(const struct evidence *evidence, struct version version)
@@ -73,6 +74,7 @@ static struct deaths_since find_deaths(const struct evidence *evidence,
     for (uint32_t i = 0; i < evidence->options->death_count; i++) {
         const struct region_death *death = &evidence->options->deaths[i];
         uint64_t bit = death->at_ns >= since_ns ? UINT64_C(1) << death->region : 0;
+        found.lasting |= bit == 0 ? UINT64_C(1) << death->region & ~final->refilled : 0;
         found.any |= bit;
         found.damaged |= death->damaged ? bit : 0;
         found.disks |= death->reason != MISSING_DOWN ? bit : 0;
@@ -108,9 +110,13 @@ static enum evidence_arrival arrival_of(const struct evidence *evidence,
                                         began_ns(evidence, entry), &death);
     if (final->lost)
         return at_risk ? EVIDENCE_NEVER : EVIDENCE_UNSURE;
-    /* A strong write is on two disks before it is acknowledged, and its number is in no vector. */
+    /* A strong write is on two disks before it is acknowledged, and its number is in no vector.
+     * If one of the two is gone, the other needs the third member to apply it. */
     if (evidence_is_strong(evidence, entry))
-        return are_several(deaths.any & ~final->strangers) ? EVIDENCE_UNSURE : EVIDENCE_ARRIVED;
+        return (deaths.any & ~final->strangers) != 0 &&
+                       are_several((deaths.any | deaths.lasting) & ~final->strangers)
+                   ? EVIDENCE_UNSURE
+                   : EVIDENCE_ARRIVED;
     if (!at_risk || (planted(PLANT_DELETION_HIDES) && final->deleted))
         return EVIDENCE_ARRIVED;
     if (item->partition >= final->log_count)

@@ -97,6 +97,7 @@ struct final_state {
     /* Only a cluster that still runs needs these bits, so they are not saved. */
     uint64_t serving;   /* the survivors */
     uint64_t strangers; /* of a strong table: the Regions that are known to be no members */
+    uint64_t refilled;  /* likewise: the Regions that have got over all their losses */
     /* Only the timeline of a drill reads these, so they are not saved. */
     struct final_absence *absences;
     uint32_t absence_count;

@@ -7,12 +7,13 @@ TIDEMARK_SEED is the first seed, and TIDEMARK_RUNS their number.
 """
 
 import contextlib
+import itertools
 import os
 import random
 import unittest
 
 from aws_call import tidemark
-from cluster import REGIONS, ApiError, Cluster, Unknown, main, wait_until
+from cluster import EUROPE, JAPAN, REGIONS, USA, ApiError, Cluster, Unknown, main, wait_until
 
 TABLE, STEPS = "orders", 14
 FIRST, RUNS = int(os.environ.get("TIDEMARK_SEED", 1)), int(os.environ.get("TIDEMARK_RUNS", 6))
@@ -120,6 +121,39 @@ class Departures(unittest.TestCase):
         print(f"{len(answers)} answers, {len(complete)} complete, {losing} of these with missing writes")
         if RUNS > 1:
             self.assertGreater(losing, 0)
+
+
+class StrongMembers(unittest.TestCase):
+    """One member misses the writes, and another is gone after them."""
+
+    def play(self, before, after):
+        """Returns the answer, and the acknowledged writes that no Region shows."""
+        with Cluster((USA, EUROPE), witnesses=(JAPAN,)) as cluster:
+            cluster.make_strong(TABLE)
+            cluster.command("wait", "converged")
+            program = Program(cluster)
+            for command in before:
+                cluster.command(*command.split())
+            steps = itertools.count()
+            wait_until("some are written", lambda: program.write(next(steps)) or len(program.acknowledged) >= 4)
+            for command in after:
+                cluster.command(*command.split())
+            wait_until("it has the table", lambda: USA in program.served())
+            answer = program.helper.request("GET", "/v1/lost")
+            return answer, program.acknowledged.difference(*program.served().values())
+
+    def test_a_member_that_cannot_be_filled_keeps_no_write(self):
+        for verb in "kill", "wipe":
+            with self.subTest(verb):
+                answer, unserved = self.play([f"region wipe {USA}"],
+                                             [f"region {verb} {EUROPE}", f"region restart {USA}"])
+                self.assertGreaterEqual(len(unserved), 4)
+                self.assertEqual({row["key"]["pk"]["S"] for row in answer["lost"] or ()}, unserved, answer)
+
+    def test_a_member_that_was_filled_again_keeps_all(self):
+        answer, _ = self.play([f"region wipe {USA}", f"region restart {USA}", "wait converged", f"region kill {USA}"],
+                              [f"region wipe {EUROPE}", f"region restart {USA}"])
+        self.assertEqual((answer["lost"], answer["complete"]), ([], True), answer)
 
 
 if __name__ == "__main__":

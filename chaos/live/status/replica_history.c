@@ -248,6 +248,19 @@ static void hear_table(struct replica_history *replicas,
     }
 }
 
+static void hear_group(struct replica_history *replicas,
+                       const struct replica_history_answer *answer,
+                       const struct status_group *group)
+{
+    struct replica_table *table = find(replicas, group->id);
+    if (table == NULL)
+        return;
+    if (table->groups_ns[answer->region] != answer->asked_ns)
+        table->rebuilding &= ~(UINT64_C(1) << answer->region);
+    table->groups_ns[answer->region] = answer->asked_ns;
+    table->rebuilding |= (uint64_t)(!group->full || group->term == 0) << answer->region;
+}
+
 /* Whether the Region holds a relative of the table in its place. */
 static bool has_successor(const struct replica_history *replicas, const struct replica_table *table,
                           uint8_t region)
@@ -275,6 +288,8 @@ void replica_history_hear(struct replica_history *replicas,
         hear_table(replicas, answer, shown, REPLICA_REMOVED);
     status_each(shown, answer->status->tables)
         hear_table(replicas, answer, shown, REPLICA_HELD);
+    status_each(group, answer->status->groups)
+        hear_group(replicas, answer, group);
     for (struct replica_table *table = replicas->tables; table; table = table->hh.next) {
         struct replica_copy *copy = table->copies[answer->region];
         if (copy == NULL || copy->state != REPLICA_HELD || copy->answer == replicas->answers)

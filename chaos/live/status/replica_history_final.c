@@ -386,6 +386,16 @@ static uint64_t find_waiting(const struct replica_table *table, const struct out
     return filling | (keyless & ~leaving) | (lives_on ? leaving : 0);
 }
 
+static uint64_t find_refilled(const struct replica_table *table, const struct outcome *outcome)
+{
+    uint64_t lacking = table->rebuilding;
+    for (uint32_t i = 0; i < outcome->disk_loss_count; i++) {
+        const struct outcome_loss *loss = &outcome->disk_losses[i];
+        lacking |= (uint64_t)(loss->at_ns >= table->groups_ns[loss->region]) << loss->region;
+    }
+    return outcome->ongoing ? ~lacking : 0;
+}
+
 static void note_family(const struct replica_table *table, struct arena *arena,
                         struct final_state *to)
 {
@@ -411,6 +421,7 @@ struct final_state replica_history_final(const struct replica_history *replicas,
                                 .lost = !fate->deleted && serving == 0,
                                 .away = fate->deleted ? 0 : holders & ~serving,
                                 .serving = serving,
+                                .refilled = find_refilled(table, outcome),
                                 .keyless = table->keyless,
                                 .deleted = fate->deleted,
                                 .split = ended_by_split(fate),

@@ -262,7 +262,7 @@ static uint64_t wait_of(const struct rto_row *row)
     return row->ending.good_count > 0 ? row->rto_least_ns : 0;
 }
 
-/* The Region whose own clients waited longest. */
+/* The Region whose own clients waited longest, and those whose errors lasted longer still. */
 static void say_recovery(const struct outcome *outcome, struct buf *to)
 {
     const struct rto_row *worst = NULL;
@@ -286,6 +286,17 @@ static void say_recovery(const struct outcome *outcome, struct buf *to)
         buf_printf(to, "waited %s%s for normal service there. ",
                    worst->rto_least_ns < worst->rto_ns ? "up to " : "",
                    text_duration(worst->rto_ns).text);
+    uint64_t longer = 0;
+    for (uint32_t i = 0; i < outcome->rto.count; i++) {
+        const struct rto_row *row = &outcome->rto.rows[i];
+        if (row->region != worst->region && row->rto_least_ns > wait_of(worst))
+            longer |= UINT64_C(1) << row->region;
+    }
+    if (longer == 0)
+        return;
+    buf_append_text(to, "The outage of ");
+    facts_regions(outcome, longer, to);
+    buf_append_text(to, " was longer, and was not seen to end. ");
 }
 
 static void say_repeated(const struct outcome *outcome, struct buf *to)

@@ -79,9 +79,8 @@ struct replica_table {
     bool has_own_writes;    /* it was forced out, and may have been written since */
     uint64_t forced_splits; /* as in struct final_state */
     struct final_keyless keyless;
-    /* Of a strong table, by Region: when its groups were last shown, and whether one was not full.
-     */
-    uint64_t groups_ns[SCENARIO_REGIONS_MAX], rebuilding;
+    uint64_t groups_ns[SCENARIO_REGIONS_MAX]; /* when a member last showed its consensus groups */
+    uint64_t rebuilding;                      /* bits: one of these was not full */
     struct replica_copy *copies[SCENARIO_REGIONS_MAX]; /* the newest; NULL: never there */
     struct replica_copy *on_disk; /* of replica_history_read_disk; NULL: the disk did not have it */
     uint64_t direct_ns;           /* when an answer last told of more direct writes; 0: none has */

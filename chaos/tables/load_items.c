@@ -20,6 +20,7 @@ enum { WINDOW_BATCHES = 8, BATCH_BYTES = 1 << 20 };
 
 struct item_batch {
     struct load_job *job;
+    size_t bytes;
     uint32_t count;                 /* 0: the batch is free */
     uint64_t keys[BATCH_WRITE_MAX]; /* hashes; two keys with one hash only cause a wait */
 };
@@ -29,7 +30,7 @@ struct item_window {
     struct plan_item item;     /* the next to be sent */
     enum item_outcome outcome; /* of reading it */
     struct item_batch batches[WINDOW_BATCHES];
-    uint32_t under_way;
+    size_t bytes_under_way;
     struct buf body, error;
     void (*then)(struct load_job *job);
 };
@@ -56,7 +57,7 @@ static void on_written(void *context, const struct caller_reply *reply)
         return;
     if (json_object_size(rest) == 0) {
         batch->count = 0;
-        job->window->under_way--;
+        job->window->bytes_under_way -= batch->bytes;
         job_advance(job, 0);
         fill_window(job);
     } else if (job_wait(job, "BatchWriteItem keeps leaving items unprocessed")) {
@@ -102,6 +103,10 @@ static bool send_batch(struct load_job *job, struct item_batch *batch)
 {
     struct item_window *window = job->window;
     struct buf *body = &window->body;
+    /* Strong writes have a deadline. On a slow machine, large batches would make each other miss it
+     * at every try. */
+    if (job->plan->strong && window->bytes_under_way >= BATCH_BYTES)
+        return false;
     buf_reset(body);
     buf_printf(body, "{\"RequestItems\":{\"%s\":[", job->plan->name);
     while (window->outcome == ITEM_READ && batch->count < BATCH_WRITE_MAX &&
@@ -122,7 +127,8 @@ static bool send_batch(struct load_job *job, struct item_batch *batch)
     const struct caller_request request = {
         .region = job_region(job), .name = "BatchWriteItem", .body = buf_view(body)};
     batch->job = job;
-    window->under_way++;
+    batch->bytes = body->len;
+    window->bytes_under_way += body->len;
     caller_send(job->load->caller, &request, on_written, batch);
     return true;
 }
@@ -136,7 +142,7 @@ static void fill_window(struct load_job *job)
     if (window->outcome == ITEM_REFUSED) { /* the file has changed since it was checked */
         window->error.at[window->error.len - 1] = 0;
         job_fail(job, (const char *)window->error.at);
-    } else if (window->under_way == 0) {
+    } else if (window->bytes_under_way == 0) {
         check(window->outcome == ITEM_END);
         void (*then)(struct load_job *) = window->then;
         job->window = item_window_free(window);

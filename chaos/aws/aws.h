@@ -129,6 +129,11 @@ enum aws_change {
     AWS_CLOSED
 };
 
+struct aws_span {      /* of a report */
+    uint64_t since_ns; /* of the monotonic clock */
+    bool ended;        /* the run is over */
+};
+
 /* Each hook may be NULL. Both tables end with a row of zeros. */
 struct aws_service {
     const char *signing_name;
@@ -163,10 +168,9 @@ struct aws_service {
     void (*observe)(const struct aws_call *call, const json_t *answer);
     /* Sees each call that a Region has answered through the front door; see aws_observe_items. */
     void (*observe_region)(const struct door_answered *call);
-    /* Both append with aws_line: for `tidemark status`, also of a dead Region; and for a report on
-     * the time since `since_ns` of the monotonic clock. */
+    /* Both append with aws_line: for `tidemark status`, also of a dead Region; and for a report. */
     void (*status)(struct aws_region *region, json_t *lines);
-    void (*report)(struct cluster *cluster, uint64_t since_ns, json_t *lines);
+    void (*report)(struct cluster *cluster, struct aws_span span, json_t *lines);
     /* Whether its counts still lack writes from before `at_ns`. A report waits a while for them. */
     bool (*is_behind)(struct aws_region *region, uint64_t at_ns);
 };

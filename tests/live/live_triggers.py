@@ -427,13 +427,15 @@ class Scenario(unittest.TestCase):
     def test_a_trigger_that_is_behind_at_the_end_may_still_fire(self):
         path = Path(self.enterContext(tempfile.TemporaryDirectory()), "behind.yaml")
         port = self.enterContext(socket.create_server(("127.0.0.1", 0))).getsockname()[1]  # it never answers
-        path.write_text(f"name: late\ncluster: {{functions: ['{USA}:f=none', '{EUROPE}:f=http://127.0.0.1:{port}']}}\n"
+        path.write_text(f"name: late\ncluster: {{functions: ['{USA}:f=none', '{EUROPE}:f=http://127.0.0.1:{port}', "
+                        f"'g=http://127.0.0.1:{port}']}}\n"
                         "workload: {kind: set, rate: 20/s}\nphases: [{for: 1s}]\n"
                         "expect: {handled_twice: '<1000'}\n")
         done = subprocess.run([TIDEMARK, "chaos", "run", path, "--out", path.parent / "run"], text=True,
                               capture_output=True, check=False, timeout=4 * DEADLINE)
         self.assertIn("1000: at least 0", (path.parent / "run/junit.xml").read_text())
         self.assertIn("has not finished", " ".join(done.stdout.split()))
+        self.assertRegex(" ".join(done.stdout.split()), r"function g .*Never handled: ([1-9]\d*)\..* includes \1 that")
 
     def test_a_fault_that_strikes_only_our_own_polling_has_hit_nothing(self):
         path = Path(self.enterContext(tempfile.TemporaryDirectory()), "idle.yaml")

@@ -361,9 +361,9 @@ void alarms_status(struct aws_region *region, json_t *lines)
     tell(region, 0, lines);
 }
 
-void alarms_report(struct cluster *cluster, uint64_t since_ns, json_t *lines)
+void alarms_report(struct cluster *cluster, struct aws_span span, json_t *lines)
 {
     cluster_each(process, cluster)
         if (!process->witness)
-            tell(aws_region_of(process), since_ns, lines);
+            tell(aws_region_of(process), span.since_ns, lines);
 }

@@ -30,7 +30,7 @@ uint64_t alarm_period_s(const json_t *alarm);
 double alarm_evaluate(struct aws_region *region, json_t *alarm, const struct aws_reply *reply,
                       uint64_t end_s);
 void alarms_status(struct aws_region *region, json_t *lines);
-void alarms_report(struct cluster *cluster, uint64_t since_ns, json_t *lines);
+void alarms_report(struct cluster *cluster, struct aws_span span, json_t *lines);
 
 /* ---- alarm_rounds.c ---- */
 

@@ -80,7 +80,7 @@ static void note_outages(struct aws_region *region)
         dax_note_unseen(region, "its ports were closed with its Region");
 }
 
-static void on_report(struct cluster *cluster, uint64_t since_ns, json_t *lines)
+static void on_report(struct cluster *cluster, struct aws_span span, json_t *lines)
 {
     cluster_each(process, cluster) {
         struct aws_region *region = aws_region_of(process);
@@ -88,7 +88,7 @@ static void on_report(struct cluster *cluster, uint64_t since_ns, json_t *lines)
             continue;
         const struct gaps *gaps = &state_of(region)->gaps;
         note_outages(region);
-        if (gaps->why != NULL && gaps->unseen_ns >= since_ns) {
+        if (gaps->why != NULL && gaps->unseen_ns >= span.since_ns) {
             aws_line(lines, true,
                      "Calls to DAX in %s may have failed or waited without being counted, because "
                      "%s.",
@@ -96,7 +96,7 @@ static void on_report(struct cluster *cluster, uint64_t since_ns, json_t *lines)
             json_object_set_new(json_array_get(lines, json_array_size(lines) - 1), "unseen_calls",
                                 json_true());
         }
-        if (gaps->refusals > 0 && gaps->refused_ns >= since_ns)
+        if (gaps->refusals > 0 && gaps->refused_ns >= span.since_ns)
             aws_line(lines, false,
                      "DAX in %s has itself refused %s in all, as for a bad request or a missing "
                      "permission or table. The other counts leave these out.",

@@ -355,9 +355,9 @@ static void status(struct aws_region *region, json_t *lines)
                 stream->name, region->name, stream->dropped, KINESIS_BYTES_MAX >> 20);
 }
 
-static void report(struct cluster *cluster, uint64_t since_ns, json_t *lines)
+static void report(struct cluster *cluster, struct aws_span span, json_t *lines)
 {
-    (void)since_ns;
+    (void)span;
     cluster_each(process, cluster)
         if (!process->witness)
             status(aws_region_of(process), lines);

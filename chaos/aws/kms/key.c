@@ -382,13 +382,13 @@ void keys_status(struct aws_region *region, json_t *lines)
     describe(region, UINT64_MAX, lines);
 }
 
-void keys_report(struct cluster *cluster, uint64_t since_ns, json_t *lines)
+void keys_report(struct cluster *cluster, struct aws_span span, json_t *lines)
 {
     size_t first = json_array_size(lines);
     cluster_each(process, cluster) {
         struct aws_region *region = aws_region_of(process);
         if (region != NULL)
-            describe(region, since_ns, lines);
+            describe(region, span.since_ns, lines);
     }
     for (size_t i = first; i < json_array_size(lines); i++) {
         json_t *line = json_array_get(lines, i);

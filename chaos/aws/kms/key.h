@@ -32,6 +32,6 @@ void alias_publish(struct aws_region *region, const char *name);
 /* The hooks of the service's row. */
 void keys_changed(struct aws_region *region, enum aws_change change);
 void keys_status(struct aws_region *region, json_t *lines);
-void keys_report(struct cluster *cluster, uint64_t since_ns, json_t *lines);
+void keys_report(struct cluster *cluster, struct aws_span span, json_t *lines);
 
 #endif

@@ -95,12 +95,13 @@ struct account {
     struct change_counts counts;
     const char *doubt;   /* why the counts are unknown; NULL: they are known */
     const char *partial; /* why unhandled changes may be missing; NULL: none is */
+    bool ended;          /* the run is over, so `never` includes the waiting changes */
 };
 
 /* Nobody knows whether a waiting change will come: it may have expired, or fail that filter. */
 static const char *why_at_least(const struct account *account)
 {
-    return account->partial == NULL && account->counts.waiting > 0
+    return account->partial == NULL && account->counts.waiting > 0 && !account->ended
                ? "some changes may or may not be handled later"
                : account->partial;
 }
@@ -141,9 +142,10 @@ static bool may_deliver(const json_t *mapping)
 }
 
 /* The counts are exact only if the streams have been read to `until_ns`. */
-static struct account account_of(const struct audit *audit, uint64_t since_ns, uint64_t until_ns)
+static struct account account_of(const struct audit *audit, struct aws_span span, uint64_t until_ns)
 {
-    struct change_question question = {.since_ns = since_ns, .caught_up_ns = UINT64_MAX};
+    struct change_question question = {.since_ns = span.ended ? 0 : span.since_ns,
+                                       .caught_up_ns = UINT64_MAX};
     for (uint32_t i = 0; i < CLUSTER_MAX; i++) {
         struct aws_region *region = audit->replicas[i].region;
         if (region == NULL)
@@ -168,7 +170,8 @@ static struct account account_of(const struct audit *audit, uint64_t since_ns, u
         }
     }
     struct account account = {change_count(&audit->tally, question), doubt_of(audit),
-                              audit_why_partial(audit)};
+                              audit_why_partial(audit), span.ended};
+    account.counts.never += span.ended ? account.counts.waiting : 0;
     uint64_t read_ns = audit_read_ns(audit, ALL_REGIONS);
     if (account.partial == NULL && read_ns < until_ns)
         account.partial = "a replica's newest records have not been read";
@@ -241,7 +244,7 @@ static void tell_earlier(const struct audit *audit, const struct change_counts *
 {
     if (!recent->has_earlier)
         return;
-    const struct account all = account_of(audit, 0, audit->lambda->wanted_ns);
+    const struct account all = account_of(audit, (struct aws_span){0}, audit->lambda->wanted_ns);
     uint64_t never = all.counts.never - recent->never, lost = all.counts.lost - recent->lost;
     uint64_t doubtful = perhaps_lost(&all.counts) - perhaps_lost(recent);
     if (all.doubt == NULL && never + lost + doubtful > 0)
@@ -265,9 +268,9 @@ static void name_table(const struct audit *audit, struct buf *to)
     name_regions(audit, regions, to);
 }
 
-static void tell_audit(const struct audit *audit, uint64_t since_ns, json_t *lines)
+static void tell_audit(const struct audit *audit, struct aws_span span, json_t *lines)
 {
-    const struct account account = account_of(audit, since_ns, audit->lambda->wanted_ns);
+    const struct account account = account_of(audit, span, audit->lambda->wanted_ns);
     const struct change_counts *counts = &account.counts;
     const char *why = why_at_least(&account);
     struct buf text cleanup(buf_deinit) = {0}, table cleanup(buf_deinit) = {0};
@@ -287,7 +290,9 @@ static void tell_audit(const struct audit *audit, uint64_t since_ns, json_t *lin
                    why != NULL && counts->never == 0 ? "unknown" : text_count(counts->never).text,
                    perhaps_lost(counts) > 0 ? "at least " : "", text_count(counts->lost).text);
         if (counts->waiting > 0)
-            buf_printf(&text, " Not handled so far: %s%s.",
+            buf_printf(&text,
+                       span.ended ? " \"Never handled\" includes %s%s that might have come later."
+                                  : " Not handled so far: %s%s.",
                        account.partial != NULL ? "at least " : "",
                        text_count(counts->waiting).text);
         if (why != NULL)
@@ -325,13 +330,13 @@ static void tell_uncounted(const struct lambda *lambda, const struct function *f
              name);
 }
 
-void account_report(struct cluster *cluster, uint64_t since_ns, json_t *lines)
+void account_report(struct cluster *cluster, struct aws_span span, json_t *lines)
 {
     struct lambda *lambda = lambda_find(cluster);
     if (lambda == NULL)
         return;
     list_each_of(const struct audit, audit, &lambda->audits)
-        tell_audit(audit, since_ns, lines);
+        tell_audit(audit, span, lines);
     if (lambda->audits_full)
         aws_line(lines, true, "Only the first %d pairs of a function and a table are counted.",
                  AUDITS_MAX);
@@ -364,11 +369,12 @@ void lambda_measure(struct cluster *cluster, struct outcome *outcome)
     uint64_t handled = 0;
     list_each_of(const struct audit, audit, &lambda->audits) {
         const struct account account =
-            account_of(audit, outcome->ongoing ? outcome->began_ns : 0, lambda->wanted_ns);
+            account_of(audit, (struct aws_span){outcome->began_ns, !outcome->ongoing},
+                       audit->lambda->wanted_ns);
         sum.counted &= account.doubt == NULL;
-        sum.partial |= (outcome->ongoing ? why_at_least(&account) : account.partial) != NULL;
+        sum.partial |= why_at_least(&account) != NULL;
         sum.twice += account.counts.twice;
-        sum.never += account.counts.never + (outcome->ongoing ? 0 : account.counts.waiting);
+        sum.never += account.counts.never;
         sum.lost += account.counts.lost;
         sum.perhaps_twice += !outcome->ongoing && may_fire_again(audit)
                                  ? account.counts.handled - account.counts.twice +
@@ -451,7 +457,8 @@ static void describe_mappings(struct lambda *lambda, struct aws_region *region, 
 static json_t *describe_audit(const struct audit *audit)
 {
     uint64_t now_ns = uv_hrtime();
-    const struct account account = account_of(audit, 0, now_ns > FRESH_NS ? now_ns - FRESH_NS : 0);
+    const struct account account =
+        account_of(audit, (struct aws_span){0}, now_ns > FRESH_NS ? now_ns - FRESH_NS : 0);
     const struct change_counts *counts = &account.counts;
     json_t *changes =
         account.doubt != NULL

@@ -170,6 +170,6 @@ void audit_free(struct audit *audit);
 /* account.c */
 void account_status(struct aws_region *region, json_t *lines);
 bool account_is_behind(struct aws_region *region, uint64_t at_ns);
-void account_report(struct cluster *cluster, uint64_t since_ns, json_t *lines);
+void account_report(struct cluster *cluster, struct aws_span span, json_t *lines);
 
 #endif

@@ -309,11 +309,11 @@ static void status(struct aws_region *region, json_t *lines)
         report_region(scaler_of(region), 0, lines);
 }
 
-static void report(struct cluster *cluster, uint64_t since_ns, json_t *lines)
+static void report(struct cluster *cluster, struct aws_span span, json_t *lines)
 {
     cluster_each(process, cluster)
         if (!process->witness && cluster->config->auto_scaling)
-            report_region(scaler_of(aws_region_of(process)), since_ns, lines);
+            report_region(scaler_of(aws_region_of(process)), span.since_ns, lines);
 }
 
 static bool is_off(const struct cluster *cluster)

@@ -317,6 +317,17 @@ class Slow(Case):
         self.assertEqual(self.units(USA), 30)
         self.assertIn("from 10 to 30.", cluster.summary())
 
+    def test_a_step_outlasts_a_smaller_rise_for_which_it_waits(self):
+        cluster = self.start("--transitions", "x5", regions=(USA,))
+        self.track(USA, address("Read"))
+        self.read(USA, 1260)
+        cluster.tick(USA)
+        self.read(USA, 1260)
+        cluster.client(USA).call("UpdateTable", TableName="orders",
+                                 ProvisionedThroughput={**UNITS, "ReadCapacityUnits": 14})
+        cluster.tick(USA)
+        wait_until("the step", lambda: self.units(USA) == 30)
+
     def test_the_status_names_a_table_that_cannot_be_described(self):
         cluster = self.start(regions=(USA,))
         cluster.command("api", "throttle", USA, "--table", "orders")

@@ -5,8 +5,8 @@
  *                                                          ^                  | it has a wish
  *                                                          +--- UpdateTable <-+
  *
- * A wish comes from an alarm or from new limits. It lapses when the units change. A call that fails
- * is made again in the next turn. */
+ * A wish comes from an alarm or from new limits. It lapses when the units change, unless it is for
+ * more than the old and the new ones. A call that fails is made again in the next turn. */
 
 #include "chaos/aws/scaling/scaling.h"
 #include "chaos/aws/scaling/tracking.h"
@@ -275,7 +275,8 @@ static void on_described(void *context, const struct aws_reply *reply)
     }
     const json_t *throughput = json_object_get(subject, "ProvisionedThroughput");
     uint64_t units = json_get_whole(throughput, units_member(scaled)); /* 0: on demand */
-    if (units != json_get_whole(scaled, "units"))
+    uint64_t before = json_get_whole(scaled, "units"), wish = json_get_whole(scaled, "wish");
+    if (units != before && (units == 0 || wish <= before || wish <= units))
         json_object_del(scaled, "wish");
     set_whole(scaled, "units", units);
     for (size_t row = 0; row < array_len(alarm_rows); row++)

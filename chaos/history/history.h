@@ -142,6 +142,7 @@ struct history_op {
     bool abandoned : 1;                 /* the program left before the answer */
     bool cached : 1;                    /* DAX answered, and the Region was not asked */
     bool stale : 1;                     /* the Region has marked its answer as stale */
+    bool checks : 1;                    /* evidence from a ConditionCheck beside writes */
     bool unsure : 1; /* in an excerpt: it may have seen a deletion that no answer named */
     bool strong;     /* a read that asked for consistency */
     bool final;      /* part of the last look, after healing and settling */
@@ -153,7 +154,8 @@ struct history_op {
 /* Whether it was refused as the program's own mistake. No further try would fare better. */
 static inline bool history_is_mistake(const struct history_op *op)
 {
-    return op->role == HISTORY_EVIDENCE && op->reason == HISTORY_REASON_REJECTED && !op->probe;
+    return op->role == HISTORY_EVIDENCE && op->reason == HISTORY_REASON_REJECTED && !op->probe &&
+           !op->checks;
 }
 
 /* The index of the Region whose log has the write. */

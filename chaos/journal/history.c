@@ -248,6 +248,8 @@ static void add_reported_item(struct request *request, uint32_t table, const str
         op->reason = (uint8_t)quality_reason_of_statement(reported->error);
         op->role = is_mistake(request, in, reported->error) ? HISTORY_EVIDENCE : op->role;
     }
+    op->checks = request->writes && request->row->digest != 0 && action == TAIL_ACTION_NONE;
+    op->role = op->checks ? HISTORY_EVIDENCE : op->role;
     bool unknown =
         reported->error != API_OK ? reported->unknown : request->row->outcome == JOURNAL_UNKNOWN;
     if (reported->effect == OP_EFFECT_NONE && unknown) {
@@ -345,14 +347,15 @@ static void give_roles(const struct request *request)
     uint32_t chosen = request->first;
     for (uint32_t i = history->count; i-- > request->first;) {
         const struct history_op *op = &history->ops[i];
-        if (op->outcome == request->op.outcome && !history_is_mistake(op))
+        if (op->outcome == request->op.outcome && !history_is_mistake(op) && !op->checks)
             chosen = i;
         request->builder->has_failed_write |=
             request->writes && !history_answered(op) && op->role != HISTORY_EVIDENCE;
         request->builder->versions->keys_unknown |=
             op->outcome == HISTORY_INFO && op->key == HISTORY_KEY_NONE;
     }
-    if (chosen < history->count && request->op.role == HISTORY_FURTHER)
+    if (chosen < history->count && request->op.role == HISTORY_FURTHER &&
+        !history->ops[chosen].checks)
         history->ops[chosen].role = HISTORY_REQUEST;
 }
 
@@ -409,6 +412,23 @@ static void add_probe(struct request *request)
     (void)add_op(request, 0, 0, TAIL_ACTION_NONE);
 }
 
+/* Such a transaction is a strong read. */
+static bool has_only_checks(const struct request *request, const struct body_targets *targets)
+{
+    const struct tail *tail = request->tail;
+    if (!request->op.transactional || request->row->digest == 0)
+        return false;
+    if (!tail->head.has_items)
+        return targets->only_checks;
+    bool only = tail->table_count > 0;
+    for (uint32_t i = 0; i < tail->table_count; i++) {
+        only &= tail->tables[i].item_count > 0;
+        for (uint32_t j = 0; j < tail->tables[i].item_count; j++)
+            only &= tail->tables[i].items[j].action == TAIL_ACTION_NONE;
+    }
+    return only;
+}
+
 void journal_history_row(struct journal_history *builder, const struct journal_row *row,
                          const struct tail *tail)
 {
@@ -444,6 +464,10 @@ void journal_history_row(struct journal_history *builder, const struct journal_r
     struct body_targets targets cleanup(body_targets_deinit);
     struct bytes body = row->outline.len > 0 ? row->outline : row->request;
     body_targets_init(&targets, journal_row_called(row), tail->head.has_items ? BYTES_NONE : body);
+    if (has_only_checks(&request, &targets)) {
+        request.writes = request.op.transactional = false;
+        request.op.strong = true;
+    }
     add_request(&request, &targets);
 }
 

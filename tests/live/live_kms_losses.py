@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 from aws_call import tidemark
-from cluster import EUROPE, USA, Cluster, main, wait_until
+from cluster import EUROPE, USA, ApiError, Cluster, item, main, wait_until
 from live_kms import INACCESSIBLE, KeyTest
 from tables_program import stands_alone, write_while_leaving
 
@@ -304,6 +304,34 @@ class Losses(KeyTest):
         self.refused("ValidationException", "Disabled", self.client(EUROPE).put, self.table, pk="b")
         self.client().put(self.table, pk="b")
         self.assertNotIn("given up", self.shown("report", "--out", self.file({})))
+
+    def transact(self, region, *keys):
+        """Checks an item of the table flags, and puts these."""
+        check = {"TableName": "flags", "Key": item(pk="x"), "ConditionExpression": "attribute_not_exists(pk)"}
+        self.client(region).call("TransactWriteItems", TransactItems=[
+            {"ConditionCheck": check}, *({"Put": {"TableName": self.table, "Item": item(pk=key)}} for key in keys)])
+
+    def test_a_condition_check_is_no_failed_write(self):
+        self.halt_europe()
+        self.cluster.make_global("flags", self.regions)
+        self.refused("ValidationException", "Disabled", self.transact, EUROPE, "b")
+        self.client().put(self.table, pk="b")
+        self.assertNotIn("given up", self.shown("report", "--out", self.file({})))
+        self.cluster.command("api", "fail", USA)
+        self.assertRaises(ApiError, self.transact, USA)
+        self.cluster.command("api", "heal", USA)
+        self.transact(USA)
+        self.assertNotRegex(self.shown("report", "--out", self.file({})), "given up|did not end")
+
+    def test_a_condition_check_is_no_retry(self):
+        for table in self.table, "flags":
+            self.client().create(table)
+        self.cluster.command("api", "fail", USA)
+        self.assertRaises(ApiError, self.client().put, "flags", pk="x")
+        self.cluster.command("api", "heal", USA)
+        for keys in "b", "":
+            self.transact(USA, *keys)
+            self.assertIn("table flags were not seen to recover", self.shown("report", "--out", self.file({})))
 
     def test_a_refill_ends_when_its_only_source_is_forced_out(self):
         self.halt_europe()

@@ -248,7 +248,7 @@ static void add_reported_item(struct request *request, uint32_t table, const str
         op->reason = (uint8_t)quality_reason_of_statement(reported->error);
         op->role = is_mistake(request, in, reported->error) ? HISTORY_EVIDENCE : op->role;
     }
-    op->checks = request->writes && request->row->digest != 0 && action == TAIL_ACTION_NONE;
+    op->checks = op->transactional && request->row->digest != 0 && action == TAIL_ACTION_NONE;
     op->role = op->checks ? HISTORY_EVIDENCE : op->role;
     bool unknown =
         reported->error != API_OK ? reported->unknown : request->row->outcome == JOURNAL_UNKNOWN;

@@ -90,11 +90,23 @@ static bool add_refusals(const struct answered *answered)
          op->result.error == API_TRANSACTION_CANCELED && op->transaction && i < op->key_count; i++)
         throttled |= add_refusal(answered, op->keys[i].table_name,
                                  op->transaction->actions[i].op.result.error);
+    bool all = statement_parts_ended(op) > 0;
     for (uint32_t i = 0; i < statement_parts_ended(op); i++) {
         const struct op *part = op->statement->parts[i].op;
-        (void)add_refusal(answered, part->table_name, part->result.error);
+        all &= add_refusal(answered, part->table_name, part->result.error);
     }
-    return throttled;
+    return throttled || all;
+}
+
+static void add_struck_statement(const struct answered *answered, struct op *part)
+{
+    const struct table *table = answered->find(answered->context, part->table_name);
+    if (!table)
+        return;
+    struct buf row_key cleanup(buf_deinit) = {0};
+    struct op_key key = {0};
+    bool named = statement_find_key(part, &table->schema->key, &row_key, &key.attributes);
+    monitor_struck(answered->monitor, table, part, named ? &key : NULL);
 }
 
 /* What was throttled before the core asked its buckets has no event with a reason. */
@@ -112,6 +124,9 @@ static void add_struck(const struct answered *answered)
         if (table)
             monitor_struck(answered->monitor, table, op, key);
     }
+    for (uint32_t i = 0; i < statement_parts_ended(op); i++)
+        if (api_error_throttles(op->statement->parts[i].error))
+            add_struck_statement(answered, op->statement->parts[i].op);
 }
 
 static bool is_of_items(enum op_kind kind)
@@ -141,7 +156,7 @@ void monitor_answered(struct monitor *monitor, const struct op *op, uint64_t lat
             find_table(&answered, records ? op->stream->name.table : op_table_name(op, i));
         if (table && error == API_OK && records)
             add_records(monitor, table, op, (double)latency_ns / 1e6);
-        else if (table && error == API_OK)
+        else if (table && error == API_OK && !throttled)
             add_success(monitor, table, op, (double)latency_ns / 1e6);
         else if (table && of_system)
             monitor_add(monitor, of_operation(METRIC_SYSTEM_ERRORS, table, op), 1);

@@ -1,0 +1,64 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Each way to write meets each way to be refused. The report and the metrics must tell the same of all."""
+
+import contextlib
+import itertools
+import time
+import unittest
+
+from cluster import USA, ApiError, Unknown, item, main
+from minutes import CLOUDWATCH, Minutes
+
+PUT, KEY = ({"TableName": "orders", member: item(pk="a")} for member in ("Item", "Key"))
+CHECK = {"TableName": "flags", "Key": item(pk="x"), "ConditionExpression": "attribute_exists(pk)"}
+EXISTS = {"Statement": "EXISTS(SELECT * FROM flags WHERE pk = 'x' AND n IS MISSING)"}
+STATEMENTS = [{"Statement": text} for text in (
+    "INSERT INTO orders VALUE {'pk': 'b'}", "UPDATE orders SET n = 1 WHERE pk = 'a'",
+    "DELETE FROM orders WHERE pk = 'a'")]
+WRITES = [("PutItem", PUT), ("UpdateItem", KEY), ("DeleteItem", KEY),
+          ("BatchWriteItem", {"RequestItems": {"orders": [{"PutRequest": {"Item": PUT["Item"]}}]}}),
+          ("TransactWriteItems", {"TransactItems": [{"ConditionCheck": CHECK}, {"Put": PUT}]}),
+          *(("ExecuteStatement", one) for one in STATEMENTS),
+          *(("BatchExecuteStatement", {"Statements": [one]}) for one in STATEMENTS),
+          *(("ExecuteTransaction", {"TransactStatements": [EXISTS, one]}) for one in STATEMENTS)]
+FAULTS = [f"api fail {USA}", f"api fail {USA} --table orders",
+          f"api throttle {USA}", f"api throttle {USA} --table orders",
+          f"api throttle {USA} --table orders --reason TableWriteProvisionedThroughputExceeded",
+          f"fault kms.disable region={USA} table=orders", f"fault client.block region={USA}"]
+
+
+class Refused(unittest.TestCase):
+    def total(self, metric, **dimensions):
+        return sum(point["Sum"] for point in self.cluster.aws(
+            CLOUDWATCH, "GetMetricStatistics", Namespace="AWS/DynamoDB", MetricName=metric, Statistics=["Sum"],
+            Dimensions=[{"Name": name, "Value": value} for name, value in dimensions.items()],
+            StartTime=time.time() - 600, EndTime=time.time() + 600, Period=60)["Datapoints"])
+
+    def summary(self):
+        return " ".join(self.cluster.api("GET", "/v1/live-report?format=json")["summary"])
+
+    def test_a_write_waits_until_its_retry(self):
+        cluster = self.cluster = self.enterContext(Minutes(regions=(USA,)))
+        client = cluster.client(USA, through_door=True)
+        client.create("orders", SSESpecification={"SSEType": "KMS", "KMSMasterKeyId": "alias/orders"})
+        client.put(client.create("flags"), pk="x")
+        cluster.api("POST", "/v1/baseline")
+        for fault, (operation, members) in itertools.product(FAULTS, WRITES):
+            with self.subTest(fault=fault, operation=operation, members=members):
+                cluster.api("POST", "/v1/reset")
+                client.call("PutItem", **PUT)
+                cluster.command(*fault.split())
+                with contextlib.suppress(ApiError, Unknown):
+                    client.call(operation, **members)
+                cluster.api("POST", "/v1/heal")
+                self.assertRegex(self.summary(), "1 of 2 requests failed.*table orders were not seen to recover")
+                self.assertEqual([self.total("WriteThrottleEvents", TableName="orders"),
+                                  self.total("ThrottledRequests", TableName="orders", Operation=operation)],
+                                 ["throttle" in fault] * 2)
+                client.call(operation, **members)
+                self.assertRegex(self.summary(), "1 of 3 requests failed.*After each failed write, a retry")
+
+
+if __name__ == "__main__":
+    main()

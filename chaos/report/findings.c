@@ -261,9 +261,9 @@ void findings_say(const struct outcome *outcome, bool brief, struct buf *to)
         const char *noun, *one, *many, *perhaps, *why;
     } words[MISSING_FINDING_COUNT] = {
         [MISSING_RESURRECTED] = {"deleted item", "came back", "came back", "may have come back",
-                                 "The delete came before the item had reached its Region, so it "
-                                 "deleted nothing. That Region "
-                                 "has the item, or will get it."},
+                                 "The delete found no item, so it deleted nothing. Either the item "
+                                 "had not reached its Region yet, or an earlier deletion did not "
+                                 "last. That Region has the item, or will get it."},
         [MISSING_TORN] = {"transaction", "is torn", "are torn", "may be torn",
                           "A transaction is atomic only in its own Region."},
         [MISSING_GRANTED_TWICE] =

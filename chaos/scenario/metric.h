@@ -116,7 +116,7 @@
            PAGE(9, "Missing writes", "lost or overwritten"))                                       \
     METRIC(RESURRECTED, "resurrected", NUMBER, 0, keyed, findings,                                 \
            PROGRAMS("it is counted only for a program (`kind: exec`): use zombies"),               \
-           "The deleted items that came back, because the deleting Region did not have them yet",  \
+           "The deleted items that came back, because the deleting Region did not have them",      \
            PAGE(11, "Deleted items that came back", "the delete had not found them"))              \
     METRIC(TORN, "torn_transactions", NUMBER, 0, keyed, findings,                                  \
            PROGRAMS("only a program (`kind: exec`) sends transactions"),                           \

@@ -334,6 +334,14 @@ class Slow(Case):
         wait_until("it is named", lambda: "DescribeTable has failed for the write units of table/orders" in " ".join(
             cluster.command("status").split()))
 
+    def test_the_status_names_a_step_that_waits_for_a_key(self):
+        cluster = self.start(regions=(USA,))
+        cluster.command("fault", "kms.disable", f"region={USA}", "table=orders")
+        self.track(USA, address("Read"), 30)
+        wait_until("it is told", lambda: "waits for a KMS key" in " ".join(cluster.command("status").split()))
+        cluster.command("fault", "end")
+        wait_until("the step", lambda: self.units(USA) == 30)
+
     def test_a_region_without_metrics_holds_scaling_up(self):
         self.start("--limits", "metrics-bytes-max=0", regions=(USA,))
         self.cluster.command("clock", "offset", USA, "5m")

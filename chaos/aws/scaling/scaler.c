@@ -285,6 +285,10 @@ static void on_described(void *context, const struct aws_reply *reply)
                  !json_has_text(subject, "IndexStatus", "UPDATING");
     if (ready || units != json_get_whole(scaled, "stepped_from"))
         scaling_end_step(scaler, json_get_text(scaled, "name"), units);
+    if (units > 0 && json_has_text(table, "TableStatus", "INACCESSIBLE_ENCRYPTION_CREDENTIALS") &&
+        choose_step(scaler->region, scaled, replicas) != units)
+        snprintf(scaler->problem, SCALER_PROBLEM_SIZE, "a step of the %s waits for a KMS key",
+                 json_get_text(scaled, "name"));
     uint64_t step = ready ? choose_step(scaler->region, scaled, replicas) : units;
     set_whole(scaled, "step", step);
     if (step == units)

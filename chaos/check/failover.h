@@ -87,7 +87,7 @@ struct failover_figures {
     bool last_failed; /* likewise: the load goes on, and no write has followed a failed one yet */
     bool cut_off;     /* likewise: the history begins with a bad request, during a fault */
     bool untried;     /* likewise: no write has followed the stop of a Region */
-    bool withheld;    /* likewise: a table has lost its key, and no write to it has followed */
+    bool withheld;    /* likewise: a table has lost its key, and no dependent write has followed */
     struct failover_stall unended_outage; /* as far as it is known */
     struct failover_items items;
     struct failover_stall stall;

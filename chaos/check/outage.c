@@ -9,6 +9,8 @@
  *   any tables          a fault that stops that Region, if no request to it failed and the second
  *                       write is in another Region: the health check may not pass the front door
  *   one table           the loss of its KMS key there, if no write failed: its status shows that
+ *   one table's checks  the same, for the transactions that check its items
+ *   any tables          the same, for a table that the program uses and never writes
  *
  * The whole time is the upper bound. The lower bound ends where the program may have been idle
  * (idle.c), or where it went on with other work and sent no such write within 1 s.
@@ -49,7 +51,7 @@ struct series {
     struct outage outage;
     uint64_t recovered_ns; /* when an outage last ended in the Region in which it began; or 0 */
     uint16_t table;
-    bool has_writes;
+    bool is_used, has_writes;
     bool has_failed; /* a write has, since `written` */
 };
 
@@ -58,7 +60,8 @@ struct sweep {
     const struct failover_options *options;
     struct idle *idle;
     struct failover_figures *figures;
-    struct series all, *tables;
+    struct series all, *tables, *checks; /* the last two by table */
+    struct rto_fault unwritten_loss;     /* of the keys of the tables without writes */
     uint32_t table_count;
     /* The starts of all good writes, and of the good reads of tables that have writes. */
     uint64_t *work;
@@ -284,10 +287,10 @@ static void take_move(struct sweep *sweep, const struct history_op *op)
 static uint64_t find_withholding(const struct sweep *sweep, const struct series *series)
 {
     const struct history_op *written = series->written;
-    if (written == NULL || series->has_failed || series->outage.last != NULL ||
-        sweep->options->keyless == NULL)
+    if (written == NULL || series->has_failed || sweep->options->keyless == NULL)
         return RTO_NEVER;
-    const struct rto_fault *loss = &sweep->options->keyless[series->table];
+    const struct rto_fault *loss =
+        series == &sweep->all ? &sweep->unwritten_loss : &sweep->options->keyless[series->table];
     if (!(loss->regions >> written->region & 1) || loss->to_ns <= written->return_ns)
         return RTO_NEVER;
     return loss->from_ns > written->return_ns ? loss->from_ns : written->return_ns;
@@ -297,10 +300,11 @@ static void take_silence(struct sweep *sweep, struct series *series, const struc
                          bool done)
 {
     uint64_t from_ns = find_withholding(sweep, series);
-    if (done && failover_is_pause(from_ns, op->intended_ns))
-        note(sweep, (struct failover_stall){from_ns, op->return_ns - from_ns, 0, series->table},
+    uint16_t table = series->has_writes ? series->table : HISTORY_TABLE_NONE;
+    if (done && series->outage.last == NULL && failover_is_pause(from_ns, op->intended_ns))
+        note(sweep, (struct failover_stall){from_ns, op->return_ns - from_ns, 0, table},
              FAILOVER_KEY);
-    series->has_failed = !done && (series->has_failed || failover_is_try(op));
+    series->has_failed = !done && (series->has_failed || failover_is_try(op) || op->checks);
 }
 
 /* ---- Waits of one item ---- */
@@ -364,10 +368,29 @@ static void list_tables(struct sweep *sweep)
             sweep->table_count = table + 1U;
     }
     sweep->tables = xcalloc(sweep->table_count, sizeof(*sweep->tables));
+    sweep->checks = xcalloc(sweep->table_count, sizeof(*sweep->checks));
     for (uint32_t i = 0; i < history->count; i++) {
         const struct history_op *op = &history->ops[i];
-        if (op->table != HISTORY_TABLE_NONE && failover_is_try(op))
-            sweep->tables[op->table] = (struct series){.table = op->table, .has_writes = true};
+        if (op->table == HISTORY_TABLE_NONE || op->final)
+            continue;
+        struct series *series = &sweep->tables[op->table];
+        series->table = sweep->checks[op->table].table = op->table;
+        series->is_used = true;
+        series->has_writes |= failover_is_try(op);
+    }
+}
+
+static void join_unwritten_losses(struct sweep *sweep)
+{
+    struct rto_fault *joined = &sweep->unwritten_loss;
+    joined->from_ns = UINT64_MAX;
+    for (uint32_t i = 1; i < sweep->table_count && sweep->options->keyless != NULL; i++) {
+        const struct rto_fault *loss = &sweep->options->keyless[i];
+        if (sweep->tables[i].has_writes || !sweep->tables[i].is_used || loss->regions == 0)
+            continue;
+        joined->regions |= loss->regions;
+        numbers_lower(&joined->from_ns, loss->from_ns);
+        numbers_raise(&joined->to_ns, loss->to_ns);
     }
 }
 
@@ -392,6 +415,8 @@ static uint32_t list_events(struct sweep *sweep, struct event *events)
         if (failover_is_try(op) && (history_answered(op) || failover_waits(sweep->options, op))) {
             events[count++] = (struct event){op->return_ns, i, true};
             sweep->work[sweep->work_count++] = op->intended_ns;
+        } else if (op->checks) {
+            events[count++] = (struct event){op->return_ns, i, history_answered(op)};
         } else if (idle_is_failure(sweep->idle, op)) {
             events[count++] = (struct event){op->intended_ns, i, false};
         } else if (!op->final && !op->cached && op->role != HISTORY_EVIDENCE &&
@@ -411,6 +436,13 @@ static void take_event(struct sweep *sweep, struct event event)
 {
     const struct history_op *op = &sweep->history->ops[event.op];
     struct series *series = series_of(sweep, op);
+    if (op->checks) {
+        series = &sweep->checks[op->table];
+        take_silence(sweep, series, op, event.done);
+        series->written = event.done ? op : series->written;
+        return;
+    }
+    take_silence(sweep, &sweep->all, op, event.done);
     if (event.done)
         take_move(sweep, op);
     else
@@ -438,16 +470,21 @@ void outage_measure(const struct history *history, const struct failover_options
                           .work = xcalloc((size_t)history->count + 1, sizeof(*sweep.work))};
     struct event *events cleanup(array_free) = xcalloc(history->count, sizeof(*events));
     list_tables(&sweep);
+    join_unwritten_losses(&sweep);
     uint32_t count = list_events(&sweep, events);
     for (uint32_t i = 0; i < count; i++)
         take_event(&sweep, events[i]);
     for (uint32_t i = 0; i < sweep.table_count; i++) {
-        figures->withheld |= find_withholding(&sweep, &sweep.tables[i]) != RTO_NEVER;
+        figures->withheld |= sweep.tables[i].outage.last == NULL &&
+                             find_withholding(&sweep, &sweep.tables[i]) != RTO_NEVER;
+        figures->withheld |= find_withholding(&sweep, &sweep.checks[i]) != RTO_NEVER;
         end_series(&sweep, &sweep.tables[i]);
     }
+    figures->withheld |= find_withholding(&sweep, &sweep.all) != RTO_NEVER;
     end_series(&sweep, &sweep.all);
     end_elsewhere(&sweep);
     follow_items(&sweep);
     free(sweep.tables);
+    free(sweep.checks);
     free(sweep.work);
 }

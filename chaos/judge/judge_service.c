@@ -58,7 +58,8 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
         else
             buf_printf(to, "the fault %s began", scenario_verb_info(verb)->name);
     } else if (failover->withheld) {
-        buf_append_text(to, "a table lacked its KMS key after the program's last write to it");
+        buf_append_text(to,
+                        "a table lacked its KMS key after the last write that may depend on it");
     } else if (failover->idle) {
         buf_append_text(to, "the program sent no write for a while, and may have had none to send");
     } else {

@@ -323,6 +323,27 @@ class Losses(KeyTest):
         self.transact(USA)
         self.assertNotRegex(self.shown("report", "--out", self.file({})), "given up|did not end")
 
+    def test_writes_may_wait_for_the_key_of_a_table_that_they_only_check_or_read(self):
+        def bounds():
+            return self.cluster.command("report", "--json").get("bounds", {}).get("failover")
+
+        for checks in True, False:
+            self.helper.reset()
+            for table in self.table, "flags":
+                self.client().create(table)
+            write = (lambda: self.transact(USA, "a")) if checks else (lambda: self.client().put(self.table, pk="a"))
+            write()
+            self.helper.fault("kms.disable", region=USA, table="flags")
+            self.assertRaises(ApiError, self.client().get, "flags", pk="x")
+            self.client().get(self.table, pk="a")
+            self.assertIsNone(bounds()["at_most"])
+            time.sleep(1.1)
+            self.cluster.command("fault", "end")
+            if checks:
+                self.client().put(self.table, pk="unchecked")
+                self.assertIsNone(bounds()["at_most"])
+            wait_until("the wait has an end", lambda: (write(), bounds()["at_most"])[1])
+
     def test_a_condition_check_is_no_retry(self):
         for table in self.table, "flags":
             self.client().create(table)

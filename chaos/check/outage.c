@@ -9,8 +9,7 @@
  *   any tables          a fault that stops that Region, if no request to it failed and the second
  *                       write is in another Region: the health check may not pass the front door
  *   one table           the loss of its KMS key there, if no write failed: its status shows that
- *   one table's checks  the same, for the transactions that check its items
- *   any tables          the same, for a table that the program uses and never writes
+ *   tables, or checks   the same, for the key of any table that the program reads or checks
  *
  * The whole time is the upper bound. The lower bound ends where the program may have been idle
  * (idle.c), or where it went on with other work and sent no such write within 1 s.
@@ -51,7 +50,7 @@ struct series {
     struct outage outage;
     uint64_t recovered_ns; /* when an outage last ended in the Region in which it began; or 0 */
     uint16_t table;
-    bool is_used, has_writes;
+    bool has_writes;
     bool has_failed; /* a write has, since `written` */
 };
 
@@ -61,7 +60,8 @@ struct sweep {
     struct idle *idle;
     struct failover_figures *figures;
     struct series all, *tables, *checks; /* the last two by table */
-    struct rto_fault unwritten_loss;     /* of the keys of the tables without writes */
+    struct rto_fault read_loss;          /* of the keys of all tables that are read or checked */
+    uint64_t first_read_ns;              /* of such a table */
     uint32_t table_count;
     /* The starts of all good writes, and of the good reads of tables that have writes. */
     uint64_t *work;
@@ -283,27 +283,37 @@ static void take_move(struct sweep *sweep, const struct history_op *op)
          FAILOVER_FAULT);
 }
 
+static uint64_t find_lack(const struct rto_fault *loss, const struct history_op *written)
+{
+    if (!(loss->regions >> written->region & 1) || loss->to_ns <= written->return_ns)
+        return RTO_NEVER;
+    return loss->from_ns > written->return_ns ? loss->from_ns : written->return_ns;
+}
+
 /* Since when the program may have withheld the table's writes; RTO_NEVER: it had no reason. */
 static uint64_t find_withholding(const struct sweep *sweep, const struct series *series)
 {
     const struct history_op *written = series->written;
     if (written == NULL || series->has_failed || sweep->options->keyless == NULL)
         return RTO_NEVER;
-    const struct rto_fault *loss =
-        series == &sweep->all ? &sweep->unwritten_loss : &sweep->options->keyless[series->table];
-    if (!(loss->regions >> written->region & 1) || loss->to_ns <= written->return_ns)
-        return RTO_NEVER;
-    return loss->from_ns > written->return_ns ? loss->from_ns : written->return_ns;
+    bool of_all = series == &sweep->all;
+    uint64_t from_ns =
+        of_all ? RTO_NEVER : find_lack(&sweep->options->keyless[series->table], written);
+    if (of_all || written->intended_ns >= sweep->first_read_ns) /* no initial data */
+        numbers_lower(&from_ns, find_lack(&sweep->read_loss, written));
+    return from_ns;
 }
 
 static void take_silence(struct sweep *sweep, struct series *series, const struct history_op *op,
                          bool done)
 {
     uint64_t from_ns = find_withholding(sweep, series);
-    uint16_t table = series->has_writes ? series->table : HISTORY_TABLE_NONE;
-    if (done && series->outage.last == NULL && failover_is_pause(from_ns, op->intended_ns))
-        note(sweep, (struct failover_stall){from_ns, op->return_ns - from_ns, 0, table},
-             FAILOVER_KEY);
+    if (done && series->outage.last == NULL && failover_is_pause(from_ns, op->intended_ns)) {
+        const struct failover_stall stall = {from_ns, op->return_ns - from_ns, 0, series->table};
+        if (!op->checks) /* other writes may have gone on */
+            failover_raise_stall(&sweep->figures->stall, stall);
+        note_wait(sweep, series->table, 0, stall.ns, FAILOVER_KEY);
+    }
     series->has_failed = !done && (series->has_failed || failover_is_try(op) || op->checks);
 }
 
@@ -359,6 +369,17 @@ static void follow_items(struct sweep *sweep)
 
 /* ---- All ---- */
 
+static void join_read_loss(struct sweep *sweep, const struct history_op *op)
+{
+    const struct rto_fault *loss = &sweep->options->keyless[op->table];
+    if (loss->regions == 0)
+        return;
+    sweep->read_loss.regions |= loss->regions;
+    numbers_lower(&sweep->read_loss.from_ns, loss->from_ns);
+    numbers_raise(&sweep->read_loss.to_ns, loss->to_ns);
+    numbers_lower(&sweep->first_read_ns, op->intended_ns);
+}
+
 static void list_tables(struct sweep *sweep)
 {
     const struct history *history = sweep->history;
@@ -375,22 +396,9 @@ static void list_tables(struct sweep *sweep)
             continue;
         struct series *series = &sweep->tables[op->table];
         series->table = sweep->checks[op->table].table = op->table;
-        series->is_used = true;
         series->has_writes |= failover_is_try(op);
-    }
-}
-
-static void join_unwritten_losses(struct sweep *sweep)
-{
-    struct rto_fault *joined = &sweep->unwritten_loss;
-    joined->from_ns = UINT64_MAX;
-    for (uint32_t i = 1; i < sweep->table_count && sweep->options->keyless != NULL; i++) {
-        const struct rto_fault *loss = &sweep->options->keyless[i];
-        if (sweep->tables[i].has_writes || !sweep->tables[i].is_used || loss->regions == 0)
-            continue;
-        joined->regions |= loss->regions;
-        numbers_lower(&joined->from_ns, loss->from_ns);
-        numbers_raise(&joined->to_ns, loss->to_ns);
+        if (sweep->options->keyless != NULL && (op->checks || rto_class_of(op) != RTO_WRITE))
+            join_read_loss(sweep, op);
     }
 }
 
@@ -442,7 +450,6 @@ static void take_event(struct sweep *sweep, struct event event)
         series->written = event.done ? op : series->written;
         return;
     }
-    take_silence(sweep, &sweep->all, op, event.done);
     if (event.done)
         take_move(sweep, op);
     else
@@ -451,6 +458,7 @@ static void take_event(struct sweep *sweep, struct event event)
         take_silence(sweep, series, op, event.done);
         (event.done ? take_write : take_failure)(sweep, series, op);
     }
+    take_silence(sweep, &sweep->all, op, event.done);
     (event.done ? take_write : take_failure)(sweep, &sweep->all, op);
 }
 
@@ -466,11 +474,12 @@ void outage_measure(const struct history *history, const struct failover_options
                           .idle = idle,
                           .recovered_tables = recovered_tables,
                           .figures = figures,
+                          .read_loss = {.from_ns = UINT64_MAX},
+                          .first_read_ns = UINT64_MAX,
                           .all = {.table = HISTORY_TABLE_NONE},
                           .work = xcalloc((size_t)history->count + 1, sizeof(*sweep.work))};
     struct event *events cleanup(array_free) = xcalloc(history->count, sizeof(*events));
     list_tables(&sweep);
-    join_unwritten_losses(&sweep);
     uint32_t count = list_events(&sweep, events);
     for (uint32_t i = 0; i < count; i++)
         take_event(&sweep, events[i]);

@@ -58,8 +58,8 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
         else
             buf_printf(to, "the fault %s began", scenario_verb_info(verb)->name);
     } else if (failover->withheld) {
-        buf_append_text(to,
-                        "a table lacked its KMS key after the last write that may depend on it");
+        buf_append_text(to, "a KMS key was unusable after the last write to one of the tables, so "
+                            "more writes may have been held back");
     } else if (failover->idle) {
         buf_append_text(to, "the program sent no write for a while, and may have had none to send");
     } else {

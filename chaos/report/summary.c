@@ -156,8 +156,7 @@ static void explain_failover(const struct outcome *outcome, struct buf *to)
         [FAILOVER_FAULT] =
             ("That wait runs from a fault to the first write in another Region. The program moved "
              "there without a failed request. "),
-        [FAILOVER_KEY] = "That wait runs from the loss of a table's KMS key to the next write that "
-                         "may depend on it. "};
+        [FAILOVER_KEY] = "Writes paused while a KMS key was unusable. "};
     const struct failover_figures *failover = &outcome->failover;
     if (failover->slowest_ns == RTO_NEVER || failover->waiting > 0)
         return;

@@ -344,6 +344,15 @@ class Losses(KeyTest):
                 self.assertIsNone(bounds()["at_most"])
             wait_until("the wait has an end", lambda: (write(), bounds()["at_most"])[1])
 
+    def test_writes_to_a_third_table_do_not_end_the_wait_for_a_key(self):
+        self.cluster.make_global("flags", self.regions)
+        self.client(EUROPE).put("flags", pk="x")
+        self.client().get("flags", pk="x")
+        self.client().put(self.client().create(self.table), pk="a")
+        self.helper.fault("kms.disable", region=USA, table="flags")
+        self.client(EUROPE).put(self.client(EUROPE).create("log"), pk="a")
+        self.assertIsNone(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"])
+
     def test_a_condition_check_is_no_retry(self):
         for table in self.table, "flags":
             self.client().create(table)

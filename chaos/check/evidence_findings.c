@@ -141,16 +141,13 @@ static void judge_transaction(const struct evidence *evidence, uint32_t first, u
                     .doubtful = stand == 0 || missing == 0});
 }
 
-/* The operations of one request follow each other. */
 static void find_torn(const struct evidence *evidence, struct missing_writes *to)
 {
     struct buf parts cleanup(buf_deinit) = {0};
     for (uint32_t first = 0, end = 0; first < evidence->history->count; first = end) {
         const struct history_op *op = &evidence->ops[first];
         for (end = first + 1; end < evidence->history->count; end++)
-            if (evidence->ops[end].invoke_ns != op->invoke_ns ||
-                evidence->ops[end].return_ns != op->return_ns ||
-                evidence->ops[end].client != op->client)
+            if (!history_share_request(&evidence->ops[end], op))
                 break;
         if (op->transactional && evidence_judges(evidence, op))
             judge_transaction(evidence, first, end - first, &parts, to);

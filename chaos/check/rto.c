@@ -18,7 +18,7 @@ enum { STRAY_AFTER_MIN = 99 };
 
 struct point {
     uint64_t start_ns, end_ns;
-    uint16_t table;
+    uint32_t op;
     bool good, available, cached;
     bool hurt;   /* bad or slow */
     bool steady; /* not hurt, and neither are 99 % of the window that it begins */
@@ -26,6 +26,7 @@ struct point {
 
 /* The requests of one Region and class. */
 struct series {
+    const struct history *history;
     const struct rto_options *options;
     struct rto_row row;
     struct point *points; /* row.count, that ended after the first fault began */
@@ -265,8 +266,38 @@ static uint32_t find_recovery(const struct series *series, uint32_t first)
     return series->row.count;
 }
 
+struct request {
+    const struct history_op *first, *end;
+};
+
+static struct request request_of(const struct history *history, const struct point *point)
+{
+    const struct history_op *op = &history->ops[point->op];
+    struct request all = {op, op + 1};
+    while (all.first > history->ops && history_share_request(all.first - 1, op))
+        all.first--;
+    while (all.end < history->ops + history->count && history_share_request(all.end, op))
+        all.end++;
+    return all;
+}
+
+/* The Region's first good answer from point `from` on. `table` is NULL for any table. */
+static uint64_t find_answer(const struct series *series, uint32_t from, const uint16_t *table)
+{
+    for (const struct point *at = series->points + from; at < series->points + series->row.count;
+         at++) {
+        if (!at->good || at->cached)
+            continue;
+        const struct request good = request_of(series->history, at);
+        for (const struct history_op *op = good.first; op < good.end; op++)
+            if (table == NULL || op->table == *table)
+                return at->end_ns;
+    }
+    return RTO_UNKNOWN;
+}
+
 /* An outage is surely over only with an answer of the Region itself. After a selective fault,
- * that must be of the table that failed last. Returns when it came, or RTO_UNKNOWN. */
+ * each table of the last bad request needs one. Returns when that was, or RTO_UNKNOWN. */
 static uint64_t find_proof(const struct series *series, uint32_t first, uint32_t to)
 {
     const struct rto_options *options = series->options;
@@ -281,10 +312,14 @@ static uint64_t find_proof(const struct series *series, uint32_t first, uint32_t
         selective |= fault->selective && fault->regions >> series->row.region & 1 &&
                      fault->from_ns <= bad->end_ns;
     }
-    for (const struct point *at = points + to; at < points + series->row.count; at++)
-        if (at->good && !at->cached && (at->table == bad->table || !selective))
-            return at->end_ns;
-    return RTO_UNKNOWN;
+    if (!selective)
+        return find_answer(series, to, NULL);
+    const struct request failed = request_of(series->history, bad);
+    uint64_t proof_ns = 0;
+    for (const struct history_op *op = failed.first; op < failed.end; op++)
+        if (op == failed.first || op->table != op[-1].table)
+            numbers_raise(&proof_ns, find_answer(series, to, &op->table));
+    return proof_ns;
 }
 
 static void find_outages(struct series *series)
@@ -358,11 +393,12 @@ static void fill(struct series *all, const struct history *history,
         struct series *series = series_of(all, options, op);
         if (series == NULL)
             continue;
+        series->history = history;
         if (op->return_ns >= options->faults[0].from_ns)
             series->points[series->row.count++] =
                 (struct point){.start_ns = op->intended_ns,
                                .end_ns = op->return_ns,
-                               .table = op->table,
+                               .op = i,
                                .cached = op->cached,
                                .good = history_is_good(op),
                                .available = rto_was_available(op)};

@@ -158,6 +158,12 @@ static inline bool history_is_mistake(const struct history_op *op)
            !op->checks;
 }
 
+/* The operations of one request follow each other in a program's history. */
+static inline bool history_share_request(const struct history_op *a, const struct history_op *b)
+{
+    return a->invoke_ns == b->invoke_ns && a->return_ns == b->return_ns && a->client == b->client;
+}
+
 /* The index of the Region whose log has the write. */
 static inline uint8_t history_writer(const struct history_op *op)
 {

@@ -119,6 +119,16 @@ static void a_cache_or_a_spared_table_proves_no_recovery(void **state)
     send(10300, 1, true);
     assert_int_equal(row().rto_ns, 301 * MS);
     assert_int_equal(row().rto_least_ns, 101 * MS);
+
+    /* A request for two tables fails, and only the first one serves again. */
+    struct history_op second = *send(10400, 1, false);
+    second.role = HISTORY_FURTHER;
+    second.table++;
+    add(&history, &second);
+    send(10500, 1, true);
+    assert_int_equal(row().rto_ns, RTO_UNKNOWN);
+    send(10600, 1, true)->table++;
+    assert_int_equal(row().rto_ns, 601 * MS);
 }
 
 static void a_fault_of_the_region_goes_before_one_elsewhere(void **state)

@@ -103,9 +103,8 @@ static bool send_batch(struct load_job *job, struct item_batch *batch)
 {
     struct item_window *window = job->window;
     struct buf *body = &window->body;
-    /* Strong writes have a deadline. On a slow machine, large batches would make each other miss it
-     * at every try. */
-    if (job->plan->strong && window->bytes_under_way >= BATCH_BYTES)
+    /* On a slow machine, large batches would make each other time out. */
+    if (window->bytes_under_way >= BATCH_BYTES)
         return false;
     buf_reset(body);
     buf_printf(body, "{\"RequestItems\":{\"%s\":[", job->plan->name);

@@ -14,7 +14,7 @@
  * a new write. And after it gave a write up, it may have had nothing to write (idle.c). The history
  * cannot tell, so both readings are measured.
  *
- * A program may also spend an outage before it tries a write. outage.c adds that. */
+ * A program may also spend an outage before it tries a write. outage.c and withheld.c add that. */
 
 #include "chaos/check/rto.h"
 
@@ -59,7 +59,16 @@ enum failover_cause {
     FAILOVER_WRITE,
     FAILOVER_READ, /* or a health check */
     FAILOVER_FAULT,
-    FAILOVER_KEY /* the table lost its KMS key */
+    FAILOVER_KEY, /* a table lost its KMS key */
+    FAILOVER_HELD /* a failure or fault, beside which other writes went on */
+};
+
+/* Why writes may be held back to the end. Of several reasons, the last one here is told. */
+enum failover_withheld {
+    WITHHELD_NONE,
+    WITHHELD_AT_FAILURE, /* the table's writes stopped at a failure or fault, and others went on */
+    WITHHELD_CHECK,      /* a KMS key was unusable after the last check of the table */
+    WITHHELD_FOR_KEY     /* the same, after its last write */
 };
 
 struct failover_figures {
@@ -80,6 +89,7 @@ struct failover_figures {
     uint64_t others_ns; /* the slowest write of the other tables; 0: there is none */
     uint64_t outage_ns; /* the longest wait that did not begin with a write; 0: there is none */
     enum failover_cause cause; /* of slowest_ns */
+    uint16_t cause_table;      /* unless the cause is FAILOVER_WRITE */
     bool rewritten; /* a call with another body was taken for the next try of a failed one */
     bool idle;      /* the program may have had nothing to write in a part of slowest_ns */
     /* No write has followed failed reads or health checks, so all times are lower bounds. */
@@ -87,7 +97,10 @@ struct failover_figures {
     bool last_failed; /* likewise: the load goes on, and no write has followed a failed one yet */
     bool cut_off;     /* likewise: the history begins with a bad request, during a fault */
     bool untried;     /* likewise: no write has followed the stop of a Region */
-    bool withheld;    /* likewise: a table has lost its key, and no dependent write has followed */
+    enum failover_withheld withheld; /* likewise */
+    uint16_t withheld_table;
+    /* The longest row of failed reads of a table or item, in a Region that no writes had left. */
+    struct failover_stall failed_reads;
     struct failover_stall unended_outage; /* as far as it is known */
     struct failover_items items;
     struct failover_stall stall;
@@ -100,7 +113,7 @@ void failover_measure(const struct history *history, const struct failover_optio
 static inline bool failover_is_open(const struct failover_figures *figures)
 {
     return figures->waiting > 0 || figures->unended || figures->last_failed || figures->cut_off ||
-           figures->untried || figures->withheld;
+           figures->untried || figures->withheld != WITHHELD_NONE;
 }
 
 /* Whether slowest_ns comes from tries of writes alone, all of which have ended. */
@@ -110,7 +123,7 @@ static inline bool failover_all_ended(const struct failover_figures *figures)
            !figures->idle;
 }
 
-/* ---- For idle.c and outage.c ---- */
+/* ---- For the parts in failover_internal.h ---- */
 
 static inline bool failover_is_try(const struct history_op *op)
 {

@@ -87,9 +87,34 @@ uint64_t idle_find(struct idle *idle, uint8_t region, uint64_t from_ns, uint64_t
 
 /* ---- outage.c ---- */
 
+/* A good request at its end, or a failure at its start. A read that hung and then succeeded is
+ * both. A ConditionCheck always counts at its end. */
+struct outage_event {
+    const struct history_op *op;
+    bool done;
+};
+
+struct outage_search {
+    const struct history *history;
+    const struct failover_options *options;
+    struct idle *idle;
+    const bool *recovered_tables;
+    struct failover_figures *figures;
+    struct outage_event *events; /* by time */
+    size_t event_count;
+    uint32_t table_count, item_count;
+};
+
+/* Raises the failover time, but not the stall. */
+void outage_note_wait(const struct outage_search *search, struct failover_stall wait,
+                      enum failover_cause cause);
 /* Raises the figures, which hold the waits of the writes, to the outages. */
 void outage_measure(const struct history *history, const struct failover_options *options,
                     struct idle *idle, const bool *recovered_tables,
                     struct failover_figures *figures);
+
+/* ---- withheld.c ---- */
+
+void withheld_measure(const struct outage_search *search);
 
 #endif

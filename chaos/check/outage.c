@@ -8,8 +8,6 @@
  *   any tables          a bad or hung read or probe, in the Region of the first write
  *   any tables          a fault that stops that Region, if no request to it failed and the second
  *                       write is in another Region: the health check may not pass the front door
- *   one table           the loss of its KMS key there, if no write failed: its status shows that
- *   tables, or checks   the same, for the key of any table that the program reads or checks
  *
  * The whole time is the upper bound. The lower bound ends where the program may have been idle
  * (idle.c), or where it went on with other work and sent no such write within 1 s.
@@ -26,12 +24,6 @@
 #include "chaos/history/items.h"
 #include "chaos/history/versions.h"
 #include "conflict/base/array.h"
-
-struct event {
-    uint64_t at_ns;
-    uint32_t op;
-    bool done; /* a good write; else a failure */
-};
 
 /* An outage that has begun. Idle times cut it into stretches in which the program surely waited. */
 struct outage {
@@ -51,22 +43,14 @@ struct series {
     uint64_t recovered_ns; /* when an outage last ended in the Region in which it began; or 0 */
     uint16_t table;
     bool has_writes;
-    bool has_failed; /* a write has, since `written` */
 };
 
 struct sweep {
-    const struct history *history;
-    const struct failover_options *options;
-    struct idle *idle;
-    struct failover_figures *figures;
-    struct series all, *tables, *checks; /* the last two by table */
-    struct rto_fault read_loss;          /* of the keys of all tables that are read or checked */
-    uint64_t first_read_ns;              /* of such a table */
-    uint32_t table_count;
+    struct outage_search search;
+    struct series all, *tables;
     /* The starts of all good writes, and of the good reads of tables that have writes. */
     uint64_t *work;
     uint32_t work_count;
-    const bool *recovered_tables;
     uint32_t next_stop;
     const struct rto_fault *stop[HISTORY_REGIONS_MAX]; /* the first one that may be news */
     uint64_t failed_ns[HISTORY_REGIONS_MAX];           /* the last end of a failure so far */
@@ -74,29 +58,31 @@ struct sweep {
 
 static struct series *series_of(const struct sweep *sweep, const struct history_op *op)
 {
-    struct series *series = op->table < sweep->table_count ? &sweep->tables[op->table] : NULL;
+    struct series *series =
+        op->table < sweep->search.table_count ? &sweep->tables[op->table] : NULL;
     return series != NULL && series->has_writes ? series : NULL;
 }
 
-static void note_wait(struct sweep *sweep, uint16_t table, uint64_t surely_ns, uint64_t ns,
+void outage_note_wait(const struct outage_search *search, struct failover_stall wait,
                       enum failover_cause cause)
 {
-    struct failover_figures *figures = sweep->figures;
-    numbers_raise(&figures->surely_ns, surely_ns);
-    numbers_raise(&figures->outage_ns, ns);
-    numbers_raise(&figures->others_ns,
-                  figures->stuck_tables > 0 && sweep->recovered_tables[table] ? ns : 0);
-    if (ns <= figures->slowest_ns)
+    struct failover_figures *figures = search->figures;
+    numbers_raise(&figures->surely_ns, wait.surely_ns);
+    numbers_raise(&figures->outage_ns, wait.ns);
+    if (figures->stuck_tables > 0 && search->recovered_tables[wait.table])
+        numbers_raise(&figures->others_ns, wait.ns);
+    if (wait.ns <= figures->slowest_ns)
         return;
-    figures->slowest_ns = ns;
+    figures->slowest_ns = wait.ns;
     figures->cause = cause;
-    figures->idle = surely_ns < ns;
+    figures->cause_table = wait.table;
+    figures->idle = wait.surely_ns < wait.ns;
 }
 
 static void note(struct sweep *sweep, struct failover_stall outage, enum failover_cause cause)
 {
-    failover_raise_stall(&sweep->figures->stall, outage);
-    note_wait(sweep, outage.table, outage.surely_ns, outage.ns, cause);
+    failover_raise_stall(&sweep->search.figures->stall, outage);
+    outage_note_wait(&sweep->search, outage, cause);
 }
 
 /* ---- Outages that begin with a request ---- */
@@ -115,14 +101,20 @@ static void begin_outage(struct series *series, const struct history_op *op, uin
     begin_stretch(&series->outage, op, at_ns);
 }
 
+/* When the program first went on with other work in the present stretch; or RTO_NEVER. */
+static uint64_t find_work(const struct sweep *sweep, const struct outage *outage)
+{
+    return sweep->work[numbers_below(sweep->work, sweep->work_count, outage->blocked_ns)];
+}
+
 /* When the present stretch ended, if it did before a request at next_ns; else RTO_NEVER. */
 static uint64_t find_stretch_end(struct sweep *sweep, const struct outage *outage, uint64_t next_ns)
 {
-    uint64_t end_ns = idle_find(sweep->idle, outage->last->region, outage->stretch_ns, next_ns);
-    uint64_t work_ns =
-        sweep->work[numbers_below(sweep->work, sweep->work_count, outage->blocked_ns)];
+    uint64_t end_ns =
+        idle_find(sweep->search.idle, outage->last->region, outage->stretch_ns, next_ns);
+    uint64_t work_ns = find_work(sweep, outage);
     if (failover_is_pause(work_ns, next_ns))
-        numbers_lower(&end_ns, idle_last_failure(sweep->idle, work_ns));
+        numbers_lower(&end_ns, idle_last_failure(sweep->search.idle, work_ns));
     return end_ns;
 }
 
@@ -190,8 +182,8 @@ static void take_write(struct sweep *sweep, struct series *series, const struct 
 static const struct history_op *last_sign(const struct sweep *sweep, const struct series *series)
 {
     const struct history_op *failed = series->outage.last;
-    for (uint32_t i = 0; i < sweep->options->fault_count; i++) {
-        const struct rto_fault *fault = &sweep->options->faults[i];
+    for (uint32_t i = 0; i < sweep->search.options->fault_count; i++) {
+        const struct rto_fault *fault = &sweep->search.options->faults[i];
         if (fault->selective && fault->regions >> failed->region & 1 &&
             fault->from_ns <= failed->return_ns && fault->to_ns >= failed->intended_ns)
             return series->last_read;
@@ -204,7 +196,7 @@ static bool may_be_stuck(const struct sweep *sweep, const struct series *series)
 {
     const struct outage *outage = &series->outage;
     const struct history_op *last = outage->last, *read = last_sign(sweep, series);
-    if (failover_waits(sweep->options, last))
+    if (failover_waits(sweep->search.options, last))
         return true;
     /* Under a fault that lasts to the end, the last read may fail by chance. */
     bool by_chance =
@@ -218,10 +210,11 @@ static bool may_be_stuck(const struct sweep *sweep, const struct series *series)
 static void end_series(struct sweep *sweep, struct series *series)
 {
     struct outage *outage = &series->outage;
-    struct failover_figures *figures = sweep->figures;
+    struct failover_figures *figures = sweep->search.figures;
     if (outage->last == NULL || !may_be_stuck(sweep, series))
         return;
     uint64_t end_ns = find_stretch_end(sweep, outage, outage->last->return_ns);
+    numbers_lower(&end_ns, idle_last_failure(sweep->search.idle, find_work(sweep, outage)));
     numbers_lower(&end_ns, outage->last->return_ns);
     end_stretch(outage, end_ns);
     const struct failover_stall known = {outage->from_ns, outage->surely_ns, outage->surely_ns,
@@ -239,12 +232,12 @@ static void end_elsewhere(struct sweep *sweep)
 {
     const struct history_op *first = sweep->all.first_elsewhere, *last = sweep->all.last_elsewhere;
     const struct history_op *read = sweep->all.last_read;
-    if (last == NULL || sweep->figures->unended || history_is_good(last) ||
+    if (last == NULL || sweep->search.figures->unended || history_is_good(last) ||
         last->return_ns <= first->intended_ns + FAILOVER_ENDING_NS ||
         (read != NULL && read->intended_ns > first->intended_ns))
         return;
-    sweep->figures->unended = true;
-    sweep->figures->unended_outage = (struct failover_stall){.table = HISTORY_TABLE_NONE};
+    sweep->search.figures->unended = true;
+    sweep->search.figures->unended_outage = (struct failover_stall){.table = HISTORY_TABLE_NONE};
 }
 
 /* ---- Outages that begin with a fault ---- */
@@ -258,8 +251,9 @@ static bool is_news(const struct rto_fault *stop, const struct history_op *writt
 
 static void take_move(struct sweep *sweep, const struct history_op *op)
 {
-    const struct failover_options *options = sweep->options;
+    const struct failover_options *options = sweep->search.options;
     const struct history_op *written = sweep->all.written;
+    const struct series *own = series_of(sweep, op);
     if (written == NULL || written->region == op->region)
         return;
     for (; sweep->next_stop < options->stop_count &&
@@ -276,45 +270,12 @@ static void take_move(struct sweep *sweep, const struct history_op *op)
     uint64_t from_ns = sweep->stop[region]->from_ns;
     numbers_raise(&from_ns, written->return_ns);
     uint64_t ns = op->return_ns - from_ns;
-    bool sure = !failover_is_pause(from_ns, op->intended_ns);
+    bool stayed = own != NULL && own->written != NULL && own->written->region == op->region;
+    bool sure = !stayed && !failover_is_pause(from_ns, op->intended_ns);
     note(sweep,
          (struct failover_stall){from_ns, ns, sure ? ns : 0,
                                  written->table == op->table ? op->table : HISTORY_TABLE_NONE},
          FAILOVER_FAULT);
-}
-
-static uint64_t find_lack(const struct rto_fault *loss, const struct history_op *written)
-{
-    if (!(loss->regions >> written->region & 1) || loss->to_ns <= written->return_ns)
-        return RTO_NEVER;
-    return loss->from_ns > written->return_ns ? loss->from_ns : written->return_ns;
-}
-
-/* Since when the program may have withheld the table's writes; RTO_NEVER: it had no reason. */
-static uint64_t find_withholding(const struct sweep *sweep, const struct series *series)
-{
-    const struct history_op *written = series->written;
-    if (written == NULL || series->has_failed || sweep->options->keyless == NULL)
-        return RTO_NEVER;
-    bool of_all = series == &sweep->all;
-    uint64_t from_ns =
-        of_all ? RTO_NEVER : find_lack(&sweep->options->keyless[series->table], written);
-    if (of_all || written->intended_ns >= sweep->first_read_ns) /* no initial data */
-        numbers_lower(&from_ns, find_lack(&sweep->read_loss, written));
-    return from_ns;
-}
-
-static void take_silence(struct sweep *sweep, struct series *series, const struct history_op *op,
-                         bool done)
-{
-    uint64_t from_ns = find_withholding(sweep, series);
-    if (done && series->outage.last == NULL && failover_is_pause(from_ns, op->intended_ns)) {
-        const struct failover_stall stall = {from_ns, op->return_ns - from_ns, 0, series->table};
-        if (!op->checks) /* other writes may have gone on */
-            failover_raise_stall(&sweep->figures->stall, stall);
-        note_wait(sweep, series->table, 0, stall.ns, FAILOVER_KEY);
-    }
-    series->has_failed = !done && (series->has_failed || failover_is_try(op) || op->checks);
 }
 
 /* ---- Waits of one item ---- */
@@ -332,7 +293,7 @@ static bool follows(const struct history_op *last, const struct history_op *op)
 
 static void take_read(struct sweep *sweep, struct reads *reads, const struct history_op *op)
 {
-    bool failed = idle_is_failure(sweep->idle, op);
+    bool failed = idle_is_failure(sweep->search.idle, op);
     if (op->intended_ns < reads->written_ns) /* the history is in the order of the answers */
         return;
     if (follows(reads->last, op) && (failed || !history_is_good(reads->last)))
@@ -344,12 +305,8 @@ static void take_read(struct sweep *sweep, struct reads *reads, const struct his
 /* Other threads may go on writing meanwhile, so this is no outage of the table. */
 static void follow_items(struct sweep *sweep)
 {
-    const struct history *history = sweep->history;
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < history->count; i++)
-        if (history->ops[i].key != HISTORY_KEY_NONE && history->ops[i].key >= count)
-            count = history->ops[i].key + 1;
-    struct reads *all cleanup(array_free) = xcalloc(count, sizeof(*all));
+    const struct history *history = sweep->search.history;
+    struct reads *all cleanup(array_free) = xcalloc(sweep->search.item_count, sizeof(*all));
     for (uint32_t i = 0; i < history->count; i++) {
         const struct history_op *op = &history->ops[i];
         if (op->key == HISTORY_KEY_NONE || op->final || op->role == HISTORY_EVIDENCE)
@@ -361,7 +318,9 @@ static void follow_items(struct sweep *sweep)
             uint64_t ns = op->return_ns - reads->from_ns;
             if (follows(reads->last, op) && history_is_good(reads->last) &&
                 op->intended_ns > reads->last->intended_ns)
-                note_wait(sweep, op->table, ns, ns, FAILOVER_READ);
+                outage_note_wait(&sweep->search,
+                                 (struct failover_stall){reads->from_ns, ns, ns, op->table},
+                                 FAILOVER_READ);
             *reads = (struct reads){.written_ns = op->intended_ns};
         }
     }
@@ -369,43 +328,32 @@ static void follow_items(struct sweep *sweep)
 
 /* ---- All ---- */
 
-static void join_read_loss(struct sweep *sweep, const struct history_op *op)
-{
-    const struct rto_fault *loss = &sweep->options->keyless[op->table];
-    if (loss->regions == 0)
-        return;
-    sweep->read_loss.regions |= loss->regions;
-    numbers_lower(&sweep->read_loss.from_ns, loss->from_ns);
-    numbers_raise(&sweep->read_loss.to_ns, loss->to_ns);
-    numbers_lower(&sweep->first_read_ns, op->intended_ns);
-}
-
 static void list_tables(struct sweep *sweep)
 {
-    const struct history *history = sweep->history;
-    for (uint32_t i = 0; i < history->count; i++) {
-        uint16_t table = history->ops[i].table;
-        if (table != HISTORY_TABLE_NONE && table >= sweep->table_count)
-            sweep->table_count = table + 1U;
+    struct outage_search *search = &sweep->search;
+    const struct history_op *ops = search->history->ops, *end = ops + search->history->count;
+    for (const struct history_op *op = ops; op < end; op++) {
+        if (op->table != HISTORY_TABLE_NONE && op->table >= search->table_count)
+            search->table_count = op->table + 1U;
+        if (op->key != HISTORY_KEY_NONE && op->key >= search->item_count)
+            search->item_count = op->key + 1;
     }
-    sweep->tables = xcalloc(sweep->table_count, sizeof(*sweep->tables));
-    sweep->checks = xcalloc(sweep->table_count, sizeof(*sweep->checks));
-    for (uint32_t i = 0; i < history->count; i++) {
-        const struct history_op *op = &history->ops[i];
-        if (op->table == HISTORY_TABLE_NONE || op->final)
-            continue;
-        struct series *series = &sweep->tables[op->table];
-        series->table = sweep->checks[op->table].table = op->table;
-        series->has_writes |= failover_is_try(op);
-        if (sweep->options->keyless != NULL && (op->checks || rto_class_of(op) != RTO_WRITE))
-            join_read_loss(sweep, op);
-    }
+    sweep->tables = xcalloc(search->table_count, sizeof(*sweep->tables));
+    for (const struct history_op *op = ops; op < end; op++)
+        if (op->table != HISTORY_TABLE_NONE && failover_is_try(op))
+            sweep->tables[op->table] = (struct series){.table = op->table, .has_writes = true};
+}
+
+static uint64_t time_of(const struct outage_event *event)
+{
+    return event->done || event->op->checks ? event->op->return_ns : event->op->intended_ns;
 }
 
 static int by_time(const void *a, const void *b)
 {
-    const struct event *x = a, *y = b;
-    return x->at_ns != y->at_ns ? numbers_order(x->at_ns, y->at_ns) : numbers_order(x->op, y->op);
+    const struct outage_event *x = a, *y = b;
+    return time_of(x) != time_of(y) ? numbers_order(time_of(x), time_of(y))
+                                    : (x->op > y->op) - (x->op < y->op);
 }
 
 static void note_read(struct series *series, const struct history_op *op)
@@ -414,51 +362,50 @@ static void note_read(struct series *series, const struct history_op *op)
         series->last_read = op;
 }
 
-/* Fills `work` and `last_read`, too. Returns the number of events. */
-static uint32_t list_events(struct sweep *sweep, struct event *events)
+/* Fills `work` and `last_read`, too. */
+static void list_events(struct sweep *sweep)
 {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < sweep->history->count; i++) {
-        const struct history_op *op = &sweep->history->ops[i];
-        if (failover_is_try(op) && (history_answered(op) || failover_waits(sweep->options, op))) {
-            events[count++] = (struct event){op->return_ns, i, true};
+    struct outage_search *search = &sweep->search;
+    struct outage_event *next = search->events =
+        xcalloc((size_t)search->history->count + search->idle->failure_count, sizeof(*next));
+    for (uint32_t i = 0; i < search->history->count; i++) {
+        const struct history_op *op = &search->history->ops[i];
+        if (failover_is_try(op) && (history_answered(op) || failover_waits(search->options, op))) {
+            *next++ = (struct outage_event){op, true};
             sweep->work[sweep->work_count++] = op->intended_ns;
         } else if (op->checks) {
-            events[count++] = (struct event){op->return_ns, i, history_answered(op)};
-        } else if (idle_is_failure(sweep->idle, op)) {
-            events[count++] = (struct event){op->intended_ns, i, false};
-        } else if (!op->final && !op->cached && op->role != HISTORY_EVIDENCE &&
-                   series_of(sweep, op) != NULL) {
+            *next++ = (struct outage_event){op, history_answered(op)};
+        } else if (idle_is_failure(search->idle, op)) {
+            *next++ = (struct outage_event){op, false};
+            if (history_answered(op) && !op->probe)
+                *next++ = (struct outage_event){op, true};
+        } else if (!op->final && !op->cached && op->role != HISTORY_EVIDENCE) {
+            *next++ = (struct outage_event){op, true};
+            if (series_of(sweep, op) == NULL)
+                continue;
             sweep->work[sweep->work_count++] = op->intended_ns;
             note_read(&sweep->all, op);
             note_read(series_of(sweep, op), op);
         }
     }
-    qsort(events, count, sizeof(*events), by_time);
+    search->event_count = (size_t)(next - search->events);
+    qsort(search->events, search->event_count, sizeof(*next), by_time);
     numbers_sort(sweep->work, sweep->work_count);
     sweep->work[sweep->work_count] = UINT64_MAX;
-    return count;
 }
 
-static void take_event(struct sweep *sweep, struct event event)
+static void take_event(struct sweep *sweep, struct outage_event event)
 {
-    const struct history_op *op = &sweep->history->ops[event.op];
+    const struct history_op *op = event.op;
     struct series *series = series_of(sweep, op);
-    if (op->checks) {
-        series = &sweep->checks[op->table];
-        take_silence(sweep, series, op, event.done);
-        series->written = event.done ? op : series->written;
+    if (op->checks || (event.done && !failover_is_try(op)))
         return;
-    }
     if (event.done)
         take_move(sweep, op);
     else
         numbers_raise(&sweep->failed_ns[op->region % HISTORY_REGIONS_MAX], op->return_ns);
-    if (series != NULL) {
-        take_silence(sweep, series, op, event.done);
+    if (series != NULL)
         (event.done ? take_write : take_failure)(sweep, series, op);
-    }
-    take_silence(sweep, &sweep->all, op, event.done);
     (event.done ? take_write : take_failure)(sweep, &sweep->all, op);
 }
 
@@ -469,31 +416,20 @@ void outage_measure(const struct history *history, const struct failover_options
     if (figures->tries == 0 ||
         (idle->failure_count == 0 && options->stop_count == 0 && options->keyless == NULL))
         return;
-    struct sweep sweep = {.history = history,
-                          .options = options,
-                          .idle = idle,
-                          .recovered_tables = recovered_tables,
-                          .figures = figures,
-                          .read_loss = {.from_ns = UINT64_MAX},
-                          .first_read_ns = UINT64_MAX,
+    struct sweep sweep = {.search = {history, options, idle, recovered_tables, .figures = figures},
                           .all = {.table = HISTORY_TABLE_NONE},
                           .work = xcalloc((size_t)history->count + 1, sizeof(*sweep.work))};
-    struct event *events cleanup(array_free) = xcalloc(history->count, sizeof(*events));
     list_tables(&sweep);
-    uint32_t count = list_events(&sweep, events);
-    for (uint32_t i = 0; i < count; i++)
-        take_event(&sweep, events[i]);
-    for (uint32_t i = 0; i < sweep.table_count; i++) {
-        figures->withheld |= sweep.tables[i].outage.last == NULL &&
-                             find_withholding(&sweep, &sweep.tables[i]) != RTO_NEVER;
-        figures->withheld |= find_withholding(&sweep, &sweep.checks[i]) != RTO_NEVER;
+    list_events(&sweep);
+    for (size_t i = 0; i < sweep.search.event_count; i++)
+        take_event(&sweep, sweep.search.events[i]);
+    for (uint32_t i = 0; i < sweep.search.table_count; i++)
         end_series(&sweep, &sweep.tables[i]);
-    }
-    figures->withheld |= find_withholding(&sweep, &sweep.all) != RTO_NEVER;
     end_series(&sweep, &sweep.all);
     end_elsewhere(&sweep);
     follow_items(&sweep);
+    withheld_measure(&sweep.search);
+    free(sweep.search.events);
     free(sweep.tables);
-    free(sweep.checks);
     free(sweep.work);
 }

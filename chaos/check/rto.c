@@ -49,6 +49,14 @@ enum rto_class rto_class_of(const struct history_op *op)
     return op->strong ? RTO_READ_STRONG : RTO_READ_WEAK;
 }
 
+void rto_fault_join(struct rto_fault *joined, struct rto_fault fault)
+{
+    if (joined->regions == 0 || fault.from_ns < joined->from_ns)
+        joined->from_ns = fault.from_ns;
+    numbers_raise(&joined->to_ns, fault.to_ns);
+    joined->regions |= fault.regions;
+}
+
 void rto_table_deinit(struct rto_table *table)
 {
     free(table->rows);

@@ -37,6 +37,9 @@ struct rto_fault {
     bool mild;               /* the Region may serve while it holds */
 };
 
+/* Widens `joined`, which begins as zeros, to cover `fault` too. */
+void rto_fault_join(struct rto_fault *joined, struct rto_fault fault);
+
 struct rto_options {
     uint64_t from_ns, to_ns;        /* of the load. Up to the first fault it is the baseline */
     const struct rto_fault *faults; /* by from_ns */

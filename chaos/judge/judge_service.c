@@ -34,6 +34,15 @@ void judge_say_throttled(const struct outcome *outcome, struct buf *to)
                outcome->tally.unprocessed > 0 ? "turned away" : "throttled");
 }
 
+void judge_say_table(const struct outcome *outcome, const char *before, uint16_t table,
+                     const char *after, struct buf *to)
+{
+    if (outcome->versions == NULL || table == HISTORY_TABLE_NONE)
+        buf_printf(to, "%s a table%s", before, after);
+    else
+        buf_printf(to, "%s table %s%s", before, outcome->versions->names[table].text, after);
+}
+
 void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
 {
     const struct failover_figures *failover = &outcome->failover;
@@ -57,9 +66,16 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
             buf_append_text(to, "a Region stopped");
         else
             buf_printf(to, "the fault %s began", scenario_verb_info(verb)->name);
-    } else if (failover->withheld) {
-        buf_append_text(to, "a KMS key was unusable after the last write to one of the tables, so "
-                            "more writes may have been held back");
+    } else if (failover->withheld != WITHHELD_NONE) {
+        static const char *const reasons[] = {
+            [WITHHELD_AT_FAILURE] = "a request failed or a fault held after the last write to",
+            [WITHHELD_CHECK] = "a KMS key was unusable after the last transaction that checked",
+            [WITHHELD_FOR_KEY] = "a KMS key was unusable after the last write to"};
+        judge_say_table(outcome, reasons[failover->withheld], failover->withheld_table,
+                        ", so more writes may have been held back", to);
+    } else if (failover->cause == FAILOVER_HELD) {
+        judge_say_table(outcome, "writes to", failover->cause_table,
+                        " may have been held back after a failed request or a fault", to);
     } else if (failover->idle) {
         buf_append_text(to, "the program sent no write for a while, and may have had none to send");
     } else {
@@ -110,7 +126,7 @@ static void say_failover(const struct outcome *outcome, struct buf *to)
     } else {
         say_time(", failover time ", failover->slowest_ns, to);
     }
-    if (failover->cause != FAILOVER_WRITE)
+    if (failover->cause != FAILOVER_WRITE && failover->cause != FAILOVER_HELD)
         buf_printf(to, " (from %s)",
                    failover->cause == FAILOVER_READ ? "a failed read or health check"
                                                     : "the fault");

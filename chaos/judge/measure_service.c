@@ -64,12 +64,9 @@ static struct rto_fault *list_keyless(const struct outcome *outcome)
         if (loss->regions == 0)
             continue;
         all = all != NULL ? all : xcalloc(outcome->versions->name_count, sizeof(*all));
-        struct rto_fault *joined =
-            &all[versions_find_name(outcome->versions, bytes_text(outcome->tables[i].name))];
-        if (joined->regions == 0 || loss->from_ns < joined->from_ns)
-            joined->from_ns = loss->from_ns;
-        joined->regions |= loss->regions;
-        numbers_raise(&joined->to_ns, loss->to_ns);
+        rto_fault_join(
+            &all[versions_find_name(outcome->versions, bytes_text(outcome->tables[i].name))],
+            (struct rto_fault){loss->from_ns, loss->to_ns, .regions = loss->regions});
     }
     return all;
 }

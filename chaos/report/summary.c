@@ -156,7 +156,8 @@ static void explain_failover(const struct outcome *outcome, struct buf *to)
         [FAILOVER_FAULT] =
             ("That wait runs from a fault to the first write in another Region. The program moved "
              "there without a failed request. "),
-        [FAILOVER_KEY] = "Writes paused while a KMS key was unusable. "};
+        [FAILOVER_KEY] = "Writes paused while a KMS key was unusable. ",
+        [FAILOVER_HELD] = ""};
     const struct failover_figures *failover = &outcome->failover;
     if (failover->slowest_ns == RTO_NEVER || failover->waiting > 0)
         return;
@@ -195,6 +196,14 @@ static void say_failover(const struct outcome *outcome, struct buf *to)
     summary_limits(outcome, METRIC_FAILOVER, to);
     buf_append_text(to, ". ");
     explain_failover(outcome, to);
+    if (!failover_is_open(failover) &&
+        failover_is_pause(failover->slowest_ns, failover->failed_reads.ns)) {
+        judge_say_table(outcome, "Some reads of", failover->failed_reads.table, "", to);
+        buf_printf(
+            to,
+            " kept failing for %s. If a write waited for them, the failover time leaves that out. ",
+            text_duration(failover->failed_reads.ns).text);
+    }
     if (failover->stuck_tables > 0 && failover->others_ns > 0)
         buf_printf(to, "Writes to other tables waited up to %s. ",
                    text_duration(failover->others_ns).text);

@@ -353,6 +353,25 @@ class Losses(KeyTest):
         self.client(EUROPE).put(self.client(EUROPE).create("log"), pk="a")
         self.assertIsNone(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"])
 
+    def test_a_log_does_not_hide_the_wait_for_throttled_reads(self):
+        usa = self.client()
+        for table in self.table, "flags", "log":
+            usa.create(table)
+        for waits in False, True:
+            usa.get("flags", pk="x")
+            usa.put(self.table, pk="a")
+            with self.helper.fault("api.throttle", region=USA, table="flags"):
+                for _ in range(25):
+                    self.assertRaises(ApiError, usa.get, "flags", pk="x")
+                    for table in ("log",) if waits else ("log", self.table):
+                        usa.put(table, pk="a")
+                    time.sleep(0.1)
+            self.assertIn("after the last write to table orders" if waits else "Some reads of table flags kept failing",
+                          self.shown("report", "--out", self.file({})))
+        usa.get("flags", pk="x")
+        usa.put(self.table, pk="a")
+        self.assertIn("writes to table orders may have been held back", self.shown("report", "--out", self.file({})))
+
     def test_a_condition_check_is_no_retry(self):
         for table in self.table, "flags":
             self.client().create(table)

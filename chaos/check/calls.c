@@ -4,7 +4,7 @@
 
 #include "chaos/check/calls.h"
 
-#include "chaos/check/rto.h"
+#include "chaos/check/availability/rto.h"
 #include "chaos/history/items.h"
 #include "conflict/base/array.h"
 #include "conflict/hlc.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/journal/history.h"
 
-#include "chaos/check/rto.h"
+#include "chaos/check/availability/rto.h"
 #include "chaos/history/versions.h"
 #include "chaos/journal/body.h"
 #include "chaos/journal/hits.h"

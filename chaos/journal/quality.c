@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/journal/quality.h"
 
-#include "chaos/check/rto.h"
+#include "chaos/check/availability/rto.h"
 #include "conflict/region_id.h"
 #include "region/api/harness/faults.h"
 #include "region/catalog/denial.h"

@@ -12,15 +12,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "chaos/check/availability/failover.h"
+#include "chaos/check/availability/rto.h"
+#include "chaos/check/availability/takeover.h"
 #include "chaos/check/chain.h"
 #include "chaos/check/converge.h"
-#include "chaos/check/failover.h"
 #include "chaos/check/ledgers.h"
 #include "chaos/check/lost_by_value.h"
 #include "chaos/check/lost_by_version.h"
-#include "chaos/check/rto.h"
 #include "chaos/check/staleness.h"
-#include "chaos/check/takeover.h"
 #include "chaos/history/final_state.h"
 #include "chaos/history/history.h"
 #include "chaos/history/verdict.h"

@@ -6,7 +6,7 @@
  * took, and both over time. An operation counts from the moment it was due, as in rto.h, and its
  * last look is not counted. Pure. */
 
-#include "chaos/check/rto.h"
+#include "chaos/check/availability/rto.h"
 #include "chaos/judge/outcome.h"
 
 enum { MEASURES_BUCKETS = 512 }; /* eight to each power of two of ns */

@@ -3,7 +3,7 @@
 
 #include "tests/lib/check/history_make.h"
 
-#include "chaos/check/failover.h"
+#include "chaos/check/availability/failover.h"
 #include "chaos/history/items.h"
 
 #define MS UINT64_C(1000000)

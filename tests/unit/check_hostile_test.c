@@ -5,10 +5,10 @@
 
 #include "tests/lib/check/history_make.h"
 
+#include "chaos/check/availability/failover.h"
 #include "chaos/check/chain.h"
 #include "chaos/check/checkers.h"
 #include "chaos/check/converge.h"
-#include "chaos/check/failover.h"
 #include "chaos/check/ledgers.h"
 #include "chaos/check/lost_by_value.h"
 #include "chaos/check/staleness.h"

@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-#include "chaos/check/failover.h"
+#include "chaos/check/availability/failover.h"
 #include "chaos/history/items.h"
 
 #define MS UINT64_C(1000000)

@@ -10,7 +10,7 @@
 
 #include <jansson.h>
 
-#include "chaos/check/rto.h"
+#include "chaos/check/availability/rto.h"
 #include "chaos/live/status/status.h"
 
 enum {

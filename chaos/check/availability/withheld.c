@@ -10,7 +10,7 @@
  * It runs last, and leaves out the waits that the failover time explains already. One pass takes
  * the failures by their starts, and the good requests by their ends. */
 
-#include "chaos/check/failover_internal.h"
+#include "chaos/check/availability/failover_internal.h"
 
 #include <stdlib.h>
 

@@ -3,11 +3,11 @@
  * calls are then followed from the last to the first, so that a failed call can take over the
  * result of its next try. */
 
-#include "chaos/check/failover.h"
+#include "chaos/check/availability/failover.h"
 
 #include <stdlib.h>
 
-#include "chaos/check/failover_internal.h"
+#include "chaos/check/availability/failover_internal.h"
 #include "chaos/history/items.h"
 #include "chaos/history/versions.h"
 #include "conflict/base/array.h"

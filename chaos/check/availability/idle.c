@@ -5,7 +5,7 @@
  * longer under a fault that stops it, and it lasts for more than 1 s. So a program that is silent
  * while the fault lasts is not idle: it backs off, or its circuit breaker is open. */
 
-#include "chaos/check/failover_internal.h"
+#include "chaos/check/availability/failover_internal.h"
 
 #include <stdlib.h>
 

@@ -2,11 +2,11 @@
 /* The writes that were refused as the program's own mistakes. They say nothing about the service,
  * but one that retries a failed write ends that write (failover.h). */
 
-#include "chaos/check/failover_internal.h"
+#include "chaos/check/availability/failover_internal.h"
 
 #include <stdlib.h>
 
-#include "chaos/check/rto.h"
+#include "chaos/check/availability/rto.h"
 #include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 

@@ -4,7 +4,7 @@
 
 /* Declares the parts of failover_measure. The file of each part explains it. */
 
-#include "chaos/check/failover.h"
+#include "chaos/check/availability/failover.h"
 
 /* ---- successes.c ---- */
 

@@ -17,7 +17,7 @@
  * One pass over the good writes, by their ends, and the failures, by their starts. Each table has
  * a series of writes, and one more series has the writes of all tables. */
 
-#include "chaos/check/failover_internal.h"
+#include "chaos/check/availability/failover_internal.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
 /* The requests of each Region and class are sorted by their start. A sliding window marks those
  * with which an outage can end. One more pass finds the outages, whatever the number of faults. */
 
-#include "chaos/check/rto.h"
+#include "chaos/check/availability/rto.h"
 
 #include <stdlib.h>
 

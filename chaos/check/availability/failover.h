@@ -16,7 +16,7 @@
  *
  * A program may also spend an outage before it tries a write. outage.c and withheld.c add that. */
 
-#include "chaos/check/rto.h"
+#include "chaos/check/availability/rto.h"
 
 /* So long before the load ends, a failure may find no later write although all is well. */
 #define FAILOVER_ENDING_NS UINT64_C(2000000000)

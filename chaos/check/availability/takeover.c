@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-#include "chaos/check/takeover.h"
+#include "chaos/check/availability/takeover.h"
 
 #include <string.h>
 
-#include "chaos/check/rto.h"
+#include "chaos/check/availability/rto.h"
 #include "chaos/history/items.h"
 
 static uint64_t end_of(const struct takeover_outage *outage)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* An index of faults that tells until when a Region is under them. */
 
-#include "chaos/check/failover_internal.h"
+#include "chaos/check/availability/failover_internal.h"
 
 #include <stdlib.h>
 

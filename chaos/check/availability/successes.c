@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "chaos/check/failover_internal.h"
+#include "chaos/check/availability/failover_internal.h"
 #include "chaos/history/items.h"
 #include "conflict/base/array.h"
 

@@ -72,7 +72,9 @@ def picture(cluster, region):
             key: plain(member) for key, member in value.items()
             if key != "TableId" and not key.startswith("LatestStream") and not key.endswith("DateTime")}
     client = cluster.client(region, through_door=True)
-    return {name: [plain(client.describe(name)), tags(client, name), client.scan(name),
+    # A strong table may refuse a read for a moment, and an SDK would try again.
+    return {name: [plain(client.describe(name)), tags(client, name),
+                   *wait_until("the table is read", lambda name=name: [client.scan(name)]),
                    client.call("DescribeTimeToLive", TableName=name)]
             for name in client.call("ListTables")["TableNames"]}
 

@@ -417,6 +417,12 @@ bool measure_converge_is_bound(const struct outcome *outcome)
 bool measure_of_converge_time(const struct outcome *outcome, double *ret)
 {
     uint64_t from = outcome->healed_ns != 0 ? outcome->healed_ns : outcome->began_ns;
+    for (uint32_t i = 0; i < outcome->fault_count; i++) { /* those that ended by themselves */
+        const struct outcome_fault *fault = &outcome->faults[i];
+        if (measure_may_hurt(fault) && fault->from_ns > outcome->healed_ns &&
+            fault->to_ns <= outcome->converged_ns)
+            numbers_raise(&from, fault->to_ns);
+    }
     /* A replica without its key may have the same items, although it lacks some writes. */
     if (outcome->converged_ns == 0 && outcome_has_event(outcome, OUTCOME_AWS_KEY) &&
         measure_of_converged(outcome, ret) && *ret != 0)

@@ -41,7 +41,9 @@ static json_t *figures_of(const struct outcome *outcome, uint8_t region, json_t 
         struct facts_range range = facts_figure(outcome, metric, region);
         bool exact = range.least == range.most;
         json_object_set_new(figures, name, exact ? value_of(metric, range.least) : json_null());
-        if (bounds != NULL && !exact && !isnan(range.least))
+        if (metric == METRIC_CONVERGE && exact && measure_converge_is_bound(outcome))
+            range.least = 0; /* the figure stays a number, for programs that read it */
+        if (bounds != NULL && range.least != range.most && !isnan(range.least))
             json_object_set_new(bounds, name,
                                 json_pack("{so,so}", "at_least", value_of(metric, range.least),
                                           "at_most", value_of(metric, range.most)));

@@ -159,6 +159,19 @@ static void test_slow(void **state)
     assert_true(isinf(actual(&made, 0)));
     free_run(&made);
 
+    /* The time counts from the end of a fault that nobody healed. */
+    make_run(&made, "eventual", LWW, "{converge: '<=2s'}");
+    make_clean(&made);
+    *outcome_fault(&made.outcome) = (struct outcome_fault){.verb = VERB_KMS_DISABLE,
+                                                           .target = "a",
+                                                           .from_ns = 2 * SECOND_NS,
+                                                           .to_ns = 6 * SECOND_NS,
+                                                           .effective = true};
+    made.outcome.converged_ns = 9 * SECOND_NS;
+    judge(&made);
+    expect_exit(&made, OUTCOME_SLOW, "expected converge <=2s, but got 3 s");
+    free_run(&made);
+
     make_run(&made, "eventual", LWW, "{lost_updates: 0}");
     make_clean(&made);
     made.outcome.phases[0].timed_out = true;

@@ -130,6 +130,11 @@ static void say_failover(const struct outcome *outcome, struct buf *to)
         buf_printf(to, " (from %s)",
                    failover->cause == FAILOVER_READ ? "a failed read or health check"
                                                     : "the fault");
+    if (failover_omits_reads(failover)) {
+        judge_say_table(outcome, " (not counting reads of", failover->failed_reads.table, "", to);
+        say_time(" that failed for ", failover->failed_reads.ns, to);
+        buf_append_text(to, ")");
+    }
     if (failover->given_up > 0)
         buf_printf(to, ", %u failed write%s given up", failover->given_up,
                    plural(failover->given_up));
@@ -167,6 +172,22 @@ void judge_say_service(const struct outcome *outcome, struct buf *to)
         say_time(bounds.least_ns < rto_ns ? ", RTO at most " : ", RTO ", rto_ns, to);
 }
 
+static const char *outage_doubt(const struct outcome *outcome, const struct scenario_expect *expect,
+                                uint64_t most_ns)
+{
+    for (uint32_t i = 0; i < outcome->rto.count && expect->metric != METRIC_CATCH_UP; i++) {
+        const struct rto_row *row = &outcome->rto.rows[i];
+        if (!measure_selects(expect, row->region, row->class))
+            continue;
+        if (row->partial)
+            return "batches were served only in part";
+        if (row->spared && expect->metric == METRIC_RTO && row->rto_ns == most_ns)
+            return "the next good answers were for other tables or items, or from DAX";
+    }
+    return most_ns == RTO_UNKNOWN ? "nobody asked the Region again"
+                                  : "nobody asked the Region in between";
+}
+
 bool judge_say_bounds(const struct outcome *outcome, const struct scenario_expect *expect,
                       struct buf *to)
 {
@@ -191,8 +212,7 @@ bool judge_say_bounds(const struct outcome *outcome, const struct scenario_expec
     else if (expect->metric == METRIC_ITEM_FAILOVER)
         say_item_doubt(outcome, to);
     else
-        buf_printf(to, "nobody asked the Region %s",
-                   bounds.most_ns == RTO_UNKNOWN ? "again" : "in between");
+        buf_append_text(to, outage_doubt(outcome, expect, bounds.most_ns));
     return true;
 }
 

@@ -48,8 +48,12 @@ static struct rto_fault *list_faults(const struct outcome *outcome,
         const struct outcome_fault *fault = &outcome->faults[i];
         if (chosen(fault) && fault->from_ns <= until_ns)
             faults[(*ret_count)++] = (struct rto_fault){
-                fault->from_ns, fault->to_ns == 0 ? UINT64_MAX : fault->to_ns, fault->regions,
-                .selective = fault->verb == VERB_KMS_DISABLE, .mild = !measure_stops_region(fault)};
+                fault->from_ns,
+                fault->to_ns == 0 ? UINT64_MAX : fault->to_ns,
+                fault->regions,
+                .selective = fault->verb == VERB_KMS_DISABLE,
+                .scoped = measure_stops_region(fault) && outcome_fault_scope(fault) != NULL,
+                .mild = !measure_stops_region(fault)};
     }
     qsort(faults, *ret_count, sizeof(*faults), fault_order);
     return faults;
@@ -188,7 +192,7 @@ void measure_of_outages(const struct outcome *outcome, const struct scenario_exp
         else if (expect->metric == METRIC_FIRST_SUCCESS)
             widen(bounds, row->first_success_least_ns, row->first_success_ns);
         else
-            widen(bounds, row->unavailable_ns, row->unavailable_ns);
+            widen(bounds, row->unavailable_ns, row->unavailable_most_ns);
     }
     if (bounds->measured && expect->metric != METRIC_UNAVAILABLE && outcome_is_program(outcome) &&
         left_a_stopped_region(outcome, expect))

@@ -196,8 +196,7 @@ static void say_failover(const struct outcome *outcome, struct buf *to)
     summary_limits(outcome, METRIC_FAILOVER, to);
     buf_append_text(to, ". ");
     explain_failover(outcome, to);
-    if (!failover_is_open(failover) &&
-        failover_is_pause(failover->slowest_ns, failover->failed_reads.ns)) {
+    if (failover_omits_reads(failover)) {
         judge_say_table(outcome, "Some reads of", failover->failed_reads.table, "", to);
         buf_printf(
             to,

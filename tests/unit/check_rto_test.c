@@ -73,7 +73,7 @@ static void no_outage(void **state)
     (void)state;
     send_each(10, 10001, 30000, true);
     send(11000, 1, false)->role = HISTORY_EVIDENCE;
-    send(11000, 1, false)->role = HISTORY_FURTHER;
+    send(11002, 1, false)->role = HISTORY_FURTHER;
     send(11000, 1, false)->reason = HISTORY_REASON_CONFLICT;
     assert_int_equal(row().baseline_count, 100);
     assert_int_equal(row().baseline_p99_ns, 4 * MS);
@@ -129,6 +129,40 @@ static void a_cache_or_a_spared_table_proves_no_recovery(void **state)
     assert_int_equal(row().rto_ns, RTO_UNKNOWN);
     send(10600, 1, true)->table++;
     assert_int_equal(row().rto_ns, 601 * MS);
+}
+
+static void an_item_outside_the_scope_proves_no_recovery(void **state)
+{
+    (void)state;
+    struct rto_fault fault = {10000 * MS, UINT64_MAX, .regions = 1, .scoped = true};
+    options.faults = &fault;
+    options.fault_count = 1;
+    send(10000, 1, false)->key = 1;
+    send_each(100, 10100, 30000, true);
+    assert_int_equal(row().rto_ns, RTO_UNKNOWN);
+    assert_true(row().spared);
+    fault.to_ns = 15000 * MS;
+    assert_int_equal(row().rto_ns, 5004 * MS);
+    assert_int_equal(row().rto_least_ns, 104 * MS);
+    send(10550, 1, true)->key = 1;
+    assert_int_equal(row().rto_ns, 551 * MS);
+}
+
+static void a_partial_batch_is_bad_for_the_upper_bounds(void **state)
+{
+    (void)state;
+    options.fault_count = 1;
+    for (uint64_t ms = 10000; ms < 13000; ms += 100) {
+        send(ms, 4, true);
+        send(ms, 4, false)->role = HISTORY_FURTHER;
+    }
+    assert_int_equal(row().rto_ns, RTO_UNKNOWN);
+    send_each(100, 13000, 30000, true);
+    assert_int_equal(row().rto_least_ns + row().unavailable_ns, 0);
+    assert_int_equal(row().rto_ns, 3004 * MS);
+    assert_int_equal(row().first_success_ns, 3004 * MS);
+    assert_int_equal(row().unavailable_most_ns, 3000 * MS);
+    assert_true(row().partial);
 }
 
 static void a_fault_of_the_region_goes_before_one_elsewhere(void **state)
@@ -366,6 +400,8 @@ int main(void)
         TEST(a_harmless_fault_gives_way_to_a_later_one),
         TEST(the_longest_of_two_counts),
         TEST(a_cache_or_a_spared_table_proves_no_recovery),
+        TEST(an_item_outside_the_scope_proves_no_recovery),
+        TEST(a_partial_batch_is_bad_for_the_upper_bounds),
         TEST(a_fault_of_the_region_goes_before_one_elsewhere),
         TEST(a_late_failure_is_no_stray_without_service_before),
         TEST(one_thread_blocks),

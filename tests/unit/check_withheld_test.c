@@ -16,7 +16,7 @@ enum { ORDERS, ACCOUNTS, LOG, PRICES, REPORTS, HEALTH, TABLE_COUNT };
 enum { FAULT_MS = 10000, END_MS = 40000, FOREVER_MS = 1000000, SEEDS = 2000 };
 
 /* What the program asks before each order. The front door does not see the last one. */
-enum gate { ONE_ITEM, NEW_ITEM, QUERY, PROBE, OUTSIDE, GATE_COUNT };
+enum gate { ONE_ITEM, NEW_ITEM, BATCH, QUERY, PROBE, OUTSIDE, GATE_COUNT };
 /* What it does if that fails. */
 enum reaction { RETRY, BACK_OFF, SLEEP, DROP, IGNORE, REACTION_COUNT };
 enum log { NO_LOG, HEARTBEAT, ERRORS, LOG_COUNT };
@@ -59,6 +59,8 @@ static bool ask(const struct program *program, uint8_t region, uint32_t order, u
     bool good = serves(program, region, ms);
     if (program->gate == OUTSIDE || (program->gate == PROBE && good))
         return good;
+    if (program->gate == BATCH) /* the fault spares its other item */
+        request(HISTORY_READ, region, ACCOUNTS, 1, ms, true);
     struct history_op *op =
         request(HISTORY_READ, region, ACCOUNTS, program->gate == NEW_ITEM ? order : 0, ms, good);
     if (program->gate >= QUERY)
@@ -161,6 +163,8 @@ static bool holds_wait(const struct program *program, uint64_t waited_ms, uint64
     uint64_t early_ms = program->gate == OUTSIDE || program->health_checks ? 700 : 20;
     /* A pause is seen only if it exceeds the other waits by twice the pace. */
     uint64_t unseen_ms = 100 + (program->gate >= PROBE ? 2 * program->pace_ms : 0);
+    if (program->gate == OUTSIDE && program->health_checks) /* the first one fails later */
+        unseen_ms += 500;
     bool fails_to_the_end = program->reaction == IGNORE && program->fault_ms == FOREVER_MS;
     return least_ms <= waited_ms + early_ms && most_ms + unseen_ms >= waited_ms &&
            (most_ms <= waited_ms + 1000 || fails_to_the_end);

@@ -116,6 +116,13 @@ static inline bool failover_is_open(const struct failover_figures *figures)
            figures->untried || figures->withheld != WITHHELD_NONE;
 }
 
+/* Whether reads kept failing for much longer than any write is known to have waited. */
+static inline bool failover_omits_reads(const struct failover_figures *figures)
+{
+    return !failover_is_open(figures) && figures->failed_reads.ns > figures->slowest_ns &&
+           figures->failed_reads.ns - figures->slowest_ns > FAILOVER_PROMPT_NS;
+}
+
 /* Whether slowest_ns comes from tries of writes alone, all of which have ended. */
 static inline bool failover_all_ended(const struct failover_figures *figures)
 {

@@ -184,7 +184,7 @@ static const struct history_op *last_sign(const struct sweep *sweep, const struc
     const struct history_op *failed = series->outage.last;
     for (uint32_t i = 0; i < sweep->search.options->fault_count; i++) {
         const struct rto_fault *fault = &sweep->search.options->faults[i];
-        if (fault->selective && fault->regions >> failed->region & 1 &&
+        if ((fault->selective || fault->scoped) && fault->regions >> failed->region & 1 &&
             fault->from_ns <= failed->return_ns && fault->to_ns >= failed->intended_ns)
             return series->last_read;
     }
@@ -203,8 +203,8 @@ static bool may_be_stuck(const struct sweep *sweep, const struct series *series)
         series->recovered_ns != 0 && last->return_ns <= series->recovered_ns + FAILOVER_ENDING_NS;
     if (history_is_good(last) || by_chance)
         return false;
-    return read == NULL ||
-           read->intended_ns < (read->region == last->region ? last->intended_ns : outage->from_ns);
+    return read == NULL || read->intended_ns <=
+                               (read->region == last->region ? last->intended_ns : outage->from_ns);
 }
 
 static void end_series(struct sweep *sweep, struct series *series)

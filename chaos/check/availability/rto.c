@@ -2,7 +2,7 @@
 /* The requests of each Region and class are sorted by their start. A sliding window marks those
  * with which an outage can end. One more pass finds the outages, whatever the number of faults. */
 
-#include "chaos/check/availability/rto.h"
+#include "chaos/check/availability/rto_internal.h"
 
 #include <stdlib.h>
 
@@ -15,25 +15,6 @@ enum { BIN_NS = 100000000, SERIES_COUNT = HISTORY_REGIONS_MAX * RTO_CLASS_COUNT 
 enum { SHORT_WINDOW_MIN = 20 };
 /* While a fault holds, a last failure is a stray one only after so many good requests in a row. */
 enum { STRAY_AFTER_MIN = 99 };
-
-struct point {
-    uint64_t start_ns, end_ns;
-    uint32_t op;
-    bool good, available, cached;
-    bool hurt;   /* bad or slow */
-    bool steady; /* not hurt, and neither are 99 % of the window that it begins */
-};
-
-/* The requests of one Region and class. */
-struct series {
-    const struct history *history;
-    const struct rto_options *options;
-    struct rto_row row;
-    struct point *points; /* row.count, that ended after the first fault began */
-    uint64_t *latencies;  /* row.baseline_count */
-    uint32_t room;
-    uint32_t next_fault; /* the first that no outage has looked at */
-};
 
 const char *rto_class_text(enum rto_class class)
 {
@@ -186,7 +167,8 @@ static bool ends_under_fault(const struct series *series, uint32_t first)
     for (uint32_t i = 0; i < options->fault_count && !options->clients_stay && !last->good; i++) {
         const struct rto_fault *fault = &options->faults[i];
         if (fault->regions >> series->row.region & 1 &&
-            (fault->selective || (fault->to_ns >= last->end_ns && good < STRAY_AFTER_MIN)))
+            (fault->selective ||
+             (fault->to_ns >= last->end_ns && (fault->scoped || good < STRAY_AFTER_MIN))))
             return true;
     }
     return false;
@@ -274,62 +256,6 @@ static uint32_t find_recovery(const struct series *series, uint32_t first)
     return series->row.count;
 }
 
-struct request {
-    const struct history_op *first, *end;
-};
-
-static struct request request_of(const struct history *history, const struct point *point)
-{
-    const struct history_op *op = &history->ops[point->op];
-    struct request all = {op, op + 1};
-    while (all.first > history->ops && history_share_request(all.first - 1, op))
-        all.first--;
-    while (all.end < history->ops + history->count && history_share_request(all.end, op))
-        all.end++;
-    return all;
-}
-
-/* The Region's first good answer from point `from` on. `table` is NULL for any table. */
-static uint64_t find_answer(const struct series *series, uint32_t from, const uint16_t *table)
-{
-    for (const struct point *at = series->points + from; at < series->points + series->row.count;
-         at++) {
-        if (!at->good || at->cached)
-            continue;
-        const struct request good = request_of(series->history, at);
-        for (const struct history_op *op = good.first; op < good.end; op++)
-            if (table == NULL || op->table == *table)
-                return at->end_ns;
-    }
-    return RTO_UNKNOWN;
-}
-
-/* An outage is surely over only with an answer of the Region itself. After a selective fault,
- * each table of the last bad request needs one. Returns when that was, or RTO_UNKNOWN. */
-static uint64_t find_proof(const struct series *series, uint32_t first, uint32_t to)
-{
-    const struct rto_options *options = series->options;
-    const struct point *points = series->points, *bad = NULL;
-    bool selective = false;
-    for (uint32_t i = first; i < to; i++)
-        bad = points[i].good ? bad : &points[i];
-    if (bad == NULL)
-        return points[to].end_ns;
-    for (uint32_t i = 0; i < options->fault_count; i++) {
-        const struct rto_fault *fault = &options->faults[i];
-        selective |= fault->selective && fault->regions >> series->row.region & 1 &&
-                     fault->from_ns <= bad->end_ns;
-    }
-    if (!selective)
-        return find_answer(series, to, NULL);
-    const struct request failed = request_of(series->history, bad);
-    uint64_t proof_ns = 0;
-    for (const struct history_op *op = failed.first; op < failed.end; op++)
-        if (op == failed.first || op->table != op[-1].table)
-            numbers_raise(&proof_ns, find_answer(series, to, &op->table));
-    return proof_ns;
-}
-
 static void find_outages(struct series *series)
 {
     const struct point *points = series->points;
@@ -347,7 +273,8 @@ static void find_outages(struct series *series)
         uint64_t began_ns = find_beginning(series, steady_ns, first);
         struct wait wait = wait_for(series, began_ns, first, to);
         if (to < row->count && proof_ns != RTO_UNKNOWN) {
-            proof_ns = find_proof(series, first, to);
+            proof_ns = rto_find_proof(series, first, to);
+            row->spared |= proof_ns > points[to].end_ns;
             numbers_raise(&wait.ns, proof_ns == RTO_UNKNOWN ? RTO_UNKNOWN
                                                             : numbers_since(began_ns, proof_ns));
         }
@@ -408,6 +335,8 @@ static void fill(struct series *all, const struct history *history,
                                .end_ns = op->return_ns,
                                .op = i,
                                .cached = op->cached,
+                               .partial = !options->clients_stay && history_is_good(op) &&
+                                          rto_has_bad_item(history, i),
                                .good = history_is_good(op),
                                .available = rto_was_available(op)};
         else if (history_is_good(op))
@@ -423,6 +352,34 @@ static int point_order(const void *a, const void *b)
     return x->end_ns != y->end_ns ? numbers_order(x->end_ns, y->end_ns) : x->good - y->good;
 }
 
+static bool raise_bound(uint64_t *most_ns, uint64_t ns)
+{
+    uint64_t before_ns = *most_ns;
+    numbers_raise(most_ns, ns == RTO_NEVER ? RTO_UNKNOWN : ns);
+    return *most_ns > before_ns;
+}
+
+/* For the upper bounds, a batch with a bad item is a bad request. This changes the points. */
+static void count_partial_batches(struct series *series, uint64_t fast_ns)
+{
+    struct rto_row *row = &series->row;
+    struct series strict = *series;
+    bool any = false;
+    for (struct point *at = series->points; at < series->points + row->count; at++) {
+        any |= at->partial;
+        if (at->partial)
+            at->good = at->available = false;
+    }
+    if (!any)
+        return;
+    strict.next_fault = 0;
+    mark_points(&strict, fast_ns);
+    find_outages(&strict);
+    row->partial |= raise_bound(&row->rto_ns, strict.row.rto_ns);
+    row->partial |= raise_bound(&row->first_success_ns, strict.row.first_success_ns);
+    row->partial |= raise_bound(&row->unavailable_most_ns, find_unavailable(&strict));
+}
+
 /* A Region that nobody asked before the fault is held to the slowest baseline of the others. */
 static void measure_series(struct series *series, uint64_t others_p99_ns)
 {
@@ -433,8 +390,9 @@ static void measure_series(struct series *series, uint64_t others_p99_ns)
     qsort(series->points, row->count, sizeof(*series->points), point_order);
     mark_points(series, fast_ns);
     find_outages(series);
-    row->unavailable_ns = find_unavailable(series);
+    row->unavailable_ns = row->unavailable_most_ns = find_unavailable(series);
     row->ending = find_ending(series);
+    count_partial_batches(series, fast_ns);
 }
 
 void rto_measure(const struct history *history, const struct rto_options *options,

@@ -34,6 +34,7 @@ struct rto_fault {
     uint64_t from_ns, to_ns; /* to: UINT64_MAX if it never ended */
     uint64_t regions;        /* bits: those that it struck */
     bool selective;          /* it stops some tables, perhaps for good, and spares the others */
+    bool scoped;             /* it refuses only some tables, keys or operations, while it holds */
     bool mild;               /* the Region may serve while it holds */
 };
 
@@ -68,7 +69,10 @@ struct rto_row {
     uint64_t first_success_least_ns, rto_least_ns;
     /* Bins of 100 ms in which less than half of the requests under way were rto_was_available(),
      * and the pauses between such bins while clients back off. */
-    uint64_t unavailable_ns;
+    uint64_t unavailable_ns, unavailable_most_ns;
+    /* Why an upper bound is higher: batches were served in part; or the good answers after an
+     * outage were for other requests than those that had failed. */
+    bool partial, spared;
     struct rto_ending ending;
 };
 

@@ -251,7 +251,8 @@ static void take_read(struct sweep *sweep, struct failed_reads *failed, struct o
                 (struct failover_stall){from_ns, op->return_ns - from_ns, 0, op->table});
         return;
     }
-    if (failed->first == NULL || op->intended_ns < failed->first->intended_ns)
+    if (failed->first == NULL || op->intended_ns < failed->first->intended_ns ||
+        (history_share_request(op, failed->last) && !history_is_good(failed->last)))
         return;
     const struct recovery recovery = {failed->first, op};
     bool moved = op->region != failed->first->region;
@@ -277,30 +278,45 @@ static void follow_recovery(struct sweep *sweep, const struct writes *writes,
         note(sweep, op->table, retry.first->intended_ns, op, FAILOVER_HELD, false);
 }
 
-/* Finds a table that was written while another was read, and not since those reads fail. */
+/* The reads of one Region that never recovered. */
+struct stuck {
+    const struct history_op *failed; /* the latest beginning of a row; NULL: there is none */
+    uint64_t first_read_ns;          /* of their tables */
+};
+
+static void note_stuck(const struct sweep *sweep, struct failed_reads reads, struct stuck *all)
+{
+    const struct history_op *failed = reads.first;
+    /* After the last write, outage.c has judged a single failure. */
+    if (failed == NULL || was_left(sweep, failed) ||
+        (failed == reads.last && is_silent_since(&sweep->all, failed)))
+        return;
+    struct stuck *stuck = &all[failed->region % HISTORY_REGIONS_MAX];
+    uint64_t first_read_ns = sweep->tables[failed->table].first_read_ns;
+    if (stuck->failed == NULL)
+        *stuck = (struct stuck){failed, first_read_ns};
+    numbers_lower(&stuck->first_read_ns, first_read_ns);
+    if (failed->intended_ns > stuck->failed->intended_ns)
+        stuck->failed = failed;
+}
+
+/* Finds the tables that were written while these reads worked, and not since they fail. */
 static void end_reads(const struct sweep *sweep)
 {
-    struct {
-        const struct history_op *failed;
-        uint64_t first_read_ns;
-    } stuck[HISTORY_REGIONS_MAX] = {0};
-    const struct table *end = sweep->tables + sweep->search->table_count;
-    for (const struct table *table = sweep->tables; table < end; table++) {
-        const struct history_op *failed = table->failed.first;
-        if (failed == NULL || was_left(sweep, failed) || is_silent_since(&sweep->all, failed))
+    struct stuck all[HISTORY_REGIONS_MAX] = {0};
+    for (uint32_t i = 0; i < sweep->search->table_count; i++)
+        note_stuck(sweep, sweep->tables[i].failed, all);
+    for (uint32_t i = 0; i < sweep->search->item_count; i++)
+        if (sweep->items[i].first != sweep->items[i].last) /* it was tried again */
+            note_stuck(sweep, sweep->items[i], all);
+    for (uint32_t i = 0; i < sweep->search->table_count; i++) {
+        const struct writes *writes = &sweep->tables[i].writes;
+        if (writes->last == NULL)
             continue;
-        uint8_t i = failed->region % HISTORY_REGIONS_MAX;
-        if (stuck[i].failed == NULL || table->first_read_ns < stuck[i].first_read_ns)
-            stuck[i].first_read_ns = table->first_read_ns;
-        if (stuck[i].failed == NULL || failed->intended_ns > stuck[i].failed->intended_ns)
-            stuck[i].failed = failed;
-    }
-    for (const struct table *table = sweep->tables; table < end; table++) {
-        const struct history_op *last = table->writes.last;
-        uint8_t i = last == NULL ? 0 : last->region % HISTORY_REGIONS_MAX;
-        if (last != NULL && stuck[i].failed != NULL && last->intended_ns > stuck[i].first_read_ns &&
-            is_silent_since(&table->writes, stuck[i].failed))
-            note_unended(sweep, last->table, WITHHELD_AT_FAILURE);
+        const struct stuck *stuck = &all[writes->last->region % HISTORY_REGIONS_MAX];
+        if (stuck->failed != NULL && is_silent_since(writes, stuck->failed) &&
+            (writes->last->intended_ns > stuck->first_read_ns || writes->last == sweep->all.last))
+            note_unended(sweep, writes->table, WITHHELD_AT_FAILURE);
     }
 }
 

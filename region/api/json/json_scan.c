@@ -2,10 +2,25 @@
 
 #include "region/api/json/json_scan.h"
 
+#include <string.h>
+
+enum { BLOCK_BYTES = 256 };
+
+static bool is_plain_block(const uint8_t *at)
+{
+    return !memchr(at, '"', BLOCK_BYTES) && !memchr(at, '\\', BLOCK_BYTES) &&
+           !memchr(at, '\n', BLOCK_BYTES);
+}
+
 size_t json_scan_part(struct json_scan *scan, struct bytes part, uint64_t *line)
 {
     size_t len = 0;
     while (len < part.len && !scan->ended) {
+        if (len % BLOCK_BYTES == 0 && scan->in_string && !scan->escaped &&
+            part.len - len >= BLOCK_BYTES && is_plain_block(part.at + len)) {
+            len += BLOCK_BYTES;
+            continue;
+        }
         uint8_t c = part.at[len];
         bool closes = c == '}' || c == ']';
         if (scan->in_string) {

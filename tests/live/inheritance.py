@@ -30,6 +30,8 @@ def reset() -> None:
     os.umask(0o022)
     for name in filter(FOREIGN_VARIABLES.fullmatch, list(os.environ)):
         del os.environ[name]
+    startup = os.path.join(os.path.dirname(os.path.abspath(__file__)), "startup")
+    os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, (os.environ.get("PYTHONPATH"), startup)))
     os.environ.update({DONE: "1", "AWS_CONFIG_FILE": os.devnull, "AWS_SHARED_CREDENTIALS_FILE": os.devnull,
                        "AWS_EC2_METADATA_DISABLED": "true"})
 

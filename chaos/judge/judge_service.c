@@ -66,11 +66,15 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
             buf_append_text(to, "a Region stopped");
         else
             buf_printf(to, "the fault %s began", scenario_verb_info(verb)->name);
+    } else if (failover->withheld == WITHHELD_RETRIED) {
+        judge_say_table(outcome, "a write to", failover->withheld_table,
+                        " was still failing at its last retry", to);
     } else if (failover->withheld != WITHHELD_NONE) {
         static const char *const reasons[] = {
             [WITHHELD_AT_FAILURE] = "a request failed or a fault held after the last write to",
             [WITHHELD_CHECK] = "a KMS key was unusable after the last transaction that checked",
-            [WITHHELD_FOR_KEY] = "a KMS key was unusable after the last write to"};
+            [WITHHELD_FOR_KEY] =
+                "some table lacked its KMS key in the Region of the last write to"};
         judge_say_table(outcome, reasons[failover->withheld], failover->withheld_table,
                         ", so more writes may have been held back", to);
     } else if (failover->cause == FAILOVER_HELD) {

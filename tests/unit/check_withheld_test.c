@@ -219,10 +219,61 @@ static void reads_that_stop_no_table_are_told_apart(void **state)
     assert_int_equal(figures.failed_reads.table, ACCOUNTS);
 }
 
+/* A transaction fails for 3 s. A put of this item precedes each try, and one follows the last. */
+static struct failover_figures retry_beside_puts(uint32_t item, bool one_body, bool recovers)
+{
+    history = new_history();
+    for (uint32_t ms = FAULT_MS; ms <= 13000; ms += 100) {
+        request(HISTORY_PUT, HOME, ORDERS, item, ms, true)->digest = 1;
+        struct history_op *op =
+            request(HISTORY_PUT, HOME, ORDERS, 0, ms + 10, recovers && ms == 13000);
+        op->transactional = true;
+        op->digest = one_body ? 2 : ms;
+    }
+    request(HISTORY_PUT, HOME, ORDERS, item, 13100, true)->digest = 1;
+    return measure(3000);
+}
+
+static void other_writes_do_not_end_a_write_that_is_retried(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < 4; i++) {
+        uint32_t item = i / 2;
+        bool one_body = i % 2;
+        const struct failover_figures figures = retry_beside_puts(item, one_body, true);
+        assert_false(failover_is_open(&figures));
+        assert_int_equal(figures.slowest_ns, 3005 * MS);
+        assert_int_equal(figures.surely_ns, (item == 0 && !one_body ? 95 : 3005) * MS);
+        assert_int_equal(retry_beside_puts(item, one_body, false).withheld, WITHHELD_RETRIED);
+    }
+}
+
+static void a_loaded_table_needs_no_write_after_its_key_is_lost(void **state)
+{
+    (void)state;
+    const struct rto_fault keyless[TABLE_COUNT] = {
+        [ACCOUNTS] = {FAULT_MS * MS, UINT64_MAX, .regions = 1 << HOME}};
+    const struct failover_options options = {.retries = true, .keyless = keyless};
+    struct failover_figures figures;
+    history = new_history();
+    write_to(HOME, ACCOUNTS, 100);
+    request(HISTORY_READ, HOME, ACCOUNTS, 0, 200, true);
+    write_to(SPARE, ORDERS, 300);
+    failover_measure(&history, &options, &figures);
+    assert_int_equal(figures.withheld, WITHHELD_FOR_KEY);
+    assert_int_equal(figures.withheld_table, ACCOUNTS);
+    request(HISTORY_READ, SPARE, ACCOUNTS, 0, 12000, true);
+    failover_measure(&history, &options, &figures);
+    assert_int_equal(figures.withheld, WITHHELD_NONE);
+    history_deinit(&history);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_bounds_hold_the_wait_of_each_program),
+        cmocka_unit_test(other_writes_do_not_end_a_write_that_is_retried),
+        cmocka_unit_test(a_loaded_table_needs_no_write_after_its_key_is_lost),
         cmocka_unit_test(a_read_that_moves_may_be_the_wait_of_one_thread),
         cmocka_unit_test(reads_that_stop_no_table_are_told_apart)};
     return cmocka_run_group_tests(tests, NULL, NULL);

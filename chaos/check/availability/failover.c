@@ -224,7 +224,9 @@ static uint64_t follow(struct survey *survey, struct reading *reading, struct at
         if (survey->sequels[failed].refused)
             return *tried_ns;
         if (done != ITEMS_NONE && calls.at[done].start_ns <= *tried_ns + pause_ns) {
-            calls.at[done].troubled |= calls.at[failed].troubled;
+            calls.at[done].troubled |=
+                calls.at[failed].troubled &&
+                ops[calls.at[done].op].transactional == ops[calls.at[failed].op].transactional;
             return calls.at[done].end_ns;
         }
     } else if (calls.at[failed].key != HISTORY_KEY_NONE) {

@@ -68,7 +68,8 @@ enum failover_withheld {
     WITHHELD_NONE,
     WITHHELD_AT_FAILURE, /* the table's writes stopped at a failure or fault, and others went on */
     WITHHELD_CHECK,      /* a KMS key was unusable after the last check of the table */
-    WITHHELD_FOR_KEY     /* the same, after its last write */
+    WITHHELD_FOR_KEY,    /* the same, after its last write */
+    WITHHELD_RETRIED     /* a write to the table was still being tried in vain */
 };
 
 struct failover_figures {
@@ -86,8 +87,8 @@ struct failover_figures {
     /* Above 0 if slowest_ns is RTO_NEVER only because of so many items that were throttled to the
      * end, while their tables took other writes. */
     uint32_t throttled_items;
-    uint64_t others_ns; /* the slowest write of the other tables; 0: there is none */
-    uint64_t outage_ns; /* the longest wait that did not begin with a write; 0: there is none */
+    uint64_t others_ns;        /* the slowest write of the other tables; 0: there is none */
+    uint64_t outage_ns;        /* the longest wait that outage_measure found; 0: there is none */
     enum failover_cause cause; /* of slowest_ns */
     uint16_t cause_table;      /* unless the cause is FAILOVER_WRITE */
     bool rewritten; /* a call with another body was taken for the next try of a failed one */

@@ -113,8 +113,9 @@ void outage_measure(const struct history *history, const struct failover_options
                     struct idle *idle, const bool *recovered_tables,
                     struct failover_figures *figures);
 
-/* ---- withheld.c ---- */
+/* ---- retries.c, withheld.c ---- */
 
+void retries_measure(const struct outage_search *search);
 void withheld_measure(const struct outage_search *search);
 
 #endif

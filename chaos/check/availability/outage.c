@@ -428,6 +428,7 @@ void outage_measure(const struct history *history, const struct failover_options
     end_series(&sweep, &sweep.all);
     end_elsewhere(&sweep);
     follow_items(&sweep);
+    retries_measure(&sweep.search);
     withheld_measure(&sweep.search);
     free(sweep.search.events);
     free(sweep.tables);

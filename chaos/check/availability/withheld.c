@@ -42,7 +42,8 @@ struct failed_reads {
 struct table {
     struct writes writes, checks;
     struct failed_reads failed;
-    uint64_t first_read_ns;
+    uint64_t first_read_ns,
+        served_ns; /* the start of its first read or check, and its last good one */
 };
 
 struct moments {
@@ -375,6 +376,8 @@ static void list_tables(struct sweep *sweep)
             (!op->checks && rto_class_of(op) == RTO_WRITE))
             continue;
         numbers_lower(&sweep->tables[op->table].first_read_ns, op->intended_ns);
+        if (history_answered(op) && !op->cached && (op->checks || op->role != HISTORY_EVIDENCE))
+            numbers_raise(&sweep->tables[op->table].served_ns, op->intended_ns);
         if (keyless != NULL && keyless[op->table].regions != 0) {
             rto_fault_join(&sweep->read_loss, keyless[op->table]);
             numbers_lower(&sweep->first_read_ns, op->intended_ns);
@@ -385,7 +388,12 @@ static void list_tables(struct sweep *sweep)
 static void end_table(const struct sweep *sweep, const struct table *table)
 {
     const struct writes *writes = &table->writes;
-    if (!writes->read_failed && find_key_wait(sweep, writes) != RTO_NEVER)
+    uint64_t lack_ns = find_key_wait(sweep, writes);
+    /* The program loaded this table, then only read or checked it, and has gone on to do so. */
+    bool loaded = failover_is_pause(lack_ns, table->served_ns) && !is_steady(writes) &&
+                  writes->last->intended_ns < table->first_read_ns &&
+                  table->first_read_ns < lack_ns;
+    if (!writes->read_failed && lack_ns != RTO_NEVER && !loaded)
         note_unended(sweep, writes->table, WITHHELD_FOR_KEY);
     if (find_key_wait(sweep, &table->checks) != RTO_NEVER)
         note_unended(sweep, writes->table, WITHHELD_CHECK);

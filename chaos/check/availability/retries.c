@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The writes that a program keeps trying while other writes succeed. failover.c ends a wait with
+ * the next good write of the item, or else of the table. That is too early in two cases:
+ *
+ *   - A handler writes an item in two steps, and repeats both while the second fails.
+ *   - One thread still retries when the program ends, and another writes a moment longer. */
+
+#include "chaos/check/availability/failover_internal.h"
+
+#include "chaos/history/items.h"
+#include "chaos/history/versions.h"
+#include "conflict/base/array.h"
+
+/* An item's bad tries of one kind of request. */
+struct tries {
+    const struct history_op *first, *last; /* NULL: there are none */
+    const struct history_op *written;      /* the item's good write since `last`; or NULL */
+    uint64_t pause_ns;                     /* the longest between two tries */
+    bool one_body;
+    bool item_written, table_written; /* between two tries */
+};
+
+static bool has_same_body(const struct history_op *a, const struct history_op *b)
+{
+    return a->digest != 0 && a->digest == b->digest;
+}
+
+static bool is_same_kind(const struct history_op *a, const struct history_op *b)
+{
+    return a->transactional == b->transactional && a->action == b->action &&
+           a->conditional == b->conditional;
+}
+
+/* A body may have a timestamp. So the same kind is enough, until a write of that kind succeeds. */
+static bool is_next_try(const struct tries *tries, const struct history_op *op)
+{
+    if (tries->first == NULL || op->intended_ns > tries->last->return_ns + RTO_BACKOFF_NS)
+        return false;
+    return has_same_body(op, tries->last) ||
+           (is_same_kind(op, tries->last) &&
+            (tries->written == NULL || !is_same_kind(tries->written, op)));
+}
+
+static void note_try(const struct outage_search *search, const struct tries *tries,
+                     const struct history_op *op)
+{
+    if (!tries->item_written)
+        return;
+    bool sure = tries->one_body && has_same_body(op, tries->last) &&
+                tries->pause_ns <= FAILOVER_PROMPT_NS &&
+                !failover_is_pause(tries->last->return_ns, op->intended_ns);
+    uint64_t from_ns = tries->first->intended_ns, ns = op->return_ns - from_ns;
+    outage_note_wait(search, (struct failover_stall){from_ns, ns, sure ? ns : 0, op->table},
+                     sure ? FAILOVER_WRITE : FAILOVER_HELD);
+}
+
+static void take_bad(const struct outage_search *search, struct tries *tries,
+                     const struct history_op *op, uint64_t table_written_ns)
+{
+    if (!is_next_try(tries, op)) {
+        *tries = (struct tries){op, op, .one_body = true};
+        return;
+    }
+    tries->item_written |= tries->written != NULL;
+    tries->table_written |= table_written_ns > tries->first->return_ns;
+    tries->one_body &= has_same_body(op, tries->last);
+    numbers_raise(&tries->pause_ns, numbers_since(tries->last->return_ns, op->intended_ns));
+    tries->last = op;
+    tries->written = NULL;
+    note_try(search, tries, op);
+}
+
+static void take_good(const struct outage_search *search, struct tries *tries,
+                      const struct history_op *op)
+{
+    if (tries->first == NULL)
+        return;
+    bool next = is_next_try(tries, op);
+    if (next)
+        note_try(search, tries, op);
+    if (next || tries->written == NULL)
+        tries->written = op;
+    if (has_same_body(op, tries->last) || (next && !tries->one_body))
+        tries->first = NULL;
+}
+
+/* Whether the next try was not yet overdue when the table's last write ended. */
+static bool is_still_tried(const struct tries *tries, uint64_t end_ns)
+{
+    return tries->table_written && (tries->written == NULL || tries->item_written) &&
+           failover_is_pause(tries->first->intended_ns, tries->last->return_ns) &&
+           !failover_is_pause(tries->last->return_ns + 2 * tries->pause_ns, end_ns);
+}
+
+void retries_measure(const struct outage_search *search)
+{
+    struct tries *items cleanup(array_free) = xcalloc(search->item_count, sizeof(*items));
+    uint64_t *written_ns cleanup(array_free) = xcalloc(search->table_count, sizeof(*written_ns));
+    for (size_t i = 0; i < search->event_count; i++) {
+        const struct history_op *op = search->events[i].op;
+        if (!failover_is_try(op) || op->key == HISTORY_KEY_NONE || op->table == HISTORY_TABLE_NONE)
+            continue;
+        struct tries *tries = &items[versions_named_item(search->history, op)];
+        if (search->events[i].done) {
+            take_good(search, tries, op);
+            written_ns[op->table] = op->return_ns;
+        } else if (!history_is_good(op)) {
+            take_bad(search, tries, op, written_ns[op->table]);
+        }
+    }
+    for (const struct tries *tries = items; tries < items + search->item_count; tries++) {
+        if (tries->first == NULL || !is_still_tried(tries, written_ns[tries->first->table]))
+            continue;
+        search->figures->withheld = WITHHELD_RETRIED;
+        search->figures->withheld_table = tries->first->table;
+    }
+}

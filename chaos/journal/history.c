@@ -373,6 +373,10 @@ static void add_request(struct request *request, const struct body_targets *targ
             !context.table_was_there)
             return;
     }
+    if (quality.grade == QUALITY_BAD && is_left_out(request, targets))
+        rto_fault_join(&builder->tally->left_out_failures,
+                       (struct rto_fault){row->start_ns, row->end_ns,
+                                          .regions = UINT64_C(1) << request->op.region});
     request->op.reason = (uint8_t)quality.reason;
     request->op.outcome = outcome_of(request, quality.reason);
     request->op.role = quality.grade == QUALITY_NEITHER ? HISTORY_EVIDENCE : HISTORY_FURTHER;

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "chaos/check/availability/rto.h"
 #include "conflict/base/bytes.h"
 #include "region/op/op.h"
 
@@ -24,7 +25,8 @@ struct journal_tally {
     uint64_t good;     /* done, or refused for a write conflict */
     uint64_t promised; /* items that got a new version by a call that was acknowledged */
     uint64_t left_out; /* the same, in tables that do not count */
-    uint64_t doubtful; /* requests to write items that are untold or unknown */
+    struct rto_fault left_out_failures; /* where and when requests to those tables were bad */
+    uint64_t doubtful;                  /* requests to write items that are untold or unknown */
     /* Of requests that were done, in the tables that count. */
     uint64_t unprocessed; /* as in struct tail_table */
     bool sampled;         /* some reads returned items that the journal does not name */

@@ -75,6 +75,22 @@ static struct rto_fault *list_keyless(const struct outcome *outcome)
     return all;
 }
 
+/* For failover_options.unseen. A fault that stops a Region has rules of its own. A lost key may
+ * show only in the status of its table. */
+static struct rto_fault find_unseen(const struct outcome *outcome, const struct rto_options *rto)
+{
+    struct rto_fault unseen = outcome->tally.left_out_failures;
+    for (const struct rto_fault *at = rto->faults; at < rto->faults + rto->fault_count; at++)
+        if (!at->mild && at->from_ns <= unseen.from_ns &&
+            !failover_is_pause(at->to_ns, unseen.to_ns))
+            unseen.regions &= ~at->regions;
+    for (const struct rto_fault *at = rto->faults; at < rto->faults + rto->fault_count; at++)
+        if (at->selective && outcome->tally.left_out > 0 &&
+            outcome->tally.left_out_failures.regions == 0)
+            rto_fault_join(&unseen, *at);
+    return unseen;
+}
+
 /* Whether the judged span may have begun in the middle of a wait: a fault is older than the span,
  * and a request was bad before any write was good. */
 static bool begins_in_a_wait(const struct outcome *outcome)
@@ -143,6 +159,7 @@ void measure_service(struct outcome *outcome)
     failover.stops = stops;
     struct rto_fault *keyless cleanup(array_free) = list_keyless(outcome);
     failover.keyless = keyless;
+    failover.unseen = find_unseen(outcome, &rto);
     rto_measure(&outcome->history, &rto, &outcome->rto);
     failover_measure(&outcome->history, &failover, &outcome->failover);
     outcome->failover.cut_off = begins_in_a_wait(outcome);

@@ -28,7 +28,8 @@ static struct failover_figures figures(void)
     const struct rto_fault fault = {1000 * MS, UINT64_MAX, .regions = 1};
     struct failover_figures found;
     failover_measure(
-        &history, &(struct failover_options){retries, &fault, 1, false, &fault, 1, NULL}, &found);
+        &history, &(struct failover_options){retries, &fault, 1, false, &fault, 1, .keyless = NULL},
+        &found);
     return found;
 }
 
@@ -223,6 +224,11 @@ static void one_table_does_not_recover(void **state)
     attempt(1, 3000, 3005, true)->kind = HISTORY_READ;
     attempt(1, 3005, 3010, true);
     assert_true(figures().others_ns >= 2010 * MS); /* the write waited for its read */
+    attempt(1, 3100, 3101, false);
+    attempt(1, 3200, 3201, true);
+    attempt(1, 3300, 3301, false); /* perhaps by chance, so its wait is not known */
+    assert_int_equal(figures().stuck_tables, 1);
+    assert_int_equal(figures().others_ns, 0);
 }
 
 static void throttle(uint32_t key, uint64_t from_ms, uint64_t to_ms)

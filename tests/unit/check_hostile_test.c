@@ -83,7 +83,8 @@ static void run_items(const struct history *history, bool flag)
     struct failover_figures figures;
     rto_measure(history, &rto, &table);
     rto_table_deinit(&table);
-    failover_measure(history, &(struct failover_options){flag, &fault, 1, flag, &fault, 1, NULL},
+    failover_measure(history,
+                     &(struct failover_options){flag, &fault, 1, flag, &fault, 1, .keyless = NULL},
                      &figures);
 }
 

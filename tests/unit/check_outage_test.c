@@ -74,7 +74,7 @@ static int begin(void **state)
     (void)state;
     history = new_history();
     stop = (struct rto_fault){1000 * MS, UINT64_MAX, .regions = 1 << HOME};
-    options = (struct failover_options){true, &stop, 1, false, &stop, 1, NULL};
+    options = (struct failover_options){true, &stop, 1, false, &stop, 1, .keyless = NULL};
     write_to(HOME, ORDERS, 900, true);
     return 0;
 }

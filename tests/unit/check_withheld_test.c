@@ -128,7 +128,7 @@ static int by_answer(const void *a, const void *b)
 static struct failover_figures measure(uint64_t fault_ms)
 {
     const struct rto_fault stop = {FAULT_MS * MS, (FAULT_MS + fault_ms) * MS, .regions = 1 << HOME};
-    const struct failover_options options = {true, &stop, 1, false, &stop, 1, NULL};
+    const struct failover_options options = {true, &stop, 1, false, &stop, 1, .keyless = NULL};
     struct failover_figures figures;
     qsort(history.ops, history.count, sizeof(*history.ops), by_answer);
     failover_measure(&history, &options, &figures);
@@ -248,6 +248,19 @@ static void other_writes_do_not_end_a_write_that_is_retried(void **state)
     }
 }
 
+static void puts_do_not_end_the_outage_of_transactions(void **state)
+{
+    (void)state;
+    history = new_history();
+    for (uint32_t ms = FAULT_MS; ms <= 13000; ms += 100) {
+        write_to(HOME, ORDERS, ms);
+        request(HISTORY_PUT, HOME, ORDERS, ms, ms + 10, ms == 13000)->transactional = true;
+    }
+    const struct failover_figures figures = measure(3000);
+    assert_int_equal(figures.surely_ns, 95 * MS);
+    assert_int_equal(figures.slowest_ns, 3005 * MS);
+}
+
 static void a_loaded_table_needs_no_write_after_its_key_is_lost(void **state)
 {
     (void)state;
@@ -274,6 +287,7 @@ int main(void)
         cmocka_unit_test(the_bounds_hold_the_wait_of_each_program),
         cmocka_unit_test(other_writes_do_not_end_a_write_that_is_retried),
         cmocka_unit_test(a_loaded_table_needs_no_write_after_its_key_is_lost),
+        cmocka_unit_test(puts_do_not_end_the_outage_of_transactions),
         cmocka_unit_test(a_read_that_moves_may_be_the_wait_of_one_thread),
         cmocka_unit_test(reads_that_stop_no_table_are_told_apart)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -51,8 +51,9 @@ struct survey {
     const struct failover_options *options;
     struct failover_figures *figures;
     struct struck struck;
-    struct idle idle; /* only with options->retries */
-    uint64_t idle_ns; /* the longest wait of a write in which the program may have been idle */
+    struct idle idle;  /* only with options->retries */
+    uint64_t idle_ns;  /* the longest wait of a write in which the program may have been idle */
+    bool ends_failing; /* a table's last write has failed, perhaps by chance */
     uint64_t *item_waits;
     struct sequel *sequels; /* scratch of one item */
     struct mistakes mistakes;
@@ -333,7 +334,7 @@ static void close_open_writes(struct survey *survey, struct reading *reading)
         bool never = !load_ended_first(survey, reading, &open);
         uint32_t key = versions_named_item(survey->history, &survey->history->ops[open.op]);
         note_write(survey, reading, open.op, never ? RTO_NEVER : open.tried_ns, !open.singled_out);
-        survey->figures->last_failed |= !never && survey->options->ongoing;
+        survey->ends_failing |= !never;
         reading->table_stuck |= never && !open.singled_out;
         if (never && open.singled_out && key != counted_key) {
             reading->singled_out++;
@@ -467,4 +468,7 @@ void failover_measure(const struct history *history, const struct failover_optio
     if (options->retries)
         outage_measure(history, options, &survey.idle, survey.recovered, ret);
     idle_deinit(&survey.idle);
+    ret->last_failed = survey.ends_failing && options->ongoing;
+    if (survey.ends_failing || failover_is_open(ret))
+        ret->others_ns = 0;
 }

@@ -32,6 +32,7 @@ struct failover_options {
     uint32_t stop_count;
     /* By table: where and when it lacked its KMS key. NULL: none did. */
     const struct rto_fault *keyless;
+    struct rto_fault unseen; /* the trouble of tables that the history leaves out */
 };
 
 /* Items whose last good write was in a Region that a fault then struck, and whose next write was
@@ -87,7 +88,7 @@ struct failover_figures {
     /* Above 0 if slowest_ns is RTO_NEVER only because of so many items that were throttled to the
      * end, while their tables took other writes. */
     uint32_t throttled_items;
-    uint64_t others_ns;        /* the slowest write of the other tables; 0: there is none */
+    uint64_t others_ns;        /* the slowest write of the other tables; 0: none, or not known */
     uint64_t outage_ns;        /* the longest wait that outage_measure found; 0: there is none */
     enum failover_cause cause; /* of slowest_ns */
     uint16_t cause_table;      /* unless the cause is FAILOVER_WRITE */

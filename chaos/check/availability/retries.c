@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The writes that a program keeps trying while other writes succeed. failover.c ends a wait with
- * the next good write of the item, or else of the table. That is too early in two cases:
+ * the next good write of the item, or else of the table. That is too early in three cases:
  *
  *   - A handler writes an item in two steps, and repeats both while the second fails.
+ *   - Each request of one kind fails and is given up, while the table takes another kind.
  *   - One thread still retries when the program ends, and another writes a moment longer. */
 
 #include "chaos/check/availability/failover_internal.h"
@@ -11,7 +12,7 @@
 #include "chaos/history/versions.h"
 #include "conflict/base/array.h"
 
-/* An item's bad tries of one kind of request. */
+/* An item's bad tries of one kind of request. A table is followed as if it were one item. */
 struct tries {
     const struct history_op *first, *last; /* NULL: there are none */
     const struct history_op *written;      /* the item's good write since `last`; or NULL */
@@ -27,8 +28,9 @@ static bool has_same_body(const struct history_op *a, const struct history_op *b
 
 static bool is_same_kind(const struct history_op *a, const struct history_op *b)
 {
-    return a->transactional == b->transactional && a->action == b->action &&
-           a->conditional == b->conditional;
+    if (a->transactional || b->transactional)
+        return a->transactional == b->transactional;
+    return a->action == b->action && a->conditional == b->conditional;
 }
 
 /* A body may have a timestamp. So the same kind is enough, until a write of that kind succeeds. */
@@ -94,21 +96,29 @@ static bool is_still_tried(const struct tries *tries, uint64_t end_ns)
 
 void retries_measure(const struct outage_search *search)
 {
-    struct tries *items cleanup(array_free) = xcalloc(search->item_count, sizeof(*items));
+    size_t count = (size_t)search->table_count + search->item_count;
+    struct tries *all cleanup(array_free) = xcalloc(count, sizeof(*all));
     uint64_t *written_ns cleanup(array_free) = xcalloc(search->table_count, sizeof(*written_ns));
     for (size_t i = 0; i < search->event_count; i++) {
         const struct history_op *op = search->events[i].op;
         if (!failover_is_try(op) || op->key == HISTORY_KEY_NONE || op->table == HISTORY_TABLE_NONE)
             continue;
-        struct tries *tries = &items[versions_named_item(search->history, op)];
+        struct tries *table = &all[op->table];
+        struct tries *item = &all[search->table_count + versions_named_item(search->history, op)];
         if (search->events[i].done) {
-            take_good(search, tries, op);
+            take_good(search, item, op);
+            take_good(search, table, op);
+            /* What still fails in a Region that the writes have left may be a health check. */
+            if (table->first != NULL &&
+                (op->region != table->last->region || is_same_kind(op, table->last)))
+                table->first = NULL;
             written_ns[op->table] = op->return_ns;
         } else if (!history_is_good(op)) {
-            take_bad(search, tries, op, written_ns[op->table]);
+            take_bad(search, item, op, written_ns[op->table]);
+            take_bad(search, table, op, written_ns[op->table]);
         }
     }
-    for (const struct tries *tries = items; tries < items + search->item_count; tries++) {
+    for (const struct tries *tries = all; tries < all + count; tries++) {
         if (tries->first == NULL || !is_still_tried(tries, written_ns[tries->first->table]))
             continue;
         search->figures->withheld = WITHHELD_RETRIED;

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The writes that a program may have held back while other writes, such as those of a log, went on.
  * The history does not show what a write depends on. So these waits raise only the upper bound, and
- * leave none if no write ends them. There are three signs of such a wait:
+ * leave none if no write ends them. There are four signs of such a wait:
  *
  *   a lost key     a table that the program writes, reads or checks lacks its KMS key
+ *   a filter       a table that the history leaves out is in trouble
  *   a pause        the steady writes of a table stop at a failure or a fault in their Region
  *   failed reads   a table's writes resume as soon as the reads of a table or an item recover
  *
@@ -84,6 +85,14 @@ static void add_moment(struct moments *moments, uint64_t at_ns)
     *array_add(moments->at, moments->count, moments->cap) = at_ns;
 }
 
+/* Neither a short load of initial data is steady, nor a log of errors. */
+static bool is_steady(const struct writes *writes)
+{
+    return writes->resumed >= STEADY_WRITES ||
+           (writes->calm >= STEADY_WRITES &&
+            failover_is_pause(writes->first_ns, writes->last->return_ns));
+}
+
 /* stalls: the table took no other write meanwhile. */
 static void note(const struct sweep *sweep, uint16_t table, uint64_t from_ns,
                  const struct history_op *op, enum failover_cause cause, bool stalls)
@@ -103,7 +112,7 @@ static void note_unended(const struct sweep *sweep, uint16_t table, enum failove
     figures->withheld_table = table;
 }
 
-/* ---- A lost key ---- */
+/* ---- A lost key, or a filter ---- */
 
 static uint64_t find_lack(const struct rto_fault *loss, const struct history_op *written)
 {
@@ -125,6 +134,16 @@ static uint64_t find_key_wait(const struct sweep *sweep, const struct writes *wr
     return from_ns;
 }
 
+/* The same for a table that the history leaves out. */
+static uint64_t find_unseen_wait(const struct sweep *sweep, const struct writes *writes)
+{
+    const struct rto_fault *unseen = &sweep->search->options->unseen;
+    if (writes->last == NULL || writes->write_failed || writes->read_failed ||
+        (writes != &sweep->all && !is_steady(writes)))
+        return RTO_NEVER;
+    return find_lack(unseen, writes->last);
+}
+
 /* A wait that shows in a failed request is timed from there, by failover.c or outage.c. */
 static void follow_key(const struct sweep *sweep, struct writes *writes, struct outage_event event)
 {
@@ -139,6 +158,9 @@ static void follow_key(const struct sweep *sweep, struct writes *writes, struct 
     uint64_t from_ns = find_key_wait(sweep, writes);
     if (!writes->read_failed && failover_is_pause(from_ns, op->intended_ns))
         note(sweep, writes->table, from_ns, op, FAILOVER_KEY, !op->checks);
+    from_ns = find_unseen_wait(sweep, writes);
+    if (from_ns != RTO_NEVER && op->intended_ns > from_ns + sweep->known_ns + JITTER_NS)
+        note(sweep, writes->table, from_ns, op, FAILOVER_HELD, true);
     writes->write_failed = writes->read_failed = false;
     writes->last = op;
 }
@@ -161,14 +183,6 @@ static void note_pace(const struct sweep *sweep, struct writes *writes, const st
         return;
     writes->calm++;
     writes->resumed += sweep->last_table != op->table;
-}
-
-/* Neither a short load of initial data is steady, nor a log of errors. */
-static bool is_steady(const struct writes *writes)
-{
-    return writes->resumed >= STEADY_WRITES ||
-           (writes->calm >= STEADY_WRITES &&
-            failover_is_pause(writes->first_ns, writes->last->return_ns));
 }
 
 /* Since when steady writes have paused, up to `next` or else to the end; RTO_NEVER: they have not.
@@ -397,7 +411,8 @@ static void end_table(const struct sweep *sweep, const struct table *table)
         note_unended(sweep, writes->table, WITHHELD_FOR_KEY);
     if (find_key_wait(sweep, &table->checks) != RTO_NEVER)
         note_unended(sweep, writes->table, WITHHELD_CHECK);
-    if (!writes->write_failed && find_pause(sweep, writes, NULL) != RTO_NEVER)
+    if (find_unseen_wait(sweep, writes) != RTO_NEVER ||
+        (!writes->write_failed && find_pause(sweep, writes, NULL) != RTO_NEVER))
         note_unended(sweep, writes->table, WITHHELD_AT_FAILURE);
 }
 
@@ -418,6 +433,8 @@ void withheld_measure(const struct outage_search *search)
         end_table(&sweep, &sweep.tables[i]);
     if (find_key_wait(&sweep, &sweep.all) != RTO_NEVER)
         note_unended(&sweep, sweep.all.last->table, WITHHELD_FOR_KEY);
+    if (find_unseen_wait(&sweep, &sweep.all) != RTO_NEVER)
+        note_unended(&sweep, sweep.all.last->table, WITHHELD_AT_FAILURE);
     end_reads(&sweep);
     for (uint32_t i = 0; i < HISTORY_REGIONS_MAX; i++)
         free(sweep.failures[i].at);

@@ -127,7 +127,10 @@ static void say_stall(const struct outcome *outcome, struct buf *to)
 {
     const struct failover_stall *stall = &outcome->failover.stall;
     bool never = stall->ns == RTO_NEVER, sure = stall->surely_ns == stall->ns;
-    if (!summary_is_outage(&outcome->history, stall) || (outcome->failover.unended && !never))
+    bool may_be_longer = outcome->failover.unended ||
+                         outcome->failover.withheld == WITHHELD_RETRIED ||
+                         (sure && outcome->failover.cause == FAILOVER_HELD);
+    if (!summary_is_outage(&outcome->history, stall) || (may_be_longer && !never))
         return;
     buf_append_text(to, never || !sure ? "No write" : "The longest outage of writes");
     if (outcome->versions != NULL && stall->table != HISTORY_TABLE_NONE)

@@ -261,6 +261,30 @@ static void puts_do_not_end_the_outage_of_transactions(void **state)
     assert_int_equal(figures.slowest_ns, 3005 * MS);
 }
 
+/* Of two transactions that look alike, the second fails for 3 s. */
+static void spared_writes_do_not_end_the_outage_of_the_others(void **state)
+{
+    (void)state;
+    struct rto_fault stop = {FAULT_MS * MS, 13000 * MS, .regions = 1 << HOME};
+    struct failover_options options = {true, &stop, 1, false, &stop, 1, .keyless = NULL};
+    struct failover_figures figures;
+    history = new_history();
+    for (uint32_t ms = FAULT_MS; ms < 15000; ms += 50)
+        request(HISTORY_PUT, HOME, ORDERS, 0, ms, ms % 100 == 0 || ms > 13000)->transactional =
+            true;
+    failover_measure(&history, &options, &figures);
+    assert_int_equal(figures.slowest_ns, 55 * MS); /* errors by chance */
+    stop.scoped = true;
+    for (uint32_t faults = 0; faults < 2; faults++) { /* without one, capacity is lacking */
+        options.fault_count = options.stop_count = faults;
+        failover_measure(&history, &options, &figures);
+        assert_int_equal(figures.surely_ns, 55 * MS);
+        assert_in_range(figures.slowest_ns, 3005 * MS, 3200 * MS);
+        assert_false(failover_is_open(&figures));
+    }
+    history_deinit(&history);
+}
+
 static void a_loaded_table_needs_no_write_after_its_key_is_lost(void **state)
 {
     (void)state;
@@ -288,6 +312,7 @@ int main(void)
         cmocka_unit_test(other_writes_do_not_end_a_write_that_is_retried),
         cmocka_unit_test(a_loaded_table_needs_no_write_after_its_key_is_lost),
         cmocka_unit_test(puts_do_not_end_the_outage_of_transactions),
+        cmocka_unit_test(spared_writes_do_not_end_the_outage_of_the_others),
         cmocka_unit_test(a_read_that_moves_may_be_the_wait_of_one_thread),
         cmocka_unit_test(reads_that_stop_no_table_are_told_apart)};
     return cmocka_run_group_tests(tests, NULL, NULL);

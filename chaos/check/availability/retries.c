@@ -3,7 +3,7 @@
  * the next good write of the item, or else of the table. That is too early in three cases:
  *
  *   - A handler writes an item in two steps, and repeats both while the second fails.
- *   - Each request of one kind fails and is given up, while the table takes another kind.
+ *   - Some requests always fail and are given up, while the fault spares others of their table.
  *   - One thread still retries when the program ends, and another writes a moment longer. */
 
 #include "chaos/check/availability/failover_internal.h"
@@ -18,6 +18,7 @@ struct tries {
     const struct history_op *written;      /* the item's good write since `last`; or NULL */
     uint64_t pause_ns;                     /* the longest between two tries */
     bool one_body;
+    bool singled_out; /* what refused `last` may spare other requests of the same kind */
     bool item_written, table_written; /* between two tries */
 };
 
@@ -38,6 +39,9 @@ static bool is_next_try(const struct tries *tries, const struct history_op *op)
 {
     if (tries->first == NULL || op->intended_ns > tries->last->return_ns + RTO_BACKOFF_NS)
         return false;
+    if (tries->singled_out &&
+        (!history_is_good(op) || op->intended_ns <= tries->last->return_ns + 2 * tries->pause_ns))
+        return true;
     return has_same_body(op, tries->last) ||
            (is_same_kind(op, tries->last) &&
             (tries->written == NULL || !is_same_kind(tries->written, op)));
@@ -72,8 +76,22 @@ static void take_bad(const struct outage_search *search, struct tries *tries,
     note_try(search, tries, op);
 }
 
+/* Whether the good write shows that the tries are over. */
+static bool ends_tries(const struct tries *tries, const struct history_op *op, bool of_table)
+{
+    const struct history_op *last = tries->last;
+    if (has_same_body(op, last) && op->key == last->key)
+        return true;
+    if (tries->singled_out)
+        return !op->transactional && op->key == last->key && is_same_kind(op, last);
+    /* What still fails in a Region that the writes have left may be a health check. */
+    if (of_table)
+        return op->region != last->region || is_same_kind(op, last);
+    return is_same_kind(op, last) && !tries->one_body;
+}
+
 static void take_good(const struct outage_search *search, struct tries *tries,
-                      const struct history_op *op)
+                      const struct history_op *op, bool of_table)
 {
     if (tries->first == NULL)
         return;
@@ -82,8 +100,27 @@ static void take_good(const struct outage_search *search, struct tries *tries,
         note_try(search, tries, op);
     if (next || tries->written == NULL)
         tries->written = op;
-    if (has_same_body(op, tries->last) || (next && !tries->one_body))
+    if (ends_tries(tries, op, of_table))
         tries->first = NULL;
+}
+
+/* A transaction may also be refused for the capacity or the KMS key of one of its other tables. */
+static bool may_single_out(const struct outage_search *search, const struct struck *scoped,
+                           const struct history_op *op)
+{
+    return struck_until(scoped, op->region, op->return_ns) > op->intended_ns ||
+           (op->transactional && op->outcome == HISTORY_FAILED &&
+            struck_until(&search->idle->stops, op->region, op->return_ns) <= op->intended_ns);
+}
+
+static struct struck index_scoped(const struct failover_options *options)
+{
+    struct rto_fault *faults cleanup(array_free) = xcalloc(options->stop_count, sizeof(*faults));
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < options->stop_count; i++)
+        if (options->stops[i].scoped)
+            faults[count++] = options->stops[i];
+    return struck_index(faults, count);
 }
 
 /* Whether the next try was not yet overdue when the table's last write ended. */
@@ -99,6 +136,7 @@ void retries_measure(const struct outage_search *search)
     size_t count = (size_t)search->table_count + search->item_count;
     struct tries *all cleanup(array_free) = xcalloc(count, sizeof(*all));
     uint64_t *written_ns cleanup(array_free) = xcalloc(search->table_count, sizeof(*written_ns));
+    struct struck scoped cleanup(struck_deinit) = index_scoped(search->options);
     for (size_t i = 0; i < search->event_count; i++) {
         const struct history_op *op = search->events[i].op;
         if (!failover_is_try(op) || op->key == HISTORY_KEY_NONE || op->table == HISTORY_TABLE_NONE)
@@ -106,16 +144,13 @@ void retries_measure(const struct outage_search *search)
         struct tries *table = &all[op->table];
         struct tries *item = &all[search->table_count + versions_named_item(search->history, op)];
         if (search->events[i].done) {
-            take_good(search, item, op);
-            take_good(search, table, op);
-            /* What still fails in a Region that the writes have left may be a health check. */
-            if (table->first != NULL &&
-                (op->region != table->last->region || is_same_kind(op, table->last)))
-                table->first = NULL;
+            take_good(search, item, op, false);
+            take_good(search, table, op, true);
             written_ns[op->table] = op->return_ns;
         } else if (!history_is_good(op)) {
             take_bad(search, item, op, written_ns[op->table]);
             take_bad(search, table, op, written_ns[op->table]);
+            table->singled_out = may_single_out(search, &scoped, op);
         }
     }
     for (const struct tries *tries = all; tries < all + count; tries++) {

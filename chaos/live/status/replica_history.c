@@ -231,6 +231,9 @@ static void hear_table(struct replica_history *replicas,
             shown->strong ||
             replica_history_copy_writes(copy) > count_inherited(replicas, table, answer->region);
     table->had_key |= !shown->keyless || shown->forced_splits == 0 || table->has_own_writes;
+    /* The key may have been back between two answers. */
+    if (!copy->keyless || !shown->keyless || replica_history_copy_writes(copy) != writes)
+        copy->stopped_ns = shown->keyless ? answer->answered_ns : answer->asked_ns;
     copy->keyless = shown->keyless && table->had_key;
     if (copy->direct_writes > direct_before)
         table->direct_ns = answer->answered_ns;

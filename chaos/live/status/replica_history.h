@@ -60,10 +60,11 @@ struct replica_copy {
     uint64_t replicas;     /* the other Regions that it names, but for those that are leaving */
     uint64_t others_heard; /* the Regions whose answers are in `others_knew` */
     bool deleting, filling;
-    bool keyless;       /* the loss of its KMS key has stopped it */
-    bool as_replica;    /* it was deleted as one replica of several */
-    bool split;         /* it was disassociated, and goes on as a copy of another table */
-    uint32_t log_count; /* 0: the table was strong in every answer */
+    bool keyless;        /* the loss of its KMS key has stopped it */
+    uint64_t stopped_ns; /* with `keyless`: since when. Otherwise last_ns */
+    bool as_replica;     /* it was deleted as one replica of several */
+    bool split;          /* it was disassociated, and goes on as a copy of another table */
+    uint32_t log_count;  /* 0: the table was strong in every answer */
     struct replica_history_log *logs;
 };
 

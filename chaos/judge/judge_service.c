@@ -67,8 +67,9 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
         else
             buf_printf(to, "the fault %s began", scenario_verb_info(verb)->name);
     } else if (failover->withheld == WITHHELD_RETRIED) {
-        judge_say_table(outcome, "some writes to", failover->withheld_table,
-                        " kept failing to the end", to);
+        judge_say_table(
+            outcome, "some writes to", failover->withheld_table,
+            " kept failing beside good ones, and too little followed to prove their recovery", to);
     } else if (failover->withheld != WITHHELD_NONE) {
         static const char *const reasons[] = {
             [WITHHELD_AT_FAILURE] = "a request failed or a fault held after the last write to",

@@ -258,13 +258,22 @@ static void acknowledge(struct joining *joining, struct call *call)
         entries[call->version].acked = call->acked;
 }
 
+static uint32_t count_distinct(uint64_t *starts, uint32_t count)
+{
+    uint32_t distinct = 0;
+    numbers_sort(starts, count);
+    for (uint32_t i = 0; i < count; i++)
+        distinct += i == 0 || starts[i] != starts[i - 1];
+    return distinct;
+}
+
 /* The items of one request have calls of their own, which begin at the same time. `hiding` is by
  * item, or NULL: the calls count too that may have left a further version below an unnamed one. */
 static uint32_t count_repeated(const struct joining *joining, const bool *hiding)
 {
     const struct calls *calls = joining->calls;
     uint64_t *starts cleanup(array_free) = xcalloc(calls->count, sizeof(*starts));
-    uint32_t count = 0, distinct = 0;
+    uint32_t count = 0;
     for (uint32_t i = 0; i < calls->count; i++) {
         const struct call *call = &calls->at[i];
         const struct versions_entry *made = &joining->versions->at[call->version];
@@ -272,10 +281,42 @@ static uint32_t count_repeated(const struct joining *joining, const bool *hiding
                                 call->unanswered + made->named > 1))
             starts[count++] = call->began_ns;
     }
-    numbers_sort(starts, count);
-    for (uint32_t i = 0; i < count; i++)
-        distinct += i == 0 || starts[i] != starts[i - 1];
-    return distinct;
+    return count_distinct(starts, count);
+}
+
+/* A program may send a whole batch again that was served in part. Each of its writes was answered,
+ * so they stay calls of their own. This takes `troubled` for the items of such batches. */
+static void count_repeated_batches(struct joining *joining)
+{
+    struct calls *calls = joining->calls;
+    const struct history_op *ops = joining->ops;
+    const struct moment *moments = joining->moments;
+    joining->count = 0;
+    for (uint32_t i = 0; i < calls->history->count; i++) {
+        const struct history_op *op = &ops[i];
+        if (!is_try(op) || op->written == 0 || op->digest == 0)
+            continue;
+        joining->troubled[op->key] |= op->partial;
+        if (joining->troubled[op->key])
+            joining->moments[joining->count++] =
+                (struct moment){op->key, op->digest, op->invoke_ns, .op = i};
+    }
+    sort_moments(joining);
+    uint64_t *starts cleanup(array_free) = xcalloc(joining->count, sizeof(*starts));
+    uint32_t count = 0;
+    bool counted = false;
+    for (size_t i = 1; i < joining->count; i++) {
+        const struct history_op *before = &ops[moments[i - 1].op];
+        bool again = are_alike(&moments[i - 1], &moments[i]) && before->partial &&
+                     moments[i].at_ns <= before->return_ns + RTO_BACKOFF_NS;
+        if (again && !counted && joining->firsts[moments[i].op] == 0) {
+            if (calls->repeated + count == 0)
+                calls->first_repeated = moments[i].op;
+            starts[count++] = before->invoke_ns;
+        }
+        counted = again;
+    }
+    calls->repeated += count_distinct(starts, count);
 }
 
 /* ---- All ---- */
@@ -319,6 +360,7 @@ void calls_init(struct calls *calls, const struct history *history, struct versi
         if (versions->at[calls->at[i].version].twin != 0)
             calls->first_repeated = calls->at[i].last;
     calls->perhaps_repeated = count_repeated(&joining, hiding) - calls->repeated;
+    count_repeated_batches(&joining);
 }
 
 void calls_deinit(struct calls *calls)

@@ -143,6 +143,7 @@ struct history_op {
     bool cached : 1;                    /* DAX answered, and the Region was not asked */
     bool stale : 1;                     /* the Region has marked its answer as stale */
     bool checks : 1;                    /* evidence from a ConditionCheck beside writes */
+    bool partial : 1;                   /* its batch left items or statements to be sent again */
     bool unsure : 1; /* in an excerpt: it may have seen a deletion that no answer named */
     bool strong;     /* a read that asked for consistency */
     bool final;      /* part of the last look, after healing and settling */

@@ -373,7 +373,13 @@ static void add_request(struct request *request, const struct body_targets *targ
             !context.table_was_there)
             return;
     }
-    if (quality.grade == QUALITY_BAD && is_left_out(request, targets))
+    bool unseen = quality.grade == QUALITY_BAD && is_left_out(request, targets);
+    for (uint32_t i = 0; i < request->tail->table_count; i++)
+        if (quality_is_partial(row, &request->tail->tables[i])) {
+            request->op.partial = true;
+            unseen |= !journal_tally_counts(builder->tally, request->tail->tables[i].name);
+        }
+    if (unseen)
         rto_fault_join(&builder->tally->left_out_failures,
                        (struct rto_fault){row->start_ns, row->end_ns,
                                           .regions = UINT64_C(1) << request->op.region});

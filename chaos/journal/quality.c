@@ -94,3 +94,12 @@ struct quality quality_of(const struct journal_row *row, const struct tail *tail
         quality.grade = QUALITY_NEITHER;
     return quality;
 }
+
+bool quality_is_partial(const struct journal_row *row, const struct tail_table *table)
+{
+    bool failed = table->unprocessed > 0;
+    for (uint32_t i = 0; i < table->item_count && row->statement; i++)
+        failed |= table->items[i].error != API_OK &&
+                  quality_reason_of_statement(table->items[i].error) != HISTORY_REASON_CONDITION;
+    return failed && row->outcome == JOURNAL_DONE && !row->loader;
+}

@@ -48,5 +48,7 @@ static inline uint64_t quality_return_ns(const struct journal_row *row)
 {
     return row->left_ns != 0 && row->left_ns < row->end_ns ? row->left_ns : row->end_ns;
 }
+/* Whether a batch was served, but left keys or statements of this table undone. */
+bool quality_is_partial(const struct journal_row *row, const struct tail_table *table);
 
 #endif

@@ -321,10 +321,9 @@ static void say_repeated(const struct outcome *outcome, struct buf *to)
         buf_append_text(to, ", for example on ");
         findings_name_item(outcome, outcome->missing.first_repeated, to);
     }
-    buf_append_text(
-        to,
-        ". A request was sent again, with its token or for want of an answer, and both tries were "
-        "carried out. ");
+    buf_append_text(to, ". A request was sent again, with its token or for want of a full answer, "
+                        "and both tries were "
+                        "carried out. ");
 }
 
 static void say_stale(const struct outcome *outcome, struct buf *to)

@@ -399,7 +399,13 @@ with contextlib.suppress(ApiError):
     client.get("vault", pk="a")
 subprocess.run([TIDEMARK, "kms", "enable", USA, "vault"], check=True)
 """
-        for ending, told in ("", "at least"), ("time.sleep(2); client.put('orders', pk='b')", "between"):
+        batch = '''
+client.put("orders", pk="b")
+subprocess.run([TIDEMARK, "kms", "disable", USA, "vault"], check=True)
+client.call("BatchExecuteStatement", Statements=[
+    {"Statement": f"SELECT * FROM {name} WHERE pk = 'a'"} for name in ("orders", "vault")])
+subprocess.run([TIDEMARK, "kms", "enable", USA, "vault"], check=True)'''
+        for ending, told in (batch, "at least"), ("time.sleep(2); client.put('orders', pk='b')", "between"):
             done, _ = self.run_program(program + ending, tables=["orders"])
             self.assertIn(f"failover time {told}", " ".join(done.stdout.split()))
 

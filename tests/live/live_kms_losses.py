@@ -198,6 +198,9 @@ class Losses(KeyTest):
         self.strand_three_writes(lambda: self.cluster.command("kms", "disable", EUROPE, self.table))
         self.assertEqual([(row["why"], row["held_by"]) for row in self.lost()],
                          [("region_down", [{"region": EUROPE, "state": "keyless"}])] * 3)
+        ages = [self.cluster.command("report", "--json")["figures"]["rpo_seconds"] for _ in range(2)]
+        self.assertGreater(ages[0], 0)
+        self.assertEqual(ages[0], ages[1])
         self.cluster.command("kms", "enable", EUROPE, self.table)
         self.assertEqual(self.lost(), [])
 
@@ -371,6 +374,18 @@ class Losses(KeyTest):
         usa.get("flags", pk="x")
         usa.put(self.table, pk="a")
         self.assertIn("writes to table orders may have been held back", self.shown("report", "--out", self.file({})))
+
+    def test_a_batch_that_is_sent_again_whole_repeats_its_writes(self):
+        def send(*statements):
+            usa.call("BatchExecuteStatement", Statements=[{"Statement": text} for text in statements])
+            return self.cluster.command("report", "--json")["figures"]["repeated_writes"]
+
+        usa, adds = self.client(), [f"UPDATE {table} SET v = v + 1 WHERE pk = 'a'" for table in (self.table, "flags")]
+        for table in self.table, "flags":
+            usa.put(usa.create(table), pk="a", v=0)
+        self.assertEqual([send(*adds), send(*adds)], [0, 0])
+        self.helper.fault("api.throttle", region=USA, table="flags")
+        self.assertEqual([send(*adds), send(adds[1]), send(*adds), send(*adds)], [0, 0, 1, 1])
 
     def test_a_condition_check_is_no_retry(self):
         for table in self.table, "flags":

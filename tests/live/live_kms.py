@@ -377,7 +377,7 @@ class Long(KeyTest):
         self.assertIn(f"the replica in {EUROPE} cannot return to its global table", " ".join(done.stdout.split()))
 
     def run_program(self, program, *faults, **workload):
-        scenario = self.file({"name": "key", "cluster": {"regions": self.regions},
+        scenario = self.file({"name": "key", "cluster": {"regions": self.regions, "capacity": "declared"},
                               "phases": [{"for": "8s", "faults": faults}],
                               "workload": {"kind": "exec", "exec": [sys.executable, "-c", program], **workload},
                               "expect": {"missing": 0, "exit_code": 0}})
@@ -401,12 +401,13 @@ subprocess.run([TIDEMARK, "kms", "enable", USA, "vault"], check=True)
 """
         batch = '''
 client.put("orders", pk="b")
-subprocess.run([TIDEMARK, "kms", "disable", USA, "vault"], check=True)
-client.call("BatchExecuteStatement", Statements=[
-    {"Statement": f"SELECT * FROM {name} WHERE pk = 'a'"} for name in ("orders", "vault")])
-subprocess.run([TIDEMARK, "kms", "enable", USA, "vault"], check=True)'''
+client.create("small", OnDemandThroughput={"MaxWriteRequestUnits": 1})
+puts = [{"PutRequest": {"Item": {"pk": {"S": "a"}, "v": {"S": "x" * 100000}}}}]
+assert any(client.call("BatchWriteItem", RequestItems={"small": puts, "vault": puts})["UnprocessedItems"]
+           for _ in range(20))'''
         for ending, told in (batch, "at least"), ("time.sleep(2); client.put('orders', pk='b')", "between"):
             done, _ = self.run_program(program + ending, tables=["orders"])
+            self.assertEqual(done.returncode, 0, done)
             self.assertIn(f"failover time {told}", " ".join(done.stdout.split()))
 
     def test_a_run_that_ends_without_the_only_key_is_unknown(self):

@@ -75,15 +75,10 @@ static struct rto_fault *list_keyless(const struct outcome *outcome)
     return all;
 }
 
-/* For failover_options.unseen. A fault that stops a Region has rules of its own. A lost key may
- * show only in the status of its table. */
+/* For failover_options.unseen. A lost key may show only in the status of its table. */
 static struct rto_fault find_unseen(const struct outcome *outcome, const struct rto_options *rto)
 {
     struct rto_fault unseen = outcome->tally.left_out_failures;
-    for (const struct rto_fault *at = rto->faults; at < rto->faults + rto->fault_count; at++)
-        if (!at->mild && at->from_ns <= unseen.from_ns &&
-            !failover_is_pause(at->to_ns, unseen.to_ns))
-            unseen.regions &= ~at->regions;
     for (const struct rto_fault *at = rto->faults; at < rto->faults + rto->fault_count; at++)
         if (at->selective && outcome->tally.left_out > 0 &&
             outcome->tally.left_out_failures.regions == 0)

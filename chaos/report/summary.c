@@ -220,8 +220,9 @@ static void say_retries(const struct outcome *outcome, struct buf *to)
         buf_append_text(to,
                         "After each failed write, a retry or a new write of its item succeeded. ");
     if (failover->rejected > 0)
-        buf_printf(to, "The retries of %s ended in a failed condition. ",
-                   text_counted(failover->rejected, "failed write").text);
+        buf_printf(to, "The retries of %s %s a failed condition. ",
+                   text_counted(failover->rejected, "failed write").text,
+                   failover->cause == FAILOVER_HELD ? "met" : "ended in");
     if (failover->refused > 0)
         buf_printf(to,
                    "The retries of %s ended in a final refusal, such as AccessDeniedException. ",

@@ -285,6 +285,26 @@ static void spared_writes_do_not_end_the_outage_of_the_others(void **state)
     history_deinit(&history);
 }
 
+static void a_transaction_is_retried_beyond_a_failed_condition(void **state)
+{
+    (void)state;
+    for (int recovers = 0; recovers < 2; recovers++) {
+        history = new_history();
+        for (uint32_t ms = FAULT_MS; ms <= 13000; ms += 100) {
+            bool good = recovers && ms == 13000;
+            struct history_op *op =
+                request(HISTORY_PUT, ms == FAULT_MS ? HOME : SPARE, ORDERS, 0, ms, good);
+            op->transactional = true;
+            if (ms > FAULT_MS && !good)
+                op->reason = HISTORY_REASON_CONDITION;
+        }
+        const struct failover_figures figures = measure(FOREVER_MS);
+        assert_int_equal(figures.surely_ns, 105 * MS);
+        assert_int_equal(figures.slowest_ns, 3005 * MS);
+        assert_int_equal(failover_is_open(&figures), !recovers);
+    }
+}
+
 static void a_loaded_table_needs_no_write_after_its_key_is_lost(void **state)
 {
     (void)state;
@@ -313,6 +333,7 @@ int main(void)
         cmocka_unit_test(a_loaded_table_needs_no_write_after_its_key_is_lost),
         cmocka_unit_test(puts_do_not_end_the_outage_of_transactions),
         cmocka_unit_test(spared_writes_do_not_end_the_outage_of_the_others),
+        cmocka_unit_test(a_transaction_is_retried_beyond_a_failed_condition),
         cmocka_unit_test(a_read_that_moves_may_be_the_wait_of_one_thread),
         cmocka_unit_test(reads_that_stop_no_table_are_told_apart)};
     return cmocka_run_group_tests(tests, NULL, NULL);

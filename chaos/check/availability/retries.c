@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The writes that a program keeps trying while other writes succeed. failover.c ends a wait with
- * the next good write of the item, or else of the table. That is too early in three cases:
+ * the next good write of the item, or else of the table. That is too early in these cases:
  *
  *   - A handler writes an item in two steps, and repeats both while the second fails.
  *   - Some requests always fail and are given up, while the fault spares others of their table.
+ *   - A transaction's retries fail a condition, as in a Region that lacks an item so far.
  *   - One thread still retries when the program ends, and another writes a moment longer. */
 
 #include "chaos/check/availability/failover_internal.h"
@@ -39,6 +40,9 @@ static bool is_next_try(const struct tries *tries, const struct history_op *op)
 {
     if (tries->first == NULL || op->intended_ns > tries->last->return_ns + RTO_BACKOFF_NS)
         return false;
+    if (tries->last->reason == HISTORY_REASON_CONDITION &&
+        failover_is_pause(tries->last->return_ns, op->intended_ns))
+        return has_same_body(op, tries->last);
     if (tries->singled_out &&
         (!history_is_good(op) || op->intended_ns <= tries->last->return_ns + 2 * tries->pause_ns))
         return true;
@@ -144,7 +148,14 @@ void retries_measure(const struct outage_search *search)
         struct tries *table = &all[op->table];
         struct tries *item = &all[search->table_count + versions_named_item(search->history, op)];
         if (search->events[i].done) {
-            take_good(search, item, op, false);
+            if (op->transactional && op->reason == HISTORY_REASON_CONDITION &&
+                is_next_try(item, op)) {
+                take_bad(search, item, op, written_ns[op->table]);
+                item->item_written = true; /* failover.c has ended the wait here */
+                item->one_body = false;
+            } else {
+                take_good(search, item, op, false);
+            }
             take_good(search, table, op, true);
             written_ns[op->table] = op->return_ns;
         } else if (!history_is_good(op)) {

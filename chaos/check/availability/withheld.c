@@ -67,7 +67,7 @@ struct sweep {
     uint64_t known_ns;          /* the failover time without these waits */
     uint64_t end_ns;            /* of the last good write or failure */
     uint16_t last_table;
-    /* The longest of the last second, and the longest of one item that ended in another Region. */
+    /* The longest of the last second, and the longest that ended in another Region. */
     struct recovery recovery, retry;
     struct moments written, failures[HISTORY_REGIONS_MAX];
     uint64_t left_ns[HISTORY_REGIONS_MAX]; /* when a table's writes last moved away from it */
@@ -160,7 +160,7 @@ static void follow_key(const struct sweep *sweep, struct writes *writes, struct 
         note(sweep, writes->table, from_ns, op, FAILOVER_KEY, !op->checks);
     from_ns = find_unseen_wait(sweep, writes);
     if (from_ns != RTO_NEVER && op->intended_ns > from_ns + sweep->known_ns + JITTER_NS)
-        note(sweep, writes->table, from_ns, op, FAILOVER_HELD, true);
+        note(sweep, op->table, from_ns, op, FAILOVER_HELD, !op->checks);
     writes->write_failed = writes->read_failed = false;
     writes->last = op;
 }
@@ -272,13 +272,14 @@ static void take_read(struct sweep *sweep, struct failed_reads *failed, struct o
     const struct recovery recovery = {failed->first, op};
     bool moved = op->region != failed->first->region;
     /* An item that failed once may be read again by chance. */
-    uint64_t until_ns = of_item ? failed->last->return_ns : op->return_ns;
+    uint64_t known_until_ns = recovery.first->intended_ns + sweep->known_ns + JITTER_NS;
+    bool lasted = failed->last->return_ns > known_until_ns;
     failed->first = NULL;
-    if (until_ns <= recovery.first->intended_ns + sweep->known_ns + JITTER_NS)
+    if (!lasted && (of_item || op->return_ns <= known_until_ns))
         return;
     if (moved || !was_left(sweep, recovery.first))
         keep_longer(&sweep->recovery, recovery);
-    if (moved && of_item)
+    if (moved && lasted)
         keep_longer(&sweep->retry, recovery);
 }
 

@@ -294,7 +294,8 @@ static void count_repeated_batches(struct joining *joining)
     joining->count = 0;
     for (uint32_t i = 0; i < calls->history->count; i++) {
         const struct history_op *op = &ops[i];
-        if (!is_try(op) || op->written == 0 || op->digest == 0)
+        if (!is_try(op) || op->action != HISTORY_ACTION_UPDATES || op->written == 0 ||
+            op->digest == 0)
             continue;
         joining->troubled[op->key] |= op->partial;
         if (joining->troubled[op->key])

@@ -72,6 +72,7 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
             " kept failing beside good ones, and too little followed to prove their recovery", to);
     } else if (failover->withheld != WITHHELD_NONE) {
         static const char *const reasons[] = {
+            [WITHHELD_FOR_READS] = "reads kept failing on",
             [WITHHELD_AT_FAILURE] = "a request failed or a fault held after the last write to",
             [WITHHELD_CHECK] = "a KMS key was unusable after the last transaction that checked",
             [WITHHELD_FOR_KEY] =

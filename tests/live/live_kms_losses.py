@@ -360,17 +360,16 @@ class Losses(KeyTest):
         usa = self.client()
         for table in self.table, "flags", "log":
             usa.create(table)
-        for waits in False, True:
-            usa.get("flags", pk="x")
-            usa.put(self.table, pk="a")
-            with self.helper.fault("api.throttle", region=USA, table="flags"):
-                for _ in range(25):
-                    self.assertRaises(ApiError, usa.get, "flags", pk="x")
-                    for table in ("log",) if waits else ("log", self.table):
-                        usa.put(table, pk="a")
-                    time.sleep(0.1)
-            self.assertIn("after the last write to table orders" if waits else "Some reads of table flags kept failing",
-                          self.shown("report", "--out", self.file({})))
+        usa.get("flags", pk="x")
+        usa.put(self.table, pk="a")
+        with self.helper.fault("api.throttle", region=USA, table="flags"):
+            for _ in range(25):
+                self.assertRaises(ApiError, usa.get, "flags", pk="x")
+                usa.put("log", pk="a")
+                time.sleep(0.1)
+            self.assertIn("after the last write to table orders", self.shown("report", "--out", self.file({})))
+            usa.put(self.table, pk="b")  # perhaps by another thread
+            self.assertIn("reads kept failing on table flags", self.shown("report", "--out", self.file({})))
         usa.get("flags", pk="x")
         usa.put(self.table, pk="a")
         self.assertIn("writes to table orders may have been held back", self.shown("report", "--out", self.file({})))

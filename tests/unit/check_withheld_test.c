@@ -165,9 +165,10 @@ static bool holds_wait(const struct program *program, uint64_t waited_ms, uint64
     uint64_t unseen_ms = 100 + (program->gate >= PROBE ? 2 * program->pace_ms : 0);
     if (program->gate == OUTSIDE && program->health_checks) /* the first one fails later */
         unseen_ms += 500;
-    bool fails_to_the_end = program->reaction == IGNORE && program->fault_ms == FOREVER_MS;
+    /* Failed reads beside good writes may be those of a thread that waits. */
+    uint64_t doubt_ms = program->reaction == IGNORE ? program->fault_ms + program->pace_ms : 0;
     return least_ms <= waited_ms + early_ms && most_ms + unseen_ms >= waited_ms &&
-           (most_ms <= waited_ms + 1000 || fails_to_the_end);
+           most_ms <= waited_ms + doubt_ms + 1000 + early_ms;
 }
 
 static void the_bounds_hold_the_wait_of_each_program(void **state)

@@ -67,6 +67,7 @@ enum failover_cause {
 /* Why writes may be held back to the end. Of several reasons, the last one here is told. */
 enum failover_withheld {
     WITHHELD_NONE,
+    WITHHELD_FOR_READS,  /* the table's reads never recovered, in a Region that took other writes */
     WITHHELD_AT_FAILURE, /* the table's writes stopped at a failure or fault, and others went on */
     WITHHELD_CHECK,      /* a KMS key was unusable after the last check of the table */
     WITHHELD_FOR_KEY,    /* the same, after its last write */

@@ -67,7 +67,7 @@ struct sweep {
     uint64_t known_ns;          /* the failover time without these waits */
     uint64_t end_ns;            /* of the last good write or failure */
     uint16_t last_table;
-    /* The longest of the last second, and the longest that ended in another Region. */
+    /* The longest of the last second, and the longest that may be the wait of one thread. */
     struct recovery recovery, retry;
     struct moments written, failures[HISTORY_REGIONS_MAX];
     uint64_t left_ns[HISTORY_REGIONS_MAX]; /* when a table's writes last moved away from it */
@@ -230,6 +230,12 @@ static bool is_silent_since(const struct writes *writes, const struct history_op
                                     writes->last->intended_ns < failed->intended_ns + RTO_HUNG_NS);
 }
 
+/* Whether the reads failed for much longer than any write is known to have waited. */
+static bool outlasts(const struct sweep *sweep, struct failed_reads reads)
+{
+    return failover_is_pause(reads.first->intended_ns + sweep->known_ns, reads.last->return_ns);
+}
+
 static bool is_prompt(struct recovery recovery, const struct history_op *op)
 {
     return recovery.good != NULL && op->intended_ns > recovery.good->intended_ns &&
@@ -277,9 +283,10 @@ static void take_read(struct sweep *sweep, struct failed_reads *failed, struct o
     failed->first = NULL;
     if (!lasted && (of_item || op->return_ns <= known_until_ns))
         return;
-    if (moved || !was_left(sweep, recovery.first))
-        keep_longer(&sweep->recovery, recovery);
-    if (moved && lasted)
+    if (!moved && was_left(sweep, recovery.first))
+        return;
+    keep_longer(&sweep->recovery, recovery);
+    if (moved ? lasted : outlasts(sweep, (struct failed_reads){recovery.first, failed->last}))
         keep_longer(&sweep->retry, recovery);
 }
 
@@ -307,6 +314,10 @@ static void note_stuck(const struct sweep *sweep, struct failed_reads reads, str
     if (failed == NULL || was_left(sweep, failed) ||
         (failed == reads.last && is_silent_since(&sweep->all, failed)))
         return;
+    const struct history_op *written = sweep->all.last;
+    if (outlasts(sweep, reads) && written != NULL && written->region == failed->region &&
+        written->table != failed->table)
+        note_unended(sweep, failed->table, WITHHELD_FOR_READS);
     struct stuck *stuck = &all[failed->region % HISTORY_REGIONS_MAX];
     uint64_t first_read_ns = sweep->tables[failed->table].first_read_ns;
     if (stuck->failed == NULL)

@@ -323,8 +323,7 @@ static void say_repeated(const struct outcome *outcome, struct buf *to)
         findings_name_item(outcome, outcome->missing.first_repeated, to);
     }
     buf_append_text(to, ". A request was sent again, with its token or for want of a full answer, "
-                        "and both tries were "
-                        "carried out. ");
+                        "and both tries were carried out. ");
 }
 
 static void say_stale(const struct outcome *outcome, struct buf *to)

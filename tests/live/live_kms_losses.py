@@ -374,6 +374,15 @@ class Losses(KeyTest):
         usa.put(self.table, pk="a")
         self.assertIn("writes to table orders may have been held back", self.shown("report", "--out", self.file({})))
 
+    def test_the_summary_tells_of_failed_reads_that_do_not_count(self):
+        usa = self.client()
+        self.helper.fault("api.throttle", region=USA, table=usa.create(self.table), key="hot")
+        for _ in range(25):
+            self.assertRaises(ApiError, usa.get, self.table, pk="hot")
+            usa.put(self.table, pk="a")
+            time.sleep(0.1)
+        self.assertIn("Some reads of table orders kept failing", self.shown("report", "--out", self.file({})))
+
     def test_a_batch_that_is_sent_again_whole_repeats_its_writes(self):
         def send(*statements):
             usa.call("BatchExecuteStatement", Statements=[{"Statement": text} for text in statements])
@@ -384,6 +393,9 @@ class Losses(KeyTest):
             usa.put(usa.create(table), pk="a", v=0)
         self.assertEqual([send(*adds), send(*adds)], [0, 0])
         self.helper.fault("api.throttle", region=USA, table="flags")
+        puts = [{"PutRequest": {"Item": item(pk="b")}}]
+        for _ in range(2):  # an equal put changes nothing
+            usa.call("BatchWriteItem", RequestItems={self.table: puts, "flags": puts})
         self.assertEqual([send(*adds), send(adds[1]), send(*adds), send(*adds)], [0, 0, 1, 1])
 
     def test_a_condition_check_is_no_retry(self):

@@ -211,6 +211,17 @@ static void a_read_that_moves_may_be_the_wait_of_one_thread(void **state)
     assert_int_equal(figures.cause_table, ORDERS);
 }
 
+static void reads_of_different_items_move_together(void **state)
+{
+    (void)state;
+    history = new_history();
+    for (uint32_t ms = FAULT_MS; ms <= 13000; ms += 100) {
+        request(HISTORY_READ, ms < 13000 ? HOME : SPARE, ACCOUNTS, ms, ms, ms == 13000);
+        write_to(SPARE, ORDERS, ms + 20);
+    }
+    assert_int_equal(measure(3000).slowest_ns, 3025 * MS);
+}
+
 static void reads_that_stop_no_table_are_told_apart(void **state)
 {
     (void)state;
@@ -335,6 +346,7 @@ int main(void)
         cmocka_unit_test(puts_do_not_end_the_outage_of_transactions),
         cmocka_unit_test(spared_writes_do_not_end_the_outage_of_the_others),
         cmocka_unit_test(a_transaction_is_retried_beyond_a_failed_condition),
+        cmocka_unit_test(reads_of_different_items_move_together),
         cmocka_unit_test(a_read_that_moves_may_be_the_wait_of_one_thread),
         cmocka_unit_test(reads_that_stop_no_table_are_told_apart)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -43,8 +43,7 @@ struct failed_reads {
 struct table {
     struct writes writes, checks;
     struct failed_reads failed;
-    uint64_t first_read_ns,
-        served_ns; /* the start of its first read or check, and its last good one */
+    uint64_t first_read_ns, served_ns; /* of its first read or check, and its last good one */
 };
 
 struct moments {
@@ -160,7 +159,7 @@ static void follow_key(const struct sweep *sweep, struct writes *writes, struct 
         note(sweep, writes->table, from_ns, op, FAILOVER_KEY, !op->checks);
     from_ns = find_unseen_wait(sweep, writes);
     if (from_ns != RTO_NEVER && op->intended_ns > from_ns + sweep->known_ns + JITTER_NS)
-        note(sweep, op->table, from_ns, op, FAILOVER_HELD, !op->checks);
+        note(sweep, op->table, from_ns, op, FAILOVER_HELD, true);
     writes->write_failed = writes->read_failed = false;
     writes->last = op;
 }
@@ -185,8 +184,7 @@ static void note_pace(const struct sweep *sweep, struct writes *writes, const st
     writes->resumed += sweep->last_table != op->table;
 }
 
-/* Since when steady writes have paused, up to `next` or else to the end; RTO_NEVER: they have not.
- */
+/* Since when steady writes have paused, up to `next` or else to the end; or RTO_NEVER. */
 static uint64_t find_pause(const struct sweep *sweep, const struct writes *writes,
                            const struct history_op *next)
 {
@@ -277,10 +275,10 @@ static void take_read(struct sweep *sweep, struct failed_reads *failed, struct o
         return;
     const struct recovery recovery = {failed->first, op};
     bool moved = op->region != failed->first->region;
-    /* An item that failed once may be read again by chance. */
     uint64_t known_until_ns = recovery.first->intended_ns + sweep->known_ns + JITTER_NS;
     bool lasted = failed->last->return_ns > known_until_ns;
     failed->first = NULL;
+    /* An item that failed once may be read again by chance. */
     if (!lasted && (of_item || op->return_ns <= known_until_ns))
         return;
     if (!moved && was_left(sweep, recovery.first))

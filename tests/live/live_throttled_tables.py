@@ -1,0 +1,56 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""What a report says when one table or key is throttled, and the program's other requests go on."""
+
+import time
+
+from cluster import USA, ApiError, item, main
+from live_kms import KeyTest
+
+
+class Reports(KeyTest):
+    def test_a_log_does_not_hide_the_wait_for_throttled_reads(self):
+        usa = self.client()
+        for table in self.table, "flags", "log":
+            usa.create(table)
+        usa.get("flags", pk="x")
+        usa.put(self.table, pk="a")
+        with self.helper.fault("api.throttle", region=USA, table="flags"):
+            for _ in range(25):
+                self.assertRaises(ApiError, usa.get, "flags", pk="x")
+                usa.put("log", pk="a")
+                time.sleep(0.1)
+            self.assertIn("after the last write to table orders", self.shown("report", "--out", self.file({})))
+            usa.put(self.table, pk="b")  # perhaps by another thread
+            self.assertIn("reads kept failing on table flags", self.shown("report", "--out", self.file({})))
+        usa.get("flags", pk="x")
+        usa.put(self.table, pk="a")
+        self.assertIn("writes to table orders may have been held back", self.shown("report", "--out", self.file({})))
+
+    def test_the_summary_tells_of_failed_reads_that_do_not_count(self):
+        usa = self.client()
+        self.helper.fault("api.throttle", region=USA, table=usa.create(self.table), key="hot")
+        for _ in range(25):
+            self.assertRaises(ApiError, usa.get, self.table, pk="hot")
+            usa.put(self.table, pk="a")
+            time.sleep(0.1)
+        self.assertIn("Some reads of table orders kept failing", self.shown("report", "--out", self.file({})))
+
+    def test_a_batch_that_is_sent_again_whole_repeats_its_writes(self):
+        def send(*statements):
+            usa.call("BatchExecuteStatement", Statements=[{"Statement": text} for text in statements])
+            return self.cluster.command("report", "--json")["figures"]["repeated_writes"]
+
+        usa, adds = self.client(), [f"UPDATE {table} SET v = v + 1 WHERE pk = 'a'" for table in (self.table, "flags")]
+        for table in self.table, "flags":
+            usa.put(usa.create(table), pk="a", v=0)
+        self.assertEqual([send(*adds), send(*adds)], [0, 0])
+        self.helper.fault("api.throttle", region=USA, table="flags")
+        puts = [{"PutRequest": {"Item": item(pk="b")}}]
+        for _ in range(2):  # an equal put changes nothing
+            usa.call("BatchWriteItem", RequestItems={self.table: puts, "flags": puts})
+        self.assertEqual([send(*adds), send(adds[1]), send(*adds), send(*adds)], [0, 0, 1, 1])
+
+
+if __name__ == "__main__":
+    main()

@@ -73,6 +73,8 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
     } else if (failover->withheld != WITHHELD_NONE) {
         static const char *const reasons[] = {
             [WITHHELD_FOR_READS] = "reads kept failing on",
+            [WITHHELD_IN_REGION] =
+                "no retry shows that the clients of a failed Region moved their writes to",
             [WITHHELD_AT_FAILURE] = "a request failed or a fault held after the last write to",
             [WITHHELD_CHECK] = "a KMS key was unusable after the last transaction that checked",
             [WITHHELD_FOR_KEY] =
@@ -82,6 +84,12 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
     } else if (failover->cause == FAILOVER_HELD) {
         judge_say_table(outcome, "writes to", failover->cause_table,
                         " may have been held back after a failed request or a fault", to);
+    } else if (failover->cause == FAILOVER_RETRIED) {
+        judge_say_table(outcome, "some writes to", failover->cause_table,
+                        " kept failing beside good ones", to);
+    } else if (failover->cause == FAILOVER_REREAD) {
+        judge_say_table(outcome, "a write may have waited for the failed reads of",
+                        failover->cause_table, "", to);
     } else if (failover->idle) {
         buf_append_text(to, "the program sent no write for a while, and may have had none to send");
     } else {
@@ -132,14 +140,14 @@ static void say_failover(const struct outcome *outcome, struct buf *to)
     } else {
         say_time(", failover time ", failover->slowest_ns, to);
     }
-    if (failover->cause != FAILOVER_WRITE && failover->cause != FAILOVER_HELD)
+    if (failover->cause != FAILOVER_WRITE && failover->cause < FAILOVER_HELD)
         buf_printf(to, " (from %s)",
                    failover->cause == FAILOVER_READ ? "a failed read or health check"
                                                     : "the fault");
     if (failover_omits_reads(failover)) {
-        judge_say_table(outcome, " (not counting reads of", failover->failed_reads.table, "", to);
-        say_time(" that failed for ", failover->failed_reads.ns, to);
-        buf_append_text(to, ")");
+        judge_say_table(outcome, " (not counting reads of", failover->health_checks.table, "", to);
+        say_time(" that failed for ", failover->health_checks.ns, to);
+        buf_append_text(to, " and look like health checks)");
     }
     if (failover->given_up > 0)
         buf_printf(to, ", %u failed write%s given up", failover->given_up,

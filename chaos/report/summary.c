@@ -129,7 +129,7 @@ static void say_stall(const struct outcome *outcome, struct buf *to)
     bool never = stall->ns == RTO_NEVER, sure = stall->surely_ns == stall->ns;
     bool may_be_longer = outcome->failover.unended ||
                          outcome->failover.withheld == WITHHELD_RETRIED ||
-                         (sure && outcome->failover.cause == FAILOVER_HELD);
+                         (sure && outcome->failover.cause >= FAILOVER_HELD);
     if (!summary_is_outage(&outcome->history, stall) || (may_be_longer && !never))
         return;
     buf_append_text(to, never || !sure ? "No write" : "The longest outage of writes");
@@ -159,12 +159,11 @@ static void explain_failover(const struct outcome *outcome, struct buf *to)
         [FAILOVER_FAULT] =
             ("That wait runs from a fault to the first write in another Region. The program moved "
              "there without a failed request. "),
-        [FAILOVER_KEY] = "Writes paused while a KMS key was unusable. ",
-        [FAILOVER_HELD] = ""};
+        [FAILOVER_KEY] = "Writes paused while a KMS key was unusable. "};
     const struct failover_figures *failover = &outcome->failover;
     if (failover->slowest_ns == RTO_NEVER || failover->waiting > 0)
         return;
-    if (!failover->unended)
+    if (!failover->unended && failover->cause < FAILOVER_HELD)
         buf_append_text(to, causes[failover->cause]);
     if (!failover_is_open(failover) &&
         (!failover->idle || failover->surely_ns == failover->slowest_ns))
@@ -200,11 +199,11 @@ static void say_failover(const struct outcome *outcome, struct buf *to)
     buf_append_text(to, ". ");
     explain_failover(outcome, to);
     if (failover_omits_reads(failover)) {
-        judge_say_table(outcome, "Some reads of", failover->failed_reads.table, "", to);
-        buf_printf(
-            to,
-            " kept failing for %s. If a write waited for them, the failover time leaves that out. ",
-            text_duration(failover->failed_reads.ns).text);
+        judge_say_table(outcome, "Some reads of", failover->health_checks.table, "", to);
+        buf_printf(to,
+                   " kept failing for %s. They look like health checks, so the failover time "
+                   "leaves them out. ",
+                   text_duration(failover->health_checks.ns).text);
     }
     if (failover->stuck_tables > 0 && failover->others_ns > 0)
         buf_printf(to, "Writes to other tables waited up to %s. ",
@@ -222,7 +221,7 @@ static void say_retries(const struct outcome *outcome, struct buf *to)
     if (failover->rejected > 0)
         buf_printf(to, "The retries of %s %s a failed condition. ",
                    text_counted(failover->rejected, "failed write").text,
-                   failover->cause == FAILOVER_HELD ? "met" : "ended in");
+                   failover->cause >= FAILOVER_HELD ? "met" : "ended in");
     if (failover->refused > 0)
         buf_printf(to,
                    "The retries of %s ended in a final refusal, such as AccessDeniedException. ",

@@ -27,14 +27,14 @@ class Reports(KeyTest):
         usa.put(self.table, pk="a")
         self.assertIn("writes to table orders may have been held back", self.shown("report", "--out", self.file({})))
 
-    def test_the_summary_tells_of_failed_reads_that_do_not_count(self):
+    def test_other_items_do_not_hide_the_wait_for_a_throttled_one(self):
         usa = self.client()
         self.helper.fault("api.throttle", region=USA, table=usa.create(self.table), key="hot")
         for _ in range(25):
             self.assertRaises(ApiError, usa.get, self.table, pk="hot")
             usa.put(self.table, pk="a")
             time.sleep(0.1)
-        self.assertIn("Some reads of table orders kept failing", self.shown("report", "--out", self.file({})))
+        self.assertIn("reads kept failing on table orders", self.shown("report", "--out", self.file({})))
 
     def test_a_batch_that_is_sent_again_whole_repeats_its_writes(self):
         def send(*statements):

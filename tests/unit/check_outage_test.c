@@ -96,9 +96,14 @@ static void the_read_before_the_write_fails(void **state)
     assert_between(3000, 3000);
     assert_int_equal(figures().cause, FAILOVER_READ);
     assert_int_equal(figures().stall.from_ns, 1100 * MS);
-    reads(HOME, ORDERS, 5000, 9000, false); /* the program has left that Region */
+    for (uint64_t ms = 5000; ms <= 9000; ms += 500) /* the program has left that Region */
+        reads(HOME, HEALTH, ms, ms, false)->key = 1000;
     write_to(SPARE, ORDERS, 9500, true);
     assert_between(3000, 3000);
+    assert_int_equal(figures().withheld, WITHHELD_NONE);
+    assert_int_equal(figures().health_checks.ns, 4005 * MS);
+    reads(HOME, ORDERS, 5000, 9000, false); /* one of its threads has not */
+    assert_int_equal(figures().withheld, WITHHELD_FOR_READS);
     options.retries = false;
     assert_between(5, 5);
 }
@@ -275,10 +280,11 @@ static void one_thread_waits_while_another_writes(void **state)
     assert_int_equal(figures().surely_ns, 3015 * MS);
     assert_int_equal(figures().cause, FAILOVER_READ);
     assert_int_equal(figures().stall.ns, 5 * MS);
-    /* A write long after the reads have recovered has not waited for them. */
+    /* A write long after the reads have recovered has not waited for them. Another may have. */
     awaited->intended_ns = awaited->invoke_ns = 7060 * MS;
     awaited->return_ns = 7065 * MS;
-    assert_int_equal(figures().slowest_ns, 5 * MS);
+    assert_int_equal(figures().surely_ns, 5 * MS);
+    assert_int_equal(figures().slowest_ns, 4005 * MS);
 }
 
 static void a_hit_or_a_spared_table_is_no_way_out(void **state)

@@ -207,8 +207,9 @@ static void a_read_that_moves_may_be_the_wait_of_one_thread(void **state)
     assert_int_equal(figures.slowest_ns, 3025 * MS);
     assert_int_equal(figures.surely_ns, 5 * MS);
     assert_int_equal(figures.stall.ns, 5 * MS);
-    assert_int_equal(figures.cause, FAILOVER_HELD);
-    assert_int_equal(figures.cause_table, ORDERS);
+    assert_int_equal(beside_another_thread(HOME).slowest_ns, 3025 * MS);
+    assert_int_equal(figures.cause, FAILOVER_REREAD);
+    assert_int_equal(figures.cause_table, ACCOUNTS);
 }
 
 static void reads_of_different_items_move_together(void **state)
@@ -220,15 +221,6 @@ static void reads_of_different_items_move_together(void **state)
         write_to(SPARE, ORDERS, ms + 20);
     }
     assert_int_equal(measure(3000).slowest_ns, 3025 * MS);
-}
-
-static void reads_that_stop_no_table_are_told_apart(void **state)
-{
-    (void)state;
-    const struct failover_figures figures = beside_another_thread(HOME);
-    assert_int_equal(figures.slowest_ns, 5 * MS);
-    assert_int_equal(figures.failed_reads.ns, 2905 * MS);
-    assert_int_equal(figures.failed_reads.table, ACCOUNTS);
 }
 
 /* A transaction fails for 3 s. A put of this item precedes each try, and one follows the last. */
@@ -347,7 +339,6 @@ int main(void)
         cmocka_unit_test(spared_writes_do_not_end_the_outage_of_the_others),
         cmocka_unit_test(a_transaction_is_retried_beyond_a_failed_condition),
         cmocka_unit_test(reads_of_different_items_move_together),
-        cmocka_unit_test(a_read_that_moves_may_be_the_wait_of_one_thread),
-        cmocka_unit_test(reads_that_stop_no_table_are_told_apart)};
+        cmocka_unit_test(a_read_that_moves_may_be_the_wait_of_one_thread)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

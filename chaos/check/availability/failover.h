@@ -14,7 +14,8 @@
  * a new write. And after it gave a write up, it may have had nothing to write (idle.c). The history
  * cannot tell, so both readings are measured.
  *
- * A program may also spend an outage before it tries a write. outage.c and withheld.c add that. */
+ * A program may also spend an outage before it tries a write. failover_internal.h has those parts.
+ */
 
 #include "chaos/check/availability/rto.h"
 
@@ -61,13 +62,17 @@ enum failover_cause {
     FAILOVER_READ, /* or a health check */
     FAILOVER_FAULT,
     FAILOVER_KEY, /* a table lost its KMS key */
-    FAILOVER_HELD /* a failure or fault, beside which other writes went on */
+    /* Other writes went on during the following ones. */
+    FAILOVER_HELD,    /* a failure or fault, at which steady writes paused */
+    FAILOVER_RETRIED, /* a run of failed writes */
+    FAILOVER_REREAD   /* a run of failed reads of cause_table */
 };
 
 /* Why writes may be held back to the end. Of several reasons, the last one here is told. */
 enum failover_withheld {
     WITHHELD_NONE,
-    WITHHELD_FOR_READS,  /* the table's reads never recovered, in a Region that took other writes */
+    WITHHELD_FOR_READS,  /* some reads of the table never recovered */
+    WITHHELD_IN_REGION,  /* one of several Regions ceased to take the table's writes */
     WITHHELD_AT_FAILURE, /* the table's writes stopped at a failure or fault, and others went on */
     WITHHELD_CHECK,      /* a KMS key was unusable after the last check of the table */
     WITHHELD_FOR_KEY,    /* the same, after its last write */
@@ -102,8 +107,7 @@ struct failover_figures {
     bool untried;     /* likewise: no write has followed the stop of a Region */
     enum failover_withheld withheld; /* likewise */
     uint16_t withheld_table;
-    /* The longest row of failed reads of a table or item, in a Region that no writes had left. */
-    struct failover_stall failed_reads;
+    struct failover_stall health_checks;  /* the longest run of failed reads that do not count */
     struct failover_stall unended_outage; /* as far as it is known */
     struct failover_items items;
     struct failover_stall stall;
@@ -119,11 +123,11 @@ static inline bool failover_is_open(const struct failover_figures *figures)
            figures->untried || figures->withheld != WITHHELD_NONE;
 }
 
-/* Whether reads kept failing for much longer than any write is known to have waited. */
+/* Whether health checks kept failing for much longer than any write is known to have waited. */
 static inline bool failover_omits_reads(const struct failover_figures *figures)
 {
-    return !failover_is_open(figures) && figures->failed_reads.ns > figures->slowest_ns &&
-           figures->failed_reads.ns - figures->slowest_ns > FAILOVER_PROMPT_NS;
+    return !failover_is_open(figures) && figures->health_checks.ns > figures->slowest_ns &&
+           figures->health_checks.ns - figures->slowest_ns > FAILOVER_PROMPT_NS;
 }
 
 /* Whether slowest_ns comes from tries of writes alone, all of which have ended. */

@@ -6,6 +6,9 @@
 
 #include "chaos/check/availability/failover.h"
 
+/* Two threads that meet one outage get over it within this time of each other. */
+#define FAILOVER_JITTER_NS UINT64_C(100000000)
+
 /* ---- successes.c ---- */
 
 /* One try, or all tries of one call. */
@@ -87,11 +90,19 @@ uint64_t idle_find(struct idle *idle, uint8_t region, uint64_t from_ns, uint64_t
 
 /* ---- outage.c ---- */
 
+/* Whether a Region takes the program's writes. */
+enum outage_use { OUTAGE_UNUSED, OUTAGE_IN_USE, OUTAGE_LEFT };
+
 /* A good request at its end, or a failure at its start. A read that hung and then succeeded is
  * both. A ConditionCheck always counts at its end. */
 struct outage_event {
     const struct history_op *op;
     bool done;
+    /* moves_mark sets the rest. */
+    bool spread;        /* a write to a table that several Regions take all the time */
+    bool before_move;   /* the next good write shows that clients have left its Region */
+    uint8_t moved_from; /* 1 + the Region that its client has left; 0: it shows no move */
+    uint8_t use;        /* enum outage_use, of its Region */
 };
 
 struct outage_search {
@@ -108,14 +119,19 @@ struct outage_search {
 /* Raises the failover time, but not the stall. */
 void outage_note_wait(const struct outage_search *search, struct failover_stall wait,
                       enum failover_cause cause);
+void outage_note_unended(const struct outage_search *search, uint16_t table,
+                         enum failover_withheld why);
+/* The failover time so far, of the tables that recovered. */
+uint64_t outage_known_ns(const struct outage_search *search);
 /* Raises the figures, which hold the waits of the writes, to the outages. */
 void outage_measure(const struct history *history, const struct failover_options *options,
                     struct idle *idle, const bool *recovered_tables,
                     struct failover_figures *figures);
 
-/* ---- retries.c, withheld.c ---- */
+/* ---- moves.c, withheld.c and retries.c, which run in this order ---- */
 
-void retries_measure(const struct outage_search *search);
+void moves_mark(const struct outage_search *search);
 void withheld_measure(const struct outage_search *search);
+void retries_measure(const struct outage_search *search);
 
 #endif

@@ -47,6 +47,6 @@ const struct history_op *mistakes_find_retry(struct mistakes all, const struct h
     const struct history_op *next = low < all.count && pause_ns > 0 ? all.at[low] : NULL;
     if (next == NULL || next->table != failed->table || next->key != failed->key)
         return NULL;
-    bool same_call = failed->call != 0 && next->call == failed->call;
+    bool same_call = history_share_call(failed, next);
     return same_call || next->intended_ns <= ended_ns + pause_ns ? next : NULL;
 }

@@ -79,6 +79,21 @@ void outage_note_wait(const struct outage_search *search, struct failover_stall 
     figures->idle = wait.surely_ns < wait.ns;
 }
 
+void outage_note_unended(const struct outage_search *search, uint16_t table,
+                         enum failover_withheld why)
+{
+    if (why <= search->figures->withheld)
+        return;
+    search->figures->withheld = why;
+    search->figures->withheld_table = table;
+}
+
+uint64_t outage_known_ns(const struct outage_search *search)
+{
+    const struct failover_figures *figures = search->figures;
+    return figures->slowest_ns == RTO_NEVER ? figures->others_ns : figures->slowest_ns;
+}
+
 static void note(struct sweep *sweep, struct failover_stall outage, enum failover_cause cause)
 {
     failover_raise_stall(&sweep->search.figures->stall, outage);
@@ -287,8 +302,8 @@ struct reads {
 
 static bool follows(const struct history_op *last, const struct history_op *op)
 {
-    return last != NULL && (!failover_is_pause(last->return_ns, op->intended_ns) ||
-                            (op->call != 0 && op->call == last->call));
+    return last != NULL &&
+           (!failover_is_pause(last->return_ns, op->intended_ns) || history_share_call(op, last));
 }
 
 static void take_read(struct sweep *sweep, struct reads *reads, const struct history_op *op)
@@ -371,16 +386,16 @@ static void list_events(struct sweep *sweep)
     for (uint32_t i = 0; i < search->history->count; i++) {
         const struct history_op *op = &search->history->ops[i];
         if (failover_is_try(op) && (history_answered(op) || failover_waits(search->options, op))) {
-            *next++ = (struct outage_event){op, true};
+            *next++ = (struct outage_event){op, .done = true};
             sweep->work[sweep->work_count++] = op->intended_ns;
         } else if (op->checks) {
-            *next++ = (struct outage_event){op, history_answered(op)};
+            *next++ = (struct outage_event){op, .done = history_answered(op)};
         } else if (idle_is_failure(search->idle, op)) {
-            *next++ = (struct outage_event){op, false};
+            *next++ = (struct outage_event){op, .done = false};
             if (history_answered(op) && !op->probe)
-                *next++ = (struct outage_event){op, true};
+                *next++ = (struct outage_event){op, .done = true};
         } else if (!op->final && !op->cached && op->role != HISTORY_EVIDENCE) {
-            *next++ = (struct outage_event){op, true};
+            *next++ = (struct outage_event){op, .done = true};
             if (series_of(sweep, op) == NULL)
                 continue;
             sweep->work[sweep->work_count++] = op->intended_ns;
@@ -428,8 +443,9 @@ void outage_measure(const struct history *history, const struct failover_options
     end_series(&sweep, &sweep.all);
     end_elsewhere(&sweep);
     follow_items(&sweep);
-    retries_measure(&sweep.search);
+    moves_mark(&sweep.search);
     withheld_measure(&sweep.search);
+    retries_measure(&sweep.search);
     free(sweep.search.events);
     free(sweep.tables);
     free(sweep.work);

@@ -1,120 +1,363 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The writes that a program keeps trying while other writes succeed. failover.c ends a wait with
- * the next good write of the item, or else of the table. That is too early in these cases:
+/* The requests that keep failing while writes succeed. The history does not show threads, so any
+ * run of failures may be the wait of one of them. The upper bound spans each run, unless it is a
+ * health check.
  *
- *   - A handler writes an item in two steps, and repeats both while the second fails.
- *   - Some requests always fail and are given up, while the fault spares others of their table.
- *   - A transaction's retries fail a condition, as in a Region that lacks an item so far.
- *   - One thread still retries when the program ends, and another writes a moment longer. */
+ * A run consists of requests that are alike, and a good one of them may prove that it is over.
+ * There is one pass for each degree of likeness. It takes the failures that are still unproven. */
 
 #include "chaos/check/availability/failover_internal.h"
 
 #include "chaos/history/items.h"
 #include "chaos/history/versions.h"
 #include "conflict/base/array.h"
+#include "conflict/base/hash.h"
 
-/* An item's bad tries of one kind of request. A table is followed as if it were one item. */
-struct tries {
-    const struct history_op *first, *last; /* NULL: there are none */
-    const struct history_op *written;      /* the item's good write since `last`; or NULL */
-    uint64_t pause_ns;                     /* the longest between two tries */
-    bool one_body;
-    bool singled_out; /* what refused `last` may spare other requests of the same kind */
-    bool item_written, table_written; /* between two tries */
+/* A client that tries the next Region at once does so within this time. */
+#define AT_ONCE_NS UINT64_C(20000000)
+
+enum likeness { SAME_BODY, SAME_ITEM, SAME_TABLE };
+enum { REPEATS = 3, PROMPT_CREDIT = 8 };
+
+struct run {
+    const struct outage_event *first, *last; /* of the failures; NULL: there is no run */
+    const struct history_op *good;           /* the last request that may be the next try */
+    uint64_t pause_ns;                       /* the longest between two tries */
+    bool interrupted;                        /* by a good request that proved nothing */
 };
 
-static bool has_same_body(const struct history_op *a, const struct history_op *b)
+/* All requests that are alike. */
+struct group {
+    struct run run;
+    bool found;  /* a read has returned an item */
+    bool shared; /* other clients send such requests to another Region */
+    /* Before the first failure: the good requests, and how often they changed the Region. */
+    uint32_t served, turns;
+    /* What describe() keeps between two events. */
+    const struct history_op *failed, *good;
+    bool isolated;      /* `failed` came long after the failure before */
+    int64_t unprompted; /* good requests elsewhere, less those that followed a failure at once */
+};
+
+struct table {
+    uint32_t item; /* 1 + the only one that requests name; 0: none; ITEMS_NONE: several */
+    uint64_t written_ns;
+};
+
+struct sweep {
+    const struct outage_search *search;
+    enum likeness likeness;
+    struct struck scoped;
+    struct table *tables;
+    uint64_t *companions; /* by operation: a hash of all items of its transaction; or 0 */
+    bool *proven;         /* by event */
+    const struct history_op *last_write;
+    uint64_t known_ns;
+    struct run reads; /* the longest run of reads that a write may have waited for */
+};
+
+/* ---- Likeness ---- */
+
+static uint64_t *hash_transactions(const struct history *history)
 {
-    return a->digest != 0 && a->digest == b->digest;
+    uint64_t *hashes = xcalloc(history->count, sizeof(*hashes));
+    const struct history_op *ops = history->ops;
+    for (uint32_t first = 0, end = 0; first < history->count;) {
+        uint64_t sum = 0;
+        for (; end < history->count && history_share_request(&ops[first], &ops[end]); end++) {
+            uint32_t item = versions_named_item(history, &ops[end]);
+            if (ops[end].transactional && !ops[end].checks)
+                sum += XXH3_64bits(&item, sizeof(item));
+        }
+        while (first < end)
+            hashes[first++] = sum;
+    }
+    return hashes;
 }
 
-static bool is_same_kind(const struct history_op *a, const struct history_op *b)
+/* Returns 0 if the request has no group in this pass. */
+static uint64_t hash_group(const struct sweep *sweep, const struct history_op *op)
 {
-    if (a->transactional || b->transactional)
-        return a->transactional == b->transactional;
-    return a->action == b->action && a->conditional == b->conditional;
+    const struct history *history = sweep->search->history;
+    if (op->table == HISTORY_TABLE_NONE || op->checks ||
+        (sweep->likeness == SAME_BODY && op->digest == 0))
+        return 0;
+    uint64_t traits[] = {op->table, rto_class_of(op), op->transactional ? UINT8_MAX : op->action, 0,
+                         0};
+    if (sweep->likeness == SAME_ITEM || (sweep->likeness == SAME_BODY && op->partial))
+        traits[3] = 1 + (uint64_t)versions_named_item(history, op);
+    if (sweep->likeness != SAME_TABLE)
+        traits[4] =
+            sweep->likeness == SAME_BODY ? op->digest : sweep->companions[op - history->ops];
+    return XXH3_64bits(traits, sizeof(traits));
 }
 
-/* A body may have a timestamp. So the same kind is enough, until a write of that kind succeeds. */
-static bool is_next_try(const struct tries *tries, const struct history_op *op)
+/* A circuit breaker tries the failed Region now and then, and repeats that request elsewhere. */
+static void describe(struct group *group, const struct outage_event *event)
 {
-    if (tries->first == NULL || op->intended_ns > tries->last->return_ns + RTO_BACKOFF_NS)
-        return false;
-    if (tries->last->reason == HISTORY_REASON_CONDITION &&
-        failover_is_pause(tries->last->return_ns, op->intended_ns))
-        return has_same_body(op, tries->last);
-    if (tries->singled_out &&
-        (!history_is_good(op) || op->intended_ns <= tries->last->return_ns + 2 * tries->pause_ns))
-        return true;
-    return has_same_body(op, tries->last) ||
-           (is_same_kind(op, tries->last) &&
-            (tries->written == NULL || !is_same_kind(tries->written, op)));
-}
-
-static void note_try(const struct outage_search *search, const struct tries *tries,
-                     const struct history_op *op)
-{
-    if (!tries->item_written)
-        return;
-    bool sure = tries->one_body && has_same_body(op, tries->last) &&
-                tries->pause_ns <= FAILOVER_PROMPT_NS &&
-                !failover_is_pause(tries->last->return_ns, op->intended_ns);
-    uint64_t from_ns = tries->first->intended_ns, ns = op->return_ns - from_ns;
-    outage_note_wait(search, (struct failover_stall){from_ns, ns, sure ? ns : 0, op->table},
-                     sure ? FAILOVER_WRITE : FAILOVER_HELD);
-}
-
-static void take_bad(const struct outage_search *search, struct tries *tries,
-                     const struct history_op *op, uint64_t table_written_ns)
-{
-    if (!is_next_try(tries, op)) {
-        *tries = (struct tries){op, op, .one_body = true};
+    const struct history_op *op = event->op, *failed = group->failed, *before = group->good;
+    if (!event->done) {
+        if (failed != NULL && before != NULL && before->intended_ns > failed->intended_ns)
+            group->isolated = op->intended_ns > failed->return_ns + FAILOVER_PROMPT_NS / 2;
+        group->failed = op;
         return;
     }
-    tries->item_written |= tries->written != NULL;
-    tries->table_written |= table_written_ns > tries->first->return_ns;
-    tries->one_body &= has_same_body(op, tries->last);
-    numbers_raise(&tries->pause_ns, numbers_since(tries->last->return_ns, op->intended_ns));
-    tries->last = op;
-    tries->written = NULL;
-    note_try(search, tries, op);
+    group->good = op;
+    group->found |= op->saw == HISTORY_SAW_VALUE;
+    if (failed == NULL) {
+        group->served++;
+        group->turns += before != NULL && before->region != op->region;
+        group->shared = group->turns >= REPEATS;
+    } else if (op->region == failed->region) {
+        group->unprompted = 0;
+    } else {
+        if (op->intended_ns > failed->return_ns + AT_ONCE_NS)
+            group->unprompted++;
+        else if (group->unprompted > -PROMPT_CREDIT)
+            group->unprompted = group->isolated ? -1 : group->unprompted - 1;
+        group->shared |= group->unprompted >= REPEATS && before->intended_ns < failed->intended_ns;
+    }
 }
 
-/* Whether the good write shows that the tries are over. */
-static bool ends_tries(const struct tries *tries, const struct history_op *op, bool of_table)
+/* When the next try is due, after a backoff that at most doubles. */
+static uint64_t due_ns(struct run run)
 {
-    const struct history_op *last = tries->last;
-    if (has_same_body(op, last) && op->key == last->key)
+    return run.last->op->return_ns + 2 * run.pause_ns;
+}
+
+/* Whether the good request shows that the client of the run's last failure has been served. */
+static bool proves(const struct sweep *sweep, const struct group *group,
+                   const struct history_op *op)
+{
+    const struct history_op *failed = group->run.last->op;
+    if (op == failed || group->run.last->done || history_share_call(op, failed))
         return true;
-    if (tries->singled_out)
-        return !op->transactional && op->key == last->key && is_same_kind(op, last);
-    /* What still fails in a Region that the writes have left may be a health check. */
-    if (of_table)
-        return op->region != last->region || is_same_kind(op, last);
-    return is_same_kind(op, last) && !tries->one_body;
+    if (sweep->likeness != SAME_BODY && group->run.interrupted &&
+        op->intended_ns <= due_ns(group->run))
+        return false;
+    if (op->region != failed->region)
+        return sweep->likeness != SAME_TABLE && !group->shared;
+    if (sweep->likeness == SAME_BODY)
+        return true;
+    /* A fault with a scope may spare requests that look alike. */
+    if (struck_until(&sweep->scoped, op->region, op->intended_ns) > op->return_ns)
+        return sweep->likeness == SAME_ITEM && op->key != HISTORY_KEY_NONE && !failover_is_try(op);
+    /* So may the capacity or the KMS key of another table of a transaction. */
+    return !failed->transactional || failed->outcome != HISTORY_FAILED ||
+           struck_until(&sweep->search->idle->stops, op->region, failed->return_ns) >
+               failed->intended_ns;
 }
 
-static void take_good(const struct outage_search *search, struct tries *tries,
-                      const struct history_op *op, bool of_table)
+/* ---- Runs ---- */
+
+static uint64_t span_ns(struct run run, const struct history_op *end)
 {
-    if (tries->first == NULL)
+    return numbers_since(run.first->op->intended_ns, end->return_ns);
+}
+
+/* Whether the item is its table's only one, or does not exist. */
+static bool is_canary(const struct sweep *sweep, const struct group *group)
+{
+    const struct history_op *op = group->run.last->op;
+    return op->key != HISTORY_KEY_NONE && (sweep->tables[op->table].item != ITEMS_NONE ||
+                                           (group->served >= REPEATS && !group->found));
+}
+
+static bool is_health_check(const struct sweep *sweep, const struct group *group)
+{
+    const struct run run = group->run;
+    if (group->turns >= REPEATS) /* it asks each Region */
+        return run.last->use != OUTAGE_IN_USE;
+    return run.last->use == OUTAGE_LEFT && !group->shared && is_canary(sweep, group) &&
+           (run.good == NULL || run.good->region == run.last->op->region);
+}
+
+/* Whether a client may still wait. Failures after the last write are judged by the other parts. */
+static bool is_unended(const struct sweep *sweep, struct run run)
+{
+    uint64_t from_ns = run.first->op->intended_ns, end_ns = sweep->last_write->return_ns;
+    if (end_ns <= run.first->op->return_ns)
+        return false;
+    if (sweep->likeness == SAME_TABLE && run.good == NULL && failover_is_pause(from_ns, end_ns))
+        return true;
+    return failover_is_pause(from_ns, run.last->op->return_ns) &&
+           !failover_is_pause(due_ns(run), end_ns);
+}
+
+static void note_run(struct sweep *sweep, struct run run, bool proven)
+{
+    const struct history_op *op = run.last->op;
+    bool writes = failover_is_try(op);
+    if (writes && !sweep->search->recovered_tables[op->table])
         return;
-    bool next = is_next_try(tries, op);
-    if (next)
-        note_try(search, tries, op);
-    if (next || tries->written == NULL)
-        tries->written = op;
-    if (ends_tries(tries, op, of_table))
-        tries->first = NULL;
+    if (!proven && is_unended(sweep, run))
+        outage_note_unended(sweep->search, op->table,
+                            writes ? WITHHELD_RETRIED : WITHHELD_FOR_READS);
+    run.good = run.good != NULL ? run.good : op;
+    uint64_t ns = span_ns(run, run.good);
+    bool sure = writes && sweep->likeness == SAME_BODY && !run.interrupted &&
+                run.pause_ns <= FAILOVER_PROMPT_NS &&
+                !failover_is_pause(op->return_ns, run.good->intended_ns);
+    if (ns <= (sure ? sweep->search->figures->surely_ns : sweep->known_ns + FAILOVER_JITTER_NS))
+        return;
+    if (writes)
+        outage_note_wait(
+            sweep->search,
+            (struct failover_stall){run.first->op->intended_ns, ns, sure ? ns : 0, op->table},
+            sure ? FAILOVER_WRITE : FAILOVER_RETRIED);
+    else if (run.good->intended_ns < sweep->last_write->intended_ns &&
+             (sweep->reads.first == NULL || ns > span_ns(sweep->reads, sweep->reads.good)))
+        sweep->reads = run;
 }
 
-/* A transaction may also be refused for the capacity or the KMS key of one of its other tables. */
-static bool may_single_out(const struct outage_search *search, const struct struck *scoped,
-                           const struct history_op *op)
+static void end_run(struct sweep *sweep, struct group *group, bool proven)
 {
-    return struck_until(scoped, op->region, op->return_ns) > op->intended_ns ||
-           (op->transactional && op->outcome == HISTORY_FAILED &&
-            struck_until(&search->idle->stops, op->region, op->return_ns) <= op->intended_ns);
+    const struct run run = group->run;
+    bool reads = sweep->likeness == SAME_ITEM && !failover_is_try(run.last->op);
+    bool checks = reads && is_health_check(sweep, group);
+    /* The program has moved because of these reads, and needs them no more. */
+    proven |=
+        reads && run.last->before_move && (group->served < REPEATS || is_canary(sweep, group));
+    if (checks)
+        failover_raise_stall(&sweep->search->figures->health_checks,
+                             (struct failover_stall){run.first->op->intended_ns,
+                                                     span_ns(run, run.last->op), 0,
+                                                     run.last->op->table});
+    else
+        note_run(sweep, run, proven);
+    sweep->proven[run.first - sweep->search->events] = proven || checks;
+    group->run = (struct run){0};
+}
+
+static void extend_run(struct run *run, const struct outage_event *event)
+{
+    if (run->first == NULL)
+        run->first = event;
+    else
+        numbers_raise(&run->pause_ns,
+                      numbers_since(run->last->op->return_ns, event->op->intended_ns));
+    run->last = event;
+    run->good = NULL;
+}
+
+static void take_good(struct sweep *sweep, struct group *group, const struct outage_event *event)
+{
+    const struct history_op *op = event->op;
+    struct run *run = &group->run;
+    if (run->first == NULL ||
+        (op != run->last->op && op->intended_ns <= run->last->op->intended_ns))
+        return;
+    bool late = failover_is_pause(due_ns(*run), op->intended_ns);
+    /* The new Region may lack an item so far, and the program may send the transaction again. */
+    bool again = op->transactional && op->reason == HISTORY_REASON_CONDITION &&
+                 sweep->likeness != SAME_TABLE && (!late || sweep->likeness == SAME_BODY);
+    bool proven = !again && proves(sweep, group, op);
+    if (again)
+        extend_run(run, event);
+    if (run->good == NULL || op->intended_ns <= due_ns(*run) ||
+        (proven && (!late || sweep->likeness == SAME_BODY)))
+        run->good = op;
+    run->interrupted |= !proven;
+    if (proven)
+        end_run(sweep, group, true);
+}
+
+/* ---- All ---- */
+
+/* A conflict is good service. */
+static bool is_unproven(const struct sweep *sweep, size_t at)
+{
+    const struct outage_event *event = &sweep->search->events[at];
+    return !event->done && !sweep->proven[at] && !rto_was_available(event->op);
+}
+
+/* Gives each event the number of its group, or 0 if that has no unproven failure. Returns how many
+ * numbers there are. */
+static size_t number_groups(const struct sweep *sweep, uint32_t *numbers)
+{
+    const struct outage_search *search = sweep->search;
+    uint64_t *hashes cleanup(array_free) =
+        xcalloc((size_t)search->idle->failure_count + 1, sizeof(*hashes));
+    size_t count = 0;
+    for (size_t i = 0; i < search->event_count; i++)
+        if (is_unproven(sweep, i) && (hashes[count] = hash_group(sweep, search->events[i].op)) != 0)
+            count++;
+    numbers_sort(hashes, count);
+    for (size_t i = 0; i < search->event_count && count > 0; i++) {
+        uint64_t hash = hash_group(sweep, search->events[i].op);
+        size_t at = numbers_below(hashes, count, hash);
+        if (at < count && hashes[at] == hash && (search->events[i].done || is_unproven(sweep, i)))
+            numbers[i] = (uint32_t)at + 1;
+    }
+    return count + 1;
+}
+
+static bool is_over(const struct sweep *sweep, struct run run, const struct outage_event *next)
+{
+    const struct history_op *op = next->op, *last = run.last->op;
+    if (history_share_call(op, last) || (sweep->likeness == SAME_TABLE && run.good == NULL))
+        return false;
+    return op->intended_ns > last->return_ns + RTO_BACKOFF_NS ||
+           (!next->done && run.good != NULL && op->region != last->region);
+}
+
+static void take_event(struct sweep *sweep, struct group *group, const struct outage_event *event)
+{
+    if (group->run.first != NULL && is_over(sweep, group->run, event))
+        end_run(sweep, group, false);
+    if (event->done)
+        take_good(sweep, group, event);
+    else
+        extend_run(&group->run, event);
+}
+
+static void follow_groups(struct sweep *sweep)
+{
+    const struct outage_event *events = sweep->search->events;
+    size_t count = sweep->search->event_count;
+    uint32_t *numbers cleanup(array_free) = xcalloc(count, sizeof(*numbers));
+    size_t *firsts cleanup(array_free) = xcalloc(count, sizeof(*firsts)); /* of their runs */
+    size_t group_count = number_groups(sweep, numbers);
+    struct group *groups cleanup(array_free) = xcalloc(group_count, sizeof(*groups));
+    for (size_t i = 0; i < count; i++)
+        if (numbers[i] != 0)
+            describe(&groups[numbers[i]], &events[i]);
+    for (size_t i = 0; i < count; i++) {
+        if (numbers[i] != 0)
+            take_event(sweep, &groups[numbers[i]], &events[i]);
+        const struct outage_event *first = groups[numbers[i]].run.first;
+        firsts[i] = first == NULL ? i : (size_t)(first - events);
+    }
+    for (size_t i = 0; i < group_count; i++)
+        if (groups[i].run.first != NULL)
+            end_run(sweep, &groups[i], false);
+    for (size_t i = 0; i < count; i++)
+        sweep->proven[i] = sweep->proven[firsts[i]];
+}
+
+/* The write that waited is the next one, or any within 1 s. */
+static void note_reads(const struct sweep *sweep, struct run run)
+{
+    const struct outage_search *search = sweep->search;
+    uint64_t from_ns = run.first->op->intended_ns;
+    bool found = false;
+    for (size_t i = 0; i < search->event_count; i++) {
+        const struct history_op *op = search->events[i].op;
+        if (!search->events[i].done || !failover_is_try(op) || op->table == HISTORY_TABLE_NONE)
+            continue;
+        bool stalled = sweep->tables[op->table].written_ns < from_ns + FAILOVER_JITTER_NS;
+        sweep->tables[op->table].written_ns = op->intended_ns;
+        if (op->intended_ns <= run.good->intended_ns ||
+            (found && failover_is_pause(run.good->return_ns, op->intended_ns)))
+            continue;
+        const struct failover_stall wait = {from_ns, span_ns(run, op), 0, op->table};
+        if (stalled)
+            failover_raise_stall(&search->figures->stall, wait);
+        outage_note_wait(search, wait, FAILOVER_REREAD);
+        found = true;
+    }
+    if (search->figures->cause == FAILOVER_REREAD)
+        search->figures->cause_table = run.good->table;
 }
 
 static struct struck index_scoped(const struct failover_options *options)
@@ -127,47 +370,32 @@ static struct struck index_scoped(const struct failover_options *options)
     return struck_index(faults, count);
 }
 
-/* Whether the next try was not yet overdue when the table's last write ended. */
-static bool is_still_tried(const struct tries *tries, uint64_t end_ns)
+static void list_tables(struct sweep *sweep)
 {
-    return tries->table_written && (tries->written == NULL || tries->item_written) &&
-           failover_is_pause(tries->first->intended_ns, tries->last->return_ns) &&
-           !failover_is_pause(tries->last->return_ns + 2 * tries->pause_ns, end_ns);
+    for (size_t i = 0; i < sweep->search->event_count; i++) {
+        const struct history_op *op = sweep->search->events[i].op;
+        if (sweep->search->events[i].done && failover_is_try(op))
+            sweep->last_write = op;
+        if (op->key == HISTORY_KEY_NONE || op->table == HISTORY_TABLE_NONE)
+            continue;
+        uint32_t item = 1 + versions_named_item(sweep->search->history, op);
+        uint32_t *only = &sweep->tables[op->table].item;
+        *only = *only == 0 || *only == item ? item : ITEMS_NONE;
+    }
 }
 
 void retries_measure(const struct outage_search *search)
 {
-    size_t count = (size_t)search->table_count + search->item_count;
-    struct tries *all cleanup(array_free) = xcalloc(count, sizeof(*all));
-    uint64_t *written_ns cleanup(array_free) = xcalloc(search->table_count, sizeof(*written_ns));
+    struct table *tables cleanup(array_free) = xcalloc(search->table_count, sizeof(*tables));
+    uint64_t *companions cleanup(array_free) = hash_transactions(search->history);
+    bool *proven cleanup(array_free) = xcalloc(search->event_count, sizeof(*proven));
     struct struck scoped cleanup(struck_deinit) = index_scoped(search->options);
-    for (size_t i = 0; i < search->event_count; i++) {
-        const struct history_op *op = search->events[i].op;
-        if (!failover_is_try(op) || op->key == HISTORY_KEY_NONE || op->table == HISTORY_TABLE_NONE)
-            continue;
-        struct tries *table = &all[op->table];
-        struct tries *item = &all[search->table_count + versions_named_item(search->history, op)];
-        if (search->events[i].done) {
-            if (op->transactional && op->reason == HISTORY_REASON_CONDITION &&
-                is_next_try(item, op)) {
-                take_bad(search, item, op, written_ns[op->table]);
-                item->item_written = true; /* failover.c has ended the wait here */
-                item->one_body = false;
-            } else {
-                take_good(search, item, op, false);
-            }
-            take_good(search, table, op, true);
-            written_ns[op->table] = op->return_ns;
-        } else if (!history_is_good(op)) {
-            take_bad(search, item, op, written_ns[op->table]);
-            take_bad(search, table, op, written_ns[op->table]);
-            table->singled_out = may_single_out(search, &scoped, op);
-        }
+    struct sweep sweep = {search, SAME_BODY, scoped, tables, companions, .proven = proven};
+    list_tables(&sweep);
+    for (; sweep.likeness <= SAME_TABLE && sweep.last_write != NULL; sweep.likeness++) {
+        sweep.known_ns = outage_known_ns(search);
+        follow_groups(&sweep);
     }
-    for (const struct tries *tries = all; tries < all + count; tries++) {
-        if (tries->first == NULL || !is_still_tried(tries, written_ns[tries->first->table]))
-            continue;
-        search->figures->withheld = WITHHELD_RETRIED;
-        search->figures->withheld_table = tries->first->table;
-    }
+    if (sweep.reads.first != NULL)
+        note_reads(&sweep, sweep.reads);
 }

@@ -142,6 +142,17 @@ class Sdk(Trails):
                               ["TransactWriteItems", "ExecuteStatement"])
         self.assertEqual(self.lookup("EventName", "PutItem"), [])
 
+    def test_a_statement_that_a_fault_refuses_names_its_table(self):
+        self.start("refused", EventSelectors=ITEMS)
+        self.cluster.command("api", "fail", USA, "--error", "AccessDeniedException")
+        statement = {"Statement": f"UPDATE orders SET note = '{SECRET}' WHERE pk = 'k'"}
+        self.fails("AccessDenied", self.db.execute_statement, **statement)
+        self.fails("AccessDenied", self.db.execute_transaction, TransactStatements=[statement])
+        self.cluster.command("heal")
+        self.trails.delete_trail(Name="refused")
+        self.assertCountEqual([(event["eventName"], event["readOnly"]) for event in self.events("refused")],
+                              [("ExecuteStatement", False), ("ExecuteTransaction", False)])
+
     def test_readings_push_out_no_change(self):
         self.db.update_table(TableName="orders", TableClass=CLASS)
         for _ in range(120):

@@ -181,6 +181,9 @@ static void on_answered(const struct door_answered *seen)
     /* The tree of a request can take a hundred times the room of its text. */
     json_t *request cleanup(json_release) =
         json_is_within_bounds(http->body) ? region_json_parse(http->body) : NULL;
+    struct body_targets statements cleanup(body_targets_deinit);
+    bool untold = request != NULL && op_shape(kind) == OP_SHAPE_STATEMENT && tail.table_count == 0;
+    body_targets_init(&statements, kind, untold ? http->body : BYTES_NONE);
     record(&(struct happening){
         .region = aws_region_of(seen->region),
         .exchange = seen->exchange,
@@ -195,7 +198,7 @@ static void on_answered(const struct door_answered *seen)
         .parameters = seen->data ? parameters_of_data(request, &tail, valid)
                                  : parameters_of_management(request),
         .response = failed ? NULL : parameters_of_management(answer),
-        .resources = parameters_resources(request, &tail, seen->region->id)});
+        .resources = parameters_resources(request, &tail, &statements, seen->region->id)});
 }
 
 /* The resource that a service's call has made, or that a policy must allow for it; or NULL. */

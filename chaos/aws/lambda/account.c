@@ -281,10 +281,11 @@ static void tell_audit(const struct audit *audit, struct aws_span span, json_t *
                    audit->function, buf_text(&table), account.doubt);
     } else {
         buf_printf(&text,
-                   "So far, function %s has handled %s of table %s. Handled twice or more: %s%s. "
+                   "%s %s has handled %s of table %s. Handled twice or more: %s%s. "
                    "Never handled: %s%s. "
                    "Handled and then lost: %s%s.",
-                   audit->function, text_counted(counts->handled, "change").text, buf_text(&table),
+                   span.ended ? "Function" : "So far, function", audit->function,
+                   text_counted(counts->handled, "change").text, buf_text(&table),
                    counts->perhaps_twice > 0 ? "at least " : "", text_count(counts->twice).text,
                    why != NULL && counts->never > 0 ? "at least " : "",
                    why != NULL && counts->never == 0 ? "unknown" : text_count(counts->never).text,

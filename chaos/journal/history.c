@@ -173,19 +173,6 @@ static void note_written(const struct request *request, const struct tail_item *
     op->bytes = reported->size;
 }
 
-/* Whether a statement's error is the program's own mistake. The error of the whole batch has been
- * graded already. A strong table that has served no statement may have its replication denied. */
-static bool is_mistake(const struct request *request, const struct tail_table *in,
-                       enum api_error error)
-{
-    bool served_any = false;
-    for (uint32_t i = 0; i < in->item_count; i++)
-        served_any |= in->items[i].error != API_ACCESS_DENIED;
-    return quality_reason_of_statement(error) == HISTORY_REASON_REJECTED &&
-           error != request->tail->head.error &&
-           (error != API_ACCESS_DENIED || in->mode != TABLE_STRONG || served_any);
-}
-
 _Static_assert(+VERSIONS_REPLACES == +EXPR_REPLACES && +VERSIONS_ADDS == +EXPR_ADDS_MEMBERS &&
                    +VERSIONS_TAKES == +EXPR_DELETES_MEMBERS && +VERSIONS_CREATED == +EXPR_CREATED &&
                    +VERSIONS_UNCHANGED == +EXPR_UNCHANGED && +VERSIONS_CHANGED == +EXPR_CHANGED,
@@ -241,12 +228,15 @@ static void add_reported_item(struct request *request, uint32_t table, const str
         return;
     versions->items[item].partition = (uint8_t)reported->partition;
     op->strong |= in->consistent;
+    op->of_many = kind == OP_QUERY || kind == OP_SCAN ||
+                  (kind == OP_BATCH_GET_ITEM && !request->row->statement);
     op->conditional = reported->conditional;
     op->paths = reported->action == TAIL_ACTION_UPDATE ? get_paths(versions, reported->paths) : 0;
     if (reported->error != API_OK) {
         op->outcome = reported->unknown && request->writes ? HISTORY_INFO : HISTORY_FAILED;
         op->reason = (uint8_t)quality_reason_of_statement(reported->error);
-        op->role = is_mistake(request, in, reported->error) ? HISTORY_EVIDENCE : op->role;
+        op->role =
+            quality_is_mistake(request->tail, in, reported->error) ? HISTORY_EVIDENCE : op->role;
     }
     op->checks = op->transactional && request->row->digest != 0 && action == TAIL_ACTION_NONE;
     op->role = op->checks ? HISTORY_EVIDENCE : op->role;
@@ -290,6 +280,14 @@ static void add_reported(struct request *request)
             reported->item_count == 0 ? add_op(request, name, 0, TAIL_ACTION_NONE) : NULL;
         if (op != NULL)
             op->strong |= reported->consistent;
+        /* A batch that is no sample does not tell which of its keys it gave back. */
+        op = op != NULL && reported->unprocessed > 0 ? add_op(request, name, 0, TAIL_ACTION_NONE)
+                                                     : NULL;
+        if (op != NULL) {
+            op->strong |= reported->consistent;
+            op->outcome = HISTORY_FAILED;
+            op->reason = HISTORY_REASON_THROTTLED;
+        }
     }
 }
 

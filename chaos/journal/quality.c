@@ -95,6 +95,18 @@ struct quality quality_of(const struct journal_row *row, const struct tail *tail
     return quality;
 }
 
+/* The error of the whole batch has been graded already. A strong table that has served no statement
+ * may have its replication denied. */
+bool quality_is_mistake(const struct tail *tail, const struct tail_table *in, enum api_error error)
+{
+    bool served_any = false;
+    for (uint32_t i = 0; i < in->item_count; i++)
+        served_any |= in->items[i].error != API_ACCESS_DENIED;
+    return quality_reason_of_statement(error) == HISTORY_REASON_REJECTED &&
+           error != tail->head.error &&
+           (error != API_ACCESS_DENIED || in->mode != TABLE_STRONG || served_any);
+}
+
 bool quality_is_partial(const struct journal_row *row, const struct tail_table *table)
 {
     bool failed = table->unprocessed > 0;

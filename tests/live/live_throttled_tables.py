@@ -20,12 +20,10 @@ class Reports(KeyTest):
                 self.assertRaises(ApiError, usa.get, "flags", pk="x")
                 usa.put("log", pk="a")
                 time.sleep(0.1)
-            self.assertIn("after the last write to table orders", self.shown("report", "--out", self.file({})))
-            usa.put(self.table, pk="b")  # perhaps by another thread
             self.assertIn("reads kept failing on table flags", self.shown("report", "--out", self.file({})))
         usa.get("flags", pk="x")
         usa.put(self.table, pk="a")
-        self.assertIn("writes to table orders may have been held back", self.shown("report", "--out", self.file({})))
+        self.assertIn("may have waited for the failed reads of table flags", self.shown("report", "--out", self.file({})))
 
     def test_other_items_do_not_hide_the_wait_for_a_throttled_one(self):
         usa = self.client()
@@ -35,6 +33,18 @@ class Reports(KeyTest):
             usa.put(self.table, pk="a")
             time.sleep(0.1)
         self.assertIn("reads kept failing on table orders", self.shown("report", "--out", self.file({})))
+
+    def test_a_batch_read_that_is_no_sample_fails_in_part_too(self):
+        usa = self.client()
+        self.helper.fault("api.throttle", region=USA, table=usa.create(self.table), key="hot")
+        for _ in range(15):
+            usa.scan(self.table)  # it takes the sample
+            usa.call("BatchGetItem", RequestItems={self.table: {"Keys": [item(pk="hot"), item(pk="a")]}})
+            usa.put(self.table, pk="a")
+            time.sleep(0.1)
+        report = self.cluster.command("report", "--json")
+        self.assertIn("reads kept failing on table orders", " ".join(report["summary"]))
+        self.assertEqual(report["figures"]["error_rate"], 0)
 
     def test_a_batch_that_is_sent_again_whole_repeats_its_writes(self):
         def send(*statements):

@@ -75,6 +75,11 @@ static uint64_t *hash_transactions(const struct history *history)
     return hashes;
 }
 
+static bool names_item(const struct history_op *op)
+{
+    return op->key != HISTORY_KEY_NONE && !op->of_many;
+}
+
 /* Returns 0 if the request has no group in this pass. */
 static uint64_t hash_group(const struct sweep *sweep, const struct history_op *op)
 {
@@ -84,7 +89,7 @@ static uint64_t hash_group(const struct sweep *sweep, const struct history_op *o
         return 0;
     uint64_t traits[] = {op->table, rto_class_of(op), op->transactional ? UINT8_MAX : op->action, 0,
                          0};
-    if (sweep->likeness == SAME_ITEM || (sweep->likeness == SAME_BODY && op->partial))
+    if (sweep->likeness == SAME_BODY ? op->partial : sweep->likeness == SAME_ITEM && names_item(op))
         traits[3] = 1 + (uint64_t)versions_named_item(history, op);
     if (sweep->likeness != SAME_TABLE)
         traits[4] =
@@ -102,6 +107,10 @@ static void describe(struct group *group, const struct outage_event *event)
         group->failed = op;
         return;
     }
+    /* Each request counts once, and a batch that has failed in part does not. */
+    if ((before != NULL && history_share_request(before, op)) ||
+        (failed != NULL && history_share_request(failed, op)))
+        return;
     group->good = op;
     group->found |= op->saw == HISTORY_SAW_VALUE;
     if (failed == NULL) {
@@ -137,15 +146,21 @@ static bool proves(const struct sweep *sweep, const struct group *group,
         return false;
     if (op->region != failed->region)
         return sweep->likeness != SAME_TABLE && !group->shared;
-    if (sweep->likeness == SAME_BODY)
+    /* A handler may write an item in two steps, and repeat both while the second fails. */
+    if (sweep->likeness == SAME_BODY || (sweep->likeness == SAME_ITEM && names_item(op) &&
+                                         (!failover_is_try(op) || group->served == 0)))
         return true;
-    /* A fault with a scope may spare requests that look alike. */
+    /* A fault with a scope may spare requests that look alike. So may a lack of capacity, or the
+     * KMS key of one of a transaction's tables. */
     if (struck_until(&sweep->scoped, op->region, op->intended_ns) > op->return_ns)
-        return sweep->likeness == SAME_ITEM && op->key != HISTORY_KEY_NONE && !failover_is_try(op);
-    /* So may the capacity or the KMS key of another table of a transaction. */
-    return !failed->transactional || failed->outcome != HISTORY_FAILED ||
-           struck_until(&sweep->search->idle->stops, op->region, failed->return_ns) >
-               failed->intended_ns;
+        return false;
+    if (struck_until(&sweep->search->idle->stops, op->region, failed->return_ns) >
+        failed->intended_ns)
+        return true;
+    if (failed->transactional)
+        return failed->outcome != HISTORY_FAILED;
+    return failed->reason != HISTORY_REASON_THROTTLED ||
+           (sweep->likeness == SAME_ITEM && names_item(op));
 }
 
 /* ---- Runs ---- */

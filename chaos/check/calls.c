@@ -320,6 +320,41 @@ static void count_repeated_batches(struct joining *joining)
     calls->repeated += count_distinct(starts, count);
 }
 
+/* Whether it changed its item, and the program may have sent it again as `next`. */
+static bool may_be_resent(const struct joining *joining, uint32_t op, const struct history_op *next)
+{
+    const struct history_op *sent = &joining->ops[op];
+    const struct call call = calls_of(joining->calls, op);
+    if (call.last != op || call.version == 0 || joining->versions->at[call.version].twin != 0 ||
+        next->invoke_ns > sent->return_ns + RTO_BACKOFF_NS)
+        return false;
+    return sent->outcome == HISTORY_INFO ||
+           (sent->partial && sent->action == HISTORY_ACTION_UPDATES &&
+            next->digest != sent->digest);
+}
+
+/* A retry may have another body, as with a new timestamp. It then looks like a new write. */
+static uint32_t count_perhaps_resent(struct joining *joining)
+{
+    const struct moment *moments = joining->moments;
+    joining->count = 0;
+    for (uint32_t i = 0; i < joining->calls->history->count; i++) {
+        const struct history_op *op = &joining->ops[i];
+        if (is_try(op) && joining->troubled[op->key] &&
+            (op->written != 0 || op->outcome == HISTORY_INFO))
+            joining->moments[joining->count++] = (struct moment){
+                op->key, (uint64_t)op->kind << 8 | op->action, op->invoke_ns, .op = i};
+    }
+    sort_moments(joining);
+    uint64_t *starts cleanup(array_free) = xcalloc(joining->count, sizeof(*starts));
+    uint32_t count = 0;
+    for (size_t i = 1; i < joining->count; i++)
+        if (are_alike(&moments[i - 1], &moments[i]) &&
+            may_be_resent(joining, moments[i - 1].op, &joining->ops[moments[i].op]))
+            starts[count++] = moments[i - 1].at_ns;
+    return count_distinct(starts, count);
+}
+
 /* ---- All ---- */
 
 void calls_init(struct calls *calls, const struct history *history, struct versions *versions,
@@ -362,6 +397,7 @@ void calls_init(struct calls *calls, const struct history *history, struct versi
             calls->first_repeated = calls->at[i].last;
     calls->perhaps_repeated = count_repeated(&joining, hiding) - calls->repeated;
     count_repeated_batches(&joining);
+    calls->perhaps_repeated += count_perhaps_resent(&joining);
 }
 
 void calls_deinit(struct calls *calls)

@@ -33,7 +33,7 @@ struct calls {
     uint32_t by_retry; /* calls that a try without a version has acknowledged */
     uint32_t repeated; /* requests that changed an item again when they were sent again */
     uint32_t first_repeated;   /* a try of the first of them */
-    uint32_t perhaps_repeated; /* others, of which a version may have been replaced unseen */
+    uint32_t perhaps_repeated; /* others: a version may be hidden, or a retry have another body */
     bool repeats_unknown;      /* the journal is too old to show a program's own retries */
 };
 

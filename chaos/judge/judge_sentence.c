@@ -361,7 +361,9 @@ static void say_facts(const struct outcome *outcome, struct buf *to)
         buf_printf(to, ", %slinearizable", value != 0 ? "" : "not ");
     say_lost_updates(outcome, to);
     if (measure_data(outcome, METRIC_REPEATED_WRITES, &value) && value > 0)
-        buf_printf(to, ", %.0f repeated write%s", value, value == 1 ? "" : "s");
+        buf_printf(to, ", %s%.0f repeated write%s",
+                   measure_doubt(outcome, METRIC_REPEATED_WRITES) > 0 ? "at least " : "", value,
+                   value == 1 ? "" : "s");
     if (measure_data(outcome, METRIC_STALE_READS, &value) && value > 0)
         buf_printf(to, ", %s%.0f stale read%s",
                    measure_doubt(outcome, METRIC_STALE_READS) > 0 ? "at least " : "", value,

@@ -91,7 +91,10 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
         judge_say_table(outcome, "a write may have waited for the failed reads of",
                         failover->cause_table, "", to);
     } else if (failover->idle) {
-        buf_append_text(to, "the program sent no write for a while, and may have had none to send");
+        buf_printf(to, "the program sent no %swrite for a while, and may have had none to send",
+                   outcome->tally.left_out_failures.regions != 0 || outcome->tally.left_out > 0
+                       ? "judged "
+                       : "");
     } else {
         buf_append_text(to, "a write after a pause may be a retry or a new write of its item");
     }
@@ -149,6 +152,8 @@ static void say_failover(const struct outcome *outcome, struct buf *to)
         say_time(" that failed for ", failover->health_checks.ns, to);
         buf_append_text(to, " and look like health checks)");
     }
+    if (outcome->tally.left_out_failures.regions != 0)
+        buf_append_text(to, " (not counting failed requests to tables that are not judged)");
     if (failover->given_up > 0)
         buf_printf(to, ", %u failed write%s given up", failover->given_up,
                    plural(failover->given_up));

@@ -72,6 +72,8 @@ static void say_requests(const struct outcome *outcome, const struct requests *r
                    .text);
     say_part(requests->throttled, "was throttled", "were throttled", to);
     say_part(requests->waiting, "is still waiting", "are still waiting", to);
+    if (outcome->tally.left_out_failures.regions != 0)
+        buf_append_text(to, "That leaves out the failed requests to tables that are not judged. ");
     if (requests->probes > 0)
         buf_printf(to, "%s without items, such as DescribeTable, failed too. ",
                    text_counted(requests->probes, "call").text);
@@ -157,8 +159,8 @@ static void explain_failover(const struct outcome *outcome, struct buf *to)
         [FAILOVER_WRITE] = "",
         [FAILOVER_READ] = "That wait began with a read or health check that failed or hung. ",
         [FAILOVER_FAULT] =
-            ("That wait runs from a fault to the first write in another Region. The program moved "
-             "there without a failed request. "),
+            ("That wait runs from a fault to the first write in another Region. No judged request "
+             "failed in between. "),
         [FAILOVER_KEY] = "Writes paused while a KMS key was unusable. "};
     const struct failover_figures *failover = &outcome->failover;
     if (failover->slowest_ns == RTO_NEVER || failover->waiting > 0)
@@ -313,9 +315,14 @@ static void say_recovery(const struct outcome *outcome, struct buf *to)
 static void say_repeated(const struct outcome *outcome, struct buf *to)
 {
     double count = facts_figure(outcome, METRIC_REPEATED_WRITES, SCENARIO_REGION_ALL).least;
+    uint32_t perhaps = outcome->missing.perhaps_repeated;
+    if (count == 0 && perhaps > 0)
+        buf_printf(to, "%s without a full answer may have been sent again and carried out twice. ",
+                   text_counted(perhaps, "write").text);
     if (!(count > 0))
         return;
-    buf_printf(to, "%s took effect more than once", text_counted((uint64_t)count, "write").text);
+    buf_printf(to, "%s%s took effect more than once", perhaps > 0 ? "At least " : "",
+               text_counted((uint64_t)count, "write").text);
     summary_limits(outcome, METRIC_REPEATED_WRITES, to);
     if (outcome->versions != NULL) {
         buf_append_text(to, ", for example on ");

@@ -4,7 +4,7 @@
 
 import time
 
-from cluster import USA, ApiError, item, main
+from cluster import USA, ApiError, Unknown, item, main
 from live_kms import KeyTest
 
 
@@ -60,6 +60,19 @@ class Reports(KeyTest):
         for _ in range(2):  # an equal put changes nothing
             usa.call("BatchWriteItem", RequestItems={self.table: puts, "flags": puts})
         self.assertEqual([send(*adds), send(adds[1]), send(*adds), send(*adds)], [0, 0, 1, 1])
+        self.assertIsNone(send(*reversed(adds)))
+
+    def test_a_retry_with_another_body_may_repeat_its_write(self):
+        usa = self.client()
+        usa.create(self.table)
+        self.cluster.command("request", "lost-answer", "--operation", "PutItem")
+        self.assertRaises(Unknown, usa.put, self.table, pk="a", at=1)
+        self.client().put(self.table, pk="b")
+        self.assertEqual(self.cluster.command("report", "--json")["figures"]["repeated_writes"], 0)
+        self.client().put(self.table, pk="a", at=2)
+        report = self.cluster.command("report", "--json")
+        self.assertEqual(report["bounds"]["repeated_writes"], {"at_least": 0, "at_most": 1})
+        self.assertIn("1 write without a full answer may have been sent again", " ".join(report["summary"]))
 
 
 if __name__ == "__main__":

@@ -313,24 +313,36 @@ static void reads_of_several_items_are_no_health_check(void **state)
     assert_true(figures().unended);
 }
 
+static void failed_conditions_end_no_wait_for_a_table_that_is_left_out(void **state)
+{
+    (void)state;
+    options.unseen = (struct rto_fault){1000 * MS, 3905 * MS, .regions = 1 << HOME};
+    for (uint64_t ms = 1100; ms < 4000; ms += 100)
+        write_to(HOME, ORDERS, ms, false)->reason = HISTORY_REASON_CONDITION;
+    write_to(HOME, ORDERS, 3995, true);
+    assert_between(5, 3000);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, forget)
-    const struct CMUnitTest tests[] = {TEST(a_hit_or_a_spared_table_is_no_way_out),
-                                       TEST(reads_of_several_items_are_no_health_check),
-                                       TEST(the_read_before_the_write_fails),
-                                       TEST(a_read_hangs_while_the_last_write_gets_through),
-                                       TEST(failed_writes_carry_an_outage_on),
-                                       TEST(health_checks_fail),
-                                       TEST(harmless_probes),
-                                       TEST(writes_move_without_a_failure),
-                                       TEST(a_circuit_breaker_is_open),
-                                       TEST(the_program_only_reads_after_it_gave_up),
-                                       TEST(reads_recover_long_before_the_next_write),
-                                       TEST(the_longest_stretch_is_the_lower_bound),
-                                       TEST(no_write_follows),
-                                       TEST(writes_that_fail_to_the_end_are_no_chance),
-                                       TEST(one_thread_waits_while_another_writes),
-                                       TEST(the_last_read_fails_by_chance)};
+    const struct CMUnitTest tests[] = {
+        TEST(a_hit_or_a_spared_table_is_no_way_out),
+        TEST(reads_of_several_items_are_no_health_check),
+        TEST(the_read_before_the_write_fails),
+        TEST(a_read_hangs_while_the_last_write_gets_through),
+        TEST(failed_writes_carry_an_outage_on),
+        TEST(health_checks_fail),
+        TEST(harmless_probes),
+        TEST(failed_conditions_end_no_wait_for_a_table_that_is_left_out),
+        TEST(writes_move_without_a_failure),
+        TEST(a_circuit_breaker_is_open),
+        TEST(the_program_only_reads_after_it_gave_up),
+        TEST(reads_recover_long_before_the_next_write),
+        TEST(the_longest_stretch_is_the_lower_bound),
+        TEST(no_write_follows),
+        TEST(writes_that_fail_to_the_end_are_no_chance),
+        TEST(one_thread_waits_while_another_writes),
+        TEST(the_last_read_fails_by_chance)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

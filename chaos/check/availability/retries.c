@@ -89,7 +89,7 @@ static uint64_t hash_group(const struct sweep *sweep, const struct history_op *o
         return 0;
     uint64_t traits[] = {op->table, rto_class_of(op), op->transactional ? UINT8_MAX : op->action, 0,
                          0};
-    if (sweep->likeness == SAME_BODY ? op->partial : sweep->likeness == SAME_ITEM && names_item(op))
+    if (sweep->likeness != SAME_TABLE && names_item(op))
         traits[3] = 1 + (uint64_t)versions_named_item(history, op);
     if (sweep->likeness != SAME_TABLE)
         traits[4] =

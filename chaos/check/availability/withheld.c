@@ -221,6 +221,11 @@ static void take_event(struct sweep *sweep, struct outage_event event)
         follow_key(sweep, &sweep->tables[op->table].checks, event);
         return;
     }
+    /* A handler may repeat a step that it has done, while its next one fails unseen. */
+    const struct rto_fault *unseen = &sweep->search->options->unseen;
+    if (op->reason == HISTORY_REASON_CONDITION && unseen->regions >> op->region & 1 &&
+        op->return_ns >= unseen->from_ns && op->intended_ns <= unseen->to_ns)
+        return;
     if (!event.done && !rto_was_available(op))
         add_moment(&sweep->failures[op->region % HISTORY_REGIONS_MAX], op->intended_ns);
     follow_regions(sweep, event);

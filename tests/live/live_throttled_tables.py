@@ -23,7 +23,7 @@ class Reports(KeyTest):
             self.assertIn("reads kept failing on table flags", self.shown("report", "--out", self.file({})))
         usa.get("flags", pk="x")
         usa.put(self.table, pk="a")
-        self.assertIn("may have waited for the failed reads of table flags", self.shown("report", "--out", self.file({})))
+        self.assertIn("waited for the failed reads of table flags", self.shown("report", "--out", self.file({})))
 
     def test_other_items_do_not_hide_the_wait_for_a_throttled_one(self):
         usa = self.client()

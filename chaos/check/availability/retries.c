@@ -188,24 +188,29 @@ static bool is_health_check(const struct sweep *sweep, const struct group *group
 }
 
 /* Whether a client may still wait. Failures after the last write are judged by the other parts. */
-static bool is_unended(const struct sweep *sweep, struct run run)
+static bool is_unended(const struct sweep *sweep, const struct group *group)
 {
+    const struct run run = group->run;
     uint64_t from_ns = run.first->op->intended_ns, end_ns = sweep->last_write->return_ns;
     if (end_ns <= run.first->op->return_ns)
         return false;
-    if (sweep->likeness == SAME_TABLE && run.good == NULL && failover_is_pause(from_ns, end_ns))
+    bool once = group->served == 0 && (history_share_request(run.first->op, run.last->op) ||
+                                       history_share_call(run.first->op, run.last->op));
+    if (sweep->likeness == SAME_TABLE && run.good == NULL && !once &&
+        failover_is_pause(from_ns, end_ns))
         return true;
     return failover_is_pause(from_ns, run.last->op->return_ns) &&
            !failover_is_pause(due_ns(run), end_ns);
 }
 
-static void note_run(struct sweep *sweep, struct run run, bool proven)
+static void note_run(struct sweep *sweep, const struct group *group, bool proven)
 {
+    struct run run = group->run;
     const struct history_op *op = run.last->op;
     bool writes = failover_is_try(op);
     if (writes && !sweep->search->recovered_tables[op->table])
         return;
-    if (!proven && is_unended(sweep, run))
+    if (!proven && is_unended(sweep, group))
         outage_note_unended(sweep->search, op->table,
                             writes ? WITHHELD_RETRIED : WITHHELD_FOR_READS);
     run.good = run.good != NULL ? run.good : op;
@@ -239,7 +244,7 @@ static void end_run(struct sweep *sweep, struct group *group, bool proven)
                                                      span_ns(run, run.last->op), 0,
                                                      run.last->op->table});
     else
-        note_run(sweep, run, proven);
+        note_run(sweep, group, proven);
     sweep->proven[run.first - sweep->search->events] = proven || checks;
     group->run = (struct run){0};
 }

@@ -97,7 +97,7 @@ static void add_statement(struct body_targets *targets, const json_t *json)
     struct arena arena cleanup(arena_deinit) = {0};
     const struct partiql_statement *tree = parse_statement(&arena, json);
     targets->only_checks &= tree != NULL && tree->verb == PARTIQL_EXISTS;
-    if (tree == NULL || tree->verb == PARTIQL_EXISTS)
+    if (tree == NULL)
         return;
     struct buf item cleanup(buf_deinit) = {0};
     item_write_json(&item,
@@ -109,6 +109,8 @@ static void add_statement(struct body_targets *targets, const json_t *json)
                   json_loadb((char *)item.at, item.len, JSON_ALLOW_NUL, NULL), "ConsistentRead",
                   json_object_get(json, "ConsistentRead"));
     json_array_append_new(targets->made, plain);
+    if (tree->verb == PARTIQL_EXISTS)
+        return;
     add(targets, NULL, plain,
         tree->verb == PARTIQL_SELECT   ? TAIL_ACTION_NONE
         : tree->verb == PARTIQL_DELETE ? TAIL_ACTION_DELETE

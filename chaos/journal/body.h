@@ -20,7 +20,7 @@ struct body_target {
 
 struct body_targets {
     json_t *root;
-    json_t *made; /* a list of what was made of PartiQL statements, or NULL */
+    json_t *made; /* each PartiQL statement as a plain request, an EXISTS too; or NULL */
     struct body_target at[TAIL_ITEMS_MAX]; /* a Region refuses a request that has more */
     uint32_t count;
     bool only_checks; /* each action is a ConditionCheck or an EXISTS; these are no targets */

@@ -147,7 +147,9 @@ class Sdk(Trails):
         self.cluster.command("api", "fail", USA, "--error", "AccessDeniedException")
         statement = {"Statement": f"UPDATE orders SET note = '{SECRET}' WHERE pk = 'k'"}
         self.fails("AccessDenied", self.db.execute_statement, **statement)
-        self.fails("AccessDenied", self.db.execute_transaction, TransactStatements=[statement])
+        self.fails("AccessDenied", self.db.execute_transaction, TransactStatements=[
+            {"Statement": "DELETE FROM others WHERE pk = 'k'"},
+            {"Statement": "EXISTS(SELECT * FROM orders WHERE pk = 'k' AND note IS MISSING)"}])
         self.cluster.command("heal")
         self.trails.delete_trail(Name="refused")
         self.assertCountEqual([(event["eventName"], event["readOnly"]) for event in self.events("refused")],

@@ -6,6 +6,7 @@
 #include "chaos/aws/cloudtrail/parameters.h"
 #include "chaos/base/text/region_json.h"
 #include "chaos/base/text/text_output.h"
+#include "chaos/journal/body.h"
 #include "chaos/live/door/door_observer.h"
 #include "net/http.h"
 #include "region/api/service.h"
@@ -198,7 +199,7 @@ static void on_answered(const struct door_answered *seen)
         .parameters = seen->data ? parameters_of_data(request, &tail, valid)
                                  : parameters_of_management(request),
         .response = failed ? NULL : parameters_of_management(answer),
-        .resources = parameters_resources(request, &tail, &statements, seen->region->id)});
+        .resources = parameters_resources(request, &tail, statements.made, seen->region->id)});
 }
 
 /* The resource that a service's call has made, or that a policy must allow for it; or NULL. */

@@ -137,8 +137,8 @@ static void add_table(json_t *list, struct bytes text, uint16_t region)
     add_resource(list, "AWS::DynamoDB::Stream", &arn);
 }
 
-json_t *parameters_resources(json_t *request, const struct tail *tail,
-                             const struct body_targets *statements, uint16_t region)
+json_t *parameters_resources(json_t *request, const struct tail *tail, json_t *statements,
+                             uint16_t region)
 {
     static const char *const naming[] = {"TableName", "SourceTableName", "TargetTableName",
                                          "TableArn",  "SourceTableArn",  "ResourceArn",
@@ -155,7 +155,7 @@ json_t *parameters_resources(json_t *request, const struct tail *tail,
             add_table(list, json_text(json_object_get(value, "TableName")), region);
     for (uint32_t i = 0; i < tail->table_count; i++)
         add_table(list, tail->tables[i].name, region);
-    for (uint32_t i = 0; i < statements->count; i++)
-        add_table(list, statements->at[i].table, region);
+    json_each(statement, statements)
+        add_table(list, json_text(json_object_get(statement, "TableName")), region);
     return list;
 }

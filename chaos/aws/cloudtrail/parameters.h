@@ -8,7 +8,6 @@
 
 #include <jansson.h>
 
-#include "chaos/journal/body.h"
 #include "region/api/harness/tail.h"
 
 /* A copy whose names begin in lower case. */
@@ -17,7 +16,7 @@ json_t *parameters_of_management(json_t *tree);
 json_t *parameters_of_data(json_t *request, const struct tail *tail, bool valid);
 /* The tables and streams that a request of DynamoDB names. `statements` has those of PartiQL, if
  * the tail lacks them. */
-json_t *parameters_resources(json_t *request, const struct tail *tail,
-                             const struct body_targets *statements, uint16_t region);
+json_t *parameters_resources(json_t *request, const struct tail *tail, json_t *statements,
+                             uint16_t region);
 
 #endif

@@ -193,6 +193,11 @@ static bool name_unplanned(struct op *part, const struct op_table *table, struct
         (struct tail_item){.key = key,
                            .partition = key_partition(buf_view(&row_key), table->partition_count),
                            .error = part->result.error};
+    enum op_kind kind = statement_kind(part->statement->tree);
+    if (op_writes(kind))
+        ret->action = kind == OP_PUT_ITEM      ? TAIL_ACTION_PUT
+                      : kind == OP_UPDATE_ITEM ? TAIL_ACTION_UPDATE
+                                               : TAIL_ACTION_DELETE;
     return true;
 }
 

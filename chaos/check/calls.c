@@ -284,6 +284,14 @@ static uint32_t count_repeated(const struct joining *joining, const bool *hiding
     return count_distinct(starts, count);
 }
 
+static bool changes_nothing(const struct versions *versions, const struct history_op *op)
+{
+    for (uint32_t i = 0; op->paths != 0 && i < versions->paths[op->paths].count; i++)
+        if (versions->paths[op->paths].at[i].change != VERSIONS_UNCHANGED)
+            return false;
+    return op->paths != 0;
+}
+
 /* A program may send a whole batch again that was served in part. Each of its writes was answered,
  * so they stay calls of their own. This takes `troubled` for the items of such batches. */
 static void count_repeated_batches(struct joining *joining)
@@ -309,6 +317,7 @@ static void count_repeated_batches(struct joining *joining)
     for (size_t i = 1; i < joining->count; i++) {
         const struct history_op *before = &ops[moments[i - 1].op];
         bool again = are_alike(&moments[i - 1], &moments[i]) && before->partial &&
+                     !changes_nothing(joining->versions, &ops[moments[i].op]) &&
                      moments[i].at_ns <= before->return_ns + RTO_BACKOFF_NS;
         if (again && !counted && joining->firsts[moments[i].op] == 0) {
             if (calls->repeated + count == 0)

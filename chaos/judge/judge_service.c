@@ -73,6 +73,7 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
     } else if (failover->withheld != WITHHELD_NONE) {
         static const char *const reasons[] = {
             [WITHHELD_FOR_READS] = "reads kept failing on",
+            [WITHHELD_FOR_UNSEEN] = "an unjudged table kept failing up to the last write to",
             [WITHHELD_IN_REGION] =
                 "no retry shows that the clients of a failed Region moved their writes to",
             [WITHHELD_AT_FAILURE] = "a request failed or a fault held after the last write to",
@@ -84,6 +85,8 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
     } else if (failover->cause == FAILOVER_HELD) {
         judge_say_table(outcome, "writes to", failover->cause_table,
                         " may have been held back after a failed request or a fault", to);
+    } else if (failover->cause == FAILOVER_UNSEEN) {
+        buf_append_text(to, "a write may have waited for failed requests to an unjudged table");
     } else if (failover->cause == FAILOVER_RETRIED) {
         judge_say_table(outcome, "some writes to", failover->cause_table,
                         " kept failing beside good ones", to);
@@ -91,10 +94,12 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
         judge_say_table(outcome, "a write may have waited for the failed reads of",
                         failover->cause_table, "", to);
     } else if (failover->idle) {
-        buf_printf(to, "the program sent no %swrite for a while, and may have had none to send",
-                   outcome->tally.left_out_failures.regions != 0 || outcome->tally.left_out > 0
-                       ? "judged "
-                       : "");
+        bool filtered =
+            outcome->tally.left_out_failures.regions != 0 || outcome->tally.left_out > 0;
+        buf_printf(to, "the program sent no %swrite", filtered ? "judged " : "");
+        if (failover->cause == FAILOVER_READ && failover->cause_table != HISTORY_TABLE_NONE)
+            judge_say_table(outcome, " to", failover->cause_table, "", to);
+        buf_append_text(to, " for a while, and may have had none to send");
     } else {
         buf_append_text(to, "a write after a pause may be a retry or a new write of its item");
     }
@@ -152,7 +157,7 @@ static void say_failover(const struct outcome *outcome, struct buf *to)
         say_time(" that failed for ", failover->health_checks.ns, to);
         buf_append_text(to, " and look like health checks)");
     }
-    if (outcome->tally.left_out_failures.regions != 0)
+    if (outcome->tally.left_out_failures.regions != 0 && outcome->ongoing)
         buf_append_text(to, " (not counting failed requests to tables that are not judged)");
     if (failover->given_up > 0)
         buf_printf(to, ", %u failed write%s given up", failover->given_up,

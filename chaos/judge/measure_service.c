@@ -155,6 +155,8 @@ void measure_service(struct outcome *outcome)
     struct rto_fault *keyless cleanup(array_free) = list_keyless(outcome);
     failover.keyless = keyless;
     failover.unseen = find_unseen(outcome, &rto);
+    /* In a live cluster, the other tables may be those of other programs. */
+    failover.own_unseen = outcome->tally.left_out_failures.regions != 0 && !outcome->ongoing;
     rto_measure(&outcome->history, &rto, &outcome->rto);
     failover_measure(&outcome->history, &failover, &outcome->failover);
     outcome->failover.cut_off = begins_in_a_wait(outcome);

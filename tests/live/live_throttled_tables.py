@@ -2,9 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """What a report says when one table or key is throttled, and the program's other requests go on."""
 
+import contextlib
 import time
 
-from cluster import USA, ApiError, Unknown, item, main
+from cluster import EUROPE, USA, ApiError, Unknown, item, main
 from live_kms import KeyTest
 
 
@@ -34,6 +35,22 @@ class Reports(KeyTest):
             time.sleep(0.1)
         self.assertIn("reads kept failing on table orders", self.shown("report", "--out", self.file({})))
 
+    def test_each_refused_request_is_matched_with_its_retry(self):
+        self.cluster.make_global(self.table, self.regions)
+        check = {"TableName": self.table, "Key": item(pk="x"), "ConditionExpression": "attribute_not_exists(v)"}
+        self.helper.fault("api.throttle", region=USA, table=self.table)
+        for number in range(15):
+            for region in self.regions:
+                insert = f"INSERT INTO {self.table} VALUE {{'pk': '{number}', 'from': '{region}'}}"
+                with contextlib.suppress(ApiError):
+                    self.client(region).call("BatchExecuteStatement", Statements=[{"Statement": insert}])
+            self.assertRaises(ApiError, self.client().call, "TransactWriteItems",
+                              TransactItems=[{"ConditionCheck": check}])
+            time.sleep(0.1)
+        self.client(EUROPE).call("TransactWriteItems", TransactItems=[{"ConditionCheck": check}])
+        self.client(EUROPE).put(self.table, pk="last")
+        self.assertIsNotNone(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"])
+
     def test_a_batch_read_that_is_no_sample_fails_in_part_too(self):
         usa = self.client()
         self.helper.fault("api.throttle", region=USA, table=usa.create(self.table), key="hot")
@@ -54,11 +71,13 @@ class Reports(KeyTest):
         usa, adds = self.client(), [f"UPDATE {table} SET v = v + 1 WHERE pk = 'a'" for table in (self.table, "flags")]
         for table in self.table, "flags":
             usa.put(usa.create(table), pk="a", v=0)
+            usa.put(table, pk="c")
         self.assertEqual([send(*adds), send(*adds)], [0, 0])
         self.helper.fault("api.throttle", region=USA, table="flags")
         puts = [{"PutRequest": {"Item": item(pk="b")}}]
-        for _ in range(2):  # an equal put changes nothing
+        for _ in range(2):  # an equal put or SET changes nothing
             usa.call("BatchWriteItem", RequestItems={self.table: puts, "flags": puts})
+            send(*(text.replace("v + 1", "7").replace("'a'", "'c'") for text in adds))
         self.assertEqual([send(*adds), send(adds[1]), send(*adds), send(*adds)], [0, 0, 1, 1])
         self.assertIsNone(send(*reversed(adds)))
 

@@ -323,6 +323,30 @@ static void failed_conditions_end_no_wait_for_a_table_that_is_left_out(void **st
     assert_between(5, 3000);
 }
 
+static void a_thread_may_wait_for_a_table_that_is_left_out(void **state)
+{
+    (void)state;
+    options.unseen = (struct rto_fault){1000 * MS, 3000 * MS, .regions = 1 << HOME};
+    for (uint64_t ms = 950; ms < 3900; ms += 50)
+        write_to(HOME, ORDERS, ms, true);
+    assert_int_equal(figures().withheld, WITHHELD_NONE);
+    options.own_unseen = true;
+    assert_int_equal(figures().withheld, WITHHELD_FOR_UNSEEN);
+    write_to(HOME, ORDERS, 3995, true);
+    assert_int_equal(figures().slowest_ns, 3000 * MS);
+}
+
+static void a_write_after_other_work_need_not_have_waited(void **state)
+{
+    (void)state;
+    reads(HOME, ORDERS, 1000, 1000, false)->key = 0;
+    reads(SPARE, ORDERS, 1010, 1010, true)->key = 0;
+    for (uint64_t ms = 1020; ms < 1700; ms += 80)
+        write_to(SPARE, AUDIT, ms, true);
+    write_to(SPARE, ORDERS, 1745, true)->key = 0;
+    assert_between(25, 750);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, forget)
@@ -334,6 +358,8 @@ int main(void)
         TEST(failed_writes_carry_an_outage_on),
         TEST(health_checks_fail),
         TEST(harmless_probes),
+        TEST(a_thread_may_wait_for_a_table_that_is_left_out),
+        TEST(a_write_after_other_work_need_not_have_waited),
         TEST(failed_conditions_end_no_wait_for_a_table_that_is_left_out),
         TEST(writes_move_without_a_failure),
         TEST(a_circuit_breaker_is_open),

@@ -34,6 +34,7 @@ struct failover_options {
     /* By table: where and when it lacked its KMS key. NULL: none did. */
     const struct rto_fault *keyless;
     struct rto_fault unseen; /* the trouble of tables that the history leaves out */
+    bool own_unseen;         /* it spans failed requests of this program */
 };
 
 /* Items whose last good write was in a Region that a fault then struck, and whose next write was
@@ -64,6 +65,7 @@ enum failover_cause {
     FAILOVER_KEY, /* a table lost its KMS key */
     /* Other writes went on during the following ones. */
     FAILOVER_HELD,    /* a failure or fault, at which steady writes paused */
+    FAILOVER_UNSEEN,  /* the failures of tables that the history leaves out */
     FAILOVER_RETRIED, /* a run of failed writes */
     FAILOVER_REREAD   /* a run of failed reads of cause_table */
 };
@@ -71,6 +73,7 @@ enum failover_cause {
 /* Why writes may be held back to the end. Of several reasons, the last one here is told. */
 enum failover_withheld {
     WITHHELD_NONE,
+    WITHHELD_FOR_UNSEEN, /* tables that the history leaves out failed to the end */
     WITHHELD_FOR_READS,  /* some reads of the table never recovered */
     WITHHELD_IN_REGION,  /* one of several Regions ceased to take the table's writes */
     WITHHELD_AT_FAILURE, /* the table's writes stopped at a failure or fault, and others went on */

@@ -10,7 +10,7 @@
  *                       write is in another Region: the health check may not pass the front door
  *
  * The whole time is the upper bound. The lower bound ends where the program may have been idle
- * (idle.c), or where it went on with other work and sent no such write within 1 s.
+ * (idle.c), or where it went on with other work before it sent such a write.
  *
  * A hit of DAX shows neither that a Region serves, nor that the program went on.
  *
@@ -122,13 +122,25 @@ static uint64_t find_work(const struct sweep *sweep, const struct outage *outage
     return sweep->work[numbers_below(sweep->work, sweep->work_count, outage->blocked_ns)];
 }
 
+/* Whether the program did other work from at_ns on, so that its request at next_ns need not have
+ * been waiting. */
+static bool went_on(const struct sweep *sweep, uint64_t at_ns, uint64_t next_ns)
+{
+    size_t first = numbers_below(sweep->work, sweep->work_count, at_ns);
+    size_t end = numbers_below(sweep->work, sweep->work_count, next_ns);
+    if (first >= end)
+        return false;
+    bool several = sweep->work[end - 1] > sweep->work[first];
+    return next_ns - sweep->work[first] > (several ? FAILOVER_JITTER_NS : FAILOVER_PROMPT_NS);
+}
+
 /* When the present stretch ended, if it did before a request at next_ns; else RTO_NEVER. */
 static uint64_t find_stretch_end(struct sweep *sweep, const struct outage *outage, uint64_t next_ns)
 {
     uint64_t end_ns =
         idle_find(sweep->search.idle, outage->last->region, outage->stretch_ns, next_ns);
     uint64_t work_ns = find_work(sweep, outage);
-    if (failover_is_pause(work_ns, next_ns))
+    if (went_on(sweep, work_ns, next_ns))
         numbers_lower(&end_ns, idle_last_failure(sweep->search.idle, work_ns));
     return end_ns;
 }
@@ -317,6 +329,18 @@ static void take_read(struct sweep *sweep, struct reads *reads, const struct his
         *reads = (struct reads){op, op->intended_ns, reads->written_ns};
 }
 
+static void end_reads(struct sweep *sweep, const struct reads *reads, const struct history_op *op)
+{
+    const struct history_op *read = reads->last;
+    if (!follows(read, op) || !history_is_good(read) || op->intended_ns <= read->intended_ns)
+        return;
+    const struct history_op *sure = went_on(sweep, read->intended_ns, op->intended_ns) ? read : op;
+    outage_note_wait(&sweep->search,
+                     (struct failover_stall){reads->from_ns, op->return_ns - reads->from_ns,
+                                             sure->return_ns - reads->from_ns, op->table},
+                     FAILOVER_READ);
+}
+
 /* Other threads may go on writing meanwhile, so this is no outage of the table. */
 static void follow_items(struct sweep *sweep)
 {
@@ -330,12 +354,7 @@ static void follow_items(struct sweep *sweep)
         if (!failover_is_try(op)) {
             take_read(sweep, reads, op);
         } else if (history_answered(op)) {
-            uint64_t ns = op->return_ns - reads->from_ns;
-            if (follows(reads->last, op) && history_is_good(reads->last) &&
-                op->intended_ns > reads->last->intended_ns)
-                outage_note_wait(&sweep->search,
-                                 (struct failover_stall){reads->from_ns, ns, ns, op->table},
-                                 FAILOVER_READ);
+            end_reads(sweep, reads, op);
             *reads = (struct reads){.written_ns = op->intended_ns};
         }
     }

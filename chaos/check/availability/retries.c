@@ -84,16 +84,17 @@ static bool names_item(const struct history_op *op)
 static uint64_t hash_group(const struct sweep *sweep, const struct history_op *op)
 {
     const struct history *history = sweep->search->history;
-    if (op->table == HISTORY_TABLE_NONE || op->checks ||
-        (sweep->likeness == SAME_BODY && op->digest == 0))
+    uint64_t item = names_item(op) ? versions_named_item(history, op) : HISTORY_KEY_NONE;
+    if (op->checks ||
+        (sweep->likeness == SAME_BODY ? op->digest == 0 : op->table == HISTORY_TABLE_NONE))
         return 0;
-    uint64_t traits[] = {op->table, rto_class_of(op), op->transactional ? UINT8_MAX : op->action, 0,
-                         0};
-    if (sweep->likeness != SAME_TABLE && names_item(op))
-        traits[3] = 1 + (uint64_t)versions_named_item(history, op);
-    if (sweep->likeness != SAME_TABLE)
-        traits[4] =
-            sweep->likeness == SAME_BODY ? op->digest : sweep->companions[op - history->ops];
+    /* A transaction of checks alone has a body too. Its refusal names no item, or no table. */
+    if (sweep->likeness == SAME_BODY)
+        return (failover_is_try(op) ? item << 32 : 0) | op->digest;
+    bool by_item = sweep->likeness == SAME_ITEM;
+    const uint64_t traits[] = {op->table, rto_class_of(op),
+                               op->transactional ? UINT8_MAX : op->action, by_item ? item : 0,
+                               by_item ? sweep->companions[op - history->ops] : 0};
     return XXH3_64bits(traits, sizeof(traits));
 }
 

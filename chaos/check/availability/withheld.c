@@ -136,6 +136,24 @@ static void follow_key(const struct sweep *sweep, struct writes *writes, struct 
     writes->last = op;
 }
 
+/* Any thread may have waited for the failures of such tables. They count as one run (retries.c). */
+static void span_unseen(const struct sweep *sweep)
+{
+    const struct outage_search *search = sweep->search;
+    const struct rto_fault *unseen = &search->options->unseen;
+    if (!search->options->own_unseen || sweep->all.last == NULL ||
+        unseen->to_ns - unseen->from_ns <= outage_known_ns(search) + FAILOVER_JITTER_NS)
+        return;
+    uint16_t table = sweep->all.last->table;
+    uint64_t end_ns = first_from(&sweep->written, unseen->to_ns + FAILOVER_PROMPT_NS);
+    if (end_ns == RTO_NEVER)
+        outage_note_unended(search, table, WITHHELD_FOR_UNSEEN);
+    else
+        outage_note_wait(
+            search, (struct failover_stall){unseen->from_ns, end_ns - unseen->from_ns, 0, table},
+            FAILOVER_UNSEEN);
+}
+
 /* ---- A pause ---- */
 
 static void note_pace(const struct sweep *sweep, struct writes *writes, const struct history_op *op)
@@ -298,6 +316,7 @@ void withheld_measure(const struct outage_search *search)
         outage_note_unended(search, sweep.all.last->table, WITHHELD_FOR_KEY);
     if (find_unseen_wait(&sweep, &sweep.all) != RTO_NEVER)
         outage_note_unended(search, sweep.all.last->table, WITHHELD_AT_FAILURE);
+    span_unseen(&sweep);
     for (uint32_t i = 0; i < HISTORY_REGIONS_MAX; i++) {
         if (find_pause(&sweep, &sweep.regions[i], NULL) != RTO_NEVER)
             outage_note_unended(search, sweep.regions[i].last->table, WITHHELD_IN_REGION);

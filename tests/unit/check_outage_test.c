@@ -347,6 +347,44 @@ static void a_write_after_other_work_need_not_have_waited(void **state)
     assert_between(25, 750);
 }
 
+static void a_hot_partition_spares_other_items(void **state)
+{
+    (void)state;
+    options.fault_count = options.stop_count = 0;
+    for (uint64_t ms = 1000; ms < 6000; ms += 100) {
+        if (ms < 4000)
+            write_to(HOME, ORDERS, ms, false)->reason = HISTORY_REASON_THROTTLED;
+        write_to(HOME, ORDERS, ms + 50, true);
+    }
+    assert_int_equal(figures().slowest_ns, 3055 * MS);
+}
+
+static void a_transaction_with_other_items_is_no_retry(void **state)
+{
+    (void)state;
+    for (uint64_t ms = 1000; ms < 4000; ms += 100)
+        for (uint32_t i = 0; i < 3; i++) { /* the good one has a second item */
+            struct history_op *op =
+                write_to(i > 0 ? SPARE : HOME, ORDERS, i > 0 ? ms + 6 : ms, i > 0);
+            op->transactional = true;
+            op->key = i / 2;
+        }
+    assert_int_equal(figures().withheld, WITHHELD_RETRIED);
+}
+
+static void a_thread_sleeps_after_a_failed_read(void **state)
+{
+    (void)state;
+    reads(HOME, HEALTH, 800, 800, true);
+    reads(HOME, HEALTH, 1000, 1000, false);
+    for (uint64_t ms = 1010; ms < 3900; ms += 100)
+        write_to(HOME, AUDIT, ms, true);
+    assert_int_equal(figures().withheld, WITHHELD_FOR_READS);
+    reads(SPARE, HEALTH, 3900, 3900, true);
+    write_to(SPARE, ORDERS, 3995, true);
+    assert_between(15, 3000);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, forget)
@@ -358,6 +396,9 @@ int main(void)
         TEST(failed_writes_carry_an_outage_on),
         TEST(health_checks_fail),
         TEST(harmless_probes),
+        TEST(a_hot_partition_spares_other_items),
+        TEST(a_transaction_with_other_items_is_no_retry),
+        TEST(a_thread_sleeps_after_a_failed_read),
         TEST(a_thread_may_wait_for_a_table_that_is_left_out),
         TEST(a_write_after_other_work_need_not_have_waited),
         TEST(failed_conditions_end_no_wait_for_a_table_that_is_left_out),

@@ -109,12 +109,27 @@ static void add_struck_statement(const struct answered *answered, struct op *par
     monitor_struck(answered->monitor, table, part, named ? &key : NULL);
 }
 
+/* A batch that is refused whole has no op for each statement yet. */
+static void add_refused_batch(const struct answered *answered, const struct op_statement *batch)
+{
+    for (uint32_t i = 0; i < batch->part_count; i++) {
+        struct op_statement *statement = &batch->parts[i];
+        if (statement->tree)
+            add_struck_statement(answered, &(struct op){.kind = statement_kind(statement->tree),
+                                                        .arena = answered->op->arena,
+                                                        .table_name = statement->table_name,
+                                                        .statement = statement});
+    }
+}
+
 /* What was throttled before the core asked its buckets has no event with a reason. */
 static void add_struck(const struct answered *answered)
 {
     const struct op *op = answered->op;
     bool whole = api_error_throttles(op->result.error) && statement_parts_ended(op) == 0 &&
                  !(op->throttle && op->throttle->event_count > 0);
+    if (whole && op->kind == OP_BATCH_EXECUTE && op->statement)
+        add_refused_batch(answered, op->statement);
     for (uint32_t i = 0; i < op->key_count || (i == 0 && whole); i++) {
         const struct op_key *key = i < op->key_count ? &op->keys[i] : NULL;
         const struct table *table =

@@ -178,6 +178,23 @@ void body_targets_deinit(struct body_targets *targets)
     json_decref(targets->made);
 }
 
+static bool is_on(const json_t *part, const char *table)
+{
+    return bytes_is(body_table_name(json_get_text_or(part, "TableName", "")), table);
+}
+
+bool body_names_table(const struct body_targets *targets, const char *table)
+{
+    bool named = false;
+    for (uint32_t i = 0; i < targets->count; i++)
+        named |= bytes_is(targets->at[i].table, table);
+    json_each(action, json_object_get(targets->root, "TransactItems"))
+        named |= is_on(json_object_get(action, "ConditionCheck"), table);
+    json_each(statement, targets->made)
+        named |= is_on(statement, table);
+    return named;
+}
+
 static uint32_t shorten(uint64_t hash)
 {
     return (uint32_t)hash != 0 ? (uint32_t)hash : 1;

@@ -30,6 +30,8 @@ struct bytes body_table_name(const char *name_or_arn);
 /* A body that was cut, compressed or is no request has no targets. */
 void body_targets_init(struct body_targets *targets, enum op_kind kind, struct bytes body);
 void body_targets_deinit(struct body_targets *targets);
+/* Whether a target or a check is on this table. */
+bool body_names_table(const struct body_targets *targets, const char *table);
 
 /* The plain operation that a PartiQL request stands for; a SELECT counts as a Query. `called`
  * itself if the body has no statement that can be read. */

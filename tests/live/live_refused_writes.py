@@ -25,7 +25,7 @@ WRITES = [("PutItem", PUT), ("UpdateItem", KEY), ("DeleteItem", KEY),
 FAULTS = [f"api fail {USA}", f"api fail {USA} --table orders",
           f"api throttle {USA}", f"api throttle {USA} --table orders",
           f"api throttle {USA} --table orders --reason TableWriteProvisionedThroughputExceeded",
-          f"fault kms.disable region={USA} table=orders", f"fault client.block region={USA}"]
+          f"fault kms.disable region={USA} table=orders", f"fault client.block region={USA}", "request refused"]
 
 
 class Refused(unittest.TestCase):
@@ -55,9 +55,22 @@ class Refused(unittest.TestCase):
                 self.assertRegex(self.summary(), "1 of 2 requests failed.*table orders were not seen to recover")
                 self.assertEqual([self.total("WriteThrottleEvents", TableName="orders"),
                                   self.total("ThrottledRequests", TableName="orders", Operation=operation)],
-                                 ["throttle" in fault] * 2)
+                                 ["throttle" in fault or "refused" in fault] * 2)
                 client.call(operation, **members)
                 self.assertRegex(self.summary(), "1 of 3 requests failed.*After each failed write, a retry")
+
+    def test_a_request_fault_strikes_the_checks_of_its_table(self):
+        cluster = self.enterContext(Minutes(regions=(USA,)))
+        client = cluster.client(USA, through_door=True)
+        client.create("orders")
+        client.put(client.create("flags"), pk="x")
+        cluster.command("request", "refused", "--every", "--table", "flags")
+        client.call("TransactWriteItems", TransactItems=[{"Put": PUT}])
+        for count in 1, 2:
+            with self.assertRaisesRegex(ApiError, "Throttling"):
+                client.call("TransactWriteItems", TransactItems=[{"ConditionCheck": CHECK}, {"Put": PUT}][:count])
+            with self.assertRaisesRegex(ApiError, "Throttling"):
+                client.call("ExecuteTransaction", TransactStatements=[EXISTS, STATEMENTS[0]][:count])
 
 
 if __name__ == "__main__":

@@ -38,9 +38,7 @@ bool door_rule_is_armed(const struct door_faults *faults, const struct door_rule
 
 static bool rule_matches(const struct door_rule *rule, const struct door_try *attempt)
 {
-    bool names_table = rule->table == NULL;
-    for (uint32_t i = 0; i < attempt->seen.targets.count && !names_table; i++)
-        names_table = bytes_is(attempt->seen.targets.at[i].table, rule->table);
+    bool names_table = rule->table == NULL || body_names_table(&attempt->seen.targets, rule->table);
     return names_table && (rule->regions >> attempt->call->region->index & 1) != 0 &&
            (op_set_is_empty(&rule->operations) ||
             op_set_has(&rule->operations, attempt->seen.operation));

@@ -183,7 +183,8 @@ void door_trace_request(struct door_trace *trace, const struct http_request *req
     if (ret->operation == OP_KIND_COUNT)
         return;
     body_targets_init(&ret->targets, ret->operation, request->body);
-    if (!quality_is_about_items(ret->operation) || ret->targets.count == 0)
+    if (!quality_is_about_items(ret->operation) ||
+        (ret->targets.count == 0 && !ret->targets.only_checks))
         return;
     for (uint32_t i = 0; i < ret->targets.count; i++)
         ret->writes |= ret->targets.at[i].action != TAIL_ACTION_NONE;

@@ -385,6 +385,19 @@ static void a_thread_sleeps_after_a_failed_read(void **state)
     assert_between(15, 3000);
 }
 
+static void a_spared_write_does_not_end_the_wait_after_one_failure(void **state)
+{
+    (void)state;
+    stop.scoped = true;
+    write_to(HOME, ORDERS, 1000, false);
+    for (uint64_t ms = 1010; ms < 6000; ms += 100)
+        write_to(HOME, ORDERS, ms, true);
+    assert_int_equal(figures().withheld, WITHHELD_RETRIED);
+    write_to(SPARE, ORDERS, 3995, true);
+    assert_int_equal(figures().withheld, WITHHELD_NONE);
+    assert_int_equal(figures().slowest_ns, 3000 * MS);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, forget)
@@ -396,6 +409,7 @@ int main(void)
         TEST(failed_writes_carry_an_outage_on),
         TEST(health_checks_fail),
         TEST(harmless_probes),
+        TEST(a_spared_write_does_not_end_the_wait_after_one_failure),
         TEST(a_hot_partition_spares_other_items),
         TEST(a_transaction_with_other_items_is_no_retry),
         TEST(a_thread_sleeps_after_a_failed_read),

@@ -23,7 +23,8 @@ struct run {
     const struct outage_event *first, *last; /* of the failures; NULL: there is no run */
     const struct history_op *good;           /* the last request that may be the next try */
     uint64_t pause_ns;                       /* the longest between two tries */
-    bool interrupted;                        /* by a good request that proved nothing */
+    bool spared; /* all good requests since `last` were in its Region, under a fault with a scope */
+    bool interrupted; /* by a good request that proved nothing */
 };
 
 /* All requests that are alike. */
@@ -135,6 +136,11 @@ static uint64_t due_ns(struct run run)
     return run.last->op->return_ns + 2 * run.pause_ns;
 }
 
+static bool is_under(const struct struck *faults, const struct history_op *op)
+{
+    return struck_until(faults, op->region, op->return_ns) > op->intended_ns;
+}
+
 /* Whether the good request shows that the client of the run's last failure has been served. */
 static bool proves(const struct sweep *sweep, const struct group *group,
                    const struct history_op *op)
@@ -153,10 +159,9 @@ static bool proves(const struct sweep *sweep, const struct group *group,
         return true;
     /* A fault with a scope may spare requests that look alike. So may a lack of capacity, or the
      * KMS key of one of a transaction's tables. */
-    if (struck_until(&sweep->scoped, op->region, op->intended_ns) > op->return_ns)
+    if (is_under(&sweep->scoped, op))
         return false;
-    if (struck_until(&sweep->search->idle->stops, op->region, failed->return_ns) >
-        failed->intended_ns)
+    if (is_under(&sweep->search->idle->stops, failed) || is_under(&sweep->scoped, failed))
         return true;
     if (failed->transactional)
         return failed->outcome != HISTORY_FAILED;
@@ -197,7 +202,7 @@ static bool is_unended(const struct sweep *sweep, const struct group *group)
         return false;
     bool once = group->served == 0 && (history_share_request(run.first->op, run.last->op) ||
                                        history_share_call(run.first->op, run.last->op));
-    if (sweep->likeness == SAME_TABLE && run.good == NULL && !once &&
+    if (sweep->likeness == SAME_TABLE && (run.good == NULL || run.spared) && !once &&
         failover_is_pause(from_ns, end_ns))
         return true;
     return failover_is_pause(from_ns, run.last->op->return_ns) &&
@@ -259,6 +264,7 @@ static void extend_run(struct run *run, const struct outage_event *event)
                       numbers_since(run->last->op->return_ns, event->op->intended_ns));
     run->last = event;
     run->good = NULL;
+    run->spared = false;
 }
 
 static void take_good(struct sweep *sweep, struct group *group, const struct outage_event *event)
@@ -275,7 +281,10 @@ static void take_good(struct sweep *sweep, struct group *group, const struct out
     bool proven = !again && proves(sweep, group, op);
     if (again)
         extend_run(run, event);
-    if (run->good == NULL || op->intended_ns <= due_ns(*run) ||
+    bool awaited = run->good == NULL || run->spared;
+    run->spared = awaited && sweep->likeness == SAME_TABLE && op->region == run->last->op->region &&
+                  is_under(&sweep->scoped, op) && !proven;
+    if (awaited || op->intended_ns <= due_ns(*run) ||
         (proven && (!late || sweep->likeness == SAME_BODY)))
         run->good = op;
     run->interrupted |= !proven;
@@ -316,7 +325,8 @@ static size_t number_groups(const struct sweep *sweep, uint32_t *numbers)
 static bool is_over(const struct sweep *sweep, struct run run, const struct outage_event *next)
 {
     const struct history_op *op = next->op, *last = run.last->op;
-    if (history_share_call(op, last) || (sweep->likeness == SAME_TABLE && run.good == NULL))
+    if (history_share_call(op, last) ||
+        (sweep->likeness == SAME_TABLE && (run.good == NULL || run.spared)))
         return false;
     return op->intended_ns > last->return_ns + RTO_BACKOFF_NS ||
            (!next->done && run.good != NULL && op->region != last->region);
@@ -383,11 +393,11 @@ static void note_reads(const struct sweep *sweep, struct run run)
 
 static struct struck index_scoped(const struct failover_options *options)
 {
-    struct rto_fault *faults cleanup(array_free) = xcalloc(options->stop_count, sizeof(*faults));
+    struct rto_fault *faults cleanup(array_free) = xcalloc(options->fault_count, sizeof(*faults));
     uint32_t count = 0;
-    for (uint32_t i = 0; i < options->stop_count; i++)
-        if (options->stops[i].scoped)
-            faults[count++] = options->stops[i];
+    for (uint32_t i = 0; i < options->fault_count; i++)
+        if (options->faults[i].scoped || options->faults[i].selective)
+            faults[count++] = options->faults[i];
     return struck_index(faults, count);
 }
 

@@ -233,6 +233,8 @@ bool judge_say_bounds(const struct outcome *outcome, const struct scenario_expec
     else if (expect->metric == METRIC_BOTH_WROTE)
         buf_append_text(to, outcome->users.move_unseen ? outcome->users.move_unseen
                                                        : "not all writes could be judged");
+    else if (expect->metric == METRIC_LAG)
+        buf_append_text(to, "a Region was down while it may have had writes to send");
     else if (expect->metric == METRIC_ITEM_FAILOVER)
         say_item_doubt(outcome, to);
     else

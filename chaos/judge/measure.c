@@ -115,6 +115,77 @@ bool measure_of_lag(const struct outcome *outcome, const struct scenario_expect 
     return known;
 }
 
+static bool was_wiped(const struct outcome *outcome, uint8_t region, uint64_t from_ns,
+                      uint64_t to_ns)
+{
+    for (uint32_t i = 0; i < outcome->fault_count; i++) {
+        const struct outcome_fault *fault = &outcome->faults[i];
+        if (fault->verb == VERB_DISK_WIPE && !fault->refused && fault->regions >> region & 1 &&
+            fault->from_ns >= from_ns && fault->from_ns <= to_ns)
+            return true;
+    }
+    return false;
+}
+
+/* When the Region acknowledged writes, in order. The caller frees them. */
+static uint64_t *list_writes(const struct history *history, uint8_t region, size_t *ret_count)
+{
+    uint64_t *times = xcalloc((size_t)history->count + 1, sizeof(*times));
+    *ret_count = 0;
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct history_op *op = &history->ops[i];
+        if (history_writer(op) == region && op->outcome == HISTORY_OK && failover_is_try(op))
+            times[(*ret_count)++] = op->return_ns;
+    }
+    numbers_sort(times, *ret_count);
+    return times;
+}
+
+/* A backlog ages unseen while its Region is down, and a restart forgets its age. */
+static uint64_t find_unseen_lag(const struct outcome *outcome, uint8_t region)
+{
+    const struct outcome_sample *last = NULL;
+    uint64_t longest_ns = 0, oldest_ns = RTO_NEVER, back_ns = 0;
+    uint64_t *writes cleanup(array_free) = NULL;
+    size_t count = 0;
+    for (uint32_t i = 0; i < outcome->sample_count; i++) {
+        const struct outcome_sample *sample = &outcome->samples[i];
+        if (!sample->region[region].up)
+            continue;
+        if (last != NULL && last + 1 < sample &&
+            !was_wiped(outcome, region, last->at_ns, sample->at_ns)) {
+            writes = writes != NULL ? writes : list_writes(&outcome->history, region, &count);
+            /* A sample shows an earlier status, so the writes of the second before it count. */
+            size_t before = numbers_below(writes, count, last[1].at_ns);
+            if (last->region[region].pending > 0 ||
+                (before > 0 && !failover_is_pause(writes[before - 1], last->at_ns)))
+                numbers_lower(&oldest_ns, numbers_since(last->region[region].lag_ns, last->at_ns));
+            back_ns = sample->at_ns;
+        }
+        numbers_raise(&longest_ns, numbers_since(oldest_ns, sample->at_ns));
+        if (sample->region[region].pending == 0 ||
+            failover_is_pause(back_ns, numbers_since(sample->region[region].lag_ns, sample->at_ns)))
+            oldest_ns = RTO_NEVER;
+        last = sample;
+    }
+    return longest_ns;
+}
+
+static void bound_lag(const struct outcome *outcome, const struct scenario_expect *expect,
+                      struct measure_bounds *bounds)
+{
+    const struct scenario_cluster *cluster = &outcome->scenario->cluster;
+    uint64_t most_ns = 0;
+    double seen;
+    for (uint8_t i = 0; i < cluster->region_count; i = scenario_next_data(cluster, i))
+        if (cluster->mode != SCENARIO_STRONG &&
+            (expect->region == SCENARIO_REGION_ALL || expect->region == i))
+            numbers_raise(&most_ns, find_unseen_lag(outcome, i));
+    if (measure_expect(outcome, expect, &seen) && (double)most_ns > seen)
+        *bounds = (struct measure_bounds){
+            .measured = true, .least_ns = (uint64_t)seen, .most_ns = most_ns};
+}
+
 bool measure_of_errors(const struct outcome *outcome, const struct scenario_expect *expect,
                        struct measure_span span, double *ret)
 {
@@ -188,6 +259,8 @@ struct measure_bounds measure_bounds(const struct outcome *outcome,
     struct measure_bounds bounds = {0};
     if (functions[expect->metric].bounds != NULL)
         functions[expect->metric].bounds(outcome, expect, &bounds);
+    else if (expect->metric == METRIC_LAG) /* `stop_if` goes by the samples alone */
+        bound_lag(outcome, expect, &bounds);
     return bounds;
 }
 

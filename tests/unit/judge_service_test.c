@@ -140,6 +140,27 @@ static void the_verdict_tells_how_a_wait_began(void **state)
     free_run(&made);
 }
 
+static void a_backlog_ages_while_its_region_is_down(void **state)
+{
+    (void)state;
+    struct made made;
+    make_run(&made, "eventual", "{kind: exec, exec: [a]}", "{lag: <=3s}");
+    make_fault(&made, VERB_PROCESS_KILL, 3, 8);
+    const struct scenario_expect *lag = &made.scenario.expect.at[0];
+    for (uint64_t i = 0; i < 12; i++)
+        outcome_sample(&made.outcome, i * SECOND_NS)->region[0].up = i <= 3 || i >= 8;
+    assert_false(measure_bounds(&made.outcome, lag).measured);
+    write_at(&made, 0, 1, 2900, true);
+    assert_int_equal(measure_bounds(&made.outcome, lag).most_ns, 5 * SECOND_NS);
+    made.outcome.samples[3].region[0].lag_ns = SECOND_NS;
+    made.outcome.samples[8].region[0].pending = 1;
+    assert_int_equal(measure_bounds(&made.outcome, lag).least_ns, SECOND_NS);
+    assert_int_equal(measure_bounds(&made.outcome, lag).most_ns, 7 * SECOND_NS);
+    made.outcome.faults[0].verb = VERB_DISK_WIPE;
+    assert_false(measure_bounds(&made.outcome, lag).measured);
+    free_run(&made);
+}
+
 static void a_gap_leaves_all_unknown(void **state)
 {
     (void)state;
@@ -188,6 +209,7 @@ int main(void)
         cmocka_unit_test(a_region_that_the_program_left_in_time_has_no_rto),
         cmocka_unit_test(the_verdict_tells_both_bounds_of_a_wait),
         cmocka_unit_test(the_verdict_tells_how_a_wait_began),
-        cmocka_unit_test(a_gap_leaves_all_unknown)};
+        cmocka_unit_test(a_gap_leaves_all_unknown),
+        cmocka_unit_test(a_backlog_ages_while_its_region_is_down)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -48,7 +48,7 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
     const struct failover_figures *failover = &outcome->failover;
     if (failover->waiting > 0) {
         buf_append_text(to, "a write is still waiting for its answer");
-    } else if (failover->last_failed) {
+    } else if (failover->last_failed && failover->withheld == WITHHELD_NONE) {
         buf_append_text(to, "a write failed, and its table has taken none since");
     } else if (failover->cut_off) {
         buf_append_text(to, "the wait may have begun before the time that was judged");
@@ -67,13 +67,13 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
         else
             buf_printf(to, "the fault %s began", scenario_verb_info(verb)->name);
     } else if (failover->withheld == WITHHELD_RETRIED) {
-        judge_say_table(
-            outcome, "some writes to", failover->withheld_table,
-            " kept failing beside good ones, and too little followed to prove their recovery", to);
+        judge_say_table(outcome, "some writes to", failover->withheld_table,
+                        " failed, and the later ones do not prove their recovery", to);
     } else if (failover->withheld != WITHHELD_NONE) {
         static const char *const reasons[] = {
-            [WITHHELD_FOR_READS] = "reads kept failing on",
-            [WITHHELD_FOR_UNSEEN] = "an unjudged table kept failing up to the last write to",
+            [WITHHELD_FOR_READS] = "failed reads were not seen to recover on",
+            [WITHHELD_FOR_UNSEEN] = "failed requests to an unjudged table were not seen to recover "
+                                    "by the last write to",
             [WITHHELD_IN_REGION] =
                 "no retry shows that the clients of a failed Region moved their writes to",
             [WITHHELD_AT_FAILURE] = "a request failed or a fault held after the last write to",
@@ -89,7 +89,7 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
         buf_append_text(to, "a write may have waited for failed requests to an unjudged table");
     } else if (failover->cause == FAILOVER_RETRIED) {
         judge_say_table(outcome, "some writes to", failover->cause_table,
-                        " kept failing beside good ones", to);
+                        " failed, and the next good answers do not prove their recovery", to);
     } else if (failover->cause == FAILOVER_REREAD) {
         judge_say_table(outcome, "a write may have waited for the failed reads of",
                         failover->cause_table, "", to);

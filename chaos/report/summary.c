@@ -159,8 +159,8 @@ static void explain_failover(const struct outcome *outcome, struct buf *to)
         [FAILOVER_WRITE] = "",
         [FAILOVER_READ] = "That wait began with a read or health check that failed or hung. ",
         [FAILOVER_FAULT] =
-            ("That wait runs from a fault to the first write in another Region. No judged request "
-             "failed in between. "),
+            ("That wait runs from a fault, or from a write during it, to the next write in another "
+             "Region. "),
         [FAILOVER_KEY] = "Writes paused while a KMS key was unusable. "};
     const struct failover_figures *failover = &outcome->failover;
     if (failover->slowest_ns == RTO_NEVER || failover->waiting > 0)

@@ -21,7 +21,7 @@ class Reports(KeyTest):
                 self.assertRaises(ApiError, usa.get, "flags", pk="x")
                 usa.put("log", pk="a")
                 time.sleep(0.1)
-            self.assertIn("reads kept failing on table flags", self.shown("report", "--out", self.file({})))
+            self.assertIn("not seen to recover on table flags", self.shown("report", "--out", self.file({})))
         usa.get("flags", pk="x")
         usa.put(self.table, pk="a")
         self.assertIn("waited for the failed reads of table flags", self.shown("report", "--out", self.file({})))
@@ -33,7 +33,7 @@ class Reports(KeyTest):
             self.assertRaises(ApiError, usa.get, self.table, pk="hot")
             usa.put(self.table, pk="a")
             time.sleep(0.1)
-        self.assertIn("reads kept failing on table orders", self.shown("report", "--out", self.file({})))
+        self.assertIn("not seen to recover on table orders", self.shown("report", "--out", self.file({})))
 
     def test_each_refused_request_is_matched_with_its_retry(self):
         self.cluster.make_global(self.table, self.regions)
@@ -60,7 +60,7 @@ class Reports(KeyTest):
             usa.put(self.table, pk="a")
             time.sleep(0.1)
         report = self.cluster.command("report", "--json")
-        self.assertIn("reads kept failing on table orders", " ".join(report["summary"]))
+        self.assertIn("not seen to recover on table orders", " ".join(report["summary"]))
         self.assertEqual(report["figures"]["error_rate"], 0)
 
     def test_a_batch_that_is_sent_again_whole_repeats_its_writes(self):

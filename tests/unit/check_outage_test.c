@@ -398,6 +398,34 @@ static void a_spared_write_does_not_end_the_wait_after_one_failure(void **state)
     assert_int_equal(figures().slowest_ns, 3000 * MS);
 }
 
+static void all_conditions_fail_after(uint64_t from_ms)
+{
+    for (uint64_t ms = from_ms + 100; ms < from_ms + 2900; ms += 100)
+        write_to(SPARE, ORDERS, ms, false)->reason = HISTORY_REASON_CONDITION;
+    assert_int_not_equal(figures().withheld, WITHHELD_NONE);
+    write_to(SPARE, ORDERS, from_ms + 2995, true);
+    assert_int_equal(figures().withheld, WITHHELD_NONE);
+    assert_int_equal(figures().surely_ns, 105 * MS);
+    assert_int_equal(figures().slowest_ns, 3000 * MS);
+}
+
+static void failed_conditions_do_not_end_a_write_that_was_given_up(void **state)
+{
+    (void)state;
+    write_to(HOME, ORDERS, 1000, false);
+    all_conditions_fail_after(1000);
+}
+
+static void failed_conditions_do_not_end_a_pause(void **state)
+{
+    (void)state;
+    stop.from_ns = 3000 * MS;
+    for (uint64_t ms = 1000; ms < 3000; ms += 100)
+        write_to(HOME, ORDERS, ms, true);
+    probe(HOME, 3000);
+    all_conditions_fail_after(3000);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, forget)
@@ -409,6 +437,8 @@ int main(void)
         TEST(failed_writes_carry_an_outage_on),
         TEST(health_checks_fail),
         TEST(harmless_probes),
+        TEST(failed_conditions_do_not_end_a_write_that_was_given_up),
+        TEST(failed_conditions_do_not_end_a_pause),
         TEST(a_spared_write_does_not_end_the_wait_after_one_failure),
         TEST(a_hot_partition_spares_other_items),
         TEST(a_transaction_with_other_items_is_no_retry),

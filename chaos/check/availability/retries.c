@@ -274,10 +274,12 @@ static void take_good(struct sweep *sweep, struct group *group, const struct out
     if (run->first == NULL ||
         (op != run->last->op && op->intended_ns <= run->last->op->intended_ns))
         return;
+    if (sweep->likeness == SAME_TABLE && op->reason == HISTORY_REASON_CONDITION)
+        return;
     bool late = failover_is_pause(due_ns(*run), op->intended_ns);
     /* The new Region may lack an item so far, and the program may send the transaction again. */
     bool again = op->transactional && op->reason == HISTORY_REASON_CONDITION &&
-                 sweep->likeness != SAME_TABLE && (!late || sweep->likeness == SAME_BODY);
+                 (!late || sweep->likeness == SAME_BODY);
     bool proven = !again && proves(sweep, group, op);
     if (again)
         extend_run(run, event);

@@ -239,11 +239,15 @@ static void take_event(struct sweep *sweep, struct outage_event event)
         follow_key(sweep, &sweep->tables[op->table].checks, event);
         return;
     }
-    /* A handler may repeat a step that it has done, while its next one fails unseen. */
-    const struct rto_fault *unseen = &sweep->search->options->unseen;
-    if (op->reason == HISTORY_REASON_CONDITION && unseen->regions >> op->region & 1 &&
-        op->return_ns >= unseen->from_ns && op->intended_ns <= unseen->to_ns)
+    /* It writes nothing, as where the new Region lacks an item. But failover.c ends a wait here. */
+    if (table != NULL && writes && op->reason == HISTORY_REASON_CONDITION) {
+        table->writes.write_failed = table->writes.read_failed = false;
+        add_moment(&sweep->written, op->return_ns);
+        numbers_raise(&sweep->end_ns, op->return_ns);
+        event.spread = false;
+        follow_regions(sweep, event);
         return;
+    }
     if (!event.done && !rto_was_available(op))
         add_moment(&sweep->failures[op->region % HISTORY_REGIONS_MAX], op->intended_ns);
     follow_regions(sweep, event);

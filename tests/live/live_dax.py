@@ -282,11 +282,13 @@ class Caches(DaxTest):
         door = self.client(through_door=True)
         door.call("PutItem", TableName=self.table, Item={**item(pk="a", n=1), "l": {"L": [{"N": "1"}]}})
         for repeats, operation, first, second in ((1, "PutItem", put, put), (2, "UpdateItem", update, update),
-                                                  (2, "UpdateItem", other, update)):
+                                                  (None, "UpdateItem", other, update)):
             self.cluster.command("request", "lost-answer")
             self.refused("InternalServerErrorException", "", self.dax, operation, **first)
             door.call(operation, **second)
             self.assertEqual(self.cluster.command("report", "--json")["figures"]["repeated_writes"], repeats)
+        self.assertEqual(self.cluster.command("report", "--json")["bounds"]["repeated_writes"],
+                         {"at_least": 2, "at_most": 3})
 
     def test_the_report_counts_lost_writes(self):
         self.cluster.make_global(self.table, create=False)

@@ -289,16 +289,17 @@ static void spared_writes_do_not_end_the_outage_of_the_others(void **state)
     history_deinit(&history);
 }
 
-static void a_transaction_is_retried_beyond_a_failed_condition(void **state)
+static void a_write_is_retried_beyond_a_failed_condition(void **state)
 {
     (void)state;
-    for (int recovers = 0; recovers < 2; recovers++) {
+    for (int i = 0; i < 4; i++) {
+        bool recovers = i % 2;
         history = new_history();
         for (uint32_t ms = FAULT_MS; ms <= 13000; ms += 100) {
             bool good = recovers && ms == 13000;
             struct history_op *op =
                 request(HISTORY_PUT, ms == FAULT_MS ? HOME : SPARE, ORDERS, 0, ms, good);
-            op->transactional = true;
+            op->transactional = i < 2;
             if (ms > FAULT_MS && !good)
                 op->reason = HISTORY_REASON_CONDITION;
         }
@@ -307,6 +308,19 @@ static void a_transaction_is_retried_beyond_a_failed_condition(void **state)
         assert_int_equal(figures.slowest_ns, 3005 * MS);
         assert_int_equal(failover_is_open(&figures), !recovers);
     }
+}
+
+static void a_read_is_repeated_until_its_item_has_come(void **state)
+{
+    (void)state;
+    history = new_history();
+    request(HISTORY_READ, HOME, ACCOUNTS, 0, FAULT_MS, false);
+    for (uint32_t ms = FAULT_MS + 100; ms <= 13000; ms += 100) {
+        request(HISTORY_READ, SPARE, ACCOUNTS, 0, ms, true)->saw =
+            ms < 13000 ? HISTORY_SAW_ABSENT : HISTORY_SAW_VALUE;
+        write_to(SPARE, ORDERS, ms + 20);
+    }
+    assert_int_equal(measure(FOREVER_MS).slowest_ns, 3025 * MS);
 }
 
 static void a_loaded_table_needs_no_write_after_its_key_is_lost(void **state)
@@ -337,7 +351,8 @@ int main(void)
         cmocka_unit_test(a_loaded_table_needs_no_write_after_its_key_is_lost),
         cmocka_unit_test(puts_do_not_end_the_outage_of_transactions),
         cmocka_unit_test(spared_writes_do_not_end_the_outage_of_the_others),
-        cmocka_unit_test(a_transaction_is_retried_beyond_a_failed_condition),
+        cmocka_unit_test(a_write_is_retried_beyond_a_failed_condition),
+        cmocka_unit_test(a_read_is_repeated_until_its_item_has_come),
         cmocka_unit_test(reads_of_different_items_move_together),
         cmocka_unit_test(a_read_that_moves_may_be_the_wait_of_one_thread)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -23,6 +23,7 @@ struct run {
     const struct outage_event *first, *last; /* of the failures; NULL: there is no run */
     const struct history_op *good;           /* the last request that may be the next try */
     uint64_t pause_ns;                       /* the longest between two tries */
+    uint32_t rejections;                     /* tries that failed a condition, or found no item */
     bool spared; /* all good requests since `last` were in its Region, under a fault with a scope */
     bool interrupted; /* by a good request that proved nothing */
 };
@@ -244,6 +245,9 @@ static void end_run(struct sweep *sweep, struct group *group, bool proven)
     /* The program has moved because of these reads, and needs them no more. */
     proven |=
         reads && run.last->before_move && (group->served < REPEATS || is_canary(sweep, group));
+    /* A new item is absent. And a write without an answer may make its own retry fail. */
+    proven |=
+        run.rejections == 1 && run.last->done && (reads || run.first->op->outcome == HISTORY_INFO);
     if (checks)
         failover_raise_stall(&sweep->search->figures->health_checks,
                              (struct failover_stall){run.first->op->intended_ns,
@@ -277,9 +281,12 @@ static void take_good(struct sweep *sweep, struct group *group, const struct out
     if (sweep->likeness == SAME_TABLE && op->reason == HISTORY_REASON_CONDITION)
         return;
     bool late = failover_is_pause(due_ns(*run), op->intended_ns);
-    /* The new Region may lack an item so far, and the program may send the transaction again. */
-    bool again = op->transactional && op->reason == HISTORY_REASON_CONDITION &&
+    /* The new Region may lack an item so far, and the program may ask until it has come. */
+    bool absent = sweep->likeness == SAME_ITEM && names_item(op) && !failover_is_try(op) &&
+                  op->saw == HISTORY_SAW_ABSENT && group->found;
+    bool again = (op->reason == HISTORY_REASON_CONDITION || absent) &&
                  (!late || sweep->likeness == SAME_BODY);
+    run->rejections += again;
     bool proven = !again && proves(sweep, group, op);
     if (again)
         extend_run(run, event);

@@ -352,8 +352,7 @@ static uint32_t count_perhaps_resent(struct joining *joining)
         if (is_try(op) && joining->troubled[op->key] &&
             (op->written != 0 || op->outcome == HISTORY_INFO))
             joining->moments[joining->count++] = (struct moment){
-                op->key, (uint64_t)op->transactional << 16 | (uint64_t)op->kind << 8 | op->action,
-                op->invoke_ns, .op = i};
+                op->key, (uint64_t)op->kind << 8 | op->action, op->invoke_ns, .op = i};
     }
     sort_moments(joining);
     uint64_t *starts cleanup(array_free) = xcalloc(joining->count, sizeof(*starts));

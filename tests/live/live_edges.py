@@ -63,7 +63,7 @@ class Edges(EdgeTest):
         self.release()
         self.assertEqual(self.items(), {"whole": {"state": "paid"}, "same": {"stage": "paid"}, "sum": {"n": "2"},
                                         "other": {"stage": "paid", "note": "fragile"}})
-        answer = self.judged([("whole", "overwritten"), ("same", "overwritten")])
+        answer = self.judged([("whole", "overwritten"), ("same", "overwritten")], repeated_writes=None)
         self.assertEqual([(line["late"], line["now"]) for line in answer["lost"]], [(True, "older")] * 2)
 
     def test_a_late_update_overwrites_nothing_that_it_leaves_as_it_was(self):
@@ -187,7 +187,8 @@ class Edges(EdgeTest):
         self.do("isolate")
         self.ask(f"regions/{USA}/transaction-hold", ms=0)
         wait_until("the transaction is carried out", lambda: self.items(USA) != self.items())
-        self.assertIn("1 write will be overwritten", self.judged([("order", "overwritten")])["headline"])
+        self.assertIn("1 write will be overwritten",
+                      self.judged([("order", "overwritten")], repeated_writes=None)["headline"])
 
     def test_a_transaction_is_whole_if_its_deleted_item_is_gone(self):
         self.start()

@@ -141,7 +141,8 @@ static uint64_t *list_writes(const struct history *history, uint8_t region, size
     return times;
 }
 
-/* A backlog ages unseen while its Region is down, and a restart forgets its age. */
+/* A backlog ages unseen while its Region is down, and a restart forgets its age. It also ages
+ * between the samples of a live cluster, which may be a second or more apart. */
 static uint64_t find_unseen_lag(const struct outcome *outcome, uint8_t region)
 {
     const struct outcome_sample *last = NULL;
@@ -152,7 +153,7 @@ static uint64_t find_unseen_lag(const struct outcome *outcome, uint8_t region)
         const struct outcome_sample *sample = &outcome->samples[i];
         if (!sample->region[region].up)
             continue;
-        if (last != NULL && last + 1 < sample &&
+        if (last != NULL && (last + 1 < sample || outcome->ongoing) &&
             !was_wiped(outcome, region, last->at_ns, sample->at_ns)) {
             writes = writes != NULL ? writes : list_writes(&outcome->history, region, &count);
             /* A sample shows an earlier status, so the writes of the second before it count. */
@@ -160,7 +161,7 @@ static uint64_t find_unseen_lag(const struct outcome *outcome, uint8_t region)
             if (last->region[region].pending > 0 ||
                 (before > 0 && !failover_is_pause(writes[before - 1], last->at_ns)))
                 numbers_lower(&oldest_ns, numbers_since(last->region[region].lag_ns, last->at_ns));
-            back_ns = sample->at_ns;
+            back_ns = last + 1 < sample ? sample->at_ns : back_ns;
         }
         numbers_raise(&longest_ns, numbers_since(oldest_ns, sample->at_ns));
         if (sample->region[region].pending == 0 ||

@@ -40,7 +40,9 @@ static json_t *figures_of(const struct outcome *outcome, uint8_t region, json_t 
         const char *name = scenario_metric_name(metric);
         struct facts_range range = facts_figure(outcome, metric, region);
         bool exact = range.least == range.most;
-        json_object_set_new(figures, name, exact ? value_of(metric, range.least) : json_null());
+        bool sampled = metric == METRIC_LAG && outcome->ongoing && !isnan(range.least);
+        json_object_set_new(figures, name,
+                            exact || sampled ? value_of(metric, range.least) : json_null());
         if (metric == METRIC_CONVERGE && exact && measure_converge_is_bound(outcome))
             range.least = 0; /* the figure stays a number, for programs that read it */
         if (bounds != NULL && range.least != range.most && !isnan(range.least))

@@ -158,6 +158,9 @@ static void a_backlog_ages_while_its_region_is_down(void **state)
     assert_int_equal(measure_bounds(&made.outcome, lag).most_ns, 7 * SECOND_NS);
     made.outcome.faults[0].verb = VERB_DISK_WIPE;
     assert_false(measure_bounds(&made.outcome, lag).measured);
+    made.outcome.samples[8].region[0].lag_ns = 2 * SECOND_NS;
+    made.outcome.ongoing = true;
+    assert_int_equal(measure_bounds(&made.outcome, lag).most_ns, 3 * SECOND_NS);
     free_run(&made);
 }
 

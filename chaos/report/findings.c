@@ -222,7 +222,7 @@ static void name_finding(const struct outcome *outcome, const struct missing_fin
     if (finding->kind == MISSING_TORN) {
         buf_append_text(to, "the write of ");
         name_parts(outcome, finding, true, to);
-        buf_append_text(to, " stands without that of ");
+        buf_append_text(to, " was kept without that of ");
         name_parts(outcome, finding, false, to);
         return;
     }
@@ -264,7 +264,7 @@ void findings_say(const struct outcome *outcome, bool brief, struct buf *to)
                                  "The delete found no item, so it deleted nothing. Either the item "
                                  "had not reached its Region yet, or an earlier deletion did not "
                                  "last. That Region has the item, or will get it."},
-        [MISSING_TORN] = {"transaction", "is torn", "are torn", "may be torn",
+        [MISSING_TORN] = {"transaction", "was torn", "were torn", "may be torn",
                           "A transaction is atomic only in its own Region."},
         [MISSING_GRANTED_TWICE] =
             {"item", "took two conditional writes that had not seen each other",

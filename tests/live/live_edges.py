@@ -216,7 +216,7 @@ class Edges(EdgeTest):
         torn, = answer["torn_transactions"]
         self.assertEqual((names(torn["stand"]), names(torn["missing"]), torn["acknowledged"]), (["to"], ["from"], True))
         self.assertEqual(answer["lost"][0]["item"], item(pk="from", n=-5))
-        self.assertTrue(answer["headline"].endswith("Lost 0 writes. Overwritten 1. 1 transaction is torn."))
+        self.assertTrue(answer["headline"].endswith("Lost 0 writes. Overwritten 1. 1 transaction was torn."))
 
     def test_a_lock_is_granted_twice(self):
         self.start()

@@ -138,6 +138,7 @@ struct history_op {
     uint8_t kind, outcome, reason, saw; /* the enums above */
     uint8_t role;                       /* enum history_role */
     uint8_t action;                     /* enum history_action */
+    uint8_t check_count;                /* the ConditionChecks of its transaction */
     bool conditional, transactional;    /* of a program's write */
     bool abandoned : 1;                 /* the program left before the answer */
     bool cached : 1;                    /* DAX answered, and the Region was not asked */

@@ -59,14 +59,13 @@ static void add_transaction(struct body_targets *targets, const json_t *actions)
 {
     json_t *action;
     size_t i;
-    targets->only_checks = json_array_size(actions) > 0;
     json_array_foreach(actions, i, action)
     {
         add(targets, NULL, json_object_get(action, "Get"), TAIL_ACTION_NONE);
         add(targets, NULL, json_object_get(action, "Put"), TAIL_ACTION_PUT);
         add(targets, NULL, json_object_get(action, "Update"), TAIL_ACTION_UPDATE);
         add(targets, NULL, json_object_get(action, "Delete"), TAIL_ACTION_DELETE);
-        targets->only_checks &= json_object_get(action, "ConditionCheck") != NULL;
+        targets->check_count += json_object_get(action, "ConditionCheck") != NULL;
     }
 }
 
@@ -96,7 +95,7 @@ static void add_statement(struct body_targets *targets, const json_t *json)
 {
     struct arena arena cleanup(arena_deinit) = {0};
     const struct partiql_statement *tree = parse_statement(&arena, json);
-    targets->only_checks &= tree != NULL && tree->verb == PARTIQL_EXISTS;
+    targets->check_count += tree != NULL && tree->verb == PARTIQL_EXISTS;
     if (tree == NULL)
         return;
     struct buf item cleanup(buf_deinit) = {0};
@@ -122,7 +121,6 @@ static void add_statements(struct body_targets *targets, enum op_kind called)
 {
     const json_t *json;
     targets->made = json_array();
-    targets->only_checks = statement_at(targets->root, called, 0) != NULL;
     for (size_t i = 0; (json = statement_at(targets->root, called, i)) != NULL; i++)
         add_statement(targets, json);
 }
@@ -155,7 +153,7 @@ enum op_kind body_plain_kind(enum op_kind called, struct bytes body)
 void body_targets_init(struct body_targets *targets, enum op_kind kind, struct bytes body)
 {
     targets->count = 0;
-    targets->only_checks = false;
+    targets->check_count = 0;
     targets->root = load(body);
     targets->made = NULL;
     if (op_shape(kind) == OP_SHAPE_STATEMENT)

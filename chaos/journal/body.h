@@ -23,7 +23,7 @@ struct body_targets {
     json_t *made; /* each PartiQL statement as a plain request, an EXISTS too; or NULL */
     struct body_target at[TAIL_ITEMS_MAX]; /* a Region refuses a request that has more */
     uint32_t count;
-    bool only_checks; /* each action is a ConditionCheck or an EXISTS; these are no targets */
+    uint32_t check_count; /* a ConditionCheck or an EXISTS is no target */
 };
 
 struct bytes body_table_name(const char *name_or_arn);

@@ -420,21 +420,20 @@ static void add_probe(struct request *request)
     (void)add_op(request, 0, 0, TAIL_ACTION_NONE);
 }
 
-/* Such a transaction is a strong read. */
-static bool has_only_checks(const struct request *request, const struct body_targets *targets)
+/* Returns whether the transaction has nothing else. It is then a strong read. */
+static bool count_checks(struct request *request, const struct body_targets *targets)
 {
     const struct tail *tail = request->tail;
     if (!request->op.transactional || request->row->digest == 0)
         return false;
-    if (!tail->head.has_items)
-        return targets->only_checks;
-    bool only = tail->table_count > 0;
-    for (uint32_t i = 0; i < tail->table_count; i++) {
-        only &= tail->tables[i].item_count > 0;
+    uint32_t checks = targets->check_count, others = targets->count;
+    for (uint32_t i = 0; i < tail->table_count && tail->head.has_items; i++) {
+        others += tail->tables[i].item_count == 0;
         for (uint32_t j = 0; j < tail->tables[i].item_count; j++)
-            only &= tail->tables[i].items[j].action == TAIL_ACTION_NONE;
+            ++*(tail->tables[i].items[j].action == TAIL_ACTION_NONE ? &checks : &others);
     }
-    return only;
+    request->op.check_count = (uint8_t)checks;
+    return checks > 0 && others == 0;
 }
 
 void journal_history_row(struct journal_history *builder, const struct journal_row *row,
@@ -472,7 +471,7 @@ void journal_history_row(struct journal_history *builder, const struct journal_r
     struct body_targets targets cleanup(body_targets_deinit);
     struct bytes body = row->outline.len > 0 ? row->outline : row->request;
     body_targets_init(&targets, journal_row_called(row), tail->head.has_items ? BYTES_NONE : body);
-    if (has_only_checks(&request, &targets)) {
+    if (count_checks(&request, &targets)) {
         request.writes = request.op.transactional = false;
         request.op.strong = true;
     }

@@ -51,6 +51,27 @@ class Reports(KeyTest):
         self.client(EUROPE).put(self.table, pk="last")
         self.assertIsNotNone(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"])
 
+    def test_a_transaction_without_its_check_is_no_retry(self):
+        def send(number, *checks):
+            put = {"TableName": self.table, "Item": item(pk="a", n=number)}
+            usa.call("TransactWriteItems", TransactItems=[{"Put": put}, *checks])
+
+        def bounds():
+            return self.cluster.command("report", "--json")["bounds"]["failover"]
+
+        usa = self.client()
+        usa.create(self.table)
+        check = {"ConditionCheck": {"TableName": usa.create("flags"), "Key": item(pk="x"),
+                                    "ConditionExpression": "attribute_not_exists(v)"}}
+        with self.helper.fault("api.throttle", region=USA, table="flags"):
+            for number in range(15):
+                self.assertRaises(ApiError, send, number, check)
+                send(number)
+                time.sleep(0.1)
+            self.assertIsNone(bounds()["at_most"])
+        send(15, check)
+        self.assertIsNotNone(bounds()["at_most"])
+
     def test_a_batch_read_that_is_no_sample_fails_in_part_too(self):
         usa = self.client()
         self.helper.fault("api.throttle", region=USA, table=usa.create(self.table), key="hot")

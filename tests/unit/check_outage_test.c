@@ -396,6 +396,9 @@ static void a_spared_write_does_not_end_the_wait_after_one_failure(void **state)
     write_to(SPARE, ORDERS, 3995, true);
     assert_int_equal(figures().withheld, WITHHELD_NONE);
     assert_int_equal(figures().slowest_ns, 3000 * MS);
+    for (uint64_t ms = 100; ms < 900; ms += 100) /* other clients have always written there */
+        write_to(ms % 200 == 0 ? HOME : SPARE, ORDERS, ms, true);
+    assert_int_equal(figures().withheld, WITHHELD_RETRIED);
 }
 
 static void all_conditions_fail_after(uint64_t from_ms)

@@ -24,7 +24,7 @@ struct run {
     const struct history_op *good;           /* the last request that may be the next try */
     uint64_t pause_ns;                       /* the longest between two tries */
     uint32_t rejections;                     /* tries that failed a condition, or found no item */
-    bool spared; /* all good requests since `last` were in its Region, under a fault with a scope */
+    bool spared;      /* a fault with a scope may have spared all good requests since `last` */
     bool interrupted; /* by a good request that proved nothing */
 };
 
@@ -94,9 +94,10 @@ static uint64_t hash_group(const struct sweep *sweep, const struct history_op *o
     if (sweep->likeness == SAME_BODY)
         return (failover_is_try(op) ? item << 32 : 0) | op->digest;
     bool by_item = sweep->likeness == SAME_ITEM;
-    const uint64_t traits[] = {op->table, rto_class_of(op),
-                               op->transactional ? UINT8_MAX : op->action, by_item ? item : 0,
-                               by_item ? sweep->companions[op - history->ops] : 0};
+    const uint64_t traits[] = {
+        op->table,          rto_class_of(op),
+        op->check_count,    op->transactional ? UINT8_MAX : op->action,
+        by_item ? item : 0, by_item ? sweep->companions[op - history->ops] : 0};
     return XXH3_64bits(traits, sizeof(traits));
 }
 
@@ -291,8 +292,11 @@ static void take_good(struct sweep *sweep, struct group *group, const struct out
     if (again)
         extend_run(run, event);
     bool awaited = run->good == NULL || run->spared;
-    run->spared = awaited && sweep->likeness == SAME_TABLE && op->region == run->last->op->region &&
-                  is_under(&sweep->scoped, op) && !proven;
+    const struct history_op *failed = run->last->op;
+    run->spared = awaited && sweep->likeness == SAME_TABLE && !proven &&
+                  (op->region == failed->region ? is_under(&sweep->scoped, op)
+                                                : is_under(&sweep->scoped, failed) &&
+                                                      event->spread && event->moved_from == 0);
     if (awaited || op->intended_ns <= due_ns(*run) ||
         (proven && (!late || sweep->likeness == SAME_BODY)))
         run->good = op;

@@ -184,7 +184,7 @@ void door_trace_request(struct door_trace *trace, const struct http_request *req
         return;
     body_targets_init(&ret->targets, ret->operation, request->body);
     if (!quality_is_about_items(ret->operation) ||
-        (ret->targets.count == 0 && !ret->targets.only_checks))
+        ret->targets.count + ret->targets.check_count == 0)
         return;
     for (uint32_t i = 0; i < ret->targets.count; i++)
         ret->writes |= ret->targets.at[i].action != TAIL_ACTION_NONE;

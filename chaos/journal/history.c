@@ -372,15 +372,16 @@ static void add_request(struct request *request, const struct body_targets *targ
             return;
     }
     bool unseen = quality.grade == QUALITY_BAD && is_left_out(request, targets);
-    for (uint32_t i = 0; i < request->tail->table_count; i++)
-        if (quality_is_partial(row, &request->tail->tables[i])) {
-            request->op.partial = true;
-            unseen |= !journal_tally_counts(builder->tally, request->tail->tables[i].name);
-        }
-    if (unseen)
-        rto_fault_join(&builder->tally->left_out_failures,
-                       (struct rto_fault){row->start_ns, row->end_ns,
-                                          .regions = UINT64_C(1) << request->op.region});
+    for (uint32_t i = 0; i < request->tail->table_count; i++) {
+        struct bytes name = request->tail->tables[i].name;
+        bool partial = quality_is_partial(row, &request->tail->tables[i]);
+        request->op.partial |= partial;
+        if (!journal_tally_counts(builder->tally, name) && (unseen || row->outcome == JOURNAL_DONE))
+            journal_tally_left_out(builder->tally, row, request->op.region, name,
+                                   unseen || partial);
+    }
+    if (unseen && request->tail->table_count == 0)
+        journal_tally_left_out(builder->tally, row, request->op.region, targets->at->table, true);
     request->op.reason = (uint8_t)quality.reason;
     request->op.outcome = outcome_of(request, quality.reason);
     request->op.role = quality.grade == QUALITY_NEITHER ? HISTORY_EVIDENCE : HISTORY_FURTHER;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "chaos/journal/row.h"
+#include "conflict/base/hash.h"
 #include "conflict/region_id.h"
 
 /* A message may quote the request, and the verdict goes to a terminal. */
@@ -106,13 +107,16 @@ void journal_tally_row(struct journal_tally *tally, const struct journal_row *ro
         done || error == API_REPLICATED_WRITE_CONFLICT || error == API_TRANSACTION_CONFLICT;
     bool doubtful = done ? row->statement && has_unknown_statement(tail) : !refused;
     tally->doubtful += writes && doubtful && op_shape(row->kind) != OP_SHAPE_CONTROL;
-    for (uint32_t i = 0; done && i < tail->table_count; i++) {
-        uint64_t *sum =
-            journal_tally_counts(tally, tail->tables[i].name) ? &tally->promised : &tally->left_out;
+    uint64_t counted = 0, others = 0;
+    for (uint32_t i = 0; i < tail->table_count; i++) {
+        uint64_t *sum = journal_tally_counts(tally, tail->tables[i].name) ? &counted : &others;
         for (uint32_t j = 0; j < tail->tables[i].item_count; j++)
             *sum += op_effect_writes(tail->tables[i].items[j].effect) &&
                     !tail->tables[i].items[j].unknown;
     }
+    tally->promised += done ? counted : 0;
+    tally->left_out += done ? others : 0;
+    tally->straddling += row->kind == OP_TRANSACT_WRITE_ITEMS && counted > 0 && others > 0;
     if (done)
         count_served(tally, tail);
     if (done && tail->head.stale)
@@ -130,6 +134,21 @@ void journal_tally_mistake(struct journal_tally *tally, const struct journal_row
     tally->denied += tail->head.error == API_ACCESS_DENIED;
     if (tally->mistakes++ == 0)
         note_refusal(tally->mistake, row, tail);
+}
+
+void journal_tally_left_out(struct journal_tally *tally, const struct journal_row *row,
+                            uint8_t region, struct bytes table, bool bad)
+{
+    uint64_t hash = XXH3_64bits(table.at, table.len);
+    if (bad) {
+        rto_fault_join(
+            &tally->left_out_failures,
+            (struct rto_fault){row->start_ns, row->end_ns, .regions = UINT64_C(1) << region});
+        tally->left_out_awaited = hash;
+        tally->left_out_served_ns = 0;
+    } else if (hash == tally->left_out_awaited && tally->left_out_served_ns == 0) {
+        tally->left_out_served_ns = row->end_ns;
+    }
 }
 
 void journal_tally_gap(struct journal_tally *tally, const struct journal_gap *gap)

@@ -48,6 +48,8 @@ static void say_unknown(const struct outcome *outcome, enum scenario_metric metr
         buf_printf(to, "it is not known: %s", outcome->region_rpo_why);
     else if (metric == METRIC_CONVERGE && measure_converge_is_bound(outcome))
         buf_append_text(to, "only a higher upper bound is known");
+    else if (metric == METRIC_TORN && outcome->tally.straddling > 0)
+        buf_append_text(to, "some transactions also wrote tables that are not judged");
     else if (isinf(doubt) || metric == METRIC_WRITES)
         buf_append_text(to, "some of it cannot be judged");
     else if (doubt > 0)

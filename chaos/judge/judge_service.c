@@ -93,6 +93,9 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
     } else if (failover->cause == FAILOVER_REREAD) {
         judge_say_table(outcome, "a write may have waited for the failed reads of",
                         failover->cause_table, "", to);
+    } else if (failover->cause == FAILOVER_KEY) {
+        judge_say_table(outcome, "writes or checks of", failover->cause_table,
+                        " paused or failed their conditions, perhaps for lack of a KMS key", to);
     } else if (failover->idle) {
         bool filtered =
             outcome->tally.left_out_failures.regions != 0 || outcome->tally.left_out > 0;

@@ -378,8 +378,10 @@ double measure_doubt(const struct outcome *outcome, enum scenario_metric metric)
     if (metric == METRIC_REPEATED_WRITES)
         return gap || outcome->missing.repeats_unknown ? INFINITY
                                                        : (double)outcome->missing.perhaps_repeated;
+    uint64_t straddling = kind_of(metric) == MISSING_TORN ? outcome->tally.straddling : 0;
     if (kind_of(metric) != MISSING_FINDING_COUNT)
-        return gap ? INFINITY : (double)measure_findings(outcome, kind_of(metric), true);
+        return gap ? INFINITY
+                   : (double)(measure_findings(outcome, kind_of(metric), true) + straddling);
     if (metric == METRIC_RPO_ITEMS)
         (void)figure(outcome, "rpo", "unjudged_items", &unread);
     return doubt_of_writes(outcome, metric) + unread;

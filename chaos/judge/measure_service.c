@@ -156,7 +156,9 @@ void measure_service(struct outcome *outcome)
     failover.keyless = keyless;
     failover.unseen = find_unseen(outcome, &rto);
     /* In a live cluster, the other tables may be those of other programs. */
-    failover.own_unseen = outcome->tally.left_out_failures.regions != 0 && !outcome->ongoing;
+    uint64_t served_ns = outcome->tally.left_out_served_ns;
+    if (outcome->tally.left_out_failures.regions != 0 && !outcome->ongoing)
+        failover.unseen_served_ns = served_ns != 0 ? served_ns : RTO_NEVER;
     rto_measure(&outcome->history, &rto, &outcome->rto);
     failover_measure(&outcome->history, &failover, &outcome->failover);
     outcome->failover.cut_off = begins_in_a_wait(outcome);

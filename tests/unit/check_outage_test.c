@@ -326,11 +326,11 @@ static void failed_conditions_end_no_wait_for_a_table_that_is_left_out(void **st
 static void a_thread_may_wait_for_a_table_that_is_left_out(void **state)
 {
     (void)state;
-    options.unseen = (struct rto_fault){1000 * MS, 3000 * MS, .regions = 1 << HOME};
+    options.unseen = (struct rto_fault){1000 * MS, 1005 * MS, .regions = 1 << HOME};
     for (uint64_t ms = 950; ms < 3900; ms += 50)
         write_to(HOME, ORDERS, ms, true);
     assert_int_equal(figures().withheld, WITHHELD_NONE);
-    options.own_unseen = true;
+    options.unseen_served_ns = 3000 * MS;
     assert_int_equal(figures().withheld, WITHHELD_FOR_UNSEEN);
     write_to(HOME, ORDERS, 3995, true);
     assert_int_equal(figures().slowest_ns, 3000 * MS);

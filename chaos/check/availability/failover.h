@@ -34,7 +34,9 @@ struct failover_options {
     /* By table: where and when it lacked its KMS key. NULL: none did. */
     const struct rto_fault *keyless;
     struct rto_fault unseen; /* the trouble of tables that the history leaves out */
-    bool own_unseen;         /* it spans failed requests of this program */
+    /* When those tables served this program again after its failed requests; or RTO_NEVER. 0: none
+     * of its requests to them is known to have failed. */
+    uint64_t unseen_served_ns;
 };
 
 /* Items whose last good write was in a Region that a fault then struck, and whose next write was

@@ -141,11 +141,14 @@ static void span_unseen(const struct sweep *sweep)
 {
     const struct outage_search *search = sweep->search;
     const struct rto_fault *unseen = &search->options->unseen;
-    if (!search->options->own_unseen || sweep->all.last == NULL ||
-        unseen->to_ns - unseen->from_ns <= outage_known_ns(search) + FAILOVER_JITTER_NS)
+    uint64_t served_ns = search->options->unseen_served_ns;
+    if (served_ns == 0 || sweep->all.last == NULL ||
+        numbers_since(unseen->from_ns, served_ns) <= outage_known_ns(search) + FAILOVER_JITTER_NS)
         return;
     uint16_t table = sweep->all.last->table;
-    uint64_t end_ns = first_from(&sweep->written, unseen->to_ns + FAILOVER_PROMPT_NS);
+    uint64_t end_ns = served_ns == RTO_NEVER
+                          ? RTO_NEVER
+                          : first_from(&sweep->written, served_ns + FAILOVER_PROMPT_NS);
     if (end_ns == RTO_NEVER)
         outage_note_unended(search, table, WITHHELD_FOR_UNSEEN);
     else

@@ -160,8 +160,6 @@ static void say_failover(const struct outcome *outcome, struct buf *to)
         say_time(" that failed for ", failover->health_checks.ns, to);
         buf_append_text(to, " and look like health checks)");
     }
-    if (outcome->tally.left_out_failures.regions != 0 && outcome->ongoing)
-        buf_append_text(to, " (not counting failed requests to tables that are not judged)");
     if (failover->given_up > 0)
         buf_printf(to, ", %u failed write%s given up", failover->given_up,
                    plural(failover->given_up));

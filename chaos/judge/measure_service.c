@@ -155,9 +155,8 @@ void measure_service(struct outcome *outcome)
     struct rto_fault *keyless cleanup(array_free) = list_keyless(outcome);
     failover.keyless = keyless;
     failover.unseen = find_unseen(outcome, &rto);
-    /* In a live cluster, the other tables may be those of other programs. */
     uint64_t served_ns = outcome->tally.left_out_served_ns;
-    if (outcome->tally.left_out_failures.regions != 0 && !outcome->ongoing)
+    if (outcome->tally.left_out_failures.regions != 0)
         failover.unseen_served_ns = served_ns != 0 ? served_ns : RTO_NEVER;
     rto_measure(&outcome->history, &rto, &outcome->rto);
     failover_measure(&outcome->history, &failover, &outcome->failover);

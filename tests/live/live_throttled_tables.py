@@ -72,14 +72,6 @@ class Reports(KeyTest):
         send(15, check)
         self.assertIsNotNone(bounds()["at_most"])
 
-    def test_a_transaction_may_be_torn_in_a_table_that_is_not_judged(self):
-        usa = self.client()
-        usa.call("TransactWriteItems", TransactItems=[
-            {"Put": {"TableName": usa.create(table), "Item": item(pk="a")}} for table in (self.table, "log")])
-        self.assertEqual(self.cluster.command("report", "--json")["figures"]["torn_transactions"], 0)
-        report = self.helper.request("GET", f"/v1/live-report?format=json&table={self.table}")
-        self.assertEqual(report["bounds"]["torn_transactions"], {"at_least": 0, "at_most": 1})
-
     def test_a_batch_read_that_is_no_sample_fails_in_part_too(self):
         usa = self.client()
         self.helper.fault("api.throttle", region=USA, table=usa.create(self.table), key="hot")

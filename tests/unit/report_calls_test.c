@@ -255,6 +255,32 @@ static void stale_reads_count_only_where_they_are_known(void **state)
     replicas_free(model);
 }
 
+static void tables_that_are_not_judged_leave_doubt(void **state)
+{
+    (void)state;
+    struct replicas *model = replicas_new(TABLE_EVENTUAL, "");
+    struct journal_tally *tally = &model->outcome.tally;
+    struct tail_item item = {.effect = OP_EFFECT_PUT};
+    struct tail_table tables[] = {{bytes_literal("orders"), .items = &item, .item_count = 1},
+                                  {bytes_literal("log"), .items = &item, .item_count = 1}};
+    const struct journal_row row = {
+        .kind = OP_TRANSACT_WRITE_ITEMS, .outcome = JOURNAL_DONE, .end_ns = 7};
+    put(model, US, JOURNAL_DONE);
+    judge(model);
+    tally->tables = (const char *const[]){"orders"};
+    for (uint32_t count = 0; count < 2; count++) {
+        tally->table_count = count;
+        journal_tally_row(tally, &row, &(struct tail){.tables = tables, .table_count = 2});
+        assert_true(figure(model, METRIC_TORN).most == count);
+    }
+    journal_tally_left_out(tally, &row, US, tables[1].name, true);
+    journal_tally_left_out(tally, &row, US, bytes_literal("flags"), false);
+    assert_int_equal(tally->left_out_served_ns, 0);
+    journal_tally_left_out(tally, &row, EU, tables[1].name, false);
+    assert_int_equal(tally->left_out_served_ns, 7);
+    replicas_free(model);
+}
+
 static void a_lock_that_is_lost_is_granted_twice(void **state)
 {
     (void)state;
@@ -401,6 +427,7 @@ int main(void)
         cmocka_unit_test(a_request_that_ended_first_is_not_late),
         cmocka_unit_test(an_older_journal_leaves_unknown_what_it_lacks),
         cmocka_unit_test(stale_reads_count_only_where_they_are_known),
+        cmocka_unit_test(tables_that_are_not_judged_leave_doubt),
         cmocka_unit_test(a_lock_that_is_lost_is_granted_twice),
         cmocka_unit_test(a_lost_write_is_named_if_its_retry_failed_on_it),
         cmocka_unit_test(an_item_is_perhaps_back_if_an_update_replaced_its_data),

@@ -139,6 +139,7 @@ struct history_op {
     uint8_t role;                       /* enum history_role */
     uint8_t action;                     /* enum history_action */
     uint8_t check_count;                /* the ConditionChecks of its transaction */
+    uint8_t returned;                   /* the items of its page or batch read, up to 255 */
     bool conditional, transactional;    /* of a program's write */
     bool abandoned : 1;                 /* the program left before the answer */
     bool cached : 1;                    /* DAX answered, and the Region was not asked */

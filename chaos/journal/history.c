@@ -454,6 +454,7 @@ void journal_history_row(struct journal_history *builder, const struct journal_r
                .token = row->token,
                .abandoned = row->left_ns != 0,
                .cached = tail->head.cached,
+               .returned = (uint8_t)(tail->count < UINT8_MAX ? tail->count : UINT8_MAX),
                .stale = tail->head.stale,
                .transactional = row->kind == OP_TRANSACT_WRITE_ITEMS,
                .client = row->connection,

@@ -313,14 +313,18 @@ static void a_write_is_retried_beyond_a_failed_condition(void **state)
 static void a_read_is_repeated_until_its_item_has_come(void **state)
 {
     (void)state;
-    history = new_history();
-    request(HISTORY_READ, HOME, ACCOUNTS, 0, FAULT_MS, false);
-    for (uint32_t ms = FAULT_MS + 100; ms <= 13000; ms += 100) {
-        request(HISTORY_READ, SPARE, ACCOUNTS, 0, ms, true)->saw =
-            ms < 13000 ? HISTORY_SAW_ABSENT : HISTORY_SAW_VALUE;
-        write_to(SPARE, ORDERS, ms + 20);
+    for (int of_many = 0; of_many < 2; of_many++) {
+        history = new_history();
+        for (uint32_t ms = FAULT_MS - 100; ms <= 13000; ms += 100) {
+            struct history_op *op = request(HISTORY_READ, ms <= FAULT_MS ? HOME : SPARE, ACCOUNTS,
+                                            0, ms, ms != FAULT_MS);
+            op->of_many = of_many;
+            op->returned = ms < FAULT_MS || ms == 13000;
+            op->saw = op->returned > 0 ? HISTORY_SAW_VALUE : HISTORY_SAW_ABSENT;
+            write_to(SPARE, ORDERS, ms + 20);
+        }
+        assert_int_equal(measure(FOREVER_MS).slowest_ns, 3025 * MS);
     }
-    assert_int_equal(measure(FOREVER_MS).slowest_ns, 3025 * MS);
 }
 
 static void a_loaded_table_needs_no_write_after_its_key_is_lost(void **state)

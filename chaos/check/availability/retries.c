@@ -35,6 +35,7 @@ struct group {
     bool shared; /* other clients send such requests to another Region */
     /* Before the first failure: the good requests, and how often they changed the Region. */
     uint32_t served, turns;
+    uint8_t returned; /* the fewest items that one of them gave; without any, those of the last */
     /* What describe() keeps between two events. */
     const struct history_op *failed, *good;
     bool isolated;      /* `failed` came long after the failure before */
@@ -117,6 +118,8 @@ static void describe(struct group *group, const struct outage_event *event)
         return;
     group->good = op;
     group->found |= op->saw == HISTORY_SAW_VALUE;
+    if (group->served == 0 || (failed == NULL && op->returned < group->returned))
+        group->returned = op->returned;
     if (failed == NULL) {
         group->served++;
         group->turns += before != NULL && before->region != op->region;
@@ -283,8 +286,10 @@ static void take_good(struct sweep *sweep, struct group *group, const struct out
         return;
     bool late = failover_is_pause(due_ns(*run), op->intended_ns);
     /* The new Region may lack an item so far, and the program may ask until it has come. */
-    bool absent = sweep->likeness == SAME_ITEM && names_item(op) && !failover_is_try(op) &&
-                  op->saw == HISTORY_SAW_ABSENT && group->found;
+    bool absent =
+        sweep->likeness == SAME_ITEM && !failover_is_try(op) &&
+        (names_item(op) ? op->saw == HISTORY_SAW_ABSENT && group->found
+                        : op->returned < group->returned && op->region != run->first->op->region);
     bool again = (op->reason == HISTORY_REASON_CONDITION || absent) &&
                  (!late || sweep->likeness == SAME_BODY);
     run->rejections += again;

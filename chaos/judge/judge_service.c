@@ -204,6 +204,8 @@ static const char *outage_doubt(const struct outcome *outcome, const struct scen
         const struct rto_row *row = &outcome->rto.rows[i];
         if (!measure_selects(expect, row->region, row->class))
             continue;
+        if (measure_outage_unseen(outcome, row))
+            return "clients may have waited for failed requests to an unjudged table";
         if (row->partial)
             return "batches were served only in part";
         if (row->spared && expect->metric == METRIC_RTO && row->rto_ns == most_ns)

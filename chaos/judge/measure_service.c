@@ -195,6 +195,13 @@ static bool left_a_stopped_region(const struct outcome *outcome,
     return false;
 }
 
+bool measure_outage_unseen(const struct outcome *outcome, const struct rto_row *row)
+{
+    const struct rto_fault *failures = &outcome->tally.left_out_failures;
+    return failures->regions >> row->region & 1 &&
+           failures->to_ns - failures->from_ns > row->rto_ns;
+}
+
 void measure_of_outages(const struct outcome *outcome, const struct scenario_expect *expect,
                         struct measure_bounds *bounds)
 {
@@ -202,6 +209,8 @@ void measure_of_outages(const struct outcome *outcome, const struct scenario_exp
         const struct rto_row *row = &outcome->rto.rows[i];
         if (!measure_selects(expect, row->region, row->class))
             continue;
+        if (measure_outage_unseen(outcome, row))
+            widen(bounds, 0, RTO_UNKNOWN);
         if (expect->metric == METRIC_RTO)
             widen(bounds, row->rto_least_ns, row->rto_ns);
         else if (expect->metric == METRIC_FIRST_SUCCESS)

@@ -153,15 +153,16 @@ static uint64_t find_unseen_lag(const struct outcome *outcome, uint8_t region)
         const struct outcome_sample *sample = &outcome->samples[i];
         if (!sample->region[region].up)
             continue;
-        if (last != NULL && (last + 1 < sample || outcome->ongoing) &&
-            !was_wiped(outcome, region, last->at_ns, sample->at_ns)) {
+        bool was_down = last != NULL && last + 1 < sample;
+        if (was_down ? !was_wiped(outcome, region, last->at_ns, sample->at_ns)
+                     : last != NULL && outcome->ongoing) {
             writes = writes != NULL ? writes : list_writes(&outcome->history, region, &count);
             /* A sample shows an earlier status, so the writes of the second before it count. */
             size_t before = numbers_below(writes, count, last[1].at_ns);
             if (last->region[region].pending > 0 ||
                 (before > 0 && !failover_is_pause(writes[before - 1], last->at_ns)))
                 numbers_lower(&oldest_ns, numbers_since(last->region[region].lag_ns, last->at_ns));
-            back_ns = last + 1 < sample ? sample->at_ns : back_ns;
+            back_ns = was_down ? sample->at_ns : back_ns;
         }
         numbers_raise(&longest_ns, numbers_since(oldest_ns, sample->at_ns));
         if (sample->region[region].pending == 0 ||

@@ -429,6 +429,19 @@ static void failed_conditions_do_not_end_a_pause(void **state)
     all_conditions_fail_after(3000);
 }
 
+static void one_failed_condition_ends_only_a_write_without_an_answer(void **state)
+{
+    (void)state;
+    struct history_op *first = write_to(HOME, ORDERS, 1000, false);
+    struct history_op *retry = write_to(SPARE, ORDERS, 3000, false);
+    retry->reason = HISTORY_REASON_CONDITION;
+    assert_int_equal(figures().withheld, WITHHELD_RETRIED);
+    retry->key = first->key;
+    retry->digest = first->digest = 1;
+    first->outcome = HISTORY_INFO;
+    assert_int_equal(figures().withheld, WITHHELD_NONE);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, forget)
@@ -440,6 +453,7 @@ int main(void)
         TEST(failed_writes_carry_an_outage_on),
         TEST(health_checks_fail),
         TEST(harmless_probes),
+        TEST(one_failed_condition_ends_only_a_write_without_an_answer),
         TEST(failed_conditions_do_not_end_a_write_that_was_given_up),
         TEST(failed_conditions_do_not_end_a_pause),
         TEST(a_spared_write_does_not_end_the_wait_after_one_failure),

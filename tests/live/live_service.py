@@ -49,9 +49,13 @@ class Program(unittest.TestCase):
         self.assertNotIn("given up", ran.verdict[1])
         with open(f"{ran.folder}/stopwatch.json") as own, open(f"{ran.folder}/out/result.json") as result:
             writes, told = json.load(own), {e["metric"]: e["actual"] for e in json.load(result)["expectations"]}
+        with open(f"{ran.folder}/out/figures.json") as file:
+            figures = json.load(file)
+        # The second client hides which write ends a wait, so only the lower bound must be close.
+        least = round(1e9 * (figures["figures"]["failover"] or figures["bounds"]["failover"]["at_least"]))
         # The door sees each try between the program's two readings of the clock, however slow the machine is.
-        self.assertLessEqual(told["failover"], max(w[-1]["received"] - w[0]["sent"] for w in writes))
-        self.assertGreaterEqual(told["failover"], max(w[-1]["sent"] - w[0]["received"] for w in writes))
+        self.assertLessEqual(least, max(w[-1]["received"] - w[0]["sent"] for w in writes))
+        self.assertGreaterEqual(min(least, told["failover"]), max(w[-1]["sent"] - w[0]["received"] for w in writes))
         self.assertLessEqual(told["latency_p99"], max(w[-1]["received"] - w[-1]["sent"] for w in writes))
         at_home = [each["good"] for write in writes for each in write if each["region"] == USA]
         self.assertAlmostEqual(told["error_rate"], at_home.count(False) / len(at_home))

@@ -371,17 +371,8 @@ static void add_request(struct request *request, const struct body_targets *targ
             !context.table_was_there)
             return;
     }
-    bool unseen = quality.grade == QUALITY_BAD && is_left_out(request, targets);
-    for (uint32_t i = 0; i < request->tail->table_count; i++) {
-        struct bytes name = request->tail->tables[i].name;
-        bool partial = quality_is_partial(row, &request->tail->tables[i]);
-        request->op.partial |= partial;
-        if (!journal_tally_counts(builder->tally, name) && (unseen || row->outcome == JOURNAL_DONE))
-            journal_tally_left_out(builder->tally, row, request->op.region, name,
-                                   unseen || partial);
-    }
-    if (unseen && request->tail->table_count == 0)
-        journal_tally_left_out(builder->tally, row, request->op.region, targets->at->table, true);
+    for (uint32_t i = 0; i < request->tail->table_count; i++)
+        request->op.partial |= quality_is_partial(row, &request->tail->tables[i]);
     request->op.reason = (uint8_t)quality.reason;
     request->op.outcome = outcome_of(request, quality.reason);
     request->op.role = quality.grade == QUALITY_NEITHER ? HISTORY_EVIDENCE : HISTORY_FURTHER;
@@ -496,4 +487,5 @@ void journal_history_deinit(struct journal_history *builder)
     free(builder->departures);
     free(builder->hits);
     buf_deinit(&builder->text);
+    *builder = (struct journal_history){0};
 }

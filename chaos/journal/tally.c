@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "chaos/journal/row.h"
-#include "conflict/base/hash.h"
 #include "conflict/region_id.h"
 
 /* A message may quote the request, and the verdict goes to a terminal. */
@@ -134,21 +133,6 @@ void journal_tally_mistake(struct journal_tally *tally, const struct journal_row
     tally->denied += tail->head.error == API_ACCESS_DENIED;
     if (tally->mistakes++ == 0)
         note_refusal(tally->mistake, row, tail);
-}
-
-void journal_tally_left_out(struct journal_tally *tally, const struct journal_row *row,
-                            uint8_t region, struct bytes table, bool bad)
-{
-    uint64_t hash = XXH3_64bits(table.at, table.len);
-    if (bad) {
-        rto_fault_join(
-            &tally->left_out_failures,
-            (struct rto_fault){row->start_ns, row->end_ns, .regions = UINT64_C(1) << region});
-        tally->left_out_awaited = hash;
-        tally->left_out_served_ns = 0;
-    } else if (hash == tally->left_out_awaited && tally->left_out_served_ns == 0) {
-        tally->left_out_served_ns = row->end_ns;
-    }
 }
 
 void journal_tally_gap(struct journal_tally *tally, const struct journal_gap *gap)

@@ -7,7 +7,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "chaos/check/availability/rto.h"
 #include "conflict/base/bytes.h"
 #include "region/op/op.h"
 
@@ -22,12 +21,9 @@ struct journal_tally {
     uint32_t table_count;
 
     uint64_t requests;
-    uint64_t good;     /* done, or refused for a write conflict */
-    uint64_t promised; /* items that got a new version by a call that was acknowledged */
-    uint64_t left_out; /* the same, in tables that do not count */
-    struct rto_fault left_out_failures; /* where and when requests to those tables were bad */
-    uint64_t left_out_awaited;          /* a hash of the name of the table that failed last */
-    uint64_t left_out_served_ns;        /* the end of its next good answer; 0: none has come */
+    uint64_t good;       /* done, or refused for a write conflict */
+    uint64_t promised;   /* items that got a new version by a call that was acknowledged */
+    uint64_t left_out;   /* the same, in tables that do not count */
     uint64_t straddling; /* transactions that wrote both tables that count and others */
     uint64_t doubtful;   /* requests to write items that are untold or unknown */
     /* Of requests that were done, in the tables that count. */
@@ -71,9 +67,6 @@ void journal_tally_row(struct journal_tally *tally, const struct journal_row *ro
 /* The history calls this, as only it knows whether a missing table had been there. */
 void journal_tally_mistake(struct journal_tally *tally, const struct journal_row *row,
                            const struct tail *tail);
-/* The same for a good or bad request to a table that does not count. `region` is an index. */
-void journal_tally_left_out(struct journal_tally *tally, const struct journal_row *row,
-                            uint8_t region, struct bytes table, bool bad);
 void journal_tally_gap(struct journal_tally *tally, const struct journal_gap *gap);
 bool journal_tally_counts(const struct journal_tally *tally, struct bytes table);
 

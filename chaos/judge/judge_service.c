@@ -66,14 +66,14 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
             buf_append_text(to, "a Region stopped");
         else
             buf_printf(to, "the fault %s began", scenario_verb_info(verb)->name);
+    } else if (failover->withheld == WITHHELD_UNJUDGED || failover->cause == FAILOVER_UNJUDGED) {
+        buf_append_text(to, outcome->unjudged.doubt);
     } else if (failover->withheld == WITHHELD_RETRIED) {
         judge_say_table(outcome, "some writes to", failover->withheld_table,
                         " failed, and the later ones do not prove their recovery", to);
     } else if (failover->withheld != WITHHELD_NONE) {
         static const char *const reasons[] = {
             [WITHHELD_FOR_READS] = "failed reads were not seen to recover on",
-            [WITHHELD_FOR_UNSEEN] = "failed requests to an unjudged table were not seen to recover "
-                                    "by the last write to",
             [WITHHELD_IN_REGION] =
                 "no retry shows that the clients of a failed Region moved their writes to",
             [WITHHELD_AT_FAILURE] = "a request failed or a fault held after the last write to",
@@ -85,8 +85,6 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
     } else if (failover->cause == FAILOVER_HELD) {
         judge_say_table(outcome, "writes to", failover->cause_table,
                         " may have been held back after a failed request or a fault", to);
-    } else if (failover->cause == FAILOVER_UNSEEN) {
-        buf_append_text(to, "a write may have waited for failed requests to an unjudged table");
     } else if (failover->cause == FAILOVER_RETRIED) {
         judge_say_table(outcome, "some writes to", failover->cause_table,
                         " failed, and the next good answers do not prove their recovery", to);
@@ -97,9 +95,8 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
         judge_say_table(outcome, "writes or checks of", failover->cause_table,
                         " paused or failed their conditions, perhaps for lack of a KMS key", to);
     } else if (failover->idle) {
-        bool filtered =
-            outcome->tally.left_out_failures.regions != 0 || outcome->tally.left_out > 0;
-        buf_printf(to, "the program sent no %swrite", filtered ? "judged " : "");
+        buf_printf(to, "the program sent no %swrite",
+                   outcome->tally.table_count > 0 ? "judged " : "");
         if (failover->cause == FAILOVER_READ && failover->cause_table != HISTORY_TABLE_NONE)
             judge_say_table(outcome, " to", failover->cause_table, "", to);
         buf_append_text(to, " for a while, and may have had none to send");
@@ -204,8 +201,8 @@ static const char *outage_doubt(const struct outcome *outcome, const struct scen
         const struct rto_row *row = &outcome->rto.rows[i];
         if (!measure_selects(expect, row->region, row->class))
             continue;
-        if (measure_outage_unseen(outcome, row))
-            return "clients may have waited for failed requests to an unjudged table";
+        if (row->unjudged)
+            return outcome->unjudged.doubt;
         if (row->partial)
             return "batches were served only in part";
         if (row->spared && expect->metric == METRIC_RTO && row->rto_ns == most_ns)

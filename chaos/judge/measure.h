@@ -100,8 +100,6 @@ bool measure_stops_region(const struct outcome_fault *fault);
 /* The last such fault, or NULL. Of a finished run it is the first, since a drawn fault may begin in
  * the run's last moment. */
 const struct outcome_fault *measure_deciding_stop(const struct outcome *outcome);
-/* Whether unjudged tables failed in the row's Region for longer than its own outage. */
-bool measure_outage_unseen(const struct outcome *outcome, const struct rto_row *row);
 /* False: some of a program's requests are missing, so no figure of its service is known. */
 bool measure_has_all_requests(const struct outcome *outcome);
 

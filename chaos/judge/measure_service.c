@@ -60,30 +60,69 @@ static struct rto_fault *list_faults(const struct outcome *outcome,
 }
 
 /* For failover_options.keyless. Tables of one name share an entry. The caller frees them. */
-static struct rto_fault *list_keyless(const struct outcome *outcome)
+static struct rto_fault *list_keyless(const struct versions *versions)
 {
     struct rto_fault *all = NULL;
-    for (uint32_t i = 0; i < outcome->table_count && outcome->versions != NULL; i++) {
-        const struct final_keyless *loss = &outcome->tables[i].final.keyless;
+    for (uint32_t i = 1; versions != NULL && i < versions->table_count; i++) {
+        const struct final_keyless *loss = &versions->tables[i].final.keyless;
         if (loss->regions == 0)
             continue;
-        all = all != NULL ? all : xcalloc(outcome->versions->name_count, sizeof(*all));
-        rto_fault_join(
-            &all[versions_find_name(outcome->versions, bytes_text(outcome->tables[i].name))],
-            (struct rto_fault){loss->from_ns, loss->to_ns, .regions = loss->regions});
+        all = all != NULL ? all : xcalloc(versions->name_count, sizeof(*all));
+        rto_fault_join(&all[versions->tables[i].name],
+                       (struct rto_fault){loss->from_ns, loss->to_ns, .regions = loss->regions});
     }
     return all;
 }
 
-/* For failover_options.unseen. A lost key may show only in the status of its table. */
-static struct rto_fault find_unseen(const struct outcome *outcome, const struct rto_options *rto)
+/* The unjudged table that failed last, or else one that lacked its KMS key; or NULL. */
+static const char *find_troubled_table(const struct outcome *outcome)
 {
-    struct rto_fault unseen = outcome->tally.left_out_failures;
-    for (const struct rto_fault *at = rto->faults; at < rto->faults + rto->fault_count; at++)
-        if (at->selective && outcome->tally.left_out > 0 &&
-            outcome->tally.left_out_failures.regions == 0)
-            rto_fault_join(&unseen, *at);
-    return unseen;
+    const struct outcome_unjudged *unjudged = &outcome->unjudged;
+    for (uint32_t i = unjudged->history.count; i-- > 0;) {
+        const struct history_op *op = &unjudged->history.ops[i];
+        if (op->table == HISTORY_TABLE_NONE || rto_was_available(op) || history_is_mistake(op))
+            continue;
+        const char *name = unjudged->history.versions->names[op->table].text;
+        if (!scenario_counts_table(outcome->scenario, name))
+            return name;
+    }
+    for (uint32_t i = 0; i < unjudged->table_count; i++)
+        if (unjudged->tables[i].final.keyless.regions != 0)
+            return unjudged->tables[i].name;
+    return NULL;
+}
+
+static void widen_by_unjudged(struct outcome *outcome, const struct rto_options *rto,
+                              struct failover_options failover)
+{
+    struct outcome_unjudged *unjudged = &outcome->unjudged;
+    if (unjudged->tally.has_gap || unjudged->tally.keyless_failure) {
+        unjudged->doubt = unjudged->tally.too_many
+                              ? "the tables that are not judged need more `budgets.operations`"
+                              : "a failed write to a table that is not judged was too large";
+        failover_widen(&outcome->failover, &(struct failover_figures){.slowest_ns = RTO_NEVER});
+        for (uint8_t i = 0; i < outcome->scenario->cluster.region_count; i++)
+            rto_widen(&outcome->rto, &(struct rto_row){.region = i,
+                                                       .first_success_ns = RTO_UNKNOWN,
+                                                       .rto_ns = RTO_UNKNOWN,
+                                                       .unavailable_most_ns = RTO_UNKNOWN});
+        return;
+    }
+    const char *table = find_troubled_table(outcome);
+    unjudged->doubt =
+        table == NULL
+            ? "clients may have waited for a table that is not judged"
+            : outcome_text(outcome, "clients may have waited for table %s, which is not judged",
+                           table);
+    struct rto_fault *keyless cleanup(array_free) = list_keyless(unjudged->history.versions);
+    struct rto_table outages cleanup(rto_table_deinit);
+    struct failover_figures waits;
+    failover.keyless = keyless;
+    rto_measure(&unjudged->history, rto, &outages);
+    failover_measure(&unjudged->history, &failover, &waits);
+    for (uint32_t i = 0; i < outages.count; i++)
+        rto_widen(&outcome->rto, &outages.rows[i]);
+    failover_widen(&outcome->failover, &waits);
 }
 
 /* Whether the judged span may have begun in the middle of a wait: a fault is older than the span,
@@ -152,16 +191,14 @@ void measure_service(struct outcome *outcome)
     rto.faults = failover.faults = faults;
     failover.fault_count = rto.fault_count;
     failover.stops = stops;
-    struct rto_fault *keyless cleanup(array_free) = list_keyless(outcome);
+    struct rto_fault *keyless cleanup(array_free) = list_keyless(outcome->versions);
     failover.keyless = keyless;
-    failover.unseen = find_unseen(outcome, &rto);
-    uint64_t served_ns = outcome->tally.left_out_served_ns;
-    if (outcome->tally.left_out_failures.regions != 0)
-        failover.unseen_served_ns = served_ns != 0 ? served_ns : RTO_NEVER;
     rto_measure(&outcome->history, &rto, &outcome->rto);
     failover_measure(&outcome->history, &failover, &outcome->failover);
     outcome->failover.cut_off = begins_in_a_wait(outcome);
     outcome->failover.untried = is_untried(outcome, &failover);
+    if (outcome->unjudged.history.count > 0)
+        widen_by_unjudged(outcome, &rto, failover);
 }
 
 /* ---- Bounds ---- */
@@ -195,13 +232,6 @@ static bool left_a_stopped_region(const struct outcome *outcome,
     return false;
 }
 
-bool measure_outage_unseen(const struct outcome *outcome, const struct rto_row *row)
-{
-    const struct rto_fault *failures = &outcome->tally.left_out_failures;
-    return failures->regions >> row->region & 1 &&
-           failures->to_ns - failures->from_ns > row->rto_ns;
-}
-
 void measure_of_outages(const struct outcome *outcome, const struct scenario_expect *expect,
                         struct measure_bounds *bounds)
 {
@@ -209,8 +239,6 @@ void measure_of_outages(const struct outcome *outcome, const struct scenario_exp
         const struct rto_row *row = &outcome->rto.rows[i];
         if (!measure_selects(expect, row->region, row->class))
             continue;
-        if (measure_outage_unseen(outcome, row))
-            widen(bounds, 0, RTO_UNKNOWN);
         if (expect->metric == METRIC_RTO)
             widen(bounds, row->rto_least_ns, row->rto_ns);
         else if (expect->metric == METRIC_FIRST_SUCCESS)

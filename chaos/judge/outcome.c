@@ -40,6 +40,7 @@ void outcome_deinit(struct outcome *outcome)
     chain_forks_deinit(&outcome->forks);
     user_log_deinit(&outcome->user_log);
     history_deinit(&outcome->history);
+    history_deinit(&outcome->unjudged.history);
     arena_deinit(&outcome->arena);
     *outcome = (struct outcome){0};
 }
@@ -124,6 +125,12 @@ struct outcome_table *outcome_table(struct outcome *outcome)
     if (outcome->table_count == OUTCOME_TABLES_MAX)
         return NULL;
     return arena_add(&outcome->arena, outcome->tables, outcome->table_count, outcome->table_cap);
+}
+
+struct outcome_table *outcome_unjudged_table(struct outcome *outcome)
+{
+    struct outcome_unjudged *all = &outcome->unjudged;
+    return arena_add(&outcome->arena, all->tables, all->table_count, all->table_cap);
 }
 
 const char *outcome_regions_text(struct outcome *outcome, uint64_t regions)

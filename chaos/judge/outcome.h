@@ -121,6 +121,16 @@ struct outcome_table {
     struct final_state final;
 };
 
+/* A program may wait for a table that workload.tables leaves out. So its waiting times are measured
+ * a second time, with all tables. */
+struct outcome_unjudged {
+    struct outcome_table *tables; /* only their ids, names, key names and `keyless` */
+    uint32_t table_count, table_cap;
+    struct history history; /* of all tables; empty if all are judged */
+    struct journal_tally tally;
+    const char *doubt; /* why upper bounds were raised */
+};
+
 /* What the Regions said of themselves, every 100 ms. */
 struct outcome_sample {
     uint64_t at_ns;
@@ -207,6 +217,7 @@ struct outcome {
     /* Of exec: those that workload.tables does not leave out. Items of scans name them by index. */
     struct outcome_table *tables;
     uint32_t table_count, table_cap;
+    struct outcome_unjudged unjudged;
     /* Why workload.tables does not fit the tables that the program made; NULL: it fits. */
     const char *tables_unmet;
     /* Of exec: what passed the front door (report_journal_save), and a lower bound of the writes
@@ -320,6 +331,8 @@ uint64_t outcome_death_ns(const struct outcome *outcome, uint8_t region, uint64_
 struct outcome_sample *outcome_sample(struct outcome *outcome, uint64_t at_ns);
 /* Likewise. NULL: there are OUTCOME_TABLES_MAX. */
 struct outcome_table *outcome_table(struct outcome *outcome);
+/* The caller keeps to the same limit. */
+struct outcome_table *outcome_unjudged_table(struct outcome *outcome);
 /* These three append to outcome->homes. False: the list is full. */
 bool outcome_add_tally(struct outcome *outcome, struct takeover_tally tally);
 bool outcome_add_outage(struct outcome *outcome, struct takeover_outage outage);

@@ -66,7 +66,8 @@ static json_t *waits_of(const struct outcome *outcome)
     if (failover->tries == 0 || !measure_has_all_requests(outcome))
         return json_null();
     const struct failover_stall *stall = &failover->stall;
-    bool open = failover_is_open(failover) && stall->ns != RTO_NEVER;
+    bool open = (failover_is_open(failover) || failover->cause == FAILOVER_UNJUDGED) &&
+                stall->ns != RTO_NEVER;
     bool exact = !open && stall->surely_ns == stall->ns;
     json_t *bounds = exact ? json_null()
                            : json_pack("{so,so}", "at_least", seconds_of(stall->surely_ns),

@@ -38,9 +38,8 @@ struct requests {
     uint64_t probes;    /* bad calls without items, which are not in `count` */
 };
 
-static struct requests count_requests(const struct outcome *outcome)
+static struct requests count_requests(const struct outcome *outcome, const struct history *history)
 {
-    const struct history *history = &outcome->history;
     struct requests requests = {0};
     for (uint32_t i = 0; i < history->count; i++) {
         const struct history_op *op = &history->ops[i];
@@ -72,7 +71,7 @@ static void say_requests(const struct outcome *outcome, const struct requests *r
                    .text);
     say_part(requests->throttled, "was throttled", "were throttled", to);
     say_part(requests->waiting, "is still waiting", "are still waiting", to);
-    if (outcome->tally.left_out_failures.regions != 0)
+    if (count_requests(outcome, &outcome->unjudged.history).bad > requests->bad)
         buf_append_text(to, "That leaves out the failed requests to tables that are not judged. ");
     if (requests->probes > 0)
         buf_printf(to, "%s without items, such as DescribeTable, failed too. ",
@@ -231,7 +230,8 @@ static void say_retries(const struct outcome *outcome, struct buf *to)
     if (failover->given_up > 0 && outcome_is_program(outcome))
         buf_printf(to, "%s %s given up. ", text_counted(failover->given_up, "failed write").text,
                    failover->given_up == 1 ? "was" : "were");
-    if (failover->given_up > 0 && outcome_is_program(outcome) && count_requests(outcome).bad == 0)
+    if (failover->given_up > 0 && outcome_is_program(outcome) &&
+        count_requests(outcome, &outcome->history).bad == 0)
         buf_append_text(to, "A write also fails by a conflict, or as an unprocessed item. ");
 }
 
@@ -408,7 +408,7 @@ static void say_hits(const struct outcome *outcome, struct buf *to)
 
 static void summary_service(const struct outcome *outcome, struct buf *to)
 {
-    struct requests requests = count_requests(outcome);
+    struct requests requests = count_requests(outcome, &outcome->history);
     if (requests.count > 0 && outcome_has_service(outcome))
         buf_append_text(to, "At DynamoDB, ");
     if (requests.count > 0)

@@ -376,39 +376,15 @@ class Long(KeyTest):
         self.assertEqual(done.returncode, 2, done)
         self.assertIn(f"the replica in {EUROPE} cannot return to its global table", " ".join(done.stdout.split()))
 
-    def run_program(self, program, *faults, **workload):
+    def run_program(self, program, *faults):
         scenario = self.file({"name": "key", "cluster": {"regions": self.regions, "capacity": "declared"},
                               "phases": [{"for": "8s", "faults": faults}],
-                              "workload": {"kind": "exec", "exec": [sys.executable, "-c", program], **workload},
+                              "workload": {"kind": "exec", "exec": [sys.executable, "-c", program]},
                               "expect": {"missing": 0, "exit_code": 0}})
         out = Path(self.enterContext(tempfile.TemporaryDirectory()), "run")
         done = subprocess.run([TIDEMARK, "chaos", "run", scenario, "--out", out], text=True, capture_output=True,
                               check=False, timeout=4 * DEADLINE)
         return done, json.loads((out / "figures.json").read_text())["figures"]
-
-    def test_writes_may_wait_for_a_table_that_is_not_judged(self):
-        program = f"""
-import contextlib, os, subprocess, sys, time
-sys.path.insert(0, {os.path.dirname(os.path.abspath(__file__))!r})
-from cluster import TIDEMARK, USA, ApiError, Client
-client = Client(USA, int(os.environ["TIDEMARK_ENDPOINT"].rpartition(":")[2]))
-client.create("vault", SSESpecification={{"SSEType": "KMS", "KMSMasterKeyId": "alias/vault"}})
-client.put(client.create("orders"), pk="a")
-subprocess.run([TIDEMARK, "kms", "disable", USA, "vault"], check=True)
-with contextlib.suppress(ApiError):
-    client.get("vault", pk="a")
-subprocess.run([TIDEMARK, "kms", "enable", USA, "vault"], check=True)
-"""
-        batch = '''
-client.put("orders", pk="b")
-client.create("small", OnDemandThroughput={"MaxWriteRequestUnits": 1})
-puts = [{"PutRequest": {"Item": {"pk": {"S": "a"}, "v": {"S": "x" * 100000}}}}]
-assert any(client.call("BatchWriteItem", RequestItems={"small": puts, "vault": puts})["UnprocessedItems"]
-           for _ in range(20))'''
-        for ending, told in (batch, "at least"), ("time.sleep(2); client.put('orders', pk='b')", "between"):
-            done, _ = self.run_program(program + ending, tables=["orders"])
-            self.assertEqual(done.returncode, 0, done)
-            self.assertIn(f"failover time {told}", " ".join(done.stdout.split()))
 
     def test_a_run_that_ends_without_the_only_key_is_unknown(self):
         program = f"""

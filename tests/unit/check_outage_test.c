@@ -313,29 +313,6 @@ static void reads_of_several_items_are_no_health_check(void **state)
     assert_true(figures().unended);
 }
 
-static void failed_conditions_end_no_wait_for_a_table_that_is_left_out(void **state)
-{
-    (void)state;
-    options.unseen = (struct rto_fault){1000 * MS, 3905 * MS, .regions = 1 << HOME};
-    for (uint64_t ms = 1100; ms < 4000; ms += 100)
-        write_to(HOME, ORDERS, ms, false)->reason = HISTORY_REASON_CONDITION;
-    write_to(HOME, ORDERS, 3995, true);
-    assert_between(5, 3000);
-}
-
-static void a_thread_may_wait_for_a_table_that_is_left_out(void **state)
-{
-    (void)state;
-    options.unseen = (struct rto_fault){1000 * MS, 1005 * MS, .regions = 1 << HOME};
-    for (uint64_t ms = 950; ms < 3900; ms += 50)
-        write_to(HOME, ORDERS, ms, true);
-    assert_int_equal(figures().withheld, WITHHELD_NONE);
-    options.unseen_served_ns = 3000 * MS;
-    assert_int_equal(figures().withheld, WITHHELD_FOR_UNSEEN);
-    write_to(HOME, ORDERS, 3995, true);
-    assert_int_equal(figures().slowest_ns, 3000 * MS);
-}
-
 static void a_write_after_other_work_need_not_have_waited(void **state)
 {
     (void)state;
@@ -460,9 +437,7 @@ int main(void)
         TEST(a_hot_partition_spares_other_items),
         TEST(a_transaction_with_other_items_is_no_retry),
         TEST(a_thread_sleeps_after_a_failed_read),
-        TEST(a_thread_may_wait_for_a_table_that_is_left_out),
         TEST(a_write_after_other_work_need_not_have_waited),
-        TEST(failed_conditions_end_no_wait_for_a_table_that_is_left_out),
         TEST(writes_move_without_a_failure),
         TEST(a_circuit_breaker_is_open),
         TEST(the_program_only_reads_after_it_gave_up),

@@ -164,22 +164,20 @@ static void a_backlog_ages_while_its_region_is_down(void **state)
     free_run(&made);
 }
 
-static void an_unjudged_table_may_hide_an_outage(void **state)
+static void an_unjudged_table_raises_only_the_bounds_of_its_region(void **state)
 {
     (void)state;
-    struct made made;
-    make_run(&made, "eventual", "{kind: exec, exec: [a]}", "{rto: <=1s}");
-    make_fault(&made, VERB_KMS_DISABLE, 3, 6);
-    write_at(&made, 0, 1, 2900, true);
-    write_at(&made, 0, 1, 6100, true);
-    measure_service(&made.outcome);
-    for (uint64_t region = 0; region < 2; region++) {
-        made.outcome.tally.left_out_failures =
-            (struct rto_fault){3 * SECOND_NS, 6 * SECOND_NS, .regions = 1U << region};
-        assert_int_equal(measure_bounds(&made.outcome, &made.scenario.expect.at[0]).most_ns,
-                         region == 0 ? RTO_UNKNOWN : 0);
-    }
-    free_run(&made);
+    struct rto_row rows[] = {{0, RTO_WRITE, .rto_ns = 0},
+                             {0, RTO_READ_WEAK, .rto_ns = 2 * SECOND_NS},
+                             {1, RTO_WRITE, .rto_ns = 0}};
+    struct rto_table table = {rows, 3};
+    rto_widen(&table, &(struct rto_row){0, RTO_READ_WEAK, .rto_ns = 2 * SECOND_NS + MS_NS});
+    assert_false(rows[0].unjudged || rows[1].unjudged);
+    rto_widen(&table, &(struct rto_row){0, RTO_READ_WEAK, .rto_ns = 3 * SECOND_NS});
+    assert_int_equal(rows[0].rto_ns, 3 * SECOND_NS);
+    rto_widen(&table, &(struct rto_row){0, RTO_READ_STRONG, .rto_ns = RTO_NEVER});
+    assert_int_equal(rows[0].rto_ns, RTO_UNKNOWN);
+    assert_int_equal(rows[0].rto_least_ns + rows[2].rto_ns, 0);
 }
 
 static void a_gap_leaves_all_unknown(void **state)
@@ -231,7 +229,7 @@ int main(void)
         cmocka_unit_test(the_verdict_tells_both_bounds_of_a_wait),
         cmocka_unit_test(the_verdict_tells_how_a_wait_began),
         cmocka_unit_test(a_gap_leaves_all_unknown),
-        cmocka_unit_test(an_unjudged_table_may_hide_an_outage),
+        cmocka_unit_test(an_unjudged_table_raises_only_the_bounds_of_its_region),
         cmocka_unit_test(a_backlog_ages_while_its_region_is_down)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -263,8 +263,7 @@ static void tables_that_are_not_judged_leave_doubt(void **state)
     struct tail_item item = {.effect = OP_EFFECT_PUT};
     struct tail_table tables[] = {{bytes_literal("orders"), .items = &item, .item_count = 1},
                                   {bytes_literal("log"), .items = &item, .item_count = 1}};
-    const struct journal_row row = {
-        .kind = OP_TRANSACT_WRITE_ITEMS, .outcome = JOURNAL_DONE, .end_ns = 7};
+    const struct journal_row row = {.kind = OP_TRANSACT_WRITE_ITEMS, .outcome = JOURNAL_DONE};
     put(model, US, JOURNAL_DONE);
     judge(model);
     tally->tables = (const char *const[]){"orders"};
@@ -273,11 +272,6 @@ static void tables_that_are_not_judged_leave_doubt(void **state)
         journal_tally_row(tally, &row, &(struct tail){.tables = tables, .table_count = 2});
         assert_true(figure(model, METRIC_TORN).most == count);
     }
-    journal_tally_left_out(tally, &row, US, tables[1].name, true);
-    journal_tally_left_out(tally, &row, US, bytes_literal("flags"), false);
-    assert_int_equal(tally->left_out_served_ns, 0);
-    journal_tally_left_out(tally, &row, EU, tables[1].name, false);
-    assert_int_equal(tally->left_out_served_ns, 7);
     replicas_free(model);
 }
 

@@ -33,10 +33,6 @@ struct failover_options {
     uint32_t stop_count;
     /* By table: where and when it lacked its KMS key. NULL: none did. */
     const struct rto_fault *keyless;
-    struct rto_fault unseen; /* the trouble of tables that the history leaves out */
-    /* When those tables served this program again after its failed requests; or RTO_NEVER. 0: none
-     * of its requests to them is known to have failed. */
-    uint64_t unseen_served_ns;
 };
 
 /* Items whose last good write was in a Region that a fault then struck, and whose next write was
@@ -66,16 +62,16 @@ enum failover_cause {
     FAILOVER_FAULT,
     FAILOVER_KEY, /* a table lost its KMS key */
     /* Other writes went on during the following ones. */
-    FAILOVER_HELD,    /* a failure or fault, at which steady writes paused */
-    FAILOVER_UNSEEN,  /* the failures of tables that the history leaves out */
-    FAILOVER_RETRIED, /* a run of failed writes */
-    FAILOVER_REREAD   /* a run of failed reads of cause_table */
+    FAILOVER_HELD,     /* a failure or fault, at which steady writes paused */
+    FAILOVER_UNJUDGED, /* see failover_widen */
+    FAILOVER_RETRIED,  /* a run of failed writes */
+    FAILOVER_REREAD    /* a run of failed reads of cause_table */
 };
 
 /* Why writes may be held back to the end. Of several reasons, the last one here is told. */
 enum failover_withheld {
     WITHHELD_NONE,
-    WITHHELD_FOR_UNSEEN, /* tables that the history leaves out failed to the end */
+    WITHHELD_UNJUDGED,   /* see failover_widen */
     WITHHELD_FOR_READS,  /* some reads of the table never recovered */
     WITHHELD_IN_REGION,  /* one of several Regions ceased to take the table's writes */
     WITHHELD_AT_FAILURE, /* the table's writes stopped at a failure or fault, and others went on */
@@ -120,6 +116,8 @@ struct failover_figures {
 
 void failover_measure(const struct history *history, const struct failover_options *options,
                       struct failover_figures *ret);
+/* Raises the upper bounds to those of `all`, whose history has the unjudged tables too. */
+void failover_widen(struct failover_figures *figures, const struct failover_figures *all);
 
 /* Whether the waits may be longer than slowest_ns. */
 static inline bool failover_is_open(const struct failover_figures *figures)

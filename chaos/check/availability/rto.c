@@ -421,3 +421,27 @@ void rto_measure(const struct history *history, const struct rto_options *option
         free(all[i].points);
     }
 }
+
+static bool widen_bound(uint64_t *most_ns, uint64_t all_ns)
+{
+    return numbers_since(*most_ns, all_ns) > BIN_NS && raise_bound(most_ns, all_ns);
+}
+
+void rto_widen(struct rto_table *table, const struct rto_row *all)
+{
+    bool longer = all->rto_ns > 0;
+    for (uint32_t i = 0; i < table->count; i++) {
+        const struct rto_row *row = &table->rows[i];
+        if (row->region == all->region && row->class == all->class)
+            longer = numbers_since(row->rto_ns, all->rto_ns) > BIN_NS ||
+                     numbers_since(row->unavailable_most_ns, all->unavailable_most_ns) > BIN_NS;
+    }
+    for (uint32_t i = 0; i < table->count && longer; i++) {
+        struct rto_row *row = &table->rows[i];
+        if (row->region != all->region)
+            continue;
+        row->unjudged |= widen_bound(&row->rto_ns, all->rto_ns);
+        row->unjudged |= widen_bound(&row->first_success_ns, all->first_success_ns);
+        row->unjudged |= widen_bound(&row->unavailable_most_ns, all->unavailable_most_ns);
+    }
+}

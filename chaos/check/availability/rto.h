@@ -71,8 +71,8 @@ struct rto_row {
      * and the pauses between such bins while clients back off. */
     uint64_t unavailable_ns, unavailable_most_ns;
     /* Why an upper bound is higher: batches were served in part; or the good answers after an
-     * outage were for other requests than those that had failed. */
-    bool partial, spared;
+     * outage were for other requests than those that had failed; or see rto_widen. */
+    bool partial, spared, unjudged;
     struct rto_ending ending;
 };
 
@@ -84,5 +84,8 @@ void rto_table_deinit(struct rto_table *table);
 
 void rto_measure(const struct history *history, const struct rto_options *options,
                  struct rto_table *ret);
+/* `all` is a row of a history that has the unjudged tables too. If these have made its outage
+ * longer, the Region's requests of any class may have waited, and get its upper bounds. */
+void rto_widen(struct rto_table *table, const struct rto_row *all);
 
 #endif

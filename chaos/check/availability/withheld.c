@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The writes that a program may have held back while other writes, such as those of a log, went on.
  * The history does not show what a write depends on. So these waits raise only the upper bound, and
- * leave none if no write ends them. There are three signs of such a wait:
+ * leave none if no write ends them. There are two signs of such a wait:
  *
  *   a lost key     a table that the program writes, reads or checks lacks its KMS key
- *   a filter       a table that the history leaves out is in trouble
  *   a pause        steady writes stop at a failure or a fault in their Region
  *
  * It leaves out the waits that the failover time explains already. One pass takes
@@ -83,7 +82,7 @@ static void note(const struct sweep *sweep, uint16_t table, uint64_t from_ns,
     outage_note_wait(sweep->search, wait, cause);
 }
 
-/* ---- A lost key, or a filter ---- */
+/* ---- A lost key ---- */
 
 static uint64_t find_lack(const struct rto_fault *loss, const struct history_op *written)
 {
@@ -105,16 +104,6 @@ static uint64_t find_key_wait(const struct sweep *sweep, const struct writes *wr
     return from_ns;
 }
 
-/* The same for a table that the history leaves out. */
-static uint64_t find_unseen_wait(const struct sweep *sweep, const struct writes *writes)
-{
-    const struct rto_fault *unseen = &sweep->search->options->unseen;
-    if (writes->last == NULL || writes->write_failed || writes->read_failed ||
-        (writes != &sweep->all && !is_steady(writes)))
-        return RTO_NEVER;
-    return find_lack(unseen, writes->last);
-}
-
 /* A wait that shows in a failed request is timed from there, by failover.c or outage.c. */
 static void follow_key(const struct sweep *sweep, struct writes *writes, struct outage_event event)
 {
@@ -129,32 +118,8 @@ static void follow_key(const struct sweep *sweep, struct writes *writes, struct 
     uint64_t from_ns = find_key_wait(sweep, writes);
     if (!writes->read_failed && failover_is_pause(from_ns, op->intended_ns))
         note(sweep, writes->table, from_ns, op, FAILOVER_KEY, !op->checks);
-    from_ns = find_unseen_wait(sweep, writes);
-    if (from_ns != RTO_NEVER && op->intended_ns > from_ns + sweep->known_ns + FAILOVER_JITTER_NS)
-        note(sweep, op->table, from_ns, op, FAILOVER_HELD, true);
     writes->write_failed = writes->read_failed = false;
     writes->last = op;
-}
-
-/* Any thread may have waited for the failures of such tables. They count as one run (retries.c). */
-static void span_unseen(const struct sweep *sweep)
-{
-    const struct outage_search *search = sweep->search;
-    const struct rto_fault *unseen = &search->options->unseen;
-    uint64_t served_ns = search->options->unseen_served_ns;
-    if (served_ns == 0 || sweep->all.last == NULL ||
-        numbers_since(unseen->from_ns, served_ns) <= outage_known_ns(search) + FAILOVER_JITTER_NS)
-        return;
-    uint16_t table = sweep->all.last->table;
-    uint64_t end_ns = served_ns == RTO_NEVER
-                          ? RTO_NEVER
-                          : first_from(&sweep->written, served_ns + FAILOVER_PROMPT_NS);
-    if (end_ns == RTO_NEVER)
-        outage_note_unended(search, table, WITHHELD_FOR_UNSEEN);
-    else
-        outage_note_wait(
-            search, (struct failover_stall){unseen->from_ns, end_ns - unseen->from_ns, 0, table},
-            FAILOVER_UNSEEN);
 }
 
 /* ---- A pause ---- */
@@ -302,8 +267,7 @@ static void end_table(const struct sweep *sweep, const struct table *table)
         outage_note_unended(sweep->search, writes->table, WITHHELD_FOR_KEY);
     if (find_key_wait(sweep, &table->checks) != RTO_NEVER)
         outage_note_unended(sweep->search, writes->table, WITHHELD_CHECK);
-    if (find_unseen_wait(sweep, writes) != RTO_NEVER ||
-        (!writes->write_failed && find_pause(sweep, writes, NULL) != RTO_NEVER))
+    if (!writes->write_failed && find_pause(sweep, writes, NULL) != RTO_NEVER)
         outage_note_unended(sweep->search, writes->table, WITHHELD_AT_FAILURE);
 }
 
@@ -321,9 +285,6 @@ void withheld_measure(const struct outage_search *search)
         end_table(&sweep, &sweep.tables[i]);
     if (find_key_wait(&sweep, &sweep.all) != RTO_NEVER)
         outage_note_unended(search, sweep.all.last->table, WITHHELD_FOR_KEY);
-    if (find_unseen_wait(&sweep, &sweep.all) != RTO_NEVER)
-        outage_note_unended(search, sweep.all.last->table, WITHHELD_AT_FAILURE);
-    span_unseen(&sweep);
     for (uint32_t i = 0; i < HISTORY_REGIONS_MAX; i++) {
         if (find_pause(&sweep, &sweep.regions[i], NULL) != RTO_NEVER)
             outage_note_unended(search, sweep.regions[i].last->table, WITHHELD_IN_REGION);
@@ -331,4 +292,22 @@ void withheld_measure(const struct outage_search *search)
     }
     free(sweep.written.at);
     free(sweep.tables);
+}
+
+void failover_widen(struct failover_figures *figures, const struct failover_figures *all)
+{
+    figures->others_ns = 0;
+    if (figures->slowest_ns == RTO_NEVER || failover_is_open(figures))
+        return;
+    if (all->health_checks.ns > figures->health_checks.ns) {
+        figures->health_checks = all->health_checks;
+        figures->health_checks.table = HISTORY_TABLE_NONE;
+    }
+    if (all->slowest_ns == RTO_NEVER || failover_is_open(all)) {
+        figures->withheld = WITHHELD_UNJUDGED;
+    } else if (all->slowest_ns > figures->slowest_ns + FAILOVER_JITTER_NS) {
+        figures->slowest_ns = figures->outage_ns = all->slowest_ns;
+        figures->cause = FAILOVER_UNJUDGED;
+        figures->idle = true;
+    }
 }

@@ -311,15 +311,27 @@ static bool had_own_items(const struct replica_history *replicas, const struct r
     return false;
 }
 
+static void note_unjudged(const struct replica_table *table, struct outcome *outcome)
+{
+    struct outcome_table *to = outcome_unjudged_table(outcome);
+    *to = (struct outcome_table){.id = outcome_text(outcome, "%s", table->id),
+                                 .name = outcome_text(outcome, "%s", table->name),
+                                 .final.keyless = table->keyless};
+    for (size_t i = 0; i < array_len(table->key) && table->key[i] != NULL; i++)
+        to->final.key_names[i] = bytes_copy_text(&outcome->arena, bytes_text(table->key[i]));
+}
+
 void replica_history_conclude(const struct replica_history *replicas, uint64_t living,
                               struct outcome *outcome)
 {
     uint32_t former_count = outcome->table_count;
     outcome->direct_writes = 0;
-    outcome->table_count = 0;
+    outcome->table_count = outcome->unjudged.table_count = 0;
     for (const struct replica_table *table = replicas->tables; table; table = table->hh.next) {
-        if (!table->counted)
+        if (!table->counted) {
+            note_unjudged(table, outcome);
             continue;
+        }
         struct replica_history_fate fate = {.living = living};
         struct final_state former = {0};
         if (outcome->table_count < former_count)

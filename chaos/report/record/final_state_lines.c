@@ -3,7 +3,7 @@
  * (chaos/history/final_state.h). saved.c adds the end record. Each table of events.ndjson has a
  * line, in the same order, and the lines below it are its own:
  *
- *     ledger  conflict*  ( table  ( log  known* )*  removal*  item* )*
+ *     ledger  conflict*  unjudged*  ( table  ( log  known* )*  removal*  item* )*
  *
  * Keys and the names of their attributes are compared with the journal's. So they are kept as they
  * are, and do not pass text_output.h as other texts do. */
@@ -67,6 +67,14 @@ static const struct line_field table_fields[] = {
     {OF_REMAINS(away), .type = LINE_REGIONS},
     {0},
 };
+static const struct line_field unjudged_fields[] = {
+    {LINE_OF(outcome_table, id), .type = LINE_TEXT, .required = true},
+    {LINE_OF(outcome_table, name), .type = LINE_TEXT, .required = true},
+    {OF_REMAINS(keyless.regions), .type = LINE_REGIONS},
+    {OF_REMAINS(keyless.from_ns), .type = LINE_MOMENT},
+    {OF_REMAINS(keyless.to_ns), .type = LINE_MOMENT},
+    {0},
+};
 static const struct line_field log_fields[] = {
     {LINE_OF(final_log, partial), .type = LINE_BOOL},
     {0},
@@ -96,7 +104,7 @@ static const struct line_field item_fields[] = {
     {0},
 };
 
-enum kind { LEDGER, CONFLICT, TABLE, LOG, KNOWN, REMOVAL, HOLDER, ITEM, KIND_COUNT };
+enum kind { LEDGER, CONFLICT, UNJUDGED, TABLE, LOG, KNOWN, REMOVAL, HOLDER, ITEM, KIND_COUNT };
 
 static const struct {
     const char *type;
@@ -105,6 +113,7 @@ static const struct {
 } kinds[KIND_COUNT] = {
     [LEDGER] = {"ledger", ledger_fields, 1},
     [CONFLICT] = {"conflict", conflict_fields, FINAL_CONFLICTS_MAX},
+    [UNJUDGED] = {"unjudged", unjudged_fields, OUTCOME_TABLES_MAX},
     [TABLE] = {"table", table_fields, OUTCOME_TABLES_MAX},
     [LOG] = {"log", log_fields, LOGS_MAX},
     [KNOWN] = {"known", known_fields, (LOGS_MAX * VV_MAX)},
@@ -171,10 +180,10 @@ static void write_log(struct saved_sink *sink, const struct final_log *log)
         write_known(sink, log->former[i].origin, log->former[i].seq, true);
 }
 
-static void write_table(struct saved_sink *sink, const struct outcome_table *table)
+static void write_table(struct saved_sink *sink, enum kind kind, const struct outcome_table *table)
 {
     const struct final_state *final = &table->final;
-    struct buf *to = begin_line(sink, TABLE, table);
+    struct buf *to = begin_line(sink, kind, table);
     for (size_t i = 0; i < array_len(key_members) && final->key_names[i] != NULL; i++)
         write_key_name(key_members[i], final->key_names[i], to);
     saved_line_end(sink);
@@ -208,8 +217,10 @@ void final_lines_write(const struct outcome *outcome, struct saved_sink *sink)
             write_member("loser_item", conflict->image, to);
         saved_line_end(sink);
     }
+    for (uint32_t i = 0; i < outcome->unjudged.table_count; i++)
+        write_table(sink, UNJUDGED, &outcome->unjudged.tables[i]);
     for (uint32_t i = 0; i < outcome->table_count; i++)
-        write_table(sink, &outcome->tables[i]);
+        write_table(sink, TABLE, &outcome->tables[i]);
 }
 
 /* ---- Reading ---- */
@@ -305,7 +316,6 @@ static bool read_table(struct final_reading *reading)
 {
     struct outcome *outcome = reading->outcome;
     struct outcome_table table = {0};
-    uint32_t index = reading->counts[TABLE] - 1;
     for (size_t i = 0; i < array_len(key_members); i++) {
         const char *name = json_get_text(reading->line, key_members[i]);
         if (name == NULL || strlen(name) > LINE_TEXT_MAX)
@@ -315,6 +325,11 @@ static bool read_table(struct final_reading *reading)
     }
     if (!take_fields(reading, &table))
         return false;
+    if (reading->kind == UNJUDGED) {
+        *outcome_unjudged_table(outcome) = table;
+        return true;
+    }
+    uint32_t index = reading->counts[TABLE] - 1;
     bool next = index < outcome->table_count && strcmp(table.id, outcome->tables[index].id) == 0;
     if (!expect(reading, next, "id", "that of the next table of events.ndjson"))
         return false;
@@ -396,6 +411,7 @@ static bool dispatch(struct final_reading *reading)
         return take_fields(reading, reading->outcome);
     case CONFLICT:
         return read_conflict(reading);
+    case UNJUDGED:
     case TABLE:
         return read_table(reading);
     case LOG:
@@ -430,7 +446,7 @@ bool final_line_read(struct saved_reader *reader, const char *type, json_t *line
     reading->line = line;
     reading->why = why;
     return expect(reading, kind < KIND_COUNT, "type",
-                  "ledger, conflict, table, log, known, removal, holder, item or end") &&
+                  "ledger, conflict, unjudged, table, log, known, removal, holder, item or end") &&
            expect(reading, ++reading->counts[kind] <= kinds[kind].count_max, "type",
                   "no more such lines than a run writes") &&
            expect(reading, kind <= TABLE || reading->final != NULL, "type", "a table above") &&

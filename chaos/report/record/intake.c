@@ -11,8 +11,9 @@ enum { CLOCK_SLACK_MS = 5 };
 
 struct intake {
     struct outcome *outcome;
-    struct versions versions;
+    struct versions versions, all_versions;
     struct journal_history builder;
+    struct journal_history all_builder; /* of outcome_unjudged; all zero if that is not needed */
     bool goes_on;
 };
 
@@ -21,6 +22,8 @@ static void release(void *object)
     struct intake *intake = object;
     journal_history_deinit(&intake->builder);
     versions_deinit(&intake->versions);
+    journal_history_deinit(&intake->all_builder);
+    versions_deinit(&intake->all_versions);
 }
 
 static void clear_history(struct intake *intake)
@@ -30,6 +33,8 @@ static void clear_history(struct intake *intake)
     release(intake);
     history_deinit(&outcome->history);
     history_init(&outcome->history, count_max, 0);
+    history_deinit(&outcome->unjudged.history);
+    history_init(&outcome->unjudged.history, count_max, 0);
     outcome->versions = NULL;
 }
 
@@ -68,6 +73,31 @@ static bool tombstones_last(const struct outcome *outcome, struct offsets offset
            safe_ns;
 }
 
+static void add_tables(struct versions *versions, const struct outcome_table *tables,
+                       uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        uint16_t name = versions_get_name(versions, bytes_text(tables[i].name));
+        if (name == 0)
+            continue;
+        uint32_t number = versions_get_table(versions, name, bytes_text(tables[i].id));
+        versions->tables[number].final = tables[i].final;
+    }
+}
+
+static void start_all_tables(struct intake *intake)
+{
+    struct outcome_unjudged *unjudged = &intake->outcome->unjudged;
+    struct versions *versions = &intake->all_versions;
+    versions_init(versions);
+    add_tables(versions, intake->outcome->tables, intake->outcome->table_count);
+    add_tables(versions, unjudged->tables, unjudged->table_count);
+    intake->all_builder = intake->builder;
+    intake->all_builder.history = &unjudged->history;
+    intake->all_builder.tally = &unjudged->tally;
+    unjudged->history.versions = intake->all_builder.versions = versions;
+}
+
 static void start(struct intake *intake)
 {
     struct outcome *outcome = intake->outcome;
@@ -85,19 +115,14 @@ static void start(struct intake *intake)
     versions->writes_under_way = outcome->writes_under_way;
     versions->began_ms =
         (uint64_t)fmax(0, (double)outcome->began_wall_ms + offsets.least_ns / 1e6 - CLOCK_SLACK_MS);
-    for (uint32_t i = 0; i < outcome->table_count; i++) {
-        const struct outcome_table *table = &outcome->tables[i];
-        uint16_t name = versions_get_name(versions, bytes_text(table->name));
-        if (name == 0)
-            continue;
-        uint32_t number = versions_get_table(versions, name, bytes_text(table->id));
-        versions->tables[number].final = table->final;
-    }
+    add_tables(versions, outcome->tables, outcome->table_count);
     outcome->history.versions = outcome->versions = versions;
     intake->builder = (struct journal_history){
         .history = &outcome->history, .versions = versions, .tally = &outcome->tally};
     for (uint8_t i = 0; i < cluster->region_count; i = scenario_next_data(cluster, i))
         intake->builder.region_ids[i] = cluster->region[i].id;
+    if (outcome->tally.table_count > 0 && !outcome->ongoing)
+        start_all_tables(intake);
 }
 
 struct intake *intake_begin(struct outcome *outcome)
@@ -142,6 +167,8 @@ void intake_row(struct intake *intake, const struct journal_row *row, const stru
     } else {
         journal_tally_row(&outcome->tally, row, tail);
         journal_history_row(&intake->builder, row, tail);
+        if (intake->all_builder.history != NULL)
+            journal_history_row(&intake->all_builder, row, tail);
     }
 }
 
@@ -173,8 +200,10 @@ void intake_end(struct intake *intake)
         clear_history(intake);
         return;
     }
-    if (!outcome->ongoing)
-        journal_history_end(&intake->builder,
-                            phases == 0 ? UINT64_MAX : outcome->phases[phases - 1].to_ns);
+    if (!outcome->ongoing) {
+        uint64_t stopped_ns = phases == 0 ? UINT64_MAX : outcome->phases[phases - 1].to_ns;
+        journal_history_end(&intake->builder, stopped_ns);
+        journal_history_end(&intake->all_builder, stopped_ns);
+    }
     count_retried(intake);
 }

@@ -23,7 +23,7 @@ static void note(struct inject *inject, uint8_t region, const char *format, cons
         return;
     snprintf(text, sizeof(text), format, a, b);
     outcome_event(outcome, inject_now(inject), region, "note",
-                  "%s, which was no fault of this run; healed all the same", text);
+                  "%s, which was no fault of the scenario; healed all the same", text);
 }
 
 /* The scenario's own toxics of a link are its shape, by these names. */

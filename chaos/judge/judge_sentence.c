@@ -427,7 +427,8 @@ static void say_aws(const struct outcome *outcome, struct buf *to)
     for (uint32_t i = 0; i < outcome->event_count; i++) {
         if (strcmp(outcome->events[i].kind, OUTCOME_AWS_TROUBLE) != 0 &&
             strcmp(outcome->events[i].kind, OUTCOME_AWS_KEY) != 0 &&
-            strcmp(outcome->events[i].kind, OUTCOME_AWS_UNSEEN) != 0)
+            strcmp(outcome->events[i].kind, OUTCOME_AWS_UNSEEN) != 0 &&
+            strcmp(outcome->events[i].kind, OUTCOME_FAULTS_UNSEEN) != 0)
             continue;
         buf_printf(to, "%s %s", to->at[to->len - 1] == '.' ? "" : ".", outcome->events[i].text);
         to->len -= to->at[to->len - 1] == '.';

@@ -22,7 +22,8 @@ bool measure_may_hurt(const struct outcome_fault *fault)
 bool measure_has_all_requests(const struct outcome *outcome)
 {
     return !outcome->tally.has_gap && outcome->tally.unread == 0 &&
-           !outcome->tally.keyless_failure && !outcome_has_event(outcome, OUTCOME_AWS_UNSEEN);
+           !outcome->tally.keyless_failure && !outcome_has_event(outcome, OUTCOME_AWS_UNSEEN) &&
+           !outcome_has_event(outcome, OUTCOME_FAULTS_UNSEEN);
 }
 
 bool measure_stops_region(const struct outcome_fault *fault)

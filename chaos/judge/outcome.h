@@ -72,6 +72,8 @@ struct outcome_event {
 #define OUTCOME_AWS_KEY "aws-key" /* like the last, where the trouble is an unusable KMS key */
 /* Likewise, where the journal may lack calls to DAX that failed. */
 #define OUTCOME_AWS_UNSEEN "aws-unseen"
+/* Commands began more faults than an outcome holds. */
+#define OUTCOME_FAULTS_UNSEEN "faults-unseen"
 /* Marks that nobody can read some table, and that it is not known whether its items have another
  * copy. The text is a clause that says why. */
 #define OUTCOME_UNREADABLE "unreadable"

@@ -422,7 +422,8 @@ static void summary_service(const struct outcome *outcome, struct buf *to)
     if (outcome->tally.keyless_failure)
         buf_append_text(to, "A failed write was too large for the journal, which found no key. ");
     for (uint32_t i = 0; i < outcome->event_count; i++)
-        if (strcmp(outcome->events[i].kind, OUTCOME_AWS_UNSEEN) == 0)
+        if (strcmp(outcome->events[i].kind, OUTCOME_AWS_UNSEEN) == 0 ||
+            strcmp(outcome->events[i].kind, OUTCOME_FAULTS_UNSEEN) == 0)
             buf_printf(to, "%s ", outcome->events[i].text);
     if (!measure_has_all_requests(outcome))
         buf_append_text(to, "Waiting times are not known, as not all requests could be judged. ");

@@ -113,7 +113,7 @@ static void say_fault(const struct outcome *outcome, const struct outcome_fault 
 {
     static const struct scenario_phrase isolated = {"", " was isolated", SEVERITY_CUT_OFF};
     bool alone = fault->verb == VERB_PARTITION && __builtin_popcountll(fault->regions) == 1;
-    const struct scenario_phrase *phrase = alone && outcome->ongoing ? &isolated : phrase_of(fault);
+    const struct scenario_phrase *phrase = alone ? &isolated : phrase_of(fault);
     bool worded = phrase->before != NULL && fault->regions != 0;
     buf_printf(to, "At %s", summary_moment(outcome, fault->from_ns).text);
     if (scenario_verb_has(fault->verb, VERB_STOPS_PART) && fault->scope != NULL) {

@@ -256,6 +256,7 @@ static void on_tick(uv_timer_t *timer)
         watch_tick(run->watch, run->loop.mono_ns);
     if (run->space_ticks++ % SPACE_TICKS == 0 && run->outcome.harness == NULL)
         check_space(run);
+    commanded_faults_tick(run);
     stage_tick(run);
     console_feed_tick(run);
     progress_tick(run);
@@ -273,6 +274,7 @@ static void close_log(const struct run *run)
 
 static void close_all(struct run *run)
 {
+    commanded_faults_end(run);
     ledger_free(run->ledger);
     listing_end(run);
     recount_free(run->recount);

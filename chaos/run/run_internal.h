@@ -121,6 +121,7 @@ struct run {
     struct door *door;
     struct control *control;
     struct console_feed feed;
+    struct commanded_faults *commanded; /* from the first phase on */
     char door_address[ADDRESS_MAX], control_address[ADDRESS_MAX];
     const char *addresses[SCENARIO_REGIONS_MAX];
     struct workload *workload;
@@ -250,6 +251,11 @@ bool home_counts_answered(const struct run *run);
 /* After the recount: notes the answers, and that of a lost disk, in the outcome. */
 void home_counts_conclude(struct run *run);
 void home_counts_end(struct run *run);
+
+/* commanded_faults.c */
+void commanded_faults_begin(struct run *run);
+void commanded_faults_tick(struct run *run);
+void commanded_faults_end(struct run *run);
 
 /* console_feed.c: lets the control API tell of the run. */
 void console_feed_init(struct run *run);

@@ -178,6 +178,7 @@ static void begin_phases(struct run *run)
     outcome->began_wall_ms = run->loop.wall_ms;
     outcome->sample_count = outcome->event_count = 0;
     progress_begin(run);
+    commanded_faults_begin(run);
     timeline_begin(run);
 }
 

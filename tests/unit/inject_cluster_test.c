@@ -163,7 +163,7 @@ static void what_others_did_is_healed(void **state)
     assert_false(cluster->regions[2].isolated);
     assert_int_equal(cluster->regions[1].state, REGION_RUNNING);
     for (uint32_t i = before; i < grounds.outcome.event_count; i++)
-        told += strstr(grounds.outcome.events[i].text, "no fault of this run") != NULL;
+        told += strstr(grounds.outcome.events[i].text, "no fault of the scenario") != NULL;
     assert_int_equal(told, 4);
     buf_deinit(&error);
 }

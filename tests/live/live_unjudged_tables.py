@@ -1,0 +1,86 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""The waiting times of a program that depends on a table outside `workload.tables`."""
+
+import json
+import sys
+import unittest
+from pathlib import Path
+
+from cluster import USA, main
+from live_journal import PASS, UNKNOWN, Run
+
+START = """
+import contextlib, os, subprocess, time
+from cluster import TIDEMARK, USA, ApiError, Client
+def command(*words):
+    subprocess.run([TIDEMARK, *words], check=True)
+client = Client(USA, int(os.environ["TIDEMARK_ENDPOINT"].rpartition(":")[2]))
+client.create("vault", SSESpecification={"SSEType": "KMS", "KMSMasterKeyId": "alias/vault"})
+client.get("vault", pk="a")
+client.put(client.create("orders"), pk="a")
+"""
+THROTTLED = """
+command("api", "throttle", USA, "--table", "vault")
+for _ in range(20):
+    with contextlib.suppress(ApiError):
+        client.get("vault", pk="a")
+    client.put("orders", pk="other")
+    time.sleep(0.1)
+command("api", "heal", USA)
+"""
+RECOVERS = """
+client.get("vault", pk="a")
+client.put("orders", pk="b")
+"""
+REASON = "clients may have waited for table vault, which is not judged"
+
+
+class Waits(unittest.TestCase):
+    def bounds(self, program, expect, code, reason=REASON, **more):
+        """Also checks that the saved run gives the same verdict."""
+        words = [sys.executable, "-c", f"exec({START + program!r})"]
+        ran = Run(self.addCleanup, [], expect=expect, cluster={"regions": [USA], "capacity": "declared"},
+                  workload={"kind": "exec", "exec": words, "tables": ["orders"]}, **more)
+        self.assertEqual(ran.verdict[0], code, ran.verdict[1])
+        self.assertEqual(ran.chaos("recheck", "out"), ran.verdict)
+        figures = json.loads(Path(ran.folder, "out/figures.json").read_text())
+        self.assertIn(reason, " ".join(figures["summary"]))
+        self.assertEqual(figures["figures"]["error_rate"], 0)
+        self.assertIsNone(figures["waits"]["longest_standstill"])
+        return figures["bounds"]
+
+    def test_a_table_that_recovers_gives_upper_bounds(self):
+        bounds = self.bounds(THROTTLED + RECOVERS, {"failover": "<5m", "rto": "<5m"}, PASS)
+        for name in "failover", "rto", "first_success", "unavailable":
+            self.assertGreater(bounds[name]["at_most"], 1.8, name)
+
+    def test_a_table_that_keeps_failing_gives_none(self):
+        bounds = self.bounds(THROTTLED, {"rto": "<5m"}, UNKNOWN, "leaves out the failed requests")
+        self.assertIsNone(bounds["failover"]["at_most"])
+
+    def test_a_program_may_wait_for_a_key_without_a_request(self):
+        program = 'command("kms", "disable", USA, "vault"); time.sleep(2); command("kms", "enable", USA, "vault")'
+        self.assertGreater(self.bounds(program + RECOVERS, {"failover": "<5m"}, PASS)["failover"]["at_most"], 2)
+
+    def test_a_batch_that_is_served_in_part_has_failed(self):
+        program = """
+client.create("small", OnDemandThroughput={"MaxWriteRequestUnits": 1})
+puts = [{"PutRequest": {"Item": {"pk": {"S": "a"}, "v": {"S": "x" * 100000}}}}]
+assert any(client.call("BatchWriteItem", RequestItems={"small": puts, "vault": puts})["UnprocessedItems"]
+           for _ in range(20))"""
+        self.bounds(program, {"failover": "<5m"}, UNKNOWN, "waited for table small")
+
+    def test_too_many_requests_leave_the_waits_unknown(self):
+        program = """
+for _ in range(50):
+    client.call("BatchWriteItem",
+                RequestItems={"vault": [{"PutRequest": {"Item": {"pk": {"S": str(i)}}}} for i in range(25)]})
+command("api", "throttle", USA, "--table", "vault")
+client.put("orders", pk="b")
+command("api", "heal", USA)"""
+        self.bounds(program, {"rto": "<5m"}, UNKNOWN, "need more `budgets.operations`", budgets={"operations": 1000})
+
+
+if __name__ == "__main__":
+    main()

@@ -73,6 +73,7 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
                         " failed, and the later ones do not prove their recovery", to);
     } else if (failover->withheld != WITHHELD_NONE) {
         static const char *const reasons[] = {
+            [WITHHELD_FOR_ITEMS] = "the new Region kept missing items or failing conditions of",
             [WITHHELD_FOR_READS] = "failed reads were not seen to recover on",
             [WITHHELD_IN_REGION] =
                 "no retry shows that the clients of a failed Region moved their writes to",
@@ -85,6 +86,9 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
     } else if (failover->cause == FAILOVER_HELD) {
         judge_say_table(outcome, "writes to", failover->cause_table,
                         " may have been held back after a failed request or a fault", to);
+    } else if (failover->cause == FAILOVER_MISSED) {
+        judge_say_table(outcome, "requests to", failover->cause_table,
+                        " missed items or failed their conditions in the new Region", to);
     } else if (failover->cause == FAILOVER_RETRIED) {
         judge_say_table(outcome, "some writes to", failover->cause_table,
                         " failed, and the next good answers do not prove their recovery", to);

@@ -8,12 +8,13 @@
 
 #include "chaos/check/availability/failover.h"
 #include "chaos/history/items.h"
+#include "conflict/base/array.h"
 
 #define MS UINT64_C(1000000)
 
 enum { HOME, SPARE };
 enum { ORDERS, ACCOUNTS, HEALTH, TABLE_COUNT };
-enum { FAULT_MS = 5000, END_MS = 25000, FOREVER_MS = 1000000, SEEDS = 3000 };
+enum { FAULT_MS = 5000, END_MS = 25000, FOREVER_MS = 1000000, SEEDS = 6000 };
 
 /* The first request of an order. A put follows a read. The front door does not see OUTSIDE. */
 enum step { GET, QUERY, OUTSIDE, PUT, TRANSACTION, STEP_COUNT };
@@ -30,6 +31,7 @@ struct program {
     enum luck luck;
     uint16_t table; /* that is read */
     uint64_t pace_ms, fault_ms, move_ms;
+    uint64_t lag_ms; /* for so long after the first move, SPARE lacks what the orders need */
     bool timestamps, health_checks;
 };
 
@@ -46,6 +48,7 @@ static struct history_op *request(enum step step, uint8_t region, uint16_t table
     op.client = history.count;
     op.transactional = step == TRANSACTION;
     op.saw = good ? HISTORY_SAW_VALUE : HISTORY_SAW_NOTHING;
+    op.returned = good && step == QUERY;
     op.outcome = good ? HISTORY_OK : HISTORY_FAILED;
     op.reason = good ? HISTORY_REASON_NONE : HISTORY_REASON_REFUSED;
     uint32_t index = history_append(&history, &op, NULL);
@@ -74,10 +77,20 @@ static bool try_order(const struct program *program, uint8_t region, uint32_t or
     return good;
 }
 
+/* Turns the last request into one that has not found its item. */
+static void miss_item(const struct program *program)
+{
+    struct history_op *op = &history.ops[history.count - 1];
+    op->returned = 0;
+    op->saw = program->step == QUERY ? HISTORY_SAW_NOTHING : HISTORY_SAW_ABSENT;
+    op->outcome = program->step >= PUT ? HISTORY_FAILED : HISTORY_OK;
+    op->reason = program->step >= PUT ? HISTORY_REASON_CONDITION : HISTORY_REASON_NONE;
+}
+
 /* Returns the longest wait for an order, or FOREVER_MS. */
 static uint64_t take_orders(const struct program *program)
 {
-    uint64_t failed_ms = 0, longest_ms = 5;
+    uint64_t failed_ms = 0, longest_ms = 5, arrives_ms = 0;
     uint8_t region = HOME;
     uint32_t order = 0;
     for (uint64_t ms = 500; ms < END_MS;) {
@@ -85,13 +98,18 @@ static uint64_t take_orders(const struct program *program)
             region = failed_ms == 0 ? HOME : SPARE;
         else if (failed_ms != 0 && ms - failed_ms >= program->move_ms)
             region = SPARE;
-        if (try_order(program, region, order, ms, serves(program, region, ms))) {
+        if (region == SPARE && arrives_ms == 0)
+            arrives_ms = ms + program->lag_ms;
+        bool misses = ms < arrives_ms;
+        if (try_order(program, region, order, ms, serves(program, region, ms) && !misses)) {
             numbers_raise(&longest_ms, failed_ms == 0 ? 0 : ms + 5 - failed_ms);
             failed_ms = 0;
             order += 2;
             ms += ms + 1000 < END_MS ? program->pace_ms : END_MS;
             continue;
         }
+        if (misses)
+            miss_item(program);
         failed_ms = failed_ms == 0 ? ms : failed_ms;
         const uint64_t pauses_ms[] = {
             [RETRY] = 100, [BACK_OFF] = 50 + ms - failed_ms, [FALL_BACK] = 6};
@@ -125,6 +143,9 @@ static struct program draw_program(uint64_t seed)
     program.move_ms = rng_one_in(&rng, 2) ? FOREVER_MS : rng_between(&rng, 1500, 6000);
     program.timestamps = rng_one_in(&rng, 2);
     program.health_checks = rng_one_in(&rng, 3);
+    bool lags = seed >= SEEDS / 2 && program.step != OUTSIDE &&
+                (program.step != GET || program.item == OWN || program.item == OF_ORDER);
+    program.lag_ms = lags ? rng_between(&rng, 300, 4000) : 0;
     if (program.step == OUTSIDE) /* it leaves no trace if both threads use one Region */
         program.luck = ELSEWHERE;
     if (program.luck == SPARED && program.item == SHARED && program.step == GET)
@@ -136,6 +157,7 @@ static struct program draw_program(uint64_t seed)
 static bool is_traceable(const struct program *program)
 {
     return program->step != QUERY && program->step != OUTSIDE &&
+           (program->lag_ms == 0 || program->reaction != FALL_BACK) &&
            (program->item == OWN || program->item == OF_ORDER) &&
            (!program->health_checks || program->luck != ELSEWHERE || program->step >= PUT);
 }
@@ -212,10 +234,45 @@ static void a_program_that_falls_back_gets_an_exact_time(void **state)
     }
 }
 
+/* The orders move at once. Then requests to ACCOUNTS, which have never failed, miss for so long. */
+static struct failover_figures miss_accounts(enum step step, uint64_t from_ms, uint64_t to_ms,
+                                             bool one_item)
+{
+    const struct program program = {step, .fault_ms = FOREVER_MS};
+    history = new_history();
+    request(PUT, HOME, ORDERS, FAULT_MS, FAULT_MS, false);
+    for (uint32_t ms = 500; ms < END_MS; ms += 50) {
+        uint8_t region = ms < FAULT_MS ? HOME : SPARE;
+        request(PUT, region, ORDERS, ms, ms + 6, true);
+        request(step, region, ACCOUNTS, 0, ms + 20, true);
+        request(step, region, ACCOUNTS, one_item ? 1 : ms, ms + 30, true);
+        if (ms >= from_ms && ms < to_ms)
+            miss_item(&program);
+    }
+    return measure(&program);
+}
+
+static void an_order_may_wait_for_the_item_of_another_table(void **state)
+{
+    (void)state;
+    static const enum step steps[] = {GET, QUERY, PUT};
+    for (size_t i = 0; i < array_len(steps); i++) {
+        uint64_t least_ms = steps[i] == PUT ? 3000 : 3900;
+        assert_in_range(miss_accounts(steps[i], FAULT_MS, 8000, true).slowest_ns / MS, least_ms,
+                        least_ms + 300);
+        assert_int_equal(miss_accounts(steps[i], FAULT_MS, END_MS, true).withheld,
+                         WITHHELD_FOR_ITEMS);
+        assert_int_equal(miss_accounts(steps[i], 1000, 8000, true).slowest_ns, 11 * MS);
+        assert_int_equal(miss_accounts(steps[i], 9000, 12000, true).slowest_ns, 11 * MS);
+    }
+    assert_int_equal(miss_accounts(GET, FAULT_MS, 8000, false).slowest_ns, 11 * MS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_program_that_falls_back_gets_an_exact_time),
+        cmocka_unit_test(an_order_may_wait_for_the_item_of_another_table),
         cmocka_unit_test(the_bounds_hold_the_wait_of_one_thread)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

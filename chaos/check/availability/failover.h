@@ -64,6 +64,7 @@ enum failover_cause {
     /* Other writes went on during the following ones. */
     FAILOVER_HELD,     /* a failure or fault, at which steady writes paused */
     FAILOVER_UNJUDGED, /* see failover_widen */
+    FAILOVER_MISSED,   /* a run of requests that did not find their items in the new Region */
     FAILOVER_RETRIED,  /* a run of failed writes */
     FAILOVER_REREAD    /* a run of failed reads of cause_table */
 };
@@ -72,6 +73,7 @@ enum failover_cause {
 enum failover_withheld {
     WITHHELD_NONE,
     WITHHELD_UNJUDGED,   /* see failover_widen */
+    WITHHELD_FOR_ITEMS,  /* as FAILOVER_MISSED, to the end */
     WITHHELD_FOR_READS,  /* some reads of the table never recovered */
     WITHHELD_IN_REGION,  /* one of several Regions ceased to take the table's writes */
     WITHHELD_AT_FAILURE, /* the table's writes stopped at a failure or fault, and others went on */

@@ -128,10 +128,11 @@ void outage_measure(const struct history *history, const struct failover_options
                     struct idle *idle, const bool *recovered_tables,
                     struct failover_figures *figures);
 
-/* ---- moves.c, withheld.c and retries.c, which run in this order ---- */
+/* ---- moves.c, withheld.c, retries.c and misses.c, which run in this order ---- */
 
 void moves_mark(const struct outage_search *search);
 void withheld_measure(const struct outage_search *search);
 void retries_measure(const struct outage_search *search);
+void misses_measure(const struct outage_search *search);
 
 #endif

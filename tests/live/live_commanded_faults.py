@@ -57,11 +57,11 @@ command("region", "kill", EUROPE)""", PASS)
         self.assertGreater(faults[-1]["to_ns"], faults[-1]["from_ns"])
 
     def test_the_faults_of_the_scenario_are_not_noted_again(self):
+        cluster = {"regions": [USA, EUROPE], "links": {"default": {"bandwidth": "10MB/s"}}}
+        phases = [{"for": "3s", "faults": [{"do": "disk.wipe", "region": EUROPE}]}, {"do": "heal-all", "for": "1m"}]
         _, faults, _ = self.play("""
 wait_until("the Region is wiped", lambda: b"disk.wipe" in control.http("GET", "/v1/events")[2])
-command("link", "cut", EUROPE, USA); command("link", "heal", EUROPE, USA)""", PASS,
-            cluster={"regions": [USA, EUROPE], "links": {"default": {"bandwidth": "10MB/s"}}},
-            phases=[{"for": "3s", "faults": [{"do": "disk.wipe", "region": EUROPE}]}, {"do": "heal-all", "for": "1m"}])
+command("link", "cut", EUROPE, USA); command("link", "heal", EUROPE, USA)""", PASS, cluster=cluster, phases=phases)
         self.assertEqual([fault["verb"] for fault in faults if "#" in fault["id"]], ["link.cut"])
 
     def test_too_many_leave_the_times_unknown(self):

@@ -5,7 +5,7 @@
 import contextlib
 import time
 
-from cluster import EUROPE, USA, ApiError, Unknown, item, main
+from cluster import EUROPE, USA, ApiError, Unknown, item, main, wait_until
 from live_kms import KeyTest
 
 
@@ -51,7 +51,11 @@ class Reports(KeyTest):
         self.client(EUROPE).put(self.table, pk="last")
         self.assertIsNotNone(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"])
 
-    def test_a_transaction_without_its_check_is_no_retry(self):
+    def test_a_transaction_with_another_check_is_no_retry(self):
+        self.test_a_transaction_without_its_check_is_no_retry({"ConditionCheck": {
+            "TableName": self.table, "Key": item(pk="x"), "ConditionExpression": "attribute_not_exists(v)"}})
+
+    def test_a_transaction_without_its_check_is_no_retry(self, *others):
         def send(number, *checks):
             put = {"TableName": self.table, "Item": item(pk="a", n=number)}
             usa.call("TransactWriteItems", TransactItems=[{"Put": put}, *checks])
@@ -66,11 +70,10 @@ class Reports(KeyTest):
         with self.helper.fault("api.throttle", region=USA, table="flags"):
             for number in range(15):
                 self.assertRaises(ApiError, send, number, check)
-                send(number)
+                send(number, *others)
                 time.sleep(0.1)
             self.assertIsNone(bounds()["at_most"])
-        send(15, check)
-        self.assertIsNotNone(bounds()["at_most"])
+        wait_until("a retry ends the wait", lambda: send(15, check) or bounds()["at_most"])
 
     def test_a_batch_read_that_is_no_sample_fails_in_part_too(self):
         usa = self.client()

@@ -158,20 +158,21 @@ static bool proves(const struct sweep *sweep, const struct group *group,
         return false;
     if (op->region != failed->region)
         return sweep->likeness != SAME_TABLE && !group->shared;
-    /* A handler may write an item in two steps, and repeat both while the second fails. */
-    if (sweep->likeness == SAME_BODY || (sweep->likeness == SAME_ITEM && names_item(op) &&
-                                         (!failover_is_try(op) || group->served == 0)))
+    bool same_item = sweep->likeness == SAME_ITEM && names_item(op);
+    if (sweep->likeness == SAME_BODY || (same_item && !failover_is_try(op)))
         return true;
     /* A fault with a scope may spare requests that look alike. So may a lack of capacity, or the
      * KMS key of one of a transaction's tables. */
     if (is_under(&sweep->scoped, op))
         return false;
+    /* A handler may write an item in two steps, and repeat both while the second fails. */
+    if (same_item && group->served == 0 && op->check_count == 0)
+        return true;
     if (is_under(&sweep->search->idle->stops, failed) || is_under(&sweep->scoped, failed))
         return true;
     if (failed->transactional)
         return failed->outcome != HISTORY_FAILED;
-    return failed->reason != HISTORY_REASON_THROTTLED ||
-           (sweep->likeness == SAME_ITEM && names_item(op));
+    return failed->reason != HISTORY_REASON_THROTTLED || same_item;
 }
 
 /* ---- Runs ---- */

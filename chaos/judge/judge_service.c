@@ -43,6 +43,16 @@ void judge_say_table(const struct outcome *outcome, const char *before, uint16_t
         buf_printf(to, "%s table %s%s", before, outcome->versions->names[table].text, after);
 }
 
+/* The table that lacked its KMS key; HISTORY_TABLE_NONE if several did. */
+static uint16_t find_keyless(const struct versions *versions)
+{
+    uint16_t name = 0;
+    for (uint32_t i = 1; versions != NULL && i < versions->table_count; i++)
+        if (versions->tables[i].final.keyless.regions != 0 && versions->tables[i].name != name)
+            name = name == 0 ? versions->tables[i].name : HISTORY_TABLE_NONE;
+    return name == 0 ? HISTORY_TABLE_NONE : name;
+}
+
 void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
 {
     const struct failover_figures *failover = &outcome->failover;
@@ -78,9 +88,10 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
             [WITHHELD_IN_REGION] =
                 "no retry shows that the clients of a failed Region moved their writes to",
             [WITHHELD_AT_FAILURE] = "a request failed or a fault held after the last write to",
-            [WITHHELD_CHECK] = "a KMS key was unusable after the last transaction that checked",
-            [WITHHELD_FOR_KEY] =
-                "some table lacked its KMS key in the Region of the last write to"};
+            [WITHHELD_CHECK] = " was unusable after the last transaction that checked",
+            [WITHHELD_FOR_KEY] = " was unusable in the Region of the last write to"};
+        if (failover->withheld == WITHHELD_CHECK || failover->withheld == WITHHELD_FOR_KEY)
+            judge_say_table(outcome, "the KMS key of", find_keyless(outcome->versions), "", to);
         judge_say_table(outcome, reasons[failover->withheld], failover->withheld_table,
                         ", so more writes may have been held back", to);
     } else if (failover->cause == FAILOVER_HELD) {

@@ -355,6 +355,7 @@ class Losses(KeyTest):
         self.helper.fault("kms.disable", region=USA, table="flags")
         self.client(EUROPE).put(self.client(EUROPE).create("log"), pk="a")
         self.assertIsNone(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"])
+        self.assertIn("the KMS key of table flags was unusable", self.shown("report", "--out", self.file({})))
 
     def test_a_condition_check_is_no_retry(self):
         for table in self.table, "flags":

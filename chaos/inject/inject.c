@@ -296,6 +296,12 @@ static void step_fault(struct fault *fault, uint64_t now_ns)
         finish(fault);
 }
 
+void fault_end_at_once(struct fault *fault)
+{
+    fault_end(fault);
+    step_fault(fault, inject_now(fault->inject));
+}
+
 uint32_t inject_active(struct inject *inject)
 {
     uint32_t count = manual_faults_count(inject);
@@ -405,8 +411,7 @@ void inject_heal(struct inject *inject, uint64_t timeout_ns,
 
 /* ---- The whole ---- */
 
-/* The links as the scenario has them, before any fault. */
-static void shape_links(struct inject *inject)
+void inject_shape_links(struct inject *inject)
 {
     const struct scenario_cluster *cluster = &inject->config.scenario->cluster;
     for (uint32_t i = 0; i < inject->target_count; i++) {
@@ -433,7 +438,7 @@ struct inject *inject_new(const struct inject_config *config)
     add_targets(inject);
     inject_arm_disks(inject);
     if (config->ticked == NULL)
-        shape_links(inject);
+        inject_shape_links(inject);
     check(uv_timer_init(&config->loop->uv, &inject->timer) == 0);
     inject->timer.data = inject;
     return inject;

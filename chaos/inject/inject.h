@@ -69,6 +69,10 @@ bool inject_holds(const struct inject *inject, const char *id);
  * one. A fault has its parts until they are restored. NULL: none has. */
 const char *inject_holder(const struct inject *inject, unsigned parts,
                           const struct region_process *region, const struct region_process *to);
+/* A command has acted on these parts during a run. Ends each fault of which it has left nothing,
+ * and notes each that it has met. */
+void inject_meet_command(struct inject *inject, unsigned parts, const struct region_process *region,
+                         const struct region_process *to, const char *command);
 /* The calls that a fault of the verb `request` has struck so far; 0 once it is over. */
 uint64_t inject_struck_calls(const struct inject *inject, const char *id);
 void inject_undo(struct inject *inject, const char *id);

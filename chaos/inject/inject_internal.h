@@ -46,6 +46,7 @@ struct fault {
     uint64_t patience_ns; /* so long it may take to settle after its end */
     bool seen;            /* it has taken effect */
     bool is_outage;       /* it counts in region_service.faults of its Regions */
+    bool met;             /* by a command, which has not ended it */
     bool phase;           /* of a restart: all its Regions are dead */
     uint64_t times;       /* that it came */
     struct traffic before;
@@ -157,6 +158,8 @@ const char *inject_name(const struct inject *inject, uint8_t region);
 struct cluster_link *inject_link(struct inject *inject, uint32_t from, uint32_t to);
 /* Ends the faults that this one undoes, and counts them in `times`. */
 void fault_end_others(struct fault *fault);
+/* Frees the fault, if its parts are restored already. */
+void fault_end_at_once(struct fault *fault);
 bool fault_refuse(struct fault *fault, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* "ms", "s", for evidence. */
@@ -198,6 +201,9 @@ void fault_target_serves(struct fault_target *target);
 /* Asks it to hand its groups over to fault->to, or to split the stream of the fault's table. The
  * fault's hits count groups or shards. `answered`: it leads no more, or it has split. */
 void fault_target_ask(struct fault_target *target, struct fault *fault);
+
+/* Gives the links the delays and rates of the scenario's cluster. */
+void inject_shape_links(struct inject *inject);
 
 /* manual_faults.c: what others than faults do to the cluster: how much of it there is, and an end
  * of it.

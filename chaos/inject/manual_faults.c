@@ -11,6 +11,7 @@
 
 #include <string.h>
 
+#include "chaos/base/text/text_output.h"
 #include "chaos/inject/inject_internal.h"
 #include "conflict/base/alloc.h"
 
@@ -83,7 +84,7 @@ uint32_t manual_faults_count(struct inject *inject)
     return count;
 }
 
-/* ---- `tidemark up`, where a part belongs either to faults or to the other commands ---- */
+/* ---- The parts that faults hold ---- */
 
 static unsigned part_of(enum scenario_verb verb)
 {
@@ -100,21 +101,79 @@ static unsigned part_of(enum scenario_verb verb)
                                             : INJECT_LINK;
 }
 
+static bool holds(const struct fault *fault, unsigned parts, const struct region_process *region,
+                  const struct region_process *to)
+{
+    uint64_t set = to != NULL ? fault->active.pairs[region->index] : fault->active.regions;
+    if (fault->active.spec->verb == VERB_PROCESS_PAUSE) /* a kill has ended it for the others */
+        set &= fault->active.held;
+    return (part_of(fault->active.spec->verb) & parts) != 0 &&
+           (set >> (to != NULL ? to : region)->index & 1) != 0;
+}
+
 const char *inject_holder(const struct inject *inject, unsigned parts,
                           const struct region_process *region, const struct region_process *to)
 {
     if (inject == NULL || region->index >= inject->target_count)
         return NULL;
-    for (struct fault *fault = NULL; inject_next_fault(inject, &fault);) {
-        uint64_t set = to != NULL ? fault->active.pairs[region->index] : fault->active.regions;
-        if (fault->active.spec->verb == VERB_PROCESS_PAUSE) /* a kill has ended it for the others */
-            set &= fault->active.held;
-        if ((part_of(fault->active.spec->verb) & parts) != 0 &&
-            (set >> (to != NULL ? to : region)->index & 1) != 0)
+    for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)
+        if (holds(fault, parts, region, to))
             return fault->active.spec->id;
-    }
     return NULL;
 }
+
+/* ---- A run, where a command may act on those parts ---- */
+
+static bool may_remain(const struct fault *fault, const struct fault_target *target)
+{
+    const struct region_process *region = target->region;
+    enum setting setting = setting_of_verb(fault->active.spec->verb);
+    if (fault->verb == &verb_kill || fault->verb == &verb_pause)
+        return region->state == (fault->verb == &verb_kill ? REGION_DEAD : REGION_PAUSED);
+    if (fault->verb == &verb_zones)
+        return region->stopped >> active_fault_part(&fault->active) & 1;
+    if (fault->verb != &verb_cut)
+        return setting == SETTING_COUNT || region->settings[setting].ms > 0;
+    for (uint32_t to = 0; to < fault->inject->target_count; to++)
+        if (fault->active.pairs[target->index] >> to & 1 &&
+            inject_link(fault->inject, target->index, to)->cut)
+            return true;
+    return false;
+}
+
+static bool is_undone(const struct fault *fault)
+{
+    for (uint32_t i = 0; i < fault->inject->target_count; i++)
+        if ((fault->active.regions >> i & 1 || fault->active.pairs[i] != 0) &&
+            may_remain(fault, &fault->inject->targets[i]))
+            return false;
+    return fault->next_ns == NEVER; /* else it strikes again */
+}
+
+void inject_meet_command(struct inject *inject, unsigned parts, const struct region_process *region,
+                         const struct region_process *to, const char *command)
+{
+    struct outcome *outcome = inject->config.outcome;
+    list_each(link, spare, &inject->faults.list)
+    {
+        struct fault *fault = container_of(link, struct fault, active.link);
+        if (!fault->active.lasts || !holds(fault, parts, region, to))
+            continue;
+        bool undone = is_undone(fault);
+        if (undone || !fault->met)
+            outcome_event(outcome, inject_now(inject), SCENARIO_REGION_NONE,
+                          undone ? OUTCOME_FAULT_ENDED : OUTCOME_FAULT_MET,
+                          "After %s, the fault %s %s by `%s`.",
+                          text_duration(inject_now(inject) - fault->active.began_ns).text,
+                          fault->active.spec->id,
+                          undone ? "was ended early" : "may have been changed or lifted", command);
+        fault->met = true;
+        if (undone)
+            fault_end_at_once(fault);
+    }
+}
+
+/* ---- `tidemark up`, where a part belongs either to faults or to the other commands ---- */
 
 /* The command that ends what is in the verb's way; NULL: nothing is. */
 static const char *obstacle(const struct fault_target *target, enum scenario_verb verb)
@@ -186,6 +245,8 @@ static void heal_link(struct inject *inject, uint8_t from, uint8_t to)
 
 void manual_faults_heal(struct inject *inject)
 {
+    if (inject->config.ticked == NULL)
+        inject_shape_links(inject);
     for (uint8_t i = 0; i < inject->target_count; i++) {
         struct fault_target *target = &inject->targets[i];
         if (target->region->isolated) {

@@ -422,13 +422,16 @@ static void say_load(const struct outcome *outcome, struct buf *to)
 }
 
 /* A verdict has no full stop at its end. */
-static void say_aws(const struct outcome *outcome, struct buf *to)
+static void say_events(const struct outcome *outcome, struct buf *to)
 {
+    static const char *const kinds[] = {OUTCOME_AWS_TROUBLE, OUTCOME_AWS_KEY,
+                                        OUTCOME_AWS_UNSEEN,  OUTCOME_FAULTS_UNSEEN,
+                                        OUTCOME_FAULT_ENDED, OUTCOME_FAULT_MET};
     for (uint32_t i = 0; i < outcome->event_count; i++) {
-        if (strcmp(outcome->events[i].kind, OUTCOME_AWS_TROUBLE) != 0 &&
-            strcmp(outcome->events[i].kind, OUTCOME_AWS_KEY) != 0 &&
-            strcmp(outcome->events[i].kind, OUTCOME_AWS_UNSEEN) != 0 &&
-            strcmp(outcome->events[i].kind, OUTCOME_FAULTS_UNSEEN) != 0)
+        bool told = false;
+        for (size_t j = 0; j < array_len(kinds); j++)
+            told |= strcmp(outcome->events[i].kind, kinds[j]) == 0;
+        if (!told)
             continue;
         buf_printf(to, "%s %s", to->at[to->len - 1] == '.' ? "" : ".", outcome->events[i].text);
         to->len -= to->at[to->len - 1] == '.';
@@ -467,6 +470,8 @@ const char *judge_sentence(struct outcome *outcome)
     judge_say_direct(outcome, &all);
     say_load(outcome, &all);
     judge_say_served(outcome, &all);
-    say_aws(outcome, &all);
+    if (outcome->unjudged.table_count > 0 && !no_write)
+        buf_append_text(&all, "; only the data of `workload.tables` is judged");
+    say_events(outcome, &all);
     return bytes_copy_text(&outcome->arena, buf_view(&all));
 }

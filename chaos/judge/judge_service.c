@@ -223,6 +223,8 @@ static const char *outage_doubt(const struct outcome *outcome, const struct scen
         if (row->spared && expect->metric == METRIC_RTO && row->rto_ns == most_ns)
             return "the next good answers were for other tables or items, or from DAX";
     }
+    if (expect->metric == METRIC_CATCH_UP && most_ns == RTO_UNKNOWN)
+        return "nobody asked the Region again after a known end of its faults";
     return most_ns == RTO_UNKNOWN ? "nobody asked the Region again"
                                   : "nobody asked the Region in between";
 }

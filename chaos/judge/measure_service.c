@@ -284,7 +284,7 @@ void measure_of_item_failover(const struct outcome *outcome, const struct scenar
         widen(bounds, 0, RTO_UNKNOWN);
 }
 
-/* When the last fault that was on the Region ended; 0: there was none. */
+/* When the last fault that was on the Region ended; 0: there was none; or RTO_NEVER. */
 static uint64_t returned_ns(const struct outcome *outcome, uint8_t region)
 {
     uint64_t at = 0;
@@ -292,6 +292,9 @@ static uint64_t returned_ns(const struct outcome *outcome, uint8_t region)
         const struct outcome_fault *fault = &outcome->faults[i];
         if (fault->refused || !(fault->regions >> region & 1))
             continue;
+        if (fault->to_ns == 0 && (outcome->ongoing || outcome_fault_is_commanded(fault)) &&
+            measure_may_hurt(fault))
+            return RTO_NEVER;
         uint64_t end = fault->to_ns != 0 ? fault->to_ns : outcome->healed_ns;
         at = end > at ? end : at;
     }
@@ -315,6 +318,10 @@ static void of_return(const struct outcome *outcome, const struct scenario_expec
     uint64_t from_ns = returned_ns(outcome, region), good_ns = RTO_NEVER, asked_ns = from_ns;
     if (from_ns == 0 || outcome->down_regions >> region & 1)
         return;
+    if (from_ns == RTO_NEVER || outcome_has_event(outcome, OUTCOME_FAULT_MET)) {
+        widen(bounds, 0, RTO_UNKNOWN);
+        return;
+    }
     for (uint32_t i = 0; i < history->count; i++) {
         const struct history_op *op = &history->ops[i];
         if (op->region == region && op->return_ns >= from_ns && history_is_good(op) &&

@@ -127,6 +127,12 @@ struct outcome_table *outcome_table(struct outcome *outcome)
     return arena_add(&outcome->arena, outcome->tables, outcome->table_count, outcome->table_cap);
 }
 
+bool outcome_fault_is_commanded(const struct outcome_fault *fault)
+{
+    return fault->id != NULL &&
+           strncmp(fault->id, OUTCOME_COMMAND_ID, strlen(OUTCOME_COMMAND_ID)) == 0;
+}
+
 struct outcome_table *outcome_unjudged_table(struct outcome *outcome)
 {
     struct outcome_unjudged *all = &outcome->unjudged;

@@ -49,6 +49,9 @@ struct outcome_fault {
     bool refused;         /* it could not be begun; evidence says why */
 };
 
+#define OUTCOME_COMMAND_ID "command#" /* begins the id of a command's fault in a run */
+bool outcome_fault_is_commanded(const struct outcome_fault *fault);
+
 /* Something that happened, beside phases and faults: a leader change, a process that ended, a
  * Region that serves again, a heal. */
 enum { OUTCOME_EVENTS_MAX = 65536 }; /* further ones are not noted */
@@ -74,6 +77,9 @@ struct outcome_event {
 #define OUTCOME_AWS_UNSEEN "aws-unseen"
 /* Commands began more faults than an outcome holds. */
 #define OUTCOME_FAULTS_UNSEEN "faults-unseen"
+/* A command has ended a fault of the scenario; or has acted on a part that such a fault held. */
+#define OUTCOME_FAULT_ENDED "fault-ended"
+#define OUTCOME_FAULT_MET "fault-met"
 /* Marks that nobody can read some table, and that it is not known whether its items have another
  * copy. The text is a clause that says why. */
 #define OUTCOME_UNREADABLE "unreadable"

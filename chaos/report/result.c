@@ -187,7 +187,9 @@ static json_t *phase_of(const struct outcome *outcome, uint32_t index)
     MEMBER("from_ns", "moment", moment(outcome, fault->from_ns, NONE), "")                         \
     MEMBER("to_ns", "moment?", moment(outcome, fault->to_ns, 0), "null: it lasted to the end")     \
     MEMBER("evidence", "text?", fault->evidence, "How it is known to have taken effect")           \
-    MEMBER("effective", "truth", fault->effective, "It took effect")                               \
+    MEMBER("effective", "truth?",                                                                  \
+           outcome_fault_is_commanded(fault) ? json_null() : truth(fault->effective),              \
+           "It took effect; null: a command began it, so that was not measured")                   \
     MEMBER("refused", "truth", fault->refused, "It could not be begun")
 SHAPE(fault_members, FAULT);
 

@@ -43,6 +43,7 @@ static json_t *schema_of(const char *type)
         {"text", "{\"type\":\"string\"}"},
         {"text?", "{\"type\":[\"string\",\"null\"]}"},
         {"truth", "{\"type\":\"boolean\"}"},
+        {"truth?", "{\"type\":[\"boolean\",\"null\"]}"},
         {"count", "{\"type\":[\"integer\",\"string\"],\"minimum\":0,\"pattern\":\"^[0-9]+$\"}"},
         {"count?",
          "{\"type\":[\"integer\",\"string\",\"null\"],\"minimum\":0,\"pattern\":\"^[0-9]+$\"}"},

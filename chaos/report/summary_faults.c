@@ -307,11 +307,13 @@ static void say_denials(const struct outcome *outcome, struct buf *to)
 void summary_faults(const struct outcome *outcome, struct buf *to)
 {
     uint32_t counts[WEIGHT_COUNT] = {0}, count = 0, duds = 0;
+    bool measured = !outcome->ongoing;
     const struct outcome_fault *nearest = find_nearest(outcome);
     for (uint32_t i = 0; i < outcome->fault_count; i++) {
         const struct outcome_fault *fault = &outcome->faults[i];
         counts[weigh(outcome, fault, nearest)] += struck(fault);
         count += struck(fault);
+        measured &= !outcome_fault_is_commanded(fault);
         duds += !struck(fault) && !is_remedy(fault);
     }
     if (summary_saw_unusable_key(outcome))
@@ -323,7 +325,7 @@ void summary_faults(const struct outcome *outcome, struct buf *to)
     say_heaviest(outcome, nearest, counts, to);
     if (count > NAMED_MAX) {
         buf_printf(to, "%s %s", text_counted(count - NAMED_MAX, "more fault").text,
-                   !outcome->ongoing        ? "took effect"
+                   measured                 ? "took effect"
                    : count - NAMED_MAX == 1 ? "was injected"
                                             : "were injected");
         if (counts[WEIGHT_WIPED] > NAMED_MAX)
@@ -333,6 +335,10 @@ void summary_faults(const struct outcome *outcome, struct buf *to)
     }
     if (duds > 0)
         buf_printf(to, "%s had no effect. ", text_counted(duds, "fault").text);
+    for (uint32_t i = 0; i < outcome->event_count; i++)
+        if (strcmp(outcome->events[i].kind, OUTCOME_FAULT_ENDED) == 0 ||
+            strcmp(outcome->events[i].kind, OUTCOME_FAULT_MET) == 0)
+            buf_printf(to, "%s ", outcome->events[i].text);
     say_regions(outcome, to);
     say_moves(outcome, to);
     say_denials(outcome, to);

@@ -14,29 +14,36 @@ struct commanded_faults {
     bool is_copy[SCENARIO_FAULTS_MAX];                 /* by the index there */
     uint32_t usual_count; /* the first ones of the record held before the phases */
     uint32_t room;        /* what the scenario's faults leave of the outcome */
-    uint32_t count, open_count;
+    uint32_t count;
     uint64_t updated_ns;
+    bool heard; /* a command has come */
     bool full;
 };
 
+/* The recorder itself leaves out the scenario's other faults, by inject_holder. */
 static bool is_of_scenario(const struct run *run, const struct outcome_fault *seen)
 {
     const struct outcome *outcome = &run->outcome;
-    for (uint32_t i = 0; i < outcome->fault_count && seen->scope == NULL; i++) {
+    enum scenario_target target = scenario_verb_target(seen->verb);
+    if (target != TARGET_SERVICE) /* a run refuses the commands for these two */
+        return seen->verb == VERB_DISK_WIPE || target == TARGET_CLOCK;
+    for (uint32_t i = 0; i < outcome->fault_count; i++) {
         const struct outcome_fault *fault = &outcome->faults[i];
-        bool alike = fault->verb == seen->verb || (scenario_verb_has(fault->verb, VERB_KILLS) &&
-                                                   seen->verb == VERB_PROCESS_KILL);
-        if (alike && !fault->refused && (seen->regions & ~fault->regions) == 0 &&
+        if (fault->verb == seen->verb && !fault->refused &&
+            (seen->regions & ~fault->regions) == 0 &&
             (fault->to_ns == 0 || fault->to_ns >= seen->from_ns) && !run->commanded->is_copy[i])
             return true;
     }
     return false;
 }
 
+/* A Region may also die by itself. A link's fault may show only when one of the scenario ends. */
 static bool is_caused(const struct outcome_fault *seen, const struct cluster_event *event)
 {
-    if (seen->verb == VERB_KMS_DISABLE)
+    if (seen->verb == VERB_KMS_DISABLE || __builtin_popcountll(seen->regions) > 1)
         return seen->to_ns == 0;
+    if (seen->verb == VERB_PROCESS_KILL && strcmp(event->kind, "down") != 0)
+        return false;
     return event->command != NULL && (seen->to_ns == 0 || seen->from_ns == event->at_ns) &&
            (event->region == NULL || seen->regions >> event->region->index & 1);
 }
@@ -47,7 +54,7 @@ static struct outcome_fault *add_copy(struct run *run, const struct outcome_faul
     run->commanded->is_copy[outcome->fault_count] = true;
     struct outcome_fault *copy = outcome_fault(outcome);
     *copy = *seen;
-    copy->id = outcome_text(outcome, "command#%u", ++run->commanded->count);
+    copy->id = outcome_text(outcome, OUTCOME_COMMAND_ID "%u", ++run->commanded->count);
     copy->target = outcome_text(outcome, "%s", seen->target);
     copy->scope = seen->scope == NULL ? NULL : outcome_text(outcome, "%s", seen->scope);
     copy->evidence = outcome_text(outcome, "%s", seen->evidence);
@@ -58,7 +65,6 @@ static struct outcome_fault *add_copy(struct run *run, const struct outcome_faul
 static bool copy_changes(struct run *run, const struct cluster_event *event)
 {
     struct commanded_faults *all = run->commanded;
-    all->open_count = 0;
     for (uint32_t i = all->usual_count; i < all->record.fault_count; i++) {
         const struct outcome_fault *seen = &all->record.faults[i];
         if (all->copies[i] == NULL) {
@@ -69,7 +75,6 @@ static bool copy_changes(struct run *run, const struct cluster_event *event)
             all->copies[i] = add_copy(run, seen);
         }
         all->copies[i]->to_ns = seen->to_ns;
-        all->open_count += seen->to_ns == 0;
     }
     return true;
 }
@@ -81,7 +86,8 @@ static void update(struct run *run, const struct cluster_event *event)
         return;
     recorder_faults_update_keys(&all->recorder, all->updated_ns, event->at_ns);
     all->updated_ns = event->at_ns;
-    if (event->command != NULL || all->open_count > 0)
+    all->heard |= event->command != NULL;
+    if (all->heard)
         recorder_faults_update(&all->recorder, event);
     all->full = all->recorder.forgotten_ns != 0 || !copy_changes(run, event);
     if (all->full)
@@ -109,7 +115,7 @@ void commanded_faults_begin(struct run *run)
     const struct cluster_event tick = tick_of(run);
     outcome_init(&all->record, run->scenario);
     recorder_faults_init(&all->recorder, &run->cluster, &all->record);
-    all->recorder.inject = run->inject;
+    all->recorder.inject = run->control->faults.inject = run->inject;
     recorder_faults_update(&all->recorder, &tick);
     all->usual_count = all->record.fault_count;
     all->updated_ns = tick.at_ns;

@@ -219,6 +219,8 @@ static void end(struct run *run)
     note_down(run);
     inject_free(run->inject);
     run->inject = NULL;
+    if (run->control != NULL)
+        run->control->faults.inject = NULL;
     listing_end(run);
     recount_stop(run->recount);
     load_cancel(run->table_load);

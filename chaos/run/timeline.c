@@ -28,7 +28,12 @@ static void note_heal(struct run *run)
 {
     run->outcome.healed_ns = now_of(run);
     run->outcome.converged_ns = 0;
-    outcome_event(&run->outcome, now_of(run), SCENARIO_REGION_NONE, "heal", "all faults undone");
+    bool commanded = false; /* such a fault may stay, as a disabled key does */
+    for (uint32_t i = 0; i < run->outcome.fault_count; i++)
+        commanded |= run->outcome.faults[i].to_ns == 0 &&
+                     outcome_fault_is_commanded(&run->outcome.faults[i]);
+    outcome_event(&run->outcome, now_of(run), SCENARIO_REGION_NONE, "heal", "all faults%s undone",
+                  commanded ? " of the scenario" : "");
 }
 
 void timeline_heal(struct run *run, void (*done)(void *context, bool good, const char *error))

@@ -16,6 +16,8 @@ import contextlib, os, subprocess, time
 from cluster import EUROPE, TIDEMARK, USA, ApiError, Client, wait_until
 def command(*words):
     subprocess.run([TIDEMARK, *words], check=True)
+def await_event(text):
+    wait_until(text, lambda: text.encode() in control.http("GET", "/v1/events")[2])
 client = Client(USA, int(os.environ["TIDEMARK_ENDPOINT"].rpartition(":")[2]))
 control = Client(USA, int(os.environ["TIDEMARK_CONTROL"].rpartition(":")[2]))
 client.put(client.create("orders", SSESpecification={"SSEType": "KMS", "KMSMasterKeyId": "alias/orders"}), pk="a")
@@ -56,13 +58,54 @@ command("region", "kill", EUROPE)""", PASS)
             self.assertLessEqual(fault["to_ns"], following["from_ns"])
         self.assertGreater(faults[-1]["to_ns"], faults[-1]["from_ns"])
 
+    def play_during(self, faults, program, code=PASS, **more):
+        """The program begins when the faults hold."""
+        phases = [{"for": "3s", "faults": faults}, {"do": "heal-all", "for": "1m"}]
+        return self.play(f"await_event({faults[-1]['do']!r})" + program, code, phases=phases, **more)
+
     def test_the_faults_of_the_scenario_are_not_noted_again(self):
         cluster = {"regions": [USA, EUROPE], "links": {"default": {"bandwidth": "10MB/s"}}}
-        phases = [{"for": "3s", "faults": [{"do": "disk.wipe", "region": EUROPE}]}, {"do": "heal-all", "for": "1m"}]
-        _, faults, _ = self.play("""
-wait_until("the Region is wiped", lambda: b"disk.wipe" in control.http("GET", "/v1/events")[2])
-command("link", "cut", EUROPE, USA); command("link", "heal", EUROPE, USA)""", PASS, cluster=cluster, phases=phases)
+        _, faults, _ = self.play_during([{"do": "disk.wipe", "region": EUROPE}], """
+time.sleep(0.3); command("link", "cut", EUROPE, USA); command("link", "heal", EUROPE, USA)""", cluster=cluster)
         self.assertEqual([fault["verb"] for fault in faults if "#" in fault["id"]], ["link.cut"])
+
+    def test_a_fault_of_the_scenario_ends_when_a_command_undoes_it(self):
+        for fault, undo in (({"do": "process.pause", "region": EUROPE}, ["region", "resume", EUROPE]),
+                            ({"do": "process.kill", "region": EUROPE}, ["region", "restart", EUROPE]),
+                            ({"do": "zone.stop", "region": EUROPE, "zone": "a"}, ["zone", "start", EUROPE, "a"]),
+                            ({"do": "link.cut", "from": USA, "to": EUROPE}, ["link", "heal", USA, EUROPE])):
+            with self.subTest(undo):
+                verdict, faults, summary = self.play(f"""
+await_event({fault["do"]!r}); time.sleep(0.3); command(*{undo})
+command("region", "kill", EUROPE); command("region", "restart", EUROPE)""", PASS,
+                                                     phases=[{"for": "1m", "faults": [fault]}])
+                for text in verdict, summary:
+                    self.assertIn(f"f1 was ended early by `tidemark {' '.join(undo)}", text)
+                self.assertEqual([(at["id"], at["effective"]) for at in faults], [("f1", True), ("command#1", None)])
+                self.assertLessEqual(faults[0]["to_ns"], faults[1]["from_ns"])
+
+    def test_a_fault_that_is_undone_in_part_has_no_known_end(self):
+        cut = {"do": "link.cut", "from": "all", "to": "all"}
+        verdict, _, _ = self.play_during([cut], """
+command("link", "heal", USA, EUROPE); await_event("f1 is over"); time.sleep(0.3)
+client.put("orders", pk="b")""", UNKNOWN, expect={"catch_up": {USA: "<1m"}})
+        self.assertIn("f1 may have been changed or lifted by `tidemark link heal", verdict)
+
+    def test_a_like_fault_of_the_scenario_hides_none(self):
+        like = [{"do": "kms.disable", "region": USA, "table": "other"}, {"do": "link.cut", "from": USA, "to": EUROPE}]
+        _, faults, _ = self.play_during(like, """
+command("kms", "disable", USA, "orders"); time.sleep(0.3); command("kms", "enable", USA, "orders")
+command("link", "cut", EUROPE, USA); command("link", "delay", EUROPE, USA, "900")
+with contextlib.suppress(ApiError):
+    client.put(client.create("other"), pk="a")""")
+        self.assertEqual([(fault["verb"], fault["to_ns"] is None) for fault in faults if "#" in fault["id"]],
+                         [("kms.disable", False), ("link.cut", False), ("link.delay", False)])
+
+    def test_a_key_that_stays_disabled_leaves_catch_up_unknown(self):
+        verdict, _, _ = self.play_during([{"do": "process.pause", "region": EUROPE}], """
+command("kms", "disable", USA, "orders"); await_event("f1 is over"); time.sleep(0.3)
+client.put(client.create("other"), pk="a")""", UNKNOWN, expect={"catch_up": {USA: "<1m"}})
+        self.assertIn("a known end of its faults", verdict)
 
     def test_too_many_leave_the_times_unknown(self):
         verdict, faults, _ = self.play("""

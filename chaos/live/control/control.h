@@ -42,7 +42,7 @@ struct control_monitor {
 
 /* The faults of `tidemark fault`, which the monitor keeps too. */
 struct control_faults {
-    struct inject *inject;
+    struct inject *inject;                                         /* a run sets only this */
     void (*serve)(void *context, struct control_request *request); /* /v1/faults, /v1/heal */
     json_t *(*list)(void *context); /* as control_run's; the caller's */
     /* Heals as /v1/heal does. It refuses the request, or leaves the answer to `then`. */

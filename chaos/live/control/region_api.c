@@ -114,8 +114,9 @@ static void on_key_told(void *context, bool told)
     json_t *struck = told ? view_rows(aws_region_of(request->region), RESOURCE_TABLE) : NULL;
     bool held = request->route->variant &&
                 json_object_get(struck, json_get_text(request->body, "table")) != NULL;
-    const char *note =
-        held ? "the fault kms.disable still stops this table; `tidemark fault end` ends it" : "";
+    const char *note = held ? "the fault kms.disable still stops this table; outside a scenario, "
+                              "`tidemark fault end` ends it"
+                            : "";
     control_reply_as(request, (struct control_head){200, .note = bytes_text(note)},
                      cluster_api_region(request->region));
 }

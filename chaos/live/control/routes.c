@@ -20,6 +20,10 @@ static void ask_faults(struct control_request *request)
     const struct control_faults *faults = &request->control->faults;
     if (faults->serve != NULL)
         faults->serve(faults->context, request);
+    else if (request->control->run != NULL)
+        control_refuse(request, 409,
+                       "this needs a cluster of `tidemark up`: in a run, the scenario begins and "
+                       "ends such faults");
     else
         control_refuse(request, 409,
                        "this needs a cluster of `tidemark up` with at most %d Regions",

@@ -47,6 +47,8 @@ extern const size_t route_count;
 
 /* Answers the request by its route, or refuses it. */
 void router_serve(struct control_request *request);
+/* The request has succeeded. In a run, it may have acted on a fault of the scenario. */
+void router_tell_run(const struct control_request *request);
 /* Counts from 0. Its `at` is NULL after the last one. */
 struct bytes router_segment(const struct route *route, uint32_t index);
 /* Takes the next word off a text of the table. It is empty after the last one. */

@@ -157,7 +157,8 @@ void render_api_faults(json_t *region, struct buf *to)
     json_t *faults = json_object_get(region, "api_faults");
     if (json_get_text(region, "fault") != NULL)
         buf_printf(to,
-                   "%s: the fault %s still strikes its clients: `tidemark fault end %s` ends it\n",
+                   "%s: the fault %s still strikes its clients. Outside a scenario, `tidemark "
+                   "fault end %s` ends it\n",
                    text(region, "name"), text(region, "fault"), text(region, "fault"));
     else if (json_array_size(faults) == 0)
         buf_printf(to, "%s: no API errors are set\n", text(region, "name"));

@@ -36,7 +36,8 @@ static void put_fault(struct page *page, uint32_t number, const struct outcome_f
                       : fault->to_ns == fault->from_ns
                           ? "once"
                           : text_duration(fault->to_ns - fault->from_ns).text);
-    page_put(page, fault->refused     ? "<td class=\"nowrap doubt\">! refused</td>"
+    page_put(page, fault->refused                      ? "<td class=\"nowrap doubt\">! refused</td>"
+                   : outcome_fault_is_commanded(fault) ? "<td class=\"nowrap\">not measured</td>"
                    : fault->effective ? "<td class=\"nowrap good\">✓ took effect</td>"
                                       : "<td class=\"nowrap doubt\">! no effect</td>");
     page_put(page, "<td class=\"long\">%s</td></tr>\n",

@@ -169,7 +169,9 @@ class Campaigns(SideBySide):
         self.assertIn("shard 1 is unfinished: it has 0 of 1 runs", place.run("tidemark merge c", 2))
         place.run(share)
         self.assertEqual(os.listdir(place / "c"), ["share-1-of-1.ndjson"])
-        self.assertEqual(place.merge("c", 0)["results"]["pass"], 1)
+        merged = place.merge("c", 0)
+        self.assertEqual(merged["results"]["pass"], 1)
+        self.assertEqual(merged["figures"]["rto"]["why_unknown"]["reason"], "no_request")
 
     def test_the_lost_writes_of_a_program_are_joined(self, place):
         (place / "program.yaml").write_text(PROGRAM)
@@ -182,7 +184,7 @@ class Campaigns(SideBySide):
         self.assertEqual([len(each) for each in lists], [1, 1])
         self.assertEqual([json.loads(line) for line in place.lines(merged["lost"])], lists[0] + lists[1])
         self.assertEqual(merged["notes"], [])
-        self.assertEqual(merged["figures"]["rto"]["why_unknown"]["reason"], "no_request")
+        self.assertIsNone(merged["figures"]["rto"]["why_unknown"])
         place.run(r"sed -i 's/$/\r/' c/seed-2/lost.ndjson c/seed-2/figures.json; cp -r c/seed-1 own")
         for name, note in ("lost.ndjson", "lost.ndjson is incomplete"), ("figures.json", "seed-N is of another run"):
             place.run(f"cp c/seed-2/{name} c/seed-1")

@@ -290,6 +290,10 @@ static void silence_under_a_mild_fault_is_no_sure_outage(void **state)
     fault.mild = true;
     assert_int_equal(row().rto_least_ns, 14 * MS);
     assert_int_equal(row().rto_ns, 5014 * MS);
+    fault.from_ns = 14000 * MS;
+    assert_int_equal(row().rto_least_ns, 1014 * MS);
+    send(14500, 4, true);
+    assert_int_equal(row().rto_least_ns, 14 * MS);
 }
 
 static void regions_and_classes(void **state)

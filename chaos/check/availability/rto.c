@@ -143,10 +143,12 @@ static bool may_have_served(const struct rto_options *options, const struct poin
 }
 
 /* The same between the start of a fault and the first request that it has hurt. */
-static bool may_have_begun_late(const struct series *series, uint64_t from_ns, uint64_t hurt_ns)
+static bool may_have_begun_late(const struct series *series, uint64_t from_ns, uint32_t first)
 {
     const struct rto_options *options = series->options;
-    if (options->clients_stay || hurt_ns <= from_ns + RTO_WINDOW_NS)
+    uint64_t hurt_ns = series->points[first].start_ns;
+    bool served = first > 0 && series->points[first - 1].start_ns > from_ns + BIN_NS;
+    if (options->clients_stay || (hurt_ns <= from_ns + RTO_WINDOW_NS && !served))
         return false;
     for (uint32_t i = 0; i < options->fault_count; i++) {
         const struct rto_fault *fault = &options->faults[i];
@@ -198,7 +200,7 @@ static struct wait wait_for(const struct series *series, uint64_t from_ns, uint3
     uint64_t asked_ns = from_ns, stretch_ns = from_ns, surely_ns = 0, hurt_ns = 0;
     for (uint32_t i = first; i < to; i++) {
         if (i > first ? may_have_served(options, &points[i - 1], asked_ns, points[i].start_ns)
-                      : may_have_begun_late(series, from_ns, points[i].start_ns))
+                      : may_have_begun_late(series, from_ns, first))
             stretch_ns = points[i].start_ns;
         numbers_raise(&asked_ns, points[i].end_ns);
         numbers_raise(&surely_ns, asked_ns - stretch_ns);

@@ -292,34 +292,81 @@ static bool changes_nothing(const struct versions *versions, const struct histor
     return op->paths != 0;
 }
 
+static bool has_updated(const struct history_op *op)
+{
+    return is_try(op) && op->action == HISTORY_ACTION_UPDATES && op->written != 0 &&
+           op->digest != 0;
+}
+
+/* By operation of a batch that was served in part: when one of the batch's failed items was next
+ * written; or UINT64_MAX. The caller frees them. */
+static uint64_t *list_completions(const struct joining *joining)
+{
+    const struct history_op *ops = joining->ops;
+    uint32_t count = joining->calls->history->count;
+    uint64_t *all = xcalloc(count, sizeof(*all));
+    uint64_t *next_ns cleanup(array_free) =
+        xcalloc(joining->versions->item_count, sizeof(*next_ns));
+    for (uint32_t first = count, end = count; end > 0;) {
+        uint64_t ns = UINT64_MAX;
+        for (; first > 0 && history_share_request(&ops[first - 1], &ops[end - 1]); first--) {
+            const struct history_op *op = &ops[first - 1];
+            if (op->written != 0)
+                next_ns[op->key] = op->invoke_ns;
+            else if (op->key != HISTORY_KEY_NONE && !history_answered(op) && next_ns[op->key] != 0)
+                numbers_lower(&ns, next_ns[op->key]);
+        }
+        while (end > first)
+            all[--end] = ns;
+    }
+    return all;
+}
+
+/* Whether the program also sends the body of this moment again after it was served whole. */
+static bool is_routine(const struct joining *joining, size_t first)
+{
+    const struct moment *moments = joining->moments;
+    for (size_t i = first + 1; i < joining->count && are_alike(&moments[first], &moments[i]); i++)
+        if (!joining->ops[moments[i - 1].op].partial)
+            return true;
+    return false;
+}
+
 /* A program may send a whole batch again that was served in part. Each of its writes was answered,
- * so they stay calls of their own. This takes `troubled` for the items of such batches. */
+ * so they stay calls of their own. An equal body may also be a new write, if it is routine or the
+ * failed items were written meanwhile. This takes `troubled` for the items of such batches. */
 static void count_repeated_batches(struct joining *joining)
 {
     struct calls *calls = joining->calls;
     const struct history_op *ops = joining->ops;
     const struct moment *moments = joining->moments;
     joining->count = 0;
+    for (uint32_t i = 0; i < calls->history->count; i++)
+        if (ops[i].partial && has_updated(&ops[i]))
+            joining->troubled[ops[i].key] = true;
     for (uint32_t i = 0; i < calls->history->count; i++) {
         const struct history_op *op = &ops[i];
-        if (!is_try(op) || op->action != HISTORY_ACTION_UPDATES || op->written == 0 ||
-            op->digest == 0)
-            continue;
-        joining->troubled[op->key] |= op->partial;
-        if (joining->troubled[op->key])
+        if (has_updated(op) && joining->troubled[op->key])
             joining->moments[joining->count++] =
                 (struct moment){op->key, op->digest, op->invoke_ns, .op = i};
     }
     sort_moments(joining);
     uint64_t *starts cleanup(array_free) = xcalloc(joining->count, sizeof(*starts));
-    uint32_t count = 0;
-    bool counted = false;
+    uint64_t *completed_ns cleanup(array_free) =
+        joining->count == 0 ? NULL : list_completions(joining);
+    uint32_t count = 0, unsure = 0; /* the unsure ones lie at the end of `starts` */
+    bool counted = false, routine = false;
     for (size_t i = 1; i < joining->count; i++) {
+        if (i == 1 || !are_alike(&moments[i - 2], &moments[i - 1]))
+            routine = is_routine(joining, i - 1);
         const struct history_op *before = &ops[moments[i - 1].op];
         bool again = are_alike(&moments[i - 1], &moments[i]) && before->partial &&
                      !changes_nothing(joining->versions, &ops[moments[i].op]) &&
                      moments[i].at_ns <= before->return_ns + RTO_BACKOFF_NS;
-        if (again && !counted && joining->firsts[moments[i].op] == 0) {
+        bool counts = again && !counted && joining->firsts[moments[i].op] == 0;
+        if (counts && (routine || completed_ns[moments[i - 1].op] < moments[i].at_ns)) {
+            starts[joining->count - ++unsure] = before->invoke_ns;
+        } else if (counts) {
             if (calls->repeated + count == 0)
                 calls->first_repeated = moments[i].op;
             starts[count++] = before->invoke_ns;
@@ -327,6 +374,7 @@ static void count_repeated_batches(struct joining *joining)
         counted = again;
     }
     calls->repeated += count_distinct(starts, count);
+    calls->perhaps_repeated += count_distinct(starts + joining->count - unsure, unsure);
 }
 
 /* Whether it changed its item, and the program may have sent it again as `next`. */

@@ -96,7 +96,7 @@ class Reports(KeyTest):
         for table in self.table, "flags":
             usa.put(usa.create(table), pk="a", v=0)
             usa.put(table, pk="c")
-        self.assertEqual([send(*adds), send(*adds)], [0, 0])
+        self.assertEqual([send(*reversed(adds)), send(*reversed(adds))], [0, 0])
         self.helper.fault("api.throttle", region=USA, table="flags")
         puts = [{"PutRequest": {"Item": item(pk="b")}}]
         for _ in range(2):  # an equal put or SET changes nothing
@@ -104,6 +104,46 @@ class Reports(KeyTest):
             send(*(text.replace("v + 1", "7").replace("'a'", "'c'") for text in adds))
         self.assertEqual([send(*adds), send(adds[1]), send(*adds), send(*adds)], [0, 0, 1, 1])
         self.assertIsNone(send(*reversed(adds)))
+
+    def test_an_equal_batch_may_be_a_new_write(self):
+        def send(region, key, *tables):
+            self.client(region).call("BatchExecuteStatement", Statements=[
+                {"Statement": f"UPDATE {table} SET v = v + 1 WHERE pk = '{key}'"} for table in tables])
+
+        tables = self.table, "stock"
+        for table in tables:
+            self.cluster.make_global(table, self.regions)
+            for key in "routine", "completed":
+                self.client().put(table, pk=key, v=0)
+        send(USA, "routine", *tables)
+        self.cluster.command("wait", "converged")
+        self.helper.fault("api.throttle", region=USA, table="stock")
+        began = time.monotonic()
+        for region in self.regions:
+            send(region, "routine", *tables)
+        send(USA, "completed", *tables)
+        send(EUROPE, "completed", "stock")
+        waited = time.monotonic() - began
+        time.sleep(0.8)
+        send(EUROPE, "completed", *tables)
+        report = self.cluster.command("report", "--json")
+        self.assertEqual(report["bounds"]["repeated_writes"], {"at_least": 0, "at_most": 2})
+        self.assertLess(report["figures"]["failover"] or report["bounds"]["failover"]["at_least"], waited + 0.4)
+
+    def test_an_outage_that_the_program_avoids_bounds_rto(self):
+        usa = self.client()
+        self.cluster.make_global(self.table, self.regions)
+        usa.create("log")
+        for verb, sleep in ("kms.disable", 0.6), ("api.throttle", 1.2):
+            usa.put(self.table, pk="a")
+            with self.helper.fault(verb, region=USA, table=self.table):
+                time.sleep(sleep)
+                self.client(EUROPE).put(self.table, pk="b")
+                if verb == "kms.disable":
+                    usa.put("log", pk="a")
+                self.assertIsNone(self.cluster.command("report", "--json")["bounds"]["rto"]["at_most"])
+            usa.put(self.table, pk="a")
+            self.assertGreater(self.cluster.command("report", "--json")["bounds"]["rto"]["at_most"], sleep / 2)
 
     def test_a_retry_with_another_body_may_repeat_its_write(self):
         usa = self.client()

@@ -247,7 +247,7 @@ static void other_writes_do_not_end_a_write_that_is_retried(void **state)
         const struct failover_figures figures = retry_beside_puts(item, one_body, true);
         assert_false(failover_is_open(&figures));
         assert_int_equal(figures.slowest_ns, 3005 * MS);
-        assert_int_equal(figures.surely_ns, (item == 0 && !one_body ? 95 : 3005) * MS);
+        assert_int_equal(figures.surely_ns, (item == 0 ? 95 : 3005) * MS);
         assert_int_equal(retry_beside_puts(item, one_body, false).withheld, WITHHELD_RETRIED);
     }
 }

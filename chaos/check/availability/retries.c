@@ -54,6 +54,7 @@ struct sweep {
     struct table *tables;
     uint64_t *companions; /* by operation: a hash of all items of its transaction; or 0 */
     bool *proven;         /* by event */
+    uint64_t *written_ns; /* by item: the start of its last good write so far, in the first pass */
     const struct history_op *last_write;
     uint64_t known_ns;
     struct run reads; /* the longest run of reads that a write may have waited for */
@@ -88,8 +89,10 @@ static uint64_t hash_group(const struct sweep *sweep, const struct history_op *o
 {
     const struct history *history = sweep->search->history;
     uint64_t item = names_item(op) ? versions_named_item(history, op) : HISTORY_KEY_NONE;
+    /* The retry of a batch that was served in part should have another body. */
     if (op->checks ||
-        (sweep->likeness == SAME_BODY ? op->digest == 0 : op->table == HISTORY_TABLE_NONE))
+        (sweep->likeness == SAME_BODY ? op->digest == 0 || (op->partial && !history_answered(op))
+                                      : op->table == HISTORY_TABLE_NONE))
         return 0;
     /* A transaction of checks alone has a body too. Its refusal names no item, or no table. */
     if (sweep->likeness == SAME_BODY)
@@ -215,6 +218,11 @@ static bool is_unended(const struct sweep *sweep, const struct group *group)
            !failover_is_pause(due_ns(run), end_ns);
 }
 
+static uint64_t *written_ns_of(const struct sweep *sweep, const struct history_op *op)
+{
+    return &sweep->written_ns[versions_named_item(sweep->search->history, op)];
+}
+
 static void note_run(struct sweep *sweep, const struct group *group, bool proven)
 {
     struct run run = group->run;
@@ -227,7 +235,9 @@ static void note_run(struct sweep *sweep, const struct group *group, bool proven
                             writes ? WITHHELD_RETRIED : WITHHELD_FOR_READS);
     run.good = run.good != NULL ? run.good : op;
     uint64_t ns = span_ns(run, run.good);
+    /* Another write of the item may have been the retry, and the equal body a new write. */
     bool sure = writes && sweep->likeness == SAME_BODY && !run.interrupted &&
+                (!names_item(op) || *written_ns_of(sweep, op) <= run.first->op->intended_ns) &&
                 run.pause_ns <= FAILOVER_PROMPT_NS &&
                 !failover_is_pause(op->return_ns, run.good->intended_ns);
     if (ns <= (sure ? sweep->search->figures->surely_ns : sweep->known_ns + FAILOVER_JITTER_NS))
@@ -377,6 +387,9 @@ static void follow_groups(struct sweep *sweep)
             take_event(sweep, &groups[numbers[i]], &events[i]);
         const struct outage_event *first = groups[numbers[i]].run.first;
         firsts[i] = first == NULL ? i : (size_t)(first - events);
+        const struct history_op *op = events[i].op;
+        if (op->outcome == HISTORY_OK && failover_is_try(op) && names_item(op))
+            *written_ns_of(sweep, op) = op->intended_ns;
     }
     for (size_t i = 0; i < group_count; i++)
         if (groups[i].run.first != NULL)
@@ -440,7 +453,9 @@ void retries_measure(const struct outage_search *search)
     uint64_t *companions cleanup(array_free) = hash_transactions(search->history);
     bool *proven cleanup(array_free) = xcalloc(search->event_count, sizeof(*proven));
     struct struck scoped cleanup(struck_deinit) = index_scoped(search->options);
-    struct sweep sweep = {search, SAME_BODY, scoped, tables, companions, .proven = proven};
+    uint64_t *written_ns cleanup(array_free) = xcalloc(search->item_count, sizeof(*written_ns));
+    struct sweep sweep = {
+        search, SAME_BODY, scoped, tables, companions, proven, .written_ns = written_ns};
     list_tables(&sweep);
     for (; sweep.likeness <= SAME_TABLE && sweep.last_write != NULL; sweep.likeness++) {
         sweep.known_ns = outage_known_ns(search);

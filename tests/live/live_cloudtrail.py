@@ -121,7 +121,8 @@ class Sdk(Trails):
         put = {"TableName": "orders", "Item": item(pk="k", note=SECRET)}
         self.db.put_item(**put)
         self.db.batch_write_item(RequestItems={"orders": [{"PutRequest": {"Item": put["Item"]}}]})
-        self.db.transact_write_items(TransactItems=[{"Put": put}])
+        check = {"TableName": "orders", "Key": item(pk="x"), "ConditionExpression": "attribute_not_exists(pk)"}
+        self.db.transact_write_items(TransactItems=[{"Put": put}, {"ConditionCheck": check}])
         self.db.execute_statement(Statement=f"UPDATE orders SET note = '{SECRET}' WHERE pk = 'k'")
         self.db.scan(TableName="orders", FilterExpression="note = :v", ExpressionAttributeValues={":v": {"S": SECRET}})
         self.fails(SECRET, self.db.put_item, TableName="orders", Item=item(pk="k", twice={"SS": [SECRET, SECRET]}))
@@ -137,6 +138,8 @@ class Sdk(Trails):
                               [None] * 5 + ["ValidationException"] * 2 + ["AccessDenied"])
         shown = {event["eventName"]: event["requestParameters"] for event in events if "errorCode" not in event}
         self.assertEqual(shown["PutItem"], {"tableName": "orders", "key": {"pk": "k"}, "item": ["pk", "note"]})
+        self.assertCountEqual([each.get("operation") for each in shown["TransactWriteItems"]["requestItems"]],
+                              ["Put", "ConditionCheck"])
         self.assertEqual(shown["ExecuteStatement"]["requestItems"][0]["key"], {"pk": "k"})
         self.assertCountEqual([event["eventName"] for event in self.events("advanced")],
                               ["TransactWriteItems", "ExecuteStatement"])

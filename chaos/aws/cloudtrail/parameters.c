@@ -45,9 +45,11 @@ static json_t *key_of(const struct tail_item *item)
 
 static json_t *items_of(const struct tail *tail)
 {
-    static const char *const actions[] = {[TAIL_ACTION_PUT] = "Put",
-                                          [TAIL_ACTION_UPDATE] = "Update",
-                                          [TAIL_ACTION_DELETE] = "Delete"};
+    bool checks = tail->head.kind == OP_TRANSACT_WRITE_ITEMS;
+    const char *const actions[] = {[TAIL_ACTION_NONE] = checks ? "ConditionCheck" : NULL,
+                                   [TAIL_ACTION_PUT] = "Put",
+                                   [TAIL_ACTION_UPDATE] = "Update",
+                                   [TAIL_ACTION_DELETE] = "Delete"};
     json_t *items = json_array();
     for (uint32_t i = 0; i < tail->table_count; i++) {
         const struct tail_table *table = &tail->tables[i];

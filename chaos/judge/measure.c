@@ -141,35 +141,58 @@ static uint64_t *list_writes(const struct history *history, uint8_t region, size
     return times;
 }
 
+enum { STATUS_AGE_NS = 100000000 }; /* of the status that a sample shows */
+
+struct lag_search {
+    const struct outcome *outcome;
+    uint8_t region;
+    uint64_t *writes; /* NULL until they are needed */
+    size_t count;
+};
+
+/* Since when a backlog may have lain between the sample and until_ns; or RTO_NEVER. A sample shows
+ * an earlier status, so the writes of the second before it count. */
+static uint64_t find_backlog(struct lag_search *search, const struct outcome_sample *sample,
+                             uint64_t until_ns)
+{
+    if (search->writes == NULL)
+        search->writes = list_writes(&search->outcome->history, search->region, &search->count);
+    size_t before = numbers_below(search->writes, search->count, until_ns);
+    if (sample->region[search->region].pending == 0 &&
+        (before == 0 || failover_is_pause(search->writes[before - 1], sample->at_ns)))
+        return RTO_NEVER;
+    return numbers_since(sample->region[search->region].lag_ns, sample->at_ns);
+}
+
 /* A backlog ages unseen while its Region is down, and a restart forgets its age. It also ages
- * between the samples of a live cluster, which may be a second or more apart. */
+ * after each sample of a live cluster, up to the next one or the report. */
 static uint64_t find_unseen_lag(const struct outcome *outcome, uint8_t region)
 {
+    struct lag_search search = {.outcome = outcome, .region = region};
     const struct outcome_sample *last = NULL;
     uint64_t longest_ns = 0, oldest_ns = RTO_NEVER, back_ns = 0;
-    uint64_t *writes cleanup(array_free) = NULL;
-    size_t count = 0;
     for (uint32_t i = 0; i < outcome->sample_count; i++) {
         const struct outcome_sample *sample = &outcome->samples[i];
         if (!sample->region[region].up)
             continue;
-        bool was_down = last != NULL && last + 1 < sample;
-        if (was_down ? !was_wiped(outcome, region, last->at_ns, sample->at_ns)
-                     : last != NULL && outcome->ongoing) {
-            writes = writes != NULL ? writes : list_writes(&outcome->history, region, &count);
-            /* A sample shows an earlier status, so the writes of the second before it count. */
-            size_t before = numbers_below(writes, count, last[1].at_ns);
-            if (last->region[region].pending > 0 ||
-                (before > 0 && !failover_is_pause(writes[before - 1], last->at_ns)))
-                numbers_lower(&oldest_ns, numbers_since(last->region[region].lag_ns, last->at_ns));
-            back_ns = was_down ? sample->at_ns : back_ns;
+        if (last != NULL && last + 1 < sample) {
+            back_ns = sample->at_ns;
+            numbers_lower(&oldest_ns, find_backlog(&search, last, last[1].at_ns));
+            if (was_wiped(outcome, region, last->at_ns, back_ns))
+                oldest_ns = RTO_NEVER;
         }
         numbers_raise(&longest_ns, numbers_since(oldest_ns, sample->at_ns));
         if (sample->region[region].pending == 0 ||
             failover_is_pause(back_ns, numbers_since(sample->region[region].lag_ns, sample->at_ns)))
             oldest_ns = RTO_NEVER;
         last = sample;
+        if (outcome->ongoing) {
+            uint64_t until_ns = i + 1 < outcome->sample_count ? sample[1].at_ns : outcome->ended_ns;
+            numbers_lower(&oldest_ns, find_backlog(&search, sample, until_ns));
+            numbers_raise(&longest_ns, numbers_since(oldest_ns, until_ns + STATUS_AGE_NS));
+        }
     }
+    free(search.writes);
     return longest_ns;
 }
 

@@ -160,7 +160,10 @@ static void a_backlog_ages_while_its_region_is_down(void **state)
     assert_false(measure_bounds(&made.outcome, lag).measured);
     made.outcome.samples[8].region[0].lag_ns = 2 * SECOND_NS;
     made.outcome.ongoing = true;
-    assert_int_equal(measure_bounds(&made.outcome, lag).most_ns, 3 * SECOND_NS);
+    assert_int_equal(measure_bounds(&made.outcome, lag).most_ns, 31 * SECOND_NS / 10);
+    made.outcome.samples[11].region[0] = made.outcome.samples[8].region[0];
+    made.outcome.ended_ns = 13 * SECOND_NS;
+    assert_int_equal(measure_bounds(&made.outcome, lag).most_ns, 41 * SECOND_NS / 10);
     free_run(&made);
 }
 

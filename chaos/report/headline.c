@@ -95,6 +95,11 @@ void report_remarks(const struct outcome *outcome, struct buf *to)
         say_count(count_of(outcome, LOST_DOWN),
                   "is in no serving Region, and is lost unless its Region comes back",
                   "are in no serving Region, and are lost unless their Region comes back", &text);
+    if (count_of(outcome, LOST_DOWN) > 0 && count_of(outcome, LOST_FOR_GOOD) > 0)
+        buf_printf(&text, "The RPO of both kinds is %s. ",
+                   facts_range_in(summary_rounded, METRIC_RPO_TIME,
+                                  facts_figure(outcome, METRIC_RPO_TIME, SCENARIO_REGION_ALL))
+                       .text);
     say_count(count_of(outcome, LOST_PENDING), "will be overwritten", "will be overwritten", &text);
     findings_say_tables(outcome, true, &text);
     findings_say(outcome, true, &text);

@@ -59,6 +59,11 @@ class Losses(KeyTest):
         wait_until("its end is noticed", lambda: self.cluster.pid(EUROPE) != pid)
         self.cluster.command("region", "restart", EUROPE)
 
+    def test_the_headline_tells_the_rpo_with_the_stranded_writes_too(self):
+        self.strand_three_writes(lambda: self.cluster.command("kms", "disable", EUROPE, self.table))
+        self.cluster.command("region", "wipe", USA)
+        self.assertRegex(self.cluster.command("report", "--json")["headline"], "Lost 2 writes .* RPO of both kinds is")
+
     def test_a_kill_does_not_hide_that_a_replica_was_forced_out(self):
         self.leave_unseen(delete=False)
         self.expect_forced_out()

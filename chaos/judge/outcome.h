@@ -45,6 +45,7 @@ struct outcome_fault {
     uint64_t regions;        /* bits: whose lanes it shades */
     uint64_t from_ns, to_ns; /* to: 0 while it lasts */
     const char *evidence; /* "14 connections reset, 3120 bytes held", "offset read back: 200 ms" */
+    uint64_t setting;     /* for recorder_faults.c: it changes when the fault is set anew */
     bool effective;       /* it was seen to take effect */
     bool refused;         /* it could not be begun; evidence says why */
 };

@@ -74,6 +74,9 @@ static bool copy_changes(struct run *run, const struct cluster_event *event)
                 return false;
             all->copies[i] = add_copy(run, seen);
         }
+        if (all->copies[i]->setting != seen->setting)
+            all->copies[i]->evidence = outcome_text(&run->outcome, "%s", seen->evidence);
+        all->copies[i]->setting = seen->setting;
         all->copies[i]->to_ns = seen->to_ns;
     }
     return true;

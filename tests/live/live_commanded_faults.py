@@ -58,6 +58,18 @@ command("region", "kill", EUROPE)""", PASS)
             self.assertLessEqual(fault["to_ns"], following["from_ns"])
         self.assertGreater(faults[-1]["to_ns"], faults[-1]["from_ns"])
 
+    def test_a_fault_that_is_set_anew_tells_its_changes(self):
+        _, faults, _ = self.play("""
+client.create("vault", SSESpecification={"SSEType": "KMS", "KMSMasterKeyId": "alias/vault"})
+for percent, table in ("1", "orders"), ("99", "vault"):
+    command("api", "throttle", EUROPE, "--percent", percent); command("link", "delay", USA, EUROPE, percent + "000")
+    command("kms", "disable", USA, table); time.sleep(0.5)
+command("api", "heal", EUROPE); command("link", "delay", USA, EUROPE, "0")
+command("kms", "enable", USA, "orders"); command("kms", "enable", USA, "vault")""", PASS)
+        for fault, changes in zip(faults, ("percent 1; after.*percent 99$", " 1000; after.* 99000$",
+                                           r"orders\) was.*were unusable; after.*vault\) was unusable$"), strict=True):
+            self.assertRegex(fault["evidence"], changes)
+
     def play_during(self, faults, program, code=PASS, **more):
         """The program begins when the faults hold."""
         phases = [{"for": "3s", "faults": faults}, {"do": "heal-all", "for": "1m"}]

@@ -93,7 +93,7 @@ static bool read_kept(const struct aws_region *region, const char *kept,
     return key_read_name(region, json_get_text_or(named, "Arn", ""), ret);
 }
 
-/* The names of the keys that tables had in the Region's last answer. */
+/* By name, the keys that tables had in the Region's last answer, each with one of its tables. */
 static json_t *list_used(const struct aws_region *region)
 {
     const struct region_status *status = region->process->last_status;
@@ -104,12 +104,14 @@ static json_t *list_used(const struct aws_region *region)
     status_each(table, status->tables)
         if (table->kms_key[0] != 0 && !(table->deleting && table->regional) &&
             read_kept(region, table->kms_key, name))
-            json_object_set_new(used, name, json_true());
+            json_object_set_new(used, name, json_string(table->name));
     return used;
 }
 
-struct kms_outage kms_find_outage(const struct region_process *process)
+struct kms_outage kms_find_outage(const struct region_process *process, struct buf *text)
 {
+    enum { NAMED_MAX = 4 };
+    uint32_t count = 0;
     struct aws_region *region = aws_region_of(process);
     struct kms_outage outage = {0};
     json_t *used cleanup(json_release) = NULL;
@@ -119,13 +121,20 @@ struct kms_outage kms_find_outage(const struct region_process *process)
         if (key_state(key) == KEY_ENABLED)
             continue;
         used = used != NULL ? used : list_used(region);
-        if (json_get_flag(used, name))
+        const char *table = json_get_text(used, name);
+        if (table != NULL)
             outage.key_id = key_id(key);
+        if (table != NULL && text != NULL && ++count <= NAMED_MAX)
+            buf_printf(text, "%sKMS key %s (table %s)", count > 1 ? " and " : "", key_id(key),
+                       table);
         uint64_t at_ns =
             json_get_whole(json_object_get(*aws_state(region, &aws_kms), name), "at_ns");
         if (at_ns > outage.changed_ns)
             outage.changed_ns = at_ns;
     }
+    if (count > 0)
+        buf_printf(text, "%s %s unusable", count > NAMED_MAX ? " and others" : "",
+                   count > 1 ? "were" : "was");
     return outage;
 }
 
@@ -136,7 +145,7 @@ void kms_note_leftovers(const struct region_process *process, json_t *notes)
         return;
     json_t *used cleanup(json_release) = list_used(region);
     json_each_member(name, key, aws_all(region, &key_kind))
-        if (key_state(key) != KEY_ENABLED && json_get_flag(used, name))
+        if (key_state(key) != KEY_ENABLED && json_object_get(used, name) != NULL)
             json_array_append_new(
                 notes, json_sprintf(
                            "a table's KMS key %s in %s stays %s", key_id(key), region->name,
@@ -163,7 +172,7 @@ void key_set_state(struct aws_region *region, json_t *key, enum key_state state,
     json_object_update_new(key,
                            json_pack("{s:i, s:I}", "state", state, "end_ms", (json_int_t)end_ms));
     json_t *used cleanup(json_release) = list_used(region);
-    note_change(region, key_name(key), json_get_flag(used, key_name(key)));
+    note_change(region, key_name(key), json_object_get(used, key_name(key)) != NULL);
     aws_touch(region);
     publish(region, key);
     aws_event(region, "KMS key %s in %s is %s.", key_id(key), region->name, states[state].words);
@@ -335,7 +344,8 @@ static void describe(struct aws_region *region, uint64_t since_ns, json_t *lines
     json_each_member(name, key, aws_all(region, &key_kind)) {
         const json_t *change = json_object_get(*aws_state(region, &aws_kms), name);
         bool recent = change != NULL && json_get_whole(change, "at_ns") >= since_ns;
-        bool used = json_get_flag(in_use, name) || (recent && json_get_flag(change, "used"));
+        bool used =
+            json_object_get(in_use, name) != NULL || (recent && json_get_flag(change, "used"));
         enum key_state state = key_state(key);
         const char *note = used ? "" : " No table is known to use it.";
         if (state == KEY_ENABLED && recent)
@@ -346,7 +356,8 @@ static void describe(struct aws_region *region, uint64_t since_ns, json_t *lines
                      key_is_deleted(region, key) ? "deleted, and can never be enabled again"
                                                  : states[state].words,
                      note);
-        if (since_ns != UINT64_MAX && key_is_deleted(region, key) && json_get_flag(in_use, name))
+        if (since_ns != UINT64_MAX && key_is_deleted(region, key) &&
+            json_object_get(in_use, name) != NULL)
             mark_last(
                 lines,
                 json_pack("{s:s}", "unreadable",

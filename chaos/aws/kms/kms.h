@@ -17,7 +17,8 @@ struct kms_outage {
     const char *key_id;  /* of an unusable key that a table is known to have; NULL: none */
     uint64_t changed_ns; /* the latest change of any key that is unusable now; 0: none */
 };
-struct kms_outage kms_find_outage(const struct region_process *process);
+/* `text` may be NULL. It gets the first few such keys, each with one of its tables. */
+struct kms_outage kms_find_outage(const struct region_process *process, struct buf *text);
 /* Appends a sentence for each unusable key that a table has. Healing enables none. */
 void kms_note_leftovers(const struct region_process *process, json_t *notes);
 

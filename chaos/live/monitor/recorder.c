@@ -78,7 +78,7 @@ static void ask(uv_timer_t *timer)
 static bool has_idle_disabled_key(const struct cluster *cluster)
 {
     cluster_each(region, cluster) {
-        const struct kms_outage outage = kms_find_outage(region);
+        const struct kms_outage outage = kms_find_outage(region, NULL);
         if (outage.changed_ns != 0 && outage.key_id == NULL)
             return true;
     }
@@ -199,7 +199,7 @@ static void on_event(void *context, const struct cluster_event *event)
         add_region(recorder, event->region);
     if (bytes_is(kind, OUTCOME_AWS) && event->region != NULL && !recorder->cluster->stopping) {
         update_keys(recorder, event->at_ns, event->at_ns);
-        if (kms_find_outage(event->region).changed_ns > recorder->heard_ns)
+        if (kms_find_outage(event->region, NULL).changed_ns > recorder->heard_ns)
             ask_within(recorder, 0); /* a table that is new since then may have the key */
     }
     if (recorder->cluster->stopping ||

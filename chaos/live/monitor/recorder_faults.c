@@ -5,8 +5,12 @@
 
 #include "chaos/aws/kms/kms.h"
 #include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/live/stack/stacks.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/hash.h"
+
+enum { EVIDENCE_MAX = 1000 };
 
 _Static_assert(SCENARIO_VERB_COUNT <= 64, "a set of verbs is one word");
 
@@ -62,6 +66,37 @@ static void begin(struct recorder_faults *faults, const struct cluster_event *ev
     add(faults, fault);
 }
 
+/* A fault that is set anew stays one fault, and its evidence tells the changes. */
+static void amend(struct outcome_fault *fault, const struct cluster_event *event, uint64_t setting)
+{
+    static const char more[] = "; more changes followed";
+    char *old = (char *)fault->evidence;
+    if (setting == fault->setting || strstr(old, more) != NULL)
+        return;
+    fault->setting = setting;
+    fault->evidence =
+        strlen(old) + strlen(cause_of(event)) > EVIDENCE_MAX
+            ? text_new("%s%s", old, more)
+            : text_new("%s; after %s: %s", old, text_duration(event->at_ns - fault->from_ns).text,
+                       cause_of(event));
+    free(old);
+}
+
+/* Of a link's fault, if `link` is not NULL. */
+static uint64_t setting_of(const struct region_process *region, const struct cluster_link *link,
+                           enum scenario_verb verb)
+{
+    enum setting setting = setting_of_verb(verb);
+    if (link != NULL)
+        return verb == VERB_LINK_DELAY ? link_delay_ms(link) : 0;
+    if (setting < SETTING_COUNT)
+        return (uint64_t)region->settings[setting].ms << 32 |
+               (uint64_t)(region->settings[setting].percent * 1e6);
+    return verb == VERB_CLOCK_OFFSET ? (uint64_t)region->clock.offset_ms
+           : verb == VERB_CLOCK_RATE ? (uint64_t)region->clock.rate_ppm
+                                     : 0;
+}
+
 /* Other targets are borrowed, so this one lies in the block of the id. */
 void recorder_faults_begin(struct recorder_faults *faults, struct outcome_fault fault)
 {
@@ -110,8 +145,9 @@ void recorder_faults_end(struct recorder_faults *faults, const char *id, bool re
 /* Makes `verbs` the faults without a scope that hold at like.target. Targets are compared by their
  * addresses. */
 static void keep_to(struct recorder_faults *faults, const struct cluster_event *event,
-                    struct outcome_fault like, uint64_t verbs)
+                    struct outcome_fault like, uint64_t verbs, const struct cluster_link *link)
 {
+    const struct region_process *region = &faults->cluster->regions[__builtin_ctzll(like.regions)];
     struct outcome *record = faults->record;
     for (uint32_t i = 0; i < record->fault_count; i++) {
         struct outcome_fault *fault = &record->faults[i];
@@ -123,10 +159,13 @@ static void keep_to(struct recorder_faults *faults, const struct cluster_event *
             fault->verb = VERB_DISK_WIPE; /* the kill was the first step of the wipe */
         if (!(verbs >> fault->verb & 1))
             fault->to_ns = event->at_ns;
+        else if (event->command != NULL)
+            amend(fault, event, setting_of(region, link, fault->verb));
         verbs &= ~verb_if(true, fault->verb);
     }
     for (; verbs != 0; verbs &= verbs - 1) {
         like.verb = (uint8_t)__builtin_ctzll(verbs);
+        like.setting = setting_of(region, link, like.verb);
         begin(faults, event, like);
     }
 }
@@ -152,7 +191,15 @@ static void keep_to_scoped(struct recorder_faults *faults, const struct cluster_
         api_fault_print_scope(list->at[i].table, &list->at[i].aim, &scope);
         like.verb = api_error_throttles(list->at[i].error) ? VERB_API_THROTTLE : VERB_API_ERROR;
         like.scope = bytes_copy_text(&arena, buf_view(&scope));
-        held[count++] = like;
+        uint32_t at = 0;
+        while (at < count && !is_like(&held[at], &like))
+            at++;
+        if (at == count)
+            held[count++] = like;
+        const struct api_fault *rule = &list->at[i];
+        held[at].setting +=
+            XXH3_64bits_withSeed(&rule->operations, sizeof(rule->operations),
+                                 (uint64_t)rule->error << 32 | (uint64_t)(rule->percent * 1e6));
     }
     for (uint32_t part = 0; part < ZONE_PART_COUNT; part++) {
         like.verb = part < ZONE_COUNT ? VERB_ZONE_STOP : VERB_METADATA_STOP;
@@ -162,11 +209,13 @@ static void keep_to_scoped(struct recorder_faults *faults, const struct cluster_
             held[count++] = like;
     }
     for (uint32_t i = 0; i < count; i++) {
-        bool known = false;
-        for (uint32_t j = 0; j < record->fault_count && !known; j++)
-            known = is_like(&record->faults[j], &held[i]);
-        if (!known)
+        uint32_t at = 0;
+        while (at < record->fault_count && !is_like(&record->faults[at], &held[i]))
+            at++;
+        if (at == record->fault_count)
             begin(faults, event, held[i]);
+        else if (event->command != NULL)
+            amend(&record->faults[at], event, held[i].setting);
     }
     for (uint32_t j = 0; j < record->fault_count; j++) {
         struct outcome_fault *fault = &record->faults[j];
@@ -255,24 +304,30 @@ static void note_action(struct recorder_faults *faults, const struct cluster_eve
 static void keep_to_keys(struct recorder_faults *faults, const struct region_process *region,
                          uint64_t since_ns, uint64_t now_ns)
 {
-    struct kms_outage outage = kms_find_outage(region);
+    struct buf keys cleanup(buf_deinit) = {0};
+    struct kms_outage outage = kms_find_outage(region, &keys);
+    const struct cluster_event event = {.at_ns = now_ns, .text = (char *)buf_text(&keys)};
+    uint64_t setting = XXH3_64bits(event.text, strlen(event.text));
     uint64_t from_ns = outage.changed_ns > since_ns ? outage.changed_ns : since_ns;
     for (uint32_t i = 0; i < faults->record->fault_count; i++) {
         struct outcome_fault *fault = &faults->record->faults[i];
         if (fault->verb == VERB_KMS_DISABLE && fault->target == region->name && fault->to_ns == 0) {
-            fault->to_ns = outage.key_id == NULL ? now_ns : 0;
+            if (outage.key_id == NULL)
+                fault->to_ns = now_ns;
+            else
+                amend(fault, &event, setting);
             return;
         }
         from_ns = fault->from_ns > from_ns ? fault->from_ns : from_ns;
     }
     if (outage.key_id == NULL)
         return;
-    char *text cleanup(text_release) = text_new("KMS key %s was unusable.", outage.key_id);
-    begin(faults, &(struct cluster_event){.text = text},
+    begin(faults, &event,
           (struct outcome_fault){.verb = VERB_KMS_DISABLE,
                                  .target = region->name,
                                  .regions = UINT64_C(1) << region->index,
-                                 .from_ns = from_ns});
+                                 .from_ns = from_ns,
+                                 .setting = setting});
 }
 
 void recorder_faults_update_keys(struct recorder_faults *faults, uint64_t since_ns, uint64_t now_ns)
@@ -296,7 +351,8 @@ void recorder_faults_update(struct recorder_faults *faults, const struct cluster
             continue;
         keep_to(faults, event, like,
                 verbs_of_region(&cluster->regions[i]) &
-                    ~verbs_held(faults->inject, &cluster->regions[i]));
+                    ~verbs_held(faults->inject, &cluster->regions[i]),
+                NULL);
         keep_to_scoped(faults, event, like, &cluster->regions[i]);
     }
     for (uint32_t i = 0; i < cluster->link_count; i++) {
@@ -304,7 +360,7 @@ void recorder_faults_update(struct recorder_faults *faults, const struct cluster
         like.target = link->proxy->name;
         like.regions = UINT64_C(1) << link->from->index | UINT64_C(1) << link->to->index;
         if (inject_holder(faults->inject, INJECT_LINK, link->from, link->to) == NULL)
-            keep_to(faults, event, like, verbs_of_link(link, faults->usual_delay_ms[i]));
+            keep_to(faults, event, like, verbs_of_link(link, faults->usual_delay_ms[i]), link);
     }
     recorder_faults_update_keys(faults, event->at_ns, event->at_ns);
 }

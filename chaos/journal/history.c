@@ -357,6 +357,27 @@ static void give_roles(const struct request *request)
         history->ops[chosen].role = HISTORY_REQUEST;
 }
 
+/* A transaction that only checks the tables that count is a strong read of them. */
+static void add_lone_check(struct request *request, const struct body_targets *targets)
+{
+    const struct history *history = request->builder->history;
+    const struct journal_tally *tally = request->builder->tally;
+    uint16_t name = 0;
+    for (uint32_t i = request->first; i < history->count; i++) {
+        if (!history->ops[i].checks)
+            return;
+        name = history->ops[i].table;
+    }
+    for (uint32_t i = 0; i < tally->table_count && name == 0; i++)
+        if (body_names_table(targets, tally->tables[i]))
+            name = get_name(request->builder, bytes_text(tally->tables[i]));
+    request->writes = request->op.transactional = false;
+    request->op.strong = true;
+    request->op.outcome = outcome_of(request, request->op.reason);
+    if (name != 0)
+        (void)add_op(request, name, 0, TAIL_ACTION_NONE);
+}
+
 static void add_request(struct request *request, const struct body_targets *targets)
 {
     const struct journal_row *row = request->row;
@@ -384,6 +405,8 @@ static void add_request(struct request *request, const struct body_targets *targ
         add_reported(request);
     else if (targets->count == 0)
         (void)add_op(request, 0, 0, TAIL_ACTION_NONE);
+    if (request->op.check_count > 0)
+        add_lone_check(request, targets);
     give_roles(request);
     if (request->tail->head.cached && row->outcome == JOURNAL_DONE &&
         request->first < builder->history->count)

@@ -129,9 +129,10 @@ enum aws_change {
     AWS_CLOSED
 };
 
-struct aws_span {      /* of a report */
-    uint64_t since_ns; /* of the monotonic clock */
-    bool ended;        /* the run is over */
+struct aws_span {                    /* of a report */
+    uint64_t since_ns;               /* of the monotonic clock */
+    bool ended;                      /* the run is over */
+    const struct scenario *scenario; /* it says which tables are judged; NULL: all are */
 };
 
 /* Each hook may be NULL. Both tables end with a row of zeros. */

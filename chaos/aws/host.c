@@ -263,8 +263,9 @@ void aws_report(struct cluster *cluster, struct outcome *outcome, uint64_t at_ns
     json_t *lines cleanup(json_release) = json_array();
     aws_each_service(service, cluster)
         if (service->report != NULL)
-            service->report(cluster, (struct aws_span){outcome->began_ns, !outcome->ongoing},
-                            lines);
+            service->report(
+                cluster, (struct aws_span){outcome->began_ns, !outcome->ongoing, outcome->scenario},
+                lines);
     json_each(line, lines) {
         bool unseen = json_get_flag(line, "unseen_calls");
         if (unseen && !outcome_is_program(outcome))

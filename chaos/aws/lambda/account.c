@@ -337,7 +337,12 @@ void account_report(struct cluster *cluster, struct aws_span span, json_t *lines
     if (lambda == NULL)
         return;
     list_each_of(const struct audit, audit, &lambda->audits)
-        tell_audit(audit, span, lines);
+        if (span.scenario == NULL || scenario_counts_table(span.scenario, audit->table))
+            tell_audit(audit, span, lines);
+        else
+            aws_line(lines, false,
+                     "The counts leave out function %s on table %s, which is not judged.",
+                     audit->function, audit->table);
     if (lambda->audits_full)
         aws_line(lines, true, "Only the first %d pairs of a function and a table are counted.",
                  AUDITS_MAX);
@@ -369,8 +374,10 @@ void lambda_measure(struct cluster *cluster, struct outcome *outcome)
     struct outcome_triggers sum = {.counted = !lambda->audits_full};
     uint64_t handled = 0;
     list_each_of(const struct audit, audit, &lambda->audits) {
+        if (!scenario_counts_table(outcome->scenario, audit->table))
+            continue;
         const struct account account =
-            account_of(audit, (struct aws_span){outcome->began_ns, !outcome->ongoing},
+            account_of(audit, (struct aws_span){outcome->began_ns, .ended = !outcome->ongoing},
                        audit->lambda->wanted_ns);
         sum.counted &= account.doubt == NULL;
         sum.partial |= why_at_least(&account) != NULL;

@@ -119,6 +119,7 @@ static void widen_by_unjudged(struct outcome *outcome, const struct rto_options 
     struct rto_table outages cleanup(rto_table_deinit);
     struct failover_figures waits;
     failover.keyless = keyless;
+    failover.keyless_count = keyless == NULL ? 0 : unjudged->history.versions->name_count;
     rto_measure(&unjudged->history, rto, &outages);
     failover_measure(&unjudged->history, &failover, &waits);
     for (uint32_t i = 0; i < outages.count; i++)
@@ -194,6 +195,7 @@ void measure_service(struct outcome *outcome)
     failover.stops = stops;
     struct rto_fault *keyless cleanup(array_free) = list_keyless(outcome->versions);
     failover.keyless = keyless;
+    failover.keyless_count = keyless == NULL ? 0 : outcome->versions->name_count;
     rto_measure(&outcome->history, &rto, &outcome->rto);
     failover_measure(&outcome->history, &failover, &outcome->failover);
     outcome->failover.cut_off = begins_in_a_wait(outcome);
@@ -235,18 +237,19 @@ static uint64_t unseen_ns(struct silence silence, const struct rto_fault *faults
 
 /* The longest outage that the program has avoided: of a stopped Region, or of a table without its
  * KMS key. */
-static uint64_t find_avoided(const struct outcome *outcome, const struct scenario_expect *expect)
+static uint64_t find_avoided(const struct outcome *outcome, const struct history *history,
+                             const struct scenario_expect *expect)
 {
     uint32_t stop_count;
     struct rto_fault *stops cleanup(array_free) =
         list_faults(outcome, measure_stops_region, UINT64_MAX, &stop_count);
-    struct rto_fault *keyless cleanup(array_free) = list_keyless(outcome->versions);
-    size_t table_count = keyless == NULL ? 0 : outcome->versions->name_count;
+    struct rto_fault *keyless cleanup(array_free) = list_keyless(history->versions);
+    size_t table_count = keyless == NULL ? 0 : history->versions->name_count;
     uint64_t *used_ns cleanup(array_free) =
         xcalloc(table_count * HISTORY_REGIONS_MAX, sizeof(*used_ns));
     uint64_t asked_ns[HISTORY_REGIONS_MAX] = {0}, most_ns = 0;
-    for (uint32_t i = 0; i < outcome->history.count; i++) {
-        const struct history_op *op = &outcome->history.ops[i];
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct history_op *op = &history->ops[i];
         if (op->cached || !measure_selects(expect, op->region, rto_class_of(op)) ||
             (!outcome->ongoing && outcome->down_regions >> op->region & 1))
             continue;
@@ -289,7 +292,9 @@ void measure_of_outages(const struct outcome *outcome, const struct scenario_exp
             widen(bounds, row->unavailable_ns, row->unavailable_most_ns);
     }
     if (bounds->measured && expect->metric != METRIC_UNAVAILABLE && outcome_is_program(outcome)) {
-        uint64_t avoided_ns = find_avoided(outcome, expect);
+        uint64_t avoided_ns = find_avoided(outcome, &outcome->history, expect);
+        if (outcome->unjudged.history.count > 0)
+            numbers_raise(&avoided_ns, find_avoided(outcome, &outcome->unjudged.history, expect));
         widen(bounds, 0, numbers_since(bounds->most_ns, avoided_ns) > SLO_NS ? avoided_ns : 0);
     }
 }

@@ -37,14 +37,18 @@ REASON = "clients may have waited for table vault, which is not judged"
 
 
 class Waits(unittest.TestCase):
-    def bounds(self, program, expect, code, reason=REASON, **more):
+    def play(self, program, expect, code, **more):
         """Also checks that the saved run gives the same verdict."""
         words = [sys.executable, "-c", f"exec({START + program!r})"]
-        ran = Run(self.addCleanup, [], expect=expect, cluster={"regions": [USA], "capacity": "declared"},
+        ran = Run(self.addCleanup, [], expect=expect,
+                  cluster={"regions": [USA], "capacity": "declared", "functions": ["f=none"]},
                   workload={"kind": "exec", "exec": words, "tables": ["orders"]}, **more)
         self.assertEqual(ran.verdict[0], code, ran.verdict[1])
         self.assertEqual(ran.chaos("recheck", "out"), ran.verdict)
-        figures = json.loads(Path(ran.folder, "out/figures.json").read_text())
+        return json.loads(Path(ran.folder, "out/figures.json").read_text())
+
+    def bounds(self, program, expect, code, reason=REASON, **more):
+        figures = self.play(program, expect, code, **more)
         self.assertIn(reason, " ".join(figures["summary"]))
         self.assertEqual(figures["figures"]["error_rate"], 0)
         self.assertIsNone(figures["waits"]["longest_standstill"])
@@ -61,7 +65,36 @@ class Waits(unittest.TestCase):
 
     def test_a_program_may_wait_for_a_key_without_a_request(self):
         program = 'command("kms", "disable", USA, "vault"); time.sleep(2); command("kms", "enable", USA, "vault")'
-        self.assertGreater(self.bounds(program + RECOVERS, {"failover": "<5m"}, PASS)["failover"]["at_most"], 2)
+        bounds = self.bounds(program + RECOVERS, {"failover": "<5m"}, PASS)
+        self.assertGreater(min(bounds["failover"]["at_most"], bounds["rto"]["at_most"]), 1.5)
+
+    def test_a_program_may_only_describe_the_table(self):
+        program = """
+client.create("flags", SSESpecification={"SSEType": "KMS", "KMSMasterKeyId": "alias/flags"})
+command("kms", "disable", USA, "flags"); time.sleep(0.5)"""
+        self.bounds(program, {"failover": "<5m"}, UNKNOWN, "waited for table flags")
+
+    def test_a_transaction_that_checks_a_judged_table_is_a_request(self):
+        figures = self.play("""
+key = {"pk": {"S": "a"}}
+def send():
+    client.call("TransactWriteItems", TransactItems=[{"Put": {"TableName": "vault", "Item": key}},
+        {"ConditionCheck": {"TableName": "orders", "Key": key, "ConditionExpression": "attribute_exists(pk)"}}])
+for begin, end in (f"api throttle {USA}", f"api heal {USA}"), (f"kms disable {USA} vault", f"kms enable {USA} vault"):
+    command(*begin.split())
+    with contextlib.suppress(ApiError):
+        send()
+    command(*end.split()); send()""", {}, PASS)
+        self.assertEqual(figures["figures"]["error_rate"], 2 / 5)
+
+    def test_the_changes_of_its_trigger_do_not_count(self):
+        figures = self.play("""
+import boto3
+client.create("log", StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
+boto3.client("lambda", USA, endpoint_url=os.environ["TIDEMARK_ENDPOINT"]).create_event_source_mapping(
+    FunctionName="f", EventSourceArn=client.describe("log")["LatestStreamArn"], StartingPosition="TRIM_HORIZON")
+client.put("log", pk="a")""", {"handled_twice": 0}, UNKNOWN)
+        self.assertIn("leave out function f on table log", " ".join(figures["summary"]))
 
     def test_a_batch_that_is_served_in_part_has_failed(self):
         program = """

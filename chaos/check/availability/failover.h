@@ -33,6 +33,7 @@ struct failover_options {
     uint32_t stop_count;
     /* By table: where and when it lacked its KMS key. NULL: none did. */
     const struct rto_fault *keyless;
+    uint32_t keyless_count; /* it includes the tables that no request names */
 };
 
 /* Items whose last good write was in a Region that a fault then struck, and whose next write was

@@ -3,7 +3,7 @@
  * The history does not show what a write depends on. So these waits raise only the upper bound, and
  * leave none if no write ends them. There are two signs of such a wait:
  *
- *   a lost key     a table that the program writes, reads or checks lacks its KMS key
+ *   a lost key     a table lacks its KMS key
  *   a pause        steady writes stop at a failure or a fault in their Region
  *
  * It leaves out the waits that the failover time explains already. One pass takes
@@ -31,6 +31,7 @@ struct writes {
 
 struct table {
     struct writes writes, checks;
+    uint64_t written_regions;          /* bits */
     uint64_t first_read_ns, served_ns; /* of its first read or check, and its last good one */
 };
 
@@ -44,10 +45,11 @@ struct sweep {
     struct table *tables;
     struct writes all;
     struct writes regions[HISTORY_REGIONS_MAX]; /* to the tables that several Regions take */
-    struct rto_fault read_loss; /* of the keys of all tables that are read or checked */
-    uint64_t first_read_ns;     /* of such a table */
-    uint64_t known_ns;          /* the failover time without these waits */
-    uint64_t end_ns;            /* of the last good write or failure */
+    struct rto_fault read_loss;  /* of the keys of all tables that are read or checked */
+    uint64_t first_read_ns;      /* of such a table */
+    struct rto_fault other_loss; /* of tables that are not written there, but perhaps described */
+    uint64_t known_ns;           /* the failover time without these waits */
+    uint64_t end_ns;             /* of the last good write or failure */
     uint16_t last_table;
     struct moments written, failures[HISTORY_REGIONS_MAX];
 };
@@ -101,6 +103,8 @@ static uint64_t find_key_wait(const struct sweep *sweep, const struct writes *wr
     uint64_t from_ns = of_all ? RTO_NEVER : find_lack(&keyless[writes->table], writes->last);
     if (of_all || writes->last->intended_ns >= sweep->first_read_ns) /* no initial data */
         numbers_lower(&from_ns, find_lack(&sweep->read_loss, writes->last));
+    if (of_all || is_steady(writes))
+        numbers_lower(&from_ns, find_lack(&sweep->other_loss, writes->last));
     return from_ns;
 }
 
@@ -242,9 +246,12 @@ static void list_tables(struct sweep *sweep)
             .writes.table = (uint16_t)i, .checks.table = (uint16_t)i, .first_read_ns = UINT64_MAX};
     for (uint32_t i = 0; i < search->history->count; i++) {
         const struct history_op *op = &search->history->ops[i];
-        if (op->table == HISTORY_TABLE_NONE || op->final ||
-            (!op->checks && rto_class_of(op) == RTO_WRITE))
+        if (op->table == HISTORY_TABLE_NONE || op->final)
             continue;
+        if (!op->checks && rto_class_of(op) == RTO_WRITE) {
+            sweep->tables[op->table].written_regions |= UINT64_C(1) << op->region;
+            continue;
+        }
         numbers_lower(&sweep->tables[op->table].first_read_ns, op->intended_ns);
         if (history_answered(op) && !op->cached && (op->checks || op->role != HISTORY_EVIDENCE))
             numbers_raise(&sweep->tables[op->table].served_ns, op->intended_ns);
@@ -252,6 +259,12 @@ static void list_tables(struct sweep *sweep)
             rto_fault_join(&sweep->read_loss, keyless[op->table]);
             numbers_lower(&sweep->first_read_ns, op->intended_ns);
         }
+    }
+    for (uint32_t i = 0; keyless != NULL && i < search->options->keyless_count; i++) {
+        struct rto_fault loss = keyless[i];
+        loss.regions &= i < search->table_count ? ~sweep->tables[i].written_regions : UINT64_MAX;
+        if (loss.regions != 0)
+            rto_fault_join(&sweep->other_loss, loss);
     }
 }
 

@@ -76,7 +76,7 @@ const struct aws_service aws_lambda = {
     .changed = on_changed,
     .observe = left_out_observe,
     .observe_region = audit_observe,
-    .status = account_status,
+    .status = mapping_status,
     .report = account_report,
     .is_behind = account_is_behind,
 };

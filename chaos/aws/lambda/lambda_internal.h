@@ -167,8 +167,14 @@ const char *audit_why_partial(const struct audit *audit);
 /* All Regions have stopped. */
 void audit_free(struct audit *audit);
 
+/* mapping_status.c */
+void mapping_status(struct aws_region *region, json_t *lines);
+void mapping_status_tell(struct aws_region *region, bool only_stuck, json_t *lines);
+void mapping_status_describe(struct lambda *lambda, struct aws_region *region, json_t *list);
+bool mapping_is_counted(struct aws_region *region, const json_t *mapping);
+json_t *lambda_age_json(uint64_t at_ns); /* in ms; null for 0 */
+
 /* account.c */
-void account_status(struct aws_region *region, json_t *lines);
 bool account_is_behind(struct aws_region *region, uint64_t at_ns);
 void account_report(struct cluster *cluster, struct aws_span span, json_t *lines);
 

@@ -131,7 +131,8 @@ static void record_fault(struct fault *fault, struct outcome_fault *record)
         const struct scenario_fault *spec = fault->active.spec;
         const struct throttle_aim aim = throttle_aim_make(spec->reason, spec->index, spec->key);
         struct buf scope cleanup(buf_deinit) = {0};
-        api_fault_print_scope(spec->table == NULL ? "" : spec->table, &aim, &scope);
+        api_fault_print_scope(spec->table == NULL ? "" : spec->table, &aim, fault_operations(spec),
+                              &scope);
         record->scope = keep(fault, &scope);
     }
     if (scenario_verb_info(record->verb)->required & PARAM_BIT(TABLE)) {

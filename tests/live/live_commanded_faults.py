@@ -36,7 +36,7 @@ class Commands(unittest.TestCase):
 
     def test_their_outage_counts(self):
         verdict, _, summary = self.play("""
-command("api", "throttle", USA, "--table", "orders")
+command("api", "throttle", USA, "--table", "orders", "--operations", "PutItem")
 for _ in range(10):
     with contextlib.suppress(ApiError):
         client.put("orders", pk="a")
@@ -44,7 +44,7 @@ for _ in range(10):
 command("api", "heal", USA)
 client.put("orders", pk="a")""", SLOW, expect={"rto": "<500ms"})
         self.assertIn("expected rto <500ms, but", verdict)
-        self.assertRegex(summary, rf"^At .*{USA}.*\(table orders\)")
+        self.assertRegex(summary, rf"^At .*{USA}.*\(table orders, only PutItem\)")
 
     def test_each_is_noted_once_with_its_end(self):
         _, faults, _ = self.play("""

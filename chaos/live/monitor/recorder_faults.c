@@ -188,7 +188,7 @@ static void keep_to_scoped(struct recorder_faults *faults, const struct cluster_
     struct arena arena cleanup(arena_deinit) = {0};
     for (uint32_t i = 0; i < list->count; i++) {
         struct buf scope cleanup(buf_deinit) = {0};
-        api_fault_print_scope(list->at[i].table, &list->at[i].aim, &scope);
+        api_fault_print_scope(list->at[i].table, &list->at[i].aim, list->at[i].operations, &scope);
         like.verb = api_error_throttles(list->at[i].error) ? VERB_API_THROTTLE : VERB_API_ERROR;
         like.scope = bytes_copy_text(&arena, buf_view(&scope));
         uint32_t at = 0;
@@ -196,10 +196,8 @@ static void keep_to_scoped(struct recorder_faults *faults, const struct cluster_
             at++;
         if (at == count)
             held[count++] = like;
-        const struct api_fault *rule = &list->at[i];
         held[at].setting +=
-            XXH3_64bits_withSeed(&rule->operations, sizeof(rule->operations),
-                                 (uint64_t)rule->error << 32 | (uint64_t)(rule->percent * 1e6));
+            (uint64_t)list->at[i].error << 32 | (uint64_t)(list->at[i].percent * 1e6);
     }
     for (uint32_t part = 0; part < ZONE_PART_COUNT; part++) {
         like.verb = part < ZONE_COUNT ? VERB_ZONE_STOP : VERB_METADATA_STOP;

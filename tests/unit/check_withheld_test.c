@@ -224,7 +224,8 @@ static void reads_of_different_items_move_together(void **state)
 }
 
 /* A transaction fails for 3 s. A put of this item precedes each try, and one follows the last. */
-static struct failover_figures retry_beside_puts(uint32_t item, bool one_body, bool recovers)
+static struct failover_figures retry_beside_puts(uint32_t item, bool one_body, bool conflicts,
+                                                 bool recovers)
 {
     history = new_history();
     for (uint32_t ms = FAULT_MS; ms <= 13000; ms += 100) {
@@ -233,6 +234,8 @@ static struct failover_figures retry_beside_puts(uint32_t item, bool one_body, b
             request(HISTORY_PUT, HOME, ORDERS, 0, ms + 10, recovers && ms == 13000);
         op->transactional = true;
         op->digest = one_body ? 2 : ms;
+        if (conflicts && op->outcome != HISTORY_OK)
+            op->reason = HISTORY_REASON_CONFLICT;
     }
     request(HISTORY_PUT, HOME, ORDERS, item, 13100, true)->digest = 1;
     return measure(3000);
@@ -241,14 +244,15 @@ static struct failover_figures retry_beside_puts(uint32_t item, bool one_body, b
 static void other_writes_do_not_end_a_write_that_is_retried(void **state)
 {
     (void)state;
-    for (uint32_t i = 0; i < 4; i++) {
-        uint32_t item = i / 2;
-        bool one_body = i % 2;
-        const struct failover_figures figures = retry_beside_puts(item, one_body, true);
+    for (uint32_t i = 0; i < 8; i++) {
+        uint32_t item = i / 2 % 2;
+        bool one_body = i % 2, conflicts = i >= 4;
+        const struct failover_figures figures = retry_beside_puts(item, one_body, conflicts, true);
         assert_false(failover_is_open(&figures));
         assert_int_equal(figures.slowest_ns, 3005 * MS);
         assert_int_equal(figures.surely_ns, (item == 0 ? 95 : 3005) * MS);
-        assert_int_equal(retry_beside_puts(item, one_body, false).withheld, WITHHELD_RETRIED);
+        assert_int_equal(retry_beside_puts(item, one_body, conflicts, false).withheld,
+                         WITHHELD_RETRIED);
     }
 }
 
@@ -310,6 +314,21 @@ static void a_write_is_retried_beyond_a_failed_condition(void **state)
     }
 }
 
+static void rare_conflicts_are_no_long_wait(void **state)
+{
+    (void)state;
+    history = new_history();
+    for (uint32_t ms = 100; ms < 20000; ms += 100) {
+        struct history_op *op = request(HISTORY_PUT, HOME, ORDERS, 0, ms, ms % 3000 != 0);
+        op->transactional = true;
+        op->digest = ms;
+        op->reason = op->outcome == HISTORY_OK ? HISTORY_REASON_NONE : HISTORY_REASON_CONFLICT;
+    }
+    const struct failover_figures figures = measure(0);
+    assert_false(failover_is_open(&figures));
+    assert_int_equal(figures.slowest_ns, 105 * MS);
+}
+
 static void a_read_is_repeated_until_its_item_has_come(void **state)
 {
     (void)state;
@@ -356,6 +375,7 @@ int main(void)
         cmocka_unit_test(puts_do_not_end_the_outage_of_transactions),
         cmocka_unit_test(spared_writes_do_not_end_the_outage_of_the_others),
         cmocka_unit_test(a_write_is_retried_beyond_a_failed_condition),
+        cmocka_unit_test(rare_conflicts_are_no_long_wait),
         cmocka_unit_test(a_read_is_repeated_until_its_item_has_come),
         cmocka_unit_test(reads_of_different_items_move_together),
         cmocka_unit_test(a_read_that_moves_may_be_the_wait_of_one_thread)};

@@ -323,11 +323,12 @@ static void take_good(struct sweep *sweep, struct group *group, const struct out
 
 /* ---- All ---- */
 
-/* A conflict is good service. */
+/* A conflict holds up its own write, but is good service for the table. */
 static bool is_unproven(const struct sweep *sweep, size_t at)
 {
     const struct outage_event *event = &sweep->search->events[at];
-    return !event->done && !sweep->proven[at] && !rto_was_available(event->op);
+    return !event->done && !sweep->proven[at] &&
+           (sweep->likeness != SAME_TABLE || !rto_was_available(event->op));
 }
 
 /* Gives each event the number of its group, or 0 if that has no unproven failure. Returns how many
@@ -357,6 +358,9 @@ static bool is_over(const struct sweep *sweep, struct run run, const struct outa
     if (history_share_call(op, last) ||
         (sweep->likeness == SAME_TABLE && (run.good == NULL || run.spared)))
         return false;
+    if (last->reason == HISTORY_REASON_CONFLICT && run.good != NULL &&
+        failover_is_pause(due_ns(run), op->intended_ns))
+        return true;
     return op->intended_ns > last->return_ns + RTO_BACKOFF_NS ||
            (!next->done && run.good != NULL && op->region != last->region);
 }

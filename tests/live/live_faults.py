@@ -169,7 +169,7 @@ class Faults(ClusterTest):
     def test_the_command_and_all_that_show_a_fault(self):
         words = ("fault", "api.error", f"region={USA}", "operations=PutItem,Query", "percent=50")
         name = self.cluster.command(*words).strip()
-        line = f"{name}  api.error  {USA}\n"
+        line = f"{name}  api.error  {USA}  only PutItem and Query\n"
         self.assertEqual(self.cluster.command("fault", "list"), line)
         self.assertIn(line, self.cluster.command("status"))
         self.assertEqual([fault["id"] for fault in self.helper.request("GET", "/v1/console")["faults"]], [name])

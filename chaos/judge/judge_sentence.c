@@ -46,6 +46,9 @@ static void say_unknown(const struct outcome *outcome, enum scenario_metric metr
     else if (metric == METRIC_RPO_COUNT && outcome->region_rpo_why != NULL &&
              outcome->tally.promised == 0)
         buf_printf(to, "it is not known: %s", outcome->region_rpo_why);
+    else if ((metric == METRIC_CONVERGE || metric == METRIC_CONVERGED) &&
+             measure_has_forced_split(outcome))
+        buf_append_text(to, "a replica was forced out of its global table");
     else if (metric == METRIC_CONVERGE && measure_converge_is_bound(outcome))
         buf_append_text(to, "only a higher upper bound is known");
     else if (metric == METRIC_TORN && outcome->tally.straddling > 0)

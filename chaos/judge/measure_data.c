@@ -394,13 +394,21 @@ bool measure_of_lost_other(const struct outcome *outcome, double *ret)
                                           (strong && figure(outcome, "counter", "lost", ret)));
 }
 
+bool measure_has_forced_split(const struct outcome *outcome)
+{
+    for (uint32_t i = 0; i < outcome->table_count; i++)
+        if (outcome_has_departed(&outcome->tables[i]) && outcome->tables[i].final.forced_splits > 0)
+            return true;
+    return false;
+}
+
 bool measure_of_converged(const struct outcome *outcome, double *ret)
 {
     const struct outcome_check *found = measure_check(outcome, "converge");
     if (found == NULL)
         return false;
     *ret = verdict_get(&found->verdict, "different") == 0;
-    return true;
+    return *ret == 0 || !measure_has_forced_split(outcome);
 }
 
 bool measure_converge_is_bound(const struct outcome *outcome)
@@ -425,6 +433,8 @@ bool measure_of_converge_time(const struct outcome *outcome, double *ret)
             fault->to_ns <= outcome->converged_ns)
             numbers_raise(&from, fault->to_ns);
     }
+    if (measure_has_forced_split(outcome))
+        return false;
     /* A replica without its key may have the same items, although it lacks some writes. */
     if (outcome->converged_ns == 0 && outcome_has_event(outcome, OUTCOME_AWS_KEY) &&
         measure_of_converged(outcome, ret) && *ret != 0)

@@ -439,9 +439,10 @@ while "Replicas" in client.describe("vault"):  # until the clock jumps ahead whi
 for key in {keys!r}:
     client.put("vault", pk=key)
 tidemark("kms", "disable", USA, "vault")"""
-            done, _ = self.run_program(program, {"at": "0s", "do": "clock.strobe", "region": USA, "offset": "21h",
-                                                 "period": "1s"})
+            done, figures = self.run_program(
+                program, {"at": "0s", "do": "clock.strobe", "region": USA, "offset": "21h", "period": "1s"})
             self.assertEqual(done.returncode, status, done)
+            self.assertEqual((figures["converged"], figures["converge"]), (None, None))
 
     def test_a_fault_on_an_absent_table_is_told(self):
         self.helper.fault("kms.disable", region=USA, table="typo")

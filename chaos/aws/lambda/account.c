@@ -211,7 +211,7 @@ static void tell_audit(const struct audit *audit, struct aws_span span, json_t *
                    perhaps_lost(counts) > 0 ? "at least " : "", text_count(counts->lost).text);
         if (counts->waiting > 0)
             buf_printf(&text,
-                       span.ended ? " \"Never handled\" includes %s%s that might have come later."
+                       span.ended ? " \"Never handled\" includes %s%s still outstanding at the end."
                                   : " Not handled so far: %s%s.",
                        account.partial != NULL ? "at least " : "",
                        text_count(counts->waiting).text);

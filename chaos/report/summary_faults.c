@@ -134,6 +134,8 @@ static void say_fault(const struct outcome *outcome, const struct outcome_fault 
         buf_printf(to, ", in the direction %s", fault->target);
     buf_append_text(to, ". ");
     say_end(outcome, fault, to);
+    if (fault->verb == VERB_KMS_DISABLE && fault->scope == NULL && fault->evidence != NULL)
+        buf_printf(to, "%s. ", fault->evidence); /* it names the keys and tables */
 }
 
 static bool is_split(const struct outcome_fault *fault)

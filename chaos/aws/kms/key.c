@@ -93,7 +93,7 @@ static bool read_kept(const struct aws_region *region, const char *kept,
     return key_read_name(region, json_get_text_or(named, "Arn", ""), ret);
 }
 
-/* By name, the keys that tables had in the Region's last answer, each with one of its tables. */
+/* By name, the keys that tables had in the Region's last answer, each with a list of them. */
 static json_t *list_used(const struct aws_region *region)
 {
     const struct region_status *status = region->process->last_status;
@@ -103,14 +103,28 @@ static json_t *list_used(const struct aws_region *region)
         return used;
     status_each(table, status->tables)
         if (table->kms_key[0] != 0 && !(table->deleting && table->regional) &&
-            read_kept(region, table->kms_key, name))
-            json_object_set_new(used, name, json_string(table->name));
+            read_kept(region, table->kms_key, name)) {
+            if (json_object_get(used, name) == NULL)
+                json_object_set_new(used, name, json_array());
+            json_array_append_new(json_object_get(used, name), json_string(table->name));
+        }
     return used;
+}
+
+enum { NAMED_MAX = 3 };
+
+static void print_key(const json_t *key, const json_t *tables, struct buf *to)
+{
+    size_t count = json_array_size(tables);
+    buf_printf(to, "%sKMS key %s (table%s", to->len > 0 ? " and " : "", key_id(key),
+               count > 1 ? "s" : "");
+    for (size_t i = 0; i < count && i < NAMED_MAX; i++)
+        buf_printf(to, "%s %s", i > 0 ? "," : "", json_string_value(json_array_get(tables, i)));
+    buf_append_text(to, count > NAMED_MAX ? " and others)" : ")");
 }
 
 struct kms_outage kms_find_outage(const struct region_process *process, struct buf *text)
 {
-    enum { NAMED_MAX = 4 };
     uint32_t count = 0;
     struct aws_region *region = aws_region_of(process);
     struct kms_outage outage = {0};
@@ -121,12 +135,11 @@ struct kms_outage kms_find_outage(const struct region_process *process, struct b
         if (key_state(key) == KEY_ENABLED)
             continue;
         used = used != NULL ? used : list_used(region);
-        const char *table = json_get_text(used, name);
-        if (table != NULL)
+        const json_t *tables = json_object_get(used, name);
+        if (tables != NULL)
             outage.key_id = key_id(key);
-        if (table != NULL && text != NULL && ++count <= NAMED_MAX)
-            buf_printf(text, "%sKMS key %s (table %s)", count > 1 ? " and " : "", key_id(key),
-                       table);
+        if (tables != NULL && text != NULL && ++count <= NAMED_MAX)
+            print_key(key, tables, text);
         uint64_t at_ns =
             json_get_whole(json_object_get(*aws_state(region, &aws_kms), name), "at_ns");
         if (at_ns > outage.changed_ns)

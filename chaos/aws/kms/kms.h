@@ -17,7 +17,7 @@ struct kms_outage {
     const char *key_id;  /* of an unusable key that a table is known to have; NULL: none */
     uint64_t changed_ns; /* the latest change of any key that is unusable now; 0: none */
 };
-/* `text` may be NULL. It gets the first few such keys, each with one of its tables. */
+/* `text` is empty or NULL. It gets the first few such keys, with their first tables. */
 struct kms_outage kms_find_outage(const struct region_process *process, struct buf *text);
 /* Appends a sentence for each unusable key that a table has. Healing enables none. */
 void kms_note_leftovers(const struct region_process *process, json_t *notes);

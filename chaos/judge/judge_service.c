@@ -224,7 +224,7 @@ static const char *outage_doubt(const struct outcome *outcome, const struct scen
             return "the next good answers were for other tables or items, or from DAX";
     }
     if (expect->metric == METRIC_CATCH_UP && most_ns == RTO_UNKNOWN)
-        return "nobody asked the Region again after a known end of its faults";
+        return "nobody asked the Region again, or one of its faults has no known end";
     return most_ns == RTO_UNKNOWN ? "nobody asked the Region again"
                                   : "nobody asked the Region in between";
 }

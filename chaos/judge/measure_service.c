@@ -362,7 +362,7 @@ static void of_return(const struct outcome *outcome, const struct scenario_expec
                       uint8_t region, struct measure_bounds *bounds)
 {
     const struct history *history = &outcome->history;
-    uint64_t from_ns = returned_ns(outcome, region), good_ns = RTO_NEVER, asked_ns = from_ns;
+    uint64_t from_ns = returned_ns(outcome, region), good_ns = RTO_NEVER, failed_ns = 0;
     if (from_ns == 0 || outcome->down_regions >> region & 1)
         return;
     if (from_ns == RTO_NEVER || outcome_has_event(outcome, OUTCOME_FAULT_MET)) {
@@ -379,10 +379,12 @@ static void of_return(const struct outcome *outcome, const struct scenario_expec
         const struct history_op *op = &history->ops[i];
         if (op->region == region && op->return_ns <= good_ns && !rto_was_available(op) &&
             shows_return(outcome, expect, op))
-            numbers_raise(&asked_ns, op->return_ns);
+            numbers_raise(&failed_ns, op->return_ns);
     }
+    uint64_t asked_ns = failed_ns > from_ns ? failed_ns : from_ns;
     uint64_t ns = good_ns == RTO_NEVER ? RTO_NEVER : good_ns - from_ns;
-    if (!outcome_is_program(outcome) || good_ns <= asked_ns + RTO_WINDOW_NS)
+    if (!outcome_is_program(outcome) ||
+        good_ns <= asked_ns + (failed_ns > 0 ? RTO_WINDOW_NS : SLO_NS))
         widen(bounds, ns, ns);
     else
         widen(bounds, asked_ns - from_ns, ns == RTO_NEVER ? RTO_UNKNOWN : ns);

@@ -59,16 +59,18 @@ command("region", "kill", EUROPE)""", PASS)
         self.assertGreater(faults[-1]["to_ns"], faults[-1]["from_ns"])
 
     def test_a_fault_that_is_set_anew_tells_its_changes(self):
-        _, faults, _ = self.play("""
-client.create("vault", SSESpecification={"SSEType": "KMS", "KMSMasterKeyId": "alias/vault"})
+        _, faults, summary = self.play("""
+for table in "safe", "vault":
+    client.create(table, SSESpecification={"SSEType": "KMS", "KMSMasterKeyId": "alias/vault"})
 for percent, table in ("1", "orders"), ("99", "vault"):
     command("api", "throttle", EUROPE, "--percent", percent); command("link", "delay", USA, EUROPE, percent + "000")
     command("kms", "disable", USA, table); time.sleep(0.5)
 command("api", "heal", EUROPE); command("link", "delay", USA, EUROPE, "0")
 command("kms", "enable", USA, "orders"); command("kms", "enable", USA, "vault")""", PASS)
         for fault, changes in zip(faults, ("percent 1; after.*percent 99$", " 1000; after.* 99000$",
-                                           r"orders\) was.*were unusable; after.*vault\) was unusable$"), strict=True):
+                                           r"orders\) was.*were unusable; after.*\) was unusable$"), strict=True):
             self.assertRegex(fault["evidence"], changes)
+        self.assertRegex(summary, "tables (safe, vault|vault, safe)")
 
     def play_during(self, faults, program, code=PASS, **more):
         """The program begins when the faults hold."""
@@ -117,7 +119,7 @@ with contextlib.suppress(ApiError):
         verdict, _, _ = self.play_during([{"do": "process.pause", "region": EUROPE}], """
 command("kms", "disable", USA, "orders"); await_event("f1 is over"); time.sleep(0.3)
 client.put(client.create("other"), pk="a")""", UNKNOWN, expect={"catch_up": {USA: "<1m"}})
-        self.assertIn("a known end of its faults", verdict)
+        self.assertIn("has no known end", verdict)
 
     def test_too_many_leave_the_times_unknown(self):
         verdict, faults, _ = self.play("""

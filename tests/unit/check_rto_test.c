@@ -296,6 +296,25 @@ static void silence_under_a_mild_fault_is_no_sure_outage(void **state)
     assert_int_equal(row().rto_least_ns, 14 * MS);
 }
 
+static void a_short_outage_hides_no_wait_that_follows(void **state)
+{
+    (void)state;
+    send_each(100, 10000, 10300, false);
+    send_each(100, 10300, 11000, true);
+    send_each(100, 11000, 14000, false);
+    send_each(100, 14000, 30000, true);
+    assert_int_equal(row().first_success_least_ns, 3004 * MS);
+    assert_int_equal(row().first_success_ns, 3004 * MS);
+}
+
+static void a_pause_without_a_failure_is_no_sure_wait(void **state)
+{
+    (void)state;
+    send_each(100, 11500, 30000, true);
+    assert_int_equal(row().first_success_least_ns, 0);
+    assert_int_equal(row().first_success_ns, 1504 * MS);
+}
+
 static void regions_and_classes(void **state)
 {
     (void)state;
@@ -415,6 +434,8 @@ int main(void)
         TEST(silence_under_a_mild_fault_is_no_sure_outage),
         TEST(a_last_request_that_waits_out_its_fault_was_not_in_vain),
         TEST(an_outage_lasts_while_a_request_stalls),
+        TEST(a_short_outage_hides_no_wait_that_follows),
+        TEST(a_pause_without_a_failure_is_no_sure_wait),
         TEST(regions_and_classes),
         TEST(against_the_twin)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -209,7 +209,8 @@ static struct wait wait_for(const struct series *series, uint64_t from_ns, uint3
     uint64_t in_vain_ns = asked_ns - from_ns;
     if (to < series->row.count) {
         const struct point *answer = &series->points[to];
-        bool stayed = answer->start_ns <= asked_ns + RTO_WINDOW_NS;
+        bool backs_off = to > first || options->clients_stay;
+        bool stayed = answer->start_ns <= asked_ns + (backs_off ? RTO_WINDOW_NS : options->slo_ns);
         uint64_t ns = numbers_since(from_ns, answer->end_ns);
         numbers_raise(&surely_ns, stayed ? numbers_since(stretch_ns, answer->end_ns) : 0);
         return (struct wait){ns, surely_ns < ns ? surely_ns : ns};
@@ -241,6 +242,22 @@ static void note_first_success(struct series *series, uint64_t from_ns, uint32_t
     struct wait wait = wait_for(series, from_ns, first, best);
     numbers_raise(&series->row.first_success_ns, wait.ns);
     numbers_raise(&series->row.first_success_least_ns, wait.least_ns);
+}
+
+/* Good answers may interrupt an outage without ending it. Each later row of failures is a wait. */
+static void note_relapses(struct series *series, uint32_t first, uint32_t to)
+{
+    const struct point *points = series->points;
+    for (uint32_t i = first + 1; i < to; i++) {
+        if (points[i].available || !points[i - 1].available)
+            continue;
+        uint32_t end = i;
+        while (end < to && !points[end].available)
+            end++;
+        if (end < series->row.count || !series->options->clients_stay ||
+            points[end - 1].end_ns > points[i].start_ns + RTO_HUNG_NS)
+            note_first_success(series, points[i].start_ns, i, end);
+    }
 }
 
 /* The point that ends the outage which begins with `first`; it may be beyond the last. An answer
@@ -284,6 +301,7 @@ static void find_outages(struct series *series)
         numbers_raise(&row->rto_least_ns, wait.least_ns);
         if (!points[first].available && hurt_ns >= zero_ns)
             note_first_success(series, hurt_ns, first, to);
+        note_relapses(series, first, to);
     }
 }
 

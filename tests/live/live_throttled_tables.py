@@ -130,6 +130,31 @@ class Reports(KeyTest):
         self.assertEqual(report["bounds"]["repeated_writes"], {"at_least": 0, "at_most": 2})
         self.assertLess(report["figures"]["failover"] or report["bounds"]["failover"]["at_least"], waited + 0.4)
 
+    def test_a_check_may_wait_for_an_item_of_another_region(self):
+        def order(account):
+            europe.call("TransactWriteItems", TransactItems=[
+                {"Put": {"TableName": self.table, "Item": item(pk=str(time.monotonic()))}},
+                {"ConditionCheck": {"TableName": "accounts", "Key": item(pk=account),
+                                    "ConditionExpression": "attribute_exists(pk)"}}])
+
+        def bounds_after_declines(account):
+            for _ in range(13):
+                self.assertRaises(ApiError, order, account)
+                order("old")
+                time.sleep(0.1)
+            return self.cluster.command("report", "--json")["bounds"].get("failover")
+
+        europe = self.client(EUROPE)
+        europe.create(self.table)
+        self.cluster.make_global("accounts", self.regions)
+        europe.put("accounts", pk="old")
+        with self.helper.fault("link.cut", from_=USA, to=EUROPE):
+            self.client().put("accounts", pk="new")
+            self.assertIsNone(bounds_after_declines("nobody"))
+            self.assertIsNone(bounds_after_declines("new")["at_most"])
+        wait_until("the account has come", lambda: order("new") or True)
+        self.assertGreater(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"], 1.3)
+
     def test_an_outage_that_the_program_avoids_bounds_rto(self):
         usa = self.client()
         self.cluster.make_global(self.table, self.regions)

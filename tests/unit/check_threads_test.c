@@ -262,7 +262,9 @@ static void an_order_may_wait_for_the_item_of_another_table(void **state)
                         least_ms + 300);
         assert_int_equal(miss_accounts(steps[i], FAULT_MS, END_MS, true).withheld,
                          WITHHELD_FOR_ITEMS);
-        assert_int_equal(miss_accounts(steps[i], 1000, 8000, true).slowest_ns, 11 * MS);
+        /* Earlier misses excuse these, unless the old Region wrote the item. */
+        assert_int_equal(miss_accounts(steps[i], 1000, 8000, true).slowest_ns,
+                         (steps[i] == PUT ? 3016 : 11) * MS);
         assert_int_equal(miss_accounts(steps[i], 9000, 12000, true).slowest_ns, 11 * MS);
     }
     assert_int_equal(miss_accounts(GET, FAULT_MS, 8000, false).slowest_ns, 11 * MS);

@@ -2,7 +2,10 @@
 /* The waits for items that have not reached the new Region yet. They show in misses: failed
  * conditions, empty pages, and repeated reads of an absent item. Other threads may be served
  * meanwhile, so no good request ends such a wait. It ends when the next try is due and no miss has
- * come. Requests of a kind that also missed before the first failure are left to retries.c. */
+ * come.
+ *
+ * A table's misses count if they are new, and follow a failure. An item's misses count if another
+ * Region wrote it last, and a fault may have held that write up. */
 
 #include "chaos/check/availability/failover_internal.h"
 
@@ -27,6 +30,13 @@ struct sweep {
     const struct history_op *failed; /* the last failure; or NULL */
     uint64_t first_failure_ns, moved_ns, known_ns, last_write_ns;
 };
+
+struct item {
+    const struct history_op *written;      /* last; or NULL */
+    const struct history_op *first, *last; /* of its present run of misses; or NULL */
+};
+
+/* ---- Tables ---- */
 
 static enum kind kind_of(const struct history_op *op)
 {
@@ -115,6 +125,67 @@ static void take_event(struct sweep *sweep, struct series *series, const struct 
     }
 }
 
+/* ---- Items ---- */
+
+/* `served` is NULL if no such request came. */
+static void end_item(const struct sweep *sweep, struct item *item, const struct history_op *served)
+{
+    const struct history_op *first = item->first, *last = item->last;
+    item->first = item->last = NULL;
+    if (first == last)
+        return;
+    uint64_t ns = numbers_since(first->intended_ns, (served != NULL ? served : last)->return_ns);
+    uint64_t write_ns = rto_class_of(last) == RTO_WRITE ? 0 : FAILOVER_PROMPT_NS;
+    if (served == NULL && ns > FAILOVER_PROMPT_NS)
+        outage_note_unended(sweep->search, last->table, WITHHELD_FOR_ITEMS);
+    else if (ns > outage_known_ns(sweep->search) + FAILOVER_JITTER_NS)
+        outage_note_wait(sweep->search,
+                         (struct failover_stall){first->intended_ns,
+                                                 sweep->known_ns + ns + write_ns, 0, last->table},
+                         FAILOVER_MISSED);
+}
+
+static bool may_be_held_up(const struct struck *faults, const struct history_op *written,
+                           const struct history_op *op)
+{
+    if (written == NULL || written->region == op->region ||
+        (written->kind == HISTORY_DELETE && op->outcome == HISTORY_OK))
+        return false;
+    return struck_until(faults, written->region, op->return_ns) > written->intended_ns ||
+           struck_until(faults, op->region, op->return_ns) > written->intended_ns;
+}
+
+static void follow_items(const struct sweep *sweep)
+{
+    const struct outage_search *search = sweep->search;
+    struct item *items cleanup(array_free) = xcalloc(search->item_count, sizeof(*items));
+    struct struck faults cleanup(struck_deinit) =
+        struck_index(search->options->faults, search->options->fault_count);
+    for (size_t i = 0; i < search->event_count; i++) {
+        const struct history_op *op = search->events[i].op;
+        if (!history_answered(op) || op->key == HISTORY_KEY_NONE || op->table == HISTORY_TABLE_NONE)
+            continue;
+        struct item *item = &items[versions_named_item(search->history, op)];
+        bool misses = op->reason == HISTORY_REASON_CONDITION ||
+                      (rto_class_of(op) != RTO_WRITE && op->saw == HISTORY_SAW_ABSENT);
+        if (item->last != NULL && op->intended_ns > item->last->return_ns + RTO_BACKOFF_NS)
+            end_item(sweep, item, NULL);
+        if (misses && may_be_held_up(&faults, item->written, op)) {
+            item->first = item->first != NULL ? item->first : op;
+            item->last = op;
+        } else if (!misses && item->last != NULL &&
+                   (rto_class_of(op) == RTO_WRITE || rto_class_of(item->last) != RTO_WRITE)) {
+            end_item(sweep, item, op);
+        }
+        if (!misses && failover_is_try(op))
+            item->written = op;
+    }
+    for (uint32_t i = 0; i < search->item_count; i++)
+        end_item(sweep, &items[i], NULL);
+}
+
+/* ---- Both ---- */
+
 void misses_measure(const struct outage_search *search)
 {
     size_t count = (size_t)search->table_count * KIND_COUNT;
@@ -138,4 +209,5 @@ void misses_measure(const struct outage_search *search)
     }
     for (size_t i = 0; i < count; i++)
         end_run(&sweep, &all[i]);
+    follow_items(&sweep);
 }

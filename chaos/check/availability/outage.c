@@ -448,7 +448,8 @@ void outage_measure(const struct history *history, const struct failover_options
                     struct failover_figures *figures)
 {
     if (figures->tries == 0 ||
-        (idle->failure_count == 0 && options->stop_count == 0 && options->keyless == NULL))
+        (idle->failure_count == 0 && options->stop_count + options->fault_count == 0 &&
+         options->keyless == NULL))
         return;
     struct sweep sweep = {.search = {history, options, idle, recovered_tables, .figures = figures},
                           .all = {.table = HISTORY_TABLE_NONE},

@@ -32,6 +32,11 @@ static void note_heal(struct run *run)
     for (uint32_t i = 0; i < run->outcome.fault_count; i++)
         commanded |= run->outcome.faults[i].to_ns == 0 &&
                      outcome_fault_is_commanded(&run->outcome.faults[i]);
+    cluster_each(region, &run->cluster)
+        if (region->ttl_held) {
+            commanded = true;
+            run_note(run, "%s keeps its hold of TTL", region->name);
+        }
     outcome_event(&run->outcome, now_of(run), SCENARIO_REGION_NONE, "heal", "all faults%s undone",
                   commanded ? " of the scenario" : "");
 }

@@ -223,8 +223,10 @@ static const char *outage_doubt(const struct outcome *outcome, const struct scen
         if (row->spared && expect->metric == METRIC_RTO && row->rto_ns == most_ns)
             return "the next good answers were for other tables or items, or from DAX";
     }
-    if (expect->metric == METRIC_CATCH_UP && most_ns == RTO_UNKNOWN)
-        return "nobody asked the Region again, or one of its faults has no known end";
+    if (expect->metric == METRIC_CATCH_UP)
+        return most_ns == RTO_UNKNOWN
+                   ? "nobody asked the Region again, or one of its faults has no known end"
+                   : "nobody asked the Region in between, or a lesser fault followed its stop";
     return most_ns == RTO_UNKNOWN ? "nobody asked the Region again"
                                   : "nobody asked the Region in between";
 }

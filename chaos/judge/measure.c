@@ -186,7 +186,9 @@ static uint64_t find_unseen_lag(const struct outcome *outcome, uint8_t region)
             failover_is_pause(back_ns, numbers_since(sample->region[region].lag_ns, sample->at_ns)))
             oldest_ns = RTO_NEVER;
         last = sample;
-        if (outcome->ongoing) {
+        bool stops = i + 1 < outcome->sample_count && !sample[1].region[region].up;
+        if (outcome->ongoing ||
+            (stops && sample->region[region].pending > 0 && outcome_is_program(outcome))) {
             uint64_t until_ns = i + 1 < outcome->sample_count ? sample[1].at_ns : outcome->ended_ns;
             numbers_lower(&oldest_ns, find_backlog(&search, sample, until_ns));
             numbers_raise(&longest_ns, numbers_since(oldest_ns, until_ns + STATUS_AGE_NS));

@@ -348,6 +348,18 @@ static uint64_t returned_ns(const struct outcome *outcome, uint8_t region)
     return at;
 }
 
+/* The same for the faults that stopped all of it. */
+static uint64_t restarted_ns(const struct outcome *outcome, uint8_t region)
+{
+    const struct outcome_fault *end = outcome->faults + outcome->fault_count;
+    uint64_t at_ns = 0;
+    for (const struct outcome_fault *fault = outcome->faults; fault < end; fault++)
+        if (fault->regions >> region & 1 && measure_stops_region(fault) &&
+            outcome_fault_scope(fault) == NULL)
+            numbers_raise(&at_ns, fault->to_ns);
+    return at_ns;
+}
+
 /* The last look of a built-in workload counts too: its clients may rest before. */
 static bool shows_return(const struct outcome *outcome, const struct scenario_expect *expect,
                          const struct history_op *op)
@@ -359,10 +371,10 @@ static bool shows_return(const struct outcome *outcome, const struct scenario_ex
 }
 
 static void of_return(const struct outcome *outcome, const struct scenario_expect *expect,
-                      uint8_t region, struct measure_bounds *bounds)
+                      uint8_t region, uint64_t from_ns, struct measure_bounds *bounds)
 {
     const struct history *history = &outcome->history;
-    uint64_t from_ns = returned_ns(outcome, region), good_ns = RTO_NEVER, failed_ns = 0;
+    uint64_t good_ns = RTO_NEVER, failed_ns = 0;
     if (from_ns == 0 || outcome->down_regions >> region & 1)
         return;
     if (from_ns == RTO_NEVER || outcome_has_event(outcome, OUTCOME_FAULT_MET)) {
@@ -396,9 +408,16 @@ void measure_of_catch_up(const struct outcome *outcome, const struct scenario_ex
     const struct scenario_cluster *cluster = &outcome->scenario->cluster;
     if (!measure_has_all_requests(outcome) || outcome_has_service(outcome))
         return;
-    for (uint8_t i = 0; i < cluster->region_count; i = scenario_next_data(cluster, i))
-        if (expect->region == SCENARIO_REGION_ALL || expect->region == i)
-            of_return(outcome, expect, i, bounds);
+    for (uint8_t i = 0; i < cluster->region_count; i = scenario_next_data(cluster, i)) {
+        if (expect->region != SCENARIO_REGION_ALL && expect->region != i)
+            continue;
+        of_return(outcome, expect, i, returned_ns(outcome, i), bounds);
+        struct measure_bounds stop = {0}; /* a later fault may be harmless */
+        if (outcome_is_program(outcome))
+            of_return(outcome, expect, i, restarted_ns(outcome, i), &stop);
+        if (stop.measured)
+            widen(bounds, 0, stop.most_ns);
+    }
 }
 
 void measure_of_homes(const struct outcome *outcome, const struct scenario_expect *expect,

@@ -29,6 +29,8 @@ static json_t *value_of(enum scenario_metric metric, double value)
                                                    : json_real(value);
 }
 
+#define SAMPLING_NS 5e8 /* bounds of `lag` that are closer than this come from sampling */
+
 /* A figure that is not exact is null. What is known of it goes into `bounds`, unless that is NULL.
  */
 static json_t *figures_of(const struct outcome *outcome, uint8_t region, json_t *bounds)
@@ -40,7 +42,8 @@ static json_t *figures_of(const struct outcome *outcome, uint8_t region, json_t 
         const char *name = scenario_metric_name(metric);
         struct facts_range range = facts_figure(outcome, metric, region);
         bool exact = range.least == range.most;
-        bool sampled = metric == METRIC_LAG && outcome->ongoing && !isnan(range.least);
+        bool sampled = metric == METRIC_LAG && !isnan(range.least) &&
+                       (outcome->ongoing || range.most - range.least < SAMPLING_NS);
         json_object_set_new(figures, name,
                             exact || sampled ? value_of(metric, range.least) : json_null());
         if (metric == METRIC_CONVERGE && exact && measure_converge_is_bound(outcome))

@@ -140,6 +140,21 @@ static void the_verdict_tells_how_a_wait_began(void **state)
     free_run(&made);
 }
 
+static void a_lesser_fault_hides_no_slow_return(void **state)
+{
+    (void)state;
+    struct made made;
+    make_run(&made, "eventual", "{kind: exec, exec: [a]}", "{catch_up: <=1s}");
+    make_fault(&made, VERB_PROCESS_KILL, 1, 2);
+    make_fault(&made, VERB_KMS_DISABLE, 6, 7);
+    write_at(&made, 0, 1, 3990, true);
+    write_at(&made, 0, 1, 7490, true);
+    const struct measure_bounds bounds = measure_bounds(&made.outcome, made.scenario.expect.at);
+    assert_int_equal(bounds.least_ns, 0); /* no request has failed */
+    assert_int_equal(bounds.most_ns, 2 * SECOND_NS);
+    free_run(&made);
+}
+
 static void a_backlog_ages_while_its_region_is_down(void **state)
 {
     (void)state;
@@ -158,6 +173,8 @@ static void a_backlog_ages_while_its_region_is_down(void **state)
     assert_int_equal(measure_bounds(&made.outcome, lag).most_ns, 7 * SECOND_NS);
     made.outcome.faults[0].verb = VERB_DISK_WIPE;
     assert_false(measure_bounds(&made.outcome, lag).measured);
+    made.outcome.samples[3].region[0].pending = 1;
+    assert_int_equal(measure_bounds(&made.outcome, lag).most_ns, 21 * SECOND_NS / 10);
     made.outcome.samples[8].region[0].lag_ns = 2 * SECOND_NS;
     made.outcome.ongoing = true;
     assert_int_equal(measure_bounds(&made.outcome, lag).most_ns, 31 * SECOND_NS / 10);
@@ -227,6 +244,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(clients_that_stay),
+        cmocka_unit_test(a_lesser_fault_hides_no_slow_return),
         cmocka_unit_test(bounds_decide_or_not),
         cmocka_unit_test(a_region_that_the_program_left_in_time_has_no_rto),
         cmocka_unit_test(the_verdict_tells_both_bounds_of_a_wait),

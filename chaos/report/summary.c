@@ -235,10 +235,12 @@ static void say_retries(const struct outcome *outcome, struct buf *to)
         buf_append_text(to, "A write also fails by a conflict, or as an unprocessed item. ");
 }
 
-/* "write", "12 reads" */
+/* "write", "12 strong reads" */
 static struct phrase requests_text(const struct rto_row *row, uint32_t count)
 {
-    const char *noun = row->class == RTO_WRITE ? "write" : "read";
+    const char *noun = row->class == RTO_WRITE         ? "write"
+                       : row->class == RTO_READ_STRONG ? "strong read"
+                                                       : "eventual read";
     return count == 1 ? text_phrase("%s", noun) : text_counted(count, noun);
 }
 
@@ -293,11 +295,11 @@ static void say_recovery(const struct outcome *outcome, struct buf *to)
         say_unrecovered(worst, to);
     else if (unknown >> worst->region & 1)
         buf_printf(to,
-                   "waited at least %s, and were not seen to get normal service for all requests. ",
+                   "met an outage of at least %s, and were not seen to get normal service for all "
+                   "requests. ",
                    text_duration(worst->rto_least_ns).text);
-    else
-        buf_printf(to, "waited %s%s for normal service there. ",
-                   worst->rto_least_ns < worst->rto_ns ? "up to " : "",
+    else /* the outage may be older than their first request */
+        buf_printf(to, "waited up to %s for normal service there. ",
                    text_duration(worst->rto_ns).text);
     uint64_t longer = 0;
     for (uint32_t i = 0; i < outcome->rto.count; i++) {

@@ -308,6 +308,9 @@ static void reads_of_several_items_are_no_health_check(void **state)
     write_to(SPARE, ORDERS, 950, true);
     for (uint64_t ms = 1000; ms < 5000; ms += 500)
         reads(HOME, ORDERS, ms, ms, false)->key = 0;
+    reads(HOME, ORDERS, 4700, 4700, true);
+    assert_true(figures().unended); /* the program may have moved there */
+    write_to(SPARE, ORDERS, 1100, true);
     assert_false(figures().unended);
     reads(HOME, ORDERS, 5000, 5000, false);
     assert_true(figures().unended);

@@ -36,9 +36,10 @@ struct outage {
 struct series {
     const struct history_op *written;   /* the last good write; or NULL */
     const struct history_op *last_read; /* of the good reads in `work`; or NULL */
-    /* Reads that have failed in other Regions since `written`: the first, and the last of another
-     * item. */
+    /* Reads that have failed in other Regions since `written`: the first, and the last that may be
+     * no health check. */
     const struct history_op *first_elsewhere, *last_elsewhere;
+    uint64_t checked; /* bits: the Regions whose failed reads a write elsewhere has followed */
     struct outage outage;
     uint64_t recovered_ns; /* when an outage last ended in the Region in which it began; or 0 */
     uint16_t table;
@@ -159,7 +160,7 @@ static void take_failure(struct sweep *sweep, struct series *series, const struc
     if (!writes && series->written != NULL && series->written->region != op->region) {
         if (series->first_elsewhere == NULL)
             series->first_elsewhere = op;
-        else if (op->key != series->first_elsewhere->key)
+        else if (op->key != series->first_elsewhere->key || !(series->checked >> op->region & 1))
             series->last_elsewhere = op;
         return;
     }
@@ -183,6 +184,8 @@ static void take_write(struct sweep *sweep, struct series *series, const struct 
 {
     struct outage outage = series->outage;
     const struct history_op *before = series->written;
+    if (series->first_elsewhere != NULL && series->first_elsewhere->region != op->region)
+        series->checked |= UINT64_C(1) << series->first_elsewhere->region;
     series->written = op;
     series->outage.last = series->first_elsewhere = series->last_elsewhere = NULL;
     if (outage.last == NULL)
@@ -253,15 +256,16 @@ static void end_series(struct sweep *sweep, struct series *series)
     figures->unended = true;
 }
 
-/* Failed reads in a Region that the writes have left may be health checks. But those repeat one
- * item, and leave time for other work. */
+/* The program may have moved to a Region whose reads fail. Health checks there would repeat one
+ * item, and writes would have gone on beside them. */
 static void end_elsewhere(struct sweep *sweep)
 {
     const struct history_op *first = sweep->all.first_elsewhere, *last = sweep->all.last_elsewhere;
     const struct history_op *read = sweep->all.last_read;
     if (last == NULL || sweep->search.figures->unended || history_is_good(last) ||
-        last->return_ns <= first->intended_ns + FAILOVER_ENDING_NS ||
-        (read != NULL && read->intended_ns > first->intended_ns))
+        !failover_is_pause(first->intended_ns, last->return_ns) ||
+        (read != NULL && read->intended_ns > first->intended_ns && read->table == last->table &&
+         read->region != last->region))
         return;
     sweep->search.figures->unended = true;
     sweep->search.figures->unended_outage = (struct failover_stall){.table = HISTORY_TABLE_NONE};

@@ -162,6 +162,15 @@ static void give_roles(const struct request *request)
         history->ops[chosen].role = HISTORY_REQUEST;
 }
 
+static void count_refused_statements(const struct request *request)
+{
+    const struct history *history = request->builder->history;
+    struct journal_tally *tally = request->builder->tally;
+    for (uint32_t i = request->first; i < history->count && request->op.outcome == HISTORY_OK; i++)
+        if (history_is_mistake(&history->ops[i]) && tally->refused_statements++ == 0)
+            tally->refused_table = history->ops[i].table;
+}
+
 /* A transaction that only checks the tables that count is a strong read of them. */
 static void add_lone_check(struct request *request, const struct body_targets *targets)
 {
@@ -212,6 +221,7 @@ static void add_request(struct request *request, const struct body_targets *targ
         (void)journal_add_op(request, 0, 0, TAIL_ACTION_NONE);
     if (request->op.check_count > 0)
         add_lone_check(request, targets);
+    count_refused_statements(request);
     give_roles(request);
     if (request->tail->head.cached && row->outcome == JOURNAL_DONE &&
         request->first < builder->history->count)

@@ -162,6 +162,20 @@ static void add_reported_item(struct request *request, uint32_t table, const str
         versions->items[item].deleted_ns = op->invoke_ns;
 }
 
+/* A served BatchExecuteStatement names no item of a table whose statements were all refused. */
+static void note_refused(const struct request *request, const struct tail_table *reported,
+                         struct history_op *op)
+{
+    if (journal_row_called(request->row) != OP_BATCH_EXECUTE || op->outcome != HISTORY_OK ||
+        (reported->identified && !request->writes))
+        return;
+    bool lost = !reported->identified &&
+                request->builder->versions->names[op->table].served[op->region] != 0;
+    op->outcome = HISTORY_FAILED;
+    op->reason = HISTORY_REASON_REJECTED;
+    op->role = lost ? op->role : HISTORY_EVIDENCE;
+}
+
 void journal_add_reported(struct request *request)
 {
     for (uint32_t i = 0; i < request->tail->table_count; i++) {
@@ -178,6 +192,8 @@ void journal_add_reported(struct request *request)
             reported->item_count == 0 ? journal_add_op(request, name, 0, TAIL_ACTION_NONE) : NULL;
         if (op != NULL)
             op->strong |= reported->consistent;
+        if (op != NULL && reported->unprocessed == 0)
+            note_refused(request, reported, op);
         /* A batch that is no sample does not tell which of its keys it gave back. */
         op = op != NULL && reported->unprocessed > 0
                  ? journal_add_op(request, name, 0, TAIL_ACTION_NONE)

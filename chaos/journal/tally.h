@@ -27,9 +27,11 @@ struct journal_tally {
     uint64_t straddling; /* transactions that wrote both tables that count and others */
     uint64_t doubtful;   /* requests to write items that are untold or unknown */
     /* Of requests that were done, in the tables that count. */
-    uint64_t unprocessed; /* as in struct tail_table */
-    bool sampled;         /* some reads returned items that the journal does not name */
-    bool loaded;          /* the table loader has written; its requests are in no other member */
+    uint64_t refused_statements; /* as mistakes; a lower bound */
+    uint16_t refused_table;      /* of the first of them, as in history_op */
+    uint64_t unprocessed;        /* as in struct tail_table */
+    bool sampled;                /* some reads returned items that the journal does not name */
+    bool loaded; /* the table loader has written; its requests are in no other member */
     bool has_gap, full;
     bool too_many; /* for the history (history.h); that is a gap too */
     bool too_long; /* a write that may have landed lacks its keys (outline.h); likewise */

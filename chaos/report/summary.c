@@ -105,6 +105,11 @@ static void say_mistakes(const struct outcome *outcome, struct buf *to)
         say_part(tally->denied, "was denied by a policy", "were denied by a policy", to);
         say_refusal(has_other ? "such refusal" : "refusal", tally->mistake, to);
     }
+    if (tally->refused_statements > 0) {
+        buf_printf(to, "Served batches refused at least %s as the program's own mistake",
+                   text_counted(tally->refused_statements, "statement").text);
+        judge_say_table(outcome, ", first on", tally->refused_table, ". ", to);
+    }
 }
 
 /* A short stall is only the latency of a write, unless a request to write failed in it or just

@@ -155,6 +155,19 @@ class Reports(KeyTest):
         wait_until("the account has come", lambda: order("new") or True)
         self.assertGreater(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"], 1.3)
 
+    def test_a_statement_on_an_absent_table_is_no_good_write(self):
+        self.cluster.make_global(self.table, self.regions)
+        self.client().create("ledger")
+        for number in range(40):
+            if number == 14:
+                self.helper.fault("api.throttle", region=USA, table=self.table)
+            self.client(USA if number < 15 else EUROPE).call("BatchExecuteStatement", Statements=[
+                {"Statement": f"INSERT INTO {table} VALUE {{'pk': '{number}'}}"} for table in (self.table, "ledger")])
+            time.sleep(0.1)
+        report = self.cluster.command("report", "--json")
+        self.assertRegex(" ".join(report["summary"]), "refused at least 25 statements .* on table ledger")
+        self.assertIsNone(report["bounds"]["failover"]["at_most"])
+
     def test_an_outage_that_the_program_avoids_bounds_rto(self):
         usa = self.client()
         self.cluster.make_global(self.table, self.regions)

@@ -464,8 +464,7 @@ static void service_that_is_not_normal_is_explained(void **state)
     outcomes_summary(&run.outcome, &text);
     has(text_of(&text),
         "Clients of eu-west-1 were not seen to get normal service again: their last eventual read "
-        "got a "
-        "regular answer, but service counts as normal only after 2 s without a failure.");
+        "got a regular answer, but service counts as normal only after 2 s without a failure.");
     struct rto_row rows[] = {{1, .rto_ns = MS}, {.rto_ns = RTO_UNKNOWN, .rto_least_ns = 2 * MS}};
     run.outcome.rto = (struct rto_table){rows, 2};
     outcomes_summary(&run.outcome, &text);

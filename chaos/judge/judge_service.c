@@ -32,6 +32,8 @@ void judge_say_throttled(const struct outcome *outcome, struct buf *to)
     /* A batch does not say why it gives a key back: its range may have had no leader. */
     buf_printf(to, " %s %s and not written afterwards", count == 1 ? "was" : "were",
                outcome->tally.unprocessed > 0 ? "turned away" : "throttled");
+    if (outcome->failover.given_up > count)
+        buf_append_text(to, ", and perhaps more");
 }
 
 void judge_say_table(const struct outcome *outcome, const char *before, uint16_t table,

@@ -435,7 +435,7 @@ class Scenario(unittest.TestCase):
                               capture_output=True, check=False, timeout=4 * DEADLINE)
         self.assertIn("1000: at least 0", (path.parent / "run/junit.xml").read_text())
         self.assertIn("has not finished", " ".join(done.stdout.split()))
-        self.assertRegex(" ".join(done.stdout.split()), r"function g .*Never handled: ([1-9]\d*)\..* includes \1 that")
+        self.assertRegex(" ".join(done.stdout.split()), r"function g .*Never handled: ([1-9]\d*)\..* includes \1 still")
 
     def test_a_fault_that_strikes_only_our_own_polling_has_hit_nothing(self):
         path = Path(self.enterContext(tempfile.TemporaryDirectory()), "idle.yaml")

@@ -155,6 +155,27 @@ static void a_lesser_fault_hides_no_slow_return(void **state)
     free_run(&made);
 }
 
+static void only_a_forced_split_leaves_convergence_unknown(void **state)
+{
+    (void)state;
+    struct made made;
+    struct outcome_check equal = {.name = "converge"};
+    make_run(&made, "eventual", "{kind: exec, exec: [a]}", "{converged: true}");
+    made.outcome.checks = &equal;
+    made.outcome.check_count = 1;
+    made.outcome.converged_ns = 9 * SECOND_NS;
+    verdict_figure(&equal.verdict, "different", 0);
+    struct outcome_table *table = outcome_table(&made.outcome);
+    *table = (struct outcome_table){.id = "b", .fate = OUTCOME_TABLE_KEPT, .final.family = "a"};
+    for (uint32_t forced = 0; forced < 2; forced++) {
+        double value;
+        table->final.forced_splits = forced;
+        assert_int_equal(measure_data(&made.outcome, METRIC_CONVERGED, &value), !forced);
+        assert_int_equal(measure_data(&made.outcome, METRIC_CONVERGE, &value), !forced);
+    }
+    free_run(&made);
+}
+
 static void a_backlog_ages_while_its_region_is_down(void **state)
 {
     (void)state;
@@ -245,6 +266,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(clients_that_stay),
         cmocka_unit_test(a_lesser_fault_hides_no_slow_return),
+        cmocka_unit_test(only_a_forced_split_leaves_convergence_unknown),
         cmocka_unit_test(bounds_decide_or_not),
         cmocka_unit_test(a_region_that_the_program_left_in_time_has_no_rto),
         cmocka_unit_test(the_verdict_tells_both_bounds_of_a_wait),

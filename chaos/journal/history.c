@@ -32,6 +32,17 @@ static uint32_t *served(const struct request *request, struct bytes name)
     return &versions->names[versions_find_name(versions, name)].served[request->op.region];
 }
 
+/* DAX describes a table before it passes on the first call for it. */
+static void note_table(const struct request *request, struct bytes name)
+{
+    const struct versions *versions = request->builder->versions;
+    const struct journal_row *row = request->row;
+    if (row->kind == OP_DELETE_TABLE)
+        *served(request, name) = 0;
+    else if (row->kind == OP_DESCRIBE_TABLE && row->loader && *served(request, name) == 0)
+        *served(request, name) = versions->names[versions_find_name(versions, name)].table;
+}
+
 static bool tables_were_there(const struct request *request, const struct body_targets *targets)
 {
     bool all = targets->count > 0 || request->tail->table_count > 0;
@@ -292,8 +303,8 @@ void journal_history_row(struct journal_history *builder, const struct journal_r
         builder->last_start_ns = row->start_ns;
     if (builder->tally->too_many || !journal_find_region(builder, row->region, &request.op.region))
         return;
-    if (row->kind == OP_DELETE_TABLE && row->outcome != JOURNAL_NOT_DONE && tail->table_count > 0)
-        *served(&request, tail->tables[0].name) = 0;
+    if (row->outcome != JOURNAL_NOT_DONE && tail->table_count > 0)
+        note_table(&request, tail->tables[0].name);
     if (!quality_is_about_items(row->kind))
         add_probe(&request);
     if (!quality_is_about_items(row->kind) || (row->loader && !op_writes(row->kind)))

@@ -71,7 +71,12 @@ class Outages(DaxTest):
         self.client().create("other")
         self.cluster.command("api", "fail", USA, "--error", "ResourceNotFoundException")
         self.assertIn(b"ResourceNotFound", ask(self.connection, get_item("other", "a")))
-        self.assertIn("while DAX asked", self.report())
+        self.assertIn("1 of 3 requests failed", self.report())
+
+    def test_throttling_spares_the_question_for_a_new_table(self):
+        self.cluster.command("api", "throttle", USA, "--table", self.client().create("other"))
+        self.assertIn(b"ProvisionedThroughputExceeded", ask(self.connection, get_item("other", "a")))
+        self.assertIn("1 of 3 requests failed or got no answer. 1 of them was throttled.", self.report())
 
     def retried(self, operation, **request):
         self.cluster.command("request", "lost-answer")

@@ -20,7 +20,8 @@
 #define LOAD_HEADER "x-tidemark-load"
 /* Marks the requests of chaos/aws. The answer has it too where a fault has made the error. */
 #define INJECTED_HEADER "x-tidemark-injected"
-#define INJECTED_POLL "poll" /* its value in a request with op.polls */
+#define INJECTED_POLL "poll"     /* its value in a request with op.polls */
+#define INJECTED_SPARED "spared" /* in DAX's question for a table's keys: no error strikes it */
 
 enum { DOOR_WORD_LEN = 16, DOOR_WORD_ABSENT = -1 };
 

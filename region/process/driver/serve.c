@@ -94,6 +94,11 @@ static bool is_poll(const struct http_request *http)
     return bytes_is(http_request_header(http, INJECTED_HEADER), INJECTED_POLL);
 }
 
+static bool is_spared(const struct http_request *http)
+{
+    return bytes_is(http_request_header(http, INJECTED_HEADER), INJECTED_SPARED);
+}
+
 static enum faults_verdict strike_client(struct serve *serve, const struct exchange *exchange)
 {
     struct bytes value = http_request_header(exchange_request(exchange), DOOR_WORD_HEADER);
@@ -135,7 +140,7 @@ static bool strike_request(struct serve *serve, struct exchange *exchange)
     }
     }
     const struct http_request *http = exchange_request(exchange);
-    if (monitoring_is_asked(http))
+    if (monitoring_is_asked(http) || is_spared(http))
         return false;
     struct bytes target = http_request_header(http, "x-amz-target");
     enum api_error error = faults_request(serve->faults, target, is_poll(http));
@@ -170,10 +175,10 @@ static void serve_cloudwatch(struct serve *serve, struct request *request,
 }
 
 /* False: the parser or a fault has answered. */
-static bool admit(struct serve *serve, struct op *op, int strike)
+static bool admit(struct serve *serve, const struct http_request *http, struct op *op, int strike)
 {
     if (op->result.error != API_OK || op->answered ||
-        (has_faults(serve) && !faults_admit(serve->faults, op)))
+        (has_faults(serve) && !is_spared(http) && !faults_admit(serve->faults, op)))
         return false;
     if (strike <= OP_STRIKE_NONE || strike >= OP_STRIKE_COUNT)
         return true;
@@ -249,7 +254,7 @@ void serve_request(struct serve *serve, struct exchange *exchange)
     op->of_service = of_service && !op->caller;
     op->polls = op->of_service && is_poll(http);
     op->loads = op->kind == OP_BATCH_WRITE_ITEM && of_loader;
-    if (!admit(serve, op, op->direct ? 0 : door_word_strike(word))) {
+    if (!admit(serve, http, op, op->direct ? 0 : door_word_strike(word))) {
         finish(serve, request, op);
         return;
     }

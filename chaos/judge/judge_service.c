@@ -45,6 +45,30 @@ void judge_say_table(const struct outcome *outcome, const char *before, uint16_t
         buf_printf(to, "%s table %s%s", before, outcome->versions->names[table].text, after);
 }
 
+/* Whether a request that was refused whole names this table and another, or has a check. */
+static bool failed_with_others(const struct history *history, uint16_t table)
+{
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct history_op *op = &history->ops[i], *before = i > 0 ? op - 1 : op;
+        if (history_is_good(op) || history_is_mistake(op))
+            continue;
+        if ((op->table == table && op->check_count > 0) ||
+            (history_share_request(op, before) && !history_is_good(before) &&
+             (op->table == table) != (before->table == table)))
+            return true;
+    }
+    return false;
+}
+
+/* A healthy table's requests fail too, if they also name a table that has a fault. */
+static void say_failed_table(const struct outcome *outcome, const char *before, uint16_t table,
+                             const char *after, struct buf *to)
+{
+    judge_say_table(outcome, before, table, after, to);
+    if (failed_with_others(&outcome->history, table))
+        buf_append_text(to, " (the cause may be another table of those requests)");
+}
+
 /* The table that lacked its KMS key; HISTORY_TABLE_NONE if several did. */
 static uint16_t find_keyless(const struct versions *versions)
 {
@@ -69,8 +93,8 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
         if (outcome->versions == NULL || table == HISTORY_TABLE_NONE)
             buf_append_text(to, "reads or health checks failed or hung, and no write followed");
         else
-            buf_printf(to, "reads of table %s failed or hung, and no write to it followed",
-                       outcome->versions->names[table].text);
+            say_failed_table(outcome, "reads of", table,
+                             " failed or hung, and no write to it followed", to);
     } else if (failover->untried) {
         enum scenario_verb verb = measure_deciding_stop(outcome)->verb;
         buf_append_text(to, "no write has succeeded or failed since ");
@@ -81,12 +105,14 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
     } else if (failover->withheld == WITHHELD_UNJUDGED || failover->cause == FAILOVER_UNJUDGED) {
         buf_append_text(to, outcome->unjudged.doubt);
     } else if (failover->withheld == WITHHELD_RETRIED) {
-        judge_say_table(outcome, "some writes to", failover->withheld_table,
-                        " failed, and the later ones do not prove their recovery", to);
+        say_failed_table(outcome, "some writes to", failover->withheld_table,
+                         " failed, and the later ones do not prove their recovery", to);
+    } else if (failover->withheld == WITHHELD_FOR_READS) {
+        say_failed_table(outcome, "failed reads were not seen to recover on",
+                         failover->withheld_table, ", so more writes may have been held back", to);
     } else if (failover->withheld != WITHHELD_NONE) {
         static const char *const reasons[] = {
-            [WITHHELD_FOR_ITEMS] = "the new Region kept missing items or failing conditions of",
-            [WITHHELD_FOR_READS] = "failed reads were not seen to recover on",
+            [WITHHELD_FOR_ITEMS] = "the new Region kept missing writes or failing conditions of",
             [WITHHELD_IN_REGION] =
                 "no retry shows that the clients of a failed Region moved their writes to",
             [WITHHELD_AT_FAILURE] = "a request failed or a fault held after the last write to",
@@ -101,13 +127,13 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
                         " may have been held back after a failed request or a fault", to);
     } else if (failover->cause == FAILOVER_MISSED) {
         judge_say_table(outcome, "requests to", failover->cause_table,
-                        " missed items or failed their conditions in the new Region", to);
+                        " missed writes or failed their conditions in the new Region", to);
     } else if (failover->cause == FAILOVER_RETRIED) {
-        judge_say_table(outcome, "some writes to", failover->cause_table,
-                        " failed, and the next good answers do not prove their recovery", to);
+        say_failed_table(outcome, "some writes to", failover->cause_table,
+                         " failed, and the next good answers do not prove their recovery", to);
     } else if (failover->cause == FAILOVER_REREAD) {
-        judge_say_table(outcome, "a write may have waited for the failed reads of",
-                        failover->cause_table, "", to);
+        say_failed_table(outcome, "a write may have waited for the failed reads of",
+                         failover->cause_table, "", to);
     } else if (failover->cause == FAILOVER_KEY) {
         judge_say_table(outcome, "writes or checks of", failover->cause_table,
                         " paused or failed their conditions, perhaps for lack of a KMS key", to);

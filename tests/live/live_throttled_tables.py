@@ -24,7 +24,7 @@ class Reports(KeyTest):
             self.assertIn("not seen to recover on table flags", self.shown("report", "--out", self.file({})))
         usa.get("flags", pk="x")
         usa.put(self.table, pk="a")
-        self.assertIn("waited for the failed reads of table flags", self.shown("report", "--out", self.file({})))
+        self.assertIn("waited for the failed reads of table flags.", self.shown("report", "--out", self.file({})))
 
     def test_other_items_do_not_hide_the_wait_for_a_throttled_one(self):
         usa = self.client()
@@ -73,6 +73,7 @@ class Reports(KeyTest):
                 send(number, *others)
                 time.sleep(0.1)
             self.assertIsNone(bounds()["at_most"])
+            self.assertIn("the cause may be another table", self.shown("report", "--out", self.file({})))
         wait_until("a retry ends the wait", lambda: send(15, check) or bounds()["at_most"])
 
     def test_a_batch_read_that_is_no_sample_fails_in_part_too(self):
@@ -154,6 +155,26 @@ class Reports(KeyTest):
             self.assertIsNone(bounds_after_declines("new")["at_most"])
         wait_until("the account has come", lambda: order("new") or True)
         self.assertGreater(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"], 1.3)
+
+    def test_a_thread_may_poll_for_a_write_of_the_region_that_failed(self):
+        def bounds_after_polls():
+            for _ in range(13):
+                europe.get(self.table, pk="account")
+                europe.put(self.table, pk="a")
+                time.sleep(0.1)
+            return self.cluster.command("report", "--json")["bounds"].get("failover")
+
+        usa, europe = self.client(), self.client(EUROPE)
+        self.cluster.make_global(self.table, self.regions)
+        usa.put(self.table, pk="account", v=1)
+        self.cluster.command("wait", "converged")
+        with self.helper.fault("link.cut", from_=USA, to=EUROPE):
+            usa.put(self.table, pk="account", v=2)
+            self.helper.fault("api.throttle", region=USA, table=self.table)
+            self.assertRaises(ApiError, usa.put, self.table, pk="a")
+            self.assertIsNone(bounds_after_polls()["at_most"])
+        wait_until("it has come", lambda: europe.get(self.table, pk="account")["v"] == {"N": "2"})
+        self.assertGreater(bounds_after_polls()["at_most"], 2.3)
 
     def test_a_statement_on_an_absent_table_is_no_good_write(self):
         self.cluster.make_global(self.table, self.regions)

@@ -267,6 +267,8 @@ static void an_order_may_wait_for_the_item_of_another_table(void **state)
                          (steps[i] == PUT ? 3016 : 11) * MS);
         assert_int_equal(miss_accounts(steps[i], 9000, 12000, true).slowest_ns, 11 * MS);
     }
+    /* Rare ones do not. */
+    assert_in_range(miss_accounts(QUERY, FAULT_MS - 100, 8000, true).slowest_ns / MS, 3900, 4200);
     assert_int_equal(miss_accounts(GET, FAULT_MS, 8000, false).slowest_ns, 11 * MS);
 }
 

@@ -4,8 +4,9 @@
  * meanwhile, so no good request ends such a wait. It ends when the next try is due and no miss has
  * come.
  *
- * A table's misses count if they are new, and follow a failure. An item's misses count if another
- * Region wrote it last, and a fault may have held that write up. */
+ * A table's misses count if they follow a failure, and are new or much more frequent than before.
+ * An item's misses count if another Region wrote it last, and a fault may have held that write up.
+ * Once that Region has failed, polls that find an older version of the item count too. */
 
 #include "chaos/check/availability/failover_internal.h"
 
@@ -14,10 +15,17 @@
 #include "conflict/base/array.h"
 
 enum kind { WRITES, ITEM_READS, PAGES, KIND_COUNT };
+enum { POLLS_MIN = 3 };
+
+struct share {
+    uint64_t misses, answers;
+};
 
 /* The requests of one kind to one table. */
 struct series {
-    bool hit, missed;                /* before the first failure */
+    struct share usual;              /* before the first failure */
+    struct share run;                /* from the first miss of the present run on */
+    bool unusual;                    /* its share of misses has been so */
     const struct history_op *last;   /* the last failure or miss of the present run; or NULL */
     const struct history_op *miss;   /* its last miss; or NULL */
     const struct history_op *served; /* the last request that may be the try after that */
@@ -29,11 +37,14 @@ struct sweep {
     bool *wanted;                    /* by item: its last read failed or missed */
     const struct history_op *failed; /* the last failure; or NULL */
     uint64_t first_failure_ns, moved_ns, known_ns, last_write_ns;
+    uint64_t left_ns[HISTORY_REGIONS_MAX]; /* the last failure in each, or move away from it */
 };
 
 struct item {
-    const struct history_op *written;      /* last; or NULL */
-    const struct history_op *first, *last; /* of its present run of misses; or NULL */
+    const struct history_op *written;                /* last; or NULL */
+    const struct history_op *first, *last;           /* of its present run of misses; or NULL */
+    const struct history_op *first_poll, *last_poll; /* likewise, of reads of an older version */
+    uint32_t poll_count;
 };
 
 /* ---- Tables ---- */
@@ -66,7 +77,8 @@ static void end_run(const struct sweep *sweep, struct series *series)
 {
     const struct history_op *miss = series->miss, *served = series->served;
     series->miss = NULL;
-    if (miss == NULL || miss->return_ns <= series->from_ns + FAILOVER_JITTER_NS ||
+    if (miss == NULL || !series->unusual ||
+        miss->return_ns <= series->from_ns + FAILOVER_JITTER_NS ||
         sweep->last_write_ns < series->from_ns)
         return;
     uint64_t ns = (served != NULL ? served : miss)->return_ns - series->from_ns;
@@ -88,6 +100,13 @@ static void extend_run(struct series *series, const struct history_op *op)
     series->last = op;
 }
 
+static bool is_unusual(struct share run, struct share usual)
+{
+    if (usual.misses == 0)
+        return usual.answers > 0 || run.misses > POLLS_MIN;
+    return run.misses > POLLS_MIN + 2 * usual.misses * run.answers / usual.answers;
+}
+
 /* The wait before the first miss is part of the failover time so far. */
 static void take_miss(const struct sweep *sweep, struct series *series, const struct history_op *op)
 {
@@ -99,7 +118,11 @@ static void take_miss(const struct sweep *sweep, struct series *series, const st
         series->from_ns =
             numbers_since(sweep->known_ns, follows ? series->last->intended_ns : op->intended_ns);
         numbers_raise(&series->from_ns, sweep->first_failure_ns);
+        series->run = (struct share){.answers = 1};
+        series->unusual = false;
     }
+    series->run.misses++;
+    series->unusual |= is_unusual(series->run, series->usual);
     extend_run(series, op);
     series->miss = op;
     series->served = NULL;
@@ -113,11 +136,14 @@ static void take_event(struct sweep *sweep, struct series *series, const struct 
         end_run(sweep, series);
     if (series->last != NULL && failover_is_pause(due_ns(series, series->last), op->intended_ns))
         series->last = NULL;
+    bool counts = event->done && (misses || !op->of_many || history_is_request(op));
+    series->run.answers += counts;
     if (!event->done) {
         extend_run(series, op);
     } else if (sweep->failed == NULL) {
-        *(misses ? &series->missed : &series->hit) = true;
-    } else if (misses && series->hit && !series->missed) {
+        series->usual.answers += counts;
+        series->usual.misses += misses;
+    } else if (misses) {
         take_miss(sweep, series, op);
     } else if (series->miss != NULL && op->region == series->miss->region &&
                (series->served == NULL || op->intended_ns <= due_ns(series, series->miss))) {
@@ -127,22 +153,68 @@ static void take_event(struct sweep *sweep, struct series *series, const struct 
 
 /* ---- Items ---- */
 
-/* `served` is NULL if no such request came. */
-static void end_item(const struct sweep *sweep, struct item *item, const struct history_op *served)
+/* The misses began with `first`. The wait ended with `end`, unless it is `open`. */
+static void note_item(const struct sweep *sweep, const struct history_op *first,
+                      const struct history_op *end, bool open)
 {
-    const struct history_op *first = item->first, *last = item->last;
-    item->first = item->last = NULL;
-    if (first == last)
-        return;
-    uint64_t ns = numbers_since(first->intended_ns, (served != NULL ? served : last)->return_ns);
-    uint64_t write_ns = rto_class_of(last) == RTO_WRITE ? 0 : FAILOVER_PROMPT_NS;
-    if (served == NULL && ns > FAILOVER_PROMPT_NS)
-        outage_note_unended(sweep->search, last->table, WITHHELD_FOR_ITEMS);
+    uint64_t ns = numbers_since(first->intended_ns, end->return_ns);
+    uint64_t write_ns = rto_class_of(end) == RTO_WRITE ? 0 : FAILOVER_PROMPT_NS;
+    if (open && ns > FAILOVER_PROMPT_NS)
+        outage_note_unended(sweep->search, end->table, WITHHELD_FOR_ITEMS);
     else if (ns > outage_known_ns(sweep->search) + FAILOVER_JITTER_NS)
         outage_note_wait(sweep->search,
                          (struct failover_stall){first->intended_ns,
-                                                 sweep->known_ns + ns + write_ns, 0, last->table},
+                                                 sweep->known_ns + ns + write_ns, 0, end->table},
                          FAILOVER_MISSED);
+}
+
+/* `served` is NULL if no such request came. */
+static void end_item(const struct sweep *sweep, struct item *item, const struct history_op *served)
+{
+    if (item->first != item->last)
+        note_item(sweep, item->first, served != NULL ? served : item->last, served == NULL);
+    item->first = item->last = NULL;
+}
+
+/* A backoff at most doubles the time so far. */
+static bool still_polls(const struct item *item, uint64_t at_ns)
+{
+    uint64_t last_ns = item->last_poll->return_ns;
+    return !failover_is_pause(2 * last_ns - item->first_poll->intended_ns, at_ns);
+}
+
+static void end_polls(const struct sweep *sweep, struct item *item, const struct history_op *served)
+{
+    if (item->poll_count >= POLLS_MIN)
+        note_item(sweep, item->first_poll, served != NULL ? served : item->last_poll,
+                  served == NULL && still_polls(item, sweep->last_write_ns));
+    item->poll_count = 0;
+}
+
+/* Whether the read lacks the item's last write, which a Region took that has failed since. */
+static bool is_poll(const struct sweep *sweep, const struct history_op *written,
+                    const struct history_op *op)
+{
+    const struct versions *versions = sweep->search->history->versions;
+    return versions != NULL && written != NULL && written->written != 0 &&
+           written->region != op->region &&
+           sweep->left_ns[written->region] > written->intended_ns &&
+           rto_class_of(op) != RTO_WRITE && op->saw == HISTORY_SAW_VALUE &&
+           version_compare(versions->at[op->value].version,
+                           versions->at[written->written].version) < 0;
+}
+
+static void follow_polls(const struct sweep *sweep, struct item *item, const struct history_op *op)
+{
+    if (item->poll_count > 0 && !still_polls(item, op->intended_ns))
+        end_polls(sweep, item, NULL);
+    if (is_poll(sweep, item->written, op)) {
+        item->first_poll = item->poll_count++ > 0 ? item->first_poll : op;
+        item->last_poll = op;
+    } else if (item->poll_count > 0 && op->outcome == HISTORY_OK &&
+               op->region == item->last_poll->region) {
+        end_polls(sweep, item, op);
+    }
 }
 
 static bool may_be_held_up(const struct struck *faults, const struct history_op *written,
@@ -155,7 +227,7 @@ static bool may_be_held_up(const struct struck *faults, const struct history_op 
            struck_until(faults, op->region, op->return_ns) > written->intended_ns;
 }
 
-static void follow_items(const struct sweep *sweep)
+static void follow_items(struct sweep *sweep)
 {
     const struct outage_search *search = sweep->search;
     struct item *items cleanup(array_free) = xcalloc(search->item_count, sizeof(*items));
@@ -163,6 +235,10 @@ static void follow_items(const struct sweep *sweep)
         struck_index(search->options->faults, search->options->fault_count);
     for (size_t i = 0; i < search->event_count; i++) {
         const struct history_op *op = search->events[i].op;
+        if (!history_is_good(op))
+            sweep->left_ns[op->region] = op->return_ns;
+        else if (search->events[i].moved_from != 0)
+            sweep->left_ns[search->events[i].moved_from - 1] = op->return_ns;
         if (!history_answered(op) || op->key == HISTORY_KEY_NONE || op->table == HISTORY_TABLE_NONE)
             continue;
         struct item *item = &items[versions_named_item(search->history, op)];
@@ -177,11 +253,14 @@ static void follow_items(const struct sweep *sweep)
                    (rto_class_of(op) == RTO_WRITE || rto_class_of(item->last) != RTO_WRITE)) {
             end_item(sweep, item, op);
         }
+        follow_polls(sweep, item, op);
         if (!misses && failover_is_try(op))
             item->written = op;
     }
-    for (uint32_t i = 0; i < search->item_count; i++)
+    for (uint32_t i = 0; i < search->item_count; i++) {
         end_item(sweep, &items[i], NULL);
+        end_polls(sweep, &items[i], NULL);
+    }
 }
 
 /* ---- Both ---- */

@@ -204,6 +204,10 @@ static void say_failover(const struct outcome *outcome, struct buf *to)
     summary_limits(outcome, METRIC_FAILOVER, to);
     buf_append_text(to, ". ");
     explain_failover(outcome, to);
+    if (outcome_is_program(outcome) && outcome->fault_count > 0 && !failover_is_open(failover) &&
+        failover->slowest_ns != RTO_NEVER && (!one_write || failover->bad_tries > 0))
+        buf_append_text(
+            to, "That time may leave out a thread that waited without errors while others wrote. ");
     if (failover_omits_reads(failover)) {
         judge_say_table(outcome, "Some reads of", failover->health_checks.table, "", to);
         buf_printf(to,
@@ -220,7 +224,8 @@ static void say_retries(const struct outcome *outcome, struct buf *to)
 {
     const struct failover_figures *failover = &outcome->failover;
     if (failover->given_up + failover->untraced + failover->rejected + failover->waiting == 0 &&
-        failover->refused == 0 && failover->bad_tries > 0 && failover->slowest_ns != RTO_NEVER &&
+        failover->refused + outcome->tally.mistakes + outcome->tally.refused_statements == 0 &&
+        failover->bad_tries > 0 && failover->slowest_ns != RTO_NEVER &&
         failover->surely_ns == failover->slowest_ns)
         buf_append_text(to,
                         "After each failed write, a retry or a new write of its item succeeded. ");
@@ -336,7 +341,7 @@ static void say_repeated(const struct outcome *outcome, struct buf *to)
         findings_name_item(outcome, outcome->missing.first_repeated, to);
     }
     buf_append_text(to, ". A request was sent again, with its token or for want of a full answer, "
-                        "and both tries were carried out. ");
+                        "and was carried out again. ");
 }
 
 static void say_stale(const struct outcome *outcome, struct buf *to)

@@ -21,6 +21,7 @@
 #include "tests/lib/scratch.h"
 
 #define MS UINT64_C(1000000)
+#define WIPED "us-east-1 went down and lost all data on disk. "
 
 static const char *text_of(struct buf *text)
 {
@@ -41,8 +42,6 @@ static void has(const char *text, const char *part)
     if (strstr(text, part) == NULL)
         fail_msg("%s is not in %.600s", part, text);
 }
-
-#define WIPED "us-east-1 went down and lost all data on disk. "
 
 static void faults_are_told(void **state)
 {
@@ -83,6 +82,7 @@ static void many_faults_do_not_hide_a_lost_disk(void **state)
 }
 
 #define COUNTED "1 of 398 requests failed or got no answer. Batches left 1 item unprocessed. "
+#define UNSEEN "That time may leave out a thread that waited without errors while others wrote. "
 
 static void service_is_told(void **state)
 {
@@ -102,21 +102,21 @@ static void service_is_told(void **state)
     failover->stall =
         (struct failover_stall){run.outcome.began_ns + 5000 * MS, 12 * MS, 12 * MS, 0};
     says(&run, REPORT_SERVICE,
-         COUNTED "The failover time was 14 ms, retries included. After each failed write, a "
-                 "retry or a new write of its item succeeded.");
+         COUNTED "The failover time was 14 ms, retries included. " UNSEEN
+                 "After each failed write, a retry or a new write of its item succeeded.");
     failover->rejected = 1;
     failover->stall.from_ns = ops[3].intended_ns;
     says(&run, REPORT_SERVICE,
          COUNTED
          "The longest outage of writes lasted 12 ms, from 0.0 s. The failover time was 14 ms, "
-         "retries included. The retries of 1 failed write ended in a failed condition.");
+         "retries included. " UNSEEN "The retries of 1 failed write ended in a failed condition.");
     failover->rejected = 0;
     failover->stall.from_ns = run.outcome.began_ns + 5000 * MS;
     failover->given_up = 2;
     failover->stall.ns = failover->stall.surely_ns = failover->slowest_ns = 3000 * MS;
     says(&run, REPORT_SERVICE,
          COUNTED "The longest outage of writes lasted 3.000 s, from 5.0 s. The failover time was "
-                 "between 14 ms and 3.000 s. 2 failed writes were given up.");
+                 "between 14 ms and 3.000 s. " UNSEEN "2 failed writes were given up.");
     failover->given_up = 0;
     failover->stall.ns = failover->slowest_ns = failover->surely_ns = RTO_NEVER;
     says(&run, REPORT_SERVICE,

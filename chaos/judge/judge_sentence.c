@@ -123,6 +123,13 @@ static void say_slow(const struct outcome *outcome, struct buf *to)
         }
 }
 
+static void say_also_slow(const struct outcome *outcome, struct buf *to)
+{
+    struct buf slow cleanup(buf_deinit) = {0};
+    if (say_expect(outcome, true, true, &slow))
+        buf_printf(to, "; also %s", buf_text(&slow));
+}
+
 static void say_reason(const struct outcome *outcome, struct buf *to)
 {
     bool wrong = outcome->exit == OUTCOME_WRONG;
@@ -145,6 +152,7 @@ static void say_reason(const struct outcome *outcome, struct buf *to)
             say_finding(found, to);
         else
             say_expect(outcome, wrong, false, to);
+        say_also_slow(outcome, to);
         return;
     case OUTCOME_SLOW:
         say_slow(outcome, to);

@@ -79,7 +79,8 @@ command("kms", "enable", USA, "orders"); command("kms", "enable", USA, "vault")"
 
     def test_the_faults_of_the_scenario_are_not_noted_again(self):
         cluster = {"regions": [USA, EUROPE], "links": {"default": {"bandwidth": "10MB/s"}}}
-        _, faults, _ = self.play_during([{"do": "disk.wipe", "region": EUROPE}], """
+        own = [{"do": "clock.offset", "region": USA, "offset": "1s"}, {"do": "disk.wipe", "region": EUROPE}]
+        _, faults, _ = self.play_during(own, """
 time.sleep(0.3); command("link", "cut", EUROPE, USA); command("link", "heal", EUROPE, USA)""", cluster=cluster)
         self.assertEqual([fault["verb"] for fault in faults if "#" in fault["id"]], ["link.cut"])
 
@@ -118,8 +119,8 @@ with contextlib.suppress(ApiError):
     def test_a_key_that_stays_disabled_leaves_catch_up_unknown(self):
         verdict, _, _ = self.play_during([{"do": "process.pause", "region": EUROPE}], """
 command("kms", "disable", USA, "orders"); await_event("f1 is over"); time.sleep(0.3)
-client.put(client.create("other"), pk="a")""", UNKNOWN, expect={"catch_up": {USA: "<1m"}})
-        self.assertIn("has no known end", verdict)
+client.put(client.create("other"), pk="a")""", UNKNOWN, expect={"catch_up": {USA: "<1m"}, "throughput": ">9000"})
+        self.assertIn("has no known end; also expected throughput >9000, but", verdict)
 
     def test_too_many_leave_the_times_unknown(self):
         verdict, faults, _ = self.play("""

@@ -6,6 +6,7 @@
 
 #include "chaos/base/text/text_output.h"
 #include "chaos/history/items.h"
+#include "chaos/judge/measure.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/findings.h"
 #include "chaos/report/lost.h"
@@ -102,6 +103,8 @@ void report_remarks(const struct outcome *outcome, struct buf *to)
                        .text);
     say_count(count_of(outcome, LOST_PENDING), "will be overwritten", "will be overwritten", &text);
     findings_say_tables(outcome, true, &text);
+    if (measure_has_forced_split(outcome))
+        buf_append_text(&text, "A replica was forced out of its global table. ");
     findings_say(outcome, true, &text);
     summary_scope(outcome, &text);
     if (text.len > 0)

@@ -38,6 +38,7 @@ class Losses(KeyTest):
         wait_until("both stand alone", lambda: all("Replicas" not in c.describe(self.table) for c in (usa, europe)))
         report = self.shown("report", "--out", self.file({}))
         self.assertIn("Lost 3 writes", report)
+        self.assertIn("A replica was forced out of its global table.", report)
         self.assertIn("are gone, except perhaps in a replica that was forced out.", report)
         self.assertIn(f"in {EUROPE} was forced out of its global table, and will never get at least 2 writes held in "
                       f"{USA}.", report)

@@ -5,6 +5,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "chaos/check/availability/avoided.h"
 #include "chaos/history/items.h"
 #include "chaos/judge/measure.h"
 #include "conflict/base/array.h"
@@ -213,68 +214,21 @@ static void widen(struct measure_bounds *bounds, uint64_t least_ns, uint64_t mos
     numbers_raise(&bounds->most_ns, most_ns);
 }
 
-/* A time in which the program, having used a Region, sent it nothing. */
-struct silence {
-    uint8_t region;
-    uint64_t from_ns;
-    const struct history_op *next; /* NULL: it lasts to the end */
-};
-
-/* No request fails under a fault that lies within the silence. But only the next answer shows that
- * the Region serves again. A fault's times may be off by one poll. */
-static uint64_t unseen_ns(struct silence silence, const struct rto_fault *faults, uint32_t count)
-{
-    uint64_t to_ns = silence.next == NULL ? UINT64_MAX : silence.next->intended_ns;
-    if (silence.from_ns == 0 || to_ns <= silence.from_ns + SLO_NS)
-        return 0;
-    for (const struct rto_fault *fault = faults; fault < faults + count; fault++)
-        if (fault->regions >> silence.region & 1 && fault->from_ns < to_ns &&
-            fault->to_ns > silence.from_ns && silence.from_ns < fault->from_ns + SLO_NS &&
-            numbers_since(to_ns, fault->to_ns) < SLO_NS)
-            return silence.next == NULL ? RTO_UNKNOWN : silence.next->return_ns - fault->from_ns;
-    return 0;
-}
-
-/* The longest outage that the program has avoided: of a stopped Region, or of a table without its
- * KMS key. */
 static uint64_t find_avoided(const struct outcome *outcome, const struct history *history,
                              const struct scenario_expect *expect)
 {
-    uint32_t stop_count;
+    struct avoided_options options = {.slack_ns = SLO_NS};
     struct rto_fault *stops cleanup(array_free) =
-        list_faults(outcome, measure_stops_region, UINT64_MAX, &stop_count);
+        list_faults(outcome, measure_stops_region, UINT64_MAX, &options.stop_count);
     struct rto_fault *keyless cleanup(array_free) = list_keyless(history->versions);
-    size_t table_count = keyless == NULL ? 0 : history->versions->name_count;
-    uint64_t *used_ns cleanup(array_free) =
-        xcalloc(table_count * HISTORY_REGIONS_MAX, sizeof(*used_ns));
-    uint64_t asked_ns[HISTORY_REGIONS_MAX] = {0}, most_ns = 0;
-    for (uint32_t i = 0; i < history->count; i++) {
-        const struct history_op *op = &history->ops[i];
-        if (op->cached || !measure_selects(expect, op->region, rto_class_of(op)) ||
-            (!outcome->ongoing && outcome->down_regions >> op->region & 1))
-            continue;
-        if (history_is_request(op)) {
-            numbers_raise(&most_ns,
-                          unseen_ns((struct silence){op->region, asked_ns[op->region], op}, stops,
-                                    stop_count));
-            numbers_raise(&asked_ns[op->region], op->return_ns);
-        }
-        if (op->table < table_count) {
-            uint64_t *last_ns = &used_ns[op->table * HISTORY_REGIONS_MAX + op->region];
-            numbers_raise(&most_ns, unseen_ns((struct silence){op->region, *last_ns, op},
-                                              &keyless[op->table], 1));
-            numbers_raise(last_ns, op->return_ns);
-        }
-    }
-    for (uint8_t i = 0; i < HISTORY_REGIONS_MAX; i++) {
-        numbers_raise(&most_ns,
-                      unseen_ns((struct silence){i, asked_ns[i], NULL}, stops, stop_count));
-        for (size_t j = 0; j < table_count; j++)
-            numbers_raise(&most_ns,
-                          unseen_ns((struct silence){i, used_ns[j * HISTORY_REGIONS_MAX + i], NULL},
-                                    &keyless[j], 1));
-    }
-    return most_ns;
+    options.stops = stops;
+    options.keyless = keyless;
+    options.keyless_count = keyless == NULL ? 0 : history->versions->name_count;
+    for (uint8_t i = 0; i < outcome->scenario->cluster.region_count; i++)
+        for (enum rto_class class = 0; class < RTO_CLASS_COUNT; class ++)
+            options.counts[i][class] = measure_selects(expect, i, class) &&
+                                       (outcome->ongoing || !(outcome->down_regions >> i & 1));
+    return avoided_measure(history, &options);
 }
 
 void measure_of_outages(const struct outcome *outcome, const struct scenario_expect *expect,

@@ -133,12 +133,12 @@ struct history_op {
     uint32_t token;  /* a hash of its ClientRequestToken; 0: it has none */
     uint32_t paths;  /* UPDATES: its attributes, as a number of versions.h; 0: not known */
     uint16_t table;
+    uint16_t checked;     /* a hash of the tables of its transaction's ConditionChecks; 0: none */
     uint8_t region;       /* whose endpoint was asked: its index in the scenario's list */
     uint8_t forwarded_to; /* 1 + the index of the home that made the write instead; 0: none */
     uint8_t kind, outcome, reason, saw; /* the enums above */
     uint8_t role;                       /* enum history_role */
     uint8_t action;                     /* enum history_action */
-    uint8_t check_count;                /* the ConditionChecks of its transaction */
     uint8_t returned;                   /* the items of its page or batch read, up to 255 */
     bool conditional, transactional;    /* of a program's write */
     bool abandoned : 1;                 /* the program left before the answer */

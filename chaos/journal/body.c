@@ -39,6 +39,13 @@ static void add(struct body_targets *targets, const char *table, const json_t *p
                              .consistent = json_get_flag(part, "ConsistentRead")};
 }
 
+static void add_check(struct body_targets *targets, const json_t *part)
+{
+    if (part != NULL && targets->check_count < TAIL_ITEMS_MAX)
+        targets->checks[targets->check_count++] =
+            body_table_name(json_get_text_or(part, "TableName", ""));
+}
+
 static void add_batch(struct body_targets *targets, json_t *tables)
 {
     const char *table;
@@ -65,7 +72,7 @@ static void add_transaction(struct body_targets *targets, const json_t *actions)
         add(targets, NULL, json_object_get(action, "Put"), TAIL_ACTION_PUT);
         add(targets, NULL, json_object_get(action, "Update"), TAIL_ACTION_UPDATE);
         add(targets, NULL, json_object_get(action, "Delete"), TAIL_ACTION_DELETE);
-        targets->check_count += json_object_get(action, "ConditionCheck") != NULL;
+        add_check(targets, json_object_get(action, "ConditionCheck"));
     }
 }
 
@@ -95,7 +102,6 @@ static void add_statement(struct body_targets *targets, const json_t *json)
 {
     struct arena arena cleanup(arena_deinit) = {0};
     const struct partiql_statement *tree = parse_statement(&arena, json);
-    targets->check_count += tree != NULL && tree->verb == PARTIQL_EXISTS;
     if (tree == NULL)
         return;
     struct buf item cleanup(buf_deinit) = {0};
@@ -109,12 +115,13 @@ static void add_statement(struct body_targets *targets, const json_t *json)
                   json_object_get(json, "ConsistentRead"));
     json_array_append_new(targets->made, plain);
     if (tree->verb == PARTIQL_EXISTS)
-        return;
-    add(targets, NULL, plain,
-        tree->verb == PARTIQL_SELECT   ? TAIL_ACTION_NONE
-        : tree->verb == PARTIQL_DELETE ? TAIL_ACTION_DELETE
-        : tree->verb == PARTIQL_UPDATE ? TAIL_ACTION_UPDATE
-                                       : TAIL_ACTION_PUT);
+        add_check(targets, plain);
+    else
+        add(targets, NULL, plain,
+            tree->verb == PARTIQL_SELECT   ? TAIL_ACTION_NONE
+            : tree->verb == PARTIQL_DELETE ? TAIL_ACTION_DELETE
+            : tree->verb == PARTIQL_UPDATE ? TAIL_ACTION_UPDATE
+                                           : TAIL_ACTION_PUT);
 }
 
 static void add_statements(struct body_targets *targets, enum op_kind called)
@@ -176,20 +183,13 @@ void body_targets_deinit(struct body_targets *targets)
     json_decref(targets->made);
 }
 
-static bool is_on(const json_t *part, const char *table)
-{
-    return bytes_is(body_table_name(json_get_text_or(part, "TableName", "")), table);
-}
-
 bool body_names_table(const struct body_targets *targets, const char *table)
 {
     bool named = false;
     for (uint32_t i = 0; i < targets->count; i++)
         named |= bytes_is(targets->at[i].table, table);
-    json_each(action, json_object_get(targets->root, "TransactItems"))
-        named |= is_on(json_object_get(action, "ConditionCheck"), table);
-    json_each(statement, targets->made)
-        named |= is_on(statement, table);
+    for (uint32_t i = 0; i < targets->check_count; i++)
+        named |= bytes_is(targets->checks[i], table);
     return named;
 }
 

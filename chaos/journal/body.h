@@ -23,7 +23,8 @@ struct body_targets {
     json_t *made; /* each PartiQL statement as a plain request, an EXISTS too; or NULL */
     struct body_target at[TAIL_ITEMS_MAX]; /* a Region refuses a request that has more */
     uint32_t count;
-    uint32_t check_count; /* a ConditionCheck or an EXISTS is no target */
+    struct bytes checks[TAIL_ITEMS_MAX]; /* the table of each ConditionCheck or EXISTS */
+    uint32_t check_count;
 };
 
 struct bytes body_table_name(const char *name_or_arn);

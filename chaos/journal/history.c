@@ -8,6 +8,7 @@
 #include "chaos/journal/quality.h"
 #include "conflict/base/array.h"
 #include "conflict/base/check.h"
+#include "conflict/base/hash.h"
 
 struct departure {
     uint64_t left_ns;
@@ -230,7 +231,7 @@ static void add_request(struct request *request, const struct body_targets *targ
         journal_add_reported(request);
     else if (targets->count == 0)
         (void)journal_add_op(request, 0, 0, TAIL_ACTION_NONE);
-    if (request->op.check_count > 0)
+    if (request->op.checked != 0)
         add_lone_check(request, targets);
     count_refused_statements(request);
     give_roles(request);
@@ -261,20 +262,31 @@ static void add_probe(struct request *request)
     (void)journal_add_op(request, 0, 0, TAIL_ACTION_NONE);
 }
 
+/* The order of the checks does not matter. */
+static void note_check(struct history_op *op, struct bytes table)
+{
+    op->checked =
+        (uint16_t)(1 + (op->checked + (XXH3_64bits(table.at, table.len) >> 1)) % UINT16_MAX);
+}
+
 /* Returns whether the transaction has nothing else. It is then a strong read. */
-static bool count_checks(struct request *request, const struct body_targets *targets)
+static bool note_checks(struct request *request, const struct body_targets *targets)
 {
     const struct tail *tail = request->tail;
     if (!request->op.transactional || request->row->digest == 0)
         return false;
-    uint32_t checks = targets->check_count, others = targets->count;
+    uint32_t others = targets->count;
+    for (uint32_t i = 0; i < targets->check_count; i++)
+        note_check(&request->op, targets->checks[i]);
     for (uint32_t i = 0; i < tail->table_count && tail->head.has_items; i++) {
         others += tail->tables[i].item_count == 0;
         for (uint32_t j = 0; j < tail->tables[i].item_count; j++)
-            ++*(tail->tables[i].items[j].action == TAIL_ACTION_NONE ? &checks : &others);
+            if (tail->tables[i].items[j].action == TAIL_ACTION_NONE)
+                note_check(&request->op, tail->tables[i].name);
+            else
+                others++;
     }
-    request->op.check_count = (uint8_t)checks;
-    return checks > 0 && others == 0;
+    return request->op.checked != 0 && others == 0;
 }
 
 void journal_history_row(struct journal_history *builder, const struct journal_row *row,
@@ -313,7 +325,7 @@ void journal_history_row(struct journal_history *builder, const struct journal_r
     struct body_targets targets cleanup(body_targets_deinit);
     struct bytes body = row->outline.len > 0 ? row->outline : row->request;
     body_targets_init(&targets, journal_row_called(row), tail->head.has_items ? BYTES_NONE : body);
-    if (count_checks(&request, &targets)) {
+    if (note_checks(&request, &targets)) {
         request.writes = request.op.transactional = false;
         request.op.strong = true;
     }

@@ -52,7 +52,7 @@ static bool failed_with_others(const struct history *history, uint16_t table)
         const struct history_op *op = &history->ops[i], *before = i > 0 ? op - 1 : op;
         if (history_is_good(op) || history_is_mistake(op))
             continue;
-        if ((op->table == table && op->check_count > 0) ||
+        if ((op->table == table && op->checked != 0) ||
             (history_share_request(op, before) && !history_is_good(before) &&
              (op->table == table) != (before->table == table)))
             return true;

@@ -76,6 +76,24 @@ class Reports(KeyTest):
             self.assertIn("the cause may be another table", self.shown("report", "--out", self.file({})))
         wait_until("a retry ends the wait", lambda: send(15, check) or bounds()["at_most"])
 
+    def test_a_check_of_another_table_proves_no_recovery_in_the_new_region(self):
+        def order(region, checked):
+            self.client(region).call("TransactWriteItems", TransactItems=[
+                {"Put": {"TableName": self.table, "Item": item(pk=str(time.monotonic()))}},
+                {"ConditionCheck": {"TableName": checked, "Key": item(pk="x"),
+                                    "ConditionExpression": "attribute_not_exists(pk)"}}])
+
+        for table in self.table, "accounts":
+            self.cluster.make_global(table, self.regions)
+        order(USA, "accounts")
+        self.helper.fault("api.throttle", region=USA, table="accounts")
+        self.assertRaises(ApiError, order, USA, "accounts")
+        for _ in range(5):
+            order(EUROPE, self.table)
+            time.sleep(0.1)
+        order(EUROPE, "accounts")
+        self.assertGreater(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"], 0.5)
+
     def test_a_batch_read_that_is_no_sample_fails_in_part_too(self):
         usa = self.client()
         self.helper.fault("api.throttle", region=USA, table=usa.create(self.table), key="hot")

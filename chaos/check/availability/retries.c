@@ -100,7 +100,7 @@ static uint64_t hash_group(const struct sweep *sweep, const struct history_op *o
     bool by_item = sweep->likeness == SAME_ITEM;
     const uint64_t traits[] = {
         op->table,          rto_class_of(op),
-        op->check_count,    op->transactional ? UINT8_MAX : op->action,
+        op->checked,        op->transactional ? UINT8_MAX : op->action,
         by_item ? item : 0, by_item ? sweep->companions[op - history->ops] : 0};
     return XXH3_64bits(traits, sizeof(traits));
 }
@@ -169,7 +169,7 @@ static bool proves(const struct sweep *sweep, const struct group *group,
     if (is_under(&sweep->scoped, op))
         return false;
     /* A handler may write an item in two steps, and repeat both while the second fails. */
-    if (same_item && group->served == 0 && op->check_count == 0)
+    if (same_item && group->served == 0 && op->checked == 0)
         return true;
     if (is_under(&sweep->search->idle->stops, failed) || is_under(&sweep->scoped, failed))
         return true;

@@ -249,14 +249,15 @@ static const char *outage_doubt(const struct outcome *outcome, const struct scen
         if (row->partial)
             return "batches were served only in part";
         if (row->spared && expect->metric == METRIC_RTO && row->rto_ns == most_ns)
-            return "the next good answers were for other tables or items, or from DAX";
+            return "the next good answers were for other requests, or from DAX";
     }
     if (expect->metric == METRIC_CATCH_UP)
         return most_ns == RTO_UNKNOWN
                    ? "nobody asked the Region again, or one of its faults has no known end"
                    : "nobody asked the Region in between, or a lesser fault followed its stop";
-    return most_ns == RTO_UNKNOWN ? "nobody asked the Region again"
-                                  : "nobody asked the Region in between";
+    return most_ns == RTO_UNKNOWN
+               ? "nobody asked the Region again for long enough to see it recover"
+               : "nobody asked the Region in between";
 }
 
 bool judge_say_bounds(const struct outcome *outcome, const struct scenario_expect *expect,

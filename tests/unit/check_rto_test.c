@@ -148,6 +148,33 @@ static void an_item_outside_the_scope_proves_no_recovery(void **state)
     assert_int_equal(row().rto_ns, 551 * MS);
 }
 
+static void another_request_for_the_item_proves_no_recovery(void **state)
+{
+    (void)state;
+    options.faults = &(struct rto_fault){10000 * MS, UINT64_MAX, .regions = 1, .scoped = true};
+    options.fault_count = 1;
+    send(10000, 1, false)->digest = 7;
+    send_each(100, 10100, 30000, true);
+    assert_int_equal(row().rto_ns, RTO_UNKNOWN);
+    send(10550, 1, true)->digest = 7;
+    assert_int_equal(row().rto_ns, 551 * MS);
+}
+
+static void each_table_that_lacked_capacity_must_serve_again(void **state)
+{
+    (void)state;
+    options.faults = &(struct rto_fault){10000 * MS, UINT64_MAX, .regions = 2};
+    options.fault_count = 1;
+    struct history_op *throttled = send(10000, 1, false);
+    throttled->reason = HISTORY_REASON_THROTTLED;
+    throttled->digest = throttled->checked = 7;
+    send(10050, 1, false);
+    send_each(100, 10100, 30000, true);
+    assert_int_equal(row().rto_ns, RTO_UNKNOWN);
+    send(15050, 1, true)->checked = 7;
+    assert_int_equal(row().rto_ns, 5051 * MS);
+}
+
 static void a_partial_batch_is_bad_for_the_upper_bounds(void **state)
 {
     (void)state;
@@ -424,6 +451,8 @@ int main(void)
         TEST(the_longest_of_two_counts),
         TEST(a_cache_or_a_spared_table_proves_no_recovery),
         TEST(an_item_outside_the_scope_proves_no_recovery),
+        TEST(another_request_for_the_item_proves_no_recovery),
+        TEST(each_table_that_lacked_capacity_must_serve_again),
         TEST(a_partial_batch_is_bad_for_the_upper_bounds),
         TEST(a_fault_of_the_region_goes_before_one_elsewhere),
         TEST(a_late_failure_is_no_stray_without_service_before),

@@ -36,7 +36,8 @@ static void bounds_decide_or_not(void **state)
         const char *words;
     } cases[] = {
         {"{rto: {eu-west-1: 0s}}", true, true, ""},
-        {"{rto: <=9s}", false, false, "at least 110 ms: nobody asked the Region again"},
+        {"{rto: <=9s}", false, false,
+         "at least 110 ms: nobody asked the Region again for long enough to see it recover"},
         {"{rto: <=100ms}", true, false, "at least 110 ms"},
         {"{catch_up: <=1s}", false, false, "at least 0 ms: nobody asked"},
         {"{failover: <=3s}", true, true, ""},

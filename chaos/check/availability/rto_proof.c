@@ -43,16 +43,28 @@ static uint32_t find_point(const struct series *series, uint32_t from, uint64_t 
     return from;
 }
 
-enum likeness { ANY_REQUEST, SAME_TABLE, SAME_OPERATION };
+/* SAME_TABLES includes those that a transaction checks. */
+enum likeness { ANY_REQUEST, SAME_TABLE, SAME_TABLES, SAME_REQUEST };
+
+/* Any difference may take a request out of a fault's scope. Reads have no digest. */
+static bool is_repeat(const struct history_op *op, const struct history_op *failed)
+{
+    return history_share_call(op, failed) ||
+           (op->digest == failed->digest && op->key == failed->key &&
+            op->action == failed->action && op->transactional == failed->transactional &&
+            (op->digest != 0 || (op->key != HISTORY_KEY_NONE && op->of_many == failed->of_many)));
+}
 
 static bool is_like(const struct history_op *op, const struct history_op *failed,
                     enum likeness like)
 {
     if (like == ANY_REQUEST)
         return true;
-    return history_is_good(op) && op->table == failed->table &&
-           (like == SAME_TABLE || (op->key == failed->key && op->action == failed->action &&
-                                   op->transactional == failed->transactional));
+    if (!history_is_good(op) || op->table != failed->table)
+        return false;
+    if (like == SAME_REQUEST)
+        return is_repeat(op, failed);
+    return like == SAME_TABLE || failed->checked == 0 || op->checked == failed->checked;
 }
 
 /* The end of the Region's first such answer among these points, or RTO_UNKNOWN. */
@@ -70,40 +82,63 @@ static uint64_t find_answer(const struct series *series, uint32_t from, uint32_t
     return RTO_UNKNOWN;
 }
 
-uint64_t rto_find_proof(const struct series *series, uint32_t first, uint32_t to)
+/* What may have refused a request, and spared others. */
+struct cause {
+    bool of_table;            /* a KMS key, or a lack of capacity */
+    uint64_t scoped_until_ns; /* the last end of the faults with a scope; or 0 */
+};
+
+static struct cause find_cause(const struct series *series, const struct history_op *op)
 {
     const struct rto_options *options = series->options;
-    const struct point *points = series->points, *bad = NULL;
-    uint64_t proof_ns = points[to].end_ns, scoped_until_ns = 0;
-    bool selective = false;
-    for (uint32_t i = first; i < to; i++)
-        bad = points[i].good ? bad : &points[i];
-    if (bad == NULL)
-        return proof_ns;
+    struct cause cause = {0};
+    bool lacks_capacity = op->reason == HISTORY_REASON_THROTTLED && !options->clients_stay;
     for (uint32_t i = 0; i < options->fault_count; i++) {
         const struct rto_fault *fault = &options->faults[i];
-        if (!(fault->regions >> series->row.region & 1) || fault->from_ns > bad->end_ns)
+        if (!(fault->regions >> series->row.region & 1) || fault->from_ns > op->return_ns)
             continue;
-        selective |= fault->selective;
-        if (fault->scoped && fault->to_ns >= bad->start_ns && !options->clients_stay)
-            numbers_raise(&scoped_until_ns, fault->to_ns);
+        cause.of_table |= fault->selective;
+        lacks_capacity &= fault->mild || fault->to_ns < op->intended_ns;
+        if (fault->scoped && fault->to_ns >= op->intended_ns && !options->clients_stay)
+            numbers_raise(&cause.scoped_until_ns, fault->to_ns);
     }
-    if (!selective && scoped_until_ns == 0)
-        return find_answer(series, to, series->row.count, NULL, ANY_REQUEST);
+    cause.of_table |= lacks_capacity;
+    return cause;
+}
 
-    /* Each bad item of the last bad request needs a prompt retry, or else an answer for its table
-     * that no scope can have spared. */
-    uint32_t after = (uint32_t)(bad - points), healed = find_point(series, to, scoped_until_ns);
-    uint32_t late = find_point(series, after, bad->end_ns + RTO_WINDOW_NS);
-    const struct request failed = request_of(series->history, bad->op);
-    for (const struct history_op *op = failed.first; op < failed.end; op++) {
-        if (history_is_good(op))
+/* An item of the point `bad` needs a prompt retry, or else an answer for its table that no scope
+ * can have spared. Returns 0 if any answer of the Region will do. */
+static uint64_t prove_item(const struct series *series, uint32_t bad, const struct history_op *op)
+{
+    const struct cause cause = find_cause(series, op);
+    if (!cause.of_table && cause.scoped_until_ns == 0)
+        return 0;
+    uint32_t healed = find_point(series, bad, cause.scoped_until_ns);
+    uint32_t late = find_point(series, bad, op->return_ns + RTO_WINDOW_NS);
+    uint64_t at_ns = find_answer(series, bad, late, op, SAME_REQUEST);
+    numbers_lower(&at_ns,
+                  find_answer(series, healed, at_ns == RTO_UNKNOWN ? series->row.count : late, op,
+                              cause.of_table ? SAME_TABLES : SAME_TABLE));
+    return at_ns;
+}
+
+/* The last bad request of each table and set of checks needs its own proof. */
+uint64_t rto_find_proof(const struct series *series, uint32_t first, uint32_t to)
+{
+    bool seen[UINT16_MAX + 1] = {0}, any = false;
+    uint64_t proof_ns = series->points[to].end_ns;
+    for (uint32_t i = to; i-- > first && proof_ns != RTO_UNKNOWN;) {
+        if (series->points[i].good)
             continue;
-        uint64_t at_ns = find_answer(series, after, late, op, SAME_OPERATION);
-        numbers_lower(&at_ns,
-                      find_answer(series, healed, at_ns == RTO_UNKNOWN ? series->row.count : late,
-                                  op, SAME_TABLE));
-        numbers_raise(&proof_ns, at_ns);
+        const struct request bad = request_of(series->history, series->points[i].op);
+        for (const struct history_op *op = bad.first; op < bad.end; op++)
+            if (!history_is_good(op) && !seen[op->table ^ op->checked])
+                numbers_raise(&proof_ns, prove_item(series, i, op));
+        for (const struct history_op *op = bad.first; op < bad.end; op++)
+            seen[op->table ^ op->checked] |= !history_is_good(op);
+        any = true;
     }
+    if (any)
+        numbers_raise(&proof_ns, find_answer(series, to, series->row.count, NULL, ANY_REQUEST));
     return proof_ns;
 }

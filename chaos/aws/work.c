@@ -121,9 +121,10 @@ static void on_answer(void *context, const struct http_answer *answer)
                *mark = strchr(type, '#');
     const char *message = answer->failure != NULL ? answer->failure : "the answer can't be read";
     message = json_get_text_or(json, "Message", json_get_text_or(json, "error", message));
+    message = injected ? "an injected fault refuses the call"
+                       : json_get_text_or(json, "message", message);
     const struct aws_reply reply = {answer->status == 200 ? json : NULL,
-                                    mark != NULL ? mark + 1 : type,
-                                    json_get_text_or(json, "message", message), answer};
+                                    mark != NULL ? mark + 1 : type, message, answer};
     list_remove(&ask->link);
     if (ask->done != NULL)
         ask->done(ask->context, &reply);

@@ -418,6 +418,13 @@ static void say_hits(const struct outcome *outcome, struct buf *to)
                    text_counted(tally->hits.doubtful, "hit").text);
 }
 
+static void say_events(const struct outcome *outcome, const char *kind, struct buf *to)
+{
+    for (uint32_t i = 0; i < outcome->event_count; i++)
+        if (strcmp(outcome->events[i].kind, kind) == 0)
+            buf_printf(to, "%s ", outcome->events[i].text);
+}
+
 static void summary_service(const struct outcome *outcome, struct buf *to)
 {
     struct requests requests = count_requests(outcome, &outcome->history);
@@ -433,10 +440,8 @@ static void summary_service(const struct outcome *outcome, struct buf *to)
                    text_counted(outcome->tally.unread, "further request").text);
     if (outcome->tally.keyless_failure)
         buf_append_text(to, "A failed write was too large for the journal, which found no key. ");
-    for (uint32_t i = 0; i < outcome->event_count; i++)
-        if (strcmp(outcome->events[i].kind, OUTCOME_AWS_UNSEEN) == 0 ||
-            strcmp(outcome->events[i].kind, OUTCOME_FAULTS_UNSEEN) == 0)
-            buf_printf(to, "%s ", outcome->events[i].text);
+    say_events(outcome, OUTCOME_AWS_UNSEEN, to);
+    say_events(outcome, OUTCOME_FAULTS_UNSEEN, to);
     if (!measure_has_all_requests(outcome))
         buf_append_text(to, "Waiting times are not known, as not all requests could be judged. ");
     else if (requests.count == 0)
@@ -452,13 +457,9 @@ static void summary_service(const struct outcome *outcome, struct buf *to)
     say_repeated(outcome, to);
     say_stale(outcome, to);
     say_hits(outcome, to);
-    for (uint32_t i = 0; i < outcome->event_count; i++) {
-        const struct outcome_event *event = &outcome->events[i];
-        if (strcmp(event->kind, OUTCOME_AWS_SUMMARY) == 0 ||
-            strcmp(event->kind, OUTCOME_AWS_TROUBLE) == 0 ||
-            strcmp(event->kind, OUTCOME_AWS_KEY) == 0)
-            buf_printf(to, "%s ", event->text);
-    }
+    say_events(outcome, OUTCOME_AWS_KEY, to);
+    say_events(outcome, OUTCOME_AWS_TROUBLE, to);
+    say_events(outcome, OUTCOME_AWS_SUMMARY, to);
 }
 
 void report_sentence(const struct outcome *outcome, enum report_topic topic, struct buf *to)

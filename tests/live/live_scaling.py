@@ -118,7 +118,7 @@ class Scaling(Case):
             self.assertEqual(self.read(USA, units), units > 0)
             cluster.tick(USA)
             cluster.tick(USA, minutes=-1)
-        self.assertRegex(cluster.summary(), "was put back.* Too few read units .* at least 2 reads in 1 minute ")
+        self.assertRegex(cluster.summary(), "Too few read units .* at least 2 reads in 1 minute .*was put back")
 
     def test_a_failed_step_is_named_and_its_retry_has_its_own_time(self):
         cluster = self.start("--capacity", "declared", regions=(USA,))
@@ -129,7 +129,7 @@ class Scaling(Case):
             self.read(USA, 6000)
             cluster.tick(USA)
         for told in cluster.command("status"), cluster.summary():
-            self.assertRegex(" ".join(told.split()), "failed in .* from 10 to .*: Internal server error[.]")
+            self.assertRegex(" ".join(told.split()), "failed in .* from 10 to .*: an injected fault refuses the call[.]")
             self.assertNotRegex(told, "sees only|put back")
         cluster.command("api", "heal", USA)
         wait_until("the retry", lambda: self.activities(USA)[0]["StatusCode"] == "Successful")

@@ -298,6 +298,11 @@ static bool has_updated(const struct history_op *op)
            op->digest != 0;
 }
 
+static bool is_incomplete(const struct history_op *op)
+{
+    return op->partial || op->declined;
+}
+
 /* By operation of a batch that was served in part: when one of the batch's failed items was next
  * written; or UINT64_MAX. The caller frees them. */
 static uint64_t *list_completions(const struct joining *joining)
@@ -322,7 +327,7 @@ static uint64_t *list_completions(const struct joining *joining)
     return all;
 }
 
-/* Whether the program also sends the body of this moment again after it was served whole. */
+/* Whether the program also sends the body of this moment again after it left nothing to retry. */
 static bool is_routine(const struct joining *joining, size_t first)
 {
     const struct moment *moments = joining->moments;
@@ -342,7 +347,7 @@ static void count_repeated_batches(struct joining *joining)
     const struct moment *moments = joining->moments;
     joining->count = 0;
     for (uint32_t i = 0; i < calls->history->count; i++)
-        if (ops[i].partial && has_updated(&ops[i]))
+        if (is_incomplete(&ops[i]) && has_updated(&ops[i]))
             joining->troubled[ops[i].key] = true;
     for (uint32_t i = 0; i < calls->history->count; i++) {
         const struct history_op *op = &ops[i];
@@ -360,7 +365,7 @@ static void count_repeated_batches(struct joining *joining)
         if (i == 1 || !are_alike(&moments[i - 2], &moments[i - 1]))
             routine = is_routine(joining, i - 1);
         const struct history_op *before = &ops[moments[i - 1].op];
-        bool again = are_alike(&moments[i - 1], &moments[i]) && before->partial &&
+        bool again = are_alike(&moments[i - 1], &moments[i]) && is_incomplete(before) &&
                      !changes_nothing(joining->versions, &ops[moments[i].op]) &&
                      moments[i].at_ns <= before->return_ns + RTO_BACKOFF_NS;
         bool counts = again && !counted && joining->firsts[moments[i].op] == 0;
@@ -386,7 +391,7 @@ static bool may_be_resent(const struct joining *joining, uint32_t op, const stru
         next->invoke_ns > sent->return_ns + RTO_BACKOFF_NS)
         return false;
     return sent->outcome == HISTORY_INFO ||
-           (sent->partial && sent->action == HISTORY_ACTION_UPDATES &&
+           (is_incomplete(sent) && sent->action == HISTORY_ACTION_UPDATES &&
             next->digest != sent->digest);
 }
 

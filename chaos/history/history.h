@@ -145,11 +145,12 @@ struct history_op {
     bool cached : 1;                    /* DAX answered, and the Region was not asked */
     bool stale : 1;                     /* the Region has marked its answer as stale */
     bool checks : 1;                    /* evidence from a ConditionCheck beside writes */
-    bool of_many : 1; /* an item of a page or a batch read; only samples tell them */
-    bool partial : 1; /* its batch left items or statements to be sent again */
-    bool unsure : 1;  /* in an excerpt: it may have seen a deletion that no answer named */
-    bool strong;      /* a read that asked for consistency */
-    bool final;       /* part of the last look, after healing and settling */
+    bool of_many : 1;  /* an item of a page or a batch read; only samples tell them */
+    bool partial : 1;  /* its batch left items or statements to be sent again */
+    bool declined : 1; /* its batch has a statement that failed its condition, or was refused */
+    bool unsure : 1;   /* in an excerpt: it may have seen a deletion that no answer named */
+    bool strong;       /* a read that asked for consistency */
+    bool final;        /* part of the last look, after healing and settling */
     /* Evidence of a request that is not about items, such as a health check by DescribeTable. The
      * history has only those that were bad or hung. */
     bool probe;

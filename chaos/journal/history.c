@@ -218,8 +218,10 @@ static void add_request(struct request *request, const struct body_targets *targ
             !context.table_was_there)
             return;
     }
-    for (uint32_t i = 0; i < request->tail->table_count; i++)
+    for (uint32_t i = 0; i < request->tail->table_count; i++) {
         request->op.partial |= quality_is_partial(row, &request->tail->tables[i]);
+        request->op.declined |= quality_is_declined(row, &request->tail->tables[i]);
+    }
     request->op.reason = (uint8_t)quality.reason;
     request->op.outcome = outcome_of(request, quality.reason);
     request->op.role = quality.grade == QUALITY_NEITHER ? HISTORY_EVIDENCE : HISTORY_FURTHER;

@@ -115,3 +115,11 @@ bool quality_is_partial(const struct journal_row *row, const struct tail_table *
                   quality_reason_of_statement(table->items[i].error) != HISTORY_REASON_CONDITION;
     return failed && row->outcome == JOURNAL_DONE && !row->loader;
 }
+
+bool quality_is_declined(const struct journal_row *row, const struct tail_table *table)
+{
+    bool failed = table->item_count == 0;
+    for (uint32_t i = 0; i < table->item_count; i++)
+        failed |= table->items[i].error != API_OK;
+    return failed && journal_row_called(row) == OP_BATCH_EXECUTE && row->outcome == JOURNAL_DONE;
+}

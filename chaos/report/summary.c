@@ -329,7 +329,7 @@ static void say_repeated(const struct outcome *outcome, struct buf *to)
     double count = facts_figure(outcome, METRIC_REPEATED_WRITES, SCENARIO_REGION_ALL).least;
     uint32_t perhaps = outcome->missing.perhaps_repeated;
     if (count == 0 && perhaps > 0)
-        buf_printf(to, "%s without a full answer may have been sent again and carried out twice. ",
+        buf_printf(to, "%s without a full success may have been sent again and carried out twice. ",
                    text_counted(perhaps, "write").text);
     if (!(count > 0))
         return;

@@ -124,6 +124,18 @@ class Reports(KeyTest):
         self.assertEqual([send(*adds), send(adds[1]), send(*adds), send(*adds)], [0, 0, 1, 1])
         self.assertIsNone(send(*reversed(adds)))
 
+    def test_a_batch_may_be_sent_again_for_a_failed_condition_or_an_absent_table(self):
+        usa = self.client()
+        usa.create(self.table)
+        for count, other in enumerate((self.table, "absent"), 1):
+            usa.put(self.table, pk=other, v=0)
+            for _ in range(3):
+                usa.call("BatchExecuteStatement", Statements=[
+                    {"Statement": f"UPDATE {table} SET v = v + 1 WHERE pk = '{key}'"}
+                    for table, key in ((self.table, other), (other, "late"))])
+            self.assertEqual(self.cluster.command("report", "--json")["bounds"]["repeated_writes"],
+                             {"at_least": 0, "at_most": count})
+
     def test_an_equal_batch_may_be_a_new_write(self):
         def send(region, key, *tables):
             self.client(region).call("BatchExecuteStatement", Statements=[
@@ -232,7 +244,7 @@ class Reports(KeyTest):
         self.client().put(self.table, pk="a", at=2)
         report = self.cluster.command("report", "--json")
         self.assertEqual(report["bounds"]["repeated_writes"], {"at_least": 0, "at_most": 1})
-        self.assertIn("1 write without a full answer may have been sent again", " ".join(report["summary"]))
+        self.assertIn("1 write without a full success may have been sent again", " ".join(report["summary"]))
 
 
 if __name__ == "__main__":

@@ -377,6 +377,9 @@ static void say_facts(const struct outcome *outcome, struct buf *to)
         buf_printf(to, ", %s%.0f repeated write%s",
                    measure_doubt(outcome, METRIC_REPEATED_WRITES) > 0 ? "at least " : "", value,
                    value == 1 ? "" : "s");
+    else if (outcome->missing.perhaps_repeated > 0)
+        buf_printf(to, ", up to %u repeated write%s", outcome->missing.perhaps_repeated,
+                   plural(outcome->missing.perhaps_repeated));
     if (measure_data(outcome, METRIC_STALE_READS, &value) && value > 0)
         buf_printf(to, ", %s%.0f stale read%s",
                    measure_doubt(outcome, METRIC_STALE_READS) > 0 ? "at least " : "", value,

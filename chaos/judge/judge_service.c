@@ -194,7 +194,7 @@ static void say_failover(const struct outcome *outcome, struct buf *to)
     if (failover->cause != FAILOVER_WRITE && failover->cause < FAILOVER_HELD)
         buf_printf(to, " (from %s)",
                    failover->cause == FAILOVER_READ ? "a failed read or health check"
-                                                    : "the fault");
+                                                    : "the fault or a write during it");
     if (failover_omits_reads(failover)) {
         judge_say_table(outcome, " (not counting reads of", failover->health_checks.table, "", to);
         say_time(" that failed for ", failover->health_checks.ns, to);
@@ -227,6 +227,9 @@ void judge_say_service(const struct outcome *outcome, struct buf *to)
     const struct measure_bounds bounds = measure_bounds(outcome, &rto);
     uint64_t rto_ns = bounds.most_ns;
     say_failover(outcome, to);
+    if (outcome->tally.unprocessed > 0)
+        buf_printf(to, ", %" PRIu64 " item%s left unprocessed by good batches",
+                   outcome->tally.unprocessed, plural(outcome->tally.unprocessed));
     if (outcome_has_service(outcome))
         say_users(outcome, to);
     if (outcome_is_program(outcome))

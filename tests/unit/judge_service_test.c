@@ -127,7 +127,7 @@ static void the_verdict_tells_how_a_wait_began(void **state)
     make_fault(&made, VERB_PROCESS_KILL, 5, 9);
     write_at(&made, 0, 1, 4000, true);
     write_at(&made, 1, 1, 7990, true);
-    says(&made, ", failover time between 10 ms and 3 s (from the fault)",
+    says(&made, ", failover time between 10 ms and 3 s (from the fault or a write during it)",
          "at least 10 ms and at most 3 s: the program sent no write for a while, and may have had "
          "none to send");
     made.outcome.faults[0].verb = VERB_LINK_CUT;

@@ -155,30 +155,39 @@ static uint8_t outcome_of(const struct request *request, enum history_reason rea
     return may_have_written ? HISTORY_INFO : HISTORY_FAILED;
 }
 
-/* The first operation with the request's own outcome stands for the request. */
+/* How well the operation stands for its request. 0: it does not. */
+static int rank_of(const struct request *request, const struct history_op *op)
+{
+    if (op->role != HISTORY_FURTHER)
+        return 0;
+    if (op->outcome == request->op.outcome && op->outcome != HISTORY_FAILED)
+        return 3;
+    return history_is_good(op) ? 1 : 2;
+}
+
 static void give_roles(const struct request *request)
 {
     const struct history *history = request->builder->history;
-    uint32_t chosen = request->first;
-    for (uint32_t i = history->count; i-- > request->first;) {
-        const struct history_op *op = &history->ops[i];
-        if (op->outcome == request->op.outcome && !history_is_mistake(op) && !op->checks)
-            chosen = i;
+    struct history_op *chosen = NULL;
+    for (uint32_t i = request->first; i < history->count; i++) {
+        struct history_op *op = &history->ops[i];
+        if (rank_of(request, op) > (chosen == NULL ? 0 : rank_of(request, chosen)))
+            chosen = op;
         request->builder->has_failed_write |=
             request->writes && !history_answered(op) && op->role != HISTORY_EVIDENCE;
         request->builder->versions->keys_unknown |=
             op->outcome == HISTORY_INFO && op->key == HISTORY_KEY_NONE;
     }
-    if (chosen < history->count && request->op.role == HISTORY_FURTHER &&
-        !history->ops[chosen].checks)
-        history->ops[chosen].role = HISTORY_REQUEST;
+    if (chosen != NULL)
+        chosen->role = HISTORY_REQUEST;
 }
 
 static void count_refused_statements(const struct request *request)
 {
     const struct history *history = request->builder->history;
     struct journal_tally *tally = request->builder->tally;
-    for (uint32_t i = request->first; i < history->count && request->op.outcome == HISTORY_OK; i++)
+    for (uint32_t i = request->first; i < history->count && request->op.role != HISTORY_EVIDENCE;
+         i++)
         if (history_is_mistake(&history->ops[i]) && tally->refused_statements++ == 0)
             tally->refused_table = history->ops[i].table;
 }

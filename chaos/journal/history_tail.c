@@ -162,12 +162,15 @@ static void add_reported_item(struct request *request, uint32_t table, const str
         versions->items[item].deleted_ns = op->invoke_ns;
 }
 
-/* A served BatchExecuteStatement names no item of a table whose statements were all refused. */
+/* An answered BatchExecuteStatement names no item of a table whose statements were all refused. */
 static void note_refused(const struct request *request, const struct tail_table *reported,
                          struct history_op *op)
 {
-    if (journal_row_called(request->row) != OP_BATCH_EXECUTE || op->outcome != HISTORY_OK ||
-        (reported->identified && !request->writes))
+    bool answered =
+        op->outcome == HISTORY_OK || (op->outcome == HISTORY_FAILED &&
+                                      request->row->status == 200 && request->tail->head.has_items);
+    if (journal_row_called(request->row) != OP_BATCH_EXECUTE || !answered ||
+        (reported->identified && !request->writes && op->outcome == HISTORY_OK))
         return;
     bool lost = !reported->identified &&
                 request->builder->versions->names[op->table].served[op->region] != 0;

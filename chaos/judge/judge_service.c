@@ -228,7 +228,7 @@ void judge_say_service(const struct outcome *outcome, struct buf *to)
     uint64_t rto_ns = bounds.most_ns;
     say_failover(outcome, to);
     if (outcome->tally.unprocessed > 0)
-        buf_printf(to, ", %" PRIu64 " item%s left unprocessed by good batches",
+        buf_printf(to, ", %" PRIu64 " item%s left unprocessed by batches",
                    outcome->tally.unprocessed, plural(outcome->tally.unprocessed));
     if (outcome_has_service(outcome))
         say_users(outcome, to);

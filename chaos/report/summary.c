@@ -106,7 +106,7 @@ static void say_mistakes(const struct outcome *outcome, struct buf *to)
         say_refusal(has_other ? "such refusal" : "refusal", tally->mistake, to);
     }
     if (tally->refused_statements > 0) {
-        buf_printf(to, "Served batches refused at least %s as the program's own mistake",
+        buf_printf(to, "Batches refused at least %s as the program's own mistake",
                    text_counted(tally->refused_statements, "statement").text);
         judge_say_table(outcome, ", first on", tally->refused_table, ". ", to);
     }

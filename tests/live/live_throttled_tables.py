@@ -3,6 +3,7 @@
 """What a report says when one table or key is throttled, and the program's other requests go on."""
 
 import contextlib
+import itertools
 import time
 
 from cluster import EUROPE, USA, ApiError, Unknown, item, main, wait_until
@@ -205,6 +206,18 @@ class Reports(KeyTest):
             self.assertIsNone(bounds_after_polls()["at_most"])
         wait_until("it has come", lambda: europe.get(self.table, pk="account")["v"] == {"N": "2"})
         self.assertGreater(bounds_after_polls()["at_most"], 2.3)
+
+    def test_a_batch_that_writes_nothing_is_graded_by_its_gravest_error(self):
+        usa, insert = self.client(), "INSERT INTO {} VALUE {{'pk': '{}'}}".format
+        usa.put(usa.create("log"), pk="taken")
+        with self.helper.fault("api.throttle", region=USA, table=usa.create(self.table)):
+            for other in "INSRT", insert("log", ""), insert("absent", "a"), insert("log", "taken"):
+                for pair in itertools.permutations((other, insert(self.table, "a"))):
+                    usa.call("BatchExecuteStatement", Statements=[{"Statement": text} for text in pair])
+        usa.put(self.table, pk="a")
+        summary = self.shown("report", "--out", self.file({}))
+        self.assertIn("8 of 10 requests failed or got no answer. 8 of them were throttled.", summary)
+        self.assertIn("The failover time was", summary)
 
     def test_a_statement_on_an_absent_table_is_no_good_write(self):
         self.cluster.make_global(self.table, self.regions)

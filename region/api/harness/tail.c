@@ -163,8 +163,25 @@ static enum op_outcome outcome_of(const struct op *op)
     return only_conditions_failed(op) ? OP_OUTCOME_DONE : op->result.outcome;
 }
 
+/* The less an error may be the program's own mistake, the graver it is. */
+static int gravity_of(const struct op *part)
+{
+    enum { INVALID, REFUSED, CONFLICT, FAILED, THROTTLED, UNKNOWN };
+    enum api_error error = part->result.error;
+    if (outcome_of(part) == OP_OUTCOME_UNKNOWN)
+        return UNKNOWN;
+    if (api_error_throttles(error))
+        return THROTTLED;
+    if (error == API_TRANSACTION_CONFLICT || error == API_REPLICATED_WRITE_CONFLICT)
+        return CONFLICT;
+    if (error == API_VALIDATION)
+        return INVALID;
+    bool struck = part->statement->error != API_OK;
+    return struck || api_error_status(error) >= 500 ? FAILED : REFUSED;
+}
+
 /* A batch is answered with status 200 even if none of its statements was carried out. Then the
- * journal gets the error of one of them, and an unknown outcome comes first. */
+ * journal gets the gravest of their errors. */
 static const struct op *find_failure(const struct op *batch)
 {
     const struct op *failed = batch;
@@ -172,7 +189,7 @@ static const struct op *find_failure(const struct op *batch)
         const struct op *part = batch->statement->parts[i].op;
         if (outcome_of(part) == OP_OUTCOME_DONE)
             return batch;
-        if (failed == batch || outcome_of(part) == OP_OUTCOME_UNKNOWN)
+        if (failed == batch || gravity_of(part) > gravity_of(failed))
             failed = part;
     }
     return failed;

@@ -393,7 +393,8 @@ class Losses(KeyTest):
 
     def test_a_replica_without_its_key_is_no_safe_copy(self):
         self.halt_europe()
-        self.assertIn("orders: up to 1 write would be lost", self.cluster.command("rpo", "--from", USA, status=3))
+        self.assertIn("orders: up to 1 write would be lost; a replica without its KMS key counts as no copy",
+                      self.cluster.command("rpo", "--from", USA, status=3))
 
     def test_a_replica_that_left_unheard_makes_the_forecast_a_bound(self):
         self.halt_europe()

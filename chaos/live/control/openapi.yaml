@@ -1983,6 +1983,9 @@ components:
         exact:
           type: boolean
           description: If false, `gone` is an upper bound or null, because another replica is silent or is being filled.
+        keyless_peer:
+          type: boolean
+          description: True if `gone` is not exact, and another replica lacks its KMS key. That replica counts as no copy.
         estimate:
           type: boolean
           const: true

@@ -112,6 +112,8 @@ static void render_risk(json_t *region, struct buf *to)
             render_gone(table, to);
         else
             buf_append_text(to, "unknown, as it may have writes that no other Region has");
+        if (json_get_flag(table, "keyless_peer"))
+            buf_append_text(to, "; a replica without its KMS key counts as no copy");
         buf_append_u8(to, '\n');
     }
 }

@@ -115,9 +115,10 @@ static json_t *table_json(const struct risk_view *view, const struct positions_t
     /* A table that was split off keeps its earlier writes. The logs do not show which. */
     bool exact = gone == 0 || (gone != UNKNOWN && (risk.unsure | risk.keyless) == 0 && !estimate &&
                                !positions_has_relative(view->sample, table, POSITIONS_ALL));
-    return json_pack("{s:s, s:s, s:o, s:o, s:b, s:o*, s:o, s:o}", "table", table->name, "kind",
-                     kind, "items", figure(copy->items), "gone", figure(gone), "exact", exact,
-                     "estimate", estimate ? json_true() : NULL, "oldest_ms",
+    return json_pack("{s:s, s:s, s:o, s:o, s:b, s:o*, s:o*, s:o, s:o}", "table", table->name,
+                     "kind", kind, "items", figure(copy->items), "gone", figure(gone), "exact",
+                     exact, "estimate", estimate ? json_true() : NULL, "keyless_peer",
+                     risk.keyless != 0 && !exact ? json_true() : NULL, "oldest_ms",
                      figure(bound_age(&risk, gone)), "missing",
                      copy->strong ? json_object() : list_missing(&risk));
 }

@@ -305,6 +305,17 @@ static void a_last_request_that_waits_out_its_fault_was_not_in_vain(void **state
     assert_int_equal(row().rto_least_ns, 3010 * MS);
 }
 
+static void nobody_asks_in_vain_after_the_fault_has_ended(void **state)
+{
+    (void)state;
+    options.fault_count = 1;
+    options.to_ns = 13500 * MS;
+    send(12500, 1, false);
+    assert_int_equal(row().rto_ns, RTO_UNKNOWN);
+    send(13400, 1, false);
+    assert_int_equal(row().rto_ns, RTO_NEVER);
+}
+
 static void silence_under_a_mild_fault_is_no_sure_outage(void **state)
 {
     (void)state;
@@ -460,6 +471,7 @@ int main(void)
         TEST(requests_count_from_when_they_were_due),
         TEST(a_program_fails_over),
         TEST(never),
+        TEST(nobody_asks_in_vain_after_the_fault_has_ended),
         TEST(silence_under_a_mild_fault_is_no_sure_outage),
         TEST(a_last_request_that_waits_out_its_fault_was_not_in_vain),
         TEST(an_outage_lasts_while_a_request_stalls),

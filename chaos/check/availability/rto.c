@@ -176,15 +176,17 @@ static bool ends_under_fault(const struct series *series, uint32_t first)
     return false;
 }
 
-/* Whether the last request was good, and was fast or had to outlast a fault of its Region. */
+/* Whether the last request was good, and was fast or had to outlast a fault of its Region. Or
+ * whether its fault ended later, while the load lasted. */
 static bool may_have_recovered(const struct series *series)
 {
     const struct rto_options *options = series->options;
     const struct point *last = &series->points[series->row.count - 1];
-    for (uint32_t i = 0; i < options->fault_count && last->good; i++) {
+    for (uint32_t i = 0; i < options->fault_count; i++) {
         const struct rto_fault *fault = &options->faults[i];
         if (fault->regions >> series->row.region & 1 && fault->from_ns <= last->end_ns &&
-            fault->to_ns >= last->start_ns && fault->to_ns <= options->to_ns)
+            fault->to_ns >= last->start_ns && fault->to_ns <= options->to_ns &&
+            (last->good || fault->to_ns + BIN_NS < options->to_ns))
             return true;
     }
     return !last->hurt;

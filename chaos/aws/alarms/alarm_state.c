@@ -294,6 +294,8 @@ static void tell_alarm(struct aws_region *region, const json_t *alarm, bool fire
                  fired && !fires ? "has fired, and now " : "", state,
                  json_get_flag(alarms_of(region)->silent, name)
                      ? ", without data in its last period"
+                 : strcmp(state, "INSUFFICIENT_DATA") == 0
+                     ? ". It is evaluated only at each minute's end"
                      : "");
     const char *failure = json_get_text_or(alarms_of(region)->failures, name, "");
     if (*failure != 0)

@@ -129,7 +129,7 @@ struct history_op {
     uint32_t client; /* number, over all regions; sends one operation at a time */
     uint32_t bytes;  /* of the item as it was sent or came back; 0: unknown */
     uint32_t stamp;  /* DELETE: history_stamp of its version; 0: not known */
-    uint32_t digest; /* of the body of a program's write; 0: not known */
+    uint32_t digest; /* of the body of a program's write, page or batch read; or 0 */
     uint32_t token;  /* a hash of its ClientRequestToken; 0: it has none */
     uint32_t paths;  /* UPDATES: its attributes, as a number of versions.h; 0: not known */
     uint16_t table;

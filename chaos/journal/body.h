@@ -37,7 +37,7 @@ bool body_names_table(const struct body_targets *targets, const char *table);
 /* The plain operation that a PartiQL request stands for; a SELECT counts as a Query. `called`
  * itself if the body has no statement that can be read. */
 enum op_kind body_plain_kind(enum op_kind called, struct bytes body);
-/* Sets `digest` and `token` from the body of a write. An SDK draws a new ClientRequestToken for
+/* Sets `digest` and `token` from a request's body. An SDK draws a new ClientRequestToken for
  * each call, so the digest leaves it out. */
 void body_note_digest(struct journal_row *row, struct bytes body);
 /* Appends the text of the key (line.h). `names` are as in struct final_state. */

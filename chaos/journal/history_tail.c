@@ -126,8 +126,7 @@ static void add_reported_item(struct request *request, uint32_t table, const str
         return;
     versions->items[item].partition = (uint8_t)reported->partition;
     op->strong |= in->consistent;
-    op->of_many = kind == OP_QUERY || kind == OP_SCAN ||
-                  (kind == OP_BATCH_GET_ITEM && !request->row->statement);
+    op->of_many = quality_is_page(kind) || (kind == OP_BATCH_GET_ITEM && !request->row->statement);
     op->conditional = reported->conditional;
     op->paths = reported->action == TAIL_ACTION_UPDATE ? get_paths(versions, reported->paths) : 0;
     if (reported->error != API_OK) {
@@ -197,8 +196,9 @@ void journal_add_reported(struct request *request)
             op->strong |= reported->consistent;
         if (op != NULL && reported->unprocessed == 0)
             note_refused(request, reported, op);
-        /* A batch that is no sample does not tell which of its keys it gave back. */
-        op = op != NULL && reported->unprocessed > 0
+        /* A batch that is no sample does not tell which of its keys it gave back. Nor does a page.
+         */
+        op = (op != NULL || quality_is_page(request->row->kind)) && reported->unprocessed > 0
                  ? journal_add_op(request, name, 0, TAIL_ACTION_NONE)
                  : NULL;
         if (op != NULL) {

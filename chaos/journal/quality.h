@@ -50,6 +50,10 @@ static inline uint64_t quality_return_ns(const struct journal_row *row)
 }
 /* Whether a batch was served, but left keys or statements of this table undone. */
 bool quality_is_partial(const struct journal_row *row, const struct tail_table *table);
+static inline bool quality_is_page(enum op_kind kind)
+{
+    return kind == OP_QUERY || kind == OP_SCAN;
+}
 /* Whether a served BatchExecuteStatement has a statement on this table with any error. */
 bool quality_is_declined(const struct journal_row *row, const struct tail_table *table);
 /* Whether the error of a batch's statement is the program's own mistake. */

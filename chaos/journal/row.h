@@ -23,7 +23,7 @@ struct journal_row {
     uint64_t start_ns, end_ns;
     uint64_t left_ns; /* when the client's connection ended without the answer; 0: it did not */
     uint64_t call;    /* hash of amz-sdk-invocation-id, the same in all tries; 0: no such header */
-    uint32_t digest;  /* of a write's body, without its ClientRequestToken; 0: it is not known */
+    uint32_t digest;  /* of the body of a write, a page or a batch read (body.h); or 0 */
     uint32_t token;   /* a hash of that token; 0: there is none */
     uint32_t connection; /* numbered from 1 at each start of the door */
     uint16_t region;     /* REGION_ID_NONE: the door refused the request itself */

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "chaos/journal/row.h"
+#include "chaos/journal/quality.h"
 #include "conflict/region_id.h"
 
 /* A message may quote the request, and the verdict goes to a terminal. */
@@ -63,7 +63,7 @@ static void count_served(struct journal_tally *tally, const struct tail *tail)
         if (!journal_tally_counts(tally, table->name))
             continue;
         counts = true;
-        tally->unprocessed += table->unprocessed;
+        tally->unprocessed += quality_is_page(tail->head.kind) ? 0 : table->unprocessed;
     }
     tally->sampled |= counts && tail->count > named;
 }

@@ -250,7 +250,7 @@ static const char *outage_doubt(const struct outcome *outcome, const struct scen
         if (row->unjudged)
             return outcome->unjudged.doubt;
         if (row->partial)
-            return "batches were served only in part";
+            return "pages or batches were served only in part";
         if (row->spared && expect->metric == METRIC_RTO && row->rto_ns == most_ns)
             return "the next good answers were for other requests, or from DAX";
     }

@@ -95,6 +95,25 @@ class Reports(KeyTest):
         order(EUROPE, "accounts")
         self.assertGreater(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"], 0.5)
 
+    def test_another_page_is_no_retry_of_one_that_failed_or_was_cut_short(self):
+        def order(region, keys):
+            self.client(region).call("ExecuteStatement", Statement=f"SELECT * FROM {self.table} WHERE pk IN {keys}")
+            self.client(region).put(self.table, pk="order")
+
+        for keys, other_region in (["hot", "a"], EUROPE), (["a", "hot"], USA):
+            with self.subTest(keys):
+                self.cluster.command("reset")
+                self.cluster.make_global(self.table, self.regions)
+                order(USA, keys)
+                self.helper.fault("api.throttle", region=USA, table=self.table, key="hot")
+                with contextlib.suppress(ApiError):
+                    order(USA, keys)
+                for _ in range(5):
+                    order(other_region, ["a", "b"])
+                    time.sleep(0.1)
+                order(EUROPE, keys)
+                self.assertGreater(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"], 0.5)
+
     def test_a_batch_read_that_is_no_sample_fails_in_part_too(self):
         usa = self.client()
         self.helper.fault("api.throttle", region=USA, table=usa.create(self.table), key="hot")

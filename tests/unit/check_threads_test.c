@@ -48,6 +48,7 @@ static struct history_op *request(enum step step, uint8_t region, uint16_t table
     op.client = history.count;
     op.transactional = step == TRANSACTION;
     op.saw = good ? HISTORY_SAW_VALUE : HISTORY_SAW_NOTHING;
+    op.digest = step == QUERY ? 1 + item : 0;
     op.returned = good && step == QUERY;
     op.outcome = good ? HISTORY_OK : HISTORY_FAILED;
     op.reason = good ? HISTORY_REASON_NONE : HISTORY_REASON_REFUSED;
@@ -148,7 +149,7 @@ static struct program draw_program(uint64_t seed)
     program.lag_ms = lags ? rng_between(&rng, 300, 4000) : 0;
     if (program.step == OUTSIDE) /* it leaves no trace if both threads use one Region */
         program.luck = ELSEWHERE;
-    if (program.luck == SPARED && program.item == SHARED && program.step == GET)
+    if (program.luck == SPARED && program.item == SHARED && program.step <= QUERY)
         program.item = OWN; /* no fault tells equal requests apart */
     return program;
 }
@@ -156,7 +157,7 @@ static struct program draw_program(uint64_t seed)
 /* Whether the history shows which request ends each wait. */
 static bool is_traceable(const struct program *program)
 {
-    return program->step != QUERY && program->step != OUTSIDE &&
+    return program->step != OUTSIDE && (program->step != QUERY || program->luck != ELSEWHERE) &&
            (program->lag_ms == 0 || program->reaction != FALL_BACK) &&
            (program->item == OWN || program->item == OF_ORDER) &&
            (!program->health_checks || program->luck != ELSEWHERE || program->step >= PUT);

@@ -89,6 +89,12 @@ static uint64_t hash_group(const struct sweep *sweep, const struct history_op *o
 {
     const struct history *history = sweep->search->history;
     uint64_t item = names_item(op) ? versions_named_item(history, op) : HISTORY_KEY_NONE;
+    /* The body of a page or a batch read stands for its items. */
+    if (!failover_is_try(op) && op->checked == 0 && sweep->likeness != SAME_TABLE) {
+        if (sweep->likeness == SAME_BODY || (op->partial && !names_item(op)))
+            return 0;
+        item |= names_item(op) ? 0 : (uint64_t)op->digest << 32;
+    }
     /* The retry of a batch that was served in part should have another body. */
     if (op->checks ||
         (sweep->likeness == SAME_BODY ? op->digest == 0 || (op->partial && !history_answered(op))

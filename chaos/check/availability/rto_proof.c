@@ -46,13 +46,16 @@ static uint32_t find_point(const struct series *series, uint32_t from, uint64_t 
 /* SAME_TABLES includes those that a transaction checks. */
 enum likeness { ANY_REQUEST, SAME_TABLE, SAME_TABLES, SAME_REQUEST };
 
-/* Any difference may take a request out of a fault's scope. Reads have no digest. */
+/* Any difference may take a request out of a fault's scope. A GetItem has no digest. */
 static bool is_repeat(const struct history_op *op, const struct history_op *failed)
 {
-    return history_share_call(op, failed) ||
-           (op->digest == failed->digest && op->key == failed->key &&
-            op->action == failed->action && op->transactional == failed->transactional &&
-            (op->digest != 0 || (op->key != HISTORY_KEY_NONE && op->of_many == failed->of_many)));
+    if (history_share_call(op, failed))
+        return true;
+    if (op->digest != failed->digest || op->action != failed->action ||
+        op->transactional != failed->transactional)
+        return false;
+    return failed->key == HISTORY_KEY_NONE ? op->digest != 0 && !op->partial
+                                           : op->key == failed->key;
 }
 
 static bool is_like(const struct history_op *op, const struct history_op *failed,

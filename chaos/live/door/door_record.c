@@ -172,10 +172,12 @@ static void keep_body(struct journal_row *row, const struct http_request *reques
 static void note_digest(const struct door_recorder *recorder, struct journal_row *row,
                         const struct http_request *request)
 {
-    if (!quality_is_about_items(row->kind) || !op_writes(row->kind) || request->body.len == 0)
+    bool writes = quality_is_about_items(row->kind) && op_writes(row->kind);
+    bool reads_many = quality_is_page(row->kind) || row->kind == OP_BATCH_GET_ITEM;
+    if ((!writes && !reads_many) || request->body.len == 0)
         return;
     body_note_digest(row, request->body);
-    uint32_t meaning = recorder->by_meaning ? meaning_digest(request->body) : 0;
+    uint32_t meaning = writes && recorder->by_meaning ? meaning_digest(request->body) : 0;
     row->digest = meaning != 0 ? meaning : row->digest;
 }
 

@@ -11,6 +11,7 @@
 #include "conflict/base/plant.h"
 #include "region/item/key.h"
 #include "region/op/statement.h"
+#include "region/op/throttle.h"
 #include "region/op/transact.h"
 
 /* Whether the operation was refused for its conditions, and for nothing else. */
@@ -254,6 +255,16 @@ static bool is_unprocessed(const struct op *part)
 
 /* ---- All operations ---- */
 
+/* Whether throttling has cut this page short. */
+static bool is_cut_short(const struct op *op)
+{
+    uint32_t parts = statement_parts_ended(op);
+    if (parts > 0)
+        return api_error_throttles(op->statement->parts[parts - 1].op->result.error);
+    return (op->kind == OP_QUERY || op->kind == OP_SCAN) && op->throttle &&
+           op->throttle->event_count > 0;
+}
+
 static void count_unprocessed(const struct op *op, struct tail *tail)
 {
     if (op->kind == OP_BATCH_EXECUTE) {
@@ -265,6 +276,8 @@ static void count_unprocessed(const struct op *op, struct tail *tail)
     } else if (op->kind == OP_BATCH_GET_ITEM || op->kind == OP_BATCH_WRITE_ITEM) {
         for (uint32_t i = 0; i < op->key_count; i++)
             tail->tables[op->keys[i].group].unprocessed += op->keys[i].unprocessed;
+    } else if (tail->table_count == 1 && is_cut_short(op)) {
+        tail->tables->unprocessed = 1;
     }
 }
 

@@ -60,7 +60,8 @@ struct tail_table {
     enum table_mode mode;
     bool consistent; /* the request asked for ConsistentRead */
     /* Of a batch that was served: the keys that it gave back, or the statements that a client may
-     * send again. This is exact also where the items are a sample. */
+     * send again. This is exact also where the items are a sample. Of a page: 1 if throttling has
+     * cut it short. */
     uint32_t unprocessed;
     struct tail_item *items;
     uint32_t item_count;

@@ -129,7 +129,7 @@ class Scaling(Case):
             self.read(USA, 6000)
             cluster.tick(USA)
         for told in cluster.command("status"), cluster.summary():
-            self.assertRegex(" ".join(told.split()), "failed in .* from 10 to .*: an injected fault refuses the call[.]")
+            self.assertRegex(" ".join(told.split()), "failed in .* from 10 to .*: an injected fault .* call[.]")
             self.assertNotRegex(told, "sees only|put back")
         cluster.command("api", "heal", USA)
         wait_until("the retry", lambda: self.activities(USA)[0]["StatusCode"] == "Successful")

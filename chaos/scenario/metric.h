@@ -88,7 +88,7 @@
            "The exit code of the workload's program")                                              \
     METRIC(WRITES, "writes", NUMBER, 0, run, writes,                                               \
            PROGRAMS("only the writes of a program (`kind: exec`) pass the front door"),            \
-           "The program's acknowledged writes that changed an item; by default at least one",      \
+           "The program's acknowledged writes, even of equal values; by default at least one",     \
            PAGE(1, "Acknowledged writes", "each item of a batch counts"))                          \
     METRIC(RPO_ITEMS, "rpo_items", NUMBER, 0, keyed, journal,                                      \
            PROGRAMS("it is counted only for a program (`kind: exec`): use rpo_count"),             \

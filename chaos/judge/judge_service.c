@@ -50,10 +50,10 @@ static bool failed_with_others(const struct history *history, uint16_t table)
 {
     for (uint32_t i = 0; i < history->count; i++) {
         const struct history_op *op = &history->ops[i], *before = i > 0 ? op - 1 : op;
-        if (history_is_good(op) || history_is_mistake(op))
+        if (op->outcome == HISTORY_OK || history_is_mistake(op))
             continue;
         if ((op->table == table && op->checked != 0) ||
-            (history_share_request(op, before) && !history_is_good(before) &&
+            (history_share_request(op, before) && before->outcome != HISTORY_OK &&
              (op->table == table) != (before->table == table)))
             return true;
     }
@@ -115,7 +115,7 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
             [WITHHELD_FOR_ITEMS] = "the new Region kept missing writes or failing conditions of",
             [WITHHELD_IN_REGION] =
                 "no retry shows that the clients of a failed Region moved their writes to",
-            [WITHHELD_AT_FAILURE] = "a request failed or a fault held after the last write to",
+            [WITHHELD_AT_FAILURE] = "a failure, a fault or a move came with the last write to",
             [WITHHELD_CHECK] = " was unusable after the last transaction that checked",
             [WITHHELD_FOR_KEY] = " was unusable in the Region of the last write to"};
         if (failover->withheld == WITHHELD_CHECK || failover->withheld == WITHHELD_FOR_KEY)
@@ -126,8 +126,8 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
         judge_say_table(outcome, "writes to", failover->cause_table,
                         " may have been held back after a failed request or a fault", to);
     } else if (failover->cause == FAILOVER_MISSED) {
-        judge_say_table(outcome, "requests to", failover->cause_table,
-                        " missed writes or failed their conditions in the new Region", to);
+        say_failed_table(outcome, "requests to", failover->cause_table,
+                         " missed writes or failed their conditions in the new Region", to);
     } else if (failover->cause == FAILOVER_RETRIED) {
         say_failed_table(outcome, "some writes to", failover->cause_table,
                          " failed, and the next good answers do not prove their recovery", to);

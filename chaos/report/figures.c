@@ -68,15 +68,17 @@ static json_t *waits_of(const struct outcome *outcome)
     const struct failover_items *items = &failover->items;
     if (failover->tries == 0 || !measure_has_all_requests(outcome))
         return json_null();
-    const struct failover_stall *stall = &failover->stall;
+    struct failover_stall stall = failover->stall;
+    if (failover->cause >= FAILOVER_HELD && stall.ns < failover->slowest_ns)
+        stall.ns = failover->slowest_ns;
     bool open = (failover_is_open(failover) || failover->cause == FAILOVER_UNJUDGED) &&
-                stall->ns != RTO_NEVER;
-    bool exact = !open && stall->surely_ns == stall->ns;
+                stall.ns != RTO_NEVER;
+    bool exact = !open && stall.surely_ns == stall.ns;
     json_t *bounds = exact ? json_null()
-                           : json_pack("{so,so}", "at_least", seconds_of(stall->surely_ns),
-                                       "at_most", open ? json_null() : seconds_of(stall->ns));
+                           : json_pack("{so,so}", "at_least", seconds_of(stall.surely_ns),
+                                       "at_most", open ? json_null() : seconds_of(stall.ns));
     return json_pack(
-        "{so,so,sI,sI,sI,so}", "longest_standstill", exact ? seconds_of(stall->ns) : json_null(),
+        "{so,so,sI,sI,sI,so}", "longest_standstill", exact ? seconds_of(stall.ns) : json_null(),
         "standstill_bounds", bounds, "writes_given_up", (json_int_t)failover->given_up, "items",
         (json_int_t)items->count, "items_never_written", (json_int_t)items->never, "item_median",
         items->count > items->never ? seconds_of(items->median_ns) : json_null());

@@ -207,7 +207,7 @@ static void say_failover(const struct outcome *outcome, struct buf *to)
     if (outcome_is_program(outcome) && outcome->fault_count > 0 && !failover_is_open(failover) &&
         failover->slowest_ns != RTO_NEVER && (!one_write || failover->bad_tries > 0))
         buf_append_text(
-            to, "That time may leave out a thread that paused or polled while others wrote. ");
+            to, "That time may leave out a thread that paused, or that polled without errors. ");
     if (failover_omits_reads(failover)) {
         judge_say_table(outcome, "Some reads of", failover->health_checks.table, "", to);
         buf_printf(to,

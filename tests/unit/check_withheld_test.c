@@ -366,6 +366,35 @@ static void a_loaded_table_needs_no_write_after_its_key_is_lost(void **state)
     history_deinit(&history);
 }
 
+/* The orders move at once. They then pause up to to_ms, while a cache is read up to reads_ms. */
+static struct failover_figures poll_cache(uint64_t reads_ms, uint64_t to_ms)
+{
+    const struct rto_fault stop = {FAULT_MS * MS, UINT64_MAX, .regions = 1 << HOME};
+    const struct failover_options options = {true, &stop, 1, false, &stop, 1, .keyless = NULL};
+    struct failover_figures figures;
+    history = new_history();
+    request(HISTORY_PUT, HOME, ORDERS, 0, FAULT_MS, false);
+    request(HISTORY_PUT, SPARE, ORDERS, 0, FAULT_MS + 6, true);
+    for (uint64_t ms = 550; ms < END_MS; ms += 100) {
+        uint8_t region = ms < FAULT_MS ? HOME : SPARE;
+        if (ms < FAULT_MS || ms > to_ms)
+            write_to(region, ORDERS, ms);
+        else if (ms < reads_ms)
+            request(HISTORY_READ, region, PRICES, 0, ms, true)->cached = true;
+    }
+    failover_measure(&history, &options, &figures);
+    history_deinit(&history);
+    return figures;
+}
+
+static void a_stale_cache_may_hold_up_writes_after_their_move(void **state)
+{
+    (void)state;
+    assert_int_equal(poll_cache(END_MS, FAULT_MS + 4000).slowest_ns, 4044 * MS);
+    assert_int_equal(poll_cache(END_MS, END_MS).withheld, WITHHELD_AT_FAILURE);
+    assert_int_equal(poll_cache(FAULT_MS + 500, FAULT_MS + 4000).slowest_ns, 11 * MS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -375,6 +404,7 @@ int main(void)
         cmocka_unit_test(puts_do_not_end_the_outage_of_transactions),
         cmocka_unit_test(spared_writes_do_not_end_the_outage_of_the_others),
         cmocka_unit_test(a_write_is_retried_beyond_a_failed_condition),
+        cmocka_unit_test(a_stale_cache_may_hold_up_writes_after_their_move),
         cmocka_unit_test(rare_conflicts_are_no_long_wait),
         cmocka_unit_test(a_read_is_repeated_until_its_item_has_come),
         cmocka_unit_test(reads_of_different_items_move_together),

@@ -82,7 +82,7 @@ static void many_faults_do_not_hide_a_lost_disk(void **state)
 }
 
 #define COUNTED "1 of 398 requests failed or got no answer. Batches left 1 item unprocessed. "
-#define UNSEEN "That time may leave out a thread that paused or polled while others wrote. "
+#define UNSEEN "That time may leave out a thread that paused, or that polled without errors. "
 
 static void service_is_told(void **state)
 {

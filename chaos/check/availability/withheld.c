@@ -4,7 +4,7 @@
  * leave none if no write ends them. There are two signs of such a wait:
  *
  *   a lost key     a table lacks its KMS key
- *   a pause        steady writes stop at a failure or a fault in their Region
+ *   a pause        steady writes stop at a failure or a fault in their Region, or after a move
  *
  * It leaves out the waits that the failover time explains already. One pass takes
  * the failures by their starts, and the good requests by their ends. */
@@ -27,6 +27,7 @@ struct writes {
     uint32_t calm;    /* of them, those that followed no failure or fault */
     uint32_t resumed; /* of these, those that followed a request to another table */
     uint64_t first_ns, gaps_ns[GAPS_KEPT];
+    uint64_t moved_ns; /* the end of the last one that showed a move; or 0 */
 };
 
 struct table {
@@ -52,6 +53,7 @@ struct sweep {
     uint64_t end_ns;             /* of the last good write or failure */
     uint16_t last_table;
     struct moments written, failures[HISTORY_REGIONS_MAX];
+    struct moments reads; /* with the hits of DAX */
 };
 
 /* The first moment from at_ns on, or RTO_NEVER. */
@@ -146,18 +148,32 @@ static void note_pace(const struct sweep *sweep, struct writes *writes, const st
     writes->resumed += sweep->last_table != op->table;
 }
 
+/* Whether the writes stop just after a move, and reads go on beyond late_ns. The program may poll
+ * for data that the new Region or its cache lacks. */
+static bool polls_after_move(const struct sweep *sweep, const struct writes *writes,
+                             uint64_t late_ns, const struct history_op *next)
+{
+    return writes->moved_ns != 0 && !failover_is_pause(writes->moved_ns, writes->last->return_ns) &&
+           first_from(&sweep->reads, writes->last->return_ns) < late_ns &&
+           first_from(&sweep->reads, late_ns) < (next != NULL ? next->intended_ns : RTO_NEVER);
+}
+
 /* Since when steady writes have paused, up to `next` or else to the end; or RTO_NEVER. */
 static uint64_t find_pause(const struct sweep *sweep, const struct writes *writes,
                            const struct history_op *next)
 {
     const struct history_op *last = writes->last;
     uint64_t now_ns = next != NULL ? next->intended_ns : sweep->end_ns;
-    if (last == NULL || now_ns <= last->return_ns + FAILOVER_JITTER_NS || !is_steady(writes))
+    if (last == NULL || !is_steady(writes))
         return RTO_NEVER;
     uint64_t due_ns = 0, from_ns = last->return_ns;
     for (uint32_t i = 0; i < GAPS_KEPT; i++)
         numbers_raise(&due_ns, 2 * writes->gaps_ns[i]);
     uint64_t soon_ns = from_ns + due_ns + FAILOVER_PROMPT_NS;
+    if (polls_after_move(sweep, writes, soon_ns, next))
+        return from_ns;
+    if (now_ns <= from_ns + FAILOVER_JITTER_NS)
+        return RTO_NEVER;
     numbers_lower(&soon_ns, now_ns);
     uint64_t failed_ns =
         first_from(&sweep->failures[last->region % HISTORY_REGIONS_MAX], last->intended_ns + 1);
@@ -226,6 +242,7 @@ static void take_event(struct sweep *sweep, struct outage_event event)
     if (table != NULL && writes && event.done) {
         end_pause(sweep, &table->writes, op, true);
         note_pace(sweep, &table->writes, op);
+        table->writes.moved_ns = event.moved_from != 0 ? op->return_ns : table->writes.moved_ns;
         add_moment(&sweep->written, op->return_ns);
     }
     sweep->last_table = op->table;
@@ -253,6 +270,8 @@ static void list_tables(struct sweep *sweep)
             continue;
         }
         numbers_lower(&sweep->tables[op->table].first_read_ns, op->intended_ns);
+        if (history_is_request(op) && history_answered(op))
+            add_moment(&sweep->reads, op->intended_ns);
         if (history_answered(op) && !op->cached && (op->checks || op->role != HISTORY_EVIDENCE))
             numbers_raise(&sweep->tables[op->table].served_ns, op->intended_ns);
         if (keyless != NULL && keyless[op->table].regions != 0) {
@@ -260,6 +279,8 @@ static void list_tables(struct sweep *sweep)
             numbers_lower(&sweep->first_read_ns, op->intended_ns);
         }
     }
+    if (sweep->reads.count > 0)
+        numbers_sort(sweep->reads.at, sweep->reads.count);
     for (uint32_t i = 0; keyless != NULL && i < search->options->keyless_count; i++) {
         struct rto_fault loss = keyless[i];
         loss.regions &= i < search->table_count ? ~sweep->tables[i].written_regions : UINT64_MAX;
@@ -304,6 +325,7 @@ void withheld_measure(const struct outage_search *search)
         free(sweep.failures[i].at);
     }
     free(sweep.written.at);
+    free(sweep.reads.at);
     free(sweep.tables);
 }
 

@@ -377,6 +377,8 @@ static struct failover_figures poll_cache(uint64_t reads_ms, uint64_t to_ms)
     request(HISTORY_PUT, SPARE, ORDERS, 0, FAULT_MS + 6, true);
     for (uint64_t ms = 550; ms < END_MS; ms += 100) {
         uint8_t region = ms < FAULT_MS ? HOME : SPARE;
+        if (ms % 500 == 50 && ms > FAULT_MS - 1500 && ms < FAULT_MS + 100)
+            write_to(region, HEALTH, ms + 20); /* a flag that names the Region */
         if (ms < FAULT_MS || ms > to_ms)
             write_to(region, ORDERS, ms);
         else if (ms < reads_ms)
@@ -391,6 +393,7 @@ static void a_stale_cache_may_hold_up_writes_after_their_move(void **state)
 {
     (void)state;
     assert_int_equal(poll_cache(END_MS, FAULT_MS + 4000).slowest_ns, 4044 * MS);
+    assert_int_equal(poll_cache(END_MS, FAULT_MS + 4000).withheld, WITHHELD_NONE);
     assert_int_equal(poll_cache(END_MS, END_MS).withheld, WITHHELD_AT_FAILURE);
     assert_int_equal(poll_cache(FAULT_MS + 500, FAULT_MS + 4000).slowest_ns, 11 * MS);
 }

@@ -149,11 +149,13 @@ static void note_pace(const struct sweep *sweep, struct writes *writes, const st
 }
 
 /* Whether the writes stop just after a move, and reads go on beyond late_ns. The program may poll
- * for data that the new Region or its cache lacks. */
+ * for data that the new Region or its cache lacks. A flag that is set at the move has few writes.
+ */
 static bool polls_after_move(const struct sweep *sweep, const struct writes *writes,
                              uint64_t late_ns, const struct history_op *next)
 {
-    return writes->moved_ns != 0 && !failover_is_pause(writes->moved_ns, writes->last->return_ns) &&
+    return writes->calm >= GAPS_KEPT && writes->moved_ns != 0 &&
+           !failover_is_pause(writes->moved_ns, writes->last->return_ns) &&
            first_from(&sweep->reads, writes->last->return_ns) < late_ns &&
            first_from(&sweep->reads, late_ns) < (next != NULL ? next->intended_ns : RTO_NEVER);
 }

@@ -7,7 +7,7 @@ import sys
 import unittest
 from pathlib import Path
 
-from cluster import USA, main
+from cluster import EUROPE, USA, main
 from live_journal import PASS, UNKNOWN, Run
 
 START = """
@@ -53,6 +53,13 @@ class Waits(unittest.TestCase):
         self.assertEqual(figures["figures"]["error_rate"], 0)
         self.assertIsNone(figures["waits"]["longest_standstill"])
         return figures["bounds"]
+
+    def test_the_cost_of_a_lost_disk_names_its_scope(self):
+        words = [sys.executable, "-c", f"exec({START!r})"]
+        ran = Run(self.addCleanup, [], workload={"kind": "exec", "exec": words, "tables": ["orders"]},
+                  phases=[{"for": "2s"}, {"for": "1s", "faults": [{"do": "disk.wipe", "region": EUROPE}]}])
+        self.assertIn("lost no acknowledged write in `workload.tables`",
+                      Path(ran.folder, "out/events.ndjson").read_text())
 
     def test_a_table_that_recovers_gives_upper_bounds(self):
         bounds = self.bounds(THROTTLED + RECOVERS, {"failover": "<5m", "rto": "<5m"}, PASS)

@@ -205,6 +205,8 @@ static void say_cost(const struct live_report_job *job, const struct outcome_los
         buf_printf(to, "%s of %s", text_counted(cost.writes, "acknowledged write").text,
                    text_counted(cost.items, "item").text);
     }
+    if (job->outcome.tally.table_count > 0)
+        buf_append_text(to, " in `workload.tables`");
     if (unseen.len > 0)
         buf_printf(to, " among those that could be judged (%s)", buf_text(&unseen));
     else if (job->outcome.direct_writes > 0)

@@ -309,11 +309,14 @@ static enum verdict_kind order_of(const struct outcome *outcome)
 /* Whether the limit holds, or not, whatever the number is in truth. */
 static bool is_decided(const struct outcome *outcome, const struct outcome_expect *found)
 {
+    enum { POLLING_NS = 500000000 }; /* a run may need so long to see that the Regions are equal */
     const struct scenario_expect *expect = found->expect;
     double doubt = measure_doubt(outcome, (enum scenario_metric)expect->metric);
     double low = found->actual, high = low + doubt;
     if (expect->metric == METRIC_CONVERGE && measure_converge_is_bound(outcome))
         low = 0;
+    else if (expect->metric == METRIC_CONVERGE && outcome_is_program(outcome))
+        low = low > POLLING_NS ? low - POLLING_NS : 0;
     else if (doubt <= 0)
         return true;
     bool holds = scenario_expect_holds(expect, low);

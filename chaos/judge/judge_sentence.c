@@ -49,7 +49,7 @@ static void say_unknown(const struct outcome *outcome, enum scenario_metric metr
     else if ((metric == METRIC_CONVERGE || metric == METRIC_CONVERGED) &&
              measure_has_forced_split(outcome))
         buf_append_text(to, "a replica was forced out of its global table");
-    else if (metric == METRIC_CONVERGE && measure_converge_is_bound(outcome))
+    else if (metric == METRIC_CONVERGE && outcome->converged_ns != 0)
         buf_append_text(to, "only a higher upper bound is known");
     else if (metric == METRIC_TORN && outcome->tally.straddling > 0)
         buf_append_text(to, "some transactions also wrote tables that are not judged");
@@ -407,7 +407,7 @@ static void say_facts(const struct outcome *outcome, struct buf *to)
              measure_converge_is_bound(outcome))
         buf_append_text(to, ", all Regions equal");
     else if (measure_data(outcome, METRIC_CONVERGE, &value))
-        buf_printf(to, ", all Regions equal %s after healing",
+        buf_printf(to, ", all Regions equal within %s after healing",
                    measure_text(METRIC_CONVERGE, value).text);
 }
 

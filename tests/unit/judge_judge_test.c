@@ -53,9 +53,9 @@ static void test_pass(void **state)
     made.outcome.healed_ns = 8 * SECOND_NS;
     made.outcome.converged_ns = 9 * SECOND_NS;
     judge(&made);
-    expect_exit(
-        &made, OUTCOME_PASS,
-        "pass: RPO 0 writes, no write took longer than 5 ms, all Regions equal 1 s after healing");
+    expect_exit(&made, OUTCOME_PASS,
+                "pass: RPO 0 writes, no write took longer than 5 ms, all Regions equal within 1 s "
+                "after healing");
     for (uint32_t i = 0; i < 6; i++)
         assert_true(made.outcome.expects[i].holds);
     assert_true(actual(&made, 6) == 1e9);

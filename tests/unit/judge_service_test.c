@@ -177,6 +177,21 @@ static void only_a_forced_split_leaves_convergence_unknown(void **state)
     free_run(&made);
 }
 
+static void polling_alone_breaks_no_limit_on_convergence(void **state)
+{
+    (void)state;
+    for (uint64_t ms = 300; ms <= 800; ms += 500) {
+        struct made made;
+        make_run(&made, "eventual", "{kind: exec, exec: [a]}", "{converge: <=200ms}");
+        made.outcome.has_journal = true;
+        made.outcome.healed_ns = 8 * SECOND_NS;
+        made.outcome.converged_ns = made.outcome.healed_ns + ms * MS_NS;
+        judge(&made);
+        assert_int_equal(made.outcome.expects[0].known, ms == 800);
+        free_run(&made);
+    }
+}
+
 static void a_backlog_ages_while_its_region_is_down(void **state)
 {
     (void)state;
@@ -268,6 +283,7 @@ int main(void)
         cmocka_unit_test(clients_that_stay),
         cmocka_unit_test(a_lesser_fault_hides_no_slow_return),
         cmocka_unit_test(only_a_forced_split_leaves_convergence_unknown),
+        cmocka_unit_test(polling_alone_breaks_no_limit_on_convergence),
         cmocka_unit_test(bounds_decide_or_not),
         cmocka_unit_test(a_region_that_the_program_left_in_time_has_no_rto),
         cmocka_unit_test(the_verdict_tells_both_bounds_of_a_wait),

@@ -114,8 +114,9 @@ static void render_triggers(json_t *result, struct buf *to)
                                         ? "it is still at work, or in its batching window"
                                         : "it is still reading its stream"));
     if (json_get_flag(result, "caught_up"))
-        buf_printf(to, "%u trigger%s caught up.\n", (unsigned)count,
-                   count == 1 ? " has" : "s have");
+        buf_printf(to,
+                   "%u trigger%s caught up. Changes that are still being replicated may follow.\n",
+                   (unsigned)count, count == 1 ? " has" : "s have");
     else if (to->len == 0)
         buf_append_text(to, count == 0 ? "No such trigger is enabled.\n"
                                        : "A replica's stream could not be read to its end.\n");

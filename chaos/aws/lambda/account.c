@@ -21,7 +21,7 @@ struct account {
 static const char *why_at_least(const struct account *account)
 {
     return account->partial == NULL && account->counts.waiting > 0 && !account->ended
-               ? "some changes may or may not be handled later"
+               ? "some changes are outstanding, perhaps for good"
                : account->partial;
 }
 

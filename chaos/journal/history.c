@@ -40,7 +40,8 @@ static void note_table(const struct request *request, struct bytes name)
     const struct journal_row *row = request->row;
     if (row->kind == OP_DELETE_TABLE)
         *served(request, name) = 0;
-    else if (row->kind == OP_DESCRIBE_TABLE && row->loader && *served(request, name) == 0)
+    else if (row->kind == OP_DESCRIBE_TABLE && row->loader && row->outcome == JOURNAL_DONE &&
+             *served(request, name) == 0)
         *served(request, name) = versions->names[versions_find_name(versions, name)].table;
 }
 

@@ -196,8 +196,7 @@ void journal_add_reported(struct request *request)
             op->strong |= reported->consistent;
         if (op != NULL && reported->unprocessed == 0)
             note_refused(request, reported, op);
-        /* A batch that is no sample does not tell which of its keys it gave back. Nor does a page.
-         */
+        /* A page, or a batch that is no sample, does not name the keys that it left out. */
         op = (op != NULL || quality_is_page(request->row->kind)) && reported->unprocessed > 0
                  ? journal_add_op(request, name, 0, TAIL_ACTION_NONE)
                  : NULL;

@@ -226,6 +226,28 @@ class Reports(KeyTest):
         wait_until("it has come", lambda: europe.get(self.table, pk="account")["v"] == {"N": "2"})
         self.assertGreater(bounds_after_polls()["at_most"], 2.3)
 
+    def test_a_thread_may_poll_a_page_until_it_has_a_late_item(self):
+        def count():
+            europe.put("log", pk="a")
+            time.sleep(0.1)
+            return europe.call("Scan", TableName=self.table)["Count"]
+
+        usa, europe = self.client(), self.client(EUROPE)
+        self.cluster.make_global(self.table, self.regions)
+        europe.create("log")
+        usa.put(self.table, pk="old")
+        self.cluster.command("wait", "converged")
+        usa.call("Scan", TableName=self.table)
+        with self.helper.fault("link.cut", from_=USA, to=EUROPE):
+            usa.put(self.table, pk="late")
+            self.helper.fault("api.throttle", region=USA, table=self.table)
+            self.assertRaises(ApiError, usa.call, "Scan", TableName=self.table)
+            europe.call("Scan", TableName=self.table)
+            europe.put(self.table, pk="old")
+            self.assertEqual([count() for _ in range(12)], [1] * 12)
+        wait_until("it has come", lambda: count() == 2)
+        self.assertGreater(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"], 2.2)
+
     def test_a_batch_that_writes_nothing_is_graded_by_its_gravest_error(self):
         usa, insert = self.client(), "INSERT INTO {} VALUE {{'pk': '{}'}}".format
         usa.put(usa.create("log"), pk="taken")

@@ -128,11 +128,16 @@ void outage_measure(const struct history *history, const struct failover_options
                     struct idle *idle, const bool *recovered_tables,
                     struct failover_figures *figures);
 
-/* ---- moves.c, withheld.c, retries.c and misses.c, which run in this order ---- */
+/* ---- moves.c, withheld.c, retries.c, misses.c and polls.c, which run in this order ---- */
 
 void moves_mark(const struct outage_search *search);
 void withheld_measure(const struct outage_search *search);
 void retries_measure(const struct outage_search *search);
 void misses_measure(const struct outage_search *search);
+void polls_measure(const struct outage_search *search);
+/* Requests missed a write from `first` on, after a wait of at most before_ns. They ended with
+ * `end`, unless the wait is `open`. */
+void misses_note(const struct outage_search *search, uint64_t before_ns,
+                 const struct history_op *first, const struct history_op *end, bool open);
 
 #endif

@@ -6,7 +6,7 @@
  *
  * A table's misses count if they follow a failure, and are new or much more frequent than before.
  * An item's misses count if another Region wrote it last, and a fault may have held that write up.
- * Once that Region has failed, polls that find an older version of the item count too. */
+ */
 
 #include "chaos/check/availability/failover_internal.h"
 
@@ -15,7 +15,7 @@
 #include "conflict/base/array.h"
 
 enum kind { WRITES, ITEM_READS, PAGES, KIND_COUNT };
-enum { POLLS_MIN = 3 };
+enum { BY_CHANCE = 3 }; /* so many more misses than usual mean nothing */
 
 struct share {
     uint64_t misses, answers;
@@ -37,14 +37,11 @@ struct sweep {
     bool *wanted;                    /* by item: its last read failed or missed */
     const struct history_op *failed; /* the last failure; or NULL */
     uint64_t first_failure_ns, moved_ns, known_ns, last_write_ns;
-    uint64_t left_ns[HISTORY_REGIONS_MAX]; /* the last failure in each, or move away from it */
 };
 
 struct item {
-    const struct history_op *written;                /* last; or NULL */
-    const struct history_op *first, *last;           /* of its present run of misses; or NULL */
-    const struct history_op *first_poll, *last_poll; /* likewise, of reads of an older version */
-    uint32_t poll_count;
+    const struct history_op *written;      /* last; or NULL */
+    const struct history_op *first, *last; /* of its present run of misses; or NULL */
 };
 
 /* ---- Tables ---- */
@@ -103,8 +100,8 @@ static void extend_run(struct series *series, const struct history_op *op)
 static bool is_unusual(struct share run, struct share usual)
 {
     if (usual.misses == 0)
-        return usual.answers > 0 || run.misses > POLLS_MIN;
-    return run.misses > POLLS_MIN + 2 * usual.misses * run.answers / usual.answers;
+        return usual.answers > 0 || run.misses > BY_CHANCE;
+    return run.misses > BY_CHANCE + 2 * usual.misses * run.answers / usual.answers;
 }
 
 /* The wait before the first miss is part of the failover time so far. */
@@ -153,68 +150,26 @@ static void take_event(struct sweep *sweep, struct series *series, const struct 
 
 /* ---- Items ---- */
 
-/* The misses began with `first`. The wait ended with `end`, unless it is `open`. */
-static void note_item(const struct sweep *sweep, const struct history_op *first,
-                      const struct history_op *end, bool open)
+void misses_note(const struct outage_search *search, uint64_t before_ns,
+                 const struct history_op *first, const struct history_op *end, bool open)
 {
     uint64_t ns = numbers_since(first->intended_ns, end->return_ns);
     uint64_t write_ns = rto_class_of(end) == RTO_WRITE ? 0 : FAILOVER_PROMPT_NS;
+    const struct failover_stall wait = {first->intended_ns, before_ns + ns + write_ns, 0,
+                                        end->table};
     if (open && ns > FAILOVER_PROMPT_NS)
-        outage_note_unended(sweep->search, end->table, WITHHELD_FOR_ITEMS);
-    else if (ns > outage_known_ns(sweep->search) + FAILOVER_JITTER_NS)
-        outage_note_wait(sweep->search,
-                         (struct failover_stall){first->intended_ns,
-                                                 sweep->known_ns + ns + write_ns, 0, end->table},
-                         FAILOVER_MISSED);
+        outage_note_unended(search, end->table, WITHHELD_FOR_ITEMS);
+    else if (ns > outage_known_ns(search) + FAILOVER_JITTER_NS)
+        outage_note_wait(search, wait, FAILOVER_MISSED);
 }
 
 /* `served` is NULL if no such request came. */
 static void end_item(const struct sweep *sweep, struct item *item, const struct history_op *served)
 {
     if (item->first != item->last)
-        note_item(sweep, item->first, served != NULL ? served : item->last, served == NULL);
+        misses_note(sweep->search, sweep->known_ns, item->first,
+                    served != NULL ? served : item->last, served == NULL);
     item->first = item->last = NULL;
-}
-
-/* A backoff at most doubles the time so far. */
-static bool still_polls(const struct item *item, uint64_t at_ns)
-{
-    uint64_t last_ns = item->last_poll->return_ns;
-    return !failover_is_pause(2 * last_ns - item->first_poll->intended_ns, at_ns);
-}
-
-static void end_polls(const struct sweep *sweep, struct item *item, const struct history_op *served)
-{
-    if (item->poll_count >= POLLS_MIN)
-        note_item(sweep, item->first_poll, served != NULL ? served : item->last_poll,
-                  served == NULL && still_polls(item, sweep->last_write_ns));
-    item->poll_count = 0;
-}
-
-/* Whether the read lacks the item's last write, which a Region took that has failed since. */
-static bool is_poll(const struct sweep *sweep, const struct history_op *written,
-                    const struct history_op *op)
-{
-    const struct versions *versions = sweep->search->history->versions;
-    return versions != NULL && written != NULL && written->written != 0 &&
-           written->region != op->region &&
-           sweep->left_ns[written->region] > written->intended_ns &&
-           rto_class_of(op) != RTO_WRITE && op->saw == HISTORY_SAW_VALUE &&
-           version_compare(versions->at[op->value].version,
-                           versions->at[written->written].version) < 0;
-}
-
-static void follow_polls(const struct sweep *sweep, struct item *item, const struct history_op *op)
-{
-    if (item->poll_count > 0 && !still_polls(item, op->intended_ns))
-        end_polls(sweep, item, NULL);
-    if (is_poll(sweep, item->written, op)) {
-        item->first_poll = item->poll_count++ > 0 ? item->first_poll : op;
-        item->last_poll = op;
-    } else if (item->poll_count > 0 && op->outcome == HISTORY_OK &&
-               op->region == item->last_poll->region) {
-        end_polls(sweep, item, op);
-    }
 }
 
 static bool may_be_held_up(const struct struck *faults, const struct history_op *written,
@@ -227,7 +182,7 @@ static bool may_be_held_up(const struct struck *faults, const struct history_op 
            struck_until(faults, op->region, op->return_ns) > written->intended_ns;
 }
 
-static void follow_items(struct sweep *sweep)
+static void follow_items(const struct sweep *sweep)
 {
     const struct outage_search *search = sweep->search;
     struct item *items cleanup(array_free) = xcalloc(search->item_count, sizeof(*items));
@@ -235,10 +190,6 @@ static void follow_items(struct sweep *sweep)
         struck_index(search->options->faults, search->options->fault_count);
     for (size_t i = 0; i < search->event_count; i++) {
         const struct history_op *op = search->events[i].op;
-        if (!history_is_good(op))
-            sweep->left_ns[op->region] = op->return_ns;
-        else if (search->events[i].moved_from != 0)
-            sweep->left_ns[search->events[i].moved_from - 1] = op->return_ns;
         if (!history_answered(op) || op->key == HISTORY_KEY_NONE || op->table == HISTORY_TABLE_NONE)
             continue;
         struct item *item = &items[versions_named_item(search->history, op)];
@@ -253,14 +204,11 @@ static void follow_items(struct sweep *sweep)
                    (rto_class_of(op) == RTO_WRITE || rto_class_of(item->last) != RTO_WRITE)) {
             end_item(sweep, item, op);
         }
-        follow_polls(sweep, item, op);
         if (!misses && failover_is_try(op))
             item->written = op;
     }
-    for (uint32_t i = 0; i < search->item_count; i++) {
+    for (uint32_t i = 0; i < search->item_count; i++)
         end_item(sweep, &items[i], NULL);
-        end_polls(sweep, &items[i], NULL);
-    }
 }
 
 /* ---- Both ---- */

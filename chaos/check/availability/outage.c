@@ -471,6 +471,7 @@ void outage_measure(const struct history *history, const struct failover_options
     withheld_measure(&sweep.search);
     retries_measure(&sweep.search);
     misses_measure(&sweep.search);
+    polls_measure(&sweep.search);
     free(sweep.search.events);
     free(sweep.tables);
     free(sweep.work);

@@ -149,8 +149,7 @@ static void note_pace(const struct sweep *sweep, struct writes *writes, const st
 }
 
 /* Whether the writes stop just after a move, and reads go on beyond late_ns. The program may poll
- * for data that the new Region or its cache lacks. A flag that is set at the move has few writes.
- */
+ * for data that the new Region or its cache lacks. A flag of the failover has few writes. */
 static bool polls_after_move(const struct sweep *sweep, const struct writes *writes,
                              uint64_t late_ns, const struct history_op *next)
 {

@@ -273,10 +273,28 @@ static void an_order_may_wait_for_the_item_of_another_table(void **state)
     assert_int_equal(miss_accounts(GET, FAULT_MS, 8000, false).slowest_ns, 11 * MS);
 }
 
+static void misses_add_to_the_wait_before_them(void **state)
+{
+    (void)state;
+    const struct program program = {GET, .fault_ms = FOREVER_MS};
+    history = new_history();
+    request(PUT, HOME, ACCOUNTS, 1, FAULT_MS - 10, true);
+    request(PUT, HOME, ORDERS, 1, FAULT_MS, false);
+    request(PUT, SPARE, ORDERS, 1, FAULT_MS + 2000, true);
+    for (uint64_t ms = FAULT_MS + 2100; ms < FAULT_MS + 3600; ms += 500) {
+        request(GET, SPARE, ACCOUNTS, 1, ms, true);
+        miss_item(&program);
+    }
+    request(GET, SPARE, ACCOUNTS, 1, FAULT_MS + 3600, true);
+    request(PUT, SPARE, ORDERS, 2, FAULT_MS + 3610, true);
+    assert_in_range(measure(&program).slowest_ns / MS, 3615, 4700);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_program_that_falls_back_gets_an_exact_time),
+        cmocka_unit_test(misses_add_to_the_wait_before_them),
         cmocka_unit_test(an_order_may_wait_for_the_item_of_another_table),
         cmocka_unit_test(the_bounds_hold_the_wait_of_one_thread)};
     return cmocka_run_group_tests(tests, NULL, NULL);

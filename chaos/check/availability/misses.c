@@ -155,11 +155,14 @@ void misses_note(const struct outage_search *search, uint64_t before_ns,
 {
     uint64_t ns = numbers_since(first->intended_ns, end->return_ns);
     uint64_t write_ns = rto_class_of(end) == RTO_WRITE ? 0 : FAILOVER_PROMPT_NS;
+    const struct idle *idle = search->idle;
+    if (idle->failure_count > 0 && idle->failure_starts[0] <= first->intended_ns)
+        numbers_lower(&before_ns, first->intended_ns - idle->failure_starts[0]);
     const struct failover_stall wait = {first->intended_ns, before_ns + ns + write_ns, 0,
                                         end->table};
     if (open && ns > FAILOVER_PROMPT_NS)
         outage_note_unended(search, end->table, WITHHELD_FOR_ITEMS);
-    else if (ns > outage_known_ns(search) + FAILOVER_JITTER_NS)
+    else if (before_ns + ns > outage_known_ns(search) + FAILOVER_JITTER_NS)
         outage_note_wait(search, wait, FAILOVER_MISSED);
 }
 

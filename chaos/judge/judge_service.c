@@ -112,7 +112,8 @@ void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to)
                          failover->withheld_table, ", so more writes may have been held back", to);
     } else if (failover->withheld != WITHHELD_NONE) {
         static const char *const reasons[] = {
-            [WITHHELD_FOR_ITEMS] = "the new Region kept missing writes or failing conditions of",
+            [WITHHELD_FOR_ITEMS] =
+                "the new Region repeatedly missed writes or failed conditions in requests to",
             [WITHHELD_IN_REGION] =
                 "no retry shows that the clients of a failed Region moved their writes to",
             [WITHHELD_AT_FAILURE] = "a failure, a fault or a move came with the last write to",

@@ -85,7 +85,7 @@ class Outages(DaxTest):
             self.client(through_door=True).put(self.table, pk="b")
             self.assertEqual(ask(self.connection, get_item(self.table, "a")), NO_ITEM)
             time.sleep(0.1)
-        self.assertIn("kept missing writes", self.report("--failover", "1h", status=3))
+        self.assertIn("repeatedly missed writes", self.report("--failover", "1h", status=3))
 
     def retried(self, operation, **request):
         self.cluster.command("request", "lost-answer")

@@ -314,6 +314,16 @@ static void a_write_is_retried_beyond_a_failed_condition(void **state)
     }
 }
 
+static void a_retry_may_come_long_after_a_failed_condition(void **state)
+{
+    (void)state;
+    history = new_history();
+    request(HISTORY_PUT, HOME, ORDERS, 0, FAULT_MS, false);
+    request(HISTORY_PUT, SPARE, ORDERS, 0, FAULT_MS + 10, false)->reason = HISTORY_REASON_CONDITION;
+    request(HISTORY_PUT, SPARE, ORDERS, 0, FAULT_MS + 2000, true);
+    assert_int_equal(measure(FOREVER_MS).slowest_ns, 2005 * MS);
+}
+
 static void rare_conflicts_are_no_long_wait(void **state)
 {
     (void)state;
@@ -408,6 +418,7 @@ int main(void)
         cmocka_unit_test(spared_writes_do_not_end_the_outage_of_the_others),
         cmocka_unit_test(a_write_is_retried_beyond_a_failed_condition),
         cmocka_unit_test(a_stale_cache_may_hold_up_writes_after_their_move),
+        cmocka_unit_test(a_retry_may_come_long_after_a_failed_condition),
         cmocka_unit_test(rare_conflicts_are_no_long_wait),
         cmocka_unit_test(a_read_is_repeated_until_its_item_has_come),
         cmocka_unit_test(reads_of_different_items_move_together),

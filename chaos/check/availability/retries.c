@@ -301,14 +301,17 @@ static void take_good(struct sweep *sweep, struct group *group, const struct out
         return;
     if (sweep->likeness == SAME_TABLE && op->reason == HISTORY_REASON_CONDITION)
         return;
-    bool late = failover_is_pause(due_ns(*run), op->intended_ns);
+    /* After a failed condition or a miss, a program may back off for longer than before. */
+    bool rejected = names_item(op) && !history_is_good(run->first->op) &&
+                    (run->last->done || op->reason == HISTORY_REASON_CONDITION);
+    bool late = sweep->likeness != SAME_BODY && !rejected &&
+                failover_is_pause(due_ns(*run), op->intended_ns);
     /* The new Region may lack an item so far, and the program may ask until it has come. */
     bool absent =
         sweep->likeness == SAME_ITEM && !failover_is_try(op) &&
         (names_item(op) ? op->saw == HISTORY_SAW_ABSENT && group->found
                         : op->returned < group->returned && op->region != run->first->op->region);
-    bool again = (op->reason == HISTORY_REASON_CONDITION || absent) &&
-                 (!late || sweep->likeness == SAME_BODY);
+    bool again = (op->reason == HISTORY_REASON_CONDITION || absent) && !late;
     run->rejections += again;
     bool proven = !again && proves(sweep, group, op);
     if (again)
@@ -319,8 +322,7 @@ static void take_good(struct sweep *sweep, struct group *group, const struct out
                   (op->region == failed->region ? is_under(&sweep->scoped, op)
                                                 : is_under(&sweep->scoped, failed) &&
                                                       event->spread && event->moved_from == 0);
-    if (awaited || op->intended_ns <= due_ns(*run) ||
-        (proven && (!late || sweep->likeness == SAME_BODY)))
+    if (awaited || op->intended_ns <= due_ns(*run) || (proven && !late))
         run->good = op;
     run->interrupted |= !proven;
     if (proven)

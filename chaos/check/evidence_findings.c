@@ -119,16 +119,19 @@ static enum missing_part part_of(const struct evidence *evidence, uint32_t op)
 }
 
 static void judge_transaction(const struct evidence *evidence, uint32_t first, uint32_t count,
-                              struct buf *parts, struct missing_writes *to)
+                              const bool *keyless, struct buf *parts, struct missing_writes *to)
 {
-    uint32_t counts[MISSING_PART_COUNT] = {0};
+    uint32_t counts[MISSING_PART_COUNT] = {0}, waiting = 0;
     buf_reset(parts);
     for (uint32_t i = first; i < first + count; i++) {
         if (calls_of(&evidence->calls, i).last != i)
             return; /* its last try stands for it */
-        buf_append_u8(parts, (uint8_t)part_of(evidence, i));
+        buf_append_u8(parts, (uint8_t)(keyless[i] ? MISSING_PART_DOUBTFUL : part_of(evidence, i)));
         counts[parts->at[i - first]]++;
+        waiting += keyless[i];
     }
+    if (waiting + counts[MISSING_PART_NONE] == count)
+        return;
     uint32_t stand = counts[MISSING_PART_STANDS], missing = counts[MISSING_PART_MISSING];
     uint32_t open = counts[MISSING_PART_DOUBTFUL] + counts[MISSING_PART_UNSEEN];
     bool may_stand = stand + counts[MISSING_PART_DOUBTFUL] > 0;
@@ -141,8 +144,23 @@ static void judge_transaction(const struct evidence *evidence, uint32_t first, u
                     .doubtful = stand == 0 || missing == 0});
 }
 
+/* By operation: whether its write returns with a KMS key. The caller frees them. */
+static bool *list_keyless(const struct evidence *evidence, const struct missing_writes *missing)
+{
+    const struct versions *versions = evidence->versions;
+    bool *all = xcalloc(evidence->history->count, sizeof(*all));
+    for (uint32_t i = 0; i < missing->count; i++) {
+        const struct missing_write *write = &missing->at[i];
+        const struct versions_item *item = &versions->items[evidence->ops[write->op].key];
+        all[write->op] = write->reason == MISSING_DOWN &&
+                         write->held_by & versions_final_state(versions, item)->keyless.regions;
+    }
+    return all;
+}
+
 static void find_torn(const struct evidence *evidence, struct missing_writes *to)
 {
+    bool *keyless cleanup(array_free) = list_keyless(evidence, to);
     struct buf parts cleanup(buf_deinit) = {0};
     for (uint32_t first = 0, end = 0; first < evidence->history->count; first = end) {
         const struct history_op *op = &evidence->ops[first];
@@ -150,7 +168,7 @@ static void find_torn(const struct evidence *evidence, struct missing_writes *to
             if (!history_share_request(&evidence->ops[end], op))
                 break;
         if (op->transactional && evidence_judges(evidence, op))
-            judge_transaction(evidence, first, end - first, &parts, to);
+            judge_transaction(evidence, first, end - first, keyless, &parts, to);
     }
 }
 

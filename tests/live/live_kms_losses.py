@@ -391,6 +391,14 @@ class Losses(KeyTest):
         wait_until("it is gone", lambda: not self.client(EUROPE).call("ListTables")["TableNames"], deadline=30)
         self.assertEqual([row["why"] for row in self.lost()], ["replica_removed"] * 3)
 
+    def test_a_write_that_waits_for_its_key_tears_no_transaction_for_sure(self):
+        self.create("alias/here")
+        for other in self.table, self.client().create("log"):
+            self.client().call("TransactWriteItems", TransactItems=[
+                {"Put": {"TableName": table, "Item": item(pk=key)}} for table, key in zip((self.table, other), "ab")])
+        self.cluster.command("kms", "disable", USA, self.table)
+        self.assertIn("1 transaction may be torn", self.shown("report", "--out", self.file({})))
+
     def test_a_replica_without_its_key_is_no_safe_copy(self):
         self.halt_europe()
         self.assertIn("orders: up to 1 write would be lost; a replica without its KMS key counts as no copy",

@@ -184,7 +184,7 @@ static void say_failover(const struct outcome *outcome, struct buf *to)
         say_time(", failover time at least ", failover->surely_ns, to);
         return;
     }
-    if (failover_all_ended(failover) && failover->bad_tries == 0) {
+    if (failover_all_ended(failover) && failover->bad_tries == 0 && !failover->unmatched) {
         say_time(", no write took longer than ", failover->slowest_ns, to);
     } else if (failover->surely_ns < failover->slowest_ns) {
         say_time(", failover time between ", failover->surely_ns, to);
@@ -204,6 +204,8 @@ static void say_failover(const struct outcome *outcome, struct buf *to)
     if (failover->given_up > 0)
         buf_printf(to, ", %u failed write%s given up", failover->given_up,
                    plural(failover->given_up));
+    if (failover_may_omit_wait(failover))
+        buf_append_text(to, ", perhaps a longer wait after a failure without a traceable retry");
 }
 
 static void say_users(const struct outcome *outcome, struct buf *to)

@@ -106,6 +106,9 @@ void report_remarks(const struct outcome *outcome, struct buf *to)
     if (measure_has_forced_split(outcome))
         buf_append_text(&text, "A replica was forced out of its global table. ");
     findings_say(outcome, true, &text);
+    if (failover_may_omit_wait(&outcome->failover))
+        buf_append_text(&text,
+                        "A failure had no traceable retry, so its thread may have waited longer. ");
     summary_scope(outcome, &text);
     if (text.len > 0)
         text_line(bytes_make(text.at, text.len - 1), SIZE_MAX, to);

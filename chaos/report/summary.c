@@ -205,7 +205,10 @@ static void say_failover(const struct outcome *outcome, struct buf *to)
     buf_append_text(to, ". ");
     explain_failover(outcome, to);
     if (outcome_is_program(outcome) && outcome->fault_count > 0 && !failover_is_open(failover) &&
-        failover->slowest_ns != RTO_NEVER && (!one_write || failover->bad_tries > 0))
+        failover->slowest_ns != RTO_NEVER &&
+        (!one_write || failover->bad_tries + outcome->tally.unprocessed +
+                               count_requests(outcome, &outcome->history).bad >
+                           0))
         buf_append_text(
             to, "That time may leave out a thread that paused, or that polled without errors. ");
     if (failover_omits_reads(failover)) {
@@ -240,9 +243,9 @@ static void say_retries(const struct outcome *outcome, struct buf *to)
     if (failover->given_up > 0 && outcome_is_program(outcome))
         buf_printf(to, "%s %s given up. ", text_counted(failover->given_up, "failed write").text,
                    failover->given_up == 1 ? "was" : "were");
-    if (failover->given_up > 0 && outcome_is_program(outcome) &&
-        count_requests(outcome, &outcome->history).bad == 0)
-        buf_append_text(to, "A write also fails by a conflict, or as an unprocessed item. ");
+    if (outcome_is_program(outcome) &&
+        failover->given_up > count_requests(outcome, &outcome->history).bad)
+        buf_append_text(to, "Each item counts, also if it met a conflict or was unprocessed. ");
 }
 
 /* "write", "12 strong reads" */

@@ -248,6 +248,16 @@ class Reports(KeyTest):
         wait_until("it has come", lambda: count() == 2)
         self.assertGreater(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"], 2.2)
 
+    def test_a_failure_without_a_retry_is_told_beside_the_figure(self):
+        self.cluster.make_global(self.table, self.regions)
+        self.helper.fault("api.throttle", region=USA, table=self.table)
+        self.assertRaises(ApiError, self.client().put, self.table, pk="failed")
+        for key in "other", "failed":
+            self.client(EUROPE).put(self.table, pk=key)
+            report = self.cluster.command("report", "--json")
+            for text in report["headline"], report["verdict"]:
+                self.assertEqual("traceable retry" in text, key == "other", text)
+
     def test_a_batch_that_writes_nothing_is_graded_by_its_gravest_error(self):
         usa, insert = self.client(), "INSERT INTO {} VALUE {{'pk': '{}'}}".format
         usa.put(usa.create("log"), pk="taken")

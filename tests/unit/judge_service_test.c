@@ -92,8 +92,10 @@ static void the_verdict_tells_both_bounds_of_a_wait(void **state)
     measure_service(&made.outcome);
     judge_say_service(&made.outcome, &said);
     buf_append_u8(&said, 0);
-    assert_string_equal(said.at, ", failover time between 110 ms and 3 s, "
-                                 "1 failed write given up");
+    assert_string_equal(
+        said.at,
+        ", failover time between 110 ms and 3 s, "
+        "1 failed write given up, perhaps a longer wait after a failure without a traceable retry");
     write_at(&made, 1, 2, 8090, true);
     rto_table_deinit(&made.outcome.rto);
     measure_service(&made.outcome);

@@ -112,11 +112,11 @@ static void service_is_told(void **state)
          "retries included. " UNSEEN "The retries of 1 failed write ended in a failed condition.");
     failover->rejected = 0;
     failover->stall.from_ns = run.outcome.began_ns + 5000 * MS;
-    failover->given_up = 2;
+    failover->given_up = 1;
     failover->stall.ns = failover->stall.surely_ns = failover->slowest_ns = 3000 * MS;
     says(&run, REPORT_SERVICE,
          COUNTED "The longest outage of writes lasted 3.000 s, from 5.0 s. The failover time was "
-                 "between 14 ms and 3.000 s. " UNSEEN "2 failed writes were given up.");
+                 "between 14 ms and 3.000 s. " UNSEEN "1 failed write was given up.");
     failover->given_up = 0;
     failover->stall.ns = failover->slowest_ns = failover->surely_ns = RTO_NEVER;
     says(&run, REPORT_SERVICE,

@@ -102,6 +102,7 @@ struct failover_figures {
     uint64_t outage_ns;        /* the longest wait that outage_measure found; 0: there is none */
     enum failover_cause cause; /* of slowest_ns */
     uint16_t cause_table;      /* unless the cause is FAILOVER_WRITE */
+    bool unmatched;            /* no later request is known to be the retry of some bad one */
     bool rewritten; /* a call with another body was taken for the next try of a failed one */
     bool idle;      /* the program may have had nothing to write in a part of slowest_ns */
     /* No write has followed failed reads or health checks, so all times are lower bounds. */
@@ -134,6 +135,13 @@ static inline bool failover_omits_reads(const struct failover_figures *figures)
 {
     return !failover_is_open(figures) && figures->health_checks.ns > figures->slowest_ns &&
            figures->health_checks.ns - figures->slowest_ns > FAILOVER_PROMPT_NS;
+}
+
+/* Whether the time is told with an end, although a client of a bad request may have waited longer.
+ */
+static inline bool failover_may_omit_wait(const struct failover_figures *figures)
+{
+    return figures->unmatched && !failover_is_open(figures) && figures->slowest_ns != RTO_NEVER;
 }
 
 /* Whether slowest_ns comes from tries of writes alone, all of which have ended. */

@@ -471,6 +471,9 @@ void retries_measure(const struct outage_search *search)
     list_tables(&sweep);
     for (; sweep.likeness <= SAME_TABLE && sweep.last_write != NULL; sweep.likeness++) {
         sweep.known_ns = outage_known_ns(search);
+        for (size_t i = 0; i < search->event_count && sweep.likeness == SAME_TABLE; i++)
+            search->figures->unmatched |=
+                is_unproven(&sweep, i) && hash_group(&sweep, search->events[i].op) != 0;
         follow_groups(&sweep);
     }
     if (sweep.reads.first != NULL)

@@ -333,6 +333,7 @@ void withheld_measure(const struct outage_search *search)
 void failover_widen(struct failover_figures *figures, const struct failover_figures *all)
 {
     figures->others_ns = 0;
+    figures->unmatched |= all->unmatched;
     if (figures->slowest_ns == RTO_NEVER || failover_is_open(figures))
         return;
     if (all->health_checks.ns > figures->health_checks.ns) {

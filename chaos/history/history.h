@@ -130,6 +130,8 @@ struct history_op {
     uint32_t bytes;  /* of the item as it was sent or came back; 0: unknown */
     uint32_t stamp;  /* DELETE: history_stamp of its version; 0: not known */
     uint32_t digest; /* of the body of a program's write, page or batch read; or 0 */
+    uint32_t part;   /* of a write in a batch: a hash of this item's own part of the body; or 0 */
+    uint32_t work;   /* what its headers told, as a number of versions.h; 0: nothing */
     uint32_t token;  /* a hash of its ClientRequestToken; 0: it has none */
     uint32_t paths;  /* UPDATES: its attributes, as a number of versions.h; 0: not known */
     uint16_t table;

@@ -86,6 +86,13 @@ struct versions_paths {
     uint32_t count;
 };
 
+/* What the headers of a request have told of the work that it belongs to. */
+struct versions_work {
+    uint32_t unit; /* its number in `units`; 0: it names none */
+    uint32_t waited_ms;
+    uint8_t trace[16]; /* all zero: it has no trace id */
+};
+
 struct versions {
     struct arena arena;
     struct versions_name *names;
@@ -93,8 +100,10 @@ struct versions {
     struct versions_item *items;
     struct versions_entry *at;
     struct versions_paths *paths;
+    struct versions_work *works;
+    const char **units; /* their names */
     /* Each count includes the unused number 0. */
-    uint32_t name_count, table_count, item_count, count, paths_count;
+    uint32_t name_count, table_count, item_count, count, paths_count, work_count, unit_count;
     struct numbering by_name, by_id, by_key, by_named_key, by_version, by_paths;
     uint64_t began_ms;       /* no write of the history has a version with an earlier time */
     uint64_t past_ms;        /* as in struct outcome */
@@ -136,6 +145,12 @@ static inline uint32_t versions_named_item(const struct history *history,
     return history->versions == NULL || op->key == HISTORY_KEY_NONE
                ? op->key
                : history->versions->items[op->key].first;
+}
+
+static inline struct versions_work versions_work_of(const struct history *history,
+                                                    const struct history_op *op)
+{
+    return op->work == 0 ? (struct versions_work){0} : history->versions->works[op->work];
 }
 
 static inline const struct final_state *versions_final_state(const struct versions *versions,

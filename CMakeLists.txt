@@ -1,6 +1,6 @@
 # One target per library; a link list is an arrow of the design and may only go down.
 cmake_minimum_required(VERSION 3.25)
-project(tidemark VERSION 0.3.0 LANGUAGES C)
+project(tidemark VERSION 0.4.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 17)
 set(CMAKE_C_EXTENSIONS ON)

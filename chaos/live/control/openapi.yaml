@@ -1085,7 +1085,7 @@ routes:
       type: object
       required: [version]
       properties:
-        version: {type: string, description: Such as `2.12.0+tidemark.0.3.0`.}
+        version: {type: string, description: Such as `2.12.0+tidemark.0.4.0`.}
 
 components:
   responses:

@@ -6,6 +6,7 @@ They are opened once as they are. Then copies of them are opened while all proce
 moments that TIDEMARK_SEED decides: during the start and during the first writes. What was stored, and what
 was acknowledged since, must be there afterwards."""
 
+import base64
 import functools
 import json
 import lzma
@@ -17,14 +18,16 @@ import tempfile
 import threading
 import time
 import unittest
+from pathlib import Path
 
-from cluster import EUROPE, JAPAN, REGIONS, ROOT, USA, ApiError, Client, Cluster, Unknown, main, wait_until
+from cluster import (EUROPE, JAPAN, REGIONS, ROOT, USA, ApiError, Client, Cluster, Unknown, authorization, main,
+                     wait_until)
 from tables_program import disassociate, stands_alone
 
 FIXTURES = os.path.join(ROOT, "tests", "fixtures")
 WITNESS = "us-west-2"
 SEED = int(os.environ.get("TIDEMARK_SEED", "0")) or random.SystemRandom().randrange(1, 1 << 31)
-COPIES, KILLS = 2, 3  # of each data directory; of all processes on each copy
+KILLS = 3  # of all processes, on each copy of a data directory
 START_SECONDS = 0.25  # about as long as a start takes
 WRITES_MAX = 150  # before a kill
 LATE = "late"  # the partition key of the items that only one Region had: a write elsewhere could conflict with them
@@ -54,7 +57,7 @@ class Stored:
         with tarfile.open(os.path.join(FIXTURES, folder, f"{kind}.tar.xz")) as archive:
             archive.extractall(place)
         os.rename(os.path.join(place, "data"), os.path.join(place, "regions"))
-        self.lost_writes = {lost_write(entry) for entry in self.answers["conflicts"]}
+        self.lost_writes = {lost_write(entry) for entry in self.answers.get("conflicts", ())}
 
 
 def as_stored(stored):
@@ -102,6 +105,7 @@ class Released:
     """The tests of every format. For a TestCase that has `folder`, `items` and `check_tables`."""
 
     maxDiff = 2000
+    copies = 2  # of each data directory, to be opened under kills
 
     def stored(self, kind):
         """The release's data in a new directory, and a cluster that is to open it."""
@@ -188,7 +192,7 @@ class Released:
         return sum(writer.acknowledged for writer in writers)
 
     def open_under_kills(self, kind):
-        for copy in range(COPIES):
+        for copy in range(self.copies):
             self.open_copy_under_kills(kind, random.Random(f"{SEED} {kind} {copy}"))
 
     def open_copy_under_kills(self, kind, rng):
@@ -247,6 +251,84 @@ class Format2(Released, unittest.TestCase):
                    for page in pages for entry in page["Items"] if not entry["pk"]["S"].startswith("new ")]
             return len(old) == len(scan["items"]) and by_key(old) == by_key(scan["items"])
         wait_until(f"{scan['index']} is whole in {client.region}", is_whole)
+
+
+class Format3(Format2):
+    folder = "store-3"
+    copies = 1  # today's format needs no conversion
+
+
+class Format3Copies(unittest.TestCase):
+    """Regions of three copies, and the AWS services around their table."""
+
+    maxDiff = None
+
+    def setUp(self):
+        place = tempfile.mkdtemp(prefix="tidemark-live-")
+        self.answers = Stored("store-3", "copies", place).answers
+        self.services = {region: json.loads(Path(place, "regions", f"{region}.aws").read_text())
+                         for region in self.answers["regions"]}
+        self.cluster = Cluster(self.answers["regions"], data=place, options=("--copies", "3"))
+        self.cluster.own_data = True
+        self.addCleanup(self.cluster.stop, check=False)
+
+    def call(self, service, operation, **body):
+        """Calls a service as one of the stored calls does."""
+        like = next(call for call in self.answers["calls"] if call["service"] == service)
+        status, _, content = self.cluster.client(like["region"], through_door=True).raw(
+            f"{like['target']}.{operation}", body,
+            {"Content-Type": f"application/x-amz-json-{like['version']}",
+             "Authorization": authorization(like["region"]).replace("dynamodb", service)})
+        self.assertEqual(status, 200, content)
+        return json.loads(content)
+
+    def check_table(self, items):
+        self.assertEqual(by_key(self.cluster.wait_converged("orders")), by_key(items))
+        for region in self.cluster.regions:
+            wait_until(f"the copies of {region} are equal", lambda: self.cluster.command("scrub", region))
+            members = self.cluster.region_status(region)["copies"]["members"]  # three copies and the archive
+            self.assertEqual([(member["state"], member["rebuilds"]) for member in members], [("whole", 0)] * 4)
+        self.assertEqual(len(self.cluster.command("ranges", USA, "orders", "--json")["ranges"]), self.answers["ranges"])
+
+    def check_services(self):
+        for call in self.answers["calls"]:
+            answer = self.call(call["service"], call["operation"], **call["body"])
+            self.assertEqual(functools.reduce(operator.getitem, call["path"], answer), call["answer"], call)
+        stream = self.call("kinesis", "DescribeStreamSummary", StreamName="changes")["StreamDescriptionSummary"]
+        self.assertEqual(stream, {**stream, **self.services[EUROPE]["stream"]["changes"]})
+        alarm, = self.call("monitoring", "DescribeAlarms")["MetricAlarms"]
+        settings = {name: value for name, value in self.services[USA]["alarm"]["lag"].items()
+                    if not name.startswith("State")}
+        self.assertEqual(alarm, {**alarm, **settings})
+        key = self.call("kms", "DescribeKey", KeyId="alias/vault")["KeyMetadata"]
+        key.update(self.call("kms", "GetKeyPolicy", KeyId=key["KeyId"], PolicyName="default"))
+        stored, = self.services[USA]["key"].values()
+        for name in "Arn", "CreationDate", "Policy":
+            self.assertEqual(key[name], stored[name])
+
+    def delivered(self):
+        """The keys of the changes in the Kinesis stream."""
+        keys = []
+        for shard in self.call("kinesis", "ListShards", StreamName="changes")["Shards"]:
+            iterator = self.call("kinesis", "GetShardIterator", StreamName="changes", ShardId=shard["ShardId"],
+                                 ShardIteratorType="TRIM_HORIZON")
+            keys += [json.loads(base64.b64decode(record["Data"]))["dynamodb"]["Keys"]["pk"]["S"]
+                     for record in self.call("kinesis", "GetRecords", **iterator)["Records"]]
+        return sorted(keys)
+
+    def test_data_of_a_release_that_was_killed(self):
+        cluster = self.cluster.start()
+        self.check_table(self.answers["items"])
+        self.check_services()
+        new = sorted(f"new in {region}" for region in cluster.regions)
+        for region in cluster.regions:
+            cluster.client(region).put("orders", pk=f"new in {region}")
+        self.check_table(self.answers["items"] + [{"pk": {"S": key}} for key in new])
+        wait_until("the new changes are delivered", lambda: set(new) <= set(self.delivered()))
+        self.assertEqual(self.delivered(), new, "the release had delivered the other changes")
+        cluster.command("reset")  # the killed release has left an older baseline, without the table
+        self.check_table(self.answers["items"])
+        cluster.stop()
 
 
 if __name__ == "__main__":

@@ -384,9 +384,10 @@ const struct command command_table[] = {
              {"failover", "TIME", "Expect no longer wait for a successful write",
               MEMBER(failover)},
              {"user-outage", "TIME", "Expect no longer time of errors for the service's users",
-              MEMBER(user_outage)},
+              MEMBER(user_outage), .abbreviations = {"u"}},
              {"both-wrote", "TIME", "Expect no longer time of writes in two Regions at once",
-              MEMBER(both_wrote)}),
+              MEMBER(both_wrote)},
+             {"units", "trace", "Count each trace id as a unit of work", MEMBER(units)}),
      .shared = "control|json|since|out", .expected = "report [OPTION...]",
      GET("/v1/live-report"), .run = report_command},
 

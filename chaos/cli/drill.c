@@ -65,9 +65,11 @@ static const struct option_row options[] = {
     {"takeover", "TIME", "From the loss to the first write elsewhere", MEMBER(plan.takeover),
      .abbreviations = {"t", "ta"}},
     {"failback", "TIME", "From the return to the last write elsewhere", MEMBER(plan.failback)},
-    {"user-outage", "TIME", "From the users' first error to their last", MEMBER(plan.user_outage)},
+    {"user-outage", "TIME", "From the users' first error to their last", MEMBER(plan.user_outage),
+     .abbreviations = {"u"}},
     {"both-wrote", "TIME", "The time of writes in two Regions at once", MEMBER(plan.both_wrote)},
     {.help = "The run:", .group = 5},
+    {"units", "trace", "Count each trace id as a unit of work", MEMBER(plan.units)},
     {"print", NULL, "Only print the scenario, for `tidemark chaos run`", MEMBER(print)},
     {"seed", "N", "The seed of jitter, and the program's TIDEMARK_SEED (default: 1)",
      MEMBER(plan.seed), .high = INT64_MAX, .initial = 1, .letter = 's', .abbreviations = {"se"}},
@@ -115,6 +117,8 @@ static bool read_arguments(int argc, char **argv, struct arguments *arguments, s
     }
     if (plan->mode != NULL && home_mode_find(bytes_text(plan->mode)) == HOME_MODE_COUNT)
         return text_fail(error, "--mode: expected " HOME_MODES_EXPECTED);
+    if (plan->units != NULL && !scenario_units_find(bytes_text(plan->units), &(uint8_t){0}))
+        return text_fail(error, "--units: expected " SCENARIO_UNITS_EXPECTED);
     return check_time("for", plan->down, false, error) &&
            check_time("before", plan->before, false, error) &&
            check_time("after", plan->after, false, error) &&

@@ -10,7 +10,8 @@
 /* Times are checked texts, such as "5s". A limit that is NULL or UINT64_MAX is not set. */
 struct drill_plan {
     const char *region;
-    const char *mode; /* of all tables; NULL: each keeps its own */
+    const char *mode;  /* of all tables; NULL: each keeps its own */
+    const char *units; /* of `workload.units`; may be NULL */
     bool disk;
     bool of_home; /* a rule makes the Region a home; else there is a service */
     const char *before, *down, *after;

@@ -109,7 +109,8 @@ void drill_write_scenario(const struct drill_plan *plan, const struct config *co
         put(",\n  \"service\": ", json_incref(config->service.mapping), to);
     if (json_object_size(config->homes) > 0)
         put(",\n  \"homes\": ", homes_of(config, plan->mode), to);
-    put(",\n  \"workload\": ", json_pack("{s:O}", "exec", plan->program), to);
+    put(",\n  \"workload\": ",
+        json_pack("{s:O, s:s*}", "exec", plan->program, "units", plan->units), to);
     put(",\n  \"phases\": [\n    ",
         json_pack("{s:s, s:{s:o, s:s}}", "name", "start", "until",
                   plan->of_home ? "homes_written" : "served",

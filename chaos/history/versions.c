@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Five arrays that grow, each with a hash index. */
+/* Arrays that grow, and their hash indexes. */
 
 #include "chaos/history/versions.h"
 
@@ -24,8 +24,13 @@ static void *extend(void *array, uint32_t count, size_t size)
 
 void versions_init(struct versions *versions)
 {
-    *versions = (struct versions){
-        .name_count = 1, .table_count = 1, .item_count = 1, .count = 1, .paths_count = 1};
+    *versions = (struct versions){.name_count = 1,
+                                  .table_count = 1,
+                                  .item_count = 1,
+                                  .count = 1,
+                                  .paths_count = 1,
+                                  .work_count = 1,
+                                  .unit_count = 1};
     arena_init(&versions->arena);
     versions->names = xcalloc(1, sizeof(*versions->names));
     versions->tables = xcalloc(1, sizeof(*versions->tables));
@@ -33,6 +38,8 @@ void versions_init(struct versions *versions)
     versions->at = xcalloc(1, sizeof(*versions->at));
     versions->at->op = versions->at->maker = versions->at->acked = VERSIONS_NO_OP;
     versions->paths = xcalloc(1, sizeof(*versions->paths));
+    versions->works = xcalloc(1, sizeof(*versions->works));
+    versions->units = xcalloc(1, sizeof(*versions->units));
 }
 
 void versions_deinit(struct versions *versions)
@@ -43,6 +50,9 @@ void versions_deinit(struct versions *versions)
     numbering_deinit(&versions->by_named_key);
     numbering_deinit(&versions->by_version);
     numbering_deinit(&versions->by_paths);
+    numbering_deinit(&versions->by_unit);
+    free(versions->works);
+    free(versions->units);
     free(versions->paths);
     free(versions->names);
     free(versions->tables);
@@ -191,6 +201,27 @@ uint32_t versions_get_paths(struct versions *versions, struct versions_paths pat
     versions->paths[number] =
         (struct versions_paths){arena_copy(&versions->arena, wanted.at, wanted.len), paths.count};
     numbering_add(&versions->by_paths, &search, number);
+    return number;
+}
+
+uint32_t versions_get_unit(struct versions *versions, struct bytes name)
+{
+    struct numbering_search search = numbering_search(0, name);
+    while (numbering_next(&versions->by_unit, &search))
+        if (bytes_is(name, versions->units[search.number]))
+            return search.number;
+    uint32_t number = versions->unit_count++;
+    versions->units = extend(versions->units, number, sizeof(*versions->units));
+    versions->units[number] = bytes_copy_text(&versions->arena, name);
+    numbering_add(&versions->by_unit, &search, number);
+    return number;
+}
+
+uint32_t versions_add_work(struct versions *versions, struct versions_work work)
+{
+    uint32_t number = versions->work_count++;
+    versions->works = extend(versions->works, number, sizeof(*versions->works));
+    versions->works[number] = work;
     return number;
 }
 

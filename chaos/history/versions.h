@@ -104,7 +104,7 @@ struct versions {
     const char **units; /* their names */
     /* Each count includes the unused number 0. */
     uint32_t name_count, table_count, item_count, count, paths_count, work_count, unit_count;
-    struct numbering by_name, by_id, by_key, by_named_key, by_version, by_paths;
+    struct numbering by_name, by_id, by_key, by_named_key, by_version, by_paths, by_unit;
     uint64_t began_ms;       /* no write of the history has a version with an earlier time */
     uint64_t past_ms;        /* as in struct outcome */
     uint64_t named_twice;    /* answers that named the version of another write */
@@ -131,6 +131,9 @@ uint32_t versions_find(const struct versions *versions, uint32_t item, struct ve
 uint32_t versions_get(struct versions *versions, uint32_t item, struct version version,
                       bool deletion);
 uint32_t versions_get_paths(struct versions *versions, struct versions_paths paths);
+uint32_t versions_get_unit(struct versions *versions, struct bytes name);
+/* Each request adds its own, so compare the members and not the numbers. */
+uint32_t versions_add_work(struct versions *versions, struct versions_work work);
 /* Takes back all that is marked "judged". */
 void versions_unjudge(struct versions *versions, const struct history *history);
 /* The item of a ledger row, if it has one of the row's versions. After a split two items may

@@ -12,7 +12,8 @@ enum {
     STORED_DIGEST = 0x20,
     STORED_TOKEN = 0x10,
     STORED_STRUCK = 0x08
-}; /* bits beside the outcome */
+};                              /* bits beside the outcome */
+enum { STORED_WORK = 1 << 30 }; /* a bit beside tail_len */
 
 struct __attribute__((packed)) stored_row {
     uint64_t start_ns, end_ns, call;
@@ -21,13 +22,20 @@ struct __attribute__((packed)) stored_row {
     uint8_t region, attempt, kind, outcome;
 };
 
+struct __attribute__((packed)) stored_work {
+    uint8_t trace[WORK_TRACE_LEN];
+    uint32_t waited_ms;
+    uint8_t ignored, unit_len;
+};
+
 struct stored_rest {
     uint64_t left_ns;
     uint32_t request_len;
     uint32_t kept_len; /* beyond JOURNAL_REQUEST_MAX comes the outline */
 };
 
-_Static_assert(BLOCK_BYTES_FULL + sizeof(struct stored_row) + sizeof(uint32_t) + TAIL_BYTES_MAX +
+_Static_assert(BLOCK_BYTES_FULL + sizeof(struct stored_row) + 2 * sizeof(uint32_t) +
+                       sizeof(struct stored_work) + WORK_UNIT_MAX + TAIL_BYTES_MAX +
                        sizeof(struct stored_rest) + JOURNAL_REQUEST_MAX <=
                    BLOCK_BYTES_MAX,
                "the largest entry fits");
@@ -50,6 +58,22 @@ void block_begin(const struct block_head *head, struct buf *to)
     buf_append(to, head, sizeof(*head));
 }
 
+static bool has_work(const struct journal_work *work)
+{
+    return journal_work_is_known(work) || work->ignored != 0;
+}
+
+static void append_work(const struct journal_work *work, struct buf *to)
+{
+    check(work->unit.len <= WORK_UNIT_MAX);
+    struct stored_work stored = {.waited_ms = work->waited_ms,
+                                 .ignored = work->ignored,
+                                 .unit_len = (uint8_t)work->unit.len};
+    memcpy(stored.trace, work->trace, sizeof(stored.trace));
+    buf_append(to, &stored, sizeof(stored));
+    buf_append_bytes(to, work->unit);
+}
+
 void block_append_row(const struct journal_row *row, struct bytes tail, struct buf *to)
 {
     check(tail.len + row->outline.len <= TAIL_BYTES_MAX);
@@ -60,7 +84,7 @@ void block_append_row(const struct journal_row *row, struct bytes tail, struct b
         .end_ns = row->end_ns,
         .call = row->call,
         .connection = row->connection,
-        .tail_len = (uint32_t)tail.len,
+        .tail_len = (uint32_t)tail.len | (has_work(&row->work) ? STORED_WORK : 0),
         .status = row->status,
         .region = (uint8_t)row->region,
         .attempt = row->attempt,
@@ -75,6 +99,8 @@ void block_append_row(const struct journal_row *row, struct bytes tail, struct b
         buf_append(to, &row->digest, sizeof(row->digest));
     if (row->token != 0)
         buf_append(to, &row->token, sizeof(row->token));
+    if (stored.tail_len & STORED_WORK)
+        append_work(&row->work, to);
     buf_append_bytes(to, tail);
     if (row->outcome == JOURNAL_DONE)
         return;
@@ -110,6 +136,18 @@ static bool take_copy(struct bytes *from, void *to, size_t len)
     return true;
 }
 
+static bool take_work(struct bytes *from, struct journal_work *to)
+{
+    struct stored_work stored;
+    if (!take_copy(from, &stored, sizeof(stored)) || !bytes_take(from, stored.unit_len, &to->unit))
+        return false;
+    memcpy(to->trace, stored.trace, sizeof(to->trace));
+    to->waited_ms = stored.waited_ms;
+    to->ignored = stored.ignored;
+    return has_work(to) && (to->unit.len == 0 || journal_work_unit_check(to->unit)) &&
+           to->waited_ms <= WORK_WAITED_MS_MAX && to->ignored >> WORK_HEADER_COUNT == 0;
+}
+
 static bool take_body(struct bytes *from, struct stored_rest rest, struct bytes *request,
                       struct bytes *outline)
 {
@@ -131,22 +169,25 @@ bool block_take_entry(struct bytes *from, struct block_entry *ret)
     struct stored_row stored;
     struct stored_rest rest = {0};
     struct bytes tail, request = BYTES_NONE, outline = BYTES_NONE;
+    struct journal_work work = {0};
     uint32_t digest = 0, token = 0;
     if (!take_copy(from, &stored, sizeof(stored)) ||
         (stored.outcome & STORED_DIGEST &&
          (!take_copy(from, &digest, sizeof(digest)) || digest == 0)) ||
-        (stored.outcome & STORED_TOKEN && (!take_copy(from, &token, sizeof(token)) || token == 0)))
+        (stored.outcome & STORED_TOKEN &&
+         (!take_copy(from, &token, sizeof(token)) || token == 0)) ||
+        (stored.tail_len & STORED_WORK && !take_work(from, &work)))
         return false;
     bool loader = stored.outcome & STORED_LOADER, statement = stored.outcome & STORED_STATEMENT;
     bool struck = stored.outcome & STORED_STRUCK;
     stored.outcome &= STORED_STRUCK - 1;
     if (stored.outcome > STORED_RESET ||
-        ((loader || struck || statement || (digest | token) != 0) &&
+        ((loader || struck || statement || (digest | token) != 0 || has_work(&work)) &&
          stored.outcome == STORED_RESET) ||
         (statement && statement_called_for((enum op_kind)stored.kind) == OP_KIND_COUNT) ||
         stored.kind > OP_KIND_COUNT || stored.region > REGION_ID_MAX ||
         stored.start_ns > stored.end_ns || stored.end_ns > INT64_MAX ||
-        !bytes_take(from, stored.tail_len, &tail))
+        !bytes_take(from, stored.tail_len & ~(uint32_t)STORED_WORK, &tail))
         return false;
     if (stored.outcome != JOURNAL_DONE && stored.outcome != STORED_RESET &&
         (!take_copy(from, &rest, sizeof(rest)) || rest.left_ns > stored.end_ns ||
@@ -166,6 +207,7 @@ bool block_take_entry(struct bytes *from, struct block_entry *ret)
                                         .kind = (enum op_kind)stored.kind,
                                         .statement = statement,
                                         .outcome = (enum journal_outcome)stored.outcome,
+                                        .work = work,
                                         .request = request,
                                         .request_len = rest.request_len,
                                         .outline = outline,

@@ -9,6 +9,7 @@
 #include "conflict/base/array.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"
+#include "conflict/base/hex.h"
 
 struct departure {
     uint64_t left_ns;
@@ -79,10 +80,28 @@ static uint8_t action_of(enum tail_action action)
                                           : HISTORY_ACTION_REPLACES;
 }
 
+_Static_assert(sizeof((struct versions_work){0}.trace) == WORK_TRACE_LEN, "a trace id is copied");
+
+static uint32_t add_work(struct journal_history *builder, const struct journal_work *told)
+{
+    struct versions_work work = {.waited_ms = told->waited_ms};
+    struct buf digits cleanup(buf_deinit) = {0};
+    memcpy(work.trace, told->trace, WORK_TRACE_LEN);
+    if (told->unit.len > 0) {
+        work.unit = versions_get_unit(builder->versions, told->unit);
+    } else if (builder->units_by_trace && journal_work_is_trace(told->trace)) {
+        hex_encode(bytes_make(told->trace, WORK_TRACE_LEN), &digits);
+        work.unit = versions_get_unit(builder->versions, buf_view(&digits));
+    }
+    return versions_add_work(builder->versions, work);
+}
+
 struct history_op *journal_add_op(struct request *request, uint16_t name, uint32_t item,
                                   enum tail_action action)
 {
     struct journal_history *builder = request->builder;
+    if (request->op.work == 0 && journal_work_is_known(&request->row->work))
+        request->op.work = add_work(builder, &request->row->work);
     uint32_t index = history_append(builder->history, &request->op, NULL);
     if (index == HISTORY_FULL) {
         builder->tally->has_gap = builder->tally->too_many = true;

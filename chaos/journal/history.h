@@ -27,6 +27,7 @@ struct journal_history {
     struct versions *versions;   /* it has the tables whose keys' names are known */
     struct journal_tally *tally; /* says which tables count, and learns if the history is full */
     uint16_t region_ids[HISTORY_REGIONS_MAX]; /* by Region index; 0: no Region with data */
+    bool units_by_trace; /* a request that names no unit has its trace id as one */
 
     /* These begin all zero. */
     struct buf text;

@@ -139,6 +139,20 @@ static void write_table(struct buf *to, const struct tail_table *table)
     }
 }
 
+static void write_work(struct buf *to, const struct journal_work *work)
+{
+    write_text(to, "unit", work->unit);
+    write_number(to, "waited_ms", work->waited_ms);
+    if (journal_work_is_trace(work->trace))
+        write_hex(to, "trace", bytes_make(work->trace, WORK_TRACE_LEN));
+    for (unsigned rest = work->ignored; rest != 0; rest &= rest - 1) {
+        buf_append_text(to, rest == work->ignored ? ",\"ignored_headers\":[" : ",");
+        json_write_string(to, bytes_text(journal_work_header_names[__builtin_ctz(rest)]));
+    }
+    if (work->ignored != 0)
+        buf_append_u8(to, ']');
+}
+
 void journal_line_row(const struct journal_row *row, const struct tail *tail, uint64_t began_ns,
                       struct buf *to)
 {
@@ -166,6 +180,7 @@ void journal_line_row(const struct journal_row *row, const struct tail *tail, ui
     write_number(to, "digest", row->digest);
     write_number(to, "token", row->token);
     write_number(to, "attempt", row->attempt);
+    write_work(to, &row->work);
     write_flag(to, "loader", row->loader);
     write_flag(to, "struck", row->struck);
     write_flag(to, "stale", tail->head.stale);
@@ -352,6 +367,24 @@ static void read_tail(struct object *object, struct tail *ret)
     }
 }
 
+static void read_work(struct object *object, struct journal_work *ret)
+{
+    uint32_t count;
+    ret->unit = get_text(object, "unit", WORK_UNIT_MAX);
+    require(object, "unit", ret->unit.len == 0 || journal_work_unit_check(ret->unit));
+    ret->waited_ms = (uint32_t)get_number(object, "waited_ms", WORK_WAITED_MS_MAX);
+    (void)get_hex(object, "trace", ret->trace, WORK_TRACE_LEN);
+    const json_t *ignored = get_list(object, "ignored_headers", WORK_HEADER_COUNT, &count);
+    for (uint32_t i = 0; i < count; i++) {
+        const json_t *name = json_array_get(ignored, i);
+        for (enum journal_work_header header = 0; header < WORK_HEADER_COUNT; header++)
+            if (json_is_string(name) &&
+                bytes_is(json_text(name), journal_work_header_names[header]))
+                ret->ignored |= (uint8_t)(1u << header);
+    }
+    require(object, "ignored_headers", (uint32_t)__builtin_popcount(ret->ignored) == count);
+}
+
 static void read_row(struct object *object, struct journal_row *ret)
 {
     uint8_t call[sizeof(ret->call)];
@@ -375,6 +408,7 @@ static void read_row(struct object *object, struct journal_row *ret)
     ret->digest = (uint32_t)get_number(object, "digest", UINT32_MAX);
     ret->token = (uint32_t)get_number(object, "token", UINT32_MAX);
     ret->attempt = (uint8_t)get_number(object, "attempt", UINT8_MAX);
+    read_work(object, &ret->work);
     ret->loader = get(object, "loader", JSON_TRUE) != NULL;
     ret->struck = get(object, "struck", JSON_TRUE) != NULL;
     ret->request = get_text(object, "request", JOURNAL_REQUEST_MAX);

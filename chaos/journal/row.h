@@ -5,6 +5,7 @@
 /* What the journal holds: one row for each request that passed the front door, and gaps where rows
  * are missing. Both readers (reader.h, line.h) hand them to a visitor. */
 
+#include "chaos/journal/work.h"
 #include "region/api/harness/tail.h"
 #include "region/op/statement.h"
 
@@ -32,6 +33,7 @@ struct journal_row {
     enum op_kind kind;   /* OP_KIND_COUNT: none that is served */
     bool statement;      /* it came as PartiQL, and `kind` is the operation that it stands for */
     enum journal_outcome outcome;
+    struct journal_work work;
     /* The beginning of the request's body, if the outcome is UNKNOWN, or if it is NOT_DONE and the
      * tail names no item. */
     struct bytes request;

@@ -98,6 +98,8 @@ void journal_tally_row(struct journal_tally *tally, const struct journal_row *ro
         return;
     }
     tally->requests++;
+    for (unsigned rest = row->work.ignored; rest != 0; rest &= rest - 1)
+        tally->ignored_headers[__builtin_ctz(rest)]++;
     tally->unread +=
         row->region == REGION_ID_NONE && row->kind == OP_KIND_COUNT && error == API_UNAVAILABLE;
     if (row->region == REGION_ID_NONE && error == API_REQUEST_TOO_LARGE)

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "chaos/journal/work.h"
 #include "conflict/base/bytes.h"
 #include "region/op/op.h"
 
@@ -48,6 +49,7 @@ struct journal_tally {
     uint64_t mistakes;
     uint64_t denied; /* those of them that a policy did not allow */
     char mistake[TALLY_REFUSAL_MAX];
+    uint64_t ignored_headers[WORK_HEADER_COUNT]; /* requests with a bad value of each */
     /* Reads that were done, and that their Region has marked as stale. */
     struct {
         uint64_t count, by_operation[OP_KIND_COUNT];

@@ -8,11 +8,13 @@
 
 #include "chaos/base/text/text_output.h"
 #include "chaos/history/items.h"
+#include "chaos/journal/work.h"
 #include "chaos/judge/measure.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/report.h"
 #include "conflict/base/array.h"
 #include "conflict/base/check.h"
+#include "conflict/base/hex.h"
 #include "conflict/version_text.h"
 
 enum { VALUE_SHOWN_MAX = 100 }; /* bytes */
@@ -93,6 +95,19 @@ static void put_holders(const struct outcome *outcome, const struct missing_writ
         buf_append_text(to, "null");
 }
 
+struct lost_work lost_work(const struct outcome *outcome, const struct history_op *op)
+{
+    const struct versions_work work = versions_work_of(&outcome->history, op);
+    struct lost_work named = {.unit = work.unit == 0 ? NULL
+                                                     : outcome->history.versions->units[work.unit]};
+    struct buf digits cleanup(buf_deinit) = {0};
+    if (journal_work_is_trace(work.trace)) {
+        hex_encode(bytes_make(work.trace, sizeof(work.trace)), &digits);
+        named.trace = text_phrase("%s", buf_text(&digits));
+    }
+    return named;
+}
+
 void report_lost_entry(const struct outcome *outcome, const struct missing_write *loss,
                        struct buf *to)
 {
@@ -115,6 +130,13 @@ void report_lost_entry(const struct outcome *outcome, const struct missing_write
         loss->deletion ? "delete" : "put", reason_names[loss->reason], state_names[loss->now],
         loss->doubtful ? "true" : "false", loss->late ? "true" : "false");
     put_holders(outcome, loss, to);
+    const struct lost_work work = lost_work(outcome, op);
+    if (work.unit != NULL) {
+        buf_append_text(to, ",\"unit\":");
+        text_json(work.unit, to);
+    }
+    if (work.trace.text[0] != 0)
+        buf_printf(to, ",\"trace\":\"%s\"", work.trace.text);
     if (loss->image != NULL) {
         buf_append_text(to, ",\"item\":");
         buf_append_text(to, loss->image);

@@ -4,6 +4,7 @@
 
 /* Counts and names for people, from a program's missing writes (`outcome->missing`). */
 
+#include "chaos/base/text/text_output.h"
 #include "chaos/judge/outcome.h"
 
 /* Sets of reasons. A doubtful write belongs to LOST_DOUBTFUL only, whatever its reason is. */
@@ -66,5 +67,12 @@ bool lost_may_be_in_departed_replica(const struct lost_group *group);
 /* "order-3790", or "ada / 17" with a sort key. A long value is cut. `item` is the number in the
  * history, and `json` its key. */
 void lost_key(const struct outcome *outcome, uint32_t item, const char *json, struct buf *to);
+
+/* How the headers of a program's request have named its work. */
+struct lost_work {
+    const char *unit;    /* the user's text; NULL: none */
+    struct phrase trace; /* 32 hex digits; empty: none */
+};
+struct lost_work lost_work(const struct outcome *outcome, const struct history_op *op);
 
 #endif

@@ -39,6 +39,9 @@ enum report_topic { REPORT_FAULTS, REPORT_SERVICE, REPORT_MISSING, REPORT_TOPIC_
 /* One topic as plain text, without a newline or another control character. */
 void report_sentence(const struct outcome *outcome, enum report_topic topic, struct buf *to);
 
+/* ignored_headers.c: a sentence and a space for each header of which requests had a bad value. */
+void report_ignored_headers(const struct outcome *outcome, struct buf *to);
+
 /* homes.c: "312 writes at home, 3 strays, 40 in a failover.", and whose counts are missing. */
 void report_home_counts(const struct outcome *outcome, struct buf *to);
 /* "14 ms", "at least 2 s", or "none" if it was not measured. */

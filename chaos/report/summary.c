@@ -463,6 +463,7 @@ static void summary_service(const struct outcome *outcome, struct buf *to)
     say_events(outcome, OUTCOME_AWS_KEY, to);
     say_events(outcome, OUTCOME_AWS_TROUBLE, to);
     say_events(outcome, OUTCOME_AWS_SUMMARY, to);
+    report_ignored_headers(outcome, to);
 }
 
 void report_sentence(const struct outcome *outcome, enum report_topic topic, struct buf *to)

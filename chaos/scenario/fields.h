@@ -148,6 +148,7 @@ enum workload_key {
     WORKLOAD_ROUTE,
     WORKLOAD_MISROUTE,
     WORKLOAD_ENDPOINT,
+    WORKLOAD_UNITS,
     WORKLOAD_EXEC
 };
 enum phase_key {

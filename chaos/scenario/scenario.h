@@ -189,6 +189,12 @@ enum scenario_workload_kind {
 enum scenario_key_choice { SCENARIO_KEYS_UNIFORM, SCENARIO_KEYS_ZIPFIAN };
 enum scenario_endpoint { SCENARIO_ENDPOINT_ALL, SCENARIO_ENDPOINT_DYNAMODB };
 
+/* What names a unit of work. With TRACE, x-tidemark-unit still goes first. */
+enum scenario_units { SCENARIO_UNITS_HEADER, SCENARIO_UNITS_TRACE };
+#define SCENARIO_UNITS_EXPECTED "header or trace"
+/* For options and routes, which take the words of `workload.units`. */
+bool scenario_units_find(struct bytes word, uint8_t *ret);
+
 enum scenario_route { SCENARIO_ROUTE_ANY, SCENARIO_ROUTE_HOME };
 
 /* Of built-in workloads; item 17 has the key pk = "k17". */
@@ -208,6 +214,7 @@ struct scenario_workload {
     uint8_t kind;        /* enum scenario_workload_kind */
     uint8_t keys_chosen; /* enum scenario_key_choice */
     uint8_t endpoint;    /* EXEC: enum scenario_endpoint */
+    uint8_t units;       /* EXEC: enum scenario_units */
     bool open_loop;      /* operations are due by the rate, whether the last was answered or not */
     uint8_t writers;     /* set of Regions whose clients write: bit of its index */
     uint8_t route;       /* enum scenario_route */

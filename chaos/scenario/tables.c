@@ -71,6 +71,8 @@ static const struct choice workloads[] = {
         {NULL, 0}};
 static const struct choice endpoints[] = {
     {"all", SCENARIO_ENDPOINT_ALL}, {"dynamodb", SCENARIO_ENDPOINT_DYNAMODB}, {NULL, 0}};
+static const struct choice units[] = {
+    {"header", SCENARIO_UNITS_HEADER}, {"trace", SCENARIO_UNITS_TRACE}, {NULL, 0}};
 static const struct choice routes[] = {
     {"any", SCENARIO_ROUTE_ANY}, {"home", SCENARIO_ROUTE_HOME}, {NULL, 0}};
 static const struct choice key_choices[] = {
@@ -358,6 +360,14 @@ static const struct field workload_fields[] = {
                            .choices = endpoints,
                            .standard = "all",
                            .help = "Which AWS services of your program go to the cluster"},
+    [WORKLOAD_UNITS] =
+        {.key = "units",
+         .type = FIELD_CHOICE,
+         OF(scenario_workload, units),
+         .choices = units,
+         .standard = "header",
+         .help =
+             "With trace, a request without x-tidemark-unit has its trace id as its unit of work"},
     [WORKLOAD_EXEC] = {.key = "exec",
                        .type = FIELD_CUSTOM,
                        .read = scenario_read_exec,

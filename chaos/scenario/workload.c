@@ -25,6 +25,16 @@ const char *scenario_workload_name(enum scenario_workload_kind kind)
     return kinds[kind].name;
 }
 
+bool scenario_units_find(struct bytes word, uint8_t *ret)
+{
+    const struct choice *choice = scenario_shape_workload.at[WORKLOAD_UNITS].choices;
+    while (choice->name != NULL && !bytes_is(word, choice->name))
+        choice++;
+    if (choice->name != NULL)
+        *ret = choice->value;
+    return choice->name != NULL;
+}
+
 /* A text is a command for the shell, a list is the program and its arguments. */
 void scenario_read_exec(struct reader *reader, const struct node *node, void *into)
 {
@@ -67,6 +77,8 @@ static void finish_kind(struct reader *reader, const struct node *node, uint64_t
         reader_fail(reader, node, "'exec' is for `kind: exec`: leave out one of them");
     if (workload->kind != SCENARIO_EXEC && (given & KEY_BIT(WORKLOAD_ENDPOINT)) != 0)
         reader_fail(reader, node, "'endpoint' is for `kind: exec`: leave it out");
+    if (workload->kind != SCENARIO_EXEC && (given & KEY_BIT(WORKLOAD_UNITS)) != 0)
+        reader_fail(reader, node, "'units' is for `kind: exec`: leave it out");
 }
 
 static void finish_mix(struct reader *reader, const struct node *node, bool has_mix)

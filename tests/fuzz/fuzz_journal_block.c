@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as a block, and as the entries of one. Each row that is accepted is stored again as the
- * same bytes, and can be tallied and written as JSON. */
+ * same bytes, and can be tallied and written as JSON. The bytes are also the value of each header
+ * of work.h, and that row must be accepted. */
 
 #include "chaos/journal/block.h"
 #include "chaos/journal/line.h"
@@ -23,11 +24,26 @@ static void use_row(const struct block_entry *entry, struct bytes stored)
     journal_line_row(&entry->row, &tail, 1000, &to);
 }
 
+static void use_as_headers(struct bytes value)
+{
+    struct buf stored cleanup(buf_deinit) = {0};
+    struct journal_row row = {0};
+    struct block_entry entry;
+    for (enum journal_work_header header = 0; header < WORK_HEADER_COUNT; header++)
+        journal_work_take(&row.work, header, value);
+    block_append_row(&row, BYTES_NONE, &stored);
+    struct bytes rest = buf_view(&stored);
+    bool taken = block_take_entry(&rest, &entry);
+    check(taken);
+    use_row(&entry, buf_view(&stored));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct bytes rest = bytes_make(data, size);
     struct block_entry entry;
     (void)block_check(rest);
+    use_as_headers(rest);
     for (const uint8_t *at = data; block_take_entry(&rest, &entry); at = rest.at) {
         if (!entry.reset)
             use_row(&entry, bytes_make(at, (size_t)(rest.at - at)));

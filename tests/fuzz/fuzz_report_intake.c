@@ -65,6 +65,10 @@ static void add_row(struct outcome *outcome, struct intake *intake, const uint8_
                                     .region = outcome->scenario->cluster.region[at[0] & 1].id,
                                     .kind = (at[0] >> 3) % OP_KIND_COUNT,
                                     .outcome = at[0] >> 1 & 3,
+                                    .work = {.unit = bytes_make("<\"", at[2] % 3),
+                                             .waited_ms = at[3],
+                                             .trace = {at[1] & 3},
+                                             .ignored = at[2] >> 4},
                                     .request = body};
     struct tail_item item = {.effect = (at[1] & 7) % OP_EFFECT_COUNT,
                              .action = at[4] & 3,

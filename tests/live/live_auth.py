@@ -138,6 +138,15 @@ class Auth(unittest.TestCase):
                     capture_output=True, text=True, timeout=DEADLINE, check=True)
                 self.assertIn('"Item"', answer.stdout)
 
+    def test_the_headers_of_a_unit_of_work_may_be_signed_or_not(self):
+        work = {"x-tidemark-unit": "order  17", "x-tidemark-waited": "soon", "traceparent": "00-" + "1" * 32}
+        for port in self.cluster.front, self.cluster.port(USA):
+            self.assertIn('"Item"', self.post(port, GET, headers=work))
+            self.assertIn('"Item"', self.post(port, GET, unsigned={**work, "x-tidemark-unit": b"\xff"}))
+            self.assertIn('"Item"', self.post(port, GET, headers={"x-tidemark-unit": "é"},
+                                              unsigned={"x-tidemark-unit": "é".encode()}))
+            self.assertIn("InvalidSignature", self.post(port, GET, headers=work, unsigned={"x-tidemark-unit": "18"}))
+
     def test_a_user_is_not_the_table_loader(self):
         self.cluster.command("home", "orders", EUROPE, "--mode", "reject")
         self.addCleanup(self.cluster.command, "reset")

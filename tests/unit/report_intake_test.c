@@ -10,6 +10,7 @@
 
 #include "chaos/judge/measure.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
 #include "tests/lib/report/replicas.h"
 
 enum { US, EU, WEST, ALL = 100, UNKNOWN = -1 };
@@ -82,6 +83,36 @@ static void each_lost_write_tells_what_its_item_is_now(void **state)
     assert_verdict(
         replicas, OUTCOME_WRONG,
         "RPO 4 writes of 4 items (7 ms), 2 items not written again, 1 item deleted later");
+}
+
+static void the_requests_of_a_unit_share_its_number(void **state)
+{
+    const struct journal_work told[] = {{.ignored = 1},
+                                        {.unit = bytes_literal("a"), .trace = {0xab}},
+                                        {.waited_ms = 9},
+                                        {.trace = {0xab}},
+                                        {.unit = bytes_literal("a"), .waited_ms = 7}};
+    (void)state;
+    for (uint8_t units = SCENARIO_UNITS_HEADER; units <= SCENARIO_UNITS_TRACE; units++) {
+        struct replicas *replicas cleanup(release) = replicas_new(TABLE_EVENTUAL, "");
+        const struct history *history = &replicas->outcome.history;
+        const uint32_t numbers[] = {0, 1, 0, units == SCENARIO_UNITS_TRACE ? 2 : 0, 1};
+        replicas->scenario.workload.units = units;
+        for (size_t i = 0; i < array_len(told); i++)
+            put(replicas, US, 0)->row.work = told[i];
+        finish(replicas);
+        for (size_t i = 0; i < array_len(told); i++) {
+            const struct versions_work work = versions_work_of(history, &history->ops[i]);
+            assert_int_equal(work.unit, numbers[i]);
+            assert_int_equal(work.waited_ms, told[i].waited_ms);
+            assert_memory_equal(work.trace, told[i].trace, sizeof(work.trace));
+        }
+        assert_int_equal(history->ops[0].work, 0);
+        assert_int_equal(history->versions->work_count, array_len(told));
+        assert_string_equal(history->versions->units[history->versions->unit_count - 1],
+                            units == SCENARIO_UNITS_TRACE ? "ab000000000000000000000000000000"
+                                                          : "a");
+    }
 }
 
 static void deleting_the_table_hides_no_loss(void **state)
@@ -347,6 +378,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_lost_write_tells_what_its_item_is_now),
+        cmocka_unit_test(the_requests_of_a_unit_share_its_number),
         cmocka_unit_test(deleting_the_table_hides_no_loss),
         cmocka_unit_test(a_teardown_is_told),
         cmocka_unit_test(half_a_snapshot_is_settled_only_by_the_items),

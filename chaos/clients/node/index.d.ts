@@ -179,7 +179,8 @@ export interface Cluster extends AsyncDisposable {
   conflicts(options?: PartialOption): Promise<Conflict[]>;
   /** The most used and the most throttled keys, as `tidemark keys --json` prints them. */
   keys(table: string, options?: { limit?: number }): Promise<KeyCounts>;
-  report(options?: { sinceMs?: number }): Promise<Report>;
+  /** With `units: 'trace'`, a request without `x-tidemark-unit` has its trace id as its unit of work. */
+  report(options?: { sinceMs?: number; units?: 'header' | 'trace' }): Promise<Report>;
   status(): Promise<Status>;
   /** The last 64 KiB of the cluster's log. It is empty for an attached cluster. */
   log(): string;
@@ -402,6 +403,10 @@ export interface LostWrite {
   held_by: { region: string; state: 'serving' | 'dead' | 'paused' | 'filling' | 'removing' | 'keyless' }[];
   /** The Region whose loss took the last copy. */
   lost_in: string | null;
+  /** The header `x-tidemark-unit` of its request. */
+  unit?: string;
+  /** The trace id of its request, as 32 hex digits. */
+  trace?: string;
   /** What it wrote, if a Region or the ledger still has that. */
   item?: Item;
   doubtful: boolean;

@@ -133,6 +133,7 @@ routes:
       - $ref: "#/components/parameters/only_table"
       - $ref: "#/components/parameters/since"
       - $ref: "#/components/parameters/since_ms"
+      - $ref: "#/components/parameters/units"
     answer: {$ref: "#/components/schemas/MissingWrites"}
     errors:
       404: The cluster has no such table or Region.
@@ -147,6 +148,7 @@ routes:
         description: With `both`, the JSON has the page in the member `html`.
       - $ref: "#/components/parameters/since"
       - $ref: "#/components/parameters/since_ms"
+      - $ref: "#/components/parameters/units"
     answer: {$ref: "#/components/schemas/LiveReport"}
     page: {type: string}
     errors:
@@ -1137,6 +1139,12 @@ components:
       in: query
       schema: {type: string}
       description: The same as a time back from now, such as `10m`. It does not go with `since_ms`.
+    units:
+      name: units
+      in: query
+      schema: {type: string, enum: [header, trace]}
+      description: With `trace`, a request without `x-tidemark-unit` has its trace id as its unit of work. The default
+        is `header`, or in a run the scenario's `workload.units`.
 
   schemas:
     # ---- Shared ----
@@ -2131,6 +2139,12 @@ components:
         lost_in:
           type: [string, "null"]
           description: The Region whose loss or removal took the last copy, if there is one.
+        unit:
+          type: string
+          description: The write's unit of work, if its request had one, as in the header `x-tidemark-unit`.
+        trace:
+          type: string
+          description: The trace id of its request's `traceparent` or `X-Amzn-Trace-Id`, if it had one, as 32 hex digits.
         item:
           $ref: "#/components/schemas/Item"
           description: The item that it wrote, if a Region or the ledger still has it. The items of one answer have at

@@ -95,6 +95,8 @@ void door_record_begin(struct door_recorder *recorder, const struct exchange *ex
         else if (bytes_is(header->name, "x-amz-target") && !ret->row.loader &&
                  takes_sample(recorder, header->value, ret->row.start_ns))
             ret->detail = OP_DETAIL_SAMPLE;
+        else
+            journal_work_take_header(&ret->row.work, header);
     }
 }
 

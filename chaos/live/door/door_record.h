@@ -62,8 +62,8 @@ struct bytes door_record_tail(const struct http_answer *answer);
  * its body without the tail. */
 struct bytes door_record_end(struct door_recorder *recorder, struct door_record *record,
                              const struct exchange *exchange, const struct http_answer *answer);
-/* The row of a request that is under way, as if it ended now without an answer. It borrows the
- * request's body, and `room`. */
+/* The row of a request that is under way, as if it ended now without an answer. It borrows from
+ * the request, and `room`. */
 struct journal_row door_record_so_far(const struct door_recorder *recorder,
                                       const struct door_record *record,
                                       const struct exchange *exchange, uint64_t now_ns,

@@ -126,6 +126,15 @@ static bool read_format(struct control_request *request, struct live_report_job 
     return control_refuse(request, 400, "format: expected html, json or both");
 }
 
+static bool read_units(const struct live_report_config *config, struct control_request *request,
+                       struct live_report_job *job)
+{
+    struct bytes units = control_query(request, "units");
+    job->units = config->record->scenario->workload.units;
+    return units.at == NULL || scenario_units_find(units, &job->units) ||
+           control_refuse(request, 400, "units: expected " SCENARIO_UNITS_EXPECTED);
+}
+
 static bool can_judge(const struct live_report_config *config, struct control_request *request)
 {
     if (config->refusal != NULL)
@@ -136,8 +145,10 @@ static bool can_judge(const struct live_report_config *config, struct control_re
 void live_report_api(void *context, struct control_request *request, bool lost)
 {
     struct live_report_job *job = xcalloc(1, sizeof(*job));
+    const struct live_report_config *config = live_report_config(context);
     job->request = request;
-    if (can_judge(live_report_config(context), request) && read_since(request, job) &&
+    if (can_judge(config, request) && read_since(request, job) &&
+        read_units(config, request, job) &&
         (lost ? read_scope(request, job) : read_format(request, job)))
         live_report_enqueue(context, job);
     else

@@ -36,6 +36,7 @@ struct live_report_job {
     uint64_t since_ns;               /* 0: from the start */
     char table[TABLE_NAME_MAX + 1];  /* empty: all */
     uint64_t from;                   /* the bit of the only Region whose writes count; 0: all */
+    uint8_t units;                   /* enum scenario_units */
     struct outcome_loss losses[LIVE_REPORT_LOSSES_MAX];
     uint32_t loss_count;
     /* The requests that hung at the front door when the Regions were asked, and later those under

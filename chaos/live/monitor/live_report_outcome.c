@@ -194,6 +194,7 @@ void live_report_outcome(const struct live_report_config *config, uint64_t whole
     bool shortened = whole_ns > asked_ns;
     job->scenario = *record->scenario;
     job->scenario.expect.count = 0; /* its limits are for the whole run */
+    job->scenario.workload.units = job->units;
     if (shortened)
         job->scenario.about = "Note: " LIVE_REPORT_SHORTENED ".";
     outcome_init(outcome, &job->scenario);

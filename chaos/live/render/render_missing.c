@@ -66,6 +66,12 @@ static void render_write(json_t *write, struct buf *to)
     buf_printf(to, "  %s  %s  %s ", render_instant(write, "at_ms").text, text(write, "table"),
                json_has_text(write, "operation", "delete") ? "delete" : "write");
     render_value(json_object_get(write, "key"), "-", true, to);
+    if (json_get_text(write, "unit") != NULL) {
+        buf_append_text(to, "  unit ");
+        render_value(json_object_get(write, "unit"), "-", false, to);
+    }
+    if (json_get_text(write, "trace") != NULL)
+        buf_printf(to, "  trace %s", text(write, "trace"));
     buf_printf(to, "  in %s  %s\n", text(write, "region"), text(write, "why"));
 }
 

@@ -118,7 +118,10 @@ static void start(struct intake *intake)
     add_tables(versions, outcome->tables, outcome->table_count);
     outcome->history.versions = outcome->versions = versions;
     intake->builder = (struct journal_history){
-        .history = &outcome->history, .versions = versions, .tally = &outcome->tally};
+        .history = &outcome->history,
+        .versions = versions,
+        .tally = &outcome->tally,
+        .units_by_trace = outcome->scenario->workload.units == SCENARIO_UNITS_TRACE};
     for (uint8_t i = 0; i < cluster->region_count; i = scenario_next_data(cluster, i))
         intake->builder.region_ids[i] = cluster->region[i].id;
     if (outcome->tally.table_count > 0 && !outcome->ongoing)

@@ -388,9 +388,9 @@ class Cluster {
   }
 
   /** @type {api.Cluster['report']} */
-  async report({ sinceMs, ...rest } = {}) {
+  async report({ sinceMs, units, ...rest } = {}) {
     refuseUnknown(rest);
-    return new Report(await this.request('GET', route(['live-report'], { format: 'json', since_ms: sinceMs })));
+    return new Report(await this.request('GET', route(['live-report'], { format: 'json', since_ms: sinceMs, units })));
   }
 
   /** @type {api.Cluster['status']} */

@@ -357,7 +357,8 @@ class Cluster:
 
     def lost(self, *, table: str | None = None, since_ms: int | None = None, partial: bool = False) -> list[Json]:
         """The acknowledged writes that are missing: lost or overwritten. Raises if that is not known, or if the front
-        door acknowledged no write. With `partial` it gives what is known, and an empty list then proves nothing."""
+        door acknowledged no write. With `partial` it gives what is known, and an empty list then proves nothing.
+        A row has the `unit` and the `trace` id of its request, if that had them."""
         answer = self.request("GET", _route("lost", table=table, since_ms=since_ms))
         if not (answer["complete"] or partial):
             raise TidemarkError(f"The list of missing writes is incomplete: {answer['why_incomplete']}", answer=answer)
@@ -377,8 +378,9 @@ class Cluster:
         answer: Json = self.request("GET", _route("keys", table=table, limit=limit))
         return answer
 
-    def report(self, *, since_ms: int | None = None) -> Report:
-        return Report(self.request("GET", _route("live-report", format="json", since_ms=since_ms)))
+    def report(self, *, since_ms: int | None = None, units: Literal["header", "trace"] | None = None) -> Report:
+        """With `units="trace"`, a request without `x-tidemark-unit` has its trace id as its unit of work."""
+        return Report(self.request("GET", _route("live-report", format="json", since_ms=since_ms, units=units)))
 
     def status(self) -> Json:
         answer: Json = self.request("GET", _route("status"))

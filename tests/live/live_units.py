@@ -1,0 +1,125 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Units of work and trace ids: from a request's headers to the journal, the summary and the missing writes."""
+
+import html
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+from cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, ClusterTest, Unknown, authorization, item, main
+from drill import Drill, json_lines
+
+sys.path.insert(0, os.path.join(ROOT, "chaos", "clients", "python"))
+import tidemark  # noqa: E402
+
+TRACE = "4bf92f3577b34da6a3ce929d0e0e4736"
+TRACEPARENT = {"traceparent": f"00-{TRACE}-00f067aa0ba902b7-01"}
+HOSTILE = '<script>"é\'&\\\t\u009b31m\u202e'
+SHOWN = HOSTILE.replace("\u009b", "\ufffd").replace("\u202e", "\ufffd")
+
+
+def put(client, key, headers):
+    client.call("PutItem", headers, TableName="orders", Item=item(pk=key))
+
+
+def named(rows):
+    return [(row["key"]["pk"]["S"], row.get("unit"), row.get("trace")) for row in rows]
+
+
+class Running(ClusterTest):
+    regions = (USA, EUROPE)
+
+    def setUp(self):
+        self.helper = tidemark.attach(self.cluster.control)
+        self.helper.reset()
+        self.cluster.make_global("orders")
+        self.door = self.client(through_door=True, timeout=DEADLINE)
+        self.addCleanup(self.door.close)
+
+    def test_a_missing_write_shows_its_unit_and_trace_as_text(self):
+        self.helper.isolate(USA)
+        put(self.door, "a", {"X-Tidemark-Unit": HOSTILE.encode(), **TRACEPARENT})
+        put(self.door, "b", {"X-Amzn-Trace-Id": f"Root=1-{TRACE[:8]}-{TRACE[8:]};Sampled=1"})
+        put(self.door, "c", {"x-tidemark-waited": "5"})
+        self.helper.wipe(USA)
+        self.assertEqual(named(self.helper.lost()), [("a", SHOWN, TRACE), ("b", None, TRACE), ("c", None, None)])
+        self.assertEqual(named(self.helper.request("GET", "/v1/lost?units=trace")["lost"]),
+                         [("a", SHOWN, TRACE), ("b", TRACE, TRACE), ("c", None, None)])
+        printed = self.cluster.command("rpo", status=1)
+        self.assertIn(f'}}  unit {json.dumps(SHOWN, ensure_ascii=False)}  trace {TRACE}  in {USA}  lost_', printed)
+        self.assertIn(f'"c"}}}}  in {USA}  lost_with_disk\n', printed)
+        with tempfile.TemporaryDirectory() as folder:
+            self.cluster.command("report", "--units", "trace", "--out", f"{folder}/page")
+            text = Path(folder, "page").read_text()
+        self.assertIn(f"unit</span> <code>{html.escape(SHOWN).replace('&#x27;', '&#39;')}</code>", text)
+        self.assertEqual(text.count(f"<code>{TRACE}</code>"), 2)
+
+    def test_the_summary_tells_of_bad_headers_also_under_way(self):
+        put(self.door, "good", {"x-tidemark-unit": "a", "x-tidemark-waited": "1.5"})
+        self.assertNotIn("ignored", self.helper.report(units="trace").summary)
+        put(self.door, "long", {"x-tidemark-unit": "a" * 129})
+        put(self.door, "latin-1", {"x-tidemark-unit": "é"})
+        self.helper.pause(EUROPE)
+        with self.assertRaises(Unknown):
+            put(self.client(EUROPE, through_door=True, timeout=0.1), "hung", {"x-tidemark-waited": "-1"})
+        self.assertIn("Tidemark ignored the header x-tidemark-unit of 2 requests: it expects 1 to 128 bytes of UTF-8. "
+                      "Tidemark ignored the header x-tidemark-waited of 1 request: it expects a number of ",
+                      self.helper.report().summary)
+
+    def test_the_option_and_its_neighbours(self):
+        def said(code, *words):
+            done = subprocess.run([TIDEMARK, *words], capture_output=True, text=True, timeout=DEADLINE, check=False)
+            self.assertEqual(done.returncode, code, done)
+            return done.stdout + done.stderr
+        report = "report", "--json", "--control", self.cluster.control
+        self.helper.request("PUT", "/v1/homes/orders", {"rules": [USA]})
+        drill = "drill", "--print", "--lose", USA, "--for", "1s", "--control", self.cluster.control
+        self.assertEqual(json.loads(said(0, *drill, "--units", "trace", "--", "true"))["workload"]["units"], "trace")
+        self.assertIn("--units: expected header or trace", said(2, *drill, "--units", "span", "--", "true"))
+        self.assertIn("--units with header or trace", said(2, *report, "--units", "span"))
+        self.assertIn("--user-outage: expected a time", said(2, *drill, "--u", "soon", "--", "true"))
+        self.assertIn("--user-outage: expected a time", said(2, *report, "--u", "soon"))
+        with self.assertRaisesRegex(tidemark.TidemarkError, "units: expected header or trace"):
+            self.helper.report(units="span")
+
+
+class Run(unittest.TestCase):
+    def test_the_journal_and_the_list_of_a_run(self):
+        run = Drill(1)
+        self.addCleanup(shutil.rmtree, run.folder)
+        with run.cleanup:
+            run.begin(workload={"units": "trace"})
+            run.make_global("orders")
+            run.region("isolate", USA)
+            put(run.client(USA), "one", {"x-tidemark-unit": HOSTILE.encode(), "x-tidemark-waited": "12.7"})
+            headers = {"x-amz-target": "DynamoDB_20120810.PutItem", "authorization": authorization(USA),
+                       "content-type": "application/x-amz-json-1.0", "x-tidemark-waited": "soon", **TRACEPARENT}
+            subprocess.run(["curl", "-sSf", "--noproxy", "*", "--http2-prior-knowledge", run.endpoint(),
+                            *(f"-H{name}: {value}" for name, value in headers.items()), "-o", os.devnull,
+                            "-d", json.dumps({"TableName": "orders", "Item": item(pk="two")})], check=True)
+            run.set_clock(EUROPE, 100)
+            for key in "one", "two":
+                put(run.client(EUROPE), key, {})
+            refused = run.client(USA).raw("GetItem", {}, {"x-tidemark-unit": "three", "x-tidemark-waited": "3"})
+            self.assertGreaterEqual(refused[0], 400)
+            self.assertEqual(named(run.ask("GET", "lost")["lost"])[1], ("two", TRACE, TRACE))
+            run.region("rejoin", USA)
+            run.finish()
+        members = "unit", "waited_ms", "trace", "ignored_headers"
+        rows = [{name: row[name] for name in members if name in row}
+                for row in json_lines(run.out / "journal.ndjson.gz")]
+        self.assertEqual([row for row in rows if row], [
+            {"unit": HOSTILE, "waited_ms": 12}, {"trace": TRACE, "ignored_headers": ["x-tidemark-waited"]},
+            {"unit": "three", "waited_ms": 3}])
+        self.assertEqual(named(run.lost), [("one", SHOWN, None), ("two", TRACE, TRACE)])
+        self.assertIn("x-tidemark-waited of 1 request", (run.folder / "again/report.html").read_text())
+
+
+if __name__ == "__main__":
+    main()

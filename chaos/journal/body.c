@@ -5,6 +5,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/journal/line.h"
+#include "chaos/journal/outline.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hash.h"
 #include "region/api/json/json.h"
@@ -23,27 +24,30 @@ static json_t *load(struct bytes body)
     return body.len == 0 ? NULL : json_read(NULL, body);
 }
 
+static struct body_target target_of(const char *table, const json_t *part, enum tail_action action)
+{
+    const json_t *key = json_object_get(part, "Key");
+    return (struct body_target){.table = body_table_name(table),
+                                .part = part,
+                                .attributes = key != NULL ? key : json_object_get(part, "Item"),
+                                .action = action,
+                                .consistent = json_get_flag(part, "ConsistentRead")};
+}
+
 static void add(struct body_targets *targets, const char *table, const json_t *part,
                 enum tail_action action)
 {
     if (table == NULL)
         table = json_get_text(part, "TableName");
-    if (table == NULL || !json_is_object(part) || targets->count == TAIL_ITEMS_MAX)
-        return;
-    const json_t *key = json_object_get(part, "Key");
-    targets->at[targets->count++] =
-        (struct body_target){.table = body_table_name(table),
-                             .part = part,
-                             .attributes = key != NULL ? key : json_object_get(part, "Item"),
-                             .action = action,
-                             .consistent = json_get_flag(part, "ConsistentRead")};
+    if (table != NULL && json_is_object(part) && targets->count < TAIL_ITEMS_MAX)
+        targets->at[targets->count++] = target_of(table, part, action);
 }
 
 static void add_check(struct body_targets *targets, const json_t *part)
 {
     if (part != NULL && targets->check_count < TAIL_ITEMS_MAX)
         targets->checks[targets->check_count++] =
-            body_table_name(json_get_text_or(part, "TableName", ""));
+            target_of(json_get_text_or(part, "TableName", ""), part, TAIL_ACTION_NONE);
 }
 
 static void add_batch(struct body_targets *targets, json_t *tables)
@@ -87,21 +91,22 @@ static const json_t *statement_at(const json_t *root, enum op_kind called, size_
     return index < TAIL_ITEMS_MAX ? json_array_get(json_object_get(root, member), index) : NULL;
 }
 
-/* NULL: it is malformed. */
-static const struct partiql_statement *parse_statement(struct arena *arena, const json_t *json)
+/* It has no tree if it is malformed. */
+static struct op_statement parse_statement(struct arena *arena, const json_t *json)
 {
     struct op_statement statement = {0};
     bool readable = json_is_object(json) &&
                     shape_check_types(&shape_execute_statement, json, arena) == NULL &&
                     statement_from_json(arena, json, &statement) == NULL;
-    return readable ? statement.tree : NULL;
+    return readable ? statement : (struct op_statement){0};
 }
 
 /* Adds the statement in the form of a plain request. */
 static void add_statement(struct body_targets *targets, const json_t *json)
 {
     struct arena arena cleanup(arena_deinit) = {0};
-    const struct partiql_statement *tree = parse_statement(&arena, json);
+    const struct op_statement statement = parse_statement(&arena, json);
+    const struct partiql_statement *tree = statement.tree;
     if (tree == NULL)
         return;
     struct buf item cleanup(buf_deinit) = {0};
@@ -113,6 +118,10 @@ static void add_statement(struct body_targets *targets, const json_t *json)
                   tree->index.len > 0 ? (const char *)tree->index.at : "", tree->index.len, "Item",
                   json_loadb((char *)item.at, item.len, JSON_ALLOW_NUL, NULL), "ConsistentRead",
                   json_object_get(json, "ConsistentRead"));
+    json_object_set(plain, "Parameters", json_object_get(json, "Parameters"));
+    json_object_set_new(
+        plain, "digest",
+        json_integer(tail_digest(bytes_make(statement.digest, STATEMENT_DIGEST_LEN))));
     json_array_append_new(targets->made, plain);
     if (tree->verb == PARTIQL_EXISTS)
         add_check(targets, plain);
@@ -148,7 +157,7 @@ enum op_kind body_plain_kind(enum op_kind called, struct bytes body)
     struct arena arena cleanup(arena_deinit) = {0};
     const json_t *json;
     for (size_t i = 0; (json = statement_at(root, called, i)) != NULL; i++) {
-        const struct partiql_statement *tree = parse_statement(&arena, json);
+        const struct partiql_statement *tree = parse_statement(&arena, json).tree;
         if (tree != NULL)
             return plain_kind_of(called, tree);
     }
@@ -177,6 +186,54 @@ void body_targets_init(struct body_targets *targets, enum op_kind kind, struct b
                                      : TAIL_ACTION_NONE);
 }
 
+/* The hash that the Region would have put into its tail. 0: it is not known. */
+static uint32_t digest_of(const struct body_target *target, const struct journal_row *row)
+{
+    struct arena arena cleanup(arena_deinit) = {0};
+    struct bytes item;
+    if (!row->statement && target->action == TAIL_ACTION_DELETE)
+        return tail_digest(BYTES_NONE);
+    const json_t *values = json_object_get(target->part, row->statement ? "Parameters" : "Item");
+    if (row->outline.len > 0 && row->outline.len < row->request_len && outline_has_stand_in(values))
+        return 0;
+    if (row->statement)
+        return (uint32_t)json_get_integer(target->part, "digest");
+    return journal_key_encode(values, &arena, &item) ? tail_digest(item) : 0;
+}
+
+static void split_keys(struct body_targets *targets)
+{
+    const char *table;
+    json_t *part;
+    targets->count = 0;
+    json_object_foreach(json_object_get(targets->root, "RequestItems"), table, part)
+    {
+        const json_t *keys = json_object_get(part, "Keys");
+        for (size_t i = 0; i == 0 || i < json_array_size(keys); i++) {
+            uint32_t next = targets->count;
+            add(targets, table, part, TAIL_ACTION_NONE);
+            if (next < targets->count)
+                targets->at[next].attributes = json_array_get(keys, i);
+        }
+    }
+}
+
+const struct body_targets *body_targets_of_row(struct body_targets *room,
+                                               const struct journal_row *row,
+                                               const struct tail *tail)
+{
+    bool wanted = row->targets == NULL && !tail->head.has_items && row->kind != OP_KIND_COUNT;
+    struct bytes body = row->outline.len > 0 ? row->outline : row->request;
+    body_targets_init(room, wanted ? journal_row_called(row) : OP_GET_ITEM,
+                      wanted ? body : BYTES_NONE);
+    if (journal_row_called(row) == OP_BATCH_GET_ITEM)
+        split_keys(room);
+    for (uint32_t i = 0; i < room->count && row->kind == OP_BATCH_WRITE_ITEM; i++)
+        if (room->at[i].action != TAIL_ACTION_NONE)
+            room->at[i].digest = digest_of(&room->at[i], row);
+    return row->targets != NULL ? row->targets : room;
+}
+
 void body_targets_deinit(struct body_targets *targets)
 {
     json_decref(targets->root);
@@ -189,7 +246,7 @@ bool body_names_table(const struct body_targets *targets, const char *table)
     for (uint32_t i = 0; i < targets->count; i++)
         named |= bytes_is(targets->at[i].table, table);
     for (uint32_t i = 0; i < targets->check_count; i++)
-        named |= bytes_is(targets->checks[i], table);
+        named |= bytes_is(targets->checks[i].table, table);
     return named;
 }
 
@@ -215,7 +272,8 @@ void body_note_digest(struct journal_row *row, struct bytes body)
     row->token = after == NULL ? 0 : shorten(XXH3_64bits(quote, (size_t)(after - quote)));
 }
 
-bool body_target_key(const struct body_target *target, const char *const names[2], struct buf *to)
+bool body_target_encode_key(const struct body_target *target, const char *const names[2],
+                            struct arena *arena, struct bytes *ret)
 {
     json_t *key cleanup(json_release) = json_object();
     bool whole = true;
@@ -225,7 +283,17 @@ bool body_target_key(const struct body_target *target, const char *const names[2
         whole &=
             json_object_get(value, "NULL") == NULL && json_object_set(key, names[i], value) == 0;
     }
-    return whole && journal_key_text(key, to);
+    return whole && names[0] != NULL && journal_key_encode(key, arena, ret);
+}
+
+bool body_target_key(const struct body_target *target, const char *const names[2], struct buf *to)
+{
+    struct arena arena cleanup(arena_deinit) = {0};
+    struct bytes key;
+    if (!body_target_encode_key(target, names, &arena, &key))
+        return false;
+    item_write_json(to, key);
+    return true;
 }
 
 bool body_target_has_key(const struct body_target *target, const char *const names[2])

@@ -15,6 +15,7 @@ struct body_target {
     const json_t
         *part; /* the object with its expressions; of PartiQL, its Statement and IndexName */
     enum tail_action action;
+    uint32_t digest; /* as in struct tail_item; only body_targets_of_row sets it */
     bool consistent;
 };
 
@@ -23,13 +24,18 @@ struct body_targets {
     json_t *made; /* each PartiQL statement as a plain request, an EXISTS too; or NULL */
     struct body_target at[TAIL_ITEMS_MAX]; /* a Region refuses a request that has more */
     uint32_t count;
-    struct bytes checks[TAIL_ITEMS_MAX]; /* the table of each ConditionCheck or EXISTS */
+    struct body_target checks[TAIL_ITEMS_MAX]; /* each ConditionCheck or EXISTS */
     uint32_t check_count;
 };
 
 struct bytes body_table_name(const char *name_or_arn);
 /* A body that was cut, compressed or is no request has no targets. */
 void body_targets_init(struct body_targets *targets, enum op_kind kind, struct bytes body);
+/* Those of the body that a row has kept; none if its tail names the items. Here each key of a
+ * BatchGetItem is a target. The caller ends `room` with body_targets_deinit. */
+const struct body_targets *body_targets_of_row(struct body_targets *room,
+                                               const struct journal_row *row,
+                                               const struct tail *tail);
 void body_targets_deinit(struct body_targets *targets);
 /* Whether a target or a check is on this table. */
 bool body_names_table(const struct body_targets *targets, const char *table);
@@ -42,6 +48,9 @@ enum op_kind body_plain_kind(enum op_kind called, struct bytes body);
 void body_note_digest(struct journal_row *row, struct bytes body);
 /* Appends the text of the key (line.h). `names` are as in struct final_state. */
 bool body_target_key(const struct body_target *target, const char *const names[2], struct buf *to);
+/* The same as an encoded item. */
+bool body_target_encode_key(const struct body_target *target, const char *const names[2],
+                            struct arena *arena, struct bytes *ret);
 /* Whether it has the attributes of the key, if only as stand-ins (outline.h). */
 bool body_target_has_key(const struct body_target *target, const char *const names[2]);
 

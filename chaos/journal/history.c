@@ -27,34 +27,41 @@ uint16_t journal_get_name(struct journal_history *builder, struct bytes text)
     return name;
 }
 
-/* The table of this name that the Region served last; 0: none, or the program has deleted it. */
-static uint32_t *served(const struct request *request, struct bytes name)
+uint32_t *journal_served(const struct request *request, struct bytes name)
 {
     struct versions *versions = request->builder->versions;
     return &versions->names[versions_find_name(versions, name)].served[request->op.region];
 }
 
-/* DAX describes a table before it passes on the first call for it. */
-static void note_table(const struct request *request, struct bytes name)
+uint32_t journal_find_table(const struct request *request, struct bytes name)
 {
     const struct versions *versions = request->builder->versions;
-    const struct journal_row *row = request->row;
-    if (row->kind == OP_DELETE_TABLE)
-        *served(request, name) = 0;
-    else if (row->kind == OP_DESCRIBE_TABLE && row->loader && row->outcome == JOURNAL_DONE &&
-             *served(request, name) == 0)
-        *served(request, name) = versions->names[versions_find_name(versions, name)].table;
+    uint32_t table = *journal_served(request, name);
+    return table != 0 ? table : versions->names[versions_find_name(versions, name)].table;
 }
 
-static bool tables_were_there(const struct request *request, const struct body_targets *targets)
+/* DAX describes a table before it passes on the first call for it. */
+void journal_note_table(const struct request *request)
+{
+    const struct journal_row *row = request->row;
+    if (row->outcome == JOURNAL_NOT_DONE || request->tail->table_count == 0)
+        return;
+    struct bytes name = request->tail->tables[0].name;
+    if (row->kind == OP_DELETE_TABLE)
+        *journal_served(request, name) = 0;
+    else if (row->kind == OP_DESCRIBE_TABLE && row->loader && row->outcome == JOURNAL_DONE)
+        *journal_served(request, name) = journal_find_table(request, name);
+}
+
+bool journal_tables_were_there(const struct request *request, const struct body_targets *targets)
 {
     bool all = targets->count > 0 || request->tail->table_count > 0;
     for (uint32_t i = 0; i < request->tail->table_count; i++) {
         const struct tail_table *table = &request->tail->tables[i];
-        all &= table->identified || *served(request, table->name) != 0;
+        all &= table->identified || *journal_served(request, table->name) != 0;
     }
     for (uint32_t i = 0; i < targets->count && request->tail->table_count == 0; i++)
-        all &= *served(request, targets->at[i].table) != 0;
+        all &= *journal_served(request, targets->at[i].table) != 0;
     return all;
 }
 
@@ -149,9 +156,7 @@ static void add_target(struct request *request, const struct body_target *target
     uint16_t name = journal_get_name(builder, target->table);
     if (name == 0)
         return;
-    uint32_t table = *served(request, target->table), item = 0;
-    if (table == 0)
-        table = versions->names[name].table;
+    uint32_t table = journal_find_table(request, target->table), item = 0;
     buf_reset(&builder->text);
     if (body_target_key(target, versions->tables[table].final.key_names, &builder->text))
         item = versions_get_item(versions, table, buf_view(&builder->text));
@@ -161,13 +166,15 @@ static void add_target(struct request *request, const struct body_target *target
     if (op == NULL)
         return;
     op->strong |= target->consistent;
+    op->part = target->digest;
+    op->of_many = item != 0 && journal_row_called(request->row) == OP_BATCH_GET_ITEM;
     versions->items[item].unanswered_delete |=
         op->kind == HISTORY_DELETE && op->outcome == HISTORY_INFO;
 }
 
 /* ---- Requests ---- */
 
-static uint8_t outcome_of(const struct request *request, enum history_reason reason)
+uint8_t journal_outcome_of(const struct request *request, enum history_reason reason)
 {
     if (request->row->outcome == JOURNAL_DONE && !request->row->loader)
         return reason == HISTORY_REASON_NONE ? HISTORY_OK : HISTORY_FAILED;
@@ -228,7 +235,7 @@ static void add_lone_check(struct request *request, const struct body_targets *t
             name = journal_get_name(request->builder, bytes_text(tally->tables[i]));
     request->writes = request->op.transactional = false;
     request->op.strong = true;
-    request->op.outcome = outcome_of(request, request->op.reason);
+    request->op.outcome = journal_outcome_of(request, request->op.reason);
     if (name != 0)
         (void)journal_add_op(request, name, 0, TAIL_ACTION_NONE);
 }
@@ -237,7 +244,8 @@ static void add_request(struct request *request, const struct body_targets *targ
 {
     const struct journal_row *row = request->row;
     struct journal_history *builder = request->builder;
-    struct quality_context context = {.table_was_there = tables_were_there(request, targets)};
+    struct quality_context context = {.table_was_there =
+                                          journal_tables_were_there(request, targets)};
     const struct quality quality = quality_of(row, request->tail, context);
     if (quality.grade == QUALITY_NEITHER && row->outcome == JOURNAL_NOT_DONE) {
         if (!row->loader && !is_left_out(request, targets))
@@ -252,7 +260,7 @@ static void add_request(struct request *request, const struct body_targets *targ
         request->op.declined |= quality_is_declined(row, &request->tail->tables[i]);
     }
     request->op.reason = (uint8_t)quality.reason;
-    request->op.outcome = outcome_of(request, quality.reason);
+    request->op.outcome = journal_outcome_of(request, quality.reason);
     request->op.role = quality.grade == QUALITY_NEITHER ? HISTORY_EVIDENCE : HISTORY_FURTHER;
     for (uint32_t i = 0; i < targets->count; i++)
         add_target(request, &targets->at[i]);
@@ -280,7 +288,7 @@ static void add_request(struct request *request, const struct body_targets *targ
 static void add_probe(struct request *request)
 {
     const struct journal_row *row = request->row;
-    bool answered = row->status != 0 && row->status < 500 && row->left_ns == 0;
+    bool answered = quality_is_answered(row);
     bool throttled = api_error_throttles(request->tail->head.error);
     if (row->loader || (answered && !throttled && row->end_ns - row->start_ns <= RTO_HUNG_NS))
         return;
@@ -308,7 +316,7 @@ static bool note_checks(struct request *request, const struct body_targets *targ
         return false;
     uint32_t others = targets->count;
     for (uint32_t i = 0; i < targets->check_count; i++)
-        note_check(&request->op, targets->checks[i]);
+        note_check(&request->op, targets->checks[i].table);
     for (uint32_t i = 0; i < tail->table_count && tail->head.has_items; i++) {
         others += tail->tables[i].item_count == 0;
         for (uint32_t j = 0; j < tail->tables[i].item_count; j++)
@@ -346,21 +354,19 @@ void journal_history_row(struct journal_history *builder, const struct journal_r
         builder->last_start_ns = row->start_ns;
     if (builder->tally->too_many || !journal_find_region(builder, row->region, &request.op.region))
         return;
-    if (row->outcome != JOURNAL_NOT_DONE && tail->table_count > 0)
-        note_table(&request, tail->tables[0].name);
+    journal_note_table(&request);
     if (!quality_is_about_items(row->kind))
         add_probe(&request);
     if (!quality_is_about_items(row->kind) || (row->loader && !op_writes(row->kind)))
         return;
     request.writes = op_writes(row->kind);
-    struct body_targets targets cleanup(body_targets_deinit);
-    struct bytes body = row->outline.len > 0 ? row->outline : row->request;
-    body_targets_init(&targets, journal_row_called(row), tail->head.has_items ? BYTES_NONE : body);
-    if (note_checks(&request, &targets)) {
+    struct body_targets room cleanup(body_targets_deinit);
+    const struct body_targets *targets = body_targets_of_row(&room, row, tail);
+    if (note_checks(&request, targets)) {
         request.writes = request.op.transactional = false;
         request.op.strong = true;
     }
-    add_request(&request, &targets);
+    add_request(&request, targets);
 }
 
 void journal_history_end(struct journal_history *builder, uint64_t stopped_ns)

@@ -36,6 +36,15 @@ static uint32_t get_table(struct journal_history *builder, uint16_t name,
     return number;
 }
 
+uint32_t journal_note_served(const struct request *request, uint16_t name,
+                             const struct tail_table *reported)
+{
+    uint32_t table = reported->identified ? get_table(request->builder, name, reported) : 0;
+    if (table != 0 && !request->tail->head.cached)
+        request->builder->versions->names[name].served[request->op.region] = table;
+    return table;
+}
+
 static void note_found(struct versions *versions, const struct tail_item *reported,
                        struct history_op *op, uint32_t index)
 {
@@ -128,6 +137,10 @@ static void add_reported_item(struct request *request, uint32_t table, const str
     op->strong |= in->consistent;
     op->of_many = quality_is_page(kind) || (kind == OP_BATCH_GET_ITEM && !request->row->statement);
     op->conditional = reported->conditional;
+    if (kind == OP_BATCH_WRITE_ITEM) /* a row of an older journal tells it only of a delete */
+        op->part = action == TAIL_ACTION_DELETE && !request->row->statement
+                       ? tail_digest(BYTES_NONE)
+                       : reported->digest;
     op->paths = reported->action == TAIL_ACTION_UPDATE ? get_paths(versions, reported->paths) : 0;
     if (reported->error != API_OK) {
         op->outcome = reported->unknown && request->writes ? HISTORY_INFO : HISTORY_FAILED;
@@ -161,15 +174,20 @@ static void add_reported_item(struct request *request, uint32_t table, const str
         versions->items[item].deleted_ns = op->invoke_ns;
 }
 
-/* An answered BatchExecuteStatement names no item of a table whose statements were all refused. */
+bool journal_is_refused(const struct request *request, const struct tail_table *reported,
+                        uint8_t outcome)
+{
+    bool answered =
+        outcome == HISTORY_OK ||
+        (outcome == HISTORY_FAILED && request->row->status == 200 && request->tail->head.has_items);
+    return journal_row_called(request->row) == OP_BATCH_EXECUTE && answered &&
+           !(reported->identified && !request->writes && outcome == HISTORY_OK);
+}
+
 static void note_refused(const struct request *request, const struct tail_table *reported,
                          struct history_op *op)
 {
-    bool answered =
-        op->outcome == HISTORY_OK || (op->outcome == HISTORY_FAILED &&
-                                      request->row->status == 200 && request->tail->head.has_items);
-    if (journal_row_called(request->row) != OP_BATCH_EXECUTE || !answered ||
-        (reported->identified && !request->writes && op->outcome == HISTORY_OK))
+    if (!journal_is_refused(request, reported, op->outcome))
         return;
     bool lost = !reported->identified &&
                 request->builder->versions->names[op->table].served[op->region] != 0;
@@ -185,9 +203,7 @@ void journal_add_reported(struct request *request)
         uint16_t name = journal_get_name(request->builder, reported->name);
         if (name == 0)
             continue;
-        uint32_t table = reported->identified ? get_table(request->builder, name, reported) : 0;
-        if (table != 0 && !request->tail->head.cached)
-            request->builder->versions->names[name].served[request->op.region] = table;
+        uint32_t table = journal_note_served(request, name, reported);
         for (uint32_t j = 0; table != 0 && j < reported->item_count; j++)
             add_reported_item(request, table, reported, &reported->items[j]);
         struct history_op *op =

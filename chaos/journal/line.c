@@ -20,6 +20,7 @@ const char *const journal_outcome_words[] = {"done", "untold", "not_done", "unkn
 const char *const journal_gap_words[] = {"full", "missing", "open", NULL};
 static const char *const effect_words[] = {"none", "read", "check", "put", "delete", NULL};
 static const char *const action_words[] = {"none", "put", "update", "delete", NULL};
+static const char *const grade_words[] = {"good", "bad", "neither", NULL};
 static const char *const mode_words[] = {"regional", "eventual", "strong", NULL};
 
 /* ---- Keys ---- */
@@ -103,13 +104,24 @@ static void write_version(struct buf *to, const char *name, const char *epoch_na
     write_number(to, epoch_name, version_epoch(version.seq));
 }
 
-static void write_item(struct buf *to, const struct tail_item *item)
+static void write_grade(struct buf *to, enum quality_grade grade, enum quality_grade of_line)
 {
+    if (grade != of_line)
+        write_text(to, "grade", bytes_text(grade_words[grade]));
+}
+
+static void write_item(struct buf *to, const struct line_item *listed, enum quality_grade grade)
+{
+    const struct tail_item *item = &listed->item;
     write_name(to, "key");
     item_write_json(to, item->key);
     write_number(to, "partition", item->partition);
     if (item->action != TAIL_ACTION_NONE)
         write_text(to, "action", bytes_text(action_words[item->action]));
+    write_number(to, "digest", item->digest);
+    write_grade(to, listed->grade, grade);
+    if (listed->from_request)
+        return;
     write_flag(to, "conditional", item->conditional);
     if (item->paths.len > 0)
         write_hex(to, "paths", item->paths);
@@ -123,19 +135,22 @@ static void write_item(struct buf *to, const struct tail_item *item)
     write_flag(to, "unknown", item->unknown);
 }
 
-static void write_table(struct buf *to, const struct tail_table *table)
+static void write_table(struct buf *to, const struct line_table *listed, enum quality_grade grade)
 {
+    const struct tail_table *table = &listed->table;
     write_text(to, "name", table->name);
+    write_flag(to, "from_request", listed->from_request);
+    write_grade(to, listed->grade, grade);
     if (table->identified) {
         write_hex(to, "id", bytes_make(table->id, TABLE_ID_LEN));
         write_text(to, "mode", bytes_text(mode_words[table->mode]));
     }
     write_flag(to, "consistent", table->consistent);
     write_number(to, "unprocessed", table->unprocessed);
-    for (uint32_t i = 0; i < table->item_count; i++) {
+    for (uint32_t i = 0; i < listed->item_count; i++) {
         buf_append_text(to, i == 0 ? ",\"items\":[{" : ",{");
-        write_item(to, &table->items[i]);
-        buf_append_text(to, i + 1 == table->item_count ? "}]" : "}");
+        write_item(to, &listed->items[i], grade);
+        buf_append_text(to, i + 1 == listed->item_count ? "}]" : "}");
     }
 }
 
@@ -153,8 +168,8 @@ static void write_work(struct buf *to, const struct journal_work *work)
         buf_append_u8(to, ']');
 }
 
-void journal_line_row(const struct journal_row *row, const struct tail *tail, uint64_t began_ns,
-                      struct buf *to)
+void journal_line_row(const struct journal_row *row, const struct tail *tail,
+                      const struct line_notes *notes, uint64_t began_ns, struct buf *to)
 {
     buf_append_text(to, "{\"type\":\"request\"");
     write_signed(to, "start_ns", (int64_t)(row->start_ns - began_ns));
@@ -168,6 +183,7 @@ void journal_line_row(const struct journal_row *row, const struct tail *tail, ui
     if (row->statement)
         write_text(to, "stands_for", bytes_text(op_name(row->kind)));
     write_text(to, "outcome", bytes_text(journal_outcome_words[row->outcome]));
+    write_text(to, "grade", bytes_text(grade_words[notes->grade]));
     write_number(to, "status", row->status);
     if (tail->head.error != API_OK)
         write_text(to, "error", bytes_text(api_error_name(tail->head.error)));
@@ -186,10 +202,10 @@ void journal_line_row(const struct journal_row *row, const struct tail *tail, ui
     write_flag(to, "stale", tail->head.stale);
     write_flag(to, "cached", tail->head.cached);
     write_number(to, "count", tail->count);
-    for (uint32_t i = 0; i < tail->table_count; i++) {
+    for (uint32_t i = 0; i < notes->table_count; i++) {
         buf_append_text(to, i == 0 ? ",\"tables\":[{" : ",{");
-        write_table(to, &tail->tables[i]);
-        buf_append_text(to, i + 1 == tail->table_count ? "}]" : "}");
+        write_table(to, &notes->tables[i], notes->grade);
+        buf_append_text(to, i + 1 == notes->table_count ? "}]" : "}");
     }
     write_text(to, "request", utf8_prefix(row->request, JOURNAL_REQUEST_MAX));
     write_number(to, "request_bytes", row->request_len);
@@ -308,10 +324,17 @@ static enum api_error get_error(struct object *object)
 
 /* ---- Reading: objects ---- */
 
+static void skip_grade(struct object *object)
+{
+    if (json_object_get(object->json, "grade") != NULL)
+        (void)get_word(object, "grade", grade_words);
+}
+
 static void read_action(struct object *object, struct tail_item *ret)
 {
     if (json_object_get(object->json, "action") != NULL)
         ret->action = (enum tail_action)get_word(object, "action", action_words);
+    ret->digest = (uint32_t)get_number(object, "digest", UINT32_MAX);
     ret->conditional = get(object, "conditional", JSON_TRUE) != NULL;
     struct bytes hex = get_text(object, "paths", (size_t)2 * TAIL_PATHS_MAX * TAIL_PATH_LEN);
     uint8_t *paths = arena_alloc(&object->parse->arena, hex.len / 2);
@@ -319,12 +342,16 @@ static void read_action(struct object *object, struct tail_item *ret)
         ret->paths = bytes_make(paths, hex.len / 2);
 }
 
-static void read_item(struct object object, struct tail_item *ret)
+/* False: it comes from the request's body. */
+static bool read_item(struct object object, struct tail_item *ret)
 {
     const json_t *key = get(&object, "key", JSON_OBJECT);
     require(&object, "key", journal_key_encode(key, &object.parse->arena, &ret->key));
-    ret->partition = (uint32_t)get_number(&object, "partition", TABLE_PARTITIONS_MAX - 1);
     read_action(&object, ret);
+    skip_grade(&object);
+    if (object.taken == json_object_size(object.json))
+        return false;
+    ret->partition = (uint32_t)get_number(&object, "partition", TABLE_PARTITIONS_MAX - 1);
     ret->effect = (enum op_effect)get_word(&object, "effect", effect_words);
     ret->version = get_version(&object, "version", "epoch");
     ret->found = get_version(&object, "found", "found_epoch");
@@ -334,22 +361,32 @@ static void read_item(struct object object, struct tail_item *ret)
     ret->unknown = get(&object, "unknown", JSON_TRUE) != NULL;
     require(&object, "effect", tail_item_check(ret));
     require_no_more(&object, "items");
+    return true;
 }
 
-static void read_table(struct object object, struct tail_table *ret)
+/* False: only the request's body names it. */
+static bool read_table(struct object object, struct tail_table *ret)
 {
+    if (get(&object, "from_request", JSON_TRUE) != NULL)
+        return false;
+    skip_grade(&object);
     ret->name = get_text(&object, "name", TABLE_NAME_MAX);
     ret->consistent = get(&object, "consistent", JSON_TRUE) != NULL;
     ret->unprocessed = (uint32_t)get_number(&object, "unprocessed", TAIL_ITEMS_MAX);
     ret->identified = get_hex(&object, "id", ret->id, TABLE_ID_LEN);
-    if (ret->identified) {
+    if (ret->identified)
         ret->mode = (enum table_mode)get_word(&object, "mode", mode_words);
-        const json_t *items = get_list(&object, "items", TAIL_ITEMS_MAX, &ret->item_count);
-        ret->items = arena_array(&object.parse->arena, struct tail_item, ret->item_count);
-        for (uint32_t i = 0; i < ret->item_count; i++)
-            read_item((struct object){object.parse, json_array_get(items, i), 0}, &ret->items[i]);
+    uint32_t count;
+    const json_t *items = get_list(&object, "items", 2 * TAIL_ITEMS_MAX, &count);
+    ret->items = arena_array(&object.parse->arena, struct tail_item, count);
+    for (uint32_t i = 0; i < count; i++) {
+        struct tail_item item = {0};
+        if (read_item((struct object){object.parse, json_array_get(items, i), 0}, &item))
+            ret->items[ret->item_count++] = item;
     }
+    require(&object, "items", ret->item_count <= (ret->identified ? TAIL_ITEMS_MAX : 0));
     require_no_more(&object, "tables");
+    return true;
 }
 
 static void read_tail(struct object *object, struct tail *ret)
@@ -359,12 +396,17 @@ static void read_tail(struct object *object, struct tail *ret)
     ret->head.cached = get(object, "cached", JSON_TRUE) != NULL;
     ret->message = get_text(object, "message", TAIL_MESSAGE_MAX);
     ret->count = (uint32_t)get_number(object, "count", UINT32_MAX);
-    const json_t *tables = get_list(object, "tables", TAIL_TABLES_MAX, &ret->table_count);
-    ret->tables = arena_array(&object->parse->arena, struct tail_table, ret->table_count);
-    for (uint32_t i = 0; i < ret->table_count; i++) {
-        read_table((struct object){object->parse, json_array_get(tables, i), 0}, &ret->tables[i]);
-        ret->head.has_items |= ret->tables[i].item_count > 0;
+    uint32_t count;
+    const json_t *tables = get_list(object, "tables", TAIL_TABLES_MAX + 2 * TAIL_ITEMS_MAX, &count);
+    ret->tables = arena_array(&object->parse->arena, struct tail_table, count);
+    for (uint32_t i = 0; i < count; i++) {
+        struct tail_table *table = &ret->tables[ret->table_count];
+        ret->table_count +=
+            read_table((struct object){object->parse, json_array_get(tables, i), 0}, table);
+        ret->head.has_items |= table->item_count > 0;
     }
+    require(object, "tables", ret->table_count <= TAIL_TABLES_MAX);
+    skip_grade(object);
 }
 
 static void read_work(struct object *object, struct journal_work *ret)

@@ -2,16 +2,39 @@
 #ifndef JOURNAL_LINE_H
 #define JOURNAL_LINE_H
 
-/* A row or a gap as a line of journal.ndjson.gz, and back. README.md lists the members. Reading a
- * line and writing it again gives the same bytes. */
+/* A row or a gap as a line of journal.ndjson.gz, and back. README.md lists the members. The reader
+ * skips the grades and all that comes from the request's body, because listing.h finds them again.
+ */
 
 #include <jansson.h>
 
-#include "chaos/journal/row.h"
+#include "chaos/journal/quality.h"
+
+struct line_item {
+    struct tail_item item;
+    bool from_request; /* then it has only a key, an action and a digest */
+    enum quality_grade grade;
+};
+
+struct line_table {
+    struct tail_table table; /* its own items are not written */
+    bool from_request;
+    enum quality_grade grade; /* of what it has no items for */
+    struct line_item *items;
+    uint32_t item_count;
+};
+
+/* What a line has beside its row and the head of its tail. */
+struct line_notes {
+    enum quality_grade grade;
+    bool has_bad; /* the request is bad, or a part of it */
+    struct line_table *tables;
+    uint32_t table_count;
+};
 
 /* Each appends an object without its closing brace. Times are written as ns since began_ns. */
-void journal_line_row(const struct journal_row *row, const struct tail *tail, uint64_t began_ns,
-                      struct buf *to);
+void journal_line_row(const struct journal_row *row, const struct tail *tail,
+                      const struct line_notes *notes, uint64_t began_ns, struct buf *to);
 void journal_line_gap(const struct journal_gap *gap, struct buf *to);
 
 /* Visits the row or gap of a line, which was parsed with JSON_ALLOW_NUL. False: `why` names the

@@ -5,19 +5,41 @@
 
 #include "chaos/journal/outline.h"
 
+#include "chaos/base/text/json_get.h"
 #include "conflict/base/check.h"
 
 /* PartiQL checks the types of lists and sets. Any other value becomes NULL, which is no key. */
+static const char *const stand_ins[] = {"{\"NULL\":true}", "{\"L\":[]}", "{\"SS\":[\"\"]}",
+                                        "{\"NS\":[\"0\"]}", "{\"BS\":[\"\"]}"};
+
 static const char *stand_in_for(const uint8_t *value, const uint8_t *end)
 {
-    static const char *const typed[] = {"{\"L\":[]}", "{\"SS\":[\"\"]}", "{\"NS\":[\"0\"]}",
-                                        "{\"BS\":[\"\"]}"};
     const uint8_t *type = memchr(value, '"', (size_t)(end - value));
-    for (size_t i = 0; i < array_len(typed) && type != NULL; i++)
+    for (size_t i = 1; i < array_len(stand_ins) && type != NULL; i++)
         if (bytes_starts_with(bytes_make(type, (size_t)(end - type)),
-                              bytes_make(typed[i] + 1, strcspn(typed[i] + 1, ":"))))
-            return typed[i];
-    return "{\"NULL\":true}";
+                              bytes_make(stand_ins[i] + 1, strcspn(stand_ins[i] + 1, ":"))))
+            return stand_ins[i];
+    return stand_ins[0];
+}
+
+static bool is_stand_in(const json_t *value)
+{
+    char text[16];
+    size_t len = json_dumpb(value, text, sizeof(text), JSON_COMPACT);
+    for (size_t i = 0; i < array_len(stand_ins) && len <= sizeof(text); i++)
+        if (bytes_is(bytes_make(text, len), stand_ins[i]))
+            return true;
+    return false;
+}
+
+bool outline_has_stand_in(const json_t *values)
+{
+    bool found = false;
+    json_each(value, values)
+        found |= is_stand_in(value);
+    json_each_member(name, value, (json_t *)values)
+        found |= is_stand_in(value);
+    return found;
 }
 
 /* The objects and arrays around an attribute value. */

@@ -107,6 +107,23 @@ bool quality_is_mistake(const struct tail *tail, const struct tail_table *in, en
            (error != API_ACCESS_DENIED || in->mode != TABLE_STRONG || served_any);
 }
 
+enum quality_grade quality_of_item(const struct journal_row *row, const struct tail *tail,
+                                   const struct tail_table *in, const struct tail_item *item,
+                                   struct quality whole)
+{
+    bool batch = row->kind == OP_BATCH_WRITE_ITEM || row->kind == OP_BATCH_GET_ITEM;
+    if (whole.grade == QUALITY_NEITHER ||
+        (item->error != API_OK && quality_is_mistake(tail, in, item->error)))
+        return QUALITY_NEITHER;
+    if (item->error != API_OK) {
+        enum history_reason reason = quality_reason_of_statement(item->error);
+        bool good = reason == HISTORY_REASON_CONDITION || reason == HISTORY_REASON_CONFLICT;
+        return good ? QUALITY_GOOD : QUALITY_BAD;
+    }
+    bool unprocessed = batch && item->effect == OP_EFFECT_NONE;
+    return unprocessed && whole.reason == HISTORY_REASON_NONE ? QUALITY_BAD : whole.grade;
+}
+
 bool quality_is_partial(const struct journal_row *row, const struct tail_table *table)
 {
     bool failed = table->unprocessed > 0;

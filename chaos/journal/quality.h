@@ -32,6 +32,11 @@ struct quality_context {
 struct quality quality_of(const struct journal_row *row, const struct tail *tail,
                           struct quality_context context);
 
+/* Of an item in the tail of a request whose quality is `whole`. */
+enum quality_grade quality_of_item(const struct journal_row *row, const struct tail *tail,
+                                   const struct tail_table *in, const struct tail_item *item,
+                                   struct quality whole);
+
 /* Why a statement of a batch has failed. */
 enum history_reason quality_reason_of_statement(enum api_error error);
 
@@ -41,6 +46,12 @@ static inline bool quality_is_about_items(enum op_kind kind)
 #define OP(enumerator, ...) kind == OP_##enumerator ||
     return OP_KEYS_MAP(OP) OP_RANGE_MAP(OP) OP_TRANSACTION_MAP(OP) OP_STATEMENT_MAP(OP) false;
 #undef OP
+}
+
+/* A call without items that was not answered is a failed probe (history.h). */
+static inline bool quality_is_answered(const struct journal_row *row)
+{
+    return row->status != 0 && row->status < 500 && row->left_ns == 0;
 }
 
 /* When the client stopped waiting: history_op.return_ns. A paused Region may answer much later. */

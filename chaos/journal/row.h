@@ -19,6 +19,8 @@ enum journal_outcome {
 
 enum { JOURNAL_REQUEST_MAX = 64 * 1024, JOURNAL_OUTLINE_MAX = 448 * 1024 };
 
+struct body_targets;
+
 /* Times are CLOCK_MONOTONIC of the door's process. */
 struct journal_row {
     uint64_t start_ns, end_ns;
@@ -42,6 +44,7 @@ struct journal_row {
     bool loader;          /* `tidemark tables` sent it, so it is not the program's */
     bool struck;          /* a fault at one request has changed it or its answer */
     bool waiting;         /* its client still waits at end_ns; such a row is never stored */
+    const struct body_targets *targets; /* if a reader has parsed its body already; or NULL */
 };
 
 /* The operation that the client named. */

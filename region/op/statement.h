@@ -35,9 +35,9 @@ struct op_statement {
     /* Why the statement cannot be carried out; API_OK if it can. op_plan reports it. */
     enum api_error error;
     const char *message;
+    uint8_t digest[STATEMENT_DIGEST_LEN]; /* of its text and parameters */
 
     /* SELECT */
-    uint8_t digest[STATEMENT_DIGEST_LEN]; /* of its text and parameters, for NextToken */
     bool start_given, next_given;
     struct statement_position start, next; /* `next` only with parts */
     const struct partiql_read *read;       /* of a Query */

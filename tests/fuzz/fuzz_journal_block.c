@@ -8,6 +8,7 @@
 #include "chaos/journal/tally.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "tests/lib/journal_listed.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -21,7 +22,7 @@ static void use_row(const struct block_entry *entry, struct bytes stored)
     block_append_row(&entry->row, entry->tail, &to);
     check(bytes_equal(buf_view(&to), stored));
     journal_tally_row(&(struct journal_tally){0}, &entry->row, &tail);
-    journal_line_row(&entry->row, &tail, 1000, &to);
+    listed_line(&entry->row, &tail, 1000, &to);
 }
 
 static void use_as_headers(struct bytes value)

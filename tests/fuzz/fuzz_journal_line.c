@@ -5,6 +5,7 @@
 #include "chaos/journal/line.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "tests/lib/journal_listed.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -12,7 +13,7 @@ enum { BEGAN_NS = 1000 };
 
 static void on_row(void *to, const struct journal_row *row, const struct tail *tail)
 {
-    journal_line_row(row, tail, BEGAN_NS, to);
+    listed_line(row, tail, BEGAN_NS, to);
 }
 
 static void on_gap(void *to, const struct journal_gap *gap)

@@ -111,18 +111,33 @@ def many_items():
             function(**members)
 
 
+def batches(fate, client, first=0, value="v"):
+    writes = [{"PutRequest": {"Item": item(pk=f"p{n}", v=value)}} for n in (0, 1)]
+    statements = [{"Statement": 'UPDATE "global" SET v = ? WHERE pk = ?', "Parameters": [{"S": value}, {"S": f"p{n}"}]}
+                  for n in (0, 1)]
+    writes.append({"DeleteRequest": {"Key": item(pk="p2")}})
+    statements.append({"Statement": "DELETE FROM \"global\" WHERE pk = 'p2'"})
+    call(fate + " writes", client.batch_write_item, RequestItems={"global": writes[first:]})
+    call(fate + " statements", client.batch_execute_statement, Statements=statements[first:])
+
+
 def refusals():
     call("no table", usa.put_item, TableName="nowhere", Item=item(pk="x" * 100_000))
     call("no key", usa.put_item, TableName="local", Item=item(other="x"))
     call("no region", connect("sa-east-1").put_item, TableName="local", Item=item(pk="x"))
-    for error, share in ("InternalServerError", 1), ("ThrottlingException", 0.5), (None, 0):
+    for error, share in ("InternalServerError", 1), ("ThrottlingException", 1), ("ThrottlingException", 0.5), (None, 0):
         rules = [{"id": error, "kind": "error", "error": error, "share": share}] if error else []
         status, _, said = own_port(USA).http("PUT", "/tidemark/faults", json.dumps({"faults": rules}))
         assert status == 200, said
-        if share == 1:
+        if error == "InternalServerError":
             call("retried", connect(USA, tries=2).put_item, TableName="local", Item=item(pk="retried"))
+        elif share == 1:
+            batches("throttled", usa)
         elif share:
             call("half", usa.batch_write_item, RequestItems={"local": puts("h", 25)})
+    call("other half", usa.batch_write_item, RequestItems=current.entry["answer"]["UnprocessedItems"])
+    batches("served", usa, 1)
+    batches("changed", usa, 1, "w")
 
 
 def send_only(name):
@@ -169,6 +184,8 @@ def lost_answers():
     with contextlib.closing(send_only("killed")):
         tidemark("region", "kill", EUROPE)
     call("dead", europe.put_item, TableName="global", Item=item(pk="dead"))
+    call("dead get", europe.batch_get_item, RequestItems={"global": {"Keys": [item(pk="a"), item(pk="b")]}})
+    batches("dead", europe)
     tidemark("region", "restart", EUROPE)
     wait_until("Europe serves", lambda: call(None, europe.put_item, TableName="global", Item=item(pk="back")))
 

@@ -55,6 +55,11 @@ class Run:
 
 
 def items(row):
+    """Those that a Region has told of."""
+    return [each for each in all_items(row) if "effect" in each]
+
+
+def all_items(row):
     return [each for table in row.get("tables", []) for each in table.get("items", [])]
 
 
@@ -83,6 +88,9 @@ class Ledger(unittest.TestCase):
             self.assertEqual((row["operation"], row.get("region", "sa-east-1")), (entry["operation"], entry["region"]))
             self.assertEqual("left_ns" in row, "status" not in entry, where)
             told = entry.get("status") == 200 or "ConditionalCheckFailed" in json.dumps(entry.get("answer"))
+            if entry.get("name") == "throttled statements":  # the answer has status 200, and an error for each
+                self.assertEqual((row["outcome"], row["error"]), ("not_done", "ThrottlingException"))
+                continue
             self.assertEqual(row["outcome"] == "done", told, where)
             if "status" in entry:
                 self.assertEqual((row["status"], row.get("error")), (entry["status"], entry["error"]), where)
@@ -143,6 +151,34 @@ class Ledger(unittest.TestCase):
         for name in "create odd", "drop":
             self.assertEqual(self.named[name]["tables"][0]["id"], self.ledger["ids"]["odd"])
 
+    def test_requests_that_no_region_served(self):
+        for name, grade, key in (("dead", "bad", "dead"), ("killed", "bad", "killed"), ("retried", "bad", "retried"),
+                                 ("no region", "neither", "x")):
+            row = self.named[name]
+            self.assertEqual((row["grade"], all_items(row)),
+                             (grade, [{"key": {"pk": {"S": key}}, "action": "put", "digest": row["digest"]}]), name)
+        self.assertEqual([(table["name"], table["from_request"]) for table in self.named["dead"]["tables"]],
+                         [("global", True)])
+        for name, table in ("no table", "nowhere"), ("no key", "local"):
+            row = self.named[name]
+            self.assertEqual((row["grade"], row["tables"][0]["name"], all_items(row)), ("neither", table, []))
+        self.assertEqual([each["key"]["pk"]["S"] for each in all_items(self.named["dead get"])], ["a", "b"])
+        half = self.named["half"]
+        self.assertEqual({(each["effect"], each.get("grade", half["grade"])) for each in items(half)},
+                         {("put", "good"), ("none", "bad")})
+
+    def test_a_write_has_one_digest_in_every_batch(self):
+        for kind in "writes", "statements":
+            seen = [{each["key"]["pk"]["S"]: each["digest"] for each in all_items(self.named[f"{fate} {kind}"])}
+                    for fate in ("dead", "throttled", "served", "changed")]
+            dead, throttled, served, changed = seen
+            self.assertEqual([len(each) for each in seen], [3, 3, 2, 2], kind)
+            self.assertEqual(len(set(dead.values())), 3)
+            self.assertEqual((throttled, served), (dead, {key: dead[key] for key in served}))
+            self.assertEqual([changed[key] == served[key] for key in ("p1", "p2")], [False, True])
+        unprocessed = {each["digest"] for each in items(self.named["half"]) if each["effect"] == "none"}
+        self.assertEqual({each["digest"] for each in items(self.named["other half"])}, unprocessed)
+
     def test_samples(self):
         written = {json.dumps(each["key"]): each["version"] for row in self.rows for each in items(row)
                    if "version" in each}
@@ -173,7 +209,8 @@ class Ledger(unittest.TestCase):
     def test_the_manual_names_each_member(self):
         with open(f"{ROOT}/chaos/journal/README.md", encoding="utf-8") as file:
             known = set(re.findall(r"`(\w+)`", file.read()))
-        used = {name for row in self.rows for part in (row, *row.get("tables", []), *items(row)) for name in part}
+        used = {name for row in self.rows for part in (row, *row.get("tables", []), *all_items(row))
+                for name in part}
         self.assertEqual(used - known, set())
 
 

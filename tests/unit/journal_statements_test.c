@@ -15,6 +15,7 @@
 #include "chaos/journal/quality.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "tests/lib/journal_listed.h"
 
 #define STATEMENT(text) "{\"Statement\":\"" text "\"}"
 
@@ -63,7 +64,7 @@ static void a_body_tells_the_keys_of_its_writes(void **state)
 static void take_row(void *builder, const struct journal_row *row, const struct tail *tail)
 {
     struct buf line cleanup(buf_deinit) = {0};
-    journal_line_row(row, tail, 0, &line);
+    listed_line(row, tail, 0, &line);
     buf_append_u8(&line, 0);
     assert_non_null(
         strstr((char *)line.at, "\"BatchExecuteStatement\",\"stands_for\":\"BatchWriteItem\""));

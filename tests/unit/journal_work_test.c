@@ -8,10 +8,10 @@
 #include <cmocka.h>
 
 #include "chaos/journal/block.h"
-#include "chaos/journal/line.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
+#include "tests/lib/journal_listed.h"
 
 #define HEAD                                                                                       \
     "{\"type\":\"request\",\"start_ns\":0,\"end_ns\":0,\"operation\":\"PutItem\",\"outcome\":"     \
@@ -26,7 +26,7 @@
 
 static void on_row(void *to, const struct journal_row *row, const struct tail *tail)
 {
-    journal_line_row(row, tail, 0, to);
+    listed_line(row, tail, 0, to);
 }
 
 /* `to` gets the line as it is written again, or the refusal. */

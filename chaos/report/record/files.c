@@ -15,6 +15,7 @@
 
 #include "chaos/base/text/document.h"
 #include "chaos/base/text/text.h"
+#include "chaos/report/record/intake.h"
 #include "chaos/report/record/saved.h"
 #include "chaos/scenario/random.h"
 #include "conflict/base/alloc.h"
@@ -128,6 +129,9 @@ bool report_journal_save(struct outcome *outcome, const char *journal, const cha
 {
     struct target target;
     struct saved_journal rows = saved_journal_of(outcome);
+    struct journal_listing listing cleanup(journal_listing_deinit);
+    intake_begin_listing(outcome, &listing);
+    rows.listing = &listing;
     if (target_open(&target, directory, journal_name))
         rows.sink = &target.sink;
     else
@@ -263,7 +267,10 @@ bool report_journal_copy(const struct outcome *outcome, const char *from, const 
     if (!outcome->has_journal)
         return true;
     bool opened = target_open(&target, directory, journal_name);
-    const struct saved_journal rows = {.began_ns = outcome->began_ns, .sink = &target.sink};
+    struct journal_listing listing cleanup(journal_listing_deinit);
+    intake_begin_listing(outcome, &listing);
+    const struct saved_journal rows = {
+        .began_ns = outcome->began_ns, .sink = &target.sink, .listing = &listing};
     if (opened && !read_journal(outcome->scenario, from, rows, error))
         target_failed(&target);
     return put_in_place(opened && target_close(&target), directory, journal_name, error);

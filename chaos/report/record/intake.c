@@ -85,6 +85,20 @@ static void add_tables(struct versions *versions, const struct outcome_table *ta
     }
 }
 
+static void add_regions(struct journal_history *builder, const struct scenario_cluster *cluster)
+{
+    for (uint8_t i = 0; i < cluster->region_count; i = scenario_next_data(cluster, i))
+        builder->region_ids[i] = cluster->region[i].id;
+}
+
+void intake_begin_listing(const struct outcome *outcome, struct journal_listing *ret)
+{
+    journal_listing_init(ret);
+    add_regions(&ret->builder, &outcome->scenario->cluster);
+    add_tables(&ret->versions, outcome->tables, outcome->table_count);
+    add_tables(&ret->versions, outcome->unjudged.tables, outcome->unjudged.table_count);
+}
+
 static void start_all_tables(struct intake *intake)
 {
     struct outcome_unjudged *unjudged = &intake->outcome->unjudged;
@@ -102,7 +116,6 @@ static void start(struct intake *intake)
 {
     struct outcome *outcome = intake->outcome;
     struct versions *versions = &intake->versions;
-    const struct scenario_cluster *cluster = &outcome->scenario->cluster;
     clear_history(intake);
     clear_tally(outcome);
     versions_init(versions);
@@ -122,8 +135,7 @@ static void start(struct intake *intake)
         .versions = versions,
         .tally = &outcome->tally,
         .units_by_trace = outcome->scenario->workload.units == SCENARIO_UNITS_TRACE};
-    for (uint8_t i = 0; i < cluster->region_count; i = scenario_next_data(cluster, i))
-        intake->builder.region_ids[i] = cluster->region[i].id;
+    add_regions(&intake->builder, &outcome->scenario->cluster);
     if (outcome->tally.table_count > 0 && !outcome->ongoing)
         start_all_tables(intake);
 }

@@ -9,7 +9,7 @@
  * false. An `ongoing` outcome takes the rows of the door's last start that lie within its time, and
  * keeps them in spite of a gap. */
 
-#include "chaos/journal/row.h"
+#include "chaos/journal/listing.h"
 #include "chaos/judge/outcome.h"
 
 struct intake;
@@ -23,5 +23,8 @@ void intake_life(struct intake *intake);
 void intake_row(struct intake *intake, const struct journal_row *row, const struct tail *tail);
 void intake_gap(struct intake *intake, const struct journal_gap *gap);
 void intake_end(struct intake *intake);
+
+/* Begins a listing with the outcome's Regions and all its tables, whose texts it borrows. */
+void intake_begin_listing(const struct outcome *outcome, struct journal_listing *ret);
 
 #endif

@@ -9,6 +9,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text_output.h"
+#include "chaos/journal/body.h"
 #include "chaos/journal/line.h"
 #include "chaos/journal/reader.h"
 #include "chaos/report/record/intake.h"
@@ -284,12 +285,18 @@ struct saved_journal saved_journal_of(struct outcome *outcome)
 static void pass_row(void *context, const struct journal_row *row, const struct tail *tail)
 {
     const struct saved_journal *journal = context;
-    if (journal->intake != NULL)
+    if (journal->sink == NULL) {
         intake_row(journal->intake, row, tail);
-    if (journal->sink != NULL) {
-        journal_line_row(row, tail, journal->began_ns, &journal->sink->to);
-        saved_line_end(journal->sink);
+        return;
     }
+    struct body_targets room cleanup(body_targets_deinit);
+    struct journal_row parsed = *row;
+    parsed.targets = body_targets_of_row(&room, row, tail);
+    if (journal->intake != NULL)
+        intake_row(journal->intake, &parsed, tail);
+    const struct line_notes notes = journal_listing_row(journal->listing, &parsed, tail);
+    journal_line_row(row, tail, &notes, journal->began_ns, &journal->sink->to);
+    saved_line_end(journal->sink);
 }
 
 static void pass_gap(void *context, const struct journal_gap *gap)

@@ -40,6 +40,7 @@ struct saved_journal {
     uint64_t began_ns;
     struct intake *intake;               /* may be NULL */
     struct saved_sink *sink;             /* may be NULL; else nothing was written to it yet */
+    struct journal_listing *listing;     /* with a sink */
     const struct journal_recent *recent; /* may be NULL; see chaos/journal/reader.h */
 };
 

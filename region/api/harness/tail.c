@@ -75,6 +75,11 @@ static bool has_own_condition(const struct op *op, struct bytes key)
     return false;
 }
 
+uint32_t tail_digest(struct bytes part)
+{
+    return part.len == 0 ? 1 : hash_within(part, UINT32_MAX);
+}
+
 static void note_action(const struct op *whole, const struct op_key *key, struct tail_item *item)
 {
     const struct op_action *part =
@@ -90,6 +95,8 @@ static void note_action(const struct op *whole, const struct op_key *key, struct
         item->action = op->kind == OP_PUT_ITEM || key->put ? TAIL_ACTION_PUT : TAIL_ACTION_DELETE;
     }
     item->conditional = has_own_condition(op, item->key);
+    if (op->kind == OP_BATCH_WRITE_ITEM)
+        item->digest = tail_digest(key->put ? key->attributes : BYTES_NONE);
 }
 
 static struct tail_item item_of(struct op *op, const struct op_key *key, enum op_outcome outcome)
@@ -231,12 +238,16 @@ static void add_statements(const struct op *batch, struct tail *tail)
             if (part->statement->group != group)
                 continue;
             if (!part->tables || part->keys->key.len == 0) {
-                next += batch->tables && name_unplanned(part, &batch->tables[group], next);
-                continue;
+                if (!batch->tables || !name_unplanned(part, &batch->tables[group], next))
+                    continue;
+            } else {
+                *next = item_of(part, part->keys, outcome_of(part));
+                next->error = part->result.error;
+                next->unknown = outcome_of(part) == OP_OUTCOME_UNKNOWN;
             }
-            *next = item_of(part, part->keys, outcome_of(part));
-            next->error = part->result.error;
-            next->unknown = outcome_of(part) == OP_OUTCOME_UNKNOWN;
+            if (next->action != TAIL_ACTION_NONE)
+                next->digest =
+                    tail_digest(bytes_make(part->statement->digest, STATEMENT_DIGEST_LEN));
             next++;
         }
         table->item_count = (uint32_t)(next - table->items);

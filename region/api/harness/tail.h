@@ -9,6 +9,7 @@
  *   tail      operation u8 | error u8 | outcome u8 | flags u8 | message | count | table...
  *   table     name | flags u8 | [id 16 | mode u8] | [unprocessed] | number of items | item...
  *   item      key | partition | flags | [found 18] | [version 18 | size] | [error u8] | [paths]
+ *             | [digest 4]
  *
  * Numbers are varints unless a width is given. Message, name, key and paths are length-prefixed. */
 
@@ -43,6 +44,7 @@ struct tail_item {
     enum tail_action action;
     bool conditional;   /* the program gave the write a condition */
     struct bytes paths; /* UPDATE: the attributes that it writes */
+    uint32_t digest;    /* of a write in a batch: tail_digest; 0 in a row of an older journal */
     enum op_effect effect;
     bool found_deleted;
     struct version found, version; /* as in struct op_key */
@@ -90,6 +92,10 @@ struct tail {
 struct tail tail_of_op(struct op *op);
 /* Of a request that was refused before it was parsed. Borrows the message. */
 struct tail tail_of_refusal(enum api_error error, const char *message);
+
+/* Of a write in a batch, and never 0. `part` is the encoded item of a put, nothing for a delete, or
+ * the digest of a statement (statement.h). So the spelling of the request does not count. */
+uint32_t tail_digest(struct bytes part);
 
 void tail_encode(const struct tail *tail, struct buf *to);
 /* Takes only the first four bytes. */

@@ -19,7 +19,8 @@ enum {
     ITEM_ACTION_SHIFT = 7,
     ITEM_ACTION = 3 << ITEM_ACTION_SHIFT,
     ITEM_CONDITIONAL = 1 << 9,
-    ITEM_FLAGS = (1 << 10) - 1
+    ITEM_DIGEST = 1 << 10,
+    ITEM_FLAGS = (1 << 11) - 1
 };
 enum {
     HEAD_HAS_ITEMS = 1 << 0,
@@ -41,7 +42,8 @@ static void append_item(const struct tail_item *item, struct buf *to)
     buf_append_varint(
         to, item->effect | (found ? ITEM_FOUND : 0) | (item->found_deleted ? ITEM_DELETED : 0) |
                 (item->error != API_OK ? ITEM_FAILED : 0) | (item->unknown ? ITEM_UNKNOWN : 0) |
-                item->action << ITEM_ACTION_SHIFT | (item->conditional ? ITEM_CONDITIONAL : 0));
+                item->action << ITEM_ACTION_SHIFT | (item->conditional ? ITEM_CONDITIONAL : 0) |
+                (item->digest != 0 ? ITEM_DIGEST : 0));
     if (found)
         version_encode(item->found, to);
     if (op_effect_writes(item->effect)) {
@@ -52,6 +54,8 @@ static void append_item(const struct tail_item *item, struct buf *to)
         buf_append_u8(to, (uint8_t)item->error);
     if (item->action == TAIL_ACTION_UPDATE)
         buf_append_prefixed(to, item->paths);
+    if (item->digest != 0)
+        buf_append_be32(to, item->digest);
 }
 
 static void append_table(const struct tail_table *table, struct buf *to)
@@ -110,7 +114,7 @@ bool tail_item_check(const struct tail_item *item)
            (found ? writes || item->effect == OP_EFFECT_READ : !item->found_deleted) &&
            (item->size == 0 || item->effect == OP_EFFECT_PUT) &&
            (!item->unknown || item->error != API_OK) &&
-           (!item->conditional || item->action != TAIL_ACTION_NONE) &&
+           ((!item->conditional && item->digest == 0) || item->action != TAIL_ACTION_NONE) &&
            item->paths.len % TAIL_PATH_LEN == 0 &&
            item->paths.len / TAIL_PATH_LEN <=
                (item->action == TAIL_ACTION_UPDATE ? TAIL_PATHS_MAX : 0);
@@ -139,6 +143,7 @@ static bool take_item(struct bytes *from, struct tail_item *ret)
     ret->action = (enum tail_action)((flags & ITEM_ACTION) >> ITEM_ACTION_SHIFT);
     ret->conditional = flags & ITEM_CONDITIONAL;
     return (ret->action != TAIL_ACTION_UPDATE || bytes_take_prefixed(from, &ret->paths)) &&
+           (!(flags & ITEM_DIGEST) || (bytes_take_be32(from, &ret->digest) && ret->digest != 0)) &&
            tail_item_check(ret);
 }
 

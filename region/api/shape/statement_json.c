@@ -39,8 +39,7 @@ const char *statement_from_json(struct arena *arena, const json_t *json, struct 
     if (problem)
         return problem;
     ret->tree = tree;
-    if (tree->verb == PARTIQL_SELECT)
-        make_digest(text, parameters, count, ret->digest);
+    make_digest(text, parameters, count, ret->digest);
     return NULL;
 }
 

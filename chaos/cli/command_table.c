@@ -372,7 +372,7 @@ const struct command command_table[] = {
              {"timeout", "TIME", "Give up after it (default: 30s)", MEMBER(wait)}),
      .run = wait_triggers_command},
 
-    {"report", "tell the faults, the outages and the missing writes",
+    {"report", "tell the faults, outages and missing writes",
      "Judges the running cluster: its faults, what clients noticed, and the missing writes.\v"
      "Without an expectation, missing writes do not change the exit code.\n\n"
      "Exit code: 0 done, 1 over --rpo or --missing, 2 not understood or no cluster, 3 nothing to "
@@ -389,7 +389,18 @@ const struct command command_table[] = {
               MEMBER(both_wrote)},
              {"units", "trace", "Count each trace id as a unit of work", MEMBER(units)}),
      .shared = "control|json|since|out", .expected = "report [OPTION...]",
-     GET("/v1/live-report"), .run = report_command},
+     GET("/v1/live-report"), .run = report_command,
+     .overview = {"report|journal", "tell outages and missing writes; list the requests"}},
+
+    {"journal", "list the requests that have passed the front door",
+     "Lists the requests that have passed the front door, in the order of their ends. With --json, "
+     "each is a line as in a run's journal.ndjson.gz.\v"
+     "Exit code: 0 done, 2 not understood or no cluster, 3 the cluster keeps no\n"
+     "journal that can be listed.",
+     OPTIONS({"since", "TIME", "Only the last 90s, 10m, 2h (default: since the last reset)",
+              MEMBER(since)},
+             {"bad", NULL, "Only the requests that are bad, or have a bad item", MEMBER(bad)}),
+     GET("/v1/journal"), .run = journal_command},
 
     {"rpo", "tell what a Region's loss would cost, or has cost",
      "Tells what the loss of each Region would cost now, and which acknowledged writes are "

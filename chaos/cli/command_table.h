@@ -43,6 +43,7 @@ int forget_command(struct invocation *invocation);
 int health_command(struct invocation *invocation);
 int home_command(struct invocation *invocation);
 int home_move_command(struct invocation *invocation);
+int journal_command(struct invocation *invocation);
 int keys_command(struct invocation *invocation);
 int link_command(struct invocation *invocation);
 int merge_command(struct invocation *invocation);

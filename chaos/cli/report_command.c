@@ -159,16 +159,13 @@ int report_command(struct invocation *invocation)
     for (size_t i = 0; i < array_len(limits); i++)
         if (limits[i].text != NULL && !read_limit(&limits[i]))
             return EXIT_USAGE;
-    uint64_t ago_ns = 0;
-    if (invocation->since != NULL && !value_time(bytes_text(invocation->since), &ago_ns))
-        return command_refuse_word("--since with a time such as 90s or 10m", invocation->since);
     if (invocation->units != NULL &&
         !scenario_units_find(bytes_text(invocation->units), &(uint8_t){0}))
         return command_refuse_word("--units with " SCENARIO_UNITS_EXPECTED, invocation->units);
     buf_printf(&path, "%s?format=%s", invocation->command->route,
                invocation->json && invocation->out == NULL ? "json" : "both");
-    if (invocation->since != NULL)
-        buf_printf(&path, "&since=%llums", (unsigned long long)(ago_ns / 1000000));
+    if (!command_add_since(invocation, &path))
+        return EXIT_USAGE;
     if (invocation->units != NULL)
         buf_printf(&path, "&units=%s", invocation->units);
     json_t *answer cleanup(json_release) = command_fetch(&request, "GET", buf_text(&path), "");

@@ -27,15 +27,15 @@ struct reset {
 struct place {
     struct block_head expected; /* of the next block; its flags are those of the last one */
     uint64_t lives, gaps;
+    uint32_t file;
+    uint64_t offset;
 };
 
-struct reading {
+struct journal_reading {
     struct folder_files files;
     const struct journal_recent *recent; /* NULL: all rows are wanted */
-    uint32_t first_file;
     struct buf block;
     struct place place;
-    void (*take)(struct reading *reading, struct block_entry *entry);
     const struct journal_visitor *visitor; /* NULL but in the last walk */
     struct reset *resets;                  /* uthash */
     struct arena reset_arena, tail_arena;
@@ -43,20 +43,21 @@ struct reading {
 
 /* ---- Walking ---- */
 
-static void tell_gap(const struct reading *reading, enum journal_gap_why why, uint64_t requests)
+static void tell_gap(const struct journal_reading *reading, enum journal_gap_why why,
+                     uint64_t requests)
 {
     if (reading->visitor != NULL)
         reading->visitor->gap(reading->visitor->context, &(struct journal_gap){why, requests});
 }
 
-static void end_life(const struct reading *reading)
+static void end_life(const struct journal_reading *reading)
 {
     if (!(reading->place.expected.flags & BLOCK_LAST))
         tell_gap(reading, JOURNAL_GAP_OPEN, 0);
 }
 
 /* False: the block is a copy of one that was read. */
-static bool enter_block(struct reading *reading, const struct block_head *head)
+static bool enter_block(struct journal_reading *reading, const struct block_head *head)
 {
     struct place *place = &reading->place;
     struct block_head *expected = &place->expected;
@@ -90,40 +91,56 @@ static bool read_block(const struct folder_file *file, uint64_t offset, struct b
            block_check(bytes_make(at, ret->len));
 }
 
-static void walk_file(struct reading *reading, struct folder_file *file)
+static void end_file(struct journal_reading *reading)
 {
-    struct block_head head;
-    uint64_t offset = 0;
-    for (; read_block(file, offset, &reading->block, &head); offset += head.len) {
-        struct bytes rest = bytes_make(reading->block.at + sizeof(head), head.len - sizeof(head));
-        struct block_entry entry;
-        if (reading->recent != NULL && *reading->recent->stop)
-            break;
-        if (!enter_block(reading, &head))
-            continue;
-        while (block_take_entry(&rest, &entry)) {
-            reading->place.expected.entries_before++;
-            reading->place.expected.rows_before += !entry.reset;
-            reading->take(reading, &entry);
-        }
-    }
+    struct place *place = &reading->place;
     /* A life begins with a file. Without its first block, nothing else would tell of it. */
-    if (offset == 0 && (reading->place.lives == 0 || (reading->place.expected.flags & BLOCK_LAST)))
+    if (place->offset == 0 && (place->lives == 0 || (place->expected.flags & BLOCK_LAST)))
         tell_gap(reading, JOURNAL_GAP_OPEN, 0);
-    file->size = offset; /* later walks see the same, whatever is written meanwhile */
+    /* Later walks see the same, whatever is written meanwhile. */
+    reading->files.at[place->file++].size = place->offset;
+    place->offset = 0;
 }
 
-static void walk(struct reading *reading, void (*take)(struct reading *, struct block_entry *))
+/* False: the walk is over. */
+static bool walk_block(struct journal_reading *reading,
+                       void (*take)(struct journal_reading *, struct block_entry *))
 {
-    reading->take = take;
-    reading->place = (struct place){0};
-    for (uint32_t i = reading->first_file; i < reading->files.count; i++)
-        walk_file(reading, &reading->files.at[i]);
-    end_life(reading);
+    struct place *place = &reading->place;
+    struct block_head head;
+    if (place->file == reading->files.count) {
+        end_life(reading);
+        return false;
+    }
+    if (!read_block(&reading->files.at[place->file], place->offset, &reading->block, &head) ||
+        (reading->recent != NULL && *reading->recent->stop)) {
+        end_file(reading);
+        return true;
+    }
+    place->offset += head.len;
+    if (!enter_block(reading, &head))
+        return true;
+    struct bytes rest = bytes_make(reading->block.at + sizeof(head), head.len - sizeof(head));
+    for (struct block_entry entry; block_take_entry(&rest, &entry);) {
+        place->expected.entries_before++;
+        place->expected.rows_before += !entry.reset;
+        take(reading, &entry);
+    }
+    return true;
+}
+
+/* Ends where it has begun. */
+static void walk(struct journal_reading *reading,
+                 void (*take)(struct journal_reading *, struct block_entry *))
+{
+    const struct place first = reading->place;
+    while (walk_block(reading, take))
+        continue;
+    reading->place = first;
 }
 
 /* The last file that begins with a row which is too early, or else the first of the last life. */
-static uint32_t find_first_file(struct reading *reading)
+static uint32_t find_first_file(struct journal_reading *reading)
 {
     struct journal_life last = {0};
     for (uint32_t i = reading->files.count; i-- > 0;) {
@@ -144,20 +161,20 @@ static uint32_t find_first_file(struct reading *reading)
 
 /* ---- The three walks ---- */
 
-static struct reset_key key_of(const struct reading *reading, const struct journal_row *row,
+static struct reset_key key_of(const struct journal_reading *reading, const struct journal_row *row,
                                uint64_t start_ns)
 {
     return (struct reset_key){reading->place.lives << 32 | row->connection, start_ns};
 }
 
-static struct reset *find_reset(const struct reading *reading, struct reset_key key)
+static struct reset *find_reset(const struct journal_reading *reading, struct reset_key key)
 {
     struct reset *reset;
     HASH_FIND(hh, reading->resets, &key, sizeof(key), reset);
     return reset;
 }
 
-static void note_reset(struct reading *reading, struct block_entry *entry)
+static void note_reset(struct journal_reading *reading, struct block_entry *entry)
 {
     const struct reset_key key = key_of(reading, &entry->row, entry->row.start_ns);
     if (!entry->reset || find_reset(reading, key) != NULL)
@@ -169,7 +186,7 @@ static void note_reset(struct reading *reading, struct block_entry *entry)
     HASH_ADD(hh, reading->resets, key, sizeof(reset->key), reset);
 }
 
-static void note_request(struct reading *reading, struct block_entry *entry)
+static void note_request(struct journal_reading *reading, struct block_entry *entry)
 {
     struct reset *reset = find_reset(reading, key_of(reading, &entry->row, 0));
     if (reset != NULL && entry->row.start_ns > reset->heard_ns)
@@ -177,7 +194,7 @@ static void note_request(struct reading *reading, struct block_entry *entry)
 }
 
 /* A gap between a row and the reset may hide later requests: then the reset says nothing of it. */
-static void apply_reset(const struct reading *reading, struct journal_row *row)
+static void apply_reset(const struct journal_reading *reading, struct journal_row *row)
 {
     const struct reset *reset =
         row->start_ns != 0 ? find_reset(reading, key_of(reading, row, row->start_ns)) : NULL;
@@ -194,7 +211,7 @@ static void apply_reset(const struct reading *reading, struct journal_row *row)
         row->outcome = JOURNAL_UNTOLD;
 }
 
-static void visit(struct reading *reading, struct block_entry *entry)
+static void visit(struct journal_reading *reading, struct block_entry *entry)
 {
     struct tail tail = {0};
     if (entry->reset)
@@ -209,27 +226,52 @@ static void visit(struct reading *reading, struct block_entry *entry)
     reading->visitor->row(reading->visitor->context, &entry->row, &tail);
 }
 
+struct journal_reading *journal_reading_open(const char *path, const struct journal_recent *recent,
+                                             struct buf *error)
+{
+    struct journal_reading *reading = xcalloc(1, sizeof(*reading));
+    reading->recent = recent;
+    int failure = folder_files_open(&reading->files, path);
+    if (failure == 0 && recent != NULL && reading->files.count == 0)
+        failure = ENOENT; /* a door that runs has written a file */
+    if (failure != 0) {
+        buf_printf(error, "%s: cannot be read: %s\n", path, strerror(failure));
+        journal_reading_free(reading);
+        return NULL;
+    }
+    reading->place.file = recent == NULL ? 0 : find_first_file(reading);
+    walk(reading, note_reset);
+    if (reading->resets != NULL)
+        walk(reading, note_request);
+    return reading;
+}
+
+bool journal_reading_step(struct journal_reading *reading, const struct journal_visitor *visitor)
+{
+    reading->visitor = visitor;
+    return walk_block(reading, visit);
+}
+
+void journal_reading_free(struct journal_reading *reading)
+{
+    if (reading == NULL)
+        return;
+    HASH_CLEAR(hh, reading->resets);
+    arena_deinit(&reading->reset_arena);
+    arena_deinit(&reading->tail_arena);
+    buf_deinit(&reading->block);
+    folder_files_close(&reading->files);
+    free(reading);
+}
+
 bool journal_read(const char *path, const struct journal_recent *recent,
                   const struct journal_visitor *visitor, struct buf *error)
 {
-    struct reading reading = {.recent = recent};
-    int failure = folder_files_open(&reading.files, path);
-    if (failure == 0 && recent != NULL && reading.files.count == 0)
-        failure = ENOENT; /* a door that runs has written a file */
-    if (failure == 0) {
-        reading.first_file = recent == NULL ? 0 : find_first_file(&reading);
-        walk(&reading, note_reset);
-        if (reading.resets != NULL)
-            walk(&reading, note_request);
-        reading.visitor = visitor;
-        walk(&reading, visit);
-    } else {
-        buf_printf(error, "%s: cannot be read: %s\n", path, strerror(failure));
-    }
-    HASH_CLEAR(hh, reading.resets);
-    arena_deinit(&reading.reset_arena);
-    arena_deinit(&reading.tail_arena);
-    buf_deinit(&reading.block);
-    folder_files_close(&reading.files);
-    return failure == 0;
+    struct journal_reading *reading = journal_reading_open(path, recent, error);
+    if (reading == NULL)
+        return false;
+    while (journal_reading_step(reading, visitor))
+        continue;
+    journal_reading_free(reading);
+    return true;
 }

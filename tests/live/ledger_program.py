@@ -222,4 +222,6 @@ with_other_writers(lost_answers)
 shown = json.loads(own_port(USA).http("GET", "/tidemark/status")[2])["tables"]
 call("drop", usa.delete_table, TableName="odd")
 with open("ledger.json", "w", encoding="utf-8") as file:
-    json.dump({"tries": ledger, "ids": {table["name"]: table["id"] for table in shown}}, file)
+    listed = subprocess.check_output([TIDEMARK, "journal", "--json"]).decode()
+    json.dump({"tries": ledger, "listed": listed,
+               "ids": {table["name"]: table["id"] for table in shown}}, file)

@@ -1,9 +1,11 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """The journal of `tidemark chaos run`: it equals what a program noted by itself, and a program that wrote nothing
-does not pass."""
+does not pass. `tidemark journal` lists that of a running cluster."""
 
+import contextlib
 import ctypes
+import datetime
 import gzip
 import json
 import os
@@ -12,9 +14,10 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
-from cluster import BUILD, DEADLINE, REGIONS, ROOT, TIDEMARK, USA, main
+from cluster import BUILD, DEADLINE, REGIONS, ROOT, TIDEMARK, USA, Client, Cluster, Unknown, item, main, wait_until
 
 PASS, WRONG, HARNESS, UNKNOWN = range(4)
 HERE = os.path.join(ROOT, "tests", "live")
@@ -189,6 +192,11 @@ class Ledger(unittest.TestCase):
         starts = [row["start_ns"] for row in self.rows if row["operation"] in ("Scan", "BatchGetItem") and items(row)]
         self.assertGreaterEqual(min(b - a for a, b in zip(starts, starts[1:])), 50_000_000)
 
+    def test_the_command_lists_the_lines_of_the_run(self):
+        self.assertEqual(self.ledger["listed"].encode().splitlines(keepends=True)[:-1], self.ran.lines()[:-1])
+        end = json.loads(self.ledger["listed"].splitlines()[-1])
+        self.assertEqual(end, {**json.loads(self.ran.lines()[-1]), "began_ms": end["began_ms"]})
+
     def test_recheck(self):
         self.assertEqual(self.ran.chaos("recheck", "out", "--out", "again"), self.ran.verdict)
         self.assertEqual(self.ran.lines("again"), self.ran.lines())
@@ -253,6 +261,99 @@ class NothingWritten(unittest.TestCase):
                            budgets={"journal": "64KiB"}, expect={"writes": "<=40"})
         *rows, gap, _ = map(json.loads, run.lines())
         self.assertEqual((gap["why"], gap["requests"] + sum(bool(items(row)) for row in rows)), ("full", 50))
+
+
+class Command(unittest.TestCase):
+    maxDiff = None
+
+    def start(self, *options):
+        self.cluster = Cluster((USA,), options=options).start()
+        self.addCleanup(self.cluster.stop)
+        self.door, self.control = Client(USA, self.cluster.front), Client(None, self.cluster.control_port)
+        self.door.create("orders")
+
+    def lines(self, *options):
+        *lines, self.end = map(json.loads, subprocess.check_output(
+            [TIDEMARK, "journal", "--json", "--control", self.cluster.control, *options]).splitlines())
+        self.assertEqual((self.end["type"], self.end["lines"]), ("end", len(lines)))
+        return lines
+
+    def rows(self, *options):
+        return [re.split("  +", row) for row in self.cluster.command("journal", *options).splitlines()]
+
+    def ask(self, query, status=200):
+        came, _, content = self.control.http("GET", "/v1/journal?" + query)
+        self.assertEqual(came, status, content)
+        return json.loads(content)
+
+    def put(self, key, headers=None, door=None, **more):
+        with contextlib.suppress(Unknown):
+            (door or self.door).raw("PutItem", {"TableName": "orders", "Item": item(pk=key, **more)}, headers)
+
+    def test_the_table_and_its_filters(self):
+        self.start()
+        before = time.time()
+        self.put("a\x1b[2J\n\u202e", {"x-tidemark-unit": "order-1"})
+        after = time.time()
+        self.put("b", {"traceparent": f"00-{'ab' * 16}-{'cd' * 8}-01"})
+        self.door.raw("GetItem", {"TableName": "absent", "Key": item(pk="c")})
+        self.cluster.command("api", "throttle", USA, "--table", "orders", "--key", "hot",
+                             "--reason", "TableWriteKeyRangeThroughputExceeded")
+        self.door.raw("BatchWriteItem", {"RequestItems": {"orders": [
+            {"PutRequest": {"Item": item(pk=key)}} for key in ("cold", "hot")]}})
+        self.cluster.command("region", "pause", USA)
+        self.put("hung", door=Client(USA, self.cluster.front, timeout=0.1))
+        wait_until("it is listed", lambda: self.rows("--bad")[-1][6] == "bad: no answer yet")
+        self.cluster.command("region", "kill", USA)
+        self.put("dead")
+        heading, *rows = self.rows()
+        self.assertEqual(heading, ["START", "TOOK", "REGION", "OPERATION", "TABLE", "KEY", "RESULT", "UNIT OR TRACE"])
+        self.assertEqual([row[2:] for row in rows[-6:]], [
+            [USA, "PutItem", "orders", '{"pk":"a\\u001b[2J\\n\ufffd"}', "ok", "order-1"],
+            [USA, "PutItem", "orders", '{"pk":"b"}', "ok", "ab" * 16],
+            [USA, "GetItem", "absent", "-", "ResourceNotFoundException", "-"],
+            [USA, "BatchWriteItem", "orders", '{"pk":"hot"} and 1 more', "partly bad: unprocessed", "-"],
+            [USA, "PutItem", "orders", '{"pk":"hung"}', "bad: no answer", "-"],
+            [USA, "PutItem", "orders", '{"pk":"dead"}', "bad: no answer", "-"]])
+        self.assertEqual(self.rows("--bad")[1:], rows[-3:])
+        lines = self.lines()
+        start_ms = self.end["began_ms"] + lines[-6]["start_ns"] // 10**6
+        self.assertEqual(round(datetime.datetime.fromisoformat(rows[-6][0]).timestamp() * 1000), start_ms)
+        self.assertTrue(before * 1000 - 5 <= start_ms <= after * 1000 + 5, (before, start_ms, after))
+        self.assertEqual((self.lines("--since", "1h"), self.lines("--since", "0s")), (lines, []))
+        since_ms = self.end["began_ms"] + lines[-3]["end_ns"] // 10**6 + 50  # within the wait of "hung"
+        self.assertEqual(list(map(json.loads, self.ask(f"since_ms={since_ms}")["lines"])), lines[-2:])
+        self.ask("bad=yes", 400)
+        self.cluster.command("journal", "--since", "yesterday", status=2)
+        self.cluster.command("reset")
+        self.assertEqual(self.lines(), [])
+
+    def test_pages_and_gaps(self):
+        self.start("--journal", "8MiB")
+        self.cluster.command("region", "kill", USA)
+        for n in range(200):
+            self.put(str(n), filler="x" * 60000)
+        gap, *lines = self.lines("--bad")
+        self.assertEqual((gap["type"], gap["why"]), ("gap", "missing"))
+        self.assertGreater(gap["requests"], 200 - len(lines))
+        self.assertEqual([all_items(line)[0]["key"] for line in lines],
+                         [item(pk=str(n)) for n in range(200 - len(lines), 200)])
+        self.assertEqual(self.rows()[1], [f"(gap: the journal lacks {gap['requests']} requests here)"])
+        self.assertEqual(self.lines("--since", "0s"), [])
+        oldest, first, *_, last = (self.ask("") for _ in range(9))
+        self.put("later")
+        self.ask("cursor=" + oldest["next"], 410)
+        second = self.ask("cursor=" + first["next"])
+        self.assertEqual(list(map(json.loads, first["lines"] + second["lines"])), [gap, *lines])
+        self.assertIsNone(second["next"])
+        self.ask("cursor=" + first["next"], 410)
+        self.cluster.command("reset")
+        self.ask("cursor=" + last["next"], 410)
+
+    def test_the_journal_is_off(self):
+        self.start("--journal", "off")
+        self.assertEqual(self.cluster.command("journal", status=3), "")
+        self.assertIn("--journal off", self.ask("", 409)["error"])
 
 
 if __name__ == "__main__":

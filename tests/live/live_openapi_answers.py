@@ -193,6 +193,8 @@ class Answers(unittest.TestCase):
         self.ask("GET", "/v1/live-report")
         self.ask("GET", "/v1/live-report?format=both&since_ms=1")
         self.output("LiveReport", "report")
+        self.ask("GET", "/v1/journal?bad=false&since=10m")
+        self.ask("GET", "/v1/journal?cursor=1", status=410)
 
     def move_homes(self):
         self.ask("PUT", "/v1/homes/orders", {"rules": [f"pk=eu*:{EUROPE}", USA], "mode": "observe", "settle_ms": 0,

@@ -30,10 +30,12 @@ struct control_run {
 
 struct control_request;
 
+enum control_question { CONTROL_ASK_REPORT, CONTROL_ASK_LOST, CONTROL_ASK_JOURNAL };
+
 /* What the monitor, a room above this one, does for the routes. */
 struct control_monitor {
-    /* Answers /v1/lost, or else /v1/live-report. */
-    void (*judge)(void *context, struct control_request *request, bool lost);
+    /* Answers /v1/live-report, /v1/lost or /v1/journal. */
+    void (*judge)(void *context, struct control_request *request, enum control_question question);
     /* Sees each request of a route with ROUTE_SILENCES first. True: the monitor refuses the request
      * or passes it to control_serve, now or later. */
     bool (*hold)(void *context, struct control_request *request);

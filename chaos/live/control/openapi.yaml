@@ -155,6 +155,26 @@ routes:
       409: As for `/v1/lost`.
       503: As for `/v1/lost`.
 
+  GET /v1/journal:
+    description: The answer is a page of about 4 MiB. All pages show the journal as it was at the first call.
+    parameters:
+      - {name: since, in: query, schema: {type: string}, description: "Only the requests that have ended in this time back
+          from now, such as `10m`. It does not go with `since_ms`."}
+      - {name: since_ms, in: query, schema: {type: integer}, description: Only those that have ended since this time.}
+      - name: bad
+        in: query
+        schema: {type: boolean, default: false}
+        description: Only the requests that are bad, or have a bad item. Gaps are listed all the same.
+      - name: cursor
+        in: query
+        schema: {type: string}
+        description: The `next` of the page before. It works once, and the other parameters are then ignored.
+    answer: {$ref: "#/components/schemas/JournalPage"}
+    errors:
+      409: As for `/v1/lost`.
+      410: The cursor was used, it is older than 10 minutes, 8 newer listings are open, or the cluster was reset.
+      503: As for `/v1/lost`.
+
   GET /v1/runs:
     description: These are the newest 20 in `runs/`, in the directory where `tidemark up` was started. The newest comes
       first.
@@ -2287,6 +2307,19 @@ components:
           description: The missing writes, oldest first, up to 100,000 or 32 MiB. Null if none was found and `complete`
             is false.
         summary: {type: string, description: "All of this in sentences, as the report says it."}
+
+    JournalPage:
+      description: Requests that have passed the front door, in the order of their ends.
+      type: object
+      required: [began_ms, lines, next]
+      properties:
+        began_ms: {type: integer, description: The time from which `start_ns` and `end_ns` of a line count.}
+        lines:
+          type: array
+          items: {type: string}
+          description: Each is the JSON text of a request or a gap, as in a run's `journal.ndjson.gz`. `tidemark journal
+            --json` prints these lines.
+        next: {type: [string, "null"], description: The `cursor` of the next page. Null on the last page.}
 
     Measurement:
       description: Times are seconds, sizes are bytes, and shares run from 0 to 1. A value that is not known is null. A

@@ -7,7 +7,10 @@
  * The outcome ends before the Regions are asked, so their answers cover every write in it.
  * Requests that hang at the front door at that moment are judged as requests without an answer.
  * If the judge has questions, their items are read. The program may have written them meanwhile, so
- * the journal is read once more, and its later rows explain what the items show. */
+ * the journal is read once more, and its later rows explain what the items show.
+ *
+ * A job that lists the journal skips the ledgers, and makes a page in place of judging. It is
+ * paused until the next page is asked for, so a slow reader holds up no report. */
 
 #include <malloc.h>
 
@@ -42,6 +45,7 @@ struct live_report {
     uint64_t whole_ns; /* live_report_forget */
     struct list waiting;
     uint32_t waiting_count;
+    struct list paused;             /* the oldest first */
     struct live_report_job *untold; /* the waiting job that takes further losses; or NULL */
 
     struct live_report_job *job; /* that is under way; or NULL */
@@ -70,9 +74,10 @@ const char *live_report_end_reason(const struct cluster *cluster)
     return reason != NULL ? reason : "the cluster is stopping"; /* a run closes its review first */
 }
 
-static void free_job(struct live_report_job *job)
+void live_report_job_free(struct live_report_job *job)
 {
     item_reads_free(job->reads);
+    live_listing_free(job->listing);
     if (job->outcome.scenario != NULL)
         outcome_deinit(&job->outcome);
     buf_deinit(&job->unanswered);
@@ -85,7 +90,7 @@ static void free_if_done(struct live_report *report)
     if (!report->closed || report->working)
         return;
     if (report->job != NULL)
-        free_job(report->job);
+        live_report_job_free(report->job);
     free(report->journal);
     free(report);
 }
@@ -98,7 +103,12 @@ static void refuse(struct live_report_job *job, int status, const char *why)
 
 static void end_job(struct live_report *report)
 {
-    free_job(steal(&report->job));
+    struct live_report_job *job = steal(&report->job);
+    buf_deinit(&job->answer);
+    if (job->cursor != 0)
+        list_append(&report->paused, &job->link);
+    else
+        live_report_job_free(job);
     begin_job(report);
 }
 
@@ -191,6 +201,12 @@ static void judge(uv_work_t *work)
     malloc_trim(0);
 }
 
+static void make_page(uv_work_t *work)
+{
+    struct live_report *report = container_of(work, struct live_report, work);
+    live_report_list(report->job, report->journal, &report->closing);
+}
+
 static void flush_journal(uv_timer_t *timer);
 
 static void on_looked(void *context)
@@ -224,6 +240,15 @@ static void on_judged(uv_work_t *work, int status)
     end_job(report);
 }
 
+static void begin_work(uv_timer_t *timer)
+{
+    struct live_report *report = container_of(timer, struct live_report, timer);
+    bool lists = report->job->kind == LIVE_REPORT_JOURNAL;
+    report->job->cursor = lists ? uv_hrtime() : 0;
+    report->working = true;
+    check(uv_queue_work(timer->loop, &report->work, lists ? make_page : judge, on_judged) == 0);
+}
+
 static void await_journal(uv_timer_t *timer)
 {
     struct live_report *report = container_of(timer, struct live_report, timer);
@@ -234,8 +259,7 @@ static void await_journal(uv_timer_t *timer)
     if (progress != JOURNAL_WRITTEN)
         report->job->lack = "the newest requests could not be written to the journal";
     uv_timer_stop(timer);
-    report->working = true;
-    check(uv_queue_work(timer->loop, &report->work, judge, on_judged) == 0);
+    begin_work(timer);
 }
 
 static void flush_journal(uv_timer_t *timer)
@@ -285,6 +309,11 @@ static void on_heard(struct watch_wait *wait, bool heard)
         end_job(report);
         return;
     }
+    if (job->kind == LIVE_REPORT_JOURNAL) {
+        live_report_outcome(&report->config, report->whole_ns, report->asked_ns, job);
+        uv_timer_start(&report->timer, flush_journal, 0, 0);
+        return;
+    }
     bool compared = job->unsettled; /* these are not the first answers */
     job->unsettled = !live_report_is_settled(&report->config, report->asked_ns, &report->inherited);
     bool behind =
@@ -308,8 +337,23 @@ static void on_heard(struct watch_wait *wait, bool heard)
 
 /* ---- The queue ---- */
 
+struct list *live_report_paused(struct live_report *report)
+{
+    return &report->paused;
+}
+
+/* The timer is free between jobs. */
+static void drop_paused(uv_timer_t *timer)
+{
+    uint64_t ms = live_listing_drop_old(&container_of(timer, struct live_report, timer)->paused);
+    if (ms != 0)
+        uv_timer_start(timer, drop_paused, ms, 0);
+}
+
 static void begin_job(struct live_report *report)
 {
+    if (report->job == NULL)
+        drop_paused(&report->timer);
     for (struct list *link; report->job == NULL && (link = list_take(&report->waiting)) != NULL;) {
         struct live_report_job *job = container_of(link, struct live_report_job, link);
         if (job == report->untold)
@@ -318,14 +362,14 @@ static void begin_job(struct live_report *report)
             report->waiting_count--;
         if (job->request != NULL && exchange_gone(job->request->exchange)) {
             exchange_abort(control_take_exchange(job->request));
-            free_job(job);
+            live_report_job_free(job);
             continue;
         }
         report->job = job;
         report->inherited = UINT64_MAX;
         report->began_ns = uv_hrtime();
         report->deadline_ns = report->began_ns + SETTLE_MS_MAX * LIVE_REPORT_MS_NS;
-        uv_timer_start(&report->timer, ask, 0, 0);
+        uv_timer_start(&report->timer, job->listing != NULL ? begin_work : ask, 0, 0);
     }
 }
 
@@ -333,7 +377,7 @@ void live_report_enqueue(struct live_report *report, struct live_report_job *job
 {
     if (report->waiting_count == LIVE_REPORT_WAITING_MAX) {
         refuse(job, 503, "too many reports are waiting to be made: ask again later");
-        free_job(job);
+        live_report_job_free(job);
         return;
     }
     report->waiting_count++;
@@ -413,6 +457,7 @@ struct live_report *live_report_new(const struct live_report_config *config)
     report->journal = text_new("%s/" JOURNAL_DIRECTORY, report->cluster->data);
     report->wait.done = on_heard;
     list_init(&report->waiting);
+    list_init(&report->paused);
     check(uv_timer_init(&report->cluster->loop->uv, &report->timer) == 0);
     config->control->monitor = (struct control_monitor){live_report_api, live_report_hold, report};
     door_set_monitor(config->door, (struct door_monitor){live_report_hold_kill,
@@ -441,7 +486,9 @@ void live_report_close(struct live_report *report)
     for (struct list *link; (link = list_take(&report->waiting)) != NULL;) {
         struct live_report_job *job = container_of(link, struct live_report_job, link);
         refuse(job, 503, live_report_end_reason(report->cluster));
-        free_job(job);
+        live_report_job_free(job);
     }
+    list_each_of(struct live_report_job, job, &report->paused)
+        live_report_job_free(job);
     uv_close((uv_handle_t *)&report->timer, on_timer_closed);
 }

@@ -4,7 +4,8 @@
 
 /* Judges a cluster while it runs, in `up` and in a program's `chaos run`. A live report serves
  * /v1/live-report and /v1/lost, and tells what each loss of a disk has cost. For each of these it
- * makes a fresh outcome and gives it to the judge of chaos runs, on a worker thread. */
+ * makes a fresh outcome and gives it to the judge of chaos runs, on a worker thread. It also serves
+ * /v1/journal. */
 
 #include "chaos/live/control/control.h"
 #include "chaos/live/door/door.h"

@@ -243,6 +243,8 @@ void live_report_answer(struct live_report_job *job)
             buf_append_u8(&job->answer, 0);
         }
         return;
+    case LIVE_REPORT_JOURNAL: /* it is not judged */
+        break;
     }
     unreachable();
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Serves /v1/live-report and /v1/lost. It also holds back each command that silences or
- * starts a Region until all Regions have told their status, which takes about a millisecond.
+/* Serves /v1/live-report, /v1/lost and /v1/journal. It also holds back each command that silences
+ * or starts a Region until all Regions have told their status, which takes about a millisecond.
  * Otherwise the replica history could miss a table that was made just before its Region was wiped.
  */
 
@@ -135,6 +135,31 @@ static bool read_units(const struct live_report_config *config, struct control_r
            control_refuse(request, 400, "units: expected " SCENARIO_UNITS_EXPECTED);
 }
 
+static bool read_filter(struct control_request *request, struct live_report_job *job)
+{
+    struct bytes bad = control_query(request, "bad");
+    job->kind = LIVE_REPORT_JOURNAL;
+    job->only_bad = bytes_is(bad, "true");
+    return job->only_bad || bad.at == NULL || bytes_is(bad, "false") ||
+           control_refuse(request, 400, "bad: expected true or false");
+}
+
+static void ask_next_page(struct live_report *report, struct control_request *request)
+{
+    uint64_t cursor = 0;
+    if (!control_query_whole(request, "cursor", 0, INT64_MAX, &cursor))
+        return;
+    struct live_report_job *job = live_listing_resume(live_report_paused(report), cursor);
+    if (job == NULL) {
+        control_refuse(request, 410,
+                       "the rest of this listing is gone: its cursor was used or has expired, or "
+                       "the cluster was reset; begin again");
+        return;
+    }
+    job->request = request;
+    live_report_enqueue(report, job);
+}
+
 static bool can_judge(const struct live_report_config *config, struct control_request *request)
 {
     if (config->refusal != NULL)
@@ -142,14 +167,21 @@ static bool can_judge(const struct live_report_config *config, struct control_re
     return config->record->began_ns != 0 || control_refuse(request, 409, "the run has not begun");
 }
 
-void live_report_api(void *context, struct control_request *request, bool lost)
+void live_report_api(void *context, struct control_request *request, enum control_question question)
 {
+    static bool (*const read_rest[])(struct control_request *, struct live_report_job *) = {
+        [CONTROL_ASK_REPORT] = read_format,
+        [CONTROL_ASK_LOST] = read_scope,
+        [CONTROL_ASK_JOURNAL] = read_filter};
+    if (question == CONTROL_ASK_JOURNAL && control_query(request, "cursor").at != NULL) {
+        ask_next_page(context, request);
+        return;
+    }
     struct live_report_job *job = xcalloc(1, sizeof(*job));
     const struct live_report_config *config = live_report_config(context);
     job->request = request;
     if (can_judge(config, request) && read_since(request, job) &&
-        read_units(config, request, job) &&
-        (lost ? read_scope(request, job) : read_format(request, job)))
+        read_units(config, request, job) && read_rest[question](request, job))
         live_report_enqueue(context, job);
     else
         free(job);

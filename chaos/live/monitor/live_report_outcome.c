@@ -190,8 +190,12 @@ void live_report_outcome(const struct live_report_config *config, uint64_t whole
     const struct outcome *record = config->record;
     struct loop *loop = config->control->cluster->loop;
     struct outcome *outcome = &job->outcome;
-    uint64_t asked_ns = job->since_ns > record->began_ns ? job->since_ns : record->began_ns;
+    /* A grade in the journal may depend on a table that has ended long before. */
+    bool recent = job->since_ns > record->began_ns && job->kind != LIVE_REPORT_JOURNAL;
+    uint64_t asked_ns = recent ? job->since_ns : record->began_ns;
     bool shortened = whole_ns > asked_ns;
+    job->zero_ns = record->began_ns;
+    job->zero_ms = record->began_wall_ms;
     job->scenario = *record->scenario;
     job->scenario.expect.count = 0; /* its limits are for the whole run */
     job->scenario.workload.units = job->units;

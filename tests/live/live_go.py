@@ -9,11 +9,33 @@ import subprocess
 import tempfile
 import time
 import unittest
+from pathlib import Path
 
 from cluster import BUILD, DEADLINE, EUROPE, USA, ClusterTest, main
+from live_units import lose_writes_of, snippet
 
 HERE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "go")
 PACKAGES = "/usr/share/gocode"
+SETTINGS = {**os.environ, "GOPATH": PACKAGES, "GO111MODULE": "off", "GOFLAGS": "", "CGO_ENABLED": "0",
+            "GOCACHE": os.path.abspath(os.path.join(BUILD, "go-cache"))}
+AROUND_SNIPPET = """package main
+import (
+    "context"
+    "os"
+    "github.com/aws/aws-sdk-go-v2/credentials"
+    "github.com/aws/aws-sdk-go-v2/service/dynamodb"
+    "github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+    %s
+)
+func main() {
+    client := dynamodb.New(dynamodb.Options{EndpointResolver: dynamodb.EndpointResolverFromURL(os.Args[1]),
+        Region: os.Args[2], Credentials: credentials.NewStaticCredentialsProvider("a", "b", "")})
+    ctx, table, key := context.Background(), "orders", &types.AttributeValueMemberS{Value: "a"}
+    order := &dynamodb.PutItemInput{TableName: &table, Item: map[string]types.AttributeValue{"pk": key}}
+    %s
+    if err != nil { panic(err) }
+}
+"""
 
 
 @unittest.skipUnless(shutil.which("go") and os.path.isdir(PACKAGES + "/src/github.com/aws/aws-sdk-go-v2"),
@@ -24,13 +46,11 @@ class Go(ClusterTest):
 
     @classmethod
     def setUpClass(cls):
-        settings = {**os.environ, "GOPATH": PACKAGES, "GO111MODULE": "off", "GOFLAGS": "", "CGO_ENABLED": "0",
-                    "GOCACHE": os.path.abspath(os.path.join(BUILD, "go-cache"))}
         with tempfile.TemporaryDirectory() as built:
             program = os.path.join(built, "global_table")
             started = time.monotonic()
             subprocess.run(["go", "test", "-c", "-vet=off", "-o", program, "global_table_test.go"], cwd=HERE,
-                           env=settings, check=True, timeout=20 * DEADLINE)
+                           env=SETTINGS, check=True, timeout=20 * DEADLINE)
             print(f"building took {time.monotonic() - started:.1f} s")
             super().setUpClass()
             cls.outputs = [cls.run_program(program, scheme) for scheme in ("http", "https")]
@@ -58,6 +78,11 @@ class Go(ClusterTest):
 
     def test_streams(self):
         self.passed("TestStreams")
+
+    def test_the_manuals_lines_name_a_unit_of_work(self):
+        source = Path(self.enterContext(tempfile.TemporaryDirectory()), "unit.go")
+        source.write_text(AROUND_SNIPPET % tuple(snippet("go").removeprefix("// import ").split("\n", 1)))
+        self.assertEqual(lose_writes_of(self.cluster, "go", "run", source, env=SETTINGS)[1], [("a", "order-17", None)])
 
 
 if __name__ == "__main__":

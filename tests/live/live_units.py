@@ -5,6 +5,7 @@
 import html
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -18,6 +19,7 @@ from drill import Drill, json_lines
 sys.path.insert(0, os.path.join(ROOT, "chaos", "clients", "python"))
 import tidemark  # noqa: E402
 
+JS = Path(ROOT, "tests/live/js")
 TRACE = "4bf92f3577b34da6a3ce929d0e0e4736"
 TRACEPARENT = {"traceparent": f"00-{TRACE}-00f067aa0ba902b7-01"}
 HOSTILE = '<script>"é\'&\\\t\u009b31m\u202e'
@@ -30,6 +32,26 @@ def put(client, key, headers):
 
 def named(rows):
     return [(row["key"]["pk"]["S"], row.get("unit"), row.get("trace")) for row in rows]
+
+
+def snippet(language):
+    """The lines of the manual that add the header."""
+    text, = re.findall(rf"^```{language}\n(.*?)^```", Path(ROOT, "docs/units-of-work.md").read_text(), re.M | re.S)
+    return text
+
+
+def lose_writes_of(cluster, *command, **options):
+    """Runs a program that writes to `orders` in the USA. Gives its output, and the writes that a wipe then loses."""
+    helper = tidemark.attach(cluster.control)
+    helper.reset()
+    cluster.make_global("orders")
+    helper.isolate(USA)
+    printed = subprocess.run([*command, cluster.endpoint(), USA], stdout=subprocess.PIPE, text=True, check=True,
+                             timeout=DEADLINE, **options).stdout
+    helper.wipe(USA)
+    lost = sorted(named(helper.lost()))
+    helper.reset()
+    return printed, lost
 
 
 class Running(ClusterTest):
@@ -119,6 +141,53 @@ class Run(unittest.TestCase):
             {"unit": "three", "waited_ms": 3}])
         self.assertEqual(named(run.lost), [("one", SHOWN, None), ("two", TRACE, TRACE)])
         self.assertIn("x-tidemark-waited of 1 request", (run.folder / "again/report.html").read_text())
+
+
+class Clients(ClusterTest):
+    """The manual's lines and OpenTelemetry, with AWS's SDKs. live_go.py has the lines for Go."""
+
+    regions = (USA, EUROPE)
+    with_node = unittest.skipUnless(shutil.which("node") and (JS / "node_modules").is_dir(),
+                                    "node or the SDK is not installed (npm ci in tests/live/js)")
+
+    @with_node
+    def test_javascript(self):
+        program = f"""
+            import {{ DynamoDBClient, PutItemCommand }} from '@aws-sdk/client-dynamodb';
+            const [endpoint, region] = process.argv.slice(1), credentials = {{ accessKeyId: 'a', secretAccessKey: 'b' }};
+            const client = new DynamoDBClient({{ endpoint, region, credentials }});
+            const put = (S) => client.send(new PutItemCommand({{ TableName: 'orders', Item: {{ pk: {{ S }} }} }}));
+            const placeOrder = () => put('a').then(() => put('b'));
+            {snippet("js")}
+            await put('c');"""
+        self.assertEqual(lose_writes_of(self.cluster, "node", "--input-type=module", "-e", program, cwd=JS)[1],
+                         [("a", "order-17", None), ("b", "order-17", None), ("c", None, None)])
+
+    def test_python_with_the_trace_id_of_a_lambda_function(self):
+        program = "\n".join((
+            "import sys, boto3",
+            "client = boto3.client('dynamodb', sys.argv[2], endpoint_url=sys.argv[1], aws_access_key_id='a',",
+            "                      aws_secret_access_key='b')",
+            "def place_order(key='a'): client.put_item(TableName='orders', Item={'pk': {'S': key}})",
+            snippet("python"), "place_order('b')"))
+        variables = {**os.environ, "AWS_LAMBDA_FUNCTION_NAME": "shop",
+                     "_X_AMZN_TRACE_ID": f"Root=1-{TRACE[:8]}-{TRACE[8:]};Parent=53995c3f42cd8ad8;Sampled=1"}
+        self.assertEqual(lose_writes_of(self.cluster, sys.executable, "-c", program, env=variables)[1],
+                         [("a", "order-17", TRACE), ("b", None, TRACE)])
+
+    @unittest.skipUnless(shutil.which("javac"), "the JDK is not installed (openjdk-17-jdk-headless)")
+    def test_the_syntax_of_java(self):
+        """With -proc:only, javac looks up no name in a method's body. So this proves nothing of the SDK."""
+        source = Path(self.enterContext(tempfile.TemporaryDirectory()), "Unit.java")
+        source.write_text(f"class Unit {{ void put() {{\n{snippet('java')}}} }}")
+        subprocess.run(["javac", "-proc:only", source], check=True, timeout=DEADLINE)
+
+    @with_node
+    def test_opentelemetry_gives_a_lost_write_the_id_of_its_span(self):
+        printed, lost = lose_writes_of(self.cluster, "node", JS / "traced.mjs")
+        ids = json.loads(printed)
+        self.assertNotEqual(ids["a"], ids["b"])
+        self.assertEqual(lost, [(key, None, ids[key]) for key in "ab"])
 
 
 if __name__ == "__main__":

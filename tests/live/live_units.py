@@ -107,6 +107,9 @@ class Running(ClusterTest):
         self.assertIn("--units with header or trace", said(2, *report, "--units", "span"))
         self.assertIn("--user-outage: expected a time", said(2, *drill, "--u", "soon", "--", "true"))
         self.assertIn("--user-outage: expected a time", said(2, *report, "--u", "soon"))
+        scenario = Path(self.enterContext(tempfile.TemporaryDirectory()), "s.yaml")
+        scenario.write_text("{name: s, workload: {units: trace}, phases: [{for: 1s}]}")
+        self.assertIn("'units' is for `kind: exec`", said(1, "chaos", "check", scenario))
         with self.assertRaisesRegex(tidemark.TidemarkError, "units: expected header or trace"):
             self.helper.report(units="span")
 
@@ -154,7 +157,8 @@ class Clients(ClusterTest):
     def test_javascript(self):
         program = f"""
             import {{ DynamoDBClient, PutItemCommand }} from '@aws-sdk/client-dynamodb';
-            const [endpoint, region] = process.argv.slice(1), credentials = {{ accessKeyId: 'a', secretAccessKey: 'b' }};
+            const [endpoint, region] = process.argv.slice(1);
+            const credentials = {{ accessKeyId: 'a', secretAccessKey: 'b' }};
             const client = new DynamoDBClient({{ endpoint, region, credentials }});
             const put = (S) => client.send(new PutItemCommand({{ TableName: 'orders', Item: {{ pk: {{ S }} }} }}));
             const placeOrder = () => put('a').then(() => put('b'));
@@ -162,6 +166,13 @@ class Clients(ClusterTest):
             await put('c');"""
         self.assertEqual(lose_writes_of(self.cluster, "node", "--input-type=module", "-e", program, cwd=JS)[1],
                          [("a", "order-17", None), ("b", "order-17", None), ("c", None, None)])
+
+    @with_node
+    def test_the_helper_for_node_passes_units_on(self):
+        program = ("require('./chaos/clients/node').attach(process.argv[1])"
+                   ".then((cluster) => cluster.report({ units: 'span' })).catch((error) => console.log(error.message))")
+        self.assertIn("units: expected header or trace", subprocess.check_output(
+            ["node", "-e", program, self.cluster.control], cwd=ROOT, text=True, timeout=DEADLINE))
 
     def test_python_with_the_trace_id_of_a_lambda_function(self):
         program = "\n".join((

@@ -17,8 +17,9 @@
     "{\"type\":\"request\",\"start_ns\":0,\"end_ns\":0,\"operation\":\"PutItem\",\"outcome\":"     \
     "\"done\""
 #define ID "4bf92f3577b34da6a3ce929d0e0e4736"
-#define ZEROS "00000000000000000000000000000000"
 #define SPAN "-00f067aa0ba902b7-01"
+#define PARENT ("00-" ID SPAN)
+#define NO_PARENT ("00-00000000000000000000000000000000" SPAN)
 #define ROOT "Root=1-5759e988-bd862e3fe1be46a994272793"
 #define TRACED ",\"trace\":\"" ID "\""
 #define ROOTED ",\"trace\":\"5759e988bd862e3fe1be46a994272793\""
@@ -90,12 +91,12 @@ static void a_wait_is_a_number_of_milliseconds(void **state)
 static void a_trace_id_has_one_spelling(void **state)
 {
     (void)state;
-    MEMBERS(TRACED, "traceparent", "00-" ID SPAN);
+    MEMBERS(TRACED, "traceparent", PARENT);
     MEMBERS(TRACED, "traceparent", "01-4BF92F3577B34DA6A3CE929D0E0E4736" SPAN "-more");
     MEMBERS(ROOTED, "x-amzn-trace-id", ROOT);
     MEMBERS(ROOTED, "x-amzn-trace-id",
             "Self=1-67891234-12456789abcdef012345678; " ROOT ";Sampled=1");
-    MEMBERS("", "traceparent", "00-" ZEROS SPAN, "x-amzn-trace-id",
+    MEMBERS("", "traceparent", NO_PARENT, "x-amzn-trace-id",
             "Root=1-00000000-000000000000000000000000");
     IGNORED("traceparent", "", ID, "00-" ID, "ff-" ID SPAN, "00-" ID SPAN "-more",
             "01-" ID SPAN "0", "00-" X32 SPAN);
@@ -105,12 +106,12 @@ static void a_trace_id_has_one_spelling(void **state)
 static void a_bad_header_spoils_no_other(void **state)
 {
     (void)state;
-    MEMBERS(TRACED, "traceparent", "00-" ID SPAN, "x-amzn-trace-id", ROOT);
-    MEMBERS(TRACED, "x-amzn-trace-id", ROOT, "traceparent", "00-" ID SPAN);
-    MEMBERS(ROOTED, "x-amzn-trace-id", ROOT, "traceparent", "00-" ZEROS SPAN);
+    MEMBERS(TRACED, "traceparent", PARENT, "x-amzn-trace-id", ROOT);
+    MEMBERS(TRACED, "x-amzn-trace-id", ROOT, "traceparent", PARENT);
+    MEMBERS(ROOTED, "x-amzn-trace-id", ROOT, "traceparent", NO_PARENT);
     MEMBERS(",\"waited_ms\":7" ROOTED ",\"ignored_headers\":[\"x-tidemark-unit\",\"traceparent\"]",
-            "x-amzn-trace-id", ROOT, "traceparent", "00-" ID, "x-tidemark-unit", "",
-            "x-tidemark-waited", "7");
+            "x-amzn-trace-id", ROOT, "traceparent", ID, "x-tidemark-unit", "", "x-tidemark-waited",
+            "7");
 }
 
 static void a_line_that_no_door_writes_is_refused(void **state)

@@ -142,13 +142,14 @@ static void a_line_has_the_grades_of_the_history(void **state)
              ITEM("b", "'action':'put','effect':'none','digest':8") ","
              FAILED("c", "TransactionConflictException"))), "g ggbg"},
         {STATEMENTS SERVED(ITEMS(
-             FAILED("a", "ConditionalCheckFailedException") "," FAILED("b", "ValidationException") ","
-             FAILED("c", "InternalServerError"))), "g ggnb"},
+             FAILED("a", "ConditionalCheckFailedException") ","
+             FAILED("b", "ValidationException") "," FAILED("c", "InternalServerError"))), "g ggnb"},
         {CALL("BatchGetItem", "done") SERVED("'unprocessed':2"), "g b"},
         {CALL("BatchGetItem", "not_done")
          BODY("{`RequestItems`:{`t`:{`Keys`:[" KEY("a") "," KEY("b") "]}}}"), "b bbb"},
         {CALL("TransactWriteItems", "done") "'digest':5," SERVED(ITEMS(
-             ITEM("a", "'effect':'read'") "," ITEM("b", "'action':'delete','effect':'read'"))), "g gng"},
+             ITEM("a", "'effect':'read'") ","
+             ITEM("b", "'action':'delete','effect':'read'"))), "g gng"},
         {CALL("TransactWriteItems", "done") "'digest':5,"
          SERVED(ITEMS(ITEM("a", "'effect':'read'"))), "g gg"},
         {CALL("TransactWriteItems", "unknown") "'digest':5,"

@@ -15,7 +15,7 @@
 
 #define HEAD                                                                                       \
     "{\"type\":\"request\",\"start_ns\":0,\"end_ns\":0,\"operation\":\"PutItem\",\"outcome\":"     \
-    "\"done\""
+    "\"done\",\"grade\":\"neither\""
 #define ID "4bf92f3577b34da6a3ce929d0e0e4736"
 #define SPAN "-00f067aa0ba902b7-01"
 #define PARENT ("00-" ID SPAN)

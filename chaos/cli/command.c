@@ -234,19 +234,6 @@ bool command_read_wait(struct invocation *invocation, uint64_t default_ms, uint6
     return invocation->request.wait_ms <= max_ms;
 }
 
-bool command_add_since(const struct invocation *invocation, struct buf *path)
-{
-    uint64_t ago_ns;
-    if (invocation->since == NULL)
-        return true;
-    if (!value_time(bytes_text(invocation->since), &ago_ns)) {
-        command_refuse_word("--since with a time such as 90s or 10m", invocation->since);
-        return false;
-    }
-    buf_printf(path, "&since=%llums", (unsigned long long)(ago_ns / 1000000));
-    return true;
-}
-
 int command_refuse_word(const char *expected, const char *came)
 {
     fprintf(stderr, "tidemark: expected %s; came '%s'. `tidemark help` tells more.\n", expected,

@@ -125,8 +125,6 @@ void command_print_text(const struct buf *text);
 /* Reads the member `wait` into the request's wait_ms. False: it is no time of at most max_ms. */
 bool command_read_wait(struct invocation *invocation, uint64_t default_ms, uint64_t max_ms);
 #define COMMAND_TIMEOUT_REFUSAL "--timeout: expected a time such as 500ms or 30s, at most 1h"
-/* Adds --since to a path, if it was given. False: a message has refused it. */
-bool command_add_since(const struct invocation *invocation, struct buf *path);
 /* Says what was expected in place of a word, and returns EXIT_USAGE. */
 int command_refuse_word(const char *expected, const char *came);
 

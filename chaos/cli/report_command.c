@@ -1,18 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `tidemark report` asks for the live report, writes its page, and prints its summary or its
- * figures. It also compares the figures with the user's upper limits. */
+ * figures. It also compares the figures with the user's upper limits. `tidemark journal` prints
+ * the requests that the report judges. It holds one page of them at a time. */
 
 #include <errno.h>
+#include <inttypes.h>
 #include <math.h>
 
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
 #include "chaos/cli/command_table.h"
 #include "chaos/judge/judge.h"
+#include "chaos/live/render/render.h"
 #include "chaos/report/facts.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/crc32c.h"
 #include "region/api/json/json.h"
 
 /* ---- Limits ---- */
@@ -145,6 +150,20 @@ static int show(const struct invocation *invocation, json_t *answer)
                : EXIT_UNKNOWN;
 }
 
+/* False: a message has refused the option. */
+static bool add_since(const struct invocation *invocation, struct buf *path)
+{
+    uint64_t ago_ns;
+    if (invocation->since == NULL)
+        return true;
+    if (!value_time(bytes_text(invocation->since), &ago_ns)) {
+        command_refuse_word("--since with a time such as 90s or 10m", invocation->since);
+        return false;
+    }
+    buf_printf(path, "&since=%llums", (unsigned long long)(ago_ns / 1000000));
+    return true;
+}
+
 int report_command(struct invocation *invocation)
 {
     struct buf path cleanup(buf_deinit) = {0};
@@ -164,7 +183,7 @@ int report_command(struct invocation *invocation)
         return command_refuse_word("--units with " SCENARIO_UNITS_EXPECTED, invocation->units);
     buf_printf(&path, "%s?format=%s", invocation->command->route,
                invocation->json && invocation->out == NULL ? "json" : "both");
-    if (!command_add_since(invocation, &path))
+    if (!add_since(invocation, &path))
         return EXIT_USAGE;
     if (invocation->units != NULL)
         buf_printf(&path, "&units=%s", invocation->units);
@@ -179,4 +198,57 @@ int report_command(struct invocation *invocation)
     fflush(stdout);
     terminal_print_lines(buf_view(&broken));
     return graver(shown, judged);
+}
+
+/* ---- The journal ---- */
+
+struct printed {
+    uint64_t pages, lines;
+    uint32_t crc;
+};
+
+/* The last line is that of a run's journal, with the time from which the others count. */
+static void write_lines(const json_t *page, struct printed *printed, struct buf *to)
+{
+    json_each(line, json_object_get(page, "lines")) {
+        buf_append_bytes(to, json_text(line));
+        buf_append_u8(to, '\n');
+        printed->lines++;
+    }
+    printed->crc = crc32c(printed->crc, buf_view(to));
+    if (json_get_text(page, "next") == NULL)
+        buf_printf(to,
+                   "{\"type\":\"end\",\"lines\":%" PRIu64 ",\"crc32c\":%" PRIu32
+                   ",\"began_ms\":%" PRIu64 "}\n",
+                   printed->lines, printed->crc, json_get_whole(page, "began_ms"));
+}
+
+int journal_command(struct invocation *invocation)
+{
+    struct buf path cleanup(buf_deinit) = {0};
+    struct command_reply reply;
+    const struct command_request request = {.control = invocation->request.control,
+                                            .reply = &reply};
+    buf_printf(&path, "%s?bad=%s", invocation->command->route, invocation->bad ? "true" : "false");
+    if (!add_since(invocation, &path))
+        return EXIT_USAGE;
+    for (struct printed printed = {0}; ferror(stdout) == 0; printed.pages++) {
+        struct buf text cleanup(buf_deinit) = {0};
+        json_t *page cleanup(json_release) = command_fetch(&request, "GET", buf_text(&path), "");
+        if (page == NULL)
+            return reply.status == 409 ? EXIT_UNKNOWN : EXIT_USAGE;
+        if (!json_is_array(json_object_get(page, "lines")))
+            return terminal_refuse(COMMAND_FOREIGN_ANSWER);
+        if (invocation->json)
+            write_lines(page, &printed, &text);
+        else
+            render_journal(page, printed.pages == 0, &text);
+        command_print_text(&text);
+        if (json_get_text(page, "next") == NULL)
+            break;
+        buf_reset(&path);
+        buf_append_text(&path, invocation->command->route);
+        text_add_parameter(&path, "cursor", json_get_text(page, "next"));
+    }
+    return EXIT_DONE;
 }

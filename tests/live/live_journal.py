@@ -309,12 +309,12 @@ class Command(unittest.TestCase):
         heading, *rows = self.rows()
         self.assertEqual(heading, ["START", "TOOK", "REGION", "OPERATION", "TABLE", "KEY", "RESULT", "UNIT OR TRACE"])
         self.assertEqual([row[2:] for row in rows[-6:]], [
-            [USA, "PutItem", "orders", '{"pk":"a\\u001b[2J\\n\ufffd"}', "ok", "order-1"],
-            [USA, "PutItem", "orders", '{"pk":"b"}', "ok", "ab" * 16],
+            [USA, "PutItem", "orders", '{"pk":{"S":"a\\u001B[2J\\n\ufffd"}}', "ok", "order-1"],
+            [USA, "PutItem", "orders", '{"pk":{"S":"b"}}', "ok", "ab" * 16],
             [USA, "GetItem", "absent", "-", "ResourceNotFoundException", "-"],
-            [USA, "BatchWriteItem", "orders", '{"pk":"hot"} and 1 more', "partly bad: unprocessed", "-"],
-            [USA, "PutItem", "orders", '{"pk":"hung"}', "bad: no answer", "-"],
-            [USA, "PutItem", "orders", '{"pk":"dead"}', "bad: no answer", "-"]])
+            [USA, "BatchWriteItem", "orders", '{"pk":{"S":"hot"}} and 1 more', "partly bad: unprocessed", "-"],
+            [USA, "PutItem", "orders", '{"pk":{"S":"hung"}}', "bad: no answer", "-"],
+            [USA, "PutItem", "orders", '{"pk":{"S":"dead"}}', "bad: no answer", "-"]])
         self.assertEqual(self.rows("--bad")[1:], rows[-3:])
         lines = self.lines()
         start_ms = self.end["began_ms"] + lines[-6]["start_ns"] // 10**6

@@ -43,6 +43,9 @@ void render_api_faults(json_t *region, struct buf *to);
 /* render_missing.c: "TITLE: 2 acknowledged writes", these lines of /v1/lost, and their reasons. */
 void render_missing(const char *title, json_t *writes, struct buf *to);
 
+/* render_journal.c. Only the first page has the headings. */
+void render_journal(json_t *page, bool first, struct buf *to);
+
 /* render_positions.c */
 void render_converged(json_t *answer, struct buf *to);
 void render_rpo(json_t *answer, struct buf *to);

@@ -305,7 +305,7 @@ export interface Report {
   readonly rpoCount: number;
   /** The time from the oldest of these writes to the loss. */
   readonly rpoSeconds: number;
-  /** The failover time: the longest wait for a successful write, in any Region. */
+  /** The failover time: the longest wait for a successful write, in any Region. Of a range, its upper bound. */
   readonly failoverSeconds: number;
   /** The tables that no serving Region has. */
   readonly lostTables: LostTable[];

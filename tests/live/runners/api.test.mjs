@@ -201,6 +201,16 @@ describe('what happened', () => {
     assert.deepEqual((await cluster.report()).lostTables.map(({ table }) => table), ['orders']);
   });
 
+  fresh('of a range, failoverSeconds is the upper bound', async () => {
+    await put(usa, 'a');
+    await cluster.kill(USA);
+    await new Promise((resolve) => setTimeout(resolve, 1100)); // the program may have been idle
+    await put(europe, 'b');
+    const report = await cluster.report();
+    assert.equal(report.failoverSeconds, report.answer.bounds.failover.at_most);
+    assert.throws(() => report.figure('failover'), /failover is unknown/);
+  });
+
   fresh('a failover that never ends is infinite', async () => {
     await put(usa, 'a');
     await cluster.kill(USA);

@@ -238,6 +238,16 @@ def test_overwritten_writes_findings_and_lost_tables(tidemark, usa, europe):
     assert [table["table"] for table in tidemark.report().lost_tables] == ["orders"]
 
 
+def test_of_a_range_failover_seconds_is_the_upper_bound(tidemark, usa, europe):
+    put(usa, "a")
+    tidemark.kill(USA)
+    time.sleep(1.1)  # the program may have been idle
+    put(europe, "b")
+    report = tidemark.report()
+    assert report.failover_seconds == report.answer["bounds"]["failover"]["at_most"]
+    fails("failover is unknown", report.figure, "failover")
+
+
 def test_a_failover_that_never_ends_is_infinite(tidemark, usa):
     put(usa, "a")
     tidemark.kill(USA)

@@ -32,7 +32,8 @@ class Report {
   }
 
   get failoverSeconds() {
-    return this.figure('failover');
+    const most = this.answer.bounds.failover?.at_most;
+    return typeof most === 'number' ? most : this.figure('failover');
   }
 
   get lostTables() {

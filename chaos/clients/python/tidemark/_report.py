@@ -46,8 +46,9 @@ class Report:
 
     @property
     def failover_seconds(self) -> float:
-        """The failover time: the longest wait for a successful write, in any Region."""
-        return self.figure("failover")
+        """The failover time: the longest wait for a successful write, in any Region. Of a range, its upper bound."""
+        most = self.answer["bounds"].get("failover", {}).get("at_most")
+        return float(most) if isinstance(most, (int, float)) else self.figure("failover")
 
     @property
     def lost_tables(self) -> list[dict[str, Any]]:

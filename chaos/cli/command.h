@@ -91,9 +91,10 @@ struct invocation {
     const char *table, *index, *region, *regions, *endpoint, *since, *wait, *out;
     const char *error, *operations, *percent, *reason, *key;             /* api */
     const char *rpo, *missing_max, *failover, *user_outage, *both_wrote; /* report */
-    const char *units;                                                   /* report */
-    const char *mode, *settle, *to, *from, *only;                        /* home */
-    bool every;                                                          /* request */
+    const char *error_span, *unretried;
+    const char *units;                            /* report */
+    const char *mode, *settle, *to, *from, *only; /* home */
+    bool every;                                   /* request */
     json_t *maps;
     uint64_t limit, count;
     bool missing, discard_damaged_store, empty, off, now, follow, reset, enable, disable,

@@ -375,7 +375,7 @@ const struct command command_table[] = {
     {"report", "tell the faults, outages and missing writes",
      "Judges the running cluster: its faults, what clients noticed, and the missing writes.\v"
      "Without an expectation, missing writes do not change the exit code.\n\n"
-     "Exit code: 0 done, 1 over --rpo or --missing, 2 not understood or no cluster, 3 nothing to "
+     "Exit code: 0 done, 1 over a limit on writes, 2 not understood or no cluster, 3 nothing to "
      "judge by, or an expectation cannot be judged, 4 over a limit of time.",
      OPTIONS({"rpo", "N", "Expect at most N acknowledged writes that are lost with a Region",
               MEMBER(rpo)},
@@ -383,6 +383,10 @@ const struct command command_table[] = {
               MEMBER(missing_max)},
              {"failover", "TIME", "Expect no longer wait for a successful write",
               MEMBER(failover)},
+             {"error-span", "TIME", "Expect no longer time from the first error to the last",
+              MEMBER(error_span)},
+             {"unretried", "N", "Expect at most so many failed writes without a retry",
+              MEMBER(unretried)},
              {"user-outage", "TIME", "Expect no longer time of errors for the service's users",
               MEMBER(user_outage), .abbreviations = {"u"}},
              {"both-wrote", "TIME", "Expect no longer time of writes in two Regions at once",

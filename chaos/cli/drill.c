@@ -62,6 +62,9 @@ static const struct option_row options[] = {
     {"missing", "N", "Acknowledged writes that are lost or overwritten", MEMBER(plan.missing),
      .high = UINT32_MAX, .initial = UINT64_MAX},
     {"failover", "TIME", "The failover time: the longest wait for a write", MEMBER(plan.failover)},
+    {"error-span", "TIME", "From the first bad request to the last", MEMBER(plan.error_span)},
+    {"unretried", "N", "Failed writes without a retry", MEMBER(plan.unretried), .high = UINT32_MAX,
+     .initial = UINT64_MAX},
     {"takeover", "TIME", "From the loss to the first write elsewhere", MEMBER(plan.takeover),
      .abbreviations = {"t", "ta"}},
     {"failback", "TIME", "From the return to the last write elsewhere", MEMBER(plan.failback)},
@@ -123,6 +126,7 @@ static bool read_arguments(int argc, char **argv, struct arguments *arguments, s
            check_time("before", plan->before, false, error) &&
            check_time("after", plan->after, false, error) &&
            check_time("failover", plan->failover, true, error) &&
+           check_time("error-span", plan->error_span, true, error) &&
            check_time("takeover", plan->takeover, true, error) &&
            check_time("user-outage", plan->user_outage, true, error) &&
            check_time("both-wrote", plan->both_wrote, true, error) &&

@@ -15,8 +15,8 @@ struct drill_plan {
     bool disk;
     bool of_home; /* a rule makes the Region a home; else there is a service */
     const char *before, *down, *after;
-    const char *failover, *takeover, *failback, *user_outage, *both_wrote;
-    uint64_t rpo, missing, strays, seed;
+    const char *failover, *error_span, *takeover, *failback, *user_outage, *both_wrote;
+    uint64_t rpo, missing, unretried, strays, seed;
     json_t *program; /* its words */
 };
 

@@ -79,17 +79,21 @@ static json_t *limit_of(const char *time, bool always)
     return time == NULL && always ? json_string(">=0s") : at_most(time);
 }
 
+static json_t *count_at_most(uint64_t count)
+{
+    return count == UINT64_MAX ? NULL : json_sprintf("<=%" PRIu64, count);
+}
+
 static json_t *limits_of(const struct drill_plan *plan, const struct config *config)
 {
-    return json_pack(
-        "{s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "strays",
-        json_object_size(config->homes) > 0 ? json_sprintf("<=%" PRIu64, plan->strays) : NULL,
-        "takeover", limit_of(plan->takeover, plan->of_home), "user_outage",
-        limit_of(plan->user_outage, config->service.settings.regions != 0), "both_wrote",
-        at_most(plan->both_wrote), "failback", at_most(plan->failback), "failover",
-        at_most(plan->failover), "rpo_count",
-        plan->rpo == UINT64_MAX ? NULL : json_sprintf("<=%" PRIu64, plan->rpo), "missing",
-        plan->missing == UINT64_MAX ? NULL : json_sprintf("<=%" PRIu64, plan->missing));
+    return json_pack("{s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "strays",
+                     json_object_size(config->homes) > 0 ? count_at_most(plan->strays) : NULL,
+                     "takeover", limit_of(plan->takeover, plan->of_home), "user_outage",
+                     limit_of(plan->user_outage, config->service.settings.regions != 0),
+                     "both_wrote", at_most(plan->both_wrote), "failback", at_most(plan->failback),
+                     "failover", at_most(plan->failover), "error_span", at_most(plan->error_span),
+                     "unretried", count_at_most(plan->unretried), "rpo_count",
+                     count_at_most(plan->rpo), "missing", count_at_most(plan->missing));
 }
 
 /* Takes the value. */

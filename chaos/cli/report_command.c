@@ -173,6 +173,8 @@ int report_command(struct invocation *invocation)
     struct limit limits[] = {{"rpo", invocation->rpo, .metric = METRIC_RPO_COUNT},
                              {"missing", invocation->missing_max, .metric = METRIC_MISSING},
                              {"failover", invocation->failover, .metric = METRIC_FAILOVER},
+                             {"error-span", invocation->error_span, .metric = METRIC_ERROR_SPAN},
+                             {"unretried", invocation->unretried, .metric = METRIC_UNRETRIED},
                              {"user-outage", invocation->user_outage, .metric = METRIC_USER_OUTAGE},
                              {"both-wrote", invocation->both_wrote, .metric = METRIC_BOTH_WROTE}};
     for (size_t i = 0; i < array_len(limits); i++)

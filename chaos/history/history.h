@@ -135,18 +135,17 @@ struct history_op {
     uint32_t token;  /* a hash of its ClientRequestToken; 0: it has none */
     uint32_t paths;  /* UPDATES: its attributes, as a number of versions.h; 0: not known */
     uint16_t table;
-    uint16_t checked;     /* a hash of the tables of its transaction's ConditionChecks; 0: none */
     uint8_t region;       /* whose endpoint was asked: its index in the scenario's list */
     uint8_t forwarded_to; /* 1 + the index of the home that made the write instead; 0: none */
-    uint8_t kind, outcome, reason, saw; /* the enums above */
-    uint8_t role;                       /* enum history_role */
-    uint8_t action;                     /* enum history_action */
-    uint8_t returned;                   /* the items of its page or batch read, up to 255 */
-    bool conditional, transactional;    /* of a program's write */
-    bool abandoned : 1;                 /* the program left before the answer */
-    bool cached : 1;                    /* DAX answered, and the Region was not asked */
-    bool stale : 1;                     /* the Region has marked its answer as stale */
-    bool checks : 1;                    /* evidence from a ConditionCheck beside writes */
+    uint8_t kind, outcome, reason, saw;      /* the enums above */
+    uint8_t role;                            /* enum history_role */
+    uint8_t action;                          /* enum history_action */
+    uint8_t operation;                       /* of a program: 1 + the enum op_kind that it called */
+    bool conditional : 1, transactional : 1; /* of a program's write */
+    bool abandoned : 1;                      /* the program left before the answer */
+    bool cached : 1;                         /* DAX answered, and the Region was not asked */
+    bool stale : 1;                          /* the Region has marked its answer as stale */
+    bool checks : 1;                         /* evidence from a ConditionCheck beside writes */
     bool of_many : 1;  /* an item of a page or a batch read; only samples tell them */
     bool partial : 1;  /* its batch left items or statements to be sent again */
     bool declined : 1; /* its batch has a statement that failed its condition, or was refused */
@@ -155,7 +154,7 @@ struct history_op {
     bool final;        /* part of the last look, after healing and settling */
     /* Evidence of a request that is not about items, such as a health check by DescribeTable. The
      * history has only those that were bad or hung. */
-    bool probe;
+    bool probe : 1;
 };
 
 /* Whether it was refused as the program's own mistake. No further try would fare better. */

@@ -8,7 +8,6 @@
 #include "chaos/journal/quality.h"
 #include "conflict/base/array.h"
 #include "conflict/base/check.h"
-#include "conflict/base/hash.h"
 #include "conflict/base/hex.h"
 
 struct departure {
@@ -240,6 +239,17 @@ static void add_lone_check(struct request *request, const struct body_targets *t
         (void)journal_add_op(request, name, 0, TAIL_ACTION_NONE);
 }
 
+/* The program's end may have cut the request off. journal_history_end decides that. */
+static void note_departure(const struct request *request, struct quality_context context)
+{
+    struct journal_history *builder = request->builder;
+    const struct journal_row *row = request->row;
+    context.cut_off = true;
+    if (row->left_ns != 0 && quality_of(row, request->tail, context).grade == QUALITY_NEITHER)
+        *array_add(builder->departures, builder->departure_count, builder->departure_cap) =
+            (struct departure){row->left_ns, request->first, builder->history->count};
+}
+
 static void add_request(struct request *request, const struct body_targets *targets)
 {
     const struct journal_row *row = request->row;
@@ -270,27 +280,23 @@ static void add_request(struct request *request, const struct body_targets *targ
         journal_add_reported(request);
     else if (targets->count == 0)
         (void)journal_add_op(request, 0, 0, TAIL_ACTION_NONE);
-    if (request->op.checked != 0)
+    if (request->has_checks)
         add_lone_check(request, targets);
     count_refused_statements(request);
     give_roles(request);
     if (request->tail->head.cached && row->outcome == JOURNAL_DONE &&
         request->first < builder->history->count)
         journal_hits_add(builder, request->first, !request->tail->head.has_items);
-    context.cut_off = true;
-    if (row->left_ns != 0 && quality_of(row, request->tail, context).grade == QUALITY_NEITHER)
-        *array_add(builder->departures, builder->departure_count, builder->departure_cap) =
-            (struct departure){row->left_ns, request->first, builder->history->count};
+    note_departure(request, context);
 }
 
 /* A program may spend an outage in health checks. Only the Region's own failures count here:
- * "no such table" is a usual answer. A slow or throttled call fails only under a fault (idle.c). */
+ * "no such table" is a usual answer. */
 static void add_probe(struct request *request)
 {
     const struct journal_row *row = request->row;
-    bool answered = quality_is_answered(row);
-    bool throttled = api_error_throttles(request->tail->head.error);
-    if (row->loader || (answered && !throttled && row->end_ns - row->start_ns <= RTO_HUNG_NS))
+    bool answered = quality_is_answered(row, request->tail);
+    if (row->loader || (answered && row->end_ns - row->start_ns <= RTO_HUNG_NS))
         return;
     request->op.role = HISTORY_EVIDENCE;
     request->op.probe = true;
@@ -299,13 +305,8 @@ static void add_probe(struct request *request)
         request->op.reason =
             (uint8_t)quality_of(row, request->tail, (struct quality_context){0}).reason;
     (void)journal_add_op(request, 0, 0, TAIL_ACTION_NONE);
-}
-
-/* The order of the checks does not matter. */
-static void note_check(struct history_op *op, struct bytes table)
-{
-    op->checked =
-        (uint16_t)(1 + (op->checked + (XXH3_64bits(table.at, table.len) >> 1)) % UINT16_MAX);
+    if (request->op.return_ns < row->start_ns + RTO_HUNG_NS)
+        note_departure(request, (struct quality_context){0});
 }
 
 /* Returns whether the transaction has nothing else. It is then a strong read. */
@@ -315,17 +316,16 @@ static bool note_checks(struct request *request, const struct body_targets *targ
     if (!request->op.transactional || request->row->digest == 0)
         return false;
     uint32_t others = targets->count;
-    for (uint32_t i = 0; i < targets->check_count; i++)
-        note_check(&request->op, targets->checks[i].table);
+    request->has_checks = targets->check_count > 0;
     for (uint32_t i = 0; i < tail->table_count && tail->head.has_items; i++) {
         others += tail->tables[i].item_count == 0;
         for (uint32_t j = 0; j < tail->tables[i].item_count; j++)
             if (tail->tables[i].items[j].action == TAIL_ACTION_NONE)
-                note_check(&request->op, tail->tables[i].name);
+                request->has_checks = true;
             else
                 others++;
     }
-    return request->op.checked != 0 && others == 0;
+    return request->has_checks && others == 0;
 }
 
 void journal_history_row(struct journal_history *builder, const struct journal_row *row,
@@ -345,7 +345,7 @@ void journal_history_row(struct journal_history *builder, const struct journal_r
                .token = row->token,
                .abandoned = row->left_ns != 0,
                .cached = tail->head.cached,
-               .returned = (uint8_t)(tail->count < UINT8_MAX ? tail->count : UINT8_MAX),
+               .operation = (uint8_t)(1 + journal_row_called(row)),
                .stale = tail->head.stale,
                .transactional = row->kind == OP_TRANSACT_WRITE_ITEMS,
                .client = row->connection,
@@ -375,8 +375,10 @@ void journal_history_end(struct journal_history *builder, uint64_t stopped_ns)
         const struct departure departure = builder->departures[nth];
         if (departure.left_ns < stopped_ns && departure.left_ns < builder->last_start_ns)
             continue;
-        for (uint32_t i = departure.first; i < departure.end; i++)
+        for (uint32_t i = departure.first; i < departure.end; i++) {
             builder->history->ops[i].role = HISTORY_EVIDENCE;
+            builder->history->ops[i].probe = false;
+        }
     }
 }
 

@@ -15,6 +15,7 @@ struct request {
     struct history_op op; /* what its operations have in common */
     uint32_t first;       /* of them */
     bool writes;
+    bool has_checks; /* it is a transaction with a ConditionCheck */
 };
 
 /* 0: the table does not count. */

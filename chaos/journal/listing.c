@@ -156,7 +156,7 @@ struct line_notes journal_listing_row(struct journal_listing *listing,
                                                     journal_tables_were_there(request, targets)});
         note_tables(&listed, targets);
     }
-    bool failed_probe = judged && !about_items && !row->loader && !quality_is_answered(row);
+    bool failed_probe = judged && !about_items && !row->loader && !quality_is_answered(row, tail);
     listed.notes.grade = failed_probe ? QUALITY_BAD : listed.quality.grade;
     listed.notes.has_bad = listed.notes.grade == QUALITY_BAD;
     for (uint32_t i = 0; i < tail->table_count; i++)

@@ -48,10 +48,11 @@ static inline bool quality_is_about_items(enum op_kind kind)
 #undef OP
 }
 
-/* A call without items that was not answered is a failed probe (history.h). */
-static inline bool quality_is_answered(const struct journal_row *row)
+/* A call without items that was not answered, or was throttled, is a failed probe (history.h). */
+static inline bool quality_is_answered(const struct journal_row *row, const struct tail *tail)
 {
-    return row->status != 0 && row->status < 500 && row->left_ns == 0;
+    return row->status != 0 && row->status < 500 && row->left_ns == 0 &&
+           !api_error_throttles(tail->head.error);
 }
 
 /* When the client stopped waiting: history_op.return_ns. A paused Region may answer much later. */

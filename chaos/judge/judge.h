@@ -25,15 +25,11 @@ void judge_tables(struct outcome *outcome, struct verdict *ret);
 
 /* judge_service.c: parts of the sentence. */
 void judge_say_service(const struct outcome *outcome, struct buf *to);
-/* " to table a and 2 more": where writes did not recover. Nothing if the table has no name. */
-void judge_say_stuck(const struct outcome *outcome, struct buf *to);
 /* "BEFORE table ordersAFTER" */
 void judge_say_table(const struct outcome *outcome, const char *before, uint16_t table,
                      const char *after, struct buf *to);
 /* Why `failover` is known only within bounds: "a write is still waiting for its answer". */
 void judge_say_failover_doubt(const struct outcome *outcome, struct buf *to);
-/* Of failover.throttled_items: "1 item sent to table orders was throttled and not written ..." */
-void judge_say_throttled(const struct outcome *outcome, struct buf *to);
 /* "at least 3 s: nobody asked the Region again". False: the figure has no such bounds. */
 bool judge_say_bounds(const struct outcome *outcome, const struct scenario_expect *expect,
                       struct buf *to);

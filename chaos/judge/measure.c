@@ -134,7 +134,7 @@ static uint64_t *list_writes(const struct history *history, uint8_t region, size
     *ret_count = 0;
     for (uint32_t i = 0; i < history->count; i++) {
         const struct history_op *op = &history->ops[i];
-        if (history_writer(op) == region && op->outcome == HISTORY_OK && failover_is_try(op))
+        if (history_writer(op) == region && op->outcome == HISTORY_OK && failover_is_write(op))
             times[(*ret_count)++] = op->return_ns;
     }
     numbers_sort(times, *ret_count);

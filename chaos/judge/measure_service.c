@@ -5,13 +5,9 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "chaos/check/availability/avoided.h"
 #include "chaos/history/items.h"
 #include "chaos/judge/measure.h"
 #include "conflict/base/array.h"
-
-/* A request up to here is fast, however fast requests were before. */
-#define SLO_NS UINT64_C(250000000)
 
 /* ---- Measuring ---- */
 
@@ -39,93 +35,77 @@ static int fault_order(const void *a, const void *b)
     return numbers_order(x->from_ns, y->from_ns);
 }
 
-/* The chosen faults that had begun by until_ns, in that order. The caller frees them. */
-static struct rto_fault *list_faults(const struct outcome *outcome,
-                                     bool (*chosen)(const struct outcome_fault *),
+/* A lost KMS key is a stop of one table. The fault has the exact times, and polling has found the
+ * table. A key of several tables counts as a stop of all. Marks these tables as `explained`. */
+static void name_stopped_table(const struct versions *versions, struct rto_fault *fault,
+                               bool *explained)
+{
+    for (uint32_t i = 1; versions != NULL && i < versions->table_count; i++) {
+        const struct versions_table *table = &versions->tables[i];
+        const struct final_keyless *loss = &table->final.keyless;
+        if (!(fault->regions & loss->regions) || fault->from_ns > loss->to_ns ||
+            fault->to_ns < loss->from_ns)
+            continue;
+        fault->table = !fault->stops || fault->table == table->name ? table->name : 0;
+        fault->stops = explained[i] = true;
+    }
+}
+
+/* The faults that had begun by until_ns, in that order. The caller frees them. */
+static struct rto_fault *list_faults(const struct outcome *outcome, const struct history *history,
                                      uint64_t until_ns, uint32_t *ret_count)
 {
-    struct rto_fault *faults = xcalloc(outcome->fault_count, sizeof(*faults));
-    *ret_count = 0;
+    uint32_t tables = history->versions == NULL ? 0 : history->versions->table_count, count = 0;
+    struct rto_fault *faults = xcalloc((size_t)outcome->fault_count + tables, sizeof(*faults));
+    bool *explained cleanup(array_free) = xcalloc(tables, sizeof(*explained));
     for (uint32_t i = 0; i < outcome->fault_count; i++) {
         const struct outcome_fault *fault = &outcome->faults[i];
-        if (chosen(fault) && fault->from_ns <= until_ns)
-            faults[(*ret_count)++] = (struct rto_fault){
-                fault->from_ns,
-                fault->to_ns == 0 ? UINT64_MAX : fault->to_ns,
-                fault->regions,
-                .selective = fault->verb == VERB_KMS_DISABLE,
-                .scoped = measure_stops_region(fault) && outcome_fault_scope(fault) != NULL,
-                .mild = !measure_stops_region(fault)};
+        if (!measure_may_hurt(fault))
+            continue;
+        faults[count++] = (struct rto_fault){
+            fault->from_ns, fault->to_ns == 0 ? UINT64_MAX : fault->to_ns, fault->regions,
+            measure_stops_region(fault), .verb = scenario_verb_info(fault->verb)->name};
+        if (fault->verb == VERB_KMS_DISABLE)
+            name_stopped_table(history->versions, &faults[count - 1], explained);
     }
-    qsort(faults, *ret_count, sizeof(*faults), fault_order);
+    for (uint32_t i = 1; i < tables; i++) { /* a run has no fault for a program's own DisableKey */
+        const struct versions_table *table = &history->versions->tables[i];
+        const struct final_keyless *loss = &table->final.keyless;
+        if (loss->regions != 0 && loss->to_ns >= outcome->began_ns && !explained[i])
+            faults[count++] = (struct rto_fault){
+                loss->from_ns, loss->to_ns, loss->regions,
+                true,          table->name, scenario_verb_info(VERB_KMS_DISABLE)->name};
+    }
+    qsort(faults, count, sizeof(*faults), fault_order);
+    while (count > 0 && faults[count - 1].from_ns > until_ns)
+        count--;
+    *ret_count = count;
     return faults;
 }
 
-/* For failover_options.keyless. Tables of one name share an entry. The caller frees them. */
-static struct rto_fault *list_keyless(const struct versions *versions)
+static void measure_failover(const struct outcome *outcome, const struct history *history,
+                             uint64_t until_ns, struct failover_figures *ret)
 {
-    struct rto_fault *all = NULL;
-    for (uint32_t i = 1; versions != NULL && i < versions->table_count; i++) {
-        const struct final_keyless *loss = &versions->tables[i].final.keyless;
-        if (loss->regions == 0)
-            continue;
-        all = all != NULL ? all : xcalloc(versions->name_count, sizeof(*all));
-        rto_fault_join(&all[versions->tables[i].name],
-                       (struct rto_fault){loss->from_ns, loss->to_ns, .regions = loss->regions});
-    }
-    return all;
+    struct failover_options options = {outcome_is_program(outcome), .ongoing = outcome->ongoing};
+    struct rto_fault *faults cleanup(array_free) =
+        list_faults(outcome, history, until_ns, &options.fault_count);
+    options.faults = faults;
+    failover_measure(history, &options, ret);
 }
 
-/* The unjudged table that failed last, or else one that lacked its KMS key; or NULL. */
-static const char *find_troubled_table(const struct outcome *outcome)
+/* Writes may have waited for a table outside `workload.tables`. A slightly slower write there
+ * leaves the figure exact. */
+static void widen_by_unjudged(struct outcome *outcome, uint64_t until_ns)
 {
+    enum { NOISE_NS = 100000000 };
     const struct outcome_unjudged *unjudged = &outcome->unjudged;
-    for (uint32_t i = unjudged->history.count; i-- > 0;) {
-        const struct history_op *op = &unjudged->history.ops[i];
-        if (op->table == HISTORY_TABLE_NONE || rto_was_available(op) || history_is_mistake(op))
-            continue;
-        const char *name = unjudged->history.versions->names[op->table].text;
-        if (!scenario_counts_table(outcome->scenario, name))
-            return name;
-    }
-    for (uint32_t i = 0; i < unjudged->table_count; i++)
-        if (unjudged->tables[i].final.keyless.regions != 0)
-            return unjudged->tables[i].name;
-    return NULL;
-}
-
-static void widen_by_unjudged(struct outcome *outcome, const struct rto_options *rto,
-                              struct failover_options failover)
-{
-    struct outcome_unjudged *unjudged = &outcome->unjudged;
-    if (unjudged->tally.has_gap || unjudged->tally.keyless_failure) {
-        unjudged->doubt = unjudged->tally.too_many
-                              ? "the tables that are not judged need more `budgets.operations`"
-                              : "a failed write to a table that is not judged was too large";
-        failover_widen(&outcome->failover, &(struct failover_figures){.slowest_ns = RTO_NEVER});
-        for (uint8_t i = 0; i < outcome->scenario->cluster.region_count; i++)
-            rto_widen(&outcome->rto, &(struct rto_row){.region = i,
-                                                       .first_success_ns = RTO_UNKNOWN,
-                                                       .rto_ns = RTO_UNKNOWN,
-                                                       .unavailable_most_ns = RTO_UNKNOWN});
-        return;
-    }
-    const char *table = find_troubled_table(outcome);
-    unjudged->doubt =
-        table == NULL
-            ? "clients may have waited for a table that is not judged"
-            : outcome_text(outcome, "clients may have waited for table %s, which is not judged",
-                           table);
-    struct rto_fault *keyless cleanup(array_free) = list_keyless(unjudged->history.versions);
-    struct rto_table outages cleanup(rto_table_deinit);
-    struct failover_figures waits;
-    failover.keyless = keyless;
-    failover.keyless_count = keyless == NULL ? 0 : unjudged->history.versions->name_count;
-    rto_measure(&unjudged->history, rto, &outages);
-    failover_measure(&unjudged->history, &failover, &waits);
-    for (uint32_t i = 0; i < outages.count; i++)
-        rto_widen(&outcome->rto, &outages.rows[i]);
-    failover_widen(&outcome->failover, &waits);
+    struct failover_figures all = {.time.most.ns = RTO_UNKNOWN};
+    if (!unjudged->tally.has_gap && !unjudged->tally.keyless_failure)
+        measure_failover(outcome, &unjudged->history, until_ns, &all);
+    numbers_lower(&all.time.most.ns, RTO_UNKNOWN);
+    all.time.most.doubt = FAILOVER_UNJUDGED;
+    if (numbers_since(outcome->failover.time.most.ns, all.time.most.ns) > NOISE_NS)
+        outcome->failover.time.most = all.time.most;
 }
 
 /* Whether the judged span may have begun in the middle of a wait: a fault is older than the span,
@@ -141,35 +121,18 @@ static bool begins_in_a_wait(const struct outcome *outcome)
         const struct history_op *op = &outcome->history.ops[i];
         if (history_is_request(op) && !rto_was_available(op))
             numbers_lower(&bad_ns, op->intended_ns);
-        else if (failover_is_try(op))
+        else if (failover_is_write(op))
             numbers_lower(&good_ns, op->intended_ns);
     }
     return bad_ns < good_ns;
 }
 
-const struct outcome_fault *measure_deciding_stop(const struct outcome *outcome)
+static void leave_open(struct failover_wait *most)
 {
-    const struct outcome_fault *found = NULL;
-    for (uint32_t i = 0; i < outcome->fault_count; i++) {
-        const struct outcome_fault *fault = &outcome->faults[i];
-        if (measure_stops_region(fault) &&
-            (found == NULL || (fault->from_ns >= found->from_ns) == outcome->ongoing))
-            found = fault;
-    }
-    return found;
-}
-
-/* Whether the deciding stop came after the program's last write. */
-static bool is_untried(const struct outcome *outcome, const struct failover_options *options)
-{
-    if (!outcome_is_program(outcome) || options->stop_count == 0)
-        return false;
-    uint64_t stop_ns = options->stops[outcome->ongoing ? options->stop_count - 1 : 0].from_ns;
-    for (uint32_t i = 0; i < outcome->history.count; i++)
-        if (failover_is_try(&outcome->history.ops[i]) &&
-            outcome->history.ops[i].return_ns >= stop_ns)
-            return false;
-    return true;
+    if (most->ns >= RTO_UNKNOWN)
+        return;
+    most->ns = RTO_UNKNOWN;
+    most->doubt = FAILOVER_CUT_OFF;
 }
 
 /* A copy of the user's service that is dead or paused sends no request that could fail. So the
@@ -182,27 +145,18 @@ void measure_service(struct outcome *outcome)
     struct rto_options rto = {
         .from_ns = phases == 0 ? outcome->began_ns : outcome->phases[0].from_ns,
         .to_ns = phases == 0 ? outcome->ended_ns : outcome->phases[phases - 1].to_ns,
-        .slo_ns = SLO_NS,
-        .down_regions = outcome->ongoing ? 0 : outcome->down_regions,
-        .clients_stay = !outcome_is_program(outcome)};
-    struct failover_options failover = {.retries = outcome_is_program(outcome),
-                                        .ongoing = outcome->ongoing};
+        .down_regions = outcome->ongoing ? 0 : outcome->down_regions};
     struct rto_fault *faults cleanup(array_free) =
-        list_faults(outcome, measure_may_hurt, rto.to_ns, &rto.fault_count);
-    struct rto_fault *stops cleanup(array_free) =
-        list_faults(outcome, measure_stops_region, rto.to_ns, &failover.stop_count);
-    rto.faults = failover.faults = faults;
-    failover.fault_count = rto.fault_count;
-    failover.stops = stops;
-    struct rto_fault *keyless cleanup(array_free) = list_keyless(outcome->versions);
-    failover.keyless = keyless;
-    failover.keyless_count = keyless == NULL ? 0 : outcome->versions->name_count;
+        list_faults(outcome, &outcome->history, rto.to_ns, &rto.fault_count);
+    rto.faults = faults;
     rto_measure(&outcome->history, &rto, &outcome->rto);
-    failover_measure(&outcome->history, &failover, &outcome->failover);
-    outcome->failover.cut_off = begins_in_a_wait(outcome);
-    outcome->failover.untried = is_untried(outcome, &failover);
+    measure_failover(outcome, &outcome->history, rto.to_ns, &outcome->failover);
     if (outcome->unjudged.history.count > 0)
-        widen_by_unjudged(outcome, &rto, failover);
+        widen_by_unjudged(outcome, rto.to_ns);
+    if (begins_in_a_wait(outcome)) {
+        leave_open(&outcome->failover.time.most);
+        leave_open(&outcome->failover.standstill.most);
+    }
 }
 
 /* ---- Bounds ---- */
@@ -214,21 +168,18 @@ static void widen(struct measure_bounds *bounds, uint64_t least_ns, uint64_t mos
     numbers_raise(&bounds->most_ns, most_ns);
 }
 
-static uint64_t find_avoided(const struct outcome *outcome, const struct history *history,
-                             const struct scenario_expect *expect)
+static uint64_t find_avoided(const struct outcome *outcome, const struct scenario_expect *expect)
 {
-    struct avoided_options options = {.slack_ns = SLO_NS};
-    struct rto_fault *stops cleanup(array_free) =
-        list_faults(outcome, measure_stops_region, UINT64_MAX, &options.stop_count);
-    struct rto_fault *keyless cleanup(array_free) = list_keyless(history->versions);
-    options.stops = stops;
-    options.keyless = keyless;
-    options.keyless_count = keyless == NULL ? 0 : history->versions->name_count;
+    uint8_t classes[HISTORY_REGIONS_MAX] = {0};
+    uint32_t count;
+    struct rto_fault *faults cleanup(array_free) =
+        list_faults(outcome, &outcome->history, UINT64_MAX, &count);
     for (uint8_t i = 0; i < outcome->scenario->cluster.region_count; i++)
         for (enum rto_class class = 0; class < RTO_CLASS_COUNT; class ++)
-            options.counts[i][class] = measure_selects(expect, i, class) &&
-                                       (outcome->ongoing || !(outcome->down_regions >> i & 1));
-    return avoided_measure(history, &options);
+            if (measure_selects(expect, i, class) &&
+                (outcome->ongoing || !(outcome->down_regions >> i & 1)))
+                classes[i] |= (uint8_t)(1 << class);
+    return rto_find_avoided(&outcome->history, faults, count, classes);
 }
 
 void measure_of_outages(const struct outcome *outcome, const struct scenario_expect *expect,
@@ -243,13 +194,11 @@ void measure_of_outages(const struct outcome *outcome, const struct scenario_exp
         else if (expect->metric == METRIC_FIRST_SUCCESS)
             widen(bounds, row->first_success_least_ns, row->first_success_ns);
         else
-            widen(bounds, row->unavailable_ns, row->unavailable_most_ns);
+            widen(bounds, row->unavailable_ns, row->unavailable_ns);
     }
     if (bounds->measured && expect->metric != METRIC_UNAVAILABLE && outcome_is_program(outcome)) {
-        uint64_t avoided_ns = find_avoided(outcome, &outcome->history, expect);
-        if (outcome->unjudged.history.count > 0)
-            numbers_raise(&avoided_ns, find_avoided(outcome, &outcome->unjudged.history, expect));
-        widen(bounds, 0, numbers_since(bounds->most_ns, avoided_ns) > SLO_NS ? avoided_ns : 0);
+        uint64_t avoided_ns = find_avoided(outcome, expect);
+        widen(bounds, 0, numbers_since(bounds->most_ns, avoided_ns) > RTO_FAST_NS ? avoided_ns : 0);
     }
 }
 
@@ -258,31 +207,48 @@ void measure_of_failover(const struct outcome *outcome, const struct scenario_ex
 {
     if (outcome_has_service(outcome))
         measure_of_user_outage(outcome, expect, bounds);
-    if (outcome->failover.tries == 0)
-        return;
-    widen(bounds, outcome->failover.surely_ns, outcome->failover.slowest_ns);
-    widen(bounds, 0, failover_is_open(&outcome->failover) ? RTO_UNKNOWN : 0);
+    if (outcome->failover.writes > 0)
+        widen(bounds, outcome->failover.time.least.ns, outcome->failover.time.most.ns);
 }
 
-/* If writes failed, but only those of new items, 0 would mislead. An item may also have waited in
- * reads or health checks. */
+/* If writes failed, but only those of new items, 0 would mislead. If none failed, an item may have
+ * waited in the program's reads or health checks. */
 void measure_of_item_failover(const struct outcome *outcome, const struct scenario_expect *expect,
                               struct measure_bounds *bounds)
 {
     (void)expect;
     const struct failover_figures *failover = &outcome->failover;
     const struct failover_items *items = &failover->items;
-    bool smooth = failover->tries > 0 && failover->bad_tries == 0 &&
-                  (failover->slowest_ns <= RTO_HUNG_NS || failover->cause != FAILOVER_WRITE);
-    bool waited_before = items->count == 0 || failover_is_pause(items->max_ns, failover->outage_ns);
-    if (items->count > 0 || smooth)
-        widen(bounds, items->max_ns, items->max_ns + (waited_before ? failover->outage_ns : 0));
-    if (items->never == items->count && items->never > 0 && failover->slowest_ns == RTO_NEVER)
+    if (items->count > 0)
+        widen(bounds, items->max_ns, items->max_ns);
+    else if (failover->writes > 0 && failover->bad_writes == 0)
+        widen(bounds, 0, failover->standstill.most.ns);
+    if (items->never == items->count && items->never > 0 && failover->time.most.ns == RTO_NEVER)
         widen(bounds, RTO_NEVER, RTO_NEVER);
-    else if (items->never > 0)
+    else if (items->never > 0 || (bounds->measured && failover->time.most.ns == RTO_UNKNOWN))
         widen(bounds, items->in_vain_ns, RTO_UNKNOWN);
-    if (bounds->measured && failover_is_open(failover))
-        widen(bounds, 0, RTO_UNKNOWN);
+}
+
+static bool has_timed_requests(const struct outcome *outcome)
+{
+    return outcome->history.count > 0 && measure_has_all_requests(outcome) &&
+           !outcome_has_service(outcome);
+}
+
+void measure_of_error_span(const struct outcome *outcome, const struct scenario_expect *expect,
+                           struct measure_bounds *bounds)
+{
+    (void)expect;
+    const struct failover_figures *failover = &outcome->failover;
+    if (has_timed_requests(outcome))
+        widen(bounds, failover->error_span_ns,
+              failover->waiting > 0 ? RTO_UNKNOWN : failover->error_span_ns);
+}
+
+bool measure_of_unretried(const struct outcome *outcome, double *ret)
+{
+    *ret = outcome->failover.unretried;
+    return has_timed_requests(outcome);
 }
 
 /* When the last fault that was on the Region ended; 0: there was none; or RTO_NEVER. */
@@ -320,6 +286,7 @@ static bool shows_return(const struct outcome *outcome, const struct scenario_ex
 {
     enum rto_class class = rto_class_of(op);
     return (history_is_request(op) || !outcome_is_program(outcome)) &&
+           !(op->cached && history_is_good(op)) &&
            (class != RTO_READ_WEAK || outcome->scenario->cluster.mode != SCENARIO_STRONG) &&
            measure_selects(expect, op->region, class);
 }
@@ -350,7 +317,7 @@ static void of_return(const struct outcome *outcome, const struct scenario_expec
     uint64_t asked_ns = failed_ns > from_ns ? failed_ns : from_ns;
     uint64_t ns = good_ns == RTO_NEVER ? RTO_NEVER : good_ns - from_ns;
     if (!outcome_is_program(outcome) ||
-        good_ns <= asked_ns + (failed_ns > 0 ? RTO_WINDOW_NS : SLO_NS))
+        good_ns <= asked_ns + (failed_ns > 0 ? RTO_WINDOW_NS : RTO_FAST_NS))
         widen(bounds, ns, ns);
     else
         widen(bounds, asked_ns - from_ns, ns == RTO_NEVER ? RTO_UNKNOWN : ns);
@@ -366,11 +333,8 @@ void measure_of_catch_up(const struct outcome *outcome, const struct scenario_ex
         if (expect->region != SCENARIO_REGION_ALL && expect->region != i)
             continue;
         of_return(outcome, expect, i, returned_ns(outcome, i), bounds);
-        struct measure_bounds stop = {0}; /* a later fault may be harmless */
-        if (outcome_is_program(outcome))
-            of_return(outcome, expect, i, restarted_ns(outcome, i), &stop);
-        if (stop.measured)
-            widen(bounds, 0, stop.most_ns);
+        if (outcome_is_program(outcome)) /* a later fault may be harmless */
+            of_return(outcome, expect, i, restarted_ns(outcome, i), bounds);
     }
 }
 

@@ -130,14 +130,13 @@ struct outcome_table {
     struct final_state final;
 };
 
-/* A program may wait for a table that workload.tables leaves out. So its waiting times are measured
+/* A program may wait for a table that workload.tables leaves out. So its failover time is measured
  * a second time, with all tables. */
 struct outcome_unjudged {
     struct outcome_table *tables; /* only their ids, names, key names and `keyless` */
     uint32_t table_count, table_cap;
     struct history history; /* of all tables; empty if all are judged */
     struct journal_tally tally;
-    const char *doubt; /* why upper bounds were raised */
 };
 
 /* What the Regions said of themselves, every 100 ms. */

@@ -138,7 +138,7 @@ static void put_named_operation(const struct outcome *outcome, const struct hist
 {
     const struct versions *versions = outcome->versions;
     if (op->key != HISTORY_KEY_NONE) {
-        lost_key(outcome, op->key, versions->items[op->key].key, to);
+        lost_key(versions, op->key, versions->items[op->key].key, to);
         buf_append_text(to, " in ");
         text_line(bytes_text(versions->names[op->table].text), SIZE_MAX, to);
         buf_append_text(to, ": ");

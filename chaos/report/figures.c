@@ -58,7 +58,7 @@ static json_t *figures_of(const struct outcome *outcome, uint8_t region, json_t 
 
 static json_t *seconds_of(uint64_t ns)
 {
-    return value_of(METRIC_FAILOVER, measure_time(ns));
+    return ns == RTO_UNKNOWN ? json_null() : value_of(METRIC_FAILOVER, measure_time(ns));
 }
 
 /* Details of `failover` and `item_failover` that no limit can name. */
@@ -66,22 +66,21 @@ static json_t *waits_of(const struct outcome *outcome)
 {
     const struct failover_figures *failover = &outcome->failover;
     const struct failover_items *items = &failover->items;
-    if (failover->tries == 0 || !measure_has_all_requests(outcome))
+    if (failover->writes == 0)
         return json_null();
-    struct failover_stall stall = failover->stall;
-    if (failover->cause >= FAILOVER_HELD && stall.ns < failover->slowest_ns)
-        stall.ns = failover->slowest_ns;
-    bool open = (failover_is_open(failover) || failover->cause == FAILOVER_UNJUDGED) &&
-                stall.ns != RTO_NEVER;
-    bool exact = !open && stall.surely_ns == stall.ns;
-    json_t *bounds = exact ? json_null()
-                           : json_pack("{so,so}", "at_least", seconds_of(stall.surely_ns),
-                                       "at_most", open ? json_null() : seconds_of(stall.ns));
-    return json_pack(
-        "{so,so,sI,sI,sI,so}", "longest_standstill", exact ? seconds_of(stall.ns) : json_null(),
-        "standstill_bounds", bounds, "writes_given_up", (json_int_t)failover->given_up, "items",
-        (json_int_t)items->count, "items_never_written", (json_int_t)items->never, "item_median",
-        items->count > items->never ? seconds_of(items->median_ns) : json_null());
+    uint64_t least_ns = failover->standstill.least.ns, most_ns = failover->standstill.most.ns;
+    json_t *bounds = least_ns == most_ns ? json_null()
+                                         : json_pack("{so,so}", "at_least", seconds_of(least_ns),
+                                                     "at_most", seconds_of(most_ns));
+    const struct failover_wait *least = &failover->time.least;
+    return json_pack("{so,so,sI,sI,sI,so,so,so}", "longest_standstill",
+                     least_ns == most_ns ? seconds_of(most_ns) : json_null(), "standstill_bounds",
+                     bounds, "writes_given_up", (json_int_t)failover->unretried, "items",
+                     (json_int_t)items->count, "items_never_written", (json_int_t)items->never,
+                     "item_median",
+                     items->count > items->never ? seconds_of(items->median_ns) : json_null(),
+                     "at_least_from", report_mark_json(outcome, least, &least->from), "at_least_to",
+                     report_mark_json(outcome, least, &least->to));
 }
 
 static json_t *homes_of(const struct outcome *outcome)
@@ -119,11 +118,15 @@ void report_figures(const struct outcome *outcome, struct buf *to)
     json_t *figures = figures_of(outcome, SCENARIO_REGION_ALL, bounds);
     bool complete = measure_any_write(outcome) && outcome->direct_writes == 0;
     json_t *findings = outcome_is_program(outcome) ? findings_json(outcome, complete) : json_null();
-    text_document_take(
-        json_pack("{si,ss,so,ss,so,so,so,so,so,so,so,so*}", "version", FIGURES_VERSION, "result",
-                  facts_exit(outcome->exit), "verdict", text_json_new(outcome->verdict), "headline",
-                  buf_text(&headline), "summary", summary_of(outcome), "figures", figures, "bounds",
-                  bounds, "findings", findings, "waits", waits_of(outcome), "homes",
-                  homes_of(outcome), "regions", regions, "users", report_users_json(outcome)),
-        to);
+    const struct failover_wait *most = &outcome->failover.time.most;
+    text_document_take(json_pack("{si,ss,so,ss,so,so,so,so,so,so,so,so,so,so*}", "version",
+                                 FIGURES_VERSION, "result", facts_exit(outcome->exit), "verdict",
+                                 text_json_new(outcome->verdict), "headline", buf_text(&headline),
+                                 "summary", summary_of(outcome), "figures", figures, "bounds",
+                                 bounds, "failover_from",
+                                 report_mark_json(outcome, most, &most->from), "failover_to",
+                                 report_mark_json(outcome, most, &most->to), "findings", findings,
+                                 "waits", waits_of(outcome), "homes", homes_of(outcome), "regions",
+                                 regions, "users", report_users_json(outcome)),
+                       to);
 }

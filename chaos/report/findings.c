@@ -201,7 +201,7 @@ void findings_say_tables(const struct outcome *outcome, bool brief, struct buf *
 
 void findings_name_item(const struct outcome *outcome, uint32_t op, struct buf *to)
 {
-    lost_key(outcome, op_at(outcome, op)->key, key_of(outcome, op), to);
+    lost_key(outcome->versions, op_at(outcome, op)->key, key_of(outcome, op), to);
     buf_printf(to, " in table %s", table_of(outcome, op));
 }
 

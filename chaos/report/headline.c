@@ -64,9 +64,9 @@ struct phrase report_figure(const struct outcome *outcome, enum report_figure fi
 {
     if (figure == REPORT_LOST)
         return lost_text(outcome);
-    if (figure == REPORT_FAILOVER && outcome->failover.untried &&
-        outcome->failover.bad_tries == 0 && !outcome->failover.unended &&
-        outcome->failover.outage_ns == 0)
+    const struct failover_figures *waits = &outcome->failover;
+    if (figure == REPORT_FAILOVER && waits->time.most.doubt == FAILOVER_NO_WRITE &&
+        waits->failures == 0 && waits->standstill.least.ns == 0)
         return text_phrase("not measured");
     if (figure == REPORT_OVERWRITTEN)
         return facts_range_in(summary_rounded, METRIC_LOST_UPDATES,
@@ -106,9 +106,6 @@ void report_remarks(const struct outcome *outcome, struct buf *to)
     if (measure_has_forced_split(outcome))
         buf_append_text(&text, "A replica was forced out of its global table. ");
     findings_say(outcome, true, &text);
-    if (failover_may_omit_wait(&outcome->failover))
-        buf_append_text(&text,
-                        "A failure had no traceable retry, so its thread may have waited longer. ");
     summary_scope(outcome, &text);
     if (text.len > 0)
         text_line(bytes_make(text.at, text.len - 1), SIZE_MAX, to);

@@ -134,6 +134,8 @@ static void add_expect(struct junit *junit, const struct outcome *outcome,
     judge_say_measured(outcome, found, "", &text);
     if (result == JUNIT_FAILURE)
         put_lost_keys(outcome, expect->metric, &details);
+    if (result != JUNIT_PASSED && expect->metric == METRIC_FAILOVER)
+        report_failover_evidence(outcome, &details);
     const char *type = measure_is_timing(outcome, expect) ? "slow" : "wrong";
     junit_add_case(junit, (struct junit_case){.kind = "expect",
                                               .name = expect->text,

@@ -95,11 +95,10 @@ static void put_holders(const struct outcome *outcome, const struct missing_writ
         buf_append_text(to, "null");
 }
 
-struct lost_work lost_work(const struct outcome *outcome, const struct history_op *op)
+struct lost_work lost_work(const struct history *history, const struct history_op *op)
 {
-    const struct versions_work work = versions_work_of(&outcome->history, op);
-    struct lost_work named = {.unit = work.unit == 0 ? NULL
-                                                     : outcome->history.versions->units[work.unit]};
+    const struct versions_work work = versions_work_of(history, op);
+    struct lost_work named = {.unit = work.unit == 0 ? NULL : history->versions->units[work.unit]};
     struct buf digits cleanup(buf_deinit) = {0};
     if (journal_work_is_trace(work.trace)) {
         hex_encode(bytes_make(work.trace, sizeof(work.trace)), &digits);
@@ -130,7 +129,7 @@ void report_lost_entry(const struct outcome *outcome, const struct missing_write
         loss->deletion ? "delete" : "put", reason_names[loss->reason], state_names[loss->now],
         loss->doubtful ? "true" : "false", loss->late ? "true" : "false");
     put_holders(outcome, loss, to);
-    const struct lost_work work = lost_work(outcome, op);
+    const struct lost_work work = lost_work(&outcome->history, op);
     if (work.unit != NULL) {
         buf_append_text(to, ",\"unit\":");
         text_json(work.unit, to);
@@ -175,7 +174,7 @@ static bool is_partition_key(const struct versions *versions, uint32_t item, con
     return wanted != NULL && strcmp(wanted, name) == 0;
 }
 
-void lost_key(const struct outcome *outcome, uint32_t item, const char *json, struct buf *to)
+void lost_key(const struct versions *versions, uint32_t item, const char *json, struct buf *to)
 {
     json_t *key cleanup(json_decrefp) = json_loads(json, JSON_ALLOW_NUL, NULL);
     void *first = json_object_iter(key), *second = json_object_iter_next(key, first);
@@ -184,7 +183,7 @@ void lost_key(const struct outcome *outcome, uint32_t item, const char *json, st
     } else if (second == NULL) {
         put_value(json_object_iter_value(first), to);
     } else {
-        bool swap = is_partition_key(outcome->versions, item, json_object_iter_key(second));
+        bool swap = is_partition_key(versions, item, json_object_iter_key(second));
         put_value(json_object_iter_value(swap ? second : first), to);
         buf_append_text(to, " / ");
         put_value(json_object_iter_value(swap ? first : second), to);
@@ -310,7 +309,7 @@ static void name_items(const struct lost_group *group, const struct lost_table *
         if (ops[loss->op].table != ops[table->first->op].table)
             continue;
         buf_append_text(to, text_separator(count++, table->items));
-        lost_key(group->outcome, ops[loss->op].key, loss->key, to);
+        lost_key(group->outcome->versions, ops[loss->op].key, loss->key, to);
     }
     if (count < table->items)
         buf_printf(to, " and %s more", text_count(table->items - count).text);

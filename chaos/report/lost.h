@@ -66,13 +66,13 @@ void lost_states(const struct lost_group *group, struct buf *to);
 bool lost_may_be_in_departed_replica(const struct lost_group *group);
 /* "order-3790", or "ada / 17" with a sort key. A long value is cut. `item` is the number in the
  * history, and `json` its key. */
-void lost_key(const struct outcome *outcome, uint32_t item, const char *json, struct buf *to);
+void lost_key(const struct versions *versions, uint32_t item, const char *json, struct buf *to);
 
 /* How the headers of a program's request have named its work. */
 struct lost_work {
     const char *unit;    /* the user's text; NULL: none */
     struct phrase trace; /* 32 hex digits; empty: none */
 };
-struct lost_work lost_work(const struct outcome *outcome, const struct history_op *op);
+struct lost_work lost_work(const struct history *history, const struct history_op *op);
 
 #endif

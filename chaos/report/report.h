@@ -34,6 +34,13 @@ void report_headline(const struct outcome *outcome, struct buf *to);
 void report_users(const struct outcome *outcome, struct buf *to);
 json_t *report_users_json(const struct outcome *outcome);
 
+/* waits.c: the line "failover: the wait of a write, from ... to ...", which names the requests that
+ * bound the figure. Nothing if that is only the latency of a write. */
+void report_failover_evidence(const struct outcome *outcome, struct buf *to);
+/* One end of the wait, as `failover_from` of figures.json has it; null if it has none. */
+json_t *report_mark_json(const struct outcome *outcome, const struct failover_wait *wait,
+                         const struct failover_mark *mark);
+
 /* The summary: what happened, what clients noticed, and which writes are missing. */
 enum report_topic { REPORT_FAULTS, REPORT_SERVICE, REPORT_MISSING, REPORT_TOPIC_COUNT };
 /* One topic as plain text, without a newline or another control character. */
@@ -59,7 +66,8 @@ void report_lost_entry(const struct outcome *outcome, const struct missing_write
 
 #define REPORT_PAGE_NAME "report.html"
 #define REPORT_LOST_NAME "lost.ndjson"
-/* The lines that follow a verdict: where the page is, and the list if it has entries. */
+/* The lines that follow a verdict: where the page is, the list if it has entries, and the
+ * evidence of the failover time. */
 void report_print_paths(const struct outcome *outcome, const char *directory);
 
 /* Writes the files that README.md lists into the directory, each whole or not at all. */

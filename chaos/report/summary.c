@@ -112,182 +112,10 @@ static void say_mistakes(const struct outcome *outcome, struct buf *to)
     }
 }
 
-/* A short stall is only the latency of a write, unless a request to write failed in it or just
- * before it. A batch with unprocessed items has not failed. */
-bool summary_is_outage(const struct history *history, const struct failover_stall *stall)
-{
-    enum { NOTICED_NS = 1000000000 };
-    if (stall->ns >= NOTICED_NS)
-        return true;
-    for (uint32_t i = 0; i < history->count && stall->ns > 0; i++) {
-        const struct history_op *op = &history->ops[i];
-        if (history_is_request(op) && rto_class_of(op) == RTO_WRITE && !history_is_good(op) &&
-            op->intended_ns <= stall->from_ns + stall->ns &&
-            op->return_ns + NOTICED_NS >= stall->from_ns)
-            return true;
-    }
-    return false;
-}
-
-static void say_stall(const struct outcome *outcome, struct buf *to)
-{
-    const struct failover_stall *stall = &outcome->failover.stall;
-    bool never = stall->ns == RTO_NEVER, sure = stall->surely_ns == stall->ns;
-    bool may_be_longer = outcome->failover.unended ||
-                         outcome->failover.withheld == WITHHELD_RETRIED ||
-                         (sure && outcome->failover.cause >= FAILOVER_HELD);
-    if (!summary_is_outage(&outcome->history, stall) || (may_be_longer && !never))
-        return;
-    buf_append_text(to, never || !sure ? "No write" : "The longest outage of writes");
-    if (outcome->versions != NULL && stall->table != HISTORY_TABLE_NONE)
-        buf_printf(to, " to table %s", outcome->versions->names[stall->table].text);
-    if (never) {
-        buf_append_text(to, " succeeded after ");
-    } else {
-        bool lasts =
-            outcome->failover.waiting > 0 && stall->from_ns + stall->ns >= outcome->ended_ns;
-        buf_printf(to, " %s %s, from ",
-                   !sure                       ? "succeeded for"
-                   : lasts                     ? "has lasted at least"
-                   : outcome->failover.cut_off ? "lasted at least"
-                                               : "lasted",
-                   text_duration(stall->ns).text);
-    }
-    buf_printf(to, "%s. ", summary_moment(outcome, stall->from_ns).text);
-}
-
-/* What the sentence on the longest wait leaves open. */
-static void explain_failover(const struct outcome *outcome, struct buf *to)
-{
-    static const char *const causes[] = {
-        [FAILOVER_WRITE] = "",
-        [FAILOVER_READ] = "That wait began with a read or health check that failed or hung. ",
-        [FAILOVER_FAULT] =
-            ("That wait runs from a fault, or from a write during it, to the next write in another "
-             "Region. "),
-        [FAILOVER_KEY] = "Writes paused while a KMS key was unusable. "};
-    const struct failover_figures *failover = &outcome->failover;
-    if (failover->slowest_ns == RTO_NEVER || failover->waiting > 0)
-        return;
-    if (!failover->unended && failover->cause < FAILOVER_HELD)
-        buf_append_text(to, causes[failover->cause]);
-    if (!failover_is_open(failover) &&
-        (!failover->idle || failover->surely_ns == failover->slowest_ns))
-        return;
-    buf_append_text(to, "The exact time is not known: ");
-    judge_say_failover_doubt(outcome, to);
-    buf_append_text(to, ". ");
-}
-
-static void say_failover(const struct outcome *outcome, struct buf *to)
-{
-    const struct failover_figures *failover = &outcome->failover;
-    bool one_write = failover_all_ended(failover) && !failover->rewritten;
-    if (failover->throttled_items > 0) {
-        judge_say_throttled(outcome, to);
-        buf_append_text(to, ", while writes of other items succeeded");
-    } else if (failover->slowest_ns == RTO_NEVER) {
-        buf_append_text(to, "Writes");
-        judge_say_stuck(outcome, to);
-        buf_append_text(to, " were not seen to recover from a failure");
-    } else if (failover_is_open(failover)) {
-        buf_printf(to, "The failover time is at least %s", text_duration(failover->surely_ns).text);
-    } else {
-        buf_append_text(to, one_write && failover->bad_tries == 0 ? "The slowest write took "
-                                                                  : "The failover time was ");
-        if (failover->surely_ns < failover->slowest_ns)
-            buf_printf(to, "between %s and ", text_duration(failover->surely_ns).text);
-        buf_append_text(to, text_duration(failover->slowest_ns).text);
-        if (one_write && failover->bad_tries > 0)
-            buf_append_text(to, ", retries included");
-    }
-    summary_limits(outcome, METRIC_FAILOVER, to);
-    buf_append_text(to, ". ");
-    explain_failover(outcome, to);
-    if (outcome_is_program(outcome) && outcome->fault_count > 0 && !failover_is_open(failover) &&
-        failover->slowest_ns != RTO_NEVER &&
-        (!one_write || failover->bad_tries + outcome->tally.unprocessed +
-                               count_requests(outcome, &outcome->history).bad >
-                           0))
-        buf_append_text(
-            to, "That time may leave out a thread that paused, or that polled without errors. ");
-    if (failover_omits_reads(failover)) {
-        judge_say_table(outcome, "Some reads of", failover->health_checks.table, "", to);
-        buf_printf(to,
-                   " kept failing for %s. They look like health checks, so the failover time "
-                   "leaves them out. ",
-                   text_duration(failover->health_checks.ns).text);
-    }
-    if (failover->stuck_tables > 0 && failover->others_ns > 0)
-        buf_printf(to, "Writes to other tables waited up to %s. ",
-                   text_duration(failover->others_ns).text);
-}
-
-static void say_retries(const struct outcome *outcome, struct buf *to)
-{
-    const struct failover_figures *failover = &outcome->failover;
-    if (failover->given_up + failover->untraced + failover->rejected + failover->waiting == 0 &&
-        failover->refused + outcome->tally.mistakes + outcome->tally.refused_statements == 0 &&
-        failover->bad_tries > 0 && failover->slowest_ns != RTO_NEVER &&
-        failover->surely_ns == failover->slowest_ns)
-        buf_append_text(to,
-                        "After each failed write, a retry or a new write of its item succeeded. ");
-    if (failover->rejected > 0)
-        buf_printf(to, "The retries of %s %s a failed condition. ",
-                   text_counted(failover->rejected, "failed write").text,
-                   failover->cause >= FAILOVER_HELD ? "met" : "ended in");
-    if (failover->refused > 0)
-        buf_printf(to,
-                   "The retries of %s ended in a final refusal, such as AccessDeniedException. ",
-                   text_counted(failover->refused, "failed write").text);
-    if (failover->given_up > 0 && outcome_is_program(outcome))
-        buf_printf(to, "%s %s given up. ", text_counted(failover->given_up, "failed write").text,
-                   failover->given_up == 1 ? "was" : "were");
-    if (outcome_is_program(outcome) &&
-        failover->given_up > count_requests(outcome, &outcome->history).bad)
-        buf_append_text(to, "Each item counts, also if it met a conflict or was unprocessed. ");
-}
-
-/* "write", "12 strong reads" */
-static struct phrase requests_text(const struct rto_row *row, uint32_t count)
-{
-    const char *noun = row->class == RTO_WRITE         ? "write"
-                       : row->class == RTO_READ_STRONG ? "strong read"
-                                                       : "eventual read";
-    return count == 1 ? text_phrase("%s", noun) : text_counted(count, noun);
-}
-
-static void say_unrecovered(const struct rto_row *row, struct buf *to)
-{
-    const struct rto_ending *ending = &row->ending;
-    const struct phrase good = requests_text(row, ending->good_count);
-    if (ending->good_count == 0)
-        buf_printf(
-            to,
-            "were not seen to get normal service again: their last %s failed or got no answer. ",
-            requests_text(row, 1).text);
-    else if (ending->slow_count == 0)
-        buf_printf(to,
-                   "were not seen to get normal service again: their last %s got a regular answer, "
-                   "but service counts as normal only after 2 s without a failure. ",
-                   good.text);
-    else
-        buf_printf(to,
-                   "were not seen to get fast service again: their last %s got a regular answer, "
-                   "but %stook too long, up to %s. ",
-                   good.text,
-                   ending->slow_count < ending->good_count
-                       ? text_phrase("%s ", text_count(ending->slow_count).text).text
-                       : "",
-                   text_duration(ending->slowest_ns).text);
-}
-
 /* Clients that have left a Region after a failure do not wait for it. */
 static uint64_t wait_of(const struct rto_row *row)
 {
-    if (row->rto_ns != RTO_UNKNOWN)
-        return row->rto_ns;
-    return row->ending.good_count > 0 ? row->rto_least_ns : 0;
+    return row->rto_ns == RTO_UNKNOWN ? 0 : row->rto_ns;
 }
 
 /* The Region whose own clients waited longest, and those whose errors lasted longer still. */
@@ -305,7 +133,12 @@ static void say_recovery(const struct outcome *outcome, struct buf *to)
         return;
     buf_printf(to, "Clients of %s ", facts_region(outcome, worst->region));
     if (worst->rto_ns == RTO_NEVER)
-        say_unrecovered(worst, to);
+        buf_printf(to,
+                   "were not seen to get normal service again: their last %s failed or got no "
+                   "answer. ",
+                   worst->class == RTO_WRITE         ? "write"
+                   : worst->class == RTO_READ_STRONG ? "strong read"
+                                                     : "eventual read");
     else if (unknown >> worst->region & 1)
         buf_printf(to,
                    "met an outage of at least %s, and were not seen to get normal service for all "
@@ -450,11 +283,7 @@ static void summary_service(const struct outcome *outcome, struct buf *to)
     else if (requests.count == 0)
         buf_append_text(to, "No request to read or write items was measured. ");
     say_mistakes(outcome, to);
-    if (outcome->failover.tries > 0 && measure_has_all_requests(outcome)) {
-        say_stall(outcome, to);
-        say_failover(outcome, to);
-        say_retries(outcome, to);
-    }
+    summary_waits(outcome, to);
     say_recovery(outcome, to);
     say_ranges(outcome, to);
     say_repeated(outcome, to);

@@ -9,6 +9,8 @@
 
 void summary_faults(const struct outcome *outcome, struct buf *to);
 void summary_missing(const struct outcome *outcome, struct buf *to);
+/* waits.c: the failover time with its evidence, `error_span` and `unretried`. */
+void summary_waits(const struct outcome *outcome, struct buf *to);
 /* Which acknowledged writes were not judged; nothing if all were. */
 void summary_scope(const struct outcome *outcome, struct buf *to);
 
@@ -23,7 +25,6 @@ uint8_t summary_struck_region(const struct outcome *outcome);
 /* The events that tell of a resource policy that denies replication. */
 uint32_t summary_count_denials(const struct outcome *outcome);
 
-bool summary_is_outage(const struct history *history, const struct failover_stall *stall);
 /* Whether the key service has told of an unusable key, but no fault does, as in a scenario. */
 bool summary_saw_unusable_key(const struct outcome *outcome);
 

@@ -144,13 +144,14 @@ static bool is_split(const struct outcome_fault *fault)
 }
 
 /* Between the beginnings of both. UINT64_MAX: the fault did not hold during the stall. */
-static uint64_t distance_ns(const struct outcome_fault *fault, const struct failover_stall *stall)
+static uint64_t distance_ns(const struct outcome_fault *fault, const struct failover_wait *stall)
 {
-    if (!struck(fault) || is_split(fault) || (fault->to_ns != 0 && fault->to_ns < stall->from_ns))
+    if (!struck(fault) || is_split(fault) ||
+        (fault->to_ns != 0 && fault->to_ns < stall->from.at_ns))
         return UINT64_MAX;
-    if (fault->from_ns <= stall->from_ns)
-        return stall->from_ns - fault->from_ns;
-    uint64_t after_ns = fault->from_ns - stall->from_ns;
+    if (fault->from_ns <= stall->from.at_ns)
+        return stall->from.at_ns - fault->from_ns;
+    uint64_t after_ns = fault->from_ns - stall->from.at_ns;
     return after_ns < stall->ns ? after_ns : UINT64_MAX;
 }
 
@@ -162,14 +163,14 @@ static const struct outcome_fault *find_nearest(const struct outcome *outcome)
     uint64_t least_ns = UINT64_MAX;
     for (uint32_t i = 0; i < outcome->fault_count; i++) {
         const struct outcome_fault *fault = &outcome->faults[i];
-        uint64_t ns = distance_ns(fault, &outcome->failover.stall);
+        uint64_t ns = distance_ns(fault, &outcome->failover.standstill.most);
         if (ns < least_ns || (nearest != NULL && ns == least_ns &&
                               phrase_of(fault)->severity > phrase_of(nearest)->severity)) {
             nearest = fault;
             least_ns = ns;
         }
     }
-    return summary_is_outage(&outcome->history, &outcome->failover.stall) ? nearest : NULL;
+    return outcome->failover.standstill.most.kind != 0 ? nearest : NULL;
 }
 
 enum weight {
@@ -194,7 +195,7 @@ static enum weight weigh(const struct outcome *outcome, const struct outcome_fau
         return WEIGHT_NEAREST;
     if (severity != SEVERITY_OTHER)
         return severity == SEVERITY_DOWN ? WEIGHT_DOWN : WEIGHT_CUT_OFF;
-    if (nearest != NULL && distance_ns(fault, &outcome->failover.stall) != UINT64_MAX)
+    if (nearest != NULL && distance_ns(fault, &outcome->failover.standstill.most) != UINT64_MAX)
         return WEIGHT_IN_OUTAGE;
     if (scenario_verb_has(fault->verb, VERB_STOPS_PART))
         return WEIGHT_STOP;

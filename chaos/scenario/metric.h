@@ -99,7 +99,7 @@
            "The calls that were sent again, and changed an item more than once",                   \
            PAGE(10, "Repeated writes", "carried out again when they were sent again"))             \
     METRIC(FAILOVER, "failover", TIME, TIMING, bounds, failover, EVERY_RUN,                        \
-           "The failover time: the longest wait from a bad request to a good write anywhere",      \
+           "The failover time: the longest wait for an acknowledged write, in any Region",         \
            PAGE(6, "Failover time", "the longest wait for a successful write, in any Region"))     \
     METRIC(ITEM_FAILOVER, "item_failover", TIME, TIMING, bounds, item_failover, NO_SERVICE,        \
            "The failover time of the items whose last write was in the failed Region",             \
@@ -144,7 +144,13 @@
     METRIC(NEVER_HANDLED, "never_handled", NUMBER, 0, run, never_handled, FUNCTIONS,               \
            "The changes that pass a Lambda function's filters, and that it has not handled")       \
     METRIC(HANDLED_LOST, "handled_lost", NUMBER, 0, run, handled_lost, FUNCTIONS,                  \
-           "The changes that a Lambda function handled, and that were then lost with a Region")
+           "The changes that a Lambda function handled, and that were then lost with a Region")    \
+    METRIC(ERROR_SPAN, "error_span", TIME, TIMING, bounds, error_span, NO_SERVICE,                 \
+           "The time from the start of the first bad request to the end of the last",              \
+           PAGE(19, "Span of errors", "from the first bad request to the last"))                   \
+    METRIC(UNRETRIED, "unretried", NUMBER, 0, run, unretried, NO_SERVICE,                          \
+           "The bad writes that had no retry",                                                     \
+           PAGE(20, "Writes without a retry", "they failed, and nobody sent them again"))
 
 enum scenario_metric {
 #define METRIC(enumerator, ...) METRIC_##enumerator,

@@ -225,8 +225,8 @@ class Auth(unittest.TestCase):
         self.assertEqual([each.get("Error", {}).get("Code") for each in answers], [None, "AccessDenied"])
         self.refused("AccessDenied", self.shop.put_item, TableName="orders", Item=item(pk="theirs"))
         report = self.report()
-        self.assertIn("The retries of 2 failed writes ended in a final refusal", report)
-        self.assertNotIn("given up", report)
+        self.assertIn("2 of 3 requests failed", report)
+        self.assertNotIn("had no retry", report)
 
     def test_a_wipe_tells_that_policies_are_lost(self):
         self.addCleanup(self.cluster.command, "reset")

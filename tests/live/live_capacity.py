@@ -159,8 +159,8 @@ class Capacity(ClusterTest):
             self.door.call("BatchWriteItem", RequestItems={
                 self.table: [{"PutRequest": {"Item": item(pk=key)}} for key in ("hot", "cold")]})
         summary = report()[0]
-        self.assertNotRegex(summary, "No write to|not seen to recover")
-        self.assertIn(f"1 item sent to table {self.table} was turned away and not written afterwards", summary)
+        self.assertNotRegex(summary, "not seen to recover")
+        self.assertIn("1 failed write had no retry", summary)
 
     def test_the_report_counts_throttled_requests(self):
         report = self.begin_report()

@@ -78,15 +78,6 @@ class Outages(DaxTest):
         self.assertIn(b"ProvisionedThroughputExceeded", ask(self.connection, get_item("other", "a")))
         self.assertIn("1 of 3 requests failed or got no answer. 1 of them was throttled.", self.report())
 
-    def test_a_thread_may_poll_the_cache_for_a_write_of_the_region_that_was_left(self):
-        self.client(EUROPE, through_door=True).put(self.table, pk="a")
-        self.cluster.command("api", "throttle", EUROPE)
-        for _ in range(13):
-            self.client(through_door=True).put(self.table, pk="b")
-            self.assertEqual(ask(self.connection, get_item(self.table, "a")), NO_ITEM)
-            time.sleep(0.1)
-        self.assertIn("repeatedly missed writes", self.report("--failover", "1h", status=3))
-
     def retried(self, operation, **request):
         self.cluster.command("request", "lost-answer")
         with self.assertRaises(Unknown):

@@ -407,7 +407,7 @@ class Faults(ClusterTest):
         untried = self.helper.report()
         self.assertIsNone(untried.answer["figures"]["failover"])
         self.assertIn("Failover not measured.", untried.headline)
-        self.assertIn("no write has succeeded or failed since a Region stopped", untried.summary)
+        self.assertIn("no write has succeeded or failed since the fault", untried.summary)
         self.assertEqual(self.fails(lambda: usa.put(self.table, pk="c")), "no answer")
         europe.put(self.table, pk="c")
         expect(0)

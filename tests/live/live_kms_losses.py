@@ -121,21 +121,21 @@ class Losses(KeyTest):
         self.cluster.command("wait", "converged")
         self.assertEqual(self.client(third).get(self.table, pk="a"), self.client(EUROPE).get(self.table, pk="a"))
 
-    def test_writes_that_may_wait_for_a_status_give_failover_only_bounds(self):
-        def bounds():
-            return self.cluster.command("report", "--json")["bounds"]["failover"]
+    def test_a_lost_key_is_a_stop_of_its_table(self):
+        def report():
+            return self.cluster.command("report", "--json")
 
         self.halt_europe()
-        self.assertNotIn("failover", self.cluster.command("report", "--json").get("bounds", {}))
+        self.assertNotIn("failover", report()["bounds"])
         self.cluster.command("fault", "end")
-        self.client().create("other")
         self.helper.fault("kms.disable", region=USA, table=self.table)
-        self.client().put("other", pk="a")
-        self.assertIsNone(bounds()["at_most"])
+        self.assertIsNone(report()["bounds"]["failover"]["at_most"])
         time.sleep(1.1)
-        self.cluster.command("fault", "end")
         self.client(EUROPE).put(self.table, pk="b")
-        self.assertGreater(bounds()["at_most"], bounds()["at_least"])
+        moved = report()
+        self.assertGreater(moved["bounds"]["failover"]["at_most"], 1.1)
+        self.assertEqual([moved["failover_from"][name] for name in ("fault", "region", "table")],
+                         ["kms.disable", USA, self.table])
 
     def test_a_deleted_replica_loses_what_it_could_not_hand_over(self):
         usa, europe = self.client(), self.client(EUROPE)
@@ -312,7 +312,7 @@ class Losses(KeyTest):
         wait_until("it stands alone", lambda: stands_alone(self.client(), self.table))
         self.refused("ValidationException", "Disabled", self.client(EUROPE).put, self.table, pk="b")
         self.client().put(self.table, pk="b")
-        self.assertNotIn("given up", self.shown("report", "--out", self.file({})))
+        self.assertNotIn("had no retry", self.shown("report", "--out", self.file({})))
 
     def transact(self, region, *keys):
         """Checks an item of the table flags, and puts these."""
@@ -325,43 +325,22 @@ class Losses(KeyTest):
         self.cluster.make_global("flags", self.regions)
         self.refused("ValidationException", "Disabled", self.transact, EUROPE, "b")
         self.client().put(self.table, pk="b")
-        self.assertNotIn("given up", self.shown("report", "--out", self.file({})))
+        self.assertNotIn("had no retry", self.shown("report", "--out", self.file({})))
         self.cluster.command("api", "fail", USA)
         self.assertRaises(ApiError, self.transact, USA)
         self.cluster.command("api", "heal", USA)
         self.transact(USA)
-        self.assertNotRegex(self.shown("report", "--out", self.file({})), "given up|did not end")
+        self.assertNotRegex(self.shown("report", "--out", self.file({})), "had no retry|did not end")
 
-    def test_writes_may_wait_for_the_key_of_a_table_that_they_only_check_or_read(self):
-        def bounds():
-            return self.cluster.command("report", "--json").get("bounds", {}).get("failover")
-
-        for checks in True, False:
-            self.helper.reset()
-            for table in self.table, "flags":
-                self.client().create(table)
-            write = (lambda: self.transact(USA, "a")) if checks else (lambda: self.client().put(self.table, pk="a"))
-            write()
-            self.helper.fault("kms.disable", region=USA, table="flags")
-            self.assertRaises(ApiError, self.client().get, "flags", pk="x")
-            self.client().get(self.table, pk="a")
-            self.assertIsNone(bounds()["at_most"])
-            time.sleep(1.1)
-            self.cluster.command("fault", "end")
-            if checks:
-                self.client().put(self.table, pk="unchecked")
-                self.assertIsNone(bounds()["at_most"])
-            wait_until("the wait has an end", lambda: (write(), bounds()["at_most"])[1])
-
-    def test_writes_to_a_third_table_do_not_end_the_wait_for_a_key(self):
-        self.cluster.make_global("flags", self.regions)
-        self.client(EUROPE).put("flags", pk="x")
-        self.client().get("flags", pk="x")
-        self.client().put(self.client().create(self.table), pk="a")
+    def test_the_program_waits_for_the_key_of_a_table_that_it_only_reads(self):
+        for table in self.table, "flags":
+            self.client().create(table)
+        self.client().put(self.table, pk="a")
         self.helper.fault("kms.disable", region=USA, table="flags")
-        self.client(EUROPE).put(self.client(EUROPE).create("log"), pk="a")
+        self.assertRaises(ApiError, self.client().get, "flags", pk="x")
         self.assertIsNone(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"])
-        self.assertIn("the KMS key of table flags was unusable", self.shown("report", "--out", self.file({})))
+        self.client().put(self.table, pk="a")
+        self.assertEqual(self.cluster.command("report", "--json")["failover_from"]["table"], "flags")
 
     def test_a_condition_check_is_no_retry(self):
         for table in self.table, "flags":

@@ -47,13 +47,14 @@ class Outages(unittest.TestCase):
         self.assertGreaterEqual(seconds, last[0] - first[1])
         self.assertLessEqual(seconds, last[1] - first[0])
 
-    def assert_exact(self, first, last, words):
+    def assert_exact(self, first, last, operation):
         report = self.report()
         self.assertIsNotNone(report["figures"]["failover"], report["summary"][1])
         self.assert_spans(report["figures"]["failover"], first, last)
         self.assert_spans(report["waits"]["longest_standstill"], first, last)
-        self.assertIn(words, report["summary"][1])
-        self.assertNotIn("retries included", report["summary"][1])
+        self.assertEqual([(report[end]["operation"], report[end]["region"])
+                          for end in ("failover_from", "failover_to")], [(operation, USA), ("PutItem", EUROPE)])
+        self.assertIn(f"from the start of {operation}", report["summary"][1])
         return report
 
     def assert_bounded(self, first, last):
@@ -64,25 +65,24 @@ class Outages(unittest.TestCase):
             self.assert_spans(bounds["at_most"], first, last)
             self.assertLess(bounds["at_least"], bounds["at_most"] - 1)
         self.assertIn("may have had none to send", report["summary"][1])
-        self.assertNotIn("outage of writes", report["summary"][1])
 
     def test_read_before_write(self):
         self.cluster.command("region", "kill", USA)
         first = self.fail_for_a_while(self.home.get, "orders", pk="a")
         self.spare.get("orders", pk="a")
-        report = self.assert_exact(first, self.timed(self.spare.put, "orders", pk="a"), "began with a read")
+        report = self.assert_exact(first, self.timed(self.spare.put, "orders", pk="a"), "GetItem")
         self.assertEqual(report["bounds"]["item_failover"], {"at_least": 0, "at_most": report["figures"]["failover"]})
 
     def test_health_check_by_describe_table(self):
         self.cluster.command("region", "kill", USA)
         first = self.fail_for_a_while(self.home.describe, "orders")
-        self.assert_exact(first, self.timed(self.spare.put, "orders", pk="a"), "health check")
+        self.assert_exact(first, self.timed(self.spare.put, "orders", pk="a"), "DescribeTable")
 
     def test_health_check_by_get_item(self):
         self.home.get(self.home.create("health"), pk="a")
         self.do("api-fail")
         first = self.fail_for_a_while(self.home.get, "health", pk="a")
-        self.assert_exact(first, self.timed(self.spare.put, "orders", pk="a"), "health check")
+        self.assert_exact(first, self.timed(self.spare.put, "orders", pk="a"), "GetItem")
 
     def test_health_check_on_the_regions_own_port(self):
         fault = self.timed(self.cluster.command, "region", "kill", USA)
@@ -94,7 +94,7 @@ class Outages(unittest.TestCase):
         self.addCleanup(self.cluster.command, "region", "resume", USA)
         impatient = self.cluster.client(USA, True, timeout=PAUSE)
         first = self.timed(impatient.get, "orders", pk="a", fails=True)
-        report = self.assert_exact(first, self.timed(self.spare.put, "orders", pk="a"), "failed or hung")
+        report = self.assert_exact(first, self.timed(self.spare.put, "orders", pk="a"), "GetItem")
         self.assertGreater(report["figures"]["failover"], 1)
 
     def test_a_read_still_hangs(self):
@@ -108,13 +108,13 @@ class Outages(unittest.TestCase):
         self.assertIsNone(report["bounds"]["failover"]["at_most"])
         self.assertGreaterEqual(report["bounds"]["failover"]["at_least"], 1)
         self.assertIsNone(report["waits"]["longest_standstill"])
-        self.assertIn("no write to it followed", report["summary"][1])
+        self.assertIn("no write has succeeded since a request failed or hung", report["summary"][1])
 
     def test_circuit_breaker(self):
         self.do("api-fail")
         first = self.timed(self.home.put, "orders", pk="b", fails=True)
         time.sleep(PAUSE)
-        self.assert_exact(first, self.timed(self.spare.put, "orders", pk="c"), "longest outage of writes")
+        self.assert_exact(first, self.timed(self.spare.put, "orders", pk="c"), "PutItem")
 
     def test_idle_with_reads(self):
         self.do("api-fail")

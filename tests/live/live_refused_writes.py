@@ -57,7 +57,7 @@ class Refused(unittest.TestCase):
                                   self.total("ThrottledRequests", TableName="orders", Operation=operation)],
                                  ["throttle" in fault or "refused" in fault] * 2)
                 client.call(operation, **members)
-                self.assertRegex(self.summary(), "1 of 3 requests failed.*After each failed write, a retry")
+                self.assertRegex(self.summary(), "^(?!.*had no retry).*1 of 3 requests failed.*The failover time was")
 
     def test_a_request_fault_strikes_the_checks_of_its_table(self):
         cluster = self.enterContext(Minutes(regions=(USA,)))

@@ -11,30 +11,21 @@ from live_kms import KeyTest
 
 
 class Reports(KeyTest):
-    def test_a_log_does_not_hide_the_wait_for_throttled_reads(self):
-        usa = self.client()
-        for table in self.table, "flags", "log":
-            usa.create(table)
-        usa.get("flags", pk="x")
-        usa.put(self.table, pk="a")
-        with self.helper.fault("api.throttle", region=USA, table="flags"):
-            for _ in range(25):
-                self.assertRaises(ApiError, usa.get, "flags", pk="x")
-                usa.put("log", pk="a")
-                time.sleep(0.1)
-            self.assertIn("not seen to recover on table flags", self.shown("report", "--out", self.file({})))
-        usa.get("flags", pk="x")
-        usa.put(self.table, pk="a")
-        self.assertIn("waited for the failed reads of table flags.", self.shown("report", "--out", self.file({})))
+    def figures(self):
+        return self.cluster.command("report", "--json")["figures"]
 
-    def test_other_items_do_not_hide_the_wait_for_a_throttled_one(self):
+    def test_beside_a_log_only_the_error_span_shows_throttled_reads(self):
         usa = self.client()
-        self.helper.fault("api.throttle", region=USA, table=usa.create(self.table), key="hot")
-        for _ in range(25):
-            self.assertRaises(ApiError, usa.get, self.table, pk="hot")
-            usa.put(self.table, pk="a")
-            time.sleep(0.1)
-        self.assertIn("not seen to recover on table orders", self.shown("report", "--out", self.file({})))
+        for table in "flags", "log":
+            usa.create(table)
+        with self.helper.fault("api.throttle", region=USA, table="flags"):
+            for _ in range(15):
+                usa.put("log", pk="a")
+                self.assertRaises(ApiError, usa.get, "flags", pk="x")
+                time.sleep(0.1)
+        usa.put("log", pk="a")
+        figures = self.figures()
+        self.assertGreater(figures["error_span"], max(1.4, figures["failover"]))
 
     def test_each_refused_request_is_matched_with_its_retry(self):
         self.cluster.make_global(self.table, self.regions)
@@ -50,69 +41,24 @@ class Reports(KeyTest):
             time.sleep(0.1)
         self.client(EUROPE).call("TransactWriteItems", TransactItems=[{"ConditionCheck": check}])
         self.client(EUROPE).put(self.table, pk="last")
-        self.assertIsNotNone(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"])
+        self.assertEqual(self.figures()["unretried"], 0)
 
-    def test_a_transaction_with_another_check_is_no_retry(self):
-        self.test_a_transaction_without_its_check_is_no_retry({"ConditionCheck": {
-            "TableName": self.table, "Key": item(pk="x"), "ConditionExpression": "attribute_not_exists(v)"}})
-
-    def test_a_transaction_without_its_check_is_no_retry(self, *others):
-        def send(number, *checks):
-            put = {"TableName": self.table, "Item": item(pk="a", n=number)}
-            usa.call("TransactWriteItems", TransactItems=[{"Put": put}, *checks])
-
-        def bounds():
-            return self.cluster.command("report", "--json")["bounds"]["failover"]
-
-        usa = self.client()
-        usa.create(self.table)
-        check = {"ConditionCheck": {"TableName": usa.create("flags"), "Key": item(pk="x"),
-                                    "ConditionExpression": "attribute_not_exists(v)"}}
-        with self.helper.fault("api.throttle", region=USA, table="flags"):
-            for number in range(15):
-                self.assertRaises(ApiError, send, number, check)
-                send(number, *others)
-                time.sleep(0.1)
-            self.assertIsNone(bounds()["at_most"])
-            self.assertIn("the cause may be another table", self.shown("report", "--out", self.file({})))
-        wait_until("a retry ends the wait", lambda: send(15, check) or bounds()["at_most"])
-
-    def test_a_check_of_another_table_proves_no_recovery_in_the_new_region(self):
-        def order(region, checked):
-            self.client(region).call("TransactWriteItems", TransactItems=[
-                {"Put": {"TableName": self.table, "Item": item(pk=str(time.monotonic()))}},
-                {"ConditionCheck": {"TableName": checked, "Key": item(pk="x"),
-                                    "ConditionExpression": "attribute_not_exists(pk)"}}])
-
-        for table in self.table, "accounts":
-            self.cluster.make_global(table, self.regions)
-        order(USA, "accounts")
-        self.helper.fault("api.throttle", region=USA, table="accounts")
-        self.assertRaises(ApiError, order, USA, "accounts")
-        for _ in range(5):
-            order(EUROPE, self.table)
-            time.sleep(0.1)
-        order(EUROPE, "accounts")
-        self.assertGreater(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"], 0.5)
-
-    def test_another_page_is_no_retry_of_one_that_failed_or_was_cut_short(self):
-        def order(region, keys):
+    def test_a_page_that_failed_or_was_cut_short_waits_for_another_region(self):
+        def read(region, keys):
             self.client(region).call("ExecuteStatement", Statement=f"SELECT * FROM {self.table} WHERE pk IN {keys}")
-            self.client(region).put(self.table, pk="order")
 
-        for keys, other_region in (["hot", "a"], EUROPE), (["a", "hot"], USA):
+        for keys in ["hot", "a"], ["a", "hot"]:
             with self.subTest(keys):
                 self.cluster.command("reset")
                 self.cluster.make_global(self.table, self.regions)
-                order(USA, keys)
                 self.helper.fault("api.throttle", region=USA, table=self.table, key="hot")
-                with contextlib.suppress(ApiError):
-                    order(USA, keys)
-                for _ in range(5):
-                    order(other_region, ["a", "b"])
+                for _ in range(6):
+                    with contextlib.suppress(ApiError):
+                        read(USA, keys)
+                    self.client(EUROPE).put(self.table, pk="order")
                     time.sleep(0.1)
-                order(EUROPE, keys)
-                self.assertGreater(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"], 0.5)
+                read(EUROPE, keys)
+                self.assertGreater(self.figures()["failover"], 0.6)
 
     def test_a_batch_read_that_is_no_sample_fails_in_part_too(self):
         usa = self.client()
@@ -122,9 +68,9 @@ class Reports(KeyTest):
             usa.call("BatchGetItem", RequestItems={self.table: {"Keys": [item(pk="hot"), item(pk="a")]}})
             usa.put(self.table, pk="a")
             time.sleep(0.1)
-        report = self.cluster.command("report", "--json")
-        self.assertIn("not seen to recover on table orders", " ".join(report["summary"]))
-        self.assertEqual(report["figures"]["error_rate"], 0)
+        figures = self.figures()
+        self.assertGreater(figures["error_span"], 1.4)
+        self.assertEqual(figures["error_rate"], 0)
 
     def test_a_batch_that_is_sent_again_whole_repeats_its_writes(self):
         def send(*statements):
@@ -181,73 +127,6 @@ class Reports(KeyTest):
         self.assertEqual(report["bounds"]["repeated_writes"], {"at_least": 0, "at_most": 2})
         self.assertLess(report["figures"]["failover"] or report["bounds"]["failover"]["at_least"], waited + 0.4)
 
-    def test_a_check_may_wait_for_an_item_of_another_region(self):
-        def order(account):
-            europe.call("TransactWriteItems", TransactItems=[
-                {"Put": {"TableName": self.table, "Item": item(pk=str(time.monotonic()))}},
-                {"ConditionCheck": {"TableName": "accounts", "Key": item(pk=account),
-                                    "ConditionExpression": "attribute_exists(pk)"}}])
-
-        def bounds_after_declines(account):
-            for _ in range(13):
-                self.assertRaises(ApiError, order, account)
-                order("old")
-                time.sleep(0.1)
-            return self.cluster.command("report", "--json")["bounds"].get("failover")
-
-        europe = self.client(EUROPE)
-        europe.create(self.table)
-        self.cluster.make_global("accounts", self.regions)
-        europe.put("accounts", pk="old")
-        with self.helper.fault("link.cut", from_=USA, to=EUROPE):
-            self.client().put("accounts", pk="new")
-            self.assertIsNone(bounds_after_declines("nobody"))
-            self.assertIsNone(bounds_after_declines("new")["at_most"])
-        wait_until("the account has come", lambda: order("new") or True)
-        self.assertGreater(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"], 1.3)
-
-    def test_a_thread_may_poll_for_a_write_of_the_region_that_failed(self):
-        def bounds_after_polls():
-            for _ in range(13):
-                europe.get(self.table, pk="account")
-                europe.put(self.table, pk="a")
-                time.sleep(0.1)
-            return self.cluster.command("report", "--json")["bounds"].get("failover")
-
-        usa, europe = self.client(), self.client(EUROPE)
-        self.cluster.make_global(self.table, self.regions)
-        usa.put(self.table, pk="account", v=1)
-        self.cluster.command("wait", "converged")
-        with self.helper.fault("link.cut", from_=USA, to=EUROPE):
-            usa.put(self.table, pk="account", v=2)
-            self.helper.fault("api.throttle", region=USA, table=self.table)
-            self.assertRaises(ApiError, usa.put, self.table, pk="a")
-            self.assertIsNone(bounds_after_polls()["at_most"])
-        wait_until("it has come", lambda: europe.get(self.table, pk="account")["v"] == {"N": "2"})
-        self.assertGreater(bounds_after_polls()["at_most"], 2.3)
-
-    def test_a_thread_may_poll_a_page_until_it_has_a_late_item(self):
-        def count():
-            europe.put("log", pk="a")
-            time.sleep(0.1)
-            return europe.call("Scan", TableName=self.table)["Count"]
-
-        usa, europe = self.client(), self.client(EUROPE)
-        self.cluster.make_global(self.table, self.regions)
-        europe.create("log")
-        usa.put(self.table, pk="old")
-        self.cluster.command("wait", "converged")
-        usa.call("Scan", TableName=self.table)
-        with self.helper.fault("link.cut", from_=USA, to=EUROPE):
-            usa.put(self.table, pk="late")
-            self.helper.fault("api.throttle", region=USA, table=self.table)
-            self.assertRaises(ApiError, usa.call, "Scan", TableName=self.table)
-            europe.call("Scan", TableName=self.table)
-            europe.put(self.table, pk="old")
-            self.assertEqual([count() for _ in range(12)], [1] * 12)
-        wait_until("it has come", lambda: count() == 2)
-        self.assertGreater(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"], 2.2)
-
     def test_a_failure_without_a_retry_is_told_beside_the_figure(self):
         self.cluster.make_global(self.table, self.regions)
         self.helper.fault("api.throttle", region=USA, table=self.table)
@@ -255,8 +134,9 @@ class Reports(KeyTest):
         for key in "other", "failed":
             self.client(EUROPE).put(self.table, pk=key)
             report = self.cluster.command("report", "--json")
-            for text in report["headline"], report["verdict"]:
-                self.assertEqual("traceable retry" in text, key == "other", text)
+            self.assertEqual(report["figures"]["unretried"], key == "other")
+            self.assertEqual("1 failed write without a retry" in report["verdict"], key == "other")
+            self.assertEqual("1 failed write had no retry" in report["summary"][1], key == "other")
 
     def test_a_batch_that_writes_nothing_is_graded_by_its_gravest_error(self):
         usa, insert = self.client(), "INSERT INTO {} VALUE {{'pk': '{}'}}".format
@@ -281,7 +161,7 @@ class Reports(KeyTest):
             time.sleep(0.1)
         report = self.cluster.command("report", "--json")
         self.assertRegex(" ".join(report["summary"]), "refused at least 25 statements .* on table ledger")
-        self.assertIsNone(report["bounds"]["failover"]["at_most"])
+        self.assertEqual(report["figures"]["writes"], 14 * 2 + 1 + 25)
 
     def test_an_outage_that_the_program_avoids_bounds_rto(self):
         usa = self.client()

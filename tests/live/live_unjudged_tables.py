@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The waiting times of a program that depends on a table outside `workload.tables`."""
+"""The failover time of a program that depends on a table outside `workload.tables`."""
 
 import json
 import sys
@@ -24,16 +24,16 @@ THROTTLED = """
 command("api", "throttle", USA, "--table", "vault")
 for _ in range(20):
     with contextlib.suppress(ApiError):
-        client.get("vault", pk="a")
+        client.put("vault", pk="a")
     client.put("orders", pk="other")
     time.sleep(0.1)
 command("api", "heal", USA)
 """
 RECOVERS = """
-client.get("vault", pk="a")
+client.put("vault", pk="a")
 client.put("orders", pk="b")
 """
-REASON = "clients may have waited for table vault, which is not judged"
+REASON = "writes may have waited for a table that is not judged"
 
 
 class Waits(unittest.TestCase):
@@ -51,8 +51,7 @@ class Waits(unittest.TestCase):
         figures = self.play(program, expect, code, **more)
         self.assertIn(reason, " ".join(figures["summary"]))
         self.assertEqual(figures["figures"]["error_rate"], 0)
-        self.assertIsNone(figures["waits"]["longest_standstill"])
-        return figures["bounds"]
+        return figures["bounds"]["failover"]["at_most"], figures["failover_from"]
 
     def test_the_cost_of_a_lost_disk_names_its_scope(self):
         words = [sys.executable, "-c", f"exec({START!r})"]
@@ -61,25 +60,13 @@ class Waits(unittest.TestCase):
         self.assertIn("lost no acknowledged write in `workload.tables`",
                       Path(ran.folder, "out/events.ndjson").read_text())
 
-    def test_a_table_that_recovers_gives_upper_bounds(self):
-        bounds = self.bounds(THROTTLED + RECOVERS, {"failover": "<5m", "rto": "<5m"}, PASS)
-        for name in "failover", "rto", "first_success", "unavailable":
-            self.assertGreater(bounds[name]["at_most"], 1.8, name)
+    def test_a_table_that_recovers_gives_an_upper_bound(self):
+        most, start = self.bounds(THROTTLED + RECOVERS, {"failover": "<5m", "rto": "<5m"}, PASS)
+        self.assertGreater(most, 1.8)
+        self.assertEqual(start["table"], "vault")
 
     def test_a_table_that_keeps_failing_gives_none(self):
-        bounds = self.bounds(THROTTLED, {"rto": "<5m"}, UNKNOWN, "leaves out the failed requests")
-        self.assertIsNone(bounds["failover"]["at_most"])
-
-    def test_a_program_may_wait_for_a_key_without_a_request(self):
-        program = 'command("kms", "disable", USA, "vault"); time.sleep(2); command("kms", "enable", USA, "vault")'
-        bounds = self.bounds(program + RECOVERS, {"failover": "<5m"}, PASS)
-        self.assertGreater(min(bounds["failover"]["at_most"], bounds["rto"]["at_most"]), 1.5)
-
-    def test_a_program_may_only_describe_the_table(self):
-        program = """
-client.create("flags", SSESpecification={"SSEType": "KMS", "KMSMasterKeyId": "alias/flags"})
-command("kms", "disable", USA, "flags"); time.sleep(0.5)"""
-        self.bounds(program, {"failover": "<5m"}, UNKNOWN, "waited for table flags")
+        self.assertIsNone(self.bounds(THROTTLED, {"failover": "<5m"}, UNKNOWN, "leaves out the failed requests")[0])
 
     def test_a_transaction_that_checks_a_judged_table_is_a_request(self):
         figures = self.play("""
@@ -109,7 +96,7 @@ client.create("small", OnDemandThroughput={"MaxWriteRequestUnits": 1})
 puts = [{"PutRequest": {"Item": {"pk": {"S": "a"}, "v": {"S": "x" * 100000}}}}]
 assert any(client.call("BatchWriteItem", RequestItems={"small": puts, "vault": puts})["UnprocessedItems"]
            for _ in range(20))"""
-        self.bounds(program, {"failover": "<5m"}, UNKNOWN, "waited for table small")
+        self.assertEqual(self.bounds(program, {"failover": "<5m"}, UNKNOWN)[1]["table"], "small")
 
     def test_too_many_requests_leave_the_waits_unknown(self):
         program = """
@@ -119,7 +106,8 @@ for _ in range(50):
 command("api", "throttle", USA, "--table", "vault")
 client.put("orders", pk="b")
 command("api", "heal", USA)"""
-        self.bounds(program, {"rto": "<5m"}, UNKNOWN, "need more `budgets.operations`", budgets={"operations": 1000})
+        self.bounds(program, {"failover": "<5m"}, UNKNOWN, "need more `budgets.operations`",
+                    budgets={"operations": 1000})
 
 
 if __name__ == "__main__":

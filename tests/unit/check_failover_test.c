@@ -1,43 +1,38 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What programs do when a write fails. The twin is a random program that times itself. */
+/* What programs do when a request fails: waits 1 and 4. In each case the program has written item 1
+ * at 900 ms, and its Region stops at 1 s. The twin is a random program that times itself. */
 
-#include "tests/lib/check/history_make.h"
+#include "tests/lib/check/program_make.h"
 
-#include "chaos/check/availability/failover.h"
-#include "chaos/history/items.h"
+#include "conflict/base/check.h"
 
-#define MS UINT64_C(1000000)
+static const struct rto_fault stop = {1000 * MS, UINT64_MAX, 1 << HOME, .stops = true};
+static struct failover_options options;
 
-static struct history history;
-static bool retries;
-
-static struct history_op *attempt(uint32_t key, uint64_t from_ms, uint64_t to_ms, bool good)
+static struct history_op *attempt(uint32_t item, uint64_t from_ms, uint64_t to_ms, bool good)
 {
-    const struct history_op op = {.intended_ns = from_ms * MS,
-                                  .invoke_ns = from_ms * MS,
-                                  .return_ns = to_ms * MS,
-                                  .key = key,
-                                  .kind = HISTORY_PUT,
-                                  .outcome = good ? HISTORY_OK : HISTORY_INFO};
-    uint32_t index = history_append(&history, &op, NULL);
-    return &history.ops[index];
+    struct history_op *op = request(HISTORY_PUT, HOME, ORDERS, item, from_ms, good);
+    op->return_ns = to_ms * MS;
+    return op;
+}
+
+/* Another thread, which keeps the table and the program from standing still. */
+static void write_beside(uint64_t to_ms)
+{
+    for (uint64_t ms = 950; ms < to_ms; ms += 100)
+        request(HISTORY_PUT, SPARE, ORDERS, NEW_ITEM, ms, true);
 }
 
 static struct failover_figures figures(void)
 {
-    const struct rto_fault fault = {1000 * MS, UINT64_MAX, .regions = 1};
-    struct failover_figures found;
-    failover_measure(
-        &history, &(struct failover_options){retries, &fault, 1, false, &fault, 1, .keyless = NULL},
-        &found);
-    return found;
+    return measure_program(&options, 0);
 }
 
-static int write_once(void **state)
+static int begin(void **state)
 {
     (void)state;
     history = new_history();
-    retries = true;
+    options = (struct failover_options){true, false, &stop, 1};
     attempt(1, 900, 905, true);
     return 0;
 }
@@ -54,18 +49,22 @@ static void a_write_moves_to_another_region(void **state)
     (void)state;
     attempt(1, 0, 9000, false)->role = HISTORY_EVIDENCE;
     attempt(1, 0, 800, true)->kind = HISTORY_READ;
-    assert_int_equal(figures().slowest_ns, 5 * MS);
-    attempt(1, 1000, 1501, false)->role = HISTORY_FURTHER;
-    assert_int_equal(figures().slowest_ns, RTO_NEVER);
-    assert_int_equal(figures().stall.ns, RTO_NEVER);
+    assert_int_equal(ms_of(figures().time.least), 5);
+    assert_int_equal(figures().error_span_ns, 0);
+    const struct history_op *first = attempt(1, 1000, 1501, false);
+    assert_bounds(figures().time, RTO_NEVER, RTO_NEVER);
     assert_int_equal(figures().items.never, 1);
-    attempt(1, 1500, 1514, true)->region = 1;
-    assert_int_equal(figures().slowest_ns, 514 * MS);
-    assert_int_equal(figures().slowest_op, 3);
-    assert_int_equal(figures().given_up, 0);
-    assert_int_equal(figures().stall.from_ns, 1000 * MS);
-    attempt(1, 2000, 2001, false)->region = 1; /* which no fault has struck */
+    assert_int_equal(figures().unretried, 1);
+    struct history_op *last = attempt(1, 1500, 1514, true);
+    last->region = SPARE;
+    assert_bounds(figures().time, 514, 514);
+    assert_ptr_equal(figures().time.most.from.op, first);
+    assert_ptr_equal(figures().time.most.to.op, last);
+    assert_int_equal(figures().unretried, 0);
+    attempt(1, 1200, 1900, false); /* it is still under way when the item is written */
+    attempt(1, 2000, 2001, false)->region = SPARE; /* which no fault has struck */
     assert_int_equal(figures().items.max_ns, 514 * MS);
+    assert_int_equal(figures().error_span_ns, 1001 * MS);
 }
 
 static void others_write_the_hot_item_meanwhile(void **state)
@@ -75,67 +74,161 @@ static void others_write_the_hot_item_meanwhile(void **state)
         attempt(1, at, at + 5, true);
     attempt(1, 1010, 1011, false)->call = 7;
     attempt(1, 51000, 51010, true)->call = 7;
-    assert_int_equal(figures().surely_ns, 50000 * MS);
-    assert_int_equal(figures().stall.ns, 100 * MS);
+    assert_bounds(figures().time, 50000, 50000);
+    assert_bounds(figures().standstill, 95, 95);
 }
 
-static void a_write_is_given_up(void **state)
+static void a_later_write_is_a_retry_or_may_be_one(void **state)
 {
     (void)state;
-    attempt(1, 1000, 1001, false);
-    attempt(1, 1100, 1101, false);
-    attempt(2, 1110, 1120, true)->table = 1;
-    attempt(2, 1200, 1210, true);
-    attempt(1, 61000, 61005, true);
-    assert_int_equal(figures().slowest_ns, 210 * MS);
-    assert_int_equal(figures().given_up, 1);
-    attempt(1, 6000, 6005, true); /* a retry, or not */
-    assert_int_equal(figures().slowest_ns, 5005 * MS);
-    assert_int_equal(figures().surely_ns, 210 * MS);
-    retries = false;
-    assert_int_equal(figures().slowest_ns, 210 * MS);
-    assert_int_equal(figures().given_up, 2);
+    static const struct {
+        uint64_t pause_ms;
+        bool rewritten, equal, sure, perhaps;
+    } cases[] = {{1000, true, false, true, true},    {1001, true, false, false, true},
+                 {1001, true, true, false, true},    {30000, true, false, false, true},
+                 {30001, true, false, false, false}, {60000, true, true, false, true},
+                 {60000, false, false, false, true}, {60000, false, true, true, true}};
+    for (size_t i = 0; i < array_len(cases); i++) {
+        uint64_t end_ms = 1050 + cases[i].pause_ms + 5, whole_ms = end_ms - 1045;
+        history.count = 1;
+        write_beside(end_ms);
+        attempt(1, 910, 915, true)->kind = cases[i].rewritten ? HISTORY_PUT : HISTORY_READ;
+        attempt(2, 1045, 1050, false)->digest = 7;
+        attempt(2, end_ms - 5, end_ms, true)->digest = cases[i].equal ? 7 : 8;
+        assert_bounds(figures().time, cases[i].sure ? whole_ms : 10,
+                      cases[i].perhaps ? whole_ms : 10);
+        assert_int_equal(figures().unretried, !cases[i].perhaps);
+    }
+    options.program = false;
+    assert_bounds(figures().time, 10, 10);
+    assert_int_equal(figures().unretried, 1);
 }
 
-static void the_last_write_fails_by_chance(void **state)
+static void of_a_batch_the_own_part_is_compared(void **state)
 {
     (void)state;
+    write_beside(9000);
+    struct history_op *first = attempt(2, 1045, 1050, false), *next = attempt(2, 5040, 5045, true);
+    first->digest = next->digest = first->part = 7;
+    next->part = 8;
+    assert_bounds(figures().time, 10, 4000);
+    next->digest = 8;
+    next->part = 7;
+    assert_bounds(figures().time, 4000, 4000);
+}
+
+static void a_retry_ends_in_a_failed_condition_or_a_refusal(void **state)
+{
+    (void)state;
+    write_beside(3000);
     attempt(2, 1000, 1001, false);
-    attempt(2, 1050, 1055, true);
-    attempt(3, 1100, 1101, false);
-    assert_int_equal(figures().slowest_ns, 55 * MS);
-    attempt(3, 5000, 5001, false);
-    assert_int_equal(figures().slowest_ns, RTO_NEVER);
+    struct history_op *last = attempt(2, 1700, 1701, false);
+    last->reason = HISTORY_REASON_CONDITION;
+    assert_bounds(figures().time, 701, 701);
+    last->reason = HISTORY_REASON_REJECTED;
+    last->role = HISTORY_EVIDENCE;
+    assert_bounds(figures().time, 701, 701);
+    assert_int_equal(figures().unretried, 0);
 }
 
-static void a_conflict_ends_with_the_write_that_it_met(void **state)
+static void a_write_under_way_is_not_retried_yet(void **state)
 {
     (void)state;
-    attempt(2, 1000, 3500, true);
-    attempt(2, 1300, 1301, false)->reason = HISTORY_REASON_CONFLICT;
-    assert_int_equal(figures().slowest_ns, 2500 * MS);
+    write_beside(9000);
+    attempt(2, 1000, 3000, false);
+    attempt(2, 2500, 2505, true);
+    assert_int_equal(figures().unretried, 1);
+    attempt(2, 2995, 3500, true); /* the door heard of it before the client had left */
+    assert_bounds(figures().time, 2500, 2500);
+    attempt(3, 4000, 6000, false)->reason = HISTORY_REASON_UNFINISHED;
+    options.ongoing = true;
+    assert_bounds(figures().time, 2500, RTO_UNKNOWN);
+    assert_int_equal(figures().unretried, 0);
 }
 
-static void conflicts_and_unknown_items(void **state)
+static void a_read_counts_if_another_region_serves_it(void **state)
 {
     (void)state;
-    attempt(2, 1000, 1001, false)->reason = HISTORY_REASON_CONFLICT;
-    attempt(2, 4000, 4005, true);
-    attempt(3, 1100, 1105, true);
-    assert_int_equal(figures().surely_ns, 3005 * MS);
-    attempt(HISTORY_KEY_NONE, 5000, 5001, false)->table = HISTORY_TABLE_NONE;
-    attempt(4, 9000, 9005, true);
-    assert_int_equal(figures().slowest_ns, 4005 * MS);
-    assert_int_equal(figures().given_up, 0);
+    for (int pages = 0; pages < 2; pages++) {
+        struct history_op *last = NULL;
+        history.count = 1;
+        write_beside(9000);
+        for (uint32_t ms = 1000; ms <= 4000; ms += 500) {
+            last = request(HISTORY_READ, HOME, ACCOUNTS, pages ? ms : 0, ms, ms == 4000);
+            last->of_many = pages;
+        }
+        assert_bounds(figures().time, 5, 5);
+        last->region = SPARE;
+        assert_bounds(figures().time, 3005, 3005);
+        last->intended_ns = last->return_ns = 4506 * MS;
+        assert_bounds(figures().time, 5, 5);
+    }
+}
+
+static void a_batch_read_is_bad_while_a_key_is_unprocessed(void **state)
+{
+    (void)state;
+    write_beside(9000);
+    for (uint32_t ms = 1000; ms <= 4000; ms += 500)
+        for (uint32_t item = 0; item < 2; item++) {
+            struct history_op *op = request(HISTORY_READ, ms < 4000 ? HOME : SPARE, ACCOUNTS, item,
+                                            ms, item == 0 || ms == 4000);
+            op->of_many = true;
+            op->client = 0;
+        }
+    assert_bounds(figures().time, 3005, 3005);
+}
+
+static void writes_without_a_retry_may_be_an_outage(void **state)
+{
+    (void)state;
+    write_beside(9000);
+    for (uint64_t ms = 1045; ms <= 7045; ms += 100)
+        attempt(NEW_ITEM, ms, ms + 5, false);
+    assert_bounds(figures().time, 10, 6005);
+    assert_int_equal(figures().time.most.doubt, FAILOVER_PERHAPS_OUTAGE);
+    assert_int_equal(figures().unretried, 61);
+    attempt(NEW_ITEM, 3000, 3005, true);
+    assert_bounds(figures().time, 10, 4005);
+    options.program = false;
+    assert_bounds(figures().time, 10, 10);
+}
+
+static void a_unit_lasts_from_its_first_request_to_its_last(void **state)
+{
+    (void)state;
+    write_beside(9000);
+    request(HISTORY_READ, SPARE, ACCOUNTS, 0, 2000, true)->work = 1;
+    attempt(2, 2045, 2050, false)->work = 1;
+    assert_int_equal(figures().unretried, 1);
+    attempt(2, 2900, 2905, true)->work = 2; /* the same item, but no retry */
+    attempt(2, 2910, 2915, true);
+    assert_bounds(figures().time, 50, 50);
+    assert_int_equal(figures().unretried, 1);
+    request(HISTORY_PUT, SPARE, LOG, 0, 5000, true)->work = 1;
+    assert_bounds(figures().time, 3005, 3005);
+    assert_int_equal(figures().unretried, 0);
+    assert_bounds(measure_program(&options, 60000).time, 63005, 63005);
+    request(HISTORY_READ, SPARE, LOG, 0, 6000, false)->reason = HISTORY_REASON_UNFINISHED;
+    history.ops[history.count - 1].work = 2;
+    options.ongoing = true;
+    assert_bounds(figures().time, 3105, RTO_UNKNOWN);
+}
+
+static void a_unit_does_not_replace_the_wait_of_its_table(void **state)
+{
+    (void)state;
+    attempt(2, 1000, 1005, false)->work = 1;
+    attempt(3, 4000, 4005, true)->work = 2;
+    assert_bounds(figures().time, 3005, 3005);
 }
 
 /* ---- The twin ---- */
 
-enum { THREADS = 5, WRITES = 12, CLOCK_MS = 60000 };
+enum { THREADS = 5, WRITES = 12 };
 
 struct stopwatch {
     uint64_t slowest_ms, item_ms[THREADS];
-    bool waiting[CLOCK_MS], succeeded[CLOCK_MS];
 };
 
 /* With `hot`, all threads write one item and their SDK retries. Else each retries its own item. */
@@ -153,9 +246,6 @@ static void run_thread(struct rng *rng, uint32_t thread, bool hot, struct stopwa
         }
         numbers_raise(&watch->slowest_ms, now - from);
         numbers_raise(&watch->item_ms[thread], failures > 0 ? now - from : 0);
-        watch->succeeded[now] = true;
-        while (from < now)
-            watch->waiting[from++] = true;
     }
 }
 
@@ -166,20 +256,13 @@ static void against_a_stopwatch(void **state)
     rng_init(&rng, 5);
     for (int round = 0; round < 200; round++) {
         struct stopwatch watch = {0};
-        uint64_t stall_ms = 0, stalled_ms = 0;
         bool hot = round % 2 == 0;
         history.count = 0;
         for (uint32_t thread = 0; thread < THREADS; thread++)
             run_thread(&rng, thread, hot, &watch);
-        for (uint32_t ms = 0; ms < CLOCK_MS; ms++) {
-            stalled_ms = (watch.succeeded[ms] ? 0 : stalled_ms) + watch.waiting[ms];
-            numbers_raise(&stall_ms, stalled_ms);
-        }
         const struct failover_figures found = figures();
-        assert_int_equal(found.slowest_ns, watch.slowest_ms * MS);
-        assert_int_equal(found.surely_ns, found.slowest_ns);
-        assert_int_equal(found.stall.ns, stall_ms * MS);
-        assert_int_equal(found.given_up, 0);
+        assert_bounds(found.time, watch.slowest_ms, watch.slowest_ms);
+        assert_int_equal(found.unretried, 0);
         if (hot)
             continue;
         numbers_sort(watch.item_ms, THREADS);
@@ -189,105 +272,22 @@ static void against_a_stopwatch(void **state)
     }
 }
 
-static struct history_op *reject(uint32_t key, uint64_t at_ms)
-{
-    struct history_op *op = attempt(key, at_ms, at_ms + 1, false);
-    op->outcome = HISTORY_FAILED;
-    op->reason = HISTORY_REASON_CONDITION;
-    return op;
-}
-
-static void retries_end_in_a_failed_condition(void **state)
-{
-    (void)state;
-    reject(1, 950); /* a first try */
-    attempt(2, 1000, 1001, false)->call = 7;
-    reject(2, 1100)->call = 7;
-    attempt(3, 1000, 1001, false);
-    attempt(3, 1050, 1051, false);
-    reject(3, 1100);
-    attempt(HISTORY_KEY_NONE, 1000, 1001, false);
-    assert_int_equal(figures().rejected, 2);
-    assert_int_equal(figures().untraced, 1);
-}
-
-static void one_table_does_not_recover(void **state)
-{
-    (void)state;
-    attempt(2, 1000, 1001, false)->table = 1;
-    assert_int_equal(figures().stuck_tables, 1);
-    assert_int_equal(figures().others_ns, 5 * MS);
-    struct history_op *unnamed = attempt(HISTORY_KEY_NONE, 500, 900, true);
-    unnamed->table = HISTORY_TABLE_NONE; /* it may be the stuck one */
-    assert_int_equal(figures().others_ns, 5 * MS);
-    attempt(1, 1000, 3000, false)->kind = HISTORY_READ;
-    attempt(1, 3000, 3005, true)->kind = HISTORY_READ;
-    attempt(1, 3005, 3010, true);
-    assert_true(figures().others_ns >= 2010 * MS); /* the write waited for its read */
-    attempt(1, 3100, 3101, false);
-    attempt(1, 3200, 3201, true);
-    attempt(1, 3300, 3301, false); /* perhaps by chance, so its wait is not known */
-    assert_int_equal(figures().stuck_tables, 1);
-    assert_int_equal(figures().others_ns, 0);
-}
-
-static void throttle(uint32_t key, uint64_t from_ms, uint64_t to_ms)
-{
-    struct history_op *op = attempt(key, from_ms, to_ms, false);
-    op->outcome = HISTORY_FAILED;
-    op->reason = HISTORY_REASON_THROTTLED;
-}
-
-static void a_throttled_item_does_not_stall_its_table(void **state)
-{
-    (void)state;
-    for (uint64_t ms = 1000; ms < 9000; ms += 1500) { /* a batch gives item 2 back */
-        throttle(2, ms, ms + 1);
-        attempt(1, ms, ms + 1, true);
-    }
-    assert_int_equal(figures().throttled_items, 1);
-    assert_int_equal(figures().slowest_ns, RTO_NEVER);
-    assert_int_equal(figures().stall.ns, 5 * MS);
-    throttle(3, 8000, 8001); /* single writes, before and after the last good one */
-    throttle(3, 8604, 8605);
-    assert_int_equal(figures().throttled_items, 2);
-    assert_int_equal(figures().stall.ns, 5 * MS);
-    throttle(1, 8700, 8701); /* now no item is known to be served */
-    assert_int_equal(figures().throttled_items, 0);
-    assert_int_equal(figures().stall.ns, RTO_NEVER);
-}
-
-static void a_waiting_write_ends_that_of_a_refused_one(void **state)
-{
-    (void)state;
-    attempt(2, 1000, 3000, true);
-    throttle(2, 1300, 1301);
-    assert_int_equal(figures().slowest_ns, 2000 * MS);
-}
-
-static void the_outage_of_a_read_names_no_other_table(void **state)
-{
-    (void)state;
-    attempt(1, 1000, 3000, true)->kind = HISTORY_READ;
-    attempt(2, 3000, 3005, true)->table = 1;
-    assert_int_equal(figures().stall.ns, 2005 * MS);
-    assert_int_equal(figures().stall.table, HISTORY_TABLE_NONE);
-}
-
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, write_once, forget)
-    const struct CMUnitTest tests[] = {TEST(a_write_moves_to_another_region),
-                                       TEST(others_write_the_hot_item_meanwhile),
-                                       TEST(a_write_is_given_up),
-                                       TEST(retries_end_in_a_failed_condition),
-                                       TEST(one_table_does_not_recover),
-                                       TEST(a_waiting_write_ends_that_of_a_refused_one),
-                                       TEST(the_outage_of_a_read_names_no_other_table),
-                                       TEST(a_throttled_item_does_not_stall_its_table),
-                                       TEST(the_last_write_fails_by_chance),
-                                       TEST(conflicts_and_unknown_items),
-                                       TEST(a_conflict_ends_with_the_write_that_it_met),
-                                       TEST(against_a_stopwatch)};
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, forget)
+    const struct CMUnitTest tests[] = {
+        TEST(a_write_moves_to_another_region),
+        TEST(others_write_the_hot_item_meanwhile),
+        TEST(a_later_write_is_a_retry_or_may_be_one),
+        TEST(of_a_batch_the_own_part_is_compared),
+        TEST(a_retry_ends_in_a_failed_condition_or_a_refusal),
+        TEST(a_write_under_way_is_not_retried_yet),
+        TEST(a_read_counts_if_another_region_serves_it),
+        TEST(a_batch_read_is_bad_while_a_key_is_unprocessed),
+        TEST(writes_without_a_retry_may_be_an_outage),
+        TEST(a_unit_lasts_from_its_first_request_to_its_last),
+        TEST(a_unit_does_not_replace_the_wait_of_its_table),
+        TEST(against_a_stopwatch),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -76,16 +76,14 @@ static void run_items(const struct history *history, bool flag)
     judge(history, &verdict);
     check_staleness(history, &(struct staleness_options){.strong_fresh = flag}, NULL, &verdict);
     judge(history, &verdict);
-    const struct rto_fault fault = {50, 500, .regions = 1};
+    const struct rto_fault fault = {50, 500, .regions = 1, .stops = true};
     const struct rto_options rto = {
         .to_ns = flag ? 1000 : INT64_MAX, .faults = &fault, .fault_count = 1};
     struct rto_table table;
     struct failover_figures figures;
     rto_measure(history, &rto, &table);
     rto_table_deinit(&table);
-    failover_measure(history,
-                     &(struct failover_options){flag, &fault, 1, flag, &fault, 1, .keyless = NULL},
-                     &figures);
+    failover_measure(history, &(struct failover_options){flag, flag, &fault, 1}, &figures);
 }
 
 static void run_rows(struct rng *rng, const struct history *history)

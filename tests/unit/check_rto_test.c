@@ -34,8 +34,7 @@ static int begin(void **state)
 {
     (void)state;
     history = new_history();
-    options = (struct rto_options){
-        .to_ns = 30000 * MS, .faults = faults, .fault_count = 2, .slo_ns = 50 * MS};
+    options = (struct rto_options){.to_ns = 30000 * MS, .faults = faults, .fault_count = 2};
     send_each(100, 0, 10000, true);
     return 0;
 }
@@ -57,10 +56,9 @@ static struct rto_row row(void)
     return only;
 }
 
-static void clients_that_stay_may_ask_seldom(void **state)
+static void clients_may_ask_seldom(void **state)
 {
     (void)state;
-    options.clients_stay = true;
     options.fault_count = 1;
     send_each(100, 10000, 13000, false);
     send_each(100, 16000, 30000, true);
@@ -85,6 +83,19 @@ static void no_outage(void **state)
     assert_int_equal(row().rto_ns, 4 * MS);
 }
 
+static void a_last_failure_under_a_stop_is_no_stray(void **state)
+{
+    (void)state;
+    struct rto_fault fault = {10000 * MS, UINT64_MAX, .regions = 1};
+    options.faults = &fault;
+    options.fault_count = 1;
+    send_each(100, 10000, 15000, true);
+    send(15000, 1, false);
+    assert_int_equal(row().rto_ns, MS);
+    fault.stops = true;
+    assert_int_equal(row().rto_ns, RTO_UNKNOWN);
+}
+
 static void silence_between_two_faults_is_no_sure_outage(void **state)
 {
     (void)state;
@@ -103,79 +114,20 @@ static void a_late_failure_is_no_stray_without_service_before(void **state)
     assert_true(row().rto_ns >= RTO_UNKNOWN);
 }
 
-static void a_cache_or_a_spared_table_proves_no_recovery(void **state)
+static void a_hit_of_dax_proves_no_recovery(void **state)
 {
     (void)state;
-    struct rto_fault fault = {10000 * MS, 10050 * MS, .regions = 1};
-    options.faults = &fault;
+    options.faults = &(struct rto_fault){10000 * MS, 10050 * MS, .regions = 1};
     options.fault_count = 1;
     send(10000, 1, false);
     send(10100, 1, true)->cached = true;
-    assert_int_equal(row().rto_ns, RTO_UNKNOWN);
-    send(10200, 1, true)->table++;
+    assert_true(row().rto_ns >= RTO_UNKNOWN);
+    send(10200, 1, true);
     assert_int_equal(row().rto_ns, 201 * MS);
-    fault.selective = true;
-    assert_int_equal(row().rto_ns, RTO_UNKNOWN);
-    send(10300, 1, true);
-    assert_int_equal(row().rto_ns, 301 * MS);
-    assert_int_equal(row().rto_least_ns, 101 * MS);
-
-    /* A request for two tables fails, and only the first one serves again. */
-    struct history_op second = *send(10400, 1, false);
-    second.role = HISTORY_FURTHER;
-    second.table++;
-    add(&history, &second);
-    send(10500, 1, true);
-    assert_int_equal(row().rto_ns, RTO_UNKNOWN);
-    send(10600, 1, true)->table++;
-    assert_int_equal(row().rto_ns, 601 * MS);
+    assert_int_equal(row().first_success_ns, 201 * MS);
 }
 
-static void an_item_outside_the_scope_proves_no_recovery(void **state)
-{
-    (void)state;
-    struct rto_fault fault = {10000 * MS, UINT64_MAX, .regions = 1, .scoped = true};
-    options.faults = &fault;
-    options.fault_count = 1;
-    send(10000, 1, false)->key = 1;
-    send_each(100, 10100, 30000, true);
-    assert_int_equal(row().rto_ns, RTO_UNKNOWN);
-    assert_true(row().spared);
-    fault.to_ns = 15000 * MS;
-    assert_int_equal(row().rto_ns, 5004 * MS);
-    assert_int_equal(row().rto_least_ns, 104 * MS);
-    send(10550, 1, true)->key = 1;
-    assert_int_equal(row().rto_ns, 551 * MS);
-}
-
-static void another_request_for_the_item_proves_no_recovery(void **state)
-{
-    (void)state;
-    options.faults = &(struct rto_fault){10000 * MS, UINT64_MAX, .regions = 1, .scoped = true};
-    options.fault_count = 1;
-    send(10000, 1, false)->digest = 7;
-    send_each(100, 10100, 30000, true);
-    assert_int_equal(row().rto_ns, RTO_UNKNOWN);
-    send(10550, 1, true)->digest = 7;
-    assert_int_equal(row().rto_ns, 551 * MS);
-}
-
-static void each_table_that_lacked_capacity_must_serve_again(void **state)
-{
-    (void)state;
-    options.faults = &(struct rto_fault){10000 * MS, UINT64_MAX, .regions = 2};
-    options.fault_count = 1;
-    struct history_op *throttled = send(10000, 1, false);
-    throttled->reason = HISTORY_REASON_THROTTLED;
-    throttled->digest = throttled->checked = 7;
-    send(10050, 1, false);
-    send_each(100, 10100, 30000, true);
-    assert_int_equal(row().rto_ns, RTO_UNKNOWN);
-    send(15050, 1, true)->checked = 7;
-    assert_int_equal(row().rto_ns, 5051 * MS);
-}
-
-static void a_partial_batch_is_bad_for_the_upper_bounds(void **state)
+static void a_batch_with_a_bad_item_is_bad(void **state)
 {
     (void)state;
     options.fault_count = 1;
@@ -183,13 +135,12 @@ static void a_partial_batch_is_bad_for_the_upper_bounds(void **state)
         send(ms, 4, true);
         send(ms, 4, false)->role = HISTORY_FURTHER;
     }
-    assert_int_equal(row().rto_ns, RTO_UNKNOWN);
+    assert_int_equal(row().rto_ns, RTO_NEVER);
     send_each(100, 13000, 30000, true);
-    assert_int_equal(row().rto_least_ns + row().unavailable_ns, 0);
+    assert_int_equal(row().rto_least_ns, 3004 * MS);
     assert_int_equal(row().rto_ns, 3004 * MS);
     assert_int_equal(row().first_success_ns, 3004 * MS);
-    assert_int_equal(row().unavailable_most_ns, 3000 * MS);
-    assert_true(row().partial);
+    assert_int_equal(row().unavailable_ns, 3000 * MS);
 }
 
 static void a_fault_of_the_region_goes_before_one_elsewhere(void **state)
@@ -213,8 +164,8 @@ static void a_harmless_fault_gives_way_to_a_later_one(void **state)
     for (uint64_t regions = 1; regions <= 2; regions++) {
         const struct rto_fault two[] = {{10000 * MS, UINT64_MAX, .regions = 1},
                                         {11600 * MS, 11900 * MS, .regions = regions}};
-        options.faults = two;
-        assert_int_equal(row().rto_ns, 304 * MS);
+        options.faults = two; /* a fault elsewhere counts from the first bad request */
+        assert_int_equal(row().rto_ns, (regions == 1 ? 304 : 254) * MS);
         options.faults = faults;
     }
 }
@@ -283,16 +234,15 @@ static void never(void **state)
     (void)state;
     send_each(100, 10000, 29900, false);
     assert_int_equal(row().first_success_ns, RTO_NEVER);
+    options.to_ns = 40000 * MS;
+    options.down_regions = 2;
+    send(35000, 4, true)->region = 1; /* the program has left */
+    assert_int_equal(row().first_success_ns, RTO_UNKNOWN);
+    history.count--;
+    options.to_ns = 30000 * MS;
     send(29900, 4, true); /* one lucky request proves nothing */
     assert_int_equal(row().rto_ns, RTO_UNKNOWN);
     assert_int_equal(row().rto_least_ns, 19804 * MS);
-    options.clients_stay = true;
-    assert_int_equal(row().rto_ns, RTO_NEVER);
-    send(29910, 80, true);
-    send(29920, 60, true);
-    assert_int_equal(row().ending.good_count, 3);
-    assert_int_equal(row().ending.slow_count, 2);
-    assert_int_equal(row().ending.slowest_ns, 80 * MS);
 }
 
 static void a_last_request_that_waits_out_its_fault_was_not_in_vain(void **state)
@@ -305,18 +255,7 @@ static void a_last_request_that_waits_out_its_fault_was_not_in_vain(void **state
     assert_int_equal(row().rto_least_ns, 3010 * MS);
 }
 
-static void nobody_asks_in_vain_after_the_fault_has_ended(void **state)
-{
-    (void)state;
-    options.fault_count = 1;
-    options.to_ns = 13500 * MS;
-    send(12500, 1, false);
-    assert_int_equal(row().rto_ns, RTO_UNKNOWN);
-    send(13400, 1, false);
-    assert_int_equal(row().rto_ns, RTO_NEVER);
-}
-
-static void silence_under_a_mild_fault_is_no_sure_outage(void **state)
+static void a_pause_before_the_first_failure_is_no_sure_outage(void **state)
 {
     (void)state;
     static struct rto_fault fault = {10000 * MS, UINT64_MAX, .regions = 1};
@@ -324,14 +263,12 @@ static void silence_under_a_mild_fault_is_no_sure_outage(void **state)
     options.fault_count = 1;
     send(15000, 4, false);
     send_each(100, 15010, 30000, true);
-    assert_int_equal(row().rto_least_ns, 5014 * MS);
-    fault.mild = true;
     assert_int_equal(row().rto_least_ns, 14 * MS);
     assert_int_equal(row().rto_ns, 5014 * MS);
     fault.from_ns = 14000 * MS;
     assert_int_equal(row().rto_least_ns, 1014 * MS);
     send(14500, 4, true);
-    assert_int_equal(row().rto_least_ns, 14 * MS);
+    assert_int_equal(row().rto_ns, 14 * MS);
 }
 
 static void a_short_outage_hides_no_wait_that_follows(void **state)
@@ -349,7 +286,7 @@ static void a_pause_without_a_failure_is_no_sure_wait(void **state)
 {
     (void)state;
     send_each(100, 11500, 30000, true);
-    assert_int_equal(row().first_success_least_ns, 0);
+    assert_int_equal(row().first_success_least_ns, 4 * MS);
     assert_int_equal(row().first_success_ns, 1504 * MS);
 }
 
@@ -364,7 +301,6 @@ static void regions_and_classes(void **state)
         op->strong = i % 3 == RTO_READ_STRONG;
     }
     options.down_regions = 4;
-    options.slo_ns = MS;
     rto_measure(&history, &options, &table);
     assert_int_equal(table.count, 6);
     for (uint32_t i = 0; i < 6; i++)
@@ -378,7 +314,7 @@ static void regions_and_classes(void **state)
 static bool is_hurt(uint32_t i)
 {
     const struct history_op *op = &history.ops[i];
-    return op->outcome != HISTORY_OK || op->return_ns - op->intended_ns > 50 * MS;
+    return op->outcome != HISTORY_OK || op->return_ns - op->intended_ns > RTO_FAST_NS;
 }
 
 static bool is_steady(uint32_t i)
@@ -393,18 +329,17 @@ static bool is_steady(uint32_t i)
 
 static uint64_t twin_rto(void)
 {
-    uint64_t longest = 0, steady_ns = 0, from_ns = 0, hurt_ns = 0;
+    uint64_t longest = 0, from_ns = 0, hurt_ns = 0;
     for (uint32_t i = 100; i < history.count; i++) {
         uint64_t at_ns = history.ops[i].intended_ns;
         numbers_raise(&hurt_ns, is_hurt(i) ? history.ops[i].return_ns : 0);
         if (is_steady(i) && history.ops[i].return_ns >= hurt_ns) {
             numbers_raise(&longest, from_ns == 0 ? 0 : history.ops[i].return_ns - from_ns);
-            steady_ns = at_ns;
             from_ns = 0;
         } else if (is_hurt(i) && from_ns == 0) {
             from_ns = at_ns;
             for (uint32_t j = 0; j < 2; j++)
-                if (faults[j].from_ns >= steady_ns && faults[j].to_ns >= at_ns)
+                if (faults[j].from_ns >= history.ops[i - 1].intended_ns)
                     numbers_lower(&from_ns, faults[j].from_ns);
         }
     }
@@ -456,23 +391,20 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {
         TEST(no_outage),
-        TEST(clients_that_stay_may_ask_seldom),
+        TEST(a_last_failure_under_a_stop_is_no_stray),
+        TEST(clients_may_ask_seldom),
         TEST(silence_between_two_faults_is_no_sure_outage),
         TEST(a_harmless_fault_gives_way_to_a_later_one),
         TEST(the_longest_of_two_counts),
-        TEST(a_cache_or_a_spared_table_proves_no_recovery),
-        TEST(an_item_outside_the_scope_proves_no_recovery),
-        TEST(another_request_for_the_item_proves_no_recovery),
-        TEST(each_table_that_lacked_capacity_must_serve_again),
-        TEST(a_partial_batch_is_bad_for_the_upper_bounds),
+        TEST(a_hit_of_dax_proves_no_recovery),
+        TEST(a_batch_with_a_bad_item_is_bad),
         TEST(a_fault_of_the_region_goes_before_one_elsewhere),
         TEST(a_late_failure_is_no_stray_without_service_before),
         TEST(one_thread_blocks),
         TEST(requests_count_from_when_they_were_due),
         TEST(a_program_fails_over),
         TEST(never),
-        TEST(nobody_asks_in_vain_after_the_fault_has_ended),
-        TEST(silence_under_a_mild_fault_is_no_sure_outage),
+        TEST(a_pause_before_the_first_failure_is_no_sure_outage),
         TEST(a_last_request_that_waits_out_its_fault_was_not_in_vain),
         TEST(an_outage_lasts_while_a_request_stalls),
         TEST(a_short_outage_hides_no_wait_that_follows),

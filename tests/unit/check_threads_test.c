@@ -1,19 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Seeded programs with two threads. One meets a fault, and knows how long its orders waited. The
- * other writes the same table all the time. A request takes 5 ms. */
+ * other writes the same table all the time. Each program runs with and without units of work. */
 
-#include "tests/lib/check/history_make.h"
+#include "tests/lib/check/program_make.h"
 
-#include <stdlib.h>
-
-#include "chaos/check/availability/failover.h"
-#include "chaos/history/items.h"
-#include "conflict/base/array.h"
-
-#define MS UINT64_C(1000000)
-
-enum { HOME, SPARE };
-enum { ORDERS, ACCOUNTS, HEALTH, TABLE_COUNT };
 enum { FAULT_MS = 5000, END_MS = 25000, FOREVER_MS = 1000000, SEEDS = 6000 };
 
 /* The first request of an order. A put follows a read. The front door does not see OUTSIDE. */
@@ -33,27 +23,16 @@ struct program {
     uint64_t pace_ms, fault_ms, move_ms;
     uint64_t lag_ms; /* for so long after the first move, SPARE lacks what the orders need */
     bool timestamps, health_checks;
+    bool named; /* each order is a unit of work */
 };
 
-static struct history history;
-
-static struct history_op *request(enum step step, uint8_t region, uint16_t table, uint32_t item,
-                                  uint64_t ms, bool good)
+static struct history_op *send(enum step step, uint8_t region, uint16_t table, uint32_t item,
+                               uint64_t ms, bool good)
 {
-    struct history_op op = make_op(step >= PUT ? HISTORY_PUT : HISTORY_READ,
-                                   step == QUERY ? HISTORY_KEY_NONE : item * TABLE_COUNT + table,
-                                   ms * MS, (ms + 5) * MS);
-    op.table = table;
-    op.region = region;
-    op.client = history.count;
-    op.transactional = step == TRANSACTION;
-    op.saw = good ? HISTORY_SAW_VALUE : HISTORY_SAW_NOTHING;
-    op.digest = step == QUERY ? 1 + item : 0;
-    op.returned = good && step == QUERY;
-    op.outcome = good ? HISTORY_OK : HISTORY_FAILED;
-    op.reason = good ? HISTORY_REASON_NONE : HISTORY_REASON_REFUSED;
-    uint32_t index = history_append(&history, &op, NULL);
-    return &history.ops[index];
+    struct history_op *op =
+        request(step >= PUT ? HISTORY_PUT : HISTORY_READ, region, table, item, ms, good);
+    op->key = step == QUERY ? HISTORY_KEY_NONE : op->key;
+    return op;
 }
 
 static bool serves(const struct program *program, uint8_t region, uint64_t ms)
@@ -65,16 +44,18 @@ static bool serves(const struct program *program, uint8_t region, uint64_t ms)
 static bool try_order(const struct program *program, uint8_t region, uint32_t order, uint64_t ms,
                       bool good)
 {
-    uint32_t unique = 5000 + history.count;
+    uint32_t first = history.count;
     const uint32_t items[] = {
-        [OWN] = 1 + order % 2, [SHARED] = 0, [OF_ORDER] = 3 + order, [OF_TRY] = unique};
+        [OWN] = 1 + order % 2, [SHARED] = 0, [OF_ORDER] = 3 + order, [OF_TRY] = NEW_ITEM};
     if (program->step >= PUT)
-        request(program->step, region, ORDERS, items[program->item], ms, good)->digest =
-            program->timestamps || program->item == OF_TRY ? unique : 1 + order;
+        send(program->step, region, ORDERS, items[program->item], ms, good)->digest =
+            program->timestamps || program->item == OF_TRY ? 5000 + first : 1 + order;
     else if (program->step != OUTSIDE)
-        request(program->step, region, program->table, items[program->item], ms, good);
+        send(program->step, region, program->table, items[program->item], ms, good);
     if (good && program->step < PUT)
-        request(PUT, region, ORDERS, 5000 + history.count, ms + 6, true);
+        send(PUT, region, ORDERS, NEW_ITEM, ms + 6, true);
+    for (uint32_t i = first; i < history.count && program->named; i++)
+        history.ops[i].work = 1 + order;
     return good;
 }
 
@@ -82,8 +63,6 @@ static bool try_order(const struct program *program, uint8_t region, uint32_t or
 static void miss_item(const struct program *program)
 {
     struct history_op *op = &history.ops[history.count - 1];
-    op->returned = 0;
-    op->saw = program->step == QUERY ? HISTORY_SAW_NOTHING : HISTORY_SAW_ABSENT;
     op->outcome = program->step >= PUT ? HISTORY_FAILED : HISTORY_OK;
     op->reason = program->step >= PUT ? HISTORY_REASON_CONDITION : HISTORY_REASON_NONE;
 }
@@ -126,13 +105,13 @@ static void do_other_work(const struct program *program)
         try_order(program, away ? SPARE : HOME, order, ms, true);
     }
     for (uint64_t ms = 507; ms < END_MS && program->health_checks; ms += 500)
-        request(GET, HOME, HEALTH, 0, ms, program->luck == SPARED || serves(program, HOME, ms));
+        send(GET, HOME, HEALTH, 0, ms, program->luck == SPARED || serves(program, HOME, ms));
 }
 
 static struct program draw_program(uint64_t seed)
 {
     struct rng rng;
-    struct program program;
+    struct program program = {0};
     rng_init(&rng, seed);
     program.step = (enum step)rng_below(&rng, STEP_COUNT);
     program.item = (enum item)rng_below(&rng, ITEM_COUNT);
@@ -154,30 +133,23 @@ static struct program draw_program(uint64_t seed)
     return program;
 }
 
-/* Whether the history shows which request ends each wait. */
-static bool is_traceable(const struct program *program)
+/* Whether the definition sees the wait without a unit: the thread repeats one request, which no
+ * other thread sends, and another Region serves it or it is a write. */
+static bool is_seen(const struct program *program)
 {
-    return program->step != OUTSIDE && (program->step != QUERY || program->luck != ELSEWHERE) &&
-           (program->lag_ms == 0 || program->reaction != FALL_BACK) &&
-           (program->item == OWN || program->item == OF_ORDER) &&
-           (!program->health_checks || program->luck != ELSEWHERE || program->step >= PUT);
-}
-
-static int by_answer(const void *a, const void *b)
-{
-    const struct history_op *x = a, *y = b;
-    return numbers_order(x->return_ns, y->return_ns);
+    bool moves = program->reaction == FALL_BACK || program->move_ms < program->fault_ms;
+    return program->lag_ms == 0 && (program->item == OWN || program->item == OF_ORDER) &&
+           (program->step >= PUT ||
+            (program->step == GET && program->reaction != BACK_OFF && moves));
 }
 
 /* Frees the history. */
 static struct failover_figures measure(const struct program *program)
 {
     const struct rto_fault stop = {FAULT_MS * MS, (FAULT_MS + program->fault_ms) * MS, 1 << HOME,
-                                   .scoped = program->luck == SPARED};
-    const struct failover_options options = {true, &stop, 1, false, &stop, 1, .keyless = NULL};
-    struct failover_figures figures;
-    qsort(history.ops, history.count, sizeof(*history.ops), by_answer);
-    failover_measure(&history, &options, &figures);
+                                   .stops = true};
+    const struct failover_figures figures =
+        measure_program(&(struct failover_options){true, false, &stop, 1}, 0);
     history_deinit(&history);
     return figures;
 }
@@ -185,23 +157,30 @@ static struct failover_figures measure(const struct program *program)
 static void the_bounds_hold_the_wait_of_one_thread(void **state)
 {
     (void)state;
-    unsigned wrong = 0;
-    for (unsigned seed = 0; seed < SEEDS; seed++) {
-        const struct program program = draw_program(seed);
+    unsigned wrong = 0, seen = 0;
+    for (unsigned run = 0; run < 2 * SEEDS; run++) {
+        struct program program = draw_program(run / 2);
+        program.named = run % 2;
         history = new_history();
         do_other_work(&program);
         uint64_t waited_ms = take_orders(&program);
-        const struct failover_figures figures = measure(&program);
-        uint64_t most_ms = failover_is_open(&figures) ? FOREVER_MS : figures.slowest_ns / MS;
-        numbers_lower(&most_ms, FOREVER_MS);
-        if ((waited_ms == FOREVER_MS || figures.surely_ns / MS <= waited_ms + 100) &&
-            most_ms + 100 >= waited_ms && (!is_traceable(&program) || most_ms <= waited_ms + 1600))
-            continue;
-        print_error("seed %u: the orders waited %u ms, and the bounds are %u and %u ms\n", seed,
-                    (unsigned)waited_ms, (unsigned)(figures.surely_ns / MS), (unsigned)most_ms);
-        wrong++;
+        const struct failover_bounds time = measure(&program).time;
+        bool holds = ms_of(time.least) <= waited_ms + 100;
+        /* An order that waits to the end has waited for at least so long. */
+        numbers_lower(&waited_ms, (END_MS - FAULT_MS) / 2 - 300);
+        if (program.named && program.step != OUTSIDE)
+            holds &= ms_of(time.least) >= waited_ms;
+        else if (is_seen(&program))
+            holds &= ms_of(time.most) >= waited_ms;
+        seen += !program.named && is_seen(&program);
+        if (!holds)
+            print_error("run %u: the orders waited %u ms, and the bounds are %u and %u ms\n", run,
+                        (unsigned)waited_ms, (unsigned)ms_of(time.least),
+                        (unsigned)ms_of(time.most));
+        wrong += !holds;
     }
     assert_int_equal(wrong, 0);
+    assert_true(seen > SEEDS / 10);
 }
 
 /* One thread reads one item before each order. After a failure it avoids HOME for so long. */
@@ -216,9 +195,9 @@ static struct failover_figures fall_back(enum step step, uint64_t avoids_ms, uin
         try_order(&program, SPARE, 0, ms + 6, true);
     }
     for (uint64_t ms = 520; ms < END_MS && checks_ms > 0; ms += checks_ms) {
-        request(GET, HOME, ORDERS, 1, ms, ms < FAULT_MS)->saw = HISTORY_SAW_ABSENT;
-        request(GET, HOME, ORDERS, 2, ms, ms < FAULT_MS);
-        request(GET, SPARE, ORDERS, 2, ms + 6, true);
+        send(GET, HOME, ORDERS, 1, ms, ms < FAULT_MS);
+        send(GET, HOME, ORDERS, 2, ms, ms < FAULT_MS);
+        send(GET, SPARE, ORDERS, 2, ms + 6, true);
     }
     return measure(&program);
 }
@@ -229,73 +208,14 @@ static void a_program_that_falls_back_gets_an_exact_time(void **state)
     for (unsigned i = 0; i < 8; i++) {
         const struct failover_figures figures =
             fall_back(i & 1 ? GET : QUERY, i & 2 ? 1000 : 0, i & 4 ? 500 : 0);
-        assert_false(failover_is_open(&figures));
-        assert_int_equal(figures.slowest_ns, 17 * MS);
-        assert_int_equal(failover_omits_reads(&figures), i >= 4);
+        assert_bounds(figures.time, 17, 17);
     }
-}
-
-/* The orders move at once. Then requests to ACCOUNTS, which have never failed, miss for so long. */
-static struct failover_figures miss_accounts(enum step step, uint64_t from_ms, uint64_t to_ms,
-                                             bool one_item)
-{
-    const struct program program = {step, .fault_ms = FOREVER_MS};
-    history = new_history();
-    request(PUT, HOME, ORDERS, FAULT_MS, FAULT_MS, false);
-    for (uint32_t ms = 500; ms < END_MS; ms += 50) {
-        uint8_t region = ms < FAULT_MS ? HOME : SPARE;
-        request(PUT, region, ORDERS, ms, ms + 6, true);
-        request(step, region, ACCOUNTS, 0, ms + 20, true);
-        request(step, region, ACCOUNTS, one_item ? 1 : ms, ms + 30, true);
-        if (ms >= from_ms && ms < to_ms)
-            miss_item(&program);
-    }
-    return measure(&program);
-}
-
-static void an_order_may_wait_for_the_item_of_another_table(void **state)
-{
-    (void)state;
-    static const enum step steps[] = {GET, QUERY, PUT};
-    for (size_t i = 0; i < array_len(steps); i++) {
-        uint64_t least_ms = steps[i] == PUT ? 3000 : 3900;
-        assert_in_range(miss_accounts(steps[i], FAULT_MS, 8000, true).slowest_ns / MS, least_ms,
-                        least_ms + 300);
-        assert_int_equal(miss_accounts(steps[i], FAULT_MS, END_MS, true).withheld,
-                         WITHHELD_FOR_ITEMS);
-        /* Earlier misses excuse these, unless the old Region wrote the item. */
-        assert_int_equal(miss_accounts(steps[i], 1000, 8000, true).slowest_ns,
-                         (steps[i] == PUT ? 3016 : 11) * MS);
-        assert_int_equal(miss_accounts(steps[i], 9000, 12000, true).slowest_ns, 11 * MS);
-    }
-    /* Rare ones do not. */
-    assert_in_range(miss_accounts(QUERY, FAULT_MS - 100, 8000, true).slowest_ns / MS, 3900, 4200);
-    assert_int_equal(miss_accounts(GET, FAULT_MS, 8000, false).slowest_ns, 11 * MS);
-}
-
-static void misses_add_to_the_wait_before_them(void **state)
-{
-    (void)state;
-    const struct program program = {GET, .fault_ms = FOREVER_MS};
-    history = new_history();
-    request(PUT, HOME, ACCOUNTS, 1, FAULT_MS - 10, true);
-    request(PUT, HOME, ORDERS, 1, FAULT_MS, false);
-    request(PUT, SPARE, ORDERS, 1, FAULT_MS + 2000, true);
-    for (uint64_t ms = FAULT_MS + 2100; ms < FAULT_MS + 3600; ms += 500) {
-        request(GET, SPARE, ACCOUNTS, 1, ms, true);
-        miss_item(&program);
-    }
-    request(GET, SPARE, ACCOUNTS, 1, FAULT_MS + 3600, true);
-    request(PUT, SPARE, ORDERS, 2, FAULT_MS + 3610, true);
-    assert_in_range(measure(&program).slowest_ns / MS, 3615, 4700);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_program_that_falls_back_gets_an_exact_time),
-        cmocka_unit_test(misses_add_to_the_wait_before_them),
-        cmocka_unit_test(an_order_may_wait_for_the_item_of_another_table),
         cmocka_unit_test(the_bounds_hold_the_wait_of_one_thread)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -18,7 +18,8 @@ static void test_lost_updates_in_doubt(void **state)
     } cases[] = {
         {"{lost_updates: 0}", OUTCOME_UNKNOWN,
          "unknown: expected lost_updates 0, and 1 write is in doubt (RPO 0 writes, failover time "
-         "0.001 ms, 1 failed write given up, 0 overwritten writes, 1 not judged"},
+         "0.001 ms, errors over 0.001 ms, 1 failed write without a retry, 0 overwritten writes, 1 "
+         "not judged"},
         {"{lost_updates: '<=1'}", OUTCOME_PASS, ", 0 overwritten writes, 1 not judged"},
         {"{lost_updates: '>1'}", OUTCOME_WRONG, "expected lost_updates >1, but got at least 0"},
         {"{ledger_complete: true}", OUTCOME_UNKNOWN,

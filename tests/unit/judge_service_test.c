@@ -45,6 +45,8 @@ static void bounds_decide_or_not(void **state)
         {"{failover: <=100ms}", true, false, ""},
         {"{item_failover: <=4s}", false, false, "at least 3 s: 1 item was never written again"},
         {"{item_failover: <=2s}", true, false, ""},
+        {"{error_span: <=10ms}", true, true, ""},
+        {"{error_span: <10ms}", true, false, ""},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct made made;
@@ -92,16 +94,15 @@ static void the_verdict_tells_both_bounds_of_a_wait(void **state)
     measure_service(&made.outcome);
     judge_say_service(&made.outcome, &said);
     buf_append_u8(&said, 0);
-    assert_string_equal(
-        said.at,
-        ", failover time between 110 ms and 3 s, "
-        "1 failed write given up, perhaps a longer wait after a failure without a traceable retry");
+    assert_string_equal(said.at, ", failover time between 110 ms and 3 s, "
+                                 "errors over 10 ms, 1 failed write without a retry");
     write_at(&made, 1, 2, 8090, true);
     rto_table_deinit(&made.outcome.rto);
     measure_service(&made.outcome);
     buf_reset(&said);
     judge_say_service(&made.outcome, &said);
-    assert_string_equal(buf_text(&said), ", failover time between 110 ms and 3 s");
+    assert_string_equal(buf_text(&said),
+                        ", failover time between 110 ms and 3 s, errors over 10 ms");
     buf_deinit(&said);
     free_run(&made);
 }
@@ -121,7 +122,7 @@ static void says(struct made *made, const char *verdict, const char *bounds)
     buf_deinit(&said);
 }
 
-static void the_verdict_tells_how_a_wait_began(void **state)
+static void the_verdict_tells_why_a_wait_is_not_exact(void **state)
 {
     (void)state;
     struct made made;
@@ -129,18 +130,39 @@ static void the_verdict_tells_how_a_wait_began(void **state)
     make_fault(&made, VERB_PROCESS_KILL, 5, 9);
     write_at(&made, 0, 1, 4000, true);
     write_at(&made, 1, 1, 7990, true);
-    says(&made, ", failover time between 10 ms and 3 s (from the fault or a write during it)",
+    says(&made, ", failover time between 10 ms and 3 s",
          "at least 10 ms and at most 3 s: the program sent no write for a while, and may have had "
          "none to send");
     made.outcome.faults[0].verb = VERB_LINK_CUT;
     says(&made, ", no write took longer than 10 ms", "");
     made.outcome.faults[0].verb = VERB_PROCESS_PAUSE;
     add_read(&made, 0, 6000, false, false);
-    says(&made, ", failover time 2 s (from a failed read or health check)", "");
-    add_read(&made, 1, 9000, false, false);
-    says(&made, ", failover time at least 2 s",
-         "at least 2 s: reads or health checks failed or hung, and no write followed");
+    says(&made, ", failover time 2 s, errors over 0.001 ms", "");
+    add_read(&made, 1, 8001, false, false);
+    add_read(&made, 1, 9002, false, false);
+    says(&made, ", failover time at least 2 s, errors over 3.002 s",
+         "at least 2 s: no write has succeeded since a request failed or hung");
     free_run(&made);
+}
+
+static void a_lost_key_is_a_stop_of_its_table(void **state)
+{
+    (void)state;
+    for (uint16_t written = 1; written <= 2; written++) {
+        struct made made;
+        struct versions_table tables[] = {
+            {0}, {.name = 1, .final.keyless = {1, 4900 * MS_NS, 6 * SECOND_NS}}};
+        const struct versions versions = {.tables = tables, .table_count = 2};
+        make_run(&made, "eventual", "{kind: exec, exec: [a]}", "{}");
+        make_fault(&made, VERB_KMS_DISABLE, 5, 7);
+        write_at(&made, 0, HISTORY_KEY_NONE, 4950, true); /* after the last poll with the key */
+        write_at(&made, 1, HISTORY_KEY_NONE, 5690, true);
+        made.outcome.history.ops[0].table = made.outcome.history.ops[1].table = written;
+        made.outcome.history.versions = &versions;
+        measure_service(&made.outcome);
+        assert_int_equal(made.outcome.failover.time.most.ns, (written == 1 ? 700 : 10) * MS_NS);
+        free_run(&made);
+    }
 }
 
 static void a_lesser_fault_hides_no_slow_return(void **state)
@@ -223,22 +245,6 @@ static void a_backlog_ages_while_its_region_is_down(void **state)
     free_run(&made);
 }
 
-static void an_unjudged_table_raises_only_the_bounds_of_its_region(void **state)
-{
-    (void)state;
-    struct rto_row rows[] = {{0, RTO_WRITE, .rto_ns = 0},
-                             {0, RTO_READ_WEAK, .rto_ns = 2 * SECOND_NS},
-                             {1, RTO_WRITE, .rto_ns = 0}};
-    struct rto_table table = {rows, 3};
-    rto_widen(&table, &(struct rto_row){0, RTO_READ_WEAK, .rto_ns = 2 * SECOND_NS + MS_NS});
-    assert_false(rows[0].unjudged || rows[1].unjudged);
-    rto_widen(&table, &(struct rto_row){0, RTO_READ_WEAK, .rto_ns = 3 * SECOND_NS});
-    assert_int_equal(rows[0].rto_ns, 3 * SECOND_NS);
-    rto_widen(&table, &(struct rto_row){0, RTO_READ_STRONG, .rto_ns = RTO_NEVER});
-    assert_int_equal(rows[0].rto_ns, RTO_UNKNOWN);
-    assert_int_equal(rows[0].rto_least_ns + rows[2].rto_ns, 0);
-}
-
 static void a_gap_leaves_all_unknown(void **state)
 {
     (void)state;
@@ -283,15 +289,15 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(clients_that_stay),
+        cmocka_unit_test(a_lost_key_is_a_stop_of_its_table),
         cmocka_unit_test(a_lesser_fault_hides_no_slow_return),
         cmocka_unit_test(only_a_forced_split_leaves_convergence_unknown),
         cmocka_unit_test(polling_alone_breaks_no_limit_on_convergence),
         cmocka_unit_test(bounds_decide_or_not),
         cmocka_unit_test(a_region_that_the_program_left_in_time_has_no_rto),
         cmocka_unit_test(the_verdict_tells_both_bounds_of_a_wait),
-        cmocka_unit_test(the_verdict_tells_how_a_wait_began),
+        cmocka_unit_test(the_verdict_tells_why_a_wait_is_not_exact),
         cmocka_unit_test(a_gap_leaves_all_unknown),
-        cmocka_unit_test(an_unjudged_table_raises_only_the_bounds_of_its_region),
         cmocka_unit_test(a_backlog_ages_while_its_region_is_down)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

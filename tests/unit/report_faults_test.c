@@ -33,8 +33,8 @@ static void many_faults_do_not_hide_the_one_at_the_outage(void **state)
                                        .effective = true};
         faults[4].verb = VERB_ZONE_STOP;
         faults[4].scope = "zone a";
-        run.outcome.failover.stall =
-            (struct failover_stall){.from_ns = 5010 * MS, .ns = outage ? 2000 * MS : 0};
+        run.outcome.failover.standstill.most = (struct failover_wait){
+            2000 * MS, outage ? FAILOVER_OF_TABLE : 0, .from.at_ns = 5010 * MS};
         report_sentence(&run.outcome, REPORT_FAULTS, &text);
         assert_non_null(strstr(buf_text(&text), "zone a of us-east-1 was stopped"));
         buf_reset(&text);

@@ -244,7 +244,8 @@ static void a_retry_is_a_repeated_write_if_both_tries_were_carried_out(void **st
         put(replicas, US, 0)->row.call = first->row.call;
     }
     finish(replicas);
-    assert_verdict(replicas, OUTCOME_PASS, "failover time 40 s, at least 2 repeated writes");
+    assert_verdict(replicas, OUTCOME_PASS,
+                   "failover time 40 s, errors over 80.01 s, at least 2 repeated writes");
 }
 
 static void a_consistent_read_of_an_old_absence_is_not_linearizable(void **state)

@@ -82,7 +82,8 @@ static void many_faults_do_not_hide_a_lost_disk(void **state)
 }
 
 #define COUNTED "1 of 398 requests failed or got no answer. Batches left 1 item unprocessed. "
-#define UNSEEN "That time may leave out a thread that paused, or that polled without errors. "
+#define PUT_3 "the start of a put (us-east-1, 0.030 s)"
+#define PUT_4 "the end of a put (us-east-1, 0.042 s)"
 
 static void service_is_told(void **state)
 {
@@ -90,37 +91,43 @@ static void service_is_told(void **state)
     struct sample_run run cleanup(outcomes_free);
     struct failover_figures *failover = &run.outcome.failover;
     program_begin(&run, "{}");
-    *failover = (struct failover_figures){.tries = 9, .slowest_ns = 14 * MS, .surely_ns = 14 * MS};
+    struct history_op *ops = run.outcome.history.ops;
+    struct failover_wait *least = &failover->time.least, *most = &failover->time.most;
+    *failover = (struct failover_figures){.writes = 9};
+    *least = *most = (struct failover_wait){
+        14 * MS, FAILOVER_OF_REQUEST, .from = {ops[3].intended_ns, .op = &ops[3]},
+        .to = {ops[4].return_ns, .op = &ops[4]}, .history = &run.outcome.history};
     says(&run, REPORT_SERVICE,
          "0 of 400 requests failed or got no answer. The slowest write took 14 ms.");
-    struct history_op *ops = run.outcome.history.ops;
     ops[1].outcome = ops[2].outcome = ops[3].outcome = HISTORY_FAILED;
     ops[1].role = HISTORY_FURTHER;
     run.outcome.tally.unprocessed = 1;
     ops[2].role = HISTORY_EVIDENCE;
-    failover->bad_tries = 2;
-    failover->stall =
-        (struct failover_stall){run.outcome.began_ns + 5000 * MS, 12 * MS, 12 * MS, 0};
+    failover->error_span_ns = 12 * MS;
     says(&run, REPORT_SERVICE,
-         COUNTED "The failover time was 14 ms, retries included. " UNSEEN
-                 "After each failed write, a retry or a new write of its item succeeded.");
-    failover->rejected = 1;
-    failover->stall.from_ns = ops[3].intended_ns;
+         COUNTED "The failover time was 14 ms. That is the wait of a request, from " PUT_3
+                 " to " PUT_4 ". Errors spanned 12 ms.");
+    failover->unretried = 1;
+    least->ns = 300 * MS;
+    most->ns = 3000 * MS;
+    most->kind = FAILOVER_OF_PROGRAM;
+    most->doubt = FAILOVER_PERHAPS_IDLE;
+    most->from = (struct failover_mark){run.outcome.began_ns + 5000 * MS,
+                                        .stop = {.regions = 2, true, .verb = "disk.wipe"}};
     says(&run, REPORT_SERVICE,
          COUNTED
-         "The longest outage of writes lasted 12 ms, from 0.0 s. The failover time was 14 ms, "
-         "retries included. " UNSEEN "The retries of 1 failed write ended in a failed condition.");
-    failover->rejected = 0;
-    failover->stall.from_ns = run.outcome.began_ns + 5000 * MS;
-    failover->given_up = 1;
-    failover->stall.ns = failover->stall.surely_ns = failover->slowest_ns = 3000 * MS;
+         "The failover time was between 300 ms and 3.000 s: the program sent no write for "
+         "a while, and may have had none to send. The lower bound is the wait of a request, "
+         "from " PUT_3 " to " PUT_4 ". The upper bound is the wait of the program, from the "
+         "start of the fault disk.wipe (eu-west-1, 5.000 s) to " PUT_4 ". Errors spanned "
+         "12 ms. 1 failed write had no retry.");
+    failover->unretried = 0;
+    *least = *most = (struct failover_wait){RTO_NEVER, FAILOVER_OF_TABLE, .from = least->from,
+                                            .history = least->history};
     says(&run, REPORT_SERVICE,
-         COUNTED "The longest outage of writes lasted 3.000 s, from 5.0 s. The failover time was "
-                 "between 14 ms and 3.000 s. " UNSEEN "1 failed write was given up.");
-    failover->given_up = 0;
-    failover->stall.ns = failover->slowest_ns = failover->surely_ns = RTO_NEVER;
-    says(&run, REPORT_SERVICE,
-         COUNTED "No write succeeded after 5.0 s. Writes were not seen to recover from a failure.");
+         COUNTED
+         "Writes were not seen to recover from a failure. No end is known for the wait of a "
+         "table, from " PUT_3 ". Errors spanned 12 ms.");
 }
 
 static void denied_requests_are_counted(void **state)
@@ -133,7 +140,7 @@ static void denied_requests_are_counted(void **state)
     const struct tail denied = {.head = {.error = API_ACCESS_DENIED}};
     journal_tally_mistake(&run.outcome.tally, &row, &wrong);
     journal_tally_mistake(&run.outcome.tally, &row, &denied);
-    run.outcome.failover.tries = 0;
+    run.outcome.failover.writes = 0;
     says(&run, REPORT_SERVICE,
          "0 of 400 requests failed or got no answer. 2 further requests were refused as the "
          "program's own mistakes. 1 of them was denied by a policy. The first refusal was: "
@@ -391,17 +398,13 @@ static void mistakes_and_a_stuck_table_are_told(void **state)
     replicas_request(replicas, 0, OP_PUT_ITEM, 2, JOURNAL_NOT_DONE);
     replicas_settle(replicas);
     replicas_judge(replicas);
-    replicas->outcome.failover.others_ns = 7 * MS;
     outcomes_summary(&replicas->outcome, &text);
     judge_say_service(&replicas->outcome, &text);
     const char *told = text_of(&text);
     has(told, "1 further request was refused as the program's own mistake. The first refusal was: "
               "GetItem, ResourceNotFoundException.");
-    has(told,
-        "Writes to table orders were not seen to recover from a failure. Writes to other tables "
-        "waited up to 7.0 ms.");
+    has(told, "Writes to table orders were not seen to recover from a failure.");
     has(told, ", writes to table orders did not recover");
-    has(told, ", other tables waited up to 7 ms");
     replicas_free(replicas);
 }
 
@@ -454,17 +457,6 @@ static void service_that_is_not_normal_is_explained(void **state)
     has(text_of(&text),
         "Clients of eu-west-1 were not seen to get normal service again: their last write "
         "failed or got no answer.");
-    row.ending = (struct rto_ending){.good_count = 12, .slow_count = 11, .slowest_ns = 400 * MS};
-    outcomes_summary(&run.outcome, &text);
-    has(text_of(&text), "Clients of eu-west-1 were not seen to get fast service again: "
-                        "their last 12 writes got a regular answer, "
-                        "but 11 took too long, up to 400 ms.");
-    row.class = RTO_READ_WEAK;
-    row.ending = (struct rto_ending){.good_count = 1};
-    outcomes_summary(&run.outcome, &text);
-    has(text_of(&text),
-        "Clients of eu-west-1 were not seen to get normal service again: their last eventual read "
-        "got a regular answer, but service counts as normal only after 2 s without a failure.");
     struct rto_row rows[] = {{1, .rto_ns = MS}, {.rto_ns = RTO_UNKNOWN, .rto_least_ns = 2 * MS}};
     run.outcome.rto = (struct rto_table){rows, 2};
     outcomes_summary(&run.outcome, &text);

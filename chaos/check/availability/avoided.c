@@ -1,55 +1,61 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "chaos/check/availability/avoided.h"
+/* The stops that a program has avoided. No request fails then, but only the next answer shows that
+ * service is back. A stop takes effect a little after its start, and is noted a little after its
+ * end, so requests may lie that far within it. */
+
+#include "chaos/check/availability/rto.h"
 
 #include "chaos/history/items.h"
 #include "conflict/base/array.h"
 
-/* The requests to all tables, or to one. */
-struct series {
+struct search {
     const struct rto_fault *faults;
     uint32_t fault_count;
-    uint64_t answered_ns[HISTORY_REGIONS_MAX]; /* last; 0: the program has not used the Region */
+    uint64_t (*answered_ns)[HISTORY_REGIONS_MAX]; /* last, by table and Region; 0: never */
+    uint64_t most_ns;
 };
 
-/* Returns the outage within the silence before `next`, which is NULL at the end. */
-static uint64_t end_silence(struct series *series, uint8_t region, const struct history_op *next,
-                            uint64_t slack_ns)
+/* `next` ends a pause of the requests for this table, or for all if that is 0. At the end of the
+ * history it is NULL. */
+static void end_pause(struct search *search, uint16_t table, uint8_t region,
+                      const struct history_op *next)
 {
-    uint64_t from_ns = series->answered_ns[region];
+    uint64_t from_ns = search->answered_ns[table][region];
     uint64_t to_ns = next == NULL ? UINT64_MAX : next->intended_ns;
     if (next != NULL)
-        numbers_raise(&series->answered_ns[region], next->return_ns);
-    if (from_ns == 0 || to_ns <= from_ns + slack_ns)
-        return 0;
-    for (uint32_t i = 0; i < series->fault_count; i++) {
-        const struct rto_fault *fault = &series->faults[i];
-        if (fault->regions >> region & 1 && fault->from_ns < to_ns && fault->to_ns > from_ns &&
-            from_ns < fault->from_ns + slack_ns && numbers_since(to_ns, fault->to_ns) < slack_ns)
-            return next == NULL ? RTO_UNKNOWN : next->return_ns - fault->from_ns;
+        numbers_raise(&search->answered_ns[table][region], next->return_ns);
+    for (uint32_t i = 0; i < search->fault_count && from_ns > 0 && to_ns > from_ns + RTO_FAST_NS;
+         i++) {
+        const struct rto_fault *stop = &search->faults[i];
+        if (stop->stops && stop->table == table && stop->regions >> region & 1 &&
+            stop->from_ns < to_ns && stop->to_ns > from_ns &&
+            from_ns < stop->from_ns + RTO_FAST_NS &&
+            numbers_since(to_ns, stop->to_ns) < RTO_FAST_NS)
+            numbers_raise(&search->most_ns,
+                          next == NULL ? RTO_UNKNOWN : next->return_ns - stop->from_ns);
     }
-    return 0;
 }
 
-uint64_t avoided_measure(const struct history *history, const struct avoided_options *options)
+uint64_t rto_find_avoided(const struct history *history, const struct rto_fault *faults,
+                          uint32_t fault_count, const uint8_t classes[HISTORY_REGIONS_MAX])
 {
-    uint32_t count = options->keyless_count;
-    uint64_t most_ns = 0, slack_ns = options->slack_ns;
-    struct series *tables cleanup(array_free) = xcalloc((size_t)count + 1, sizeof(*tables));
-    struct series *all = &tables[count];
-    *all = (struct series){options->stops, .fault_count = options->stop_count};
-    for (uint32_t i = 0; i < count; i++)
-        tables[i] = (struct series){&options->keyless[i], .fault_count = 1};
+    uint64_t last_table = 0;
+    for (uint32_t i = 0; i < fault_count; i++)
+        numbers_raise(&last_table, faults[i].table);
+    struct search search = {faults, fault_count,
+                            xcalloc(last_table + 1, sizeof(*search.answered_ns)), 0};
     for (uint32_t i = 0; i < history->count; i++) {
         const struct history_op *op = &history->ops[i];
-        if (op->cached || !options->counts[op->region][rto_class_of(op)])
+        if (op->cached || !(classes[op->region] >> rto_class_of(op) & 1))
             continue;
         if (history_is_request(op))
-            numbers_raise(&most_ns, end_silence(all, op->region, op, slack_ns));
-        if (op->table < count)
-            numbers_raise(&most_ns, end_silence(&tables[op->table], op->region, op, slack_ns));
+            end_pause(&search, 0, op->region, op);
+        if (op->table != 0 && op->table <= last_table)
+            end_pause(&search, op->table, op->region, op);
     }
-    for (struct series *series = tables; series <= all; series++)
+    for (uint32_t table = 0; table <= last_table; table++)
         for (uint8_t i = 0; i < HISTORY_REGIONS_MAX; i++)
-            numbers_raise(&most_ns, end_silence(series, i, NULL, slack_ns));
-    return most_ns;
+            end_pause(&search, (uint16_t)table, i, NULL);
+    free(search.answered_ns);
+    return search.most_ns;
 }

@@ -1,481 +1,213 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The requests that keep failing while writes succeed. The history does not show threads, so any
- * run of failures may be the wait of one of them. The upper bound spans each run, unless it is a
- * health check.
- *
- * A run consists of requests that are alike, and a good one of them may prove that it is over.
- * There is one pass for each degree of likeness. It takes the failures that are still unproven. */
+/* Wait 1 and range 1: finds the retry of each bad request. Only the items that have a failure are
+ * sorted. The requests of an item are followed from the last to the first, so that a bad one can
+ * take over the last try of its retry. */
 
 #include "chaos/check/availability/failover_internal.h"
+
+#include <stdlib.h>
 
 #include "chaos/history/items.h"
 #include "chaos/history/versions.h"
 #include "conflict/base/array.h"
-#include "conflict/base/hash.h"
 
-/* A client that tries the next Region at once does so within this time. */
-#define AT_ONCE_NS UINT64_C(20000000)
+/* The door may hear of a retry just before it hears that the client has left the try before. */
+#define OVERLAP_NS UINT64_C(10000000)
 
-enum likeness { SAME_BODY, SAME_ITEM, SAME_TABLE };
-enum { REPEATS = 3, PROMPT_CREDIT = 8 };
-
-struct run {
-    const struct outage_event *first, *last; /* of the failures; NULL: there is no run */
-    const struct history_op *good;           /* the last request that may be the next try */
-    uint64_t pause_ns;                       /* the longest between two tries */
-    uint32_t rejections;                     /* tries that failed a condition, or found no item */
-    bool spared;      /* a fault with a scope may have spared all good requests since `last` */
-    bool interrupted; /* by a good request that proved nothing */
+/* Places among the tries of one item. */
+struct sequel {
+    uint32_t in_call;       /* the next try of its SDK call; 0: there is none */
+    uint32_t sure, perhaps; /* its last try, by each reading of range 1 */
 };
 
-/* All requests that are alike. */
-struct group {
-    struct run run;
-    bool found;  /* a read has returned an item */
-    bool shared; /* other clients send such requests to another Region */
-    /* Before the first failure: the good requests, and how often they changed the Region. */
-    uint32_t served, turns;
-    uint8_t returned; /* the fewest items that one of them gave; without any, those of the last */
-    /* What describe() keeps between two events. */
-    const struct history_op *failed, *good;
-    bool isolated;      /* `failed` came long after the failure before */
-    int64_t unprompted; /* good requests elsewhere, less those that followed a failure at once */
-};
+/* ---- Sorting ---- */
 
-struct table {
-    uint32_t item; /* 1 + the only one that requests name; 0: none; ITEMS_NONE: several */
-    uint64_t written_ns;
-};
-
-struct sweep {
-    const struct outage_search *search;
-    enum likeness likeness;
-    struct struck scoped;
-    struct table *tables;
-    uint64_t *companions; /* by operation: a hash of all items of its transaction; or 0 */
-    bool *proven;         /* by event */
-    uint64_t *written_ns; /* by item: the start of its last good write so far, in the first pass */
-    const struct history_op *last_write;
-    uint64_t known_ns;
-    struct run reads; /* the longest run of reads that a write may have waited for */
-};
-
-/* ---- Likeness ---- */
-
-static uint64_t *hash_transactions(const struct history *history)
+/* The item, and whether it is written. The journal has only a sample of the items of pages and
+ * batch reads, so these all count as reads of one item of their table. */
+static uint64_t item_of(const struct history *history, const struct history_op *op)
 {
-    uint64_t *hashes = xcalloc(history->count, sizeof(*hashes));
-    const struct history_op *ops = history->ops;
-    for (uint32_t first = 0, end = 0; first < history->count;) {
-        uint64_t sum = 0;
-        for (; end < history->count && history_share_request(&ops[first], &ops[end]); end++) {
-            uint32_t item = versions_named_item(history, &ops[end]);
-            if (ops[end].transactional && !ops[end].checks)
-                sum += XXH3_64bits(&item, sizeof(item));
+    uint64_t key = op->of_many ? HISTORY_KEY_NONE : versions_named_item(history, op);
+    return (uint64_t)(rto_class_of(op) != RTO_WRITE) << 48 | (uint64_t)op->table << 32 | key;
+}
+
+/* Of one request, a bad part comes first. */
+static int by_item(const void *a, const void *b)
+{
+    const struct item_request *x = a, *y = b;
+    if (x->item != y->item)
+        return numbers_order(x->item, y->item);
+    if (x->start_ns != y->start_ns)
+        return numbers_order(x->start_ns, y->start_ns);
+    int good = history_is_good(x->op) - history_is_good(y->op);
+    return good != 0 ? good : (x->op > y->op) - (x->op < y->op);
+}
+
+/* A write that is refused as a mistake can still be the last try of a bad one. */
+static bool may_be_try(const struct history_op *op)
+{
+    return (survey_counts(op) && !op->probe) || history_is_mistake(op);
+}
+
+/* Items share the places of `failed`, so a few without a failure get in too. */
+static struct item_requests gather(const struct history *history)
+{
+    const struct history_op *end = history->ops + history->count;
+    bool *failed cleanup(array_free) = xcalloc(history->count, sizeof(*failed));
+    struct item_requests all = {0};
+    uint32_t cap = 0;
+    for (const struct history_op *op = history->ops; op < end; op++)
+        if (may_be_try(op) && !rto_was_available(op))
+            failed[item_of(history, op) % history->count] = true;
+    for (const struct history_op *op = history->ops; op < end; op++)
+        if (may_be_try(op) && failed[item_of(history, op) % history->count])
+            *array_add(all.at, all.count, cap) =
+                (struct item_request){item_of(history, op), op->intended_ns, op};
+    if (all.count > 0)
+        qsort(all.at, all.count, sizeof(*all.at), by_item);
+    return all;
+}
+
+/* By table: whether one of its items was acknowledged twice. The caller frees the array. */
+static bool *find_rewritten(const struct history *history)
+{
+    const struct history_op *end = history->ops + history->count;
+    uint64_t key_max = 0;
+    for (const struct history_op *op = history->ops; op < end; op++)
+        numbers_raise(&key_max, op->key == HISTORY_KEY_NONE ? 0 : op->key);
+    bool *written cleanup(array_free) = xcalloc(key_max + 1, sizeof(*written));
+    bool *rewritten = xcalloc(UINT16_MAX + 1, sizeof(*rewritten));
+    for (const struct history_op *op = history->ops; op < end; op++) {
+        if (!survey_is_acknowledged(op) || op->key == HISTORY_KEY_NONE)
+            continue;
+        rewritten[op->table] |= written[versions_named_item(history, op)];
+        written[versions_named_item(history, op)] = true;
+    }
+    return rewritten;
+}
+
+/* ---- The tries of one item ---- */
+
+/* In place. A request of a unit is a try of that unit alone, and a page is one try. */
+static struct item_requests keep_tries(const struct history *history, struct item_requests all)
+{
+    struct item_requests tries = {all.at, 0};
+    for (uint32_t i = 0; i < all.count; i++) {
+        const struct history_op *op = all.at[i].op;
+        if (versions_work_of(history, op).unit == 0 &&
+            (tries.count == 0 || rto_class_of(op) == RTO_WRITE ||
+             !history_share_request(tries.at[tries.count - 1].op, op)))
+            tries.at[tries.count++] = all.at[i];
+    }
+    return tries;
+}
+
+struct call {
+    uint64_t call;
+    uint32_t place;
+};
+
+static int by_call(const void *a, const void *b)
+{
+    const struct call *x = a, *y = b;
+    return x->call != y->call ? numbers_order(x->call, y->call) : numbers_order(x->place, y->place);
+}
+
+static void link_calls(struct item_requests tries, struct sequel *sequels)
+{
+    struct call *calls cleanup(array_free) = xcalloc(tries.count, sizeof(*calls));
+    for (uint32_t i = 0; i < tries.count; i++)
+        calls[i] = (struct call){tries.at[i].op->call, i};
+    qsort(calls, tries.count, sizeof(*calls), by_call);
+    for (uint32_t i = 1; i < tries.count; i++)
+        if (calls[i].call != 0 && calls[i].call == calls[i - 1].call)
+            sequels[calls[i - 1].place].in_call = calls[i].place;
+}
+
+/* The first try that began after the end of this one; tries.count if there is none. */
+static uint32_t find_next(struct item_requests tries, uint32_t place)
+{
+    const struct history_op *bad = tries.at[place].op;
+    uint32_t low = place + 1, high = tries.count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        uint64_t start_ns = tries.at[middle].start_ns;
+        if (start_ns == bad->intended_ns || start_ns + OVERLAP_NS < bad->return_ns)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static bool is_equal(const struct history_op *a, const struct history_op *b)
+{
+    return a->part != 0 ? a->part == b->part : a->digest != 0 && a->digest == b->digest;
+}
+
+enum retry { NO_RETRY, PERHAPS_RETRY, SURE_RETRY };
+
+static enum retry judge_retry(const struct history_op *bad, const struct history_op *next,
+                              bool rewritten)
+{
+    if (history_share_call(bad, next) || !failover_is_pause(bad->return_ns, next->intended_ns))
+        return SURE_RETRY;
+    if (rto_class_of(bad) != RTO_WRITE)
+        return NO_RETRY;
+    if (is_equal(bad, next))
+        return rewritten ? PERHAPS_RETRY : SURE_RETRY;
+    return !rewritten || next->intended_ns <= bad->return_ns + RTO_BACKOFF_NS ? PERHAPS_RETRY
+                                                                              : NO_RETRY;
+}
+
+static void note_tries(const struct survey *survey, const struct history_op *first,
+                       const struct history_op *last, enum failover_doubt doubt)
+{
+    if (rto_class_of(first) == RTO_WRITE ||
+        (history_is_good(last) && last->region != first->region))
+        survey_note(survey,
+                    (struct failover_wait){0, FAILOVER_OF_REQUEST, doubt, survey_start_of(first),
+                                           .to = survey_end_of(last)});
+}
+
+static void follow(const struct survey *survey, struct item_requests tries, const bool *rewritten)
+{
+    struct sequel *sequels cleanup(array_free) = xcalloc(tries.count, sizeof(*sequels));
+    link_calls(tries, sequels);
+    for (uint32_t i = tries.count; i-- > 0;) {
+        const struct history_op *op = tries.at[i].op;
+        struct sequel *sequel = &sequels[i];
+        sequel->sure = sequel->perhaps = i;
+        if (history_is_good(op) || history_is_mistake(op))
+            continue;
+        uint32_t next = sequel->in_call != 0 ? sequel->in_call : find_next(tries, i);
+        enum retry retry = next == tries.count
+                               ? NO_RETRY
+                               : judge_retry(op, tries.at[next].op, rewritten[op->table]);
+        if (retry == NO_RETRY) {
+            survey_note_unretried(survey, op);
+            continue;
         }
-        while (first < end)
-            hashes[first++] = sum;
-    }
-    return hashes;
-}
-
-static bool names_item(const struct history_op *op)
-{
-    return op->key != HISTORY_KEY_NONE && !op->of_many;
-}
-
-/* Returns 0 if the request has no group in this pass. */
-static uint64_t hash_group(const struct sweep *sweep, const struct history_op *op)
-{
-    const struct history *history = sweep->search->history;
-    uint64_t item = names_item(op) ? versions_named_item(history, op) : HISTORY_KEY_NONE;
-    /* The body of a page or a batch read stands for its items. */
-    if (!failover_is_try(op) && op->checked == 0 && sweep->likeness != SAME_TABLE) {
-        if (sweep->likeness == SAME_BODY || (op->partial && !names_item(op)))
-            return 0;
-        item |= names_item(op) ? 0 : (uint64_t)op->digest << 32;
-    }
-    /* The retry of a batch that was served in part should have another body. */
-    if (op->checks ||
-        (sweep->likeness == SAME_BODY ? op->digest == 0 || (op->partial && !history_answered(op))
-                                      : op->table == HISTORY_TABLE_NONE))
-        return 0;
-    /* A transaction of checks alone has a body too. Its refusal names no item, or no table. */
-    if (sweep->likeness == SAME_BODY)
-        return (failover_is_try(op) ? item << 32 : 0) | op->digest;
-    bool by_item = sweep->likeness == SAME_ITEM;
-    const uint64_t traits[] = {
-        op->table,          rto_class_of(op),
-        op->checked,        op->transactional ? UINT8_MAX : op->action,
-        by_item ? item : 0, by_item ? sweep->companions[op - history->ops] : 0};
-    return XXH3_64bits(traits, sizeof(traits));
-}
-
-/* A circuit breaker tries the failed Region now and then, and repeats that request elsewhere. */
-static void describe(struct group *group, const struct outage_event *event)
-{
-    const struct history_op *op = event->op, *failed = group->failed, *before = group->good;
-    if (!event->done) {
-        if (failed != NULL && before != NULL && before->intended_ns > failed->intended_ns)
-            group->isolated = op->intended_ns > failed->return_ns + FAILOVER_PROMPT_NS / 2;
-        group->failed = op;
-        return;
-    }
-    /* Each request counts once, and a batch that has failed in part does not. */
-    if ((before != NULL && history_share_request(before, op)) ||
-        (failed != NULL && history_share_request(failed, op)))
-        return;
-    group->good = op;
-    group->found |= op->saw == HISTORY_SAW_VALUE;
-    if (group->served == 0 || (failed == NULL && op->returned < group->returned))
-        group->returned = op->returned;
-    if (failed == NULL) {
-        group->served++;
-        group->turns += before != NULL && before->region != op->region;
-        group->shared = group->turns >= REPEATS;
-    } else if (op->region == failed->region) {
-        group->unprompted = 0;
-    } else {
-        if (op->intended_ns > failed->return_ns + AT_ONCE_NS)
-            group->unprompted++;
-        else if (group->unprompted > -PROMPT_CREDIT)
-            group->unprompted = group->isolated ? -1 : group->unprompted - 1;
-        group->shared |= group->unprompted >= REPEATS && before->intended_ns < failed->intended_ns;
+        sequel->sure = retry == SURE_RETRY ? sequels[next].sure : i;
+        sequel->perhaps = sequels[next].perhaps;
+        note_tries(survey, op, tries.at[sequel->sure].op, FAILOVER_SURE);
+        note_tries(survey, op, tries.at[sequel->perhaps].op, FAILOVER_PERHAPS_RETRY);
     }
 }
 
-/* When the next try is due, after a backoff that at most doubles. */
-static uint64_t due_ns(struct run run)
+void retries_measure(const struct survey *survey)
 {
-    return run.last->op->return_ns + 2 * run.pause_ns;
-}
-
-static bool is_under(const struct struck *faults, const struct history_op *op)
-{
-    return struck_until(faults, op->region, op->return_ns) > op->intended_ns;
-}
-
-/* Whether the good request shows that the client of the run's last failure has been served. */
-static bool proves(const struct sweep *sweep, const struct group *group,
-                   const struct history_op *op)
-{
-    const struct history_op *failed = group->run.last->op;
-    if (op == failed || group->run.last->done || history_share_call(op, failed))
-        return true;
-    if (sweep->likeness != SAME_BODY && group->run.interrupted &&
-        op->intended_ns <= due_ns(group->run))
-        return false;
-    if (op->region != failed->region)
-        return sweep->likeness != SAME_TABLE && !group->shared;
-    bool same_item = sweep->likeness == SAME_ITEM && names_item(op);
-    if (sweep->likeness == SAME_BODY || (same_item && !failover_is_try(op)))
-        return true;
-    /* A fault with a scope may spare requests that look alike. So may a lack of capacity, or the
-     * KMS key of one of a transaction's tables. */
-    if (is_under(&sweep->scoped, op))
-        return false;
-    /* A handler may write an item in two steps, and repeat both while the second fails. */
-    if (same_item && group->served == 0 && op->checked == 0)
-        return true;
-    if (is_under(&sweep->search->idle->stops, failed) || is_under(&sweep->scoped, failed))
-        return true;
-    if (failed->transactional)
-        return failed->outcome != HISTORY_FAILED;
-    return failed->reason != HISTORY_REASON_THROTTLED || same_item;
-}
-
-/* ---- Runs ---- */
-
-static uint64_t span_ns(struct run run, const struct history_op *end)
-{
-    return numbers_since(run.first->op->intended_ns, end->return_ns);
-}
-
-/* Whether the item is its table's only one, or does not exist. */
-static bool is_canary(const struct sweep *sweep, const struct group *group)
-{
-    const struct history_op *op = group->run.last->op;
-    return op->key != HISTORY_KEY_NONE && (sweep->tables[op->table].item != ITEMS_NONE ||
-                                           (group->served >= REPEATS && !group->found));
-}
-
-static bool is_health_check(const struct sweep *sweep, const struct group *group)
-{
-    const struct run run = group->run;
-    if (group->turns >= REPEATS) /* it asks each Region */
-        return run.last->use != OUTAGE_IN_USE;
-    return run.last->use == OUTAGE_LEFT && !group->shared && is_canary(sweep, group) &&
-           (run.good == NULL || run.good->region == run.last->op->region);
-}
-
-/* Whether a client may still wait. Failures after the last write are judged by the other parts. */
-static bool is_unended(const struct sweep *sweep, const struct group *group)
-{
-    const struct run run = group->run;
-    uint64_t from_ns = run.first->op->intended_ns, end_ns = sweep->last_write->return_ns;
-    if (end_ns <= run.first->op->return_ns)
-        return false;
-    bool once = group->served == 0 && (history_share_request(run.first->op, run.last->op) ||
-                                       history_share_call(run.first->op, run.last->op));
-    if (sweep->likeness == SAME_TABLE && (run.good == NULL || run.spared) && !once &&
-        failover_is_pause(from_ns, end_ns))
-        return true;
-    return failover_is_pause(from_ns, run.last->op->return_ns) &&
-           !failover_is_pause(due_ns(run), end_ns);
-}
-
-static uint64_t *written_ns_of(const struct sweep *sweep, const struct history_op *op)
-{
-    return &sweep->written_ns[versions_named_item(sweep->search->history, op)];
-}
-
-static void note_run(struct sweep *sweep, const struct group *group, bool proven)
-{
-    struct run run = group->run;
-    const struct history_op *op = run.last->op;
-    bool writes = failover_is_try(op);
-    if (writes && !sweep->search->recovered_tables[op->table])
-        return;
-    if (!proven && is_unended(sweep, group))
-        outage_note_unended(sweep->search, op->table,
-                            writes ? WITHHELD_RETRIED : WITHHELD_FOR_READS);
-    run.good = run.good != NULL ? run.good : op;
-    uint64_t ns = span_ns(run, run.good);
-    /* Another write of the item may have been the retry, and the equal body a new write. */
-    bool sure = writes && sweep->likeness == SAME_BODY && !run.interrupted &&
-                (!names_item(op) || *written_ns_of(sweep, op) <= run.first->op->intended_ns) &&
-                run.pause_ns <= FAILOVER_PROMPT_NS &&
-                !failover_is_pause(op->return_ns, run.good->intended_ns);
-    if (ns <= (sure ? sweep->search->figures->surely_ns : sweep->known_ns + FAILOVER_JITTER_NS))
-        return;
-    if (writes)
-        outage_note_wait(
-            sweep->search,
-            (struct failover_stall){run.first->op->intended_ns, ns, sure ? ns : 0, op->table},
-            sure ? FAILOVER_WRITE : FAILOVER_RETRIED);
-    else if (run.good->intended_ns < sweep->last_write->intended_ns &&
-             (sweep->reads.first == NULL || ns > span_ns(sweep->reads, sweep->reads.good)))
-        sweep->reads = run;
-}
-
-static void end_run(struct sweep *sweep, struct group *group, bool proven)
-{
-    const struct run run = group->run;
-    bool reads = sweep->likeness == SAME_ITEM && !failover_is_try(run.last->op);
-    bool checks = reads && is_health_check(sweep, group);
-    /* The program has moved because of these reads, and needs them no more. */
-    proven |=
-        reads && run.last->before_move && (group->served < REPEATS || is_canary(sweep, group));
-    /* A new item is absent. And a write without an answer may make its own retry fail. */
-    proven |=
-        run.rejections == 1 && run.last->done && (reads || run.first->op->outcome == HISTORY_INFO);
-    if (checks)
-        failover_raise_stall(&sweep->search->figures->health_checks,
-                             (struct failover_stall){run.first->op->intended_ns,
-                                                     span_ns(run, run.last->op), 0,
-                                                     run.last->op->table});
-    else
-        note_run(sweep, group, proven);
-    sweep->proven[run.first - sweep->search->events] = proven || checks;
-    group->run = (struct run){0};
-}
-
-static void extend_run(struct run *run, const struct outage_event *event)
-{
-    if (run->first == NULL)
-        run->first = event;
-    else
-        numbers_raise(&run->pause_ns,
-                      numbers_since(run->last->op->return_ns, event->op->intended_ns));
-    run->last = event;
-    run->good = NULL;
-    run->spared = false;
-}
-
-static void take_good(struct sweep *sweep, struct group *group, const struct outage_event *event)
-{
-    const struct history_op *op = event->op;
-    struct run *run = &group->run;
-    if (run->first == NULL ||
-        (op != run->last->op && op->intended_ns <= run->last->op->intended_ns))
-        return;
-    if (sweep->likeness == SAME_TABLE && op->reason == HISTORY_REASON_CONDITION)
-        return;
-    /* After a failed condition or a miss, a program may back off for longer than before. */
-    bool rejected = names_item(op) && !history_is_good(run->first->op) &&
-                    (run->last->done || op->reason == HISTORY_REASON_CONDITION);
-    bool late = sweep->likeness != SAME_BODY && !rejected &&
-                failover_is_pause(due_ns(*run), op->intended_ns);
-    /* The new Region may lack an item so far, and the program may ask until it has come. */
-    bool absent =
-        sweep->likeness == SAME_ITEM && !failover_is_try(op) &&
-        (names_item(op) ? op->saw == HISTORY_SAW_ABSENT && group->found
-                        : op->returned < group->returned && op->region != run->first->op->region);
-    bool again = (op->reason == HISTORY_REASON_CONDITION || absent) && !late;
-    run->rejections += again;
-    bool proven = !again && proves(sweep, group, op);
-    if (again)
-        extend_run(run, event);
-    bool awaited = run->good == NULL || run->spared;
-    const struct history_op *failed = run->last->op;
-    run->spared = awaited && sweep->likeness == SAME_TABLE && !proven &&
-                  (op->region == failed->region ? is_under(&sweep->scoped, op)
-                                                : is_under(&sweep->scoped, failed) &&
-                                                      event->spread && event->moved_from == 0);
-    if (awaited || op->intended_ns <= due_ns(*run) || (proven && !late))
-        run->good = op;
-    run->interrupted |= !proven;
-    if (proven)
-        end_run(sweep, group, true);
-}
-
-/* ---- All ---- */
-
-/* A conflict holds up its own write, but is good service for the table. */
-static bool is_unproven(const struct sweep *sweep, size_t at)
-{
-    const struct outage_event *event = &sweep->search->events[at];
-    return !event->done && !sweep->proven[at] &&
-           (sweep->likeness != SAME_TABLE || !rto_was_available(event->op));
-}
-
-/* Gives each event the number of its group, or 0 if that has no unproven failure. Returns how many
- * numbers there are. */
-static size_t number_groups(const struct sweep *sweep, uint32_t *numbers)
-{
-    const struct outage_search *search = sweep->search;
-    uint64_t *hashes cleanup(array_free) =
-        xcalloc((size_t)search->idle->failure_count + 1, sizeof(*hashes));
-    size_t count = 0;
-    for (size_t i = 0; i < search->event_count; i++)
-        if (is_unproven(sweep, i) && (hashes[count] = hash_group(sweep, search->events[i].op)) != 0)
-            count++;
-    numbers_sort(hashes, count);
-    for (size_t i = 0; i < search->event_count && count > 0; i++) {
-        uint64_t hash = hash_group(sweep, search->events[i].op);
-        size_t at = numbers_below(hashes, count, hash);
-        if (at < count && hashes[at] == hash && (search->events[i].done || is_unproven(sweep, i)))
-            numbers[i] = (uint32_t)at + 1;
+    const struct item_requests all = gather(survey->history);
+    struct item_requests writes = {all.at, 0};
+    while (writes.count < all.count && rto_class_of(all.at[writes.count].op) == RTO_WRITE)
+        writes.count++;
+    item_waits_measure(survey, writes);
+    bool *rewritten = survey->options->program ? find_rewritten(survey->history) : NULL;
+    for (uint32_t from = 0, to = 0; from < all.count && rewritten != NULL; from = to) {
+        while (to < all.count && all.at[to].item == all.at[from].item)
+            to++;
+        const struct item_requests item = {all.at + from, to - from};
+        follow(survey, keep_tries(survey->history, item), rewritten);
     }
-    return count + 1;
-}
-
-static bool is_over(const struct sweep *sweep, struct run run, const struct outage_event *next)
-{
-    const struct history_op *op = next->op, *last = run.last->op;
-    if (history_share_call(op, last) ||
-        (sweep->likeness == SAME_TABLE && (run.good == NULL || run.spared)))
-        return false;
-    if (last->reason == HISTORY_REASON_CONFLICT && run.good != NULL &&
-        failover_is_pause(due_ns(run), op->intended_ns))
-        return true;
-    return op->intended_ns > last->return_ns + RTO_BACKOFF_NS ||
-           (!next->done && run.good != NULL && op->region != last->region);
-}
-
-static void take_event(struct sweep *sweep, struct group *group, const struct outage_event *event)
-{
-    if (group->run.first != NULL && is_over(sweep, group->run, event))
-        end_run(sweep, group, false);
-    if (event->done)
-        take_good(sweep, group, event);
-    else
-        extend_run(&group->run, event);
-}
-
-static void follow_groups(struct sweep *sweep)
-{
-    const struct outage_event *events = sweep->search->events;
-    size_t count = sweep->search->event_count;
-    uint32_t *numbers cleanup(array_free) = xcalloc(count, sizeof(*numbers));
-    size_t *firsts cleanup(array_free) = xcalloc(count, sizeof(*firsts)); /* of their runs */
-    size_t group_count = number_groups(sweep, numbers);
-    struct group *groups cleanup(array_free) = xcalloc(group_count, sizeof(*groups));
-    for (size_t i = 0; i < count; i++)
-        if (numbers[i] != 0)
-            describe(&groups[numbers[i]], &events[i]);
-    for (size_t i = 0; i < count; i++) {
-        if (numbers[i] != 0)
-            take_event(sweep, &groups[numbers[i]], &events[i]);
-        const struct outage_event *first = groups[numbers[i]].run.first;
-        firsts[i] = first == NULL ? i : (size_t)(first - events);
-        const struct history_op *op = events[i].op;
-        if (op->outcome == HISTORY_OK && failover_is_try(op) && names_item(op))
-            *written_ns_of(sweep, op) = op->intended_ns;
-    }
-    for (size_t i = 0; i < group_count; i++)
-        if (groups[i].run.first != NULL)
-            end_run(sweep, &groups[i], false);
-    for (size_t i = 0; i < count; i++)
-        sweep->proven[i] = sweep->proven[firsts[i]];
-}
-
-/* The write that waited is the next one, or any within 1 s. */
-static void note_reads(const struct sweep *sweep, struct run run)
-{
-    const struct outage_search *search = sweep->search;
-    uint64_t from_ns = run.first->op->intended_ns;
-    bool found = false;
-    for (size_t i = 0; i < search->event_count; i++) {
-        const struct history_op *op = search->events[i].op;
-        if (!search->events[i].done || !failover_is_try(op) || op->table == HISTORY_TABLE_NONE)
-            continue;
-        bool stalled = sweep->tables[op->table].written_ns < from_ns + FAILOVER_JITTER_NS;
-        sweep->tables[op->table].written_ns = op->intended_ns;
-        if (op->intended_ns <= run.good->intended_ns ||
-            (found && failover_is_pause(run.good->return_ns, op->intended_ns)))
-            continue;
-        const struct failover_stall wait = {from_ns, span_ns(run, op), 0, op->table};
-        if (stalled)
-            failover_raise_stall(&search->figures->stall, wait);
-        outage_note_wait(search, wait, FAILOVER_REREAD);
-        found = true;
-    }
-    if (search->figures->cause == FAILOVER_REREAD)
-        search->figures->cause_table = run.good->table;
-}
-
-static struct struck index_scoped(const struct failover_options *options)
-{
-    struct rto_fault *faults cleanup(array_free) = xcalloc(options->fault_count, sizeof(*faults));
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < options->fault_count; i++)
-        if (options->faults[i].scoped || options->faults[i].selective)
-            faults[count++] = options->faults[i];
-    return struck_index(faults, count);
-}
-
-static void list_tables(struct sweep *sweep)
-{
-    for (size_t i = 0; i < sweep->search->event_count; i++) {
-        const struct history_op *op = sweep->search->events[i].op;
-        if (sweep->search->events[i].done && failover_is_try(op))
-            sweep->last_write = op;
-        if (op->key == HISTORY_KEY_NONE || op->table == HISTORY_TABLE_NONE)
-            continue;
-        uint32_t item = 1 + versions_named_item(sweep->search->history, op);
-        uint32_t *only = &sweep->tables[op->table].item;
-        *only = *only == 0 || *only == item ? item : ITEMS_NONE;
-    }
-}
-
-void retries_measure(const struct outage_search *search)
-{
-    struct table *tables cleanup(array_free) = xcalloc(search->table_count, sizeof(*tables));
-    uint64_t *companions cleanup(array_free) = hash_transactions(search->history);
-    bool *proven cleanup(array_free) = xcalloc(search->event_count, sizeof(*proven));
-    struct struck scoped cleanup(struck_deinit) = index_scoped(search->options);
-    uint64_t *written_ns cleanup(array_free) = xcalloc(search->item_count, sizeof(*written_ns));
-    struct sweep sweep = {
-        search, SAME_BODY, scoped, tables, companions, proven, .written_ns = written_ns};
-    list_tables(&sweep);
-    for (; sweep.likeness <= SAME_TABLE && sweep.last_write != NULL; sweep.likeness++) {
-        sweep.known_ns = outage_known_ns(search);
-        for (size_t i = 0; i < search->event_count && sweep.likeness == SAME_TABLE; i++)
-            search->figures->unmatched |=
-                is_unproven(&sweep, i) && hash_group(&sweep, search->events[i].op) != 0;
-        follow_groups(&sweep);
-    }
-    if (sweep.reads.first != NULL)
-        note_reads(&sweep, sweep.reads);
+    free(rewritten);
+    free(all.at);
 }

@@ -2,7 +2,7 @@
 /* The requests of each Region and class are sorted by their start. A sliding window marks those
  * with which an outage can end. One more pass finds the outages, whatever the number of faults. */
 
-#include "chaos/check/availability/rto_internal.h"
+#include "chaos/check/availability/rto.h"
 
 #include <stdlib.h>
 
@@ -13,8 +13,24 @@
 enum { BIN_NS = 100000000, SERIES_COUNT = HISTORY_REGIONS_MAX * RTO_CLASS_COUNT };
 /* While a fault holds, a window that the end of the load cuts short needs so many requests. */
 enum { SHORT_WINDOW_MIN = 20 };
-/* While a fault holds, a last failure is a stray one only after so many good requests in a row. */
-enum { STRAY_AFTER_MIN = 99 };
+
+struct point {
+    uint64_t start_ns, end_ns;
+    uint32_t answer; /* the good point that ends first, from this one on; row.count: none */
+    bool good, available;
+    bool hurt;   /* bad or not fast */
+    bool steady; /* not hurt, and neither are 99 % of the window that it begins */
+};
+
+/* The requests of one Region and class. */
+struct series {
+    const struct rto_options *options;
+    struct rto_row row;
+    struct point *points; /* row.count, that ended after the first fault began */
+    uint64_t *latencies;  /* row.baseline_count */
+    uint32_t room;
+    uint64_t last_ns; /* the end of the last request to any Region */
+};
 
 const char *rto_class_text(enum rto_class class)
 {
@@ -28,14 +44,6 @@ enum rto_class rto_class_of(const struct history_op *op)
     if (history_kind_writes((enum history_kind)op->kind))
         return RTO_WRITE;
     return op->strong ? RTO_READ_STRONG : RTO_READ_WEAK;
-}
-
-void rto_fault_join(struct rto_fault *joined, struct rto_fault fault)
-{
-    if (joined->regions == 0 || fault.from_ns < joined->from_ns)
-        joined->from_ns = fault.from_ns;
-    numbers_raise(&joined->to_ns, fault.to_ns);
-    joined->regions |= fault.regions;
 }
 
 void rto_table_deinit(struct rto_table *table)
@@ -99,166 +107,73 @@ static void mark_points(struct series *series, uint64_t fast_ns)
         points[i].steady = !points[i].hurt && 100 * hurt <= to - i && enough;
         hurt -= points[i].hurt;
     }
-}
-
-/* The cause is the first fault since steady service that holds on this Region. Without one, it is
- * the first that has just begun elsewhere. A fault that a good request has followed gives way to
- * any later one. `first` is the outage's first point. */
-static uint64_t find_beginning(struct series *series, uint64_t steady_ns, uint32_t first)
-{
-    const struct rto_options *options = series->options;
-    uint64_t hurt_ns = series->points[first].start_ns;
-    uint64_t good_ns = first > 0 ? series->points[first - 1].start_ns : 0;
-    numbers_raise(&hurt_ns, options->faults[0].from_ns);
-    uint64_t began_ns = hurt_ns;
-    for (; series->next_fault < options->fault_count; series->next_fault++) {
-        const struct rto_fault *fault = &options->faults[series->next_fault];
-        if (fault->from_ns > hurt_ns)
-            break;
-        bool holds = fault->regions >> series->row.region & 1 && fault->to_ns >= hurt_ns;
-        if (fault->from_ns < steady_ns || (!holds && hurt_ns - fault->from_ns > RTO_WINDOW_NS))
-            continue;
-        if (holds && fault->from_ns >= good_ns)
-            return fault->from_ns;
-        if (began_ns < good_ns || fault->from_ns < began_ns)
-            began_ns = fault->from_ns;
+    for (uint32_t count = series->row.count, i = count, answer = count; i-- > 0;) {
+        if (points[i].good && (answer == count || points[i].end_ns <= points[answer].end_ns))
+            answer = i;
+        points[i].answer = answer;
     }
-    return began_ns;
 }
 
-struct wait {
-    uint64_t ns, least_ns;
-};
-
-/* Whether service may have been normal while nobody asked. */
-static bool may_have_served(const struct rto_options *options, const struct point *before,
-                            uint64_t from_ns, uint64_t to_ns)
+/* Whether an outage is only a stray failure at the end of the load: long after the latest fault
+ * began, and under no stop. */
+static bool is_stray(const struct series *series, uint64_t from_ns)
 {
-    if (options->clients_stay || to_ns <= from_ns + RTO_WINDOW_NS)
-        return false;
-    for (uint32_t i = 0; i < options->fault_count && !before->good; i++)
-        if (options->faults[i].from_ns <= from_ns && options->faults[i].to_ns >= to_ns)
-            return false;
-    return true;
+    const struct rto_fault *faults = series->options->faults;
+    bool stray = from_ns + RTO_WINDOW_NS > series->last_ns;
+    for (const struct rto_fault *at = faults; at < faults + series->options->fault_count; at++)
+        stray &= from_ns > at->from_ns + RTO_WINDOW_NS &&
+                 !(at->stops && at->regions >> series->row.region & 1 && at->to_ns >= from_ns);
+    return stray;
 }
 
-/* The same between the start of a fault and the first request that it has hurt. */
-static bool may_have_begun_late(const struct series *series, uint64_t from_ns, uint32_t first)
+/* Raises both bounds to the wait from from_ns to the answer of point `to`, which may be beyond the
+ * last. The points from `first` up to it were in vain. A pause between requests cuts the wait into
+ * stretches, and the longest one is the lower bound. */
+static void note_wait(const struct series *series, uint64_t from_ns, uint32_t first, uint32_t to,
+                      uint64_t *least_ns, uint64_t *most_ns)
 {
-    const struct rto_options *options = series->options;
-    uint64_t hurt_ns = series->points[first].start_ns;
-    bool served = first > 0 && series->points[first - 1].start_ns > from_ns + BIN_NS;
-    if (options->clients_stay || (hurt_ns <= from_ns + RTO_WINDOW_NS && !served))
-        return false;
-    for (uint32_t i = 0; i < options->fault_count; i++) {
-        const struct rto_fault *fault = &options->faults[i];
-        if (!fault->mild && fault->from_ns <= from_ns && fault->to_ns >= hurt_ns)
-            return false;
-    }
-    return true;
-}
-
-/* Whether clients that may leave last saw a failure that a fault there may have caused. */
-static bool ends_under_fault(const struct series *series, uint32_t first)
-{
-    uint32_t good = 0;
-    while (good < first && good < STRAY_AFTER_MIN && series->points[first - 1 - good].good)
-        good++;
-    const struct rto_options *options = series->options;
-    const struct point *last = &series->points[series->row.count - 1];
-    for (uint32_t i = 0; i < options->fault_count && !options->clients_stay && !last->good; i++) {
-        const struct rto_fault *fault = &options->faults[i];
-        if (fault->regions >> series->row.region & 1 &&
-            (fault->selective ||
-             (fault->to_ns >= last->end_ns && (fault->scoped || good < STRAY_AFTER_MIN))))
-            return true;
-    }
-    return false;
-}
-
-/* Whether the last request was good, and was fast or had to outlast a fault of its Region. Or
- * whether its fault ended later, while the load lasted. */
-static bool may_have_recovered(const struct series *series)
-{
-    const struct rto_options *options = series->options;
-    const struct point *last = &series->points[series->row.count - 1];
-    for (uint32_t i = 0; i < options->fault_count; i++) {
-        const struct rto_fault *fault = &options->faults[i];
-        if (fault->regions >> series->row.region & 1 && fault->from_ns <= last->end_ns &&
-            fault->to_ns >= last->start_ns && fault->to_ns <= options->to_ns &&
-            (last->good || fault->to_ns + BIN_NS < options->to_ns))
-            return true;
-    }
-    return !last->hurt;
-}
-
-/* From from_ns to the answer of point `to`, which may be beyond the last. The points from `first`
- * up to it were in vain. */
-static struct wait wait_for(const struct series *series, uint64_t from_ns, uint32_t first,
-                            uint32_t to)
-{
-    const struct rto_options *options = series->options;
     const struct point *points = series->points;
-    uint64_t asked_ns = from_ns, stretch_ns = from_ns, surely_ns = 0, hurt_ns = 0;
-    for (uint32_t i = first; i < to; i++) {
-        if (i > first ? may_have_served(options, &points[i - 1], asked_ns, points[i].start_ns)
-                      : may_have_begun_late(series, from_ns, first))
+    uint64_t asked_ns = from_ns, stretch_ns = from_ns;
+    uint32_t count = series->row.count;
+    bool hurt = false;
+    for (uint32_t i = first; i <= to && i < count; i++) {
+        hurt |= points[i].hurt;
+        if (points[i].start_ns > asked_ns + (hurt ? RTO_WINDOW_NS : RTO_FAST_NS))
             stretch_ns = points[i].start_ns;
         numbers_raise(&asked_ns, points[i].end_ns);
-        numbers_raise(&surely_ns, asked_ns - stretch_ns);
-        hurt_ns = points[i].hurt ? surely_ns : hurt_ns;
+        if (points[i].hurt || i == to) {
+            uint64_t end_ns = points[i].end_ns;
+            numbers_lower(&end_ns, to < count ? points[to].end_ns : end_ns);
+            numbers_raise(least_ns, numbers_since(stretch_ns, end_ns));
+        }
     }
-    uint64_t in_vain_ns = asked_ns - from_ns;
-    if (to < series->row.count) {
-        const struct point *answer = &series->points[to];
-        bool backs_off = to > first || options->clients_stay;
-        bool stayed = answer->start_ns <= asked_ns + (backs_off ? RTO_WINDOW_NS : options->slo_ns);
-        uint64_t ns = numbers_since(from_ns, answer->end_ns);
-        numbers_raise(&surely_ns, stayed ? numbers_since(stretch_ns, answer->end_ns) : 0);
-        return (struct wait){ns, surely_ns < ns ? surely_ns : ns};
-    }
-    /* A stray failure among the last requests, long after any fault began, is no lasting outage. */
-    uint64_t silent_ns = options->clients_stay ? 0 : numbers_since(asked_ns, options->to_ns);
-    uint64_t struck_ns = options->faults[options->fault_count - 1].from_ns;
-    bool has_served = first > 0 && series->points[first - 1].good &&
-                      series->points[first - 1].start_ns >= struck_ns;
-    if (has_served && in_vain_ns + silent_ns < RTO_WINDOW_NS && from_ns > struck_ns + RTO_WINDOW_NS)
-        return (struct wait){ends_under_fault(series, first) ? RTO_UNKNOWN : in_vain_ns,
-                             in_vain_ns};
-    if (silent_ns <= RTO_WINDOW_NS && silent_ns <= in_vain_ns &&
-        (options->clients_stay || !may_have_recovered(series)))
-        return (struct wait){RTO_NEVER, RTO_NEVER};
-    return (struct wait){RTO_UNKNOWN, hurt_ns};
+    if (to < count)
+        numbers_raise(most_ns, numbers_since(from_ns, points[to].end_ns));
+    else if (is_stray(series, from_ns))
+        numbers_raise(most_ns, asked_ns - from_ns);
+    else if (!points[count - 1].good && asked_ns > from_ns + RTO_WINDOW_NS &&
+             asked_ns + RTO_WINDOW_NS >= series->last_ns)
+        *least_ns = *most_ns = RTO_NEVER;
+    else
+        numbers_raise(most_ns, RTO_UNKNOWN);
 }
 
-static void note_first_success(struct series *series, uint64_t from_ns, uint32_t first,
-                               uint32_t last)
+static void find_first_successes(struct series *series)
 {
     const struct point *points = series->points;
-    uint32_t count = series->row.count, best = count;
-    for (uint32_t i = first; i <= last && i < count; i++) {
-        if (points[i].good && points[i].start_ns >= from_ns &&
-            (best == count || points[i].end_ns < points[best].end_ns))
-            best = i;
-    }
-    struct wait wait = wait_for(series, from_ns, first, best);
-    numbers_raise(&series->row.first_success_ns, wait.ns);
-    numbers_raise(&series->row.first_success_least_ns, wait.least_ns);
-}
-
-/* Good answers may interrupt an outage without ending it. Each later row of failures is a wait. */
-static void note_relapses(struct series *series, uint32_t first, uint32_t to)
-{
-    const struct point *points = series->points;
-    for (uint32_t i = first + 1; i < to; i++) {
-        if (points[i].available || !points[i - 1].available)
+    struct rto_row *row = &series->row;
+    uint64_t zero_ns = series->options->faults[0].from_ns;
+    uint32_t i = 0;
+    while (i < row->count && points[i].start_ns < zero_ns)
+        i++;
+    i = i < row->count ? points[i].answer : i;
+    note_wait(series, zero_ns, 0, i, &row->first_success_least_ns, &row->first_success_ns);
+    while (++i < row->count) {
+        if (points[i].available)
             continue;
-        uint32_t end = i;
-        while (end < to && !points[end].available)
-            end++;
-        if (end < series->row.count || !series->options->clients_stay ||
-            points[end - 1].end_ns > points[i].start_ns + RTO_HUNG_NS)
-            note_first_success(series, points[i].start_ns, i, end);
+        note_wait(series, points[i].start_ns, i, points[i].answer, &row->first_success_least_ns,
+                  &row->first_success_ns);
+        i = points[i].answer;
     }
 }
 
@@ -277,46 +192,26 @@ static uint32_t find_recovery(const struct series *series, uint32_t first)
     return series->row.count;
 }
 
+/* An outage counts from the first fault on its Region since the request before it began. */
 static void find_outages(struct series *series)
 {
     const struct point *points = series->points;
+    const struct rto_fault *fault = series->options->faults;
+    const struct rto_fault *end = fault + series->options->fault_count;
     struct rto_row *row = &series->row;
-    uint64_t steady_ns = 0, proof_ns = 0, zero_ns = series->options->faults[0].from_ns;
-    note_first_success(series, zero_ns, 0, row->count);
-    for (uint32_t first = 0, to; first < row->count; first = to) {
-        to = first + 1;
-        if (points[first].steady)
-            steady_ns = points[first].start_ns;
+    for (uint32_t first = 0; first < row->count; first++) {
         if (!points[first].hurt)
             continue;
-        to = find_recovery(series, first);
-        uint64_t hurt_ns = points[first].start_ns;
-        uint64_t began_ns = find_beginning(series, steady_ns, first);
-        struct wait wait = wait_for(series, began_ns, first, to);
-        if (to < row->count && proof_ns != RTO_UNKNOWN) {
-            proof_ns = rto_find_proof(series, first, to);
-            row->spared |= proof_ns > points[to].end_ns;
-            numbers_raise(&wait.ns, proof_ns == RTO_UNKNOWN ? RTO_UNKNOWN
-                                                            : numbers_since(began_ns, proof_ns));
-        }
-        numbers_raise(&row->rto_ns, wait.ns);
-        numbers_raise(&row->rto_least_ns, wait.least_ns);
-        if (!points[first].available && hurt_ns >= zero_ns)
-            note_first_success(series, hurt_ns, first, to);
-        note_relapses(series, first, to);
+        while (fault < end && (!(fault->regions >> row->region & 1) ||
+                               (first > 0 && fault->from_ns < points[first - 1].start_ns)))
+            fault++;
+        uint64_t from_ns = points[first].start_ns;
+        numbers_lower(&from_ns, fault < end ? fault->from_ns : from_ns);
+        numbers_raise(&from_ns, series->options->faults[0].from_ns);
+        uint32_t to = find_recovery(series, first);
+        note_wait(series, from_ns, first, to, &row->rto_least_ns, &row->rto_ns);
+        first = to;
     }
-}
-
-static struct rto_ending find_ending(const struct series *series)
-{
-    struct rto_ending ending = {0};
-    for (uint32_t i = series->row.count; i-- > 0 && series->points[i].good;) {
-        const struct point *point = &series->points[i];
-        ending.good_count++;
-        ending.slow_count += point->hurt;
-        numbers_raise(&ending.slowest_ns, point->end_ns - point->start_ns);
-    }
-    return ending;
 }
 
 /* ---- All ---- */
@@ -325,21 +220,39 @@ static struct series *series_of(struct series *all, const struct rto_options *op
                                 const struct history_op *op)
 {
     if (!history_is_request(op) || op->region >= HISTORY_REGIONS_MAX ||
-        op->intended_ns < options->from_ns || op->intended_ns >= options->to_ns)
+        (op->cached && history_is_good(op)) || op->intended_ns < options->from_ns ||
+        op->intended_ns >= options->to_ns)
         return NULL;
     return &all[op->region * (size_t)RTO_CLASS_COUNT + rto_class_of(op)];
+}
+
+/* Whether all items of the request were good. They lie side by side in the history. */
+static bool is_good(const struct history *history, const struct history_op *request)
+{
+    const struct history_op *op = request, *end = history->ops + history->count;
+    while (op > history->ops && op[-1].role != HISTORY_REQUEST &&
+           history_share_request(op - 1, request))
+        op--;
+    for (; op < end && history_share_request(op, request); op++)
+        if ((op == request || op->role == HISTORY_FURTHER) && !history_is_good(op))
+            return false;
+    return true;
 }
 
 static void fill(struct series *all, const struct history *history,
                  const struct rto_options *options)
 {
+    uint64_t last_ns = 0;
     for (uint32_t i = 0; i < history->count; i++) {
         struct series *series = series_of(all, options, &history->ops[i]);
-        if (series != NULL)
-            series->room++;
+        if (series == NULL)
+            continue;
+        series->room++;
+        numbers_raise(&last_ns, history->ops[i].return_ns);
     }
     for (uint32_t i = 0; i < SERIES_COUNT; i++) {
         all[i].options = options;
+        all[i].last_ns = last_ns;
         all[i].row.region = (uint8_t)(i / RTO_CLASS_COUNT);
         all[i].row.class = (enum rto_class)(i % RTO_CLASS_COUNT);
         all[i].points = xcalloc(all[i].room, sizeof(*all[i].points));
@@ -350,18 +263,12 @@ static void fill(struct series *all, const struct history *history,
         struct series *series = series_of(all, options, op);
         if (series == NULL)
             continue;
-        series->history = history;
+        bool good = is_good(history, op);
         if (op->return_ns >= options->faults[0].from_ns)
             series->points[series->row.count++] =
-                (struct point){.start_ns = op->intended_ns,
-                               .end_ns = op->return_ns,
-                               .op = i,
-                               .cached = op->cached,
-                               .partial = !options->clients_stay && history_is_good(op) &&
-                                          rto_has_bad_item(history, i),
-                               .good = history_is_good(op),
-                               .available = rto_was_available(op)};
-        else if (history_is_good(op))
+                (struct point){op->intended_ns, op->return_ns, .good = good,
+                               .available = good && rto_was_available(op)};
+        else if (good)
             series->latencies[series->row.baseline_count++] = op->return_ns - op->intended_ns;
     }
 }
@@ -374,47 +281,18 @@ static int point_order(const void *a, const void *b)
     return x->end_ns != y->end_ns ? numbers_order(x->end_ns, y->end_ns) : x->good - y->good;
 }
 
-static bool raise_bound(uint64_t *most_ns, uint64_t ns)
-{
-    uint64_t before_ns = *most_ns;
-    numbers_raise(most_ns, ns == RTO_NEVER ? RTO_UNKNOWN : ns);
-    return *most_ns > before_ns;
-}
-
-/* For the upper bounds, a batch with a bad item is a bad request. This changes the points. */
-static void count_partial_batches(struct series *series, uint64_t fast_ns)
-{
-    struct rto_row *row = &series->row;
-    struct series strict = *series;
-    bool any = false;
-    for (struct point *at = series->points; at < series->points + row->count; at++) {
-        any |= at->partial;
-        if (at->partial)
-            at->good = at->available = false;
-    }
-    if (!any)
-        return;
-    strict.next_fault = 0;
-    mark_points(&strict, fast_ns);
-    find_outages(&strict);
-    row->partial |= raise_bound(&row->rto_ns, strict.row.rto_ns);
-    row->partial |= raise_bound(&row->first_success_ns, strict.row.first_success_ns);
-    row->partial |= raise_bound(&row->unavailable_most_ns, find_unavailable(&strict));
-}
-
 /* A Region that nobody asked before the fault is held to the slowest baseline of the others. */
 static void measure_series(struct series *series, uint64_t others_p99_ns)
 {
     struct rto_row *row = &series->row;
     uint64_t p99_ns = row->baseline_count > 0 ? row->baseline_p99_ns : others_p99_ns;
     uint64_t fast_ns = p99_ns > UINT64_MAX / 3 ? UINT64_MAX : 3 * p99_ns;
-    numbers_raise(&fast_ns, series->options->slo_ns);
+    numbers_raise(&fast_ns, RTO_FAST_NS);
     qsort(series->points, row->count, sizeof(*series->points), point_order);
     mark_points(series, fast_ns);
     find_outages(series);
-    row->unavailable_ns = row->unavailable_most_ns = find_unavailable(series);
-    row->ending = find_ending(series);
-    count_partial_batches(series, fast_ns);
+    find_first_successes(series);
+    row->unavailable_ns = find_unavailable(series);
 }
 
 void rto_measure(const struct history *history, const struct rto_options *options,
@@ -441,29 +319,5 @@ void rto_measure(const struct history *history, const struct rto_options *option
             ret->rows[ret->count++] = all[i].row;
         }
         free(all[i].points);
-    }
-}
-
-static bool widen_bound(uint64_t *most_ns, uint64_t all_ns)
-{
-    return numbers_since(*most_ns, all_ns) > BIN_NS && raise_bound(most_ns, all_ns);
-}
-
-void rto_widen(struct rto_table *table, const struct rto_row *all)
-{
-    bool longer = all->rto_ns > 0;
-    for (uint32_t i = 0; i < table->count; i++) {
-        const struct rto_row *row = &table->rows[i];
-        if (row->region == all->region && row->class == all->class)
-            longer = numbers_since(row->rto_ns, all->rto_ns) > BIN_NS ||
-                     numbers_since(row->unavailable_most_ns, all->unavailable_most_ns) > BIN_NS;
-    }
-    for (uint32_t i = 0; i < table->count && longer; i++) {
-        struct rto_row *row = &table->rows[i];
-        if (row->region != all->region)
-            continue;
-        row->unjudged |= widen_bound(&row->rto_ns, all->rto_ns);
-        row->unjudged |= widen_bound(&row->first_success_ns, all->first_success_ns);
-        row->unjudged |= widen_bound(&row->unavailable_most_ns, all->unavailable_most_ns);
     }
 }

@@ -2334,10 +2334,27 @@ components:
         at_least: {$ref: "#/components/schemas/Measurement", description: The lower bound.}
         at_most: {$ref: "#/components/schemas/Measurement", description: "The upper bound, or null if there is none."}
 
+    WaitMark:
+      description: The request or the fault with which a wait begins or ends.
+      type: [object, "null"]
+      required: [at_ns, at_ms, region, operation, table, key, unit, trace, waited_ms, fault]
+      properties:
+        at_ns: {type: integer, description: "Its start or its end, in nanoseconds since the judged time began."}
+        at_ms: {type: integer, description: "The same, as Unix time in milliseconds."}
+        region: {type: [string, "null"], description: Null for a fault of several Regions.}
+        operation: {type: [string, "null"], description: Such as `PutItem`. Null for a fault.}
+        table: {type: [string, "null"], description: The name of its table.}
+        key: {type: [object, "null"], description: The key of its item in DynamoDB's JSON.}
+        unit: {type: [string, "null"], description: The request's unit of work.}
+        trace: {type: [string, "null"], description: The request's trace id.}
+        waited_ms: {type: integer, description: How long the unit had waited before. It adds to the wait.}
+        fault: {type: [string, "null"], description: "The fault's verb, such as `process.kill`."}
+
     Figures:
       description: The summary and the measurements of a run, as in its `figures.json`. Later releases may add members.
       type: object
-      required: [version, result, verdict, headline, summary, figures, bounds, findings, waits, homes, regions]
+      required: [version, result, verdict, headline, summary, figures, bounds, failover_from, failover_to, findings,
+        waits, homes, regions]
       properties:
         version: {type: integer, description: "The version of this format, which is 1."}
         result: {$ref: "#/components/schemas/Result"}
@@ -2358,6 +2375,12 @@ components:
           type: object
           additionalProperties: {$ref: "#/components/schemas/Bounds"}
           description: An entry for each measurement that is null because only a part could be judged.
+        failover_from:
+          $ref: "#/components/schemas/WaitMark"
+          description: The start of the wait that gives `failover`, or its upper bound. Null with a service.
+        failover_to:
+          $ref: "#/components/schemas/WaitMark"
+          description: The end of that wait. Null if none was seen.
         findings:
           anyOf: [$ref: "#/components/schemas/Findings", {type: "null"}]
           description: Null for a built-in workload.
@@ -2372,18 +2395,23 @@ components:
         waits:
           description: Details of `failover` and `item_failover`. Null if no write was tried, or the journal has a gap.
           type: [object, "null"]
-          required: [longest_standstill, standstill_bounds, writes_given_up, items, items_never_written, item_median]
+          required: [longest_standstill, standstill_bounds, writes_given_up, items, items_never_written, item_median,
+            at_least_from, at_least_to]
           properties:
             longest_standstill:
               $ref: "#/components/schemas/Measurement"
-              description: The longest time in which writes waited and none succeeded. Null if it is not exact.
+              description: The longest wait of a table or of the program, or 0. Null if it is not exact.
             standstill_bounds:
               anyOf: [$ref: "#/components/schemas/Bounds", {type: "null"}]
               description: Null if `longest_standstill` is exact.
-            writes_given_up: {type: integer, description: The writes that failed and were not tried again.}
+            writes_given_up: {type: integer, description: The same as `unretried`.}
             items: {type: integer, description: The number of items that `item_failover` is about.}
             items_never_written: {type: integer, description: Those of them that were never written again.}
             item_median: {$ref: "#/components/schemas/Measurement", description: The median wait of the others.}
+            at_least_from:
+              $ref: "#/components/schemas/WaitMark"
+              description: The start of the wait that gives the lower bound of `failover`.
+            at_least_to: {$ref: "#/components/schemas/WaitMark", description: The end of that wait.}
         homes:
           anyOf: [$ref: "#/components/schemas/FiguresOfHomes", {type: "null"}]
           description: Null without home rules.

@@ -122,10 +122,7 @@ static void put_rto(struct page *page)
                      time_text(row->baseline_count > 0, row->baseline_p99_ns).text,
                      facts_range_text(METRIC_FIRST_SUCCESS, first).text,
                      facts_range_text(METRIC_RTO, facts_times(row->rto_least_ns, row->rto_ns)).text,
-                     facts_range_text(METRIC_UNAVAILABLE,
-                                      facts_times(row->unavailable_ns, row->unavailable_most_ns))
-                         .text,
-                     NULL);
+                     measure_text(METRIC_UNAVAILABLE, (double)row->unavailable_ns).text, NULL);
     }
     page_table_end(page);
     page_put(page, "<p class=\"muted\">The RTO lasts from a fault until 99 %% of the requests "

@@ -60,7 +60,7 @@ static const char *now_of(const struct missing_write *loss, bool ongoing)
 
 static void put_work(struct page *page, const struct history_op *op)
 {
-    const struct lost_work work = lost_work(page->outcome, op);
+    const struct lost_work work = lost_work(&page->outcome->history, op);
     if (work.unit != NULL && strcmp(work.unit, work.trace.text) != 0)
         page_put(page, "<br><span class=\"muted\">unit</span> <code>%s</code>", work.unit);
     if (work.trace.text[0] != 0)
@@ -71,7 +71,7 @@ static void put_row(struct page *page, const struct missing_write *loss)
 {
     const struct history_op *op = &page->outcome->history.ops[loss->op];
     struct buf text cleanup(buf_deinit) = {0};
-    lost_key(page->outcome, op->key, loss->key, &text);
+    lost_key(page->outcome->versions, op->key, loss->key, &text);
     page_put(page, "<tr><th scope=\"row\">%s <span class=\"muted\">%s %s</span>",
              page_keep(page, &text), loss->deletion ? "deletion in" : "in", loss->table);
     put_work(page, op);

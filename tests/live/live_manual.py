@@ -45,7 +45,7 @@ READMES = sorted(page for top in ("chaos", "conflict", "net", "region") for page
                  if "node_modules" not in page.parts)  # they have the rarer examples
 FENCED = re.compile(r"((?:^ *<!--[^\n]*-->\n)*)^ *```(\w*)\n(.*?)^ *```$", re.M | re.S)
 EXEMPTING = {"file", "from", "tested by", "not run"}
-WORDS_MAX, PAGE_WORDS_MAX, README_WORDS_MAX = 34_000, 1_600, 800
+WORDS_MAX, PAGE_WORDS_MAX, README_WORDS_MAX = 38_000, 1_600, 800
 PORTS = 12  # the front door, the Regions, and last the control API
 
 
@@ -288,6 +288,10 @@ class Text(unittest.TestCase):
         self.assertLessEqual(words.pop("README.md"), README_WORDS_MAX)
         self.assertEqual({name: count for name, count in words.items() if count > PAGE_WORDS_MAX}, {})
         self.assertLessEqual(sum(words.values()), WORDS_MAX)
+
+    def test_the_definition_of_the_failover_time_is_short(self):
+        definition = (TREE / "docs/failover-time.md").read_text().partition("## Definition")[2].partition("\n## ")[0]
+        self.assertIn(len(definition.split()), range(1, 601))
 
     def test_no_page_names_a_commit_or_an_older_release(self):
         for page in PAGES:

@@ -8,8 +8,10 @@ import json
 import sys
 import time
 import unittest
+from pathlib import Path
 
 from cluster import EUROPE, USA, ApiError, Client, Cluster, Unknown, item, main, wait_until
+from live_failover_definition import bounds_of, failover_time
 from live_journal import HERE, PASS, Run
 
 SLOW = 4
@@ -46,11 +48,12 @@ class Program(unittest.TestCase):
                   expect={"failover": "<5m", "error_rate": {USA: ">0"}, "latency_p99": "<5m", "unknown_rate": 0})
         self.assertEqual(ran.verdict[0], PASS, ran.verdict[1])
         self.assertRegex(ran.verdict[1], r"failover time (between )?\d")
-        self.assertNotIn("given up", ran.verdict[1])
         with open(f"{ran.folder}/stopwatch.json") as own, open(f"{ran.folder}/out/result.json") as result:
             writes, told = json.load(own), {e["metric"]: e["actual"] for e in json.load(result)["expectations"]}
         with open(f"{ran.folder}/out/figures.json") as file:
             figures = json.load(file)
+        self.assertEqual(figures["figures"]["unretried"], 0)
+        self.assertEqual(bounds_of(figures), failover_time.Run(Path(ran.folder, "out")).failover())
         # The second client hides which write ends a wait, so only the lower bound must be close.
         least = round(1e9 * (figures["figures"]["failover"] or figures["bounds"]["failover"]["at_least"]))
         # The door sees each try between the program's two readings of the clock, however slow the machine is.

@@ -1,0 +1,157 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Computes the failover time of a program from the files of its run, by the words of docs/failover-time.md.
+It is written to be read, and is too slow for a long run. Usage: failover_time.py RUN_FOLDER"""
+
+import gzip
+import json
+import sys
+from collections.abc import Iterator
+from dataclasses import dataclass
+from math import inf
+from pathlib import Path
+from typing import Any
+
+SECOND = 10**9
+NEVER = inf
+STOPS = ("process.", "leader.kill", "disk.wipe", "disk.torn_write", "store.cut", "client.block", "api.error",
+         "api.throttle", "kms.disable")
+Bounds = tuple[float, float]  # in nanoseconds; an infinite upper bound alone means that there is none
+
+
+@dataclass(eq=False)
+class Request:
+    """One item of a line of the journal."""
+    line: dict[str, Any]
+    table: str | None
+    key: str | None
+    grade: str
+    write: bool
+    acknowledged: bool
+    digest: int | None
+
+    def __post_init__(self) -> None:
+        self.start: int = self.line["start_ns"]
+        self.end: int = self.line.get("left_ns", self.line["end_ns"])
+        self.region: str = self.line["region"]
+        self.unit: str | None = self.line.get("unit")
+        self.bad_write = self.write and self.grade == "bad"
+        self.failure = self.grade == "bad" or self.end - self.start > SECOND
+
+
+def requests_of(line: dict[str, Any]) -> Iterator[Request]:
+    many = line["operation"] in ("Query", "Scan", "BatchGetItem")
+    if not many and "Item" not in line.get("stands_for", line["operation"]):  # a call without items
+        if line["grade"] == "bad" or line["end_ns"] - line["start_ns"] > SECOND:
+            yield Request(line, None, None, "bad" if line["grade"] == "bad" else "good", False, False, None)
+        return
+    for table in line.get("tables", []):
+        items = table.get("items", [])
+        grades = [table.get("grade", line["grade"])] + [item.get("grade", line["grade"]) for item in items]
+        if many:
+            yield Request(line, table["name"], None, "bad" if "bad" in grades else grades[0], False, False, None)
+        for item, grade in zip([] if many else items, grades[1:]):
+            acknowledged = "action" in item and grade == "good" and "error" not in line and "error" not in item
+            yield Request(line, table["name"], json.dumps(item["key"]), grade, "action" in item, acknowledged,
+                          item.get("digest"))
+
+
+class Run:
+    def __init__(self, folder: Path) -> None:
+        with gzip.open(folder / "journal.ndjson.gz") as journal:
+            lines = [line for line in map(json.loads, journal) if "region" in line and not line.get("loader")]
+        last_start = max(line["start_ns"] for line in lines)
+        cut_off = [line for line in lines if last_start <= line.get("left_ns", -inf) < line["start_ns"] + SECOND]
+        self.tries = sorted((request for line in lines if line not in cut_off for request in requests_of(line)),
+                            key=lambda request: request.start)
+        self.requests = [request for request in self.tries if request.grade != "neither"]
+        self.failures = [request for request in self.requests if request.failure]
+        self.acknowledged = sorted((request for request in self.requests if request.acknowledged), key=lambda r: r.end)
+        events = map(json.loads, (folder / "events.ndjson").read_text().splitlines())
+        self.faults = [event for event in events if event["type"] == "fault"]
+        self.stops = [fault for fault in self.faults if fault["verb"].startswith(STOPS)]
+
+    def retry(self, bad: Request) -> tuple[Request | None, bool]:
+        """The request that may retry this one, and whether it surely does."""
+        later = [r for r in self.tries if (r.table, r.key, r.write) == (bad.table, bad.key, bad.write)
+                 and r.start > bad.start and not r.unit and (r.write or r.grade != "neither")]
+        same_call = [r for r in later if "call" in bad.line and r.line.get("call") == bad.line["call"]]
+        retry = next(iter(same_call or [r for r in later if r.start >= bad.end - SECOND // 100]), None)
+        if not retry or same_call or retry.start - bad.end <= SECOND:
+            return retry, bool(retry)
+        keys = [r.key for r in self.acknowledged if r.table == bad.table]
+        write_once, equal = len(keys) == len(set(keys)), retry.digest == bad.digest
+        possible = bad.write and (write_once or equal or retry.start - bad.end <= 30 * SECOND)
+        return retry if possible else None, possible and write_once and equal
+
+    def wait_of_request(self, first: Request) -> Bounds:
+        """Wait 1, and range 1."""
+        last = surely_last = first
+        while last.grade == "bad" and last.table and not last.unit:
+            retry, sure = self.retry(last)
+            if not retry:
+                break
+            surely_last, last = retry if sure and surely_last is last else surely_last, retry
+        counts = first.write or last.grade == "good" and last.region != first.region
+        return (surely_last.end - first.start, last.end - first.start) if counts else (0, 0)
+
+    def unretried(self) -> list[Request]:
+        return [bad for bad in self.requests if bad.bad_write and (
+            all(r.start <= bad.start for r in self.requests if r.unit == bad.unit) if bad.unit
+            else not self.retry(bad)[0])]
+
+    def next_write(self, at: int, table: str | None = None) -> Request | None:
+        return next((r for r in self.acknowledged if r.start > at and table in (None, r.table)), None)
+
+    def last_write(self, at: int) -> Request | None:
+        return next((r for r in reversed(self.acknowledged) if r.end < at), None)
+
+    def wait_for_write(self, start: int, table: str | None, from_stop: bool = False) -> Bounds:
+        """Wait 2 of a table, or else wait 3; range 2; and the rules for a wait without an end."""
+        moments = [r.end for r in self.requests if r.grade == "good" and r.start >= start] + [start] * from_stop
+        moments += [stop["to_ns"] for stop in self.stops if stop.get("to_ns", -inf) >= start]
+        quiet = next((at for at in sorted(moments)
+                      if not any(r.start < at + SECOND and r.end > at for r in self.failures)), inf)
+        if write := self.next_write(start, table):
+            return (quiet if quiet + SECOND < write.start else write.end) - start, write.end - start
+        end = max([start] + [r.end for r in self.failures if r.start >= start and table in (None, r.table)])
+        since = max((fault["from_ns"] for fault in self.faults if fault["from_ns"] <= start), default=-inf)
+        if table:
+            since = min(r.start for r in self.failures if r.start >= since)
+        if end - start <= SECOND and any(r.write and r.grade == "good" and r.start >= since and table in (None, r.table)
+                                         for r in self.requests):
+            return 0, 0
+        return NEVER if table else min(quiet, end) - start, inf
+
+    def waits(self) -> Iterator[Bounds]:
+        yield from (self.wait_of_request(r) for r in self.requests if r.write or r.grade == "bad")
+        for failure in (r for r in self.failures if not r.acknowledged):
+            last = self.last_write(failure.start)
+            if failure.bad_write:
+                yield self.wait_for_write(failure.start, failure.table)
+            if last.region == failure.region if last else failure.bad_write:
+                yield self.wait_for_write(failure.start, None)
+        for stop in self.stops:
+            last, write = self.last_write(stop["from_ns"]), self.next_write(stop["from_ns"])
+            stopped = [r is not None and r.region in stop["regions"] and (
+                stop["verb"] != "kms.disable" or stop["scope"] == f"table {r.table}") for r in (last, write)]
+            if stopped == [True, False] and not any(stop["from_ns"] <= r.start <= (write.start if write else inf)
+                                                    for r in self.failures):
+                yield self.wait_for_write(stop["from_ns"], None, from_stop=True)
+        for first in (r for r in self.requests if r.unit or "waited_ms" in r.line):  # wait 4
+            end = max(r.end for r in self.requests if r is first or first.unit and r.unit == first.unit)
+            yield (end - first.start + first.line.get("waited_ms", 0) * SECOND // 1000,) * 2
+        unretried = self.unretried()
+        for first in unretried:  # range 3
+            served = min((r.start for r in self.acknowledged if r.region == first.region and r.start > first.start),
+                         default=inf)
+            yield 0, max(r.end for r in unretried if r.region == first.region and r.start < served
+                         and r.start >= first.start) - first.start
+
+    def failover(self) -> Bounds:
+        least, most = zip(*self.waits())
+        return max(least), max(most)
+
+
+if __name__ == "__main__":
+    print("at least {:.3f} s, at most {:.3f} s".format(*(ns / SECOND for ns in Run(Path(sys.argv[1])).failover())))

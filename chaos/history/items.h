@@ -66,12 +66,6 @@ static inline void numbers_lower(uint64_t *least, uint64_t value)
     *least = value < *least ? value : *least;
 }
 
-/* Lowers each of values[0..last] to the least of those that follow it. */
-static inline void numbers_lower_by_later(uint64_t *values, uint32_t last)
-{
-    for (uint32_t i = last; i > 0; i--)
-        numbers_lower(&values[i - 1], values[i]);
-}
 /* How many of the sorted values are less than the limit. */
 size_t numbers_below(const uint64_t *values, size_t count, uint64_t limit);
 /* Sorts. */

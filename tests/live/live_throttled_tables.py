@@ -6,7 +6,7 @@ import contextlib
 import itertools
 import time
 
-from cluster import EUROPE, USA, ApiError, Unknown, item, main, wait_until
+from cluster import EUROPE, USA, ApiError, Unknown, item, main
 from live_kms import KeyTest
 
 

@@ -97,6 +97,8 @@ void measure_service(struct outcome *outcome);
 bool measure_may_hurt(const struct outcome_fault *fault);
 /* Whether the fault keeps its Region from answering clients. */
 bool measure_stops_region(const struct outcome_fault *fault);
+/* Whether a live report leaves out the beginning of a fault. */
+bool measure_begins_under_fault(const struct outcome *outcome);
 /* Whether a replica was forced out of its global table. Nothing compares it with the others. */
 bool measure_has_forced_split(const struct outcome *outcome);
 /* False: some of a program's requests are missing, so no figure of its service is known. */

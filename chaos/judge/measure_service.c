@@ -73,8 +73,9 @@ static struct rto_fault *list_faults(const struct outcome *outcome, const struct
         const struct final_keyless *loss = &table->final.keyless;
         if (loss->regions != 0 && loss->to_ns >= outcome->began_ns && !explained[i])
             faults[count++] = (struct rto_fault){
-                loss->from_ns, loss->to_ns, loss->regions,
-                true,          table->name, scenario_verb_info(VERB_KMS_DISABLE)->name};
+                loss->from_ns,        loss->to_ns,
+                loss->regions,        .stops = true,
+                .table = table->name, .verb = scenario_verb_info(VERB_KMS_DISABLE)->name};
     }
     qsort(faults, count, sizeof(*faults), fault_order);
     while (count > 0 && faults[count - 1].from_ns > until_ns)
@@ -108,15 +109,21 @@ static void widen_by_unjudged(struct outcome *outcome, uint64_t until_ns)
         outcome->failover.time.most = all.time.most;
 }
 
+bool measure_begins_under_fault(const struct outcome *outcome)
+{
+    for (uint32_t i = 0; i < outcome->fault_count && outcome->recent; i++)
+        if (measure_may_hurt(&outcome->faults[i]) &&
+            outcome->faults[i].from_ns <= outcome->began_ns)
+            return true;
+    return false;
+}
+
 /* Whether the judged span may have begun in the middle of a wait: a fault is older than the span,
  * and a request was bad before any write was good. */
 static bool begins_in_a_wait(const struct outcome *outcome)
 {
     uint64_t good_ns = UINT64_MAX, bad_ns = UINT64_MAX;
-    bool during_fault = false;
-    for (uint32_t i = 0; i < outcome->fault_count && outcome->recent; i++)
-        during_fault |= measure_may_hurt(&outcome->faults[i]) &&
-                        outcome->faults[i].from_ns <= outcome->began_ns;
+    bool during_fault = measure_begins_under_fault(outcome);
     for (uint32_t i = 0; i < outcome->history.count && during_fault; i++) {
         const struct history_op *op = &outcome->history.ops[i];
         if (history_is_request(op) && !rto_was_available(op))

@@ -185,6 +185,10 @@ static void say_failover(const struct outcome *outcome, struct buf *to)
     buf_append_text(to, ". ");
     if (!is_latency)
         say_evidence(outcome, to);
+    if (most->ns < RTO_UNKNOWN && measure_begins_under_fault(outcome))
+        buf_append_text(
+            to,
+            "A fault began before the time that was judged, and a wait from then is not counted. ");
 }
 
 void summary_waits(const struct outcome *outcome, struct buf *to)

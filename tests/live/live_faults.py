@@ -433,6 +433,12 @@ class Faults(ClusterTest):
         self.assertNotIn("is at least", whole["summary"][1])
         self.assertIn("may have begun before the time that was judged", recent["summary"][1])
         self.assertIsNone(recent["bounds"]["failover"]["at_most"])
+        later_ms = int(time.time() * 1000) + 5
+        wait_until("a later time has begun", lambda: time.time() * 1000 > later_ms + 5)
+        europe.put(self.table, pk="b")
+        later = self.helper.request("GET", f"/v1/live-report?format=json&since_ms={later_ms}")
+        self.assertEqual(["a wait from then is not counted" in report["summary"][1] for report in (whole, later)],
+                         [False, True])
 
     def test_a_region_on_demand_and_a_stop(self):
         with Cluster((USA,)) as cluster:

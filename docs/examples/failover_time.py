@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Computes the failover time of a program from the files of its run, by the words of docs/failover-time.md.
-It is written to be read, and is too slow for a long run. Usage: failover_time.py RUN_FOLDER"""
+It is written to be read, and is too slow for a long run. It ignores the settings `workload.tables` and
+`workload.units`. Usage: failover_time.py RUN_FOLDER"""
 
 import gzip
 import json
@@ -97,8 +98,8 @@ class Run:
 
     def unretried(self) -> list[Request]:
         return [bad for bad in self.requests if bad.bad_write and (
-            all(r.start <= bad.start for r in self.requests if r.unit == bad.unit) if bad.unit
-            else not self.retry(bad)[0])]
+            all(r.start <= bad.start for r in self.requests if r.write and (r.unit, r.table) == (bad.unit, bad.table))
+            if bad.unit else not self.retry(bad)[0])]
 
     def next_write(self, at: int, table: str | None = None) -> Request | None:
         return next((r for r in self.acknowledged if r.start > at and table in (None, r.table)), None)

@@ -85,11 +85,12 @@ class Program:
             left = keys[:1]
         elif operation == "PutItem" and self.draw.random() < 0.05:
             line.update(status=400, error="ConditionalCheckFailedException")
+        is_sample = good and len(self.lines) % 2
         if operation == "DescribeTable":
             line["grade"] = "neither" if good else "bad"
         else:
             line["tables"] = [{"name": table, "id": TABLES[table], "mode": "eventual",
-                               **({} if operation == "Query" else {"items": items})}]
+                               **({"items": items} if operation != "Query" or is_sample else {})}]
         self.lines.append(line)
         return end, left if good else keys
 
@@ -123,6 +124,9 @@ class Program:
                         break
                     if moves in ("at a failure", "for one order") and (attempt + 1) % sdk_tries == 0:
                         region = EUROPE if region == USA else USA
+                if keys and table == "orders":  # it logs that it gives up
+                    now = self.send("PutItem", region, "carts", [f"log {thread} {order}"], now, timeout,
+                                    **{name: members[name] for name in headers})[0]
                 if keys:
                     break
             now += self.pace * draw.uniform(0.5, 1.5)

@@ -207,6 +207,8 @@ static void a_unit_lasts_from_its_first_request_to_its_last(void **state)
     assert_int_equal(figures().unretried, 1);
     request(HISTORY_PUT, SPARE, LOG, 0, 5000, true)->work = 1;
     assert_bounds(figures().time, 3005, 3005);
+    assert_int_equal(figures().unretried, 1); /* an entry in a log is no retry */
+    attempt(3, 4000, 4005, true)->work = 1;
     assert_int_equal(figures().unretried, 0);
     assert_bounds(measure_program(&options, 60000).time, 63005, 63005);
     request(HISTORY_READ, SPARE, LOG, 0, 6000, false)->reason = HISTORY_REASON_UNFINISHED;

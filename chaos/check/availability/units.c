@@ -3,14 +3,15 @@
 
 #include "chaos/check/availability/failover_internal.h"
 
+#include <stdlib.h>
+
 #include "chaos/history/items.h"
 #include "chaos/history/versions.h"
 #include "conflict/base/array.h"
 
 struct unit {
     const struct history_op *first, *last; /* NULL: none of its requests counts */
-    uint64_t last_start_ns;
-    bool waiting;
+    bool waiting, has_bad_write;
 };
 
 static uint64_t waited_ns(const struct history *history, const struct history_op *op)
@@ -26,7 +27,7 @@ static void add_request(const struct survey *survey, struct unit *unit, const st
         unit->first = op;
     if (unit->last == NULL || op->return_ns > unit->last->return_ns)
         unit->last = op;
-    numbers_raise(&unit->last_start_ns, op->intended_ns);
+    unit->has_bad_write |= failover_is_write(op) && !history_is_good(op);
     unit->waiting |= survey_is_waiting(survey, op);
 }
 
@@ -40,6 +41,34 @@ static void note_unit(const struct survey *survey, const struct unit *unit)
     if (unit->waiting)
         survey_note(survey, (struct failover_wait){RTO_UNKNOWN, FAILOVER_OF_UNIT, FAILOVER_WAITING,
                                                    .from = from});
+}
+
+/* Any later write of a unit to the same table retries a bad one. So the latest comes first. */
+static int by_table(const void *a, const void *b)
+{
+    const struct item_request *x = a, *y = b;
+    return x->item != y->item ? numbers_order(x->item, y->item)
+                              : numbers_order(y->start_ns, x->start_ns);
+}
+
+static void find_unretried(const struct survey *survey, const struct unit *units)
+{
+    const struct history *history = survey->history;
+    struct item_request *writes cleanup(array_free) = NULL;
+    uint32_t count = 0, cap = 0;
+    for (const struct history_op *op = history->ops; op < history->ops + history->count; op++) {
+        uint64_t unit = versions_work_of(history, op).unit;
+        if (units[unit].has_bad_write && failover_is_write(op))
+            *array_add(writes, count, cap) =
+                (struct item_request){unit << 16 | op->table, op->intended_ns, op};
+    }
+    if (count > 0)
+        qsort(writes, count, sizeof(*writes), by_table);
+    for (uint32_t i = 0, latest = 0; i < count; i++) {
+        latest = writes[i].item == writes[latest].item ? latest : i;
+        if (writes[i].start_ns == writes[latest].start_ns)
+            survey_note_unretried(survey, writes[i].op);
+    }
 }
 
 void units_measure(const struct survey *survey)
@@ -58,9 +87,5 @@ void units_measure(const struct survey *survey)
     }
     for (uint32_t i = 1; i < history->versions->unit_count; i++)
         note_unit(survey, &units[i]);
-    for (const struct history_op *op = history->ops; op < end; op++) {
-        uint32_t unit = versions_work_of(history, op).unit;
-        if (unit != 0 && op->intended_ns == units[unit].last_start_ns)
-            survey_note_unretried(survey, op);
-    }
+    find_unretried(survey, units);
 }

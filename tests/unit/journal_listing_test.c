@@ -57,8 +57,10 @@ static void take_row(void *context, const struct journal_row *row, const struct 
     buf_append_u8(&f->line, '}');
     f->history.count = 0;
     journal_history_row(&f->builder, row, tail);
-    for (const struct history_op *op = f->history.ops; op < f->history.ops + f->history.count; op++)
+    for (uint32_t i = 0; i < f->history.count; i++) {
+        const struct history_op *op = &f->history.ops[i];
         has_bad |= (op->role != HISTORY_EVIDENCE || op->probe) && !history_is_good(op);
+    }
     assert_int_equal(notes.has_bad, has_bad);
 }
 

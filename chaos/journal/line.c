@@ -49,9 +49,15 @@ bool journal_key_text(const json_t *key, struct buf *to)
 
 static void write_name(struct buf *to, const char *name)
 {
-    buf_append_text(to, to->at[to->len - 1] == '{' ? "\"" : ",\"");
-    buf_append_text(to, name);
-    buf_append_text(to, "\":");
+    size_t len = strlen(name);
+    uint8_t *at = buf_reserve(to, len + sizeof(",\"\":"));
+    if (at[-1] != '{')
+        *at++ = ',';
+    *at++ = '"';
+    at = mempcpy(at, name, len);
+    *at++ = '"';
+    *at++ = ':';
+    to->len = (size_t)(at - to->at);
 }
 
 static void write_signed(struct buf *to, const char *name, int64_t number)

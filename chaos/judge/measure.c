@@ -57,8 +57,11 @@ static struct tally count_up(const struct outcome *outcome, const struct scenari
         const struct history_op *op = &history->ops[i - 1];
         if (op->return_ns + LATE_NS < span.from_ns)
             break;
-        if (!history_is_request(op) || op->return_ns < span.from_ns ||
-            op->return_ns >= span.to_ns || !measure_selects(expect, op->region, rto_class_of(op)))
+        if ((expect->region != SCENARIO_REGION_ALL && expect->region != op->region) ||
+            !history_is_request(op) || op->return_ns < span.from_ns ||
+            op->return_ns >= span.to_ns ||
+            (expect->class != SCENARIO_CLASS_ANY &&
+             !measure_selects(expect, op->region, rto_class_of(op))))
             continue;
         if (history_is_good(op) && latencies != NULL)
             latencies[tally.served] = op->return_ns - op->intended_ns;
@@ -75,11 +78,13 @@ static struct tally count_up(const struct outcome *outcome, const struct scenari
 bool measure_of_latency(const struct outcome *outcome, const struct scenario_expect *expect,
                         struct measure_span span, double *ret)
 {
-    uint64_t count = count_up(outcome, expect, span, NULL).served;
+    /* For a whole run, room for all requests costs less than a pass that counts them. */
+    uint64_t room = span.to_ns == UINT64_MAX ? outcome->history.count
+                                             : count_up(outcome, expect, span, NULL).served;
+    uint64_t *latencies cleanup(array_free) = xcalloc(room, sizeof(*latencies));
+    uint64_t count = count_up(outcome, expect, span, latencies).served;
     if (count == 0)
         return false;
-    uint64_t *latencies cleanup(array_free) = xcalloc(count, sizeof(*latencies));
-    count_up(outcome, expect, span, latencies);
     numbers_sort(latencies, count);
     *ret = (double)numbers_quantile(latencies, count,
                                     expect->metric == METRIC_LATENCY_P50 ? 500000 : 990000);

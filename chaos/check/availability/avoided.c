@@ -40,13 +40,20 @@ uint64_t rto_find_avoided(const struct history *history, const struct rto_fault 
                           uint32_t fault_count, const uint8_t classes[HISTORY_REGIONS_MAX])
 {
     uint64_t last_table = 0;
-    for (uint32_t i = 0; i < fault_count; i++)
+    bool has_stop = false;
+    for (uint32_t i = 0; i < fault_count; i++) {
         numbers_raise(&last_table, faults[i].table);
+        for (uint8_t region = 0; region < HISTORY_REGIONS_MAX; region++)
+            has_stop |= faults[i].stops && faults[i].regions >> region & 1 && classes[region] != 0;
+    }
+    if (!has_stop)
+        return 0;
     struct search search = {faults, fault_count,
                             xcalloc(last_table + 1, sizeof(*search.answered_ns)), 0};
     for (uint32_t i = 0; i < history->count; i++) {
         const struct history_op *op = &history->ops[i];
-        if (op->cached || !(classes[op->region] >> rto_class_of(op) & 1))
+        if (op->cached || classes[op->region] == 0 ||
+            !(classes[op->region] >> rto_class_of(op) & 1))
             continue;
         if (history_is_request(op))
             end_pause(&search, 0, op->region, op);

@@ -32,6 +32,8 @@ enum { JOURNAL_TEXT_GROWTH_MAX = 16 };
 
 /* ---- Writing ---- */
 
+enum { CHUNK = 1 << 16 };
+
 struct target {
     struct saved_sink sink; /* first, so that a drain finds the rest */
     const char *directory;
@@ -65,8 +67,10 @@ static bool target_open(struct target *target, const char *directory, const char
      * about a second. */
     int copy = fcntl(target->fd, F_DUPFD_CLOEXEC, 0);
     target->gz = copy < 0 ? NULL : gzdopen(copy, strstr(name, ".gz") != NULL ? "wb1" : "wT");
-    if (target->gz != NULL)
+    if (target->gz != NULL) {
+        gzbuffer(target->gz, CHUNK);
         return true;
+    }
     if (copy >= 0)
         close(copy);
     close(target->fd);
@@ -204,8 +208,6 @@ void report_print_paths(const struct outcome *outcome, const char *directory)
 }
 
 /* ---- Reading ---- */
-
-enum { CHUNK = 1 << 16 };
 
 /* Reads a line without its newline. False: the file is at its end, or `why` says what is wrong. */
 static bool next_line(gzFile file, uint64_t total_max, struct buf *line, struct buf *why)

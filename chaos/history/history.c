@@ -51,6 +51,7 @@ uint32_t history_append(struct history *history, const struct history_op *op, co
     if (op->list_count)
         memcpy(history->values + history->value_count, list, op->list_count * sizeof(*list));
     history->value_count = need;
+    history->write_count += op->outcome == HISTORY_OK && history_kind_writes(op->kind);
     return history->count++;
 }
 

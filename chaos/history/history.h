@@ -186,6 +186,7 @@ struct history {
     uint64_t *values;       /* of all lists */
     uint64_t value_count, value_cap, value_max;
     uint32_t count, cap, count_max;
+    uint32_t write_count;            /* of the operations that write, and were OK when appended */
     const struct versions *versions; /* what the numbers mean, for a program; else NULL */
 };
 

@@ -22,7 +22,10 @@ bool program_keep_journal(struct run *run, struct buf *error)
         return true;
     const struct scenario_texts *tables = &run->scenario->workload.tables;
     run->guard.traffic = run->cluster.traffic;
-    if (run->scenario->stop_if.count > 0)
+    bool detailed = run->scenario->stop_if.count > 0;
+    for (uint32_t i = 0; i < run->scenario->phase_count; i++)
+        detailed |= run->scenario->phases[i].until.writes != 0; /* only the judged tables count */
+    if (detailed)
         door_count_in_detail(run->door, tables->at, tables->count);
     char *path cleanup(text_release) = text_new("%s/" JOURNAL_DIRECTORY, run->output.data);
     const struct journal_config config = {path, run->scenario->budgets.journal_bytes,

@@ -50,6 +50,7 @@ struct timeline {
     uint32_t phase;     /* which */
     uint32_t fault;     /* the next one to begin */
     uint64_t from_ns;   /* when the phase began */
+    uint64_t writes;    /* that had been acknowledged by then */
     uint64_t paused_ns; /* when its load was stopped for what it waits for; 0: it was not */
     bool healing;       /* inject is at it */
     uv_timer_t timer;   /* the next fault */

@@ -4,6 +4,7 @@
  * whether all Regions have the same, the clients must rest; so once its own time is over, a phase
  * that waits for that lets them. */
 
+#include "chaos/live/cluster/traffic.h"
 #include "chaos/run/run_internal.h"
 #include "conflict/base/check.h"
 
@@ -93,11 +94,19 @@ static void begin_due(struct run *run)
 
 /* ---- Phases ---- */
 
+/* A program has no history until the run is over. */
+static uint64_t count_writes(const struct run *run)
+{
+    return run_has_program(run) ? traffic_acknowledged_writes(run->cluster.traffic)
+                                : run->outcome.history.write_count;
+}
+
 static void begin_phase(struct run *run)
 {
     const struct scenario_phase *phase = phase_of(run);
     run->timeline.fault = 0;
     run->timeline.from_ns = now_of(run);
+    run->timeline.writes = count_writes(run);
     run->timeline.paused_ns = phase->idle ? now_of(run) : 0;
     *noted_of(run) = (struct outcome_phase){.name = phase->name, .from_ns = now_of(run)};
     run->outcome.phase_count = run->timeline.phase + 1;
@@ -183,10 +192,13 @@ static void watch_program_converge(struct run *run)
         outcome->converged_ns = now_of(run);
 }
 
-static enum home_wait look_for_user(struct run *run)
+static enum home_wait look_for_load(struct run *run, const struct scenario_until *until)
 {
     int code;
-    if (stacks_have_served(run->cluster.stacks, run->timeline.from_ns))
+    if (until->homes_written != 0)
+        return home_counts_wait(run, until->homes_written, run->timeline.from_ns);
+    if (until->served ? stacks_have_served(run->cluster.stacks, run->timeline.from_ns)
+                      : count_writes(run) - run->timeline.writes >= until->writes)
         return HOME_WAIT_OVER;
     return workload_exited(run->workload, &code) ? HOME_WAIT_IN_VAIN : HOME_WAIT_ON;
 }
@@ -195,9 +207,7 @@ static enum home_wait look_for_user(struct run *run)
 static void await_load(struct run *run, uint64_t waited_ns)
 {
     const struct scenario_until *until = &phase_of(run)->until;
-    enum home_wait wait = until->served
-                              ? look_for_user(run)
-                              : home_counts_wait(run, until->homes_written, run->timeline.from_ns);
+    enum home_wait wait = look_for_load(run, until);
     if (wait == HOME_WAIT_OVER) {
         next_phase(run);
     } else if (wait == HOME_WAIT_IN_VAIN || waited_ns >= until->timeout_ns) {
@@ -227,7 +237,7 @@ void timeline_tick(struct run *run)
         next_phase(run);
         return;
     }
-    if (until->homes_written != 0 || until->served) {
+    if (until->homes_written != 0 || until->served || until->writes != 0) {
         await_load(run, into_ns - phase->for_ns);
         return;
     }

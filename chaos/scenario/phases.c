@@ -29,19 +29,22 @@ void scenario_read_until(struct reader *reader, const struct node *node, void *i
     shape_read(reader, node, &scenario_shape_until, until);
     if (reader->errors > before)
         return;
-    if (!until->converged && !until->caught_up && !until->leaders && until->homes_written == 0 &&
-        !until->served)
+    bool others =
+        until->converged || until->caught_up || until->leaders || until->homes_written != 0;
+    if (!others && !until->served && until->writes == 0)
         reader_fail(reader, node,
-                    "nothing to wait for: expected converged, caught_up, leaders or homes_written");
+                    "nothing to wait for: expected converged, caught_up, leaders, served, writes "
+                    "or homes_written");
     if (until->homes_written != 0 && (until->converged || until->caught_up))
         reader_fail(reader, node,
                     "clients rest while a phase waits for equal Regions: give homes_written a "
                     "phase of its own");
     if (until->served && reader->scenario->service.regions == 0)
         reader_fail(reader, node_find(node, "served"), SERVICE_ABSENT);
-    if (until->served &&
-        (until->converged || until->caught_up || until->leaders || until->homes_written != 0))
+    if (until->served && others)
         reader_fail(reader, node, "give `served` a phase of its own");
+    if (until->writes != 0 && (others || until->served))
+        reader_fail(reader, node, "give `writes` a phase of its own");
     const char *no_homes = scenario_never_measured(reader->scenario, METRIC_STRAYS);
     if (until->homes_written != 0 && no_homes != NULL)
         reader_fail(reader, node_find(node, "homes_written"), "%s", no_homes);
@@ -123,6 +126,9 @@ static void read_phase(struct reader *reader, const struct node *node, struct sc
     uint64_t bad = reader->bad, times = KEY_BIT(PHASE_FOR) | KEY_BIT(PHASE_UNTIL);
     if (!phase->has_until && phase->for_ns == 0 && (bad & times) == 0)
         reader_fail(reader, node, "how long? give it `for` or `until`");
+    if (phase->idle && phase->until.writes != 0)
+        reader_fail(reader, node_find(node, "until"),
+                    "an idle phase has no load, so it cannot wait for writes");
     if ((given & KEY_BIT(PHASE_RANDOM)) != 0 &&
         (bad & (KEY_BIT(PHASE_RANDOM) | KEY_BIT(PHASE_FOR))) == 0)
         finish_random(reader, node, phase);

@@ -26,6 +26,7 @@ enum {
     SCENARIO_PHASES_MAX = 64,
     SCENARIO_FAULTS_MAX = 1024, /* of all phases, the drawn ones included */
     SCENARIO_EXPECTS_MAX = 64,
+    SCENARIO_UNTIL_WRITES_MAX = 1000000000,
     SCENARIO_STORE_MEMBERS_MAX = 5,
     SCENARIO_FILE_MAX = 1 << 20, /* bytes */
     SCENARIO_REGION_NONE = 0xff, /* the fault has no such Region */
@@ -276,6 +277,7 @@ struct scenario_until {
     bool leaders;          /* every group has a serving leader (strong mode) */
     bool served;           /* a user of the service gets a good answer in the phase */
     uint8_t homes_written; /* bits: an item of each of these homes is written in the phase */
+    uint64_t writes;       /* so many are acknowledged in the phase */
     uint64_t timeout_ns;
 };
 

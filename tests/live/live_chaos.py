@@ -46,6 +46,23 @@ SWAP = "{kind: swap-register, keys: 10, rate: 150/s, clients_per_region: 3}"
 # A program that will not end, with a child in a session of its own that will not either.
 DEAF = "{kind: exec, exec: [sh, -c, \"trap '' TERM HUP INT; (setsid sleep 1000 &); while :; do sleep 1000; done\"]}"
 CUT = "{at: 0s, for: 1s, do: partition, shape: halves, id: split}"
+# Sleeps, writes 5 sessions and some orders, and sleeps again.
+WRITER = """
+import json, os, sys, time, urllib.request
+def call(operation, **members):
+    urllib.request.urlopen(urllib.request.Request(os.environ["TIDEMARK_ENDPOINT"], json.dumps(members).encode(), {
+        "X-Amz-Target": "DynamoDB_20120810." + operation, "Content-Type": "application/x-amz-json-1.0"})).read()
+before, orders, after = map(int, sys.argv[1:])
+time.sleep(before)
+for table, count in ("sessions", 5), ("orders", orders):
+    call("CreateTable", TableName=table, BillingMode="PAY_PER_REQUEST",
+         KeySchema=[dict(AttributeName="id", KeyType="HASH")],
+         AttributeDefinitions=[dict(AttributeName="id", AttributeType="S")])
+    for number in range(count):
+        time.sleep(0.05)
+        call("PutItem", TableName=table, Item={"id": {"S": str(number)}})
+time.sleep(after)
+"""
 
 
 def scenario(mode="eventual", workload=LWW, length="1s", faults="", expect="lost_other: 0"):
@@ -253,6 +270,35 @@ class Chaos(unittest.TestCase):
         self.assertIn("harness error: the report could not be written", said)
         self.assertIn("(pass: ", said)
         self.assertIn("result.json: cannot be written", errors)
+
+    def wait_for_writes(self, workload, untils, code):
+        """A wipe follows the waits. Gives `timed_out` of each phase that began, and the figures."""
+        self.write(WRITER, "writer.py")
+        if isinstance(workload, str):
+            workload = {"exec": f"exec {sys.executable} writer.py {workload}", "tables": ["orders"]}
+        wipe = {"for": "100ms", "faults": [{"at": "0s", "do": "disk.wipe", "region": "us-east-1"}]}
+        self.run_one(json.dumps({
+            "name": "quick", "cluster": {"durability": "os", "regions": ["us-east-1", "eu-west-1"]},
+            "workload": workload, "expect": {"rpo_count": "<=5"} if code == PASS else {},
+            "phases": [*({"until": until} for until in untils), wipe]}), code)
+        with open(self.path("out", "figures.json")) as file:
+            return [phase["timed_out"] for phase in self.result()["phases"]], json.load(file)["figures"]
+
+    def test_a_late_program_is_struck_after_its_writes(self):
+        timed_out, figures = self.wait_for_writes("2 5 600", [{"writes": 5}], PASS)
+        self.assertEqual((timed_out, figures["writes"], figures["rpo_count"]), ([False, False], 5, 5))
+
+    def test_writes_that_do_not_come_end_the_run(self):
+        untils = [{"writes": 1}, {"writes": 1, "timeout": "300ms"}]
+        self.assertEqual(self.wait_for_writes("0 1 600", untils, SLOW)[0], [False, True])
+
+    def test_no_phase_waits_for_a_program_that_has_ended(self):
+        self.assertEqual(self.wait_for_writes("0 1 0", [{"writes": 2, "timeout": "1h"}], SLOW)[0], [True])
+
+    def test_a_phase_waits_for_the_writes_of_a_built_in_workload(self):
+        untils = [{"writes": 20}, {"writes": 1000, "timeout": "100ms"}]
+        workload = {"kind": "swap-register", "rate": "100/s"}
+        self.assertEqual(self.wait_for_writes(workload, untils, SLOW)[0], [False, True])
 
     # ---- What is said, and where
 

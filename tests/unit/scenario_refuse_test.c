@@ -132,7 +132,15 @@ static void phases(void **state)
                 "under `faults`\n");
     must_refuse(HEAD "phases: [{until: {timeout: 1s}}]\n",
                 "x.yaml:2: phases[0].until: nothing to wait for: expected converged, caught_up, "
-                "leaders or homes_written\n");
+                "leaders, served, writes or homes_written\n");
+    must_refuse(HEAD "phases: [{until: {writes: 0}}]\n",
+                "x.yaml:2: phases[0].until.writes: expected a whole number, from 1 to 1000000000, "
+                "but this is '0'\n");
+    must_refuse(HEAD "phases: [{until: {writes: 1, converged: true}}]\n",
+                "x.yaml:2: phases[0].until: give `writes` a phase of its own\n");
+    must_refuse(HEAD "phases: [{until: {writes: 1}, idle: true}]\n",
+                "x.yaml:2: phases[0].until: an idle phase has no load, so it cannot wait for "
+                "writes\n");
     must_refuse(HEAD "phases: [{until: {leaders: true}}]\n",
                 "x.yaml:2: phases[0].until: caught_up and leaders are of `mode: strong`: wait for "
                 "converged here\n");

@@ -16,6 +16,7 @@
 #include "chaos/scenario/fields.h"
 #include "chaos/scenario/random.h"
 #include "chaos/sim/scenario/play.h"
+#include "conflict/base/alloc.h"
 #include "region/op/error.h"
 #include "region/op/op.h"
 
@@ -556,6 +557,35 @@ static void stopped_zones_stall_and_refuse(void **state)
     drop(&played);
 }
 
+/* At 100 writes a second, the second phase lacks time. The third must not begin. */
+static void a_phase_waits_for_its_own_writes(void **state)
+{
+    (void)state;
+    struct played played;
+    struct sim_replay replay = sim_replay_whole(5, false);
+    struct buf error cleanup(buf_deinit) = {0};
+    scenario_init(&played.scenario);
+    assert_true(scenario_read(
+        &played.scenario, "test",
+        bytes_literal("{name: a, workload: {rate: 200/s, mix: {write: 0.5, read_eventual: 0.5}}, "
+                      "phases: [{until: {writes: 200}}, {until: {writes: 200, timeout: 1s}}, "
+                      "{for: 1s, faults: [{at: 0s, do: disk.wipe, region: us-east-1}]}]}"),
+        &error));
+    outcome_init(&played.outcome, &played.scenario);
+    play_scenario(&played.scenario, &replay, &played.outcome, &played.figures);
+    const struct outcome *outcome = &played.outcome;
+    uint32_t writes = 0;
+    for (uint32_t i = 0; i < outcome->history.count; i++) {
+        const struct history_op *op = &outcome->history.ops[i];
+        writes += op->kind != HISTORY_READ && op->return_ns <= outcome->phases[0].to_ns;
+    }
+    assert_in_range(writes, 200, 230);
+    assert_int_equal(outcome->phase_count, 2);
+    assert_true(!outcome->phases[0].timed_out && outcome->phases[1].timed_out);
+    assert_int_equal(outcome->exit, OUTCOME_SLOW);
+    drop(&played);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -578,6 +608,7 @@ int main(void)
         cmocka_unit_test(a_replay_is_the_same_run),
         cmocka_unit_test(faults_can_be_left_out),
         cmocka_unit_test(what_cannot_be_is_refused_by_name),
+        cmocka_unit_test(a_phase_waits_for_its_own_writes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -138,6 +138,11 @@ uint64_t traffic_first_ns(const struct traffic *traffic)
     return traffic->first_ns;
 }
 
+uint64_t traffic_acknowledged_writes(const struct traffic *traffic)
+{
+    return (uint64_t)traffic->acknowledged_writes;
+}
+
 void traffic_add_last_second(const struct traffic *traffic, uint32_t region, enum rto_class class,
                              uint64_t now_ns, struct traffic_counts *sum)
 {

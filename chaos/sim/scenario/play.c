@@ -180,14 +180,16 @@ static bool until_holds(struct play *play, const struct scenario_until *until)
 }
 
 static void wait_until(struct play *play, const struct scenario_phase *phase,
-                       struct outcome_phase *noted)
+                       struct outcome_phase *noted, uint64_t writes_due)
 {
     uint64_t end = now_of(play) + phase->until.timeout_ns;
     if (phase->until.converged || phase->until.caught_up)
         play_load_stop(play);
-    while (!play->stopped && !until_holds(play, &phase->until)) {
+    while (!play->stopped &&
+           (play->outcome->history.write_count < writes_due || !until_holds(play, &phase->until))) {
         if (now_of(play) >= end) {
             noted->timed_out = true;
+            play->stopped = phase->until.writes != 0; /* the later phases would test nothing */
             return;
         }
         play_run(play, now_of(play) + 100 * ms);
@@ -200,6 +202,7 @@ static void run_phase(struct play *play, uint32_t index, uint32_t first)
     const struct scenario_phase *phase = &play->scenario->phases[index];
     struct outcome_phase *noted = &play->outcome->phases[play->outcome->phase_count++];
     uint64_t from = now_of(play), to = from + phase->for_ns;
+    uint64_t writes_due = play->outcome->history.write_count + phase->until.writes;
     *noted = (struct outcome_phase){.name = phase->name, .from_ns = from};
     play_load_phase(play, phase);
     if (!phase->idle)
@@ -213,7 +216,7 @@ static void run_phase(struct play *play, uint32_t index, uint32_t first)
     }
     play_run(play, to);
     if (phase->has_until)
-        wait_until(play, phase, noted);
+        wait_until(play, phase, noted, writes_due);
     noted->to_ns = now_of(play);
 }
 

@@ -11,12 +11,13 @@
 
 #define USER_KINDS(X)                                                                              \
     X(GOOD, "good")                                                                                \
-    X(UPGRADED, "upgraded")     /* good; later traffic of its connection is not seen */            \
-    X(FAILED, "failed")         /* a status of 500 or above */                                     \
-    X(UNANSWERED, "unanswered") /* or the answer was not whole */                                  \
-    X(REFUSED, "refused")       /* a connection beyond the switch's limit */                       \
-    X(LEFT, "left")             /* the user closed the connection before USER_PATIENCE_NS */       \
-    X(WAITING, "waiting")       /* for longer than that, when the log was read */                  \
+    X(CLIENT_ERROR, "client_error") /* good; a status from 400 to 499 */                           \
+    X(UPGRADED, "upgraded")         /* good; later traffic of its connection is not seen */        \
+    X(FAILED, "failed")             /* a status of 500 or above */                                 \
+    X(UNANSWERED, "unanswered")     /* or the answer was not whole */                              \
+    X(REFUSED, "refused")           /* a connection beyond the switch's limit */                   \
+    X(LEFT, "left")                 /* the user closed the connection before USER_PATIENCE_NS */   \
+    X(WAITING, "waiting")           /* for longer than that, when the log was read */              \
     X(CHECK_PASSED, "check_passed")                                                                \
     X(CHECK_FAILED, "check_failed")                                                                \
     X(HEALTHY, "healthy")                                                                          \

@@ -95,6 +95,23 @@ visit("/about"), time.sleep(600)""")
                        timeout=DEADLINE)
         self.assertIn("saved", (folder / "out/exec.log").read_text())
 
+    def test_an_answer_with_4xx_is_good_and_saved_apart(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-stacks-")))
+        (folder / "user.py").write_text("""import http.client, os
+for status in 200, 399, 400, 404, 499:
+    user = http.client.HTTPConnection(os.environ["TIDEMARK_SERVICE_URL"].split("/")[2])
+    user.request("GET", f"/status/{status}"), user.getresponse().read()""")
+        (folder / "s.json").write_text(json.dumps({
+            "name": "s", "cluster": {"regions": [USA]}, "service": {"exec": SERVICE},
+            "workload": {"exec": [sys.executable, "user.py"]}, "phases": [{"for": "60s"}],
+            "expect": {"writes": 0, "user_outage": "0s", "user_error_rate": 0}}))
+        for words in ("run", "s.json", "-o", "out"), ("recheck", "out", "-o", "again"):
+            done = subprocess.run([TIDEMARK, "chaos", *words], cwd=folder, capture_output=True, timeout=DEADLINE)
+            self.assertEqual(done.returncode, 0, done)
+            rows = [json.loads(line) for line in (folder / words[-1] / "events.ndjson").read_text().splitlines()]
+            self.assertEqual([sum(row.get("count", 1) for row in rows if row.get("kind") == kind)
+                              for kind in ("good", "client_error")], [2, 3])
+
 
 @unittest.skipUnless(Path(ROOT, "tests/live/js/node_modules").is_dir(), "the SDK is not installed")
 class Node(Python):

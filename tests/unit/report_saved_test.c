@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A run that is saved and read is the same run: it is judged alike, and saving it again gives the
- * same bytes. What no run could have written is refused by its line. */
+ * same bytes. What no run could have written is refused by its line.
+ * The file has more than 500 lines, because all its cases share the helpers for a directory. */
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -18,6 +19,7 @@
 
 #include "chaos/report/record/saved.h"
 #include "chaos/report/report.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "tests/lib/report/outcomes.h"
 
@@ -474,6 +476,32 @@ static void extremes_survive(void **state)
     outcomes_free(&run);
 }
 
+static void client_errors_are_good_and_counted_apart(void **state)
+{
+    (void)state;
+    struct scenario scenario cleanup(scenario_deinit), read_scenario cleanup(scenario_deinit);
+    struct outcome outcome cleanup(outcome_deinit), read cleanup(outcome_deinit);
+    struct buf text cleanup(buf_deinit) = {0};
+    const struct directory made = new_directory();
+    scenario_init(&scenario);
+    const char *yaml = "{name: a, workload: {exec: a}, service: {exec: a}, phases: [{for: 1s}]}";
+    assert_true(scenario_read(&scenario, "", bytes_text(yaml), &text));
+    outcome_init(&outcome, &scenario);
+    outcome.scenario_text = yaml;
+    for (uint64_t i = 1; i <= 5; i++)
+        user_log_add(&outcome.user_log, i % 2 ? USER_CLIENT_ERROR : USER_GOOD, 0, i, i);
+    assert_int_equal(outcome.user_log.count, 2);
+    outcome_judge(&outcome, NULL);
+    save(&outcome, made.path);
+    if (!report_read(made.path, &read_scenario, &read, &text))
+        fail_msg("%s", buf_text(&text));
+    outcome_judge(&read, NULL);
+    assert_int_equal(read.users.counts[USER_CLIENT_ERROR], 3);
+    assert_int_equal(read.users.good, 5);
+    assert_int_equal(read.users.bad + read.users.period_count, 0);
+    remove_all(made.path);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -483,6 +511,7 @@ int main(void)
         cmocka_unit_test(cut_files_are_refused),
         cmocka_unit_test(made_up_lines_are_refused),
         cmocka_unit_test(extremes_survive),
+        cmocka_unit_test(client_errors_are_good_and_counted_apart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -18,7 +18,7 @@
 #define ZERO_NS (100 * STEP_NS)
 
 /* By enum user_kind. Beside these, ! begins a fault that lasts. */
-static const char letters[USER_KIND_COUNT + 1] = "g^5x#lwpfHU+-RDudc";
+static const char letters[USER_KIND_COUNT + 1] = "g4^5x#lwpfHU+-RDudc";
 
 static const struct drawing {
     const char *told; /* or, after a !, not told */

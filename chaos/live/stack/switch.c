@@ -220,6 +220,8 @@ static enum user_kind kind_of(const struct stack *stack, const struct relay_resu
         return USER_UNANSWERED;
     if (result->status == 0 || (left && has_stalled(result, now_ns)))
         return USER_LEFT;
+    if (result->status >= 400)
+        return USER_CLIENT_ERROR;
     return result->status == 101 ? USER_UPGRADED : USER_GOOD;
 }
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The command lists the Regions' ledger. A Region notes a conflict only when it has both writes,
  * and never notes a write that a late request overwrote. So the command also asks whether writes
- * are on their way, and which overwritten writes the journal has. It asks for the ledger last,
- * because a conflict that is noted between two questions must not escape both. */
+ * are on their way, and which writes are missing and why. It asks for the ledger last, because a
+ * conflict that is noted between two questions must not escape both. */
 
 #include <unistd.h>
 
@@ -85,6 +85,23 @@ static char *name_write(json_t *write, json_t *version)
     return json_dumps(parts, JSON_COMPACT | JSON_SORT_KEYS);
 }
 
+/* A row can reach a survivor while its writes do not, so only /v1/lost says why one is missing. */
+static void take_reasons(json_t *judged, json_t *rows)
+{
+    json_t *reasons cleanup(json_release) = json_object();
+    json_each(each, json_object_get(judged, "lost")) {
+        char *name cleanup(text_release) = name_write(each, json_object_get(each, "version"));
+        json_object_set(reasons, name, json_object_get(each, "why"));
+    }
+    json_each(row, rows)
+        for (int i = 0; i < 2; i++) {
+            json_t *write = json_object_get(row, i == 0 ? "winner" : "loser");
+            char *name cleanup(text_release) = name_write(row, json_object_get(write, "version"));
+            if (json_object_get(reasons, name) != NULL)
+                json_object_set(write, "why", json_object_get(reasons, name));
+        }
+}
+
 /* The overwritten writes of /v1/lost that none of the rows has as its loser. */
 static json_t *select_unlisted(json_t *judged, json_t *rows)
 {
@@ -130,8 +147,8 @@ static void say_rows(const struct invocation *invocation, json_t *rows, struct b
     say_doubts(doubts, to);
 }
 
-/* With --json the journal is not judged: programs poll that form, and its array has no place for
- * the answer. */
+/* With --json the journal is judged only if there are rows: programs poll that form, and its array
+ * has no place for other writes. */
 int conflicts_command(struct invocation *invocation)
 {
     struct doubts doubts = {.unheard = find_unheard(invocation)};
@@ -144,6 +161,9 @@ int conflicts_command(struct invocation *invocation)
     json_t *ledger cleanup(json_release) =
         command_fetch(&request, "GET", invocation->command->route, "");
     json_t *rows cleanup(json_release) = select_rows(ledger, invocation);
+    if (invocation->json && json_array_size(rows) > 0)
+        ask_journal(invocation, &doubts);
+    take_reasons(doubts.judged, rows);
     if (ledger != NULL && invocation->json) {
         say_doubts(&doubts, &text);
         terminal_print_lines(buf_view(&text));

@@ -179,14 +179,15 @@ class Ledger(LedgerWrites, unittest.TestCase):
 
 
 class WhatTheLedgerLacks(unittest.TestCase):
-    def start(self, *options):
-        self.cluster = self.enterContext(Cluster((USA, EUROPE), options=options))
-        self.cluster.make_global(TABLE)
+    def start(self, *options, regions=(USA, EUROPE)):
+        self.cluster = self.enterContext(Cluster(regions, options=options))
+        self.cluster.make_global(TABLE, (USA, EUROPE))
 
-    def write_on_both_sides_of_a_cut(self, key):
+    def write_on_both_sides_of_a_cut(self, key, regions=(USA, EUROPE)):
         self.cluster.cut_both(USA, EUROPE)
-        for region in USA, EUROPE:
+        for region in regions:
             self.cluster.client(region, through_door=True).put(TABLE, pk=key, writer=region)
+            time.sleep(0.002)  # the later write wins
 
     def test_a_conflict_is_told_before_the_regions_know_of_it(self):
         self.start()
@@ -200,6 +201,23 @@ class WhatTheLedgerLacks(unittest.TestCase):
         self.assertRegex(self.cluster.command("conflicts"), r"^.* noticed in .*\n  kept .*\n  lost .*\n$")
         self.write_on_both_sides_of_a_cut("b")
         self.assertRegex(self.cluster.command("conflicts"), r'\n  lost .*\n.* only: 1 acknowledged write\n.*"b"')
+
+    def test_rows_that_outlive_their_writes_have_the_reason_of_the_report(self):
+        self.start(regions=REGIONS)  # the third has no replica, so it gets the rows without the writes
+        self.write_on_both_sides_of_a_cut("a")
+        self.write_on_both_sides_of_a_cut("b", (EUROPE, USA))
+        self.cluster.heal(EUROPE, USA)
+        wait_until("the rows have left", lambda: 2 == len(json.loads(
+            self.cluster.client(JAPAN).http("GET", "/tidemark/conflicts")[2])["conflicts"]))
+        self.assertEqual([row["loser"]["why"] for row in self.cluster.conflicts()], 2 * ["overwritten"])
+        for verb, why in ("kill", "region_down"), ("wipe", "lost_with_disk"):
+            self.cluster.command("region", verb, USA)
+            figures, text = self.cluster.command("report", "--json")["figures"], self.cluster.command("conflicts")
+            self.assertEqual((figures["rpo_count"], figures["lost_updates"]), (2, 0))
+            self.assertEqual([line.split()[-1] for line in text.splitlines()[::3]], [why, why], text)
+            self.assertEqual({row["key"]["pk"]["S"]: (row["winner"].get("why"), row["loser"].get("why"))
+                              for row in self.cluster.conflicts()}, {"a": (None, why), "b": (why, None)})
+            self.assertIn(why, self.cluster.command("conflicts", "--missing"))
 
     def test_without_a_journal_a_cut_is_told(self):
         self.start("--journal", "off")

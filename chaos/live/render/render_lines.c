@@ -62,16 +62,25 @@ void render_no_conflicts(const char *table, bool missing, bool sure, struct byte
     buf_append_u8(to, '\n');
 }
 
+static void render_reason(const char *name, json_t *side, struct buf *to)
+{
+    if (json_get_text(side, "why") != NULL && !json_has_text(side, "why", "overwritten"))
+        buf_printf(to, "  the %s write counts as %s", name, text(side, "why"));
+}
+
 static void render_losses(json_t *conflicts, bool brief, struct buf *to)
 {
     json_each(loss, conflicts) {
         buf_printf(to, "%s  %s  ", render_instant(loss, "detected_at_ms").text,
                    text(loss, "table"));
         render_value(json_object_get(loss, "key"), "-", brief, to);
-        buf_printf(to, "  %s, noticed in %s%s\n", text(loss, "kind"), text(loss, "detected_in"),
+        buf_printf(to, "  %s, noticed in %s%s", text(loss, "kind"), text(loss, "detected_in"),
                    json_is_null(json_object_get(loss, "missing"))
                        ? "; the overwritten write may not be missing"
                        : "");
+        render_reason("kept", json_object_get(loss, "winner"), to);
+        render_reason("lost", json_object_get(loss, "loser"), to);
+        buf_append_u8(to, '\n');
         render_side("kept", json_object_get(loss, "winner"), brief, to);
         render_side("lost", json_object_get(loss, "loser"), brief, to);
     }

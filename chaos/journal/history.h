@@ -42,7 +42,8 @@ struct journal_history {
 void journal_history_row(struct journal_history *builder, const struct journal_row *row,
                          const struct tail *tail);
 /* After the last row. Clients that left after the last request had begun, or
- * after stopped_ns, left because the program ended. */
+ * after stopped_ns, left because the program ended. Before stopped_ns, that does not excuse a
+ * request that no Region got. */
 void journal_history_end(struct journal_history *builder, uint64_t stopped_ns);
 void journal_history_deinit(struct journal_history *builder);
 

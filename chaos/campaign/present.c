@@ -6,7 +6,6 @@
 #include <inttypes.h>
 
 #include "chaos/base/text/text_output.h"
-#include "chaos/judge/judge.h"
 #include "chaos/judge/measure.h"
 #include "chaos/report/facts.h"
 #include "conflict/base/alloc.h"
@@ -25,7 +24,7 @@ void present_results(const uint64_t results[OUTCOME_SLOW + 1], struct buf *to)
                text_counted(runs, "run").text);
     for (enum outcome_exit result = OUTCOME_WRONG; result <= OUTCOME_SLOW; result++)
         if (results[result] > 0)
-            buf_printf(to, ", %s %s%s", text_count(results[result]).text, judge_exit_text(result),
+            buf_printf(to, ", %s %s%s", text_count(results[result]).text, facts_exit_text(result),
                        result == OUTCOME_HARNESS ? plural(results[result]) : "");
 }
 
@@ -46,7 +45,7 @@ void present_details(const struct campaign_failure *failure, const char *indent,
         buf_printf(to, "%ssmaller: %s\n", indent, failure->smaller);
     if (failure->simulator.again != NULL)
         buf_printf(to, "%sin the simulator (%s): %s\n", indent,
-                   judge_exit_text(failure->simulator.result), failure->simulator.again);
+                   facts_exit_text(failure->simulator.result), failure->simulator.again);
     else if (failure->simulator.verdict != NULL)
         buf_printf(to, "%sin the simulator: pass\n", indent);
     if (failure->folder != NULL) {
@@ -101,7 +100,7 @@ void present_figure(const struct campaign *campaign, enum share_figure figure, s
 
 static void put_verdict(const struct campaign *campaign, struct buf *to)
 {
-    buf_printf(to, "%s: ", judge_exit_text(campaign_gravest(campaign->results)));
+    buf_printf(to, "%s: ", facts_exit_text(campaign_gravest(campaign->results)));
     present_results(campaign->results, to);
 }
 

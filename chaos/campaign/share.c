@@ -162,7 +162,7 @@ const struct share_figure_info share_figures[] = {
     [SHARE_RPO_TIME] = {METRIC_RPO_TIME, "RPO in time",
                         "runs by the age of their oldest lost write, at the loss"},
     [SHARE_FAILOVER] = {METRIC_FAILOVER, "failover", "runs by their failover time"},
-    [SHARE_RTO] = {METRIC_RTO, "RTO", "runs by their longest outage"},
+    [SHARE_RTO] = {METRIC_RTO, "Region's recovery", "runs by their longest outage"},
 };
 
 #define REASON(enumerator, word, text) {word, text},

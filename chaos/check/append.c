@@ -262,9 +262,7 @@ void check_append(const struct history *history, const struct append_options *op
     verdict_figure(ret, "forked", judge.forked);
     verdict_figure(ret, "duplicated", judge.duplicated);
     verdict_figure(ret, "phantoms", judge.phantoms);
-    verdict_conclude(ret, history, "%" PRIu64 " append%s to %" PRIu64 " list%s, %" PRIu64 " lost",
-                     judge.appended, plural(judge.appended), judge.judged, plural(judge.judged),
-                     judge.lost);
+    verdict_conclude(ret, history);
     free(judge.seen);
     free(judge.stamp);
     writers_deinit(&judge.writers);

@@ -368,17 +368,7 @@ void check_chain(const struct history *history, const struct chain_options *opti
     verdict_figure(ret, "late", late);
     verdict_figure(ret, "unjudged", options->eventual ? unjudged : 0);
     verdict_figure(ret, "wrong_items", judge.wrong_items);
-    char rest[64] = "";
-    if (unjudged > 0)
-        snprintf(rest, sizeof(rest), ", and %" PRIu64 " of which nobody can tell", unjudged);
-    if (options->eventual)
-        verdict_conclude(ret, history,
-                         "%" PRIu64 " operation%s; %" PRIu32 " write%s overwritten unseen%s",
-                         operations, plural(operations), forks.count,
-                         forks.count == 1 ? " was" : "s were", rest);
-    else
-        verdict_conclude(ret, history, "%" PRIu64 " operation%s, linearizable", operations,
-                         plural(operations));
+    verdict_conclude(ret, history);
     if (ret_forks)
         *ret_forks = forks;
     else

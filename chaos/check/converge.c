@@ -222,8 +222,6 @@ void check_converge(const struct history *history, const struct converge_options
     verdict_figure(ret, "vanished", judge.counts.vanished);
     verdict_figure(ret, "changed", judge.counts.changed);
     verdict_figure(ret, "phantoms", judge.phantoms);
-    verdict_conclude(ret, history, "%" PRIu64 " item%s, alike in %" PRIu32 " region%s",
-                     judge.counts.items, plural(judge.counts.items), options->scan_count,
-                     plural(options->scan_count));
+    verdict_conclude(ret, history);
     writers_deinit(&judge.writers);
 }

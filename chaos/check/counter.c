@@ -246,7 +246,5 @@ void check_counter(const struct history *history, const struct counter_options *
     verdict_figure(ret, "final_min", judge.final_min);
     verdict_figure(ret, "final_max", judge.final_max);
     verdict_figure(ret, "lost", judge.lost);
-    verdict_conclude(
-        ret, history, "%" PRIu64 " addition%s to %" PRIu64 " counter%s, %" PRIu64 " lost",
-        judge.acked, plural(judge.acked), judge.items, plural(judge.items), judge.lost);
+    verdict_conclude(ret, history);
 }

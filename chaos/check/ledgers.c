@@ -232,22 +232,6 @@ static void judge_fork(struct judge *judge, const struct chain_fork *fork)
         verdict_add_ops(judge->verdict, fork->base, fork->rival, fork->loser);
 }
 
-static void conclude(const struct judge *judge, const struct history *history, uint64_t forks,
-                     uint64_t open)
-{
-    struct buf text cleanup(buf_deinit) = {0};
-    uint64_t named = forks - judge->excused - judge->open;
-    buf_printf(&text,
-               "%" PRIu64 " write%s overwritten unseen, each in a ledger; %" PRIu64 " pair%s",
-               named, named == 1 ? " was" : "s were", judge->pairs, plural(judge->pairs));
-    if (judge->unjudged > 0)
-        buf_printf(&text, ", of which %" PRIu64 " cannot be judged", judge->unjudged);
-    if (open > 0)
-        buf_printf(&text, "; %" PRIu64 " write%s without a row, and may need none", open,
-                   open == 1 ? " is" : "s are");
-    verdict_conclude(judge->verdict, history, "%s", buf_text(&text));
-}
-
 void check_ledgers(const struct history *history, const struct ledgers_options *options,
                    struct verdict *ret)
 {
@@ -277,6 +261,6 @@ void check_ledgers(const struct history *history, const struct ledgers_options *
     verdict_figure(ret, "false_rows", judge.false_rows);
     verdict_figure(ret, "unjudged", judge.unjudged);
     verdict_figure(ret, "open", judge.open + unjudged);
-    conclude(&judge, history, forks.count, judge.open + unjudged);
+    verdict_conclude(ret, history);
     lineage_deinit(&judge.lineage);
 }

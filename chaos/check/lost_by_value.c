@@ -320,9 +320,7 @@ static void conclude(struct judge *judge)
     verdict_figure(verdict, "lost_lww", count[RPO_LWW]);
     verdict_figure(verdict, "lost_other", count[RPO_OTHER]);
     verdict_figure(verdict, "unjudged", judge->unjudged);
-    verdict_conclude(verdict, judge->history,
-                     "%" PRIu64 " acknowledged write%s; %" PRIu64 " lost, %" PRIu64 " overwritten",
-                     judge->acked, plural(judge->acked), count[RPO_UNREPLICATED], count[RPO_LWW]);
+    verdict_conclude(verdict, judge->history);
 }
 
 void check_lost_by_value(const struct history *history, const struct rpo_options *options,

@@ -394,30 +394,15 @@ static void accuse(const struct evidence *evidence, const struct missing_write *
         verdict_add_op(verdict, loss->op);
 }
 
-/* `counted` has the items of rpo_items. */
-static void count_deleted(const struct evidence *evidence, struct missing_writes *losses,
-                          bool *counted)
-{
-    for (uint32_t i = 0; i < losses->count; i++) {
-        const struct missing_write *loss = &losses->at[i];
-        uint32_t item = evidence->ops[loss->op].key;
-        if (loss->doubtful || !missing_is_rpo(loss) || loss->state != MISSING_DELETED_LATER)
-            continue;
-        losses->deleted_items += !counted[item];
-        counted[item] = true;
-    }
-}
-
 static void conclude(const struct evidence *evidence, struct missing_writes *losses,
                      struct verdict *verdict)
 {
     struct sums sums = {.counted = xcalloc(evidence->versions->item_count, sizeof(bool))};
-    uint64_t promised = verdict_get(verdict, "acked"), twice = evidence->versions->named_twice;
+    uint64_t twice = evidence->versions->named_twice;
     for (uint32_t i = 0; i < losses->count; i++) {
         add_up(evidence, &losses->at[i], &sums);
         accuse(evidence, &losses->at[i], verdict);
     }
-    count_deleted(evidence, losses, sums.counted);
     free(sums.counted);
     if (twice > 0)
         verdict_worsen(verdict, VERDICT_WRONG,
@@ -433,11 +418,7 @@ static void conclude(const struct evidence *evidence, struct missing_writes *los
     verdict_figure(verdict, "unjudged_lww", sums.doubtful_overwritten);
     verdict_figure(verdict, "unjudged_items", sums.unread);
     verdict_figure(verdict, "repeated_writes", evidence->calls.repeated);
-    verdict_conclude(verdict, evidence->history,
-                     "%" PRIu64 " acknowledged write%s; %" PRIu64 " reached no survivor, %" PRIu64
-                     " overwritten, %" PRIu64 " in doubt",
-                     promised, plural(promised), sums.rpo, sums.overwritten,
-                     sums.doubtful_rpo + sums.doubtful_overwritten);
+    verdict_conclude(verdict, evidence->history);
 }
 
 void check_lost_by_version(const struct history *history, struct versions *versions,

@@ -94,7 +94,6 @@ struct missing_writes {
     uint32_t self_refused, first_self_refused;
     uint32_t acknowledged;      /* the writes that were judged */
     uint32_t replaced_by_twins; /* versions that are gone, though their call stands */
-    uint32_t deleted_items; /* items that rpo_items leaves out because they were deleted later */
 };
 
 static inline bool missing_is_rpo(const struct missing_write *loss)

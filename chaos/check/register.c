@@ -215,8 +215,7 @@ void check_register(const struct history *history, const struct register_options
     verdict_figure(ret, "unknown_items", judge.unknown_items);
     verdict_figure(ret, "window_from_ns", judge.window_from_ns);
     verdict_figure(ret, "window_to_ns", judge.window_to_ns);
-    verdict_conclude(ret, history, "%" PRIu64 " operation%s, linearizable", judge.operations,
-                     plural(judge.operations));
+    verdict_conclude(ret, history);
     free(judge.ops);
     free(judge.moments);
 }

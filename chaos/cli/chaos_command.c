@@ -17,6 +17,7 @@
 #include "chaos/campaign/campaign.h"
 #include "chaos/campaign/worker.h"
 #include "chaos/cli/command_table.h"
+#include "chaos/live/render/render_notes.h"
 #include "chaos/report/report.h"
 #include "chaos/run/output_guard.h"
 #include "chaos/run/run.h"
@@ -236,7 +237,8 @@ static enum outcome_exit run_one(const struct arguments *arguments, uint64_t num
                                     .home = out != NULL ? out : directory,
                                     .directory = directory,
                                     .keep_data = arguments->keep_data,
-                                    .quiet = arguments->quiet};
+                                    .quiet = arguments->quiet,
+                                    .brief = arguments->quiet};
     enum outcome_exit exit_code = run_scenario(&run);
     if (out == NULL && !arguments->keep_data)
         run_retention_seal(directory);
@@ -310,7 +312,8 @@ static int recheck(const struct arguments *arguments)
     int exit_code = OUTCOME_HARNESS;
     if (report_read(arguments->words.at[1], &scenario, &outcome, &error)) {
         outcome_judge(&outcome, uv_hrtime);
-        printf("%s: %s\n", scenario.name, outcome.verdict);
+        report_summarize(&outcome);
+        render_print_outcome(&outcome, scenario.name, true);
         exit_code = (int)outcome.exit;
         if (arguments->out != NULL &&
             write_again(&outcome, arguments->words.at[1], arguments->out, &error))

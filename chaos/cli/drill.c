@@ -7,9 +7,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
 #include "chaos/cli/command_table.h"
-#include "chaos/judge/measure.h"
 #include "chaos/live/render/render_internal.h"
-#include "chaos/report/report.h"
 #include "chaos/run/run.h"
 #include "chaos/run/run_retention.h"
 #include "conflict/base/alloc.h"
@@ -281,35 +279,6 @@ static void note_short_after(const struct drill_plan *plan, const struct config 
     }
 }
 
-static bool is_unlimited(const struct outcome *outcome, enum scenario_metric metric)
-{
-    const struct scenario_expects *expects = &outcome->scenario->expect;
-    for (uint32_t i = 0; i < expects->count; i++)
-        if (expects->at[i].metric == metric || expects->at[i].metric == METRIC_MISSING)
-            return false;
-    double count;
-    return measure_data(outcome, metric, &count) && count > 0;
-}
-
-static void print_timeline(const struct outcome *outcome)
-{
-    struct buf lines cleanup(buf_deinit) = {0};
-    uint8_t homes = outcome->scenario->phases[0].until.homes_written;
-    if (homes != 0) {
-        report_home_timeline(outcome, (uint8_t)__builtin_ctz(homes), &lines);
-    } else if (measure_any_write(outcome)) {
-        buf_append_text(&lines, "result: ");
-        report_headline(outcome, &lines);
-        buf_append_text(&lines, "\n");
-    }
-    if (is_unlimited(outcome, METRIC_RPO_COUNT))
-        buf_append_text(&lines, "--rpo was not given, so the lost writes do not fail the drill\n");
-    if (is_unlimited(outcome, METRIC_LOST_UPDATES))
-        buf_append_text(
-            &lines, "--missing was not given, so the overwritten writes do not fail the drill\n");
-    command_print_text(&lines);
-}
-
 static enum outcome_exit play(const struct arguments *arguments, struct scenario *scenario,
                               struct bytes written, struct buf *error)
 {
@@ -325,10 +294,10 @@ static enum outcome_exit play(const struct arguments *arguments, struct scenario
                                     .home = directory,
                                     .directory = directory,
                                     .quiet = arguments->quiet,
-                                    .print_more = print_timeline};
+                                    .of_options = true};
     setvbuf(stdout, NULL, _IOLBF, 0);
-    if (arguments->homes != NULL || arguments->services == NULL ||
-        arguments->cluster.control != NULL)
+    if (!arguments->quiet && (arguments->homes != NULL || arguments->services == NULL ||
+                              arguments->cluster.control != NULL))
         printf("rules, Regions and link delays are from %s\n",
                arguments->homes != NULL ? arguments->homes : "the running cluster");
     return run_scenario(&run);

@@ -5,6 +5,7 @@
 #include "chaos/cli/command_table.h"
 #include "chaos/live/control/forget.h"
 #include "chaos/live/render/render_internal.h"
+#include "chaos/report/note.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
 
@@ -69,7 +70,7 @@ static void render_bounds(json_t *lost, bool gone, bool confirmed, struct buf *t
 {
     buf_printf(to, "lost: unknown, because its disk %s\n",
                gone ? "is gone" : "could not be read; the log of `tidemark up` says why");
-    buf_append_text(to, "  the last line judges the writes that the front door acknowledged, and "
+    buf_append_text(to, "  the last lines judge the writes that the front door acknowledged, and "
                         "`tidemark rpo` lists them\n");
     json_each(row, json_object_get(lost, "tables")) {
         buf_printf(to,
@@ -121,12 +122,11 @@ static void render_report(json_t *report, struct buf *to)
     }
     put_names("strong tables that still count it as a member: ", report, "strong", "", to);
     put_names("tables whose home rules still name it: ", report, "homes", "", to);
-    if (json_get_integer(lost, "counted") > 0 &&
-        strstr(text(report, "summary"), "No acknowledged write") != NULL)
+    if (json_get_integer(lost, "counted") > 0 && json_get_flag(report, "none_missing"))
         buf_append_text(to, "the writes of that list were not acknowledged at the front door, or "
                             "other writes have carried their data to the survivors\n");
     if (json_is_string(json_object_get(report, "summary")))
-        buf_printf(to, "%s\n", text(report, "summary"));
+        note_layout(json_object_get(report, "notes"), (struct note_style){0}, to);
     else
         buf_printf(to, "which acknowledged writes are missing is unknown: %s\n",
                    text(report, "why_no_summary"));
@@ -143,8 +143,11 @@ static void add_summary(const struct command_request *request, json_t *report)
     const char *why = json_get_text(lost, "error");
     if (summary == NULL && why == NULL)
         why = "the cluster gave no list";
-    json_object_update_new(report,
-                           json_pack("{s:s?, s:s?}", "summary", summary, "why_no_summary", why));
+    bool none =
+        json_get_flag(lost, "complete") && json_array_size(json_object_get(lost, "lost")) == 0;
+    json_object_update_new(report, json_pack("{s:s?, s:O*, s:s?, s:b}", "summary", summary, "notes",
+                                             json_object_get(lost, "notes"), "why_no_summary", why,
+                                             "none_missing", none));
 }
 
 int forget_command(struct invocation *invocation)

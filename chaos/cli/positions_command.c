@@ -8,6 +8,7 @@
 #include "chaos/cli/command_table.h"
 #include "chaos/live/control/control.h"
 #include "chaos/live/render/render.h"
+#include "chaos/live/render/render_notes.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
@@ -153,7 +154,7 @@ static void add_missing(const struct invocation *invocation, json_t *answer)
 {
     static const char *const copied[] = {"judged_writes", "all_writes",  "since_ms",
                                          "summary",       "resurrected", "torn_transactions",
-                                         "granted_twice", "lost_tables"};
+                                         "granted_twice", "lost_tables", "notes"};
     json_t *missing cleanup(json_release) = fetch(invocation, "/v1/lost", "from", invocation->from);
     json_t *lost cleanup(json_release) = json_array();
     json_t *overwritten cleanup(json_release) = json_array();
@@ -210,5 +211,11 @@ int rpo_command(struct invocation *invocation)
         return EXIT_USAGE;
     add_missing(invocation, answer);
     command_print(invocation, answer, render_rpo);
+    json_t *notes cleanup(json_release) = json_array();
+    json_each(note, json_object_get(answer, "notes")) /* the lists above have named the writes */
+        if (!json_get_flag(note, "listed"))
+            json_array_append(notes, note);
+    if (!invocation->json)
+        render_print_notes(notes, (struct note_style){0});
     return judge_rpo(answer);
 }

@@ -139,16 +139,11 @@ static void order(uint32_t *ops, uint32_t count, const struct history *history)
     }
 }
 
-void verdict_conclude(struct verdict *verdict, const struct history *history, const char *format,
-                      ...)
+void verdict_conclude(struct verdict *verdict, const struct history *history)
 {
     order(verdict->ops, verdict->op_count, history);
     for (uint32_t i = 0; i < verdict->more_count; i++)
         order(verdict->more[i].ops, verdict->more[i].op_count, history);
-    if (verdict->kind != VERDICT_OK)
-        return;
-    va_list arguments;
-    va_start(arguments, format);
-    say(&verdict->text, format, arguments);
-    va_end(arguments);
+    if (verdict->kind == VERDICT_OK)
+        buf_append_text(&verdict->text, "nothing wrong was found");
 }

@@ -67,9 +67,8 @@ void verdict_add_list(struct verdict *verdict, const uint32_t *ops, size_t count
 #define verdict_add_ops(verdict, ...)                                                              \
     verdict_add_list(verdict, (uint32_t[]){__VA_ARGS__},                                           \
                      sizeof((uint32_t[]){__VA_ARGS__}) / sizeof(uint32_t))
-/* The sentence of a verdict that is OK to the end; puts the operations in order. */
+/* Puts the operations in order. A verdict that is OK tells what it has seen by its figures. */
 struct history;
-void verdict_conclude(struct verdict *verdict, const struct history *history, const char *format,
-                      ...) __attribute__((format(printf, 3, 4)));
+void verdict_conclude(struct verdict *verdict, const struct history *history);
 
 #endif

@@ -133,8 +133,10 @@ void journal_tally_mistake(struct journal_tally *tally, const struct journal_row
                            const struct tail *tail)
 {
     tally->denied += tail->head.error == API_ACCESS_DENIED;
-    if (tally->mistakes++ == 0)
-        note_refusal(tally->mistake, row, tail);
+    if (tally->mistakes++ > 0)
+        return;
+    note_refusal(tally->mistake, row, tail);
+    tally->mistake_error = tail->head.error;
 }
 
 void journal_tally_gap(struct journal_tally *tally, const struct journal_gap *gap)

@@ -49,6 +49,7 @@ struct journal_tally {
     uint64_t mistakes;
     uint64_t denied; /* those of them that a policy did not allow */
     char mistake[TALLY_REFUSAL_MAX];
+    enum api_error mistake_error;
     uint64_t ignored_headers[WORK_HEADER_COUNT]; /* requests with a bad value of each */
     /* Reads that were done, and that their Region has marked as stale. */
     struct {

@@ -179,8 +179,7 @@ static void judge_recount(struct judge *judge, const struct rpo_options *options
                        " lost writes, the clients of %" PRIu64 " and of %" PRIu64
                        " that they do not know",
                        own, count, open);
-    verdict_conclude(verdict, &outcome->history,
-                     "the Regions' own logs tell of %" PRIu64 " lost writes", own);
+    verdict_conclude(verdict, &outcome->history);
     end(judge);
 }
 
@@ -325,6 +324,29 @@ static bool is_decided(const struct outcome *outcome, const struct outcome_expec
            (!within || scenario_expect_holds(expect, expect->limit) == holds);
 }
 
+enum judge_gap judge_find_gap(const struct outcome *outcome)
+{
+    double count;
+    if (outcome->tally.has_gap || outcome->shortened)
+        return outcome->tally.has_gap ? JUDGE_GAP_JOURNAL : JUDGE_GAP_FORGOTTEN;
+    if (outcome_has_event(outcome, OUTCOME_UNREADABLE))
+        return JUDGE_GAP_UNREADABLE;
+    if (measure_doubt(outcome, METRIC_MISSING) > 0)
+        return JUDGE_GAP_DOUBTFUL;
+    if (outcome->direct_writes > 0)
+        return JUDGE_GAP_DIRECT;
+    if (outcome->missing.count == 0 && outcome_find_emptied(outcome) != NULL)
+        return JUDGE_GAP_EMPTIED;
+    return measure_any_write(outcome) && !measure_data(outcome, METRIC_RPO_COUNT, &count)
+               ? JUDGE_GAP_UNCOUNTED
+               : JUDGE_COMPLETE;
+}
+
+bool judge_is_incomplete(const struct outcome *outcome)
+{
+    return outcome->ongoing && judge_find_gap(outcome) != JUDGE_COMPLETE;
+}
+
 static void measure(struct outcome *outcome, struct outcome_expect *expect)
 {
     bool strong = outcome->scenario->cluster.mode == SCENARIO_STRONG;
@@ -341,6 +363,9 @@ static void measure(struct outcome *outcome, struct outcome_expect *expect)
             measure_expect(outcome, expect->expect, &expect->actual) && is_decided(outcome, expect);
     }
     expect->holds = expect->known && scenario_expect_holds(expect->expect, expect->actual);
+    if (expect->holds && judge_is_incomplete(outcome) &&
+        scenario_metric_info(expect->expect->metric)->unit != METRIC_UNIT_TIME)
+        expect->known = expect->holds = false;
 }
 
 static void measure_expects(struct outcome *outcome)
@@ -359,14 +384,8 @@ static void measure_expects(struct outcome *outcome)
 /* A fault that was drawn may hit nothing: it may come in the way of another. */
 static bool is_excused(const struct outcome *outcome, const struct outcome_fault *fault)
 {
-    const struct scenario *scenario = outcome->scenario;
-    for (uint32_t i = 0; i < scenario->phase_count; i++)
-        for (uint32_t j = 0; j < scenario->phases[i].fault_count; j++) {
-            const struct scenario_fault *asked = &scenario->phases[i].faults[j];
-            if (asked->drawn && strcmp(asked->id, fault->id) == 0)
-                return true;
-        }
-    return false;
+    const struct scenario_fault *asked = scenario_find_fault(outcome->scenario, fault->id);
+    return asked != NULL && asked->drawn;
 }
 
 const struct outcome_fault *judge_dud(const struct outcome *outcome)
@@ -394,20 +413,28 @@ const struct outcome_check *judge_disagreement(const struct outcome *outcome)
                                                                                          : NULL;
 }
 
+enum outcome_exit judge_limit(const struct outcome *outcome, const struct outcome_expect *found)
+{
+    return !found->known                               ? OUTCOME_UNKNOWN
+           : found->holds                              ? OUTCOME_PASS
+           : measure_is_timing(outcome, found->expect) ? OUTCOME_SLOW
+                                                       : OUTCOME_WRONG;
+}
+
 static enum outcome_exit exit_of(const struct outcome *outcome)
 {
     bool wrong = judge_first_check(outcome, VERDICT_WRONG) != NULL;
-    bool unknown = judge_first_check(outcome, VERDICT_UNKNOWN) != NULL;
+    bool unknown =
+        judge_first_check(outcome, VERDICT_UNKNOWN) != NULL || judge_is_incomplete(outcome);
     bool slow = outcome->stopped != NULL;
     if (outcome->harness != NULL || judge_disagreement(outcome) != NULL ||
         judge_dud(outcome) != NULL)
         return OUTCOME_HARNESS;
     for (uint32_t i = 0; i < outcome->expect_count; i++) {
-        const struct outcome_expect *expect = &outcome->expects[i];
-        bool timing = measure_is_timing(outcome, expect->expect);
-        wrong = wrong || (expect->known && !expect->holds && !timing);
-        unknown = unknown || !expect->known;
-        slow = slow || (expect->known && !expect->holds && timing);
+        enum outcome_exit own = judge_limit(outcome, &outcome->expects[i]);
+        wrong |= own == OUTCOME_WRONG;
+        unknown |= own == OUTCOME_UNKNOWN;
+        slow |= own == OUTCOME_SLOW;
     }
     for (uint32_t i = 0; i < outcome->phase_count; i++)
         slow = slow || outcome->phases[i].timed_out;
@@ -434,5 +461,4 @@ void outcome_judge(struct outcome *outcome, uint64_t (*now_ns)(void))
     measure_users(outcome);
     measure_expects(outcome);
     outcome->exit = exit_of(outcome);
-    outcome->verdict = judge_sentence(outcome);
 }

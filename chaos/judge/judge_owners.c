@@ -26,9 +26,6 @@ bool judge_owners(struct outcome *outcome, struct verdict *ret)
     verdict_figure(ret, "takeovers", takeovers);
     verdict_figure(ret, "old_owners_silent", fenced);
     verdict_figure(ret, "old_owners_answers", answers);
-    verdict_conclude(ret, &outcome->history,
-                     "%" PRIu64 " takeover%s by a spare; %" PRIu64
-                     " old owner%s still lived then, and answered nothing",
-                     takeovers, plural(takeovers), fenced, plural(fenced));
+    verdict_conclude(ret, &outcome->history);
     return true;
 }

@@ -146,8 +146,7 @@ bool judge_program_reads(struct outcome *outcome, struct verdict *ret)
     if (!take_excerpt(outcome, chosen, EXCERPT_READS, &excerpt))
         return false;
     check_staleness(&excerpt.history, &(struct staleness_options){0}, table, ret);
-    if (outcome->tally.sampled)
-        buf_append_text(&ret->text, "; of Query, Scan and BatchGetItem only a sample is counted");
+    verdict_figure(ret, "sampled", outcome->tally.sampled);
     for (uint32_t i = 0; i < table->count; i++)
         table->rows[i].worst = excerpt.sources[table->rows[i].worst];
     return true;

@@ -69,8 +69,8 @@ void judge_tables(struct outcome *outcome, struct verdict *ret)
         if (outcome->tables[i].fate == OUTCOME_TABLE_DELETED)
             *(outcome->tables[i].final.split ? &split : &deleted) += 1;
     }
-    count -= split; /* their successors are counted */
-    verdict_conclude(ret, &outcome->history,
-                     "%u table%s: %u kept, %u deleted by the program, %u lost", count,
-                     plural(count), kept, deleted, count - kept - deleted);
+    verdict_figure(ret, "kept", kept);
+    verdict_figure(ret, "deleted", deleted);
+    verdict_figure(ret, "lost", count - split - kept - deleted); /* a split one has successors */
+    verdict_conclude(ret, &outcome->history);
 }

@@ -52,7 +52,7 @@ struct measure_bounds measure_bounds(const struct outcome *outcome,
                                      const struct scenario_expect *expect);
 /* measure_expect for all Regions and requests. */
 bool measure_data(const struct outcome *outcome, enum scenario_metric metric, double *ret);
-/* The same where it is exact: the one figure that the sentence, the page and result.json all give.
+/* The same where it is exact: the one figure that the report, the page and result.json all give.
  * False: it is unknown. */
 bool measure_known(const struct outcome *outcome, enum scenario_metric metric, double *ret);
 /* How much greater than measure_expect's answer the number may be in truth, as some of what it
@@ -113,8 +113,8 @@ double measure_time(uint64_t ns);
 /* measure_users.c, and its part in measure_stacks.c: they fill outcome->users. */
 void measure_users(struct outcome *outcome);
 void measure_stacks(struct outcome *outcome);
-/* Why the users' outage is not known exactly, as a clause; NULL: it is. */
-const char *measure_user_doubt(const struct outcome *outcome);
+/* Why the users' outage is not known exactly. */
+enum user_doubt measure_user_doubt(const struct outcome *outcome);
 
 /* measure_homes.c */
 /* Fills outcome->homes.times. */

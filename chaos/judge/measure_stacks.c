@@ -206,9 +206,9 @@ static void find_moves(struct outcome *outcome)
     }
     users->moved = move_ns > 0 && __builtin_popcountll(used) > 1;
     if (untried || only_early)
-        users->move_unseen = "no user sent a request during a move";
+        users->move_doubt = USER_DOUBT_UNTRIED;
     else if (request_ns > 0 && (outcome->user_log.moving || move_ns > request_ns))
-        users->move_unseen = "the load ended before the last move or failback was over";
+        users->move_doubt = USER_DOUBT_UNENDED;
 }
 
 void measure_of_both_wrote(const struct outcome *outcome, const struct scenario_expect *expect,
@@ -217,10 +217,10 @@ void measure_of_both_wrote(const struct outcome *outcome, const struct scenario_
     (void)expect;
     uint64_t ns = outcome->users.overlap_ns;
     bool whole = measure_has_all_requests(outcome) && outcome->direct_writes == 0 &&
-                 !outcome->shortened && !outcome->users.move_unseen &&
+                 !outcome->shortened && outcome->users.move_doubt == USER_SURE &&
                  outcome->user_log.forgotten_ns == 0;
     if (outcome_has_service(outcome) && measure_any_write(outcome) &&
-        (whole || ns > 0 || outcome->users.move_unseen))
+        (whole || ns > 0 || outcome->users.move_doubt != USER_SURE))
         *bounds = (struct measure_bounds){true, ns, whole ? ns : RTO_UNKNOWN};
 }
 

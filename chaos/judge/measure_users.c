@@ -51,7 +51,6 @@ static void count_rows(struct outcome *outcome)
         if (row->kind == USER_LEFT && has_given_up(outcome, row))
             row->kind = USER_UNANSWERED;
         users->counts[row->kind] += row->count;
-        users->crashed |= (uint64_t)(row->kind == USER_CRASHED) << row->region;
         users->bad += user_is_bad(row->kind) ? row->count : 0;
         users->good += user_is_good(row->kind) ? row->count : 0;
         if (user_is_good(row->kind))
@@ -269,19 +268,6 @@ static bool is_untried(const struct outcome *outcome, const struct outcome_fault
     return had_users;
 }
 
-static const char *why_unended(struct outcome *outcome, uint8_t region)
-{
-    static const char unended[] = "the errors were not seen to end";
-    unsigned off = 0;
-    user_log_each(row, &outcome->user_log)
-        user_row_track(row, USER_OFF, &off);
-    if (off >> region & 1 || outcome->scenario->service.policy != SERVICE_MANUAL)
-        return unended;
-    return outcome_text(outcome,
-                        "%s; under the policy `manual`, users stay in %s until it is switched off",
-                        unended, outcome_regions_text(outcome, UINT64_C(1) << region));
-}
-
 static enum user_doubt find_doubt(struct outcome *outcome)
 {
     struct user_figures *users = &outcome->users;
@@ -290,44 +276,25 @@ static enum user_doubt find_doubt(struct outcome *outcome)
         return USER_DOUBT_EARLIER;
     if (users->counts[USER_WAITING] > 0)
         return USER_DOUBT_WAITING;
-    for (uint32_t i = 0; i < outcome->fault_count; i++) {
-        const struct outcome_fault *fault = &outcome->faults[i];
-        if (!is_untried(outcome, fault))
-            continue;
-        users->why = outcome_text(outcome, "no user sent a request when the fault %s struck %s",
-                                  scenario_verb_info(fault->verb)->name,
-                                  outcome_regions_text(outcome, fault->regions));
-        return USER_DOUBT_UNTRIED;
-    }
-    for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
-        if (!has_recovered(outcome, i)) {
-            users->why = why_unended(outcome, i);
+    for (users->doubted = 0; users->doubted < outcome->fault_count; users->doubted++)
+        if (is_untried(outcome, &outcome->faults[users->doubted]))
+            return USER_DOUBT_UNTRIED;
+    for (users->doubted = 0; users->doubted < SCENARIO_REGIONS_MAX; users->doubted++) {
+        if (!has_recovered(outcome, (uint8_t)users->doubted))
             return USER_DOUBT_UNENDED;
-        }
-        if (!paused_in_errors(outcome, i))
-            continue;
-        users->why =
-            outcome_text(outcome, "no user sent a request for over a second after errors in %s",
-                         outcome_regions_text(outcome, UINT64_C(1) << i));
-        return USER_DOUBT_UNTRIED;
+        if (paused_in_errors(outcome, (uint8_t)users->doubted))
+            return USER_DOUBT_PAUSED;
     }
     return USER_SURE;
 }
 
-const char *measure_user_doubt(const struct outcome *outcome)
+enum user_doubt measure_user_doubt(const struct outcome *outcome)
 {
-    const char *const texts[] = {
-        [USER_DOUBT_EARLIER] = "errors may have begun before the time that was judged",
-        [USER_DOUBT_WAITING] = "requests of users were still waiting for their answers",
-        [USER_DOUBT_UNENDED] = outcome->users.why,
-        [USER_DOUBT_UNTRIED] = outcome->users.why};
     const struct user_figures *users = &outcome->users;
-    if (users->good + users->bad + users->counts[USER_WAITING] + users->counts[USER_LEFT] == 0)
-        return outcome->recent ? "no request reached the switch in the time that was judged"
-                               : "no request reached the switch, which is at $TIDEMARK_SERVICE_URL";
-    return users->good + users->bad == 0 && users->doubt == USER_SURE
-               ? "no user waited for an answer"
-               : texts[users->doubt];
+    bool waited = users->counts[USER_WAITING] + users->counts[USER_LEFT] > 0;
+    return users->good + users->bad == 0 && (!waited || users->doubt == USER_SURE)
+               ? USER_DOUBT_NO_ANSWER
+               : users->doubt;
 }
 
 /* ---- The figures ---- */
@@ -348,7 +315,8 @@ void measure_of_user_outage(const struct outcome *outcome, const struct scenario
                             struct measure_bounds *bounds)
 {
     const struct user_figures *users = &outcome->users;
-    bool sure = measure_user_doubt(outcome) == NULL, of_wait = expect->metric == METRIC_FAILOVER;
+    bool sure = measure_user_doubt(outcome) == USER_SURE,
+         of_wait = expect->metric == METRIC_FAILOVER;
     uint64_t ns = length_of(of_wait ? users->longest.span : users->outage);
     numbers_raise(&ns, of_wait ? users->slowest_ns : 0);
     numbers_raise(&ns, of_wait ? users->waiting_ns : 0);

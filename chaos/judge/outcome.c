@@ -34,6 +34,7 @@ void outcome_deinit(struct outcome *outcome)
 {
     for (uint32_t i = 0; i < outcome->check_count; i++)
         verdict_deinit(&outcome->checks[i].verdict);
+    json_decref(outcome->notes);
     rpo_losses_deinit(&outcome->losses);
     rto_table_deinit(&outcome->rto);
     staleness_table_deinit(&outcome->staleness);
@@ -148,6 +149,16 @@ const char *outcome_regions_text(struct outcome *outcome, uint64_t regions)
             text =
                 outcome_text(outcome, "%s%s%s", text, *text ? ", " : "", cluster->region[i].name);
     return text;
+}
+
+const struct outcome_table *outcome_find_emptied(const struct outcome *outcome)
+{
+    for (uint32_t i = 0; i < outcome->table_count; i++) {
+        const struct outcome_table *table = &outcome->tables[i];
+        if (outcome_table_is_lost(table) && table->final.away == 0 && table->had_items)
+            return table;
+    }
+    return NULL;
 }
 
 bool outcome_has_namesake(const struct outcome *outcome, const struct outcome_table *table)

@@ -9,6 +9,7 @@
  * All times are ns of the harness's CLOCK_MONOTONIC; `began_ns` is the run's zero. A Region is its
  * index in the scenario. Texts and arrays live in the outcome's arena. */
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -45,7 +46,8 @@ struct outcome_fault {
     uint64_t regions;        /* bits: whose lanes it shades */
     uint64_t from_ns, to_ns; /* to: 0 while it lasts */
     const char *evidence; /* "14 connections reset, 3120 bytes held", "offset read back: 200 ms" */
-    uint64_t setting;     /* for recorder_faults.c: it changes when the fault is set anew */
+    uint64_t setting;     /* for recorder_faults.c; of link.delay, its milliseconds */
+    bool amended;         /* the setting has changed since the fault began */
     bool effective;       /* it was seen to take effect */
     bool refused;         /* it could not be begun; evidence says why */
 };
@@ -68,8 +70,8 @@ struct outcome_event {
 #define OUTCOME_FENCED "fenced"         /* the old owner was asked, and did not answer */
 #define OUTCOME_TWO_OWNERS "two-owners" /* it answered */
 
-/* Kinds of events of chaos/aws: one of the timeline, a sentence of the summary, and a sentence that
- * the verdict has too. */
+/* Kinds of events of chaos/aws: one of the timeline, a note of the report, and a note that the
+ * verdict has too. */
 #define OUTCOME_AWS "aws"
 #define OUTCOME_AWS_SUMMARY "aws-summary"
 #define OUTCOME_AWS_TROUBLE "aws-trouble"
@@ -186,6 +188,7 @@ struct outcome_expect {
     bool known;    /* there was something to measure */
     double actual; /* INFINITY: never, of a time */
     bool holds;
+    json_t *note; /* one of the outcome's */
 };
 
 /* Exit codes of `tidemark chaos run`, and what stands behind them. */
@@ -240,6 +243,7 @@ struct outcome {
     struct final_conflict *conflicts;
     uint32_t conflict_count;
     bool conflicts_whole;
+    bool of_options; /* the scenario's `expect` comes from the options of `report` or `drill` */
     /* It tells of a cluster that still runs. Requests before began_ns are left out. */
     bool ongoing;
     bool recent;               /* the cluster ran before began_ns too */
@@ -247,6 +251,8 @@ struct outcome {
     bool shortened;            /* it begins later than was asked for */
     bool writes_under_way;     /* some had begun at the end, and were too young to be judged */
     bool arriving;             /* a survivor may yet get writes of a Region that has stopped */
+    bool stalled;              /* or it may have them, and cannot store them */
+    const char *journal_lack;  /* why the journal lacks rows although it shows no gap; or NULL */
     bool resumed;              /* it was started on the data of an earlier start */
     uint64_t paused_regions;   /* bits: of down_regions */
     uint64_t left_out_regions; /* bits: the writes that were made in them are not judged */
@@ -297,7 +303,11 @@ struct outcome {
     struct staleness_table staleness;
     struct chain_forks forks;
     enum outcome_exit exit;
-    const char *verdict; /* one sentence for people: "pass: nothing acknowledged was lost ..." */
+
+    /* report_summarize fills the rest (chaos/report/note.h). */
+    json_t *notes;
+    const char *verdict;    /* the notes that decide it, on one line: "pass: ..." */
+    const char *incomplete; /* why a live report may lack missing writes; NULL: it has all */
 };
 
 /* The outcome holds on to the scenario. */
@@ -348,6 +358,14 @@ bool outcome_add_outage(struct outcome *outcome, struct takeover_outage outage);
 bool outcome_add_stray(struct outcome *outcome, struct outcome_stray stray);
 /* "us-east-1, eu-west-1", in the arena. */
 const char *outcome_regions_text(struct outcome *outcome, uint64_t regions);
+/* Whether no Region serves it any more, although nobody has deleted it. */
+static inline bool outcome_table_is_lost(const struct outcome_table *table)
+{
+    return table->fate == OUTCOME_TABLE_GONE || table->fate == OUTCOME_TABLE_GONE_ALONE ||
+           (table->fate == OUTCOME_TABLE_KEPT && table->final.lost);
+}
+/* A table that was lost with items, which a load, a restore or an import may have written. */
+const struct outcome_table *outcome_find_emptied(const struct outcome *outcome);
 /* Whether the table is kept, and another one of its name is too. */
 bool outcome_has_namesake(const struct outcome *outcome, const struct outcome_table *table);
 /* Whether `other` is kept, and was split from the same global table as `table`. */
@@ -364,7 +382,7 @@ static inline bool outcome_has_event(const struct outcome *outcome, const char *
 const char *outcome_table_text(struct outcome *outcome, const struct outcome_table *table);
 
 /* judge.c: runs the checkers that the workload calls for, on what the outcome holds of the run, and
- * fills all from `checks` on. Pure. now_ns is called to time checkers; NULL: not timed. */
+ * fills all from `checks` to `exit`. Pure. now_ns is called to time checkers; NULL: not timed. */
 void outcome_judge(struct outcome *outcome, uint64_t (*now_ns)(void));
 
 #endif

@@ -32,7 +32,9 @@ enum user_doubt {
     USER_DOUBT_EARLIER, /* the log begins too late */
     USER_DOUBT_WAITING,
     USER_DOUBT_UNENDED,
-    USER_DOUBT_UNTRIED /* no user sent a request during a fault */
+    USER_DOUBT_UNTRIED,  /* no user sent a request during a fault */
+    USER_DOUBT_PAUSED,   /* or for over a second after errors */
+    USER_DOUBT_NO_ANSWER /* no request was good or bad */
 };
 
 /* A time in which a Region's health checks passed while its requests to DynamoDB failed. */
@@ -47,18 +49,17 @@ struct user_figures {
     uint64_t slowest_ns, waiting_ns; /* the longest of the good requests, and of those that wait */
     struct user_span outage;
     enum user_doubt doubt;
-    const char *why; /* the last two doubts as a clause */
+    uint32_t doubted; /* the index of the fault if UNTRIED, or of the Region */
     uint32_t period_count;
     struct user_period longest;
-    uint64_t crashed; /* bits: Regions whose copy ended by itself, or did not start */
     struct user_green green[SCENARIO_REGIONS_MAX];
 
     struct user_span
         *overlaps; /* in order: the times in which a table took writes in two Regions */
     uint32_t overlap_count;
     uint64_t overlap_ns, overlap_regions;
-    bool moved;              /* routing has changed, and two Regions had users */
-    const char *move_unseen; /* why the load has not shown what a move costs; NULL: it has */
+    bool moved;                 /* routing has changed, and two Regions had users */
+    enum user_doubt move_doubt; /* UNTRIED or UNENDED: the load has not shown what a move costs */
 };
 
 #endif

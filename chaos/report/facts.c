@@ -22,18 +22,17 @@ const char *facts_exit(enum outcome_exit exit)
     return words[exit];
 }
 
+const char *facts_exit_text(enum outcome_exit exit)
+{
+    return exit == OUTCOME_HARNESS ? "harness error"
+           : exit == OUTCOME_SLOW  ? "too slow"
+                                   : facts_exit(exit);
+}
+
 const char *facts_region(const struct outcome *outcome, uint8_t region)
 {
     const struct scenario_cluster *cluster = &outcome->scenario->cluster;
     return region < cluster->region_count ? cluster->region[region].name : "";
-}
-
-void facts_regions(const struct outcome *outcome, uint64_t regions, struct buf *to)
-{
-    uint32_t count = (uint32_t)__builtin_popcountll(regions);
-    for (uint32_t i = 0; i < count; i++, regions &= regions - 1)
-        buf_printf(to, "%s%s", text_separator(i, count),
-                   facts_region(outcome, (uint8_t)__builtin_ctzll(regions)));
 }
 
 json_t *facts_regions_json(const struct outcome *outcome, uint64_t index_set)
@@ -94,23 +93,61 @@ struct facts_range facts_figure(const struct outcome *outcome, enum scenario_met
     return (struct facts_range){least, isinf(doubt) ? NAN : least + doubt};
 }
 
-struct phrase facts_range_in(struct phrase (*text)(enum scenario_metric, double),
-                             enum scenario_metric metric, struct facts_range range)
+struct facts_range facts_of_limit(const struct outcome *outcome, const struct outcome_expect *found)
 {
-    if (range.least == range.most ||
-        (isfinite(range.most) &&
-         strcmp(text(metric, range.least).text, text(metric, range.most).text) == 0))
-        return text(metric, range.least);
-    if (isfinite(range.most))
-        return text_phrase("between %s and %s", text(metric, range.least).text,
-                           text(metric, range.most).text);
-    return range.least > 0 ? text_phrase("at least %s", text(metric, range.least).text)
-                           : text_phrase("unknown");
+    struct measure_bounds bounds = measure_bounds(outcome, found->expect);
+    if (bounds.measured)
+        return facts_times(bounds.least_ns, bounds.most_ns);
+    if (measure_doubt(outcome, found->expect->metric) > 0)
+        return facts_figure(outcome, found->expect->metric, found->expect->region);
+    double actual = found->known ? found->actual : NAN;
+    return (struct facts_range){actual, actual};
+}
+
+json_t *facts_value(enum scenario_metric metric, double value)
+{
+    if (isnan(value))
+        return json_null();
+    if (isinf(value))
+        return json_string("never");
+    if (scenario_metric_info(metric)->unit == METRIC_UNIT_BOOL)
+        return json_boolean(value != 0);
+    if (scenario_metric_info(metric)->unit == METRIC_UNIT_TIME)
+        return json_real(value / 1e9);
+    return value == floor(value) && value < 0x1p53 ? json_integer((json_int_t)value)
+                                                   : json_real(value);
+}
+
+struct phrase facts_text(enum scenario_metric metric, double value)
+{
+    enum metric_unit unit = scenario_metric_info(metric)->unit;
+    if (unit == METRIC_UNIT_NUMBER && value == floor(value) && value >= 0 && value < 0x1p53)
+        return text_count((uint64_t)value);
+    if (unit == METRIC_UNIT_NUMBER && isfinite(value))
+        return text_phrase(value < 100 ? "%.3g" : "%.0f", value);
+    if (unit != METRIC_UNIT_TIME || isinf(value))
+        return measure_text(metric, value);
+    if (value < 999.5e6)
+        return text_phrase(value > 0 && value < 9.95e6 ? "%.1f ms" : "%.0f ms", value / 1e6);
+    return text_phrase("%.1f s", value / 1e9);
+}
+
+bool facts_is_exact(enum scenario_metric metric, struct facts_range range)
+{
+    return range.least == range.most ||
+           (isfinite(range.least) && isfinite(range.most) &&
+            strcmp(facts_text(metric, range.least).text, facts_text(metric, range.most).text) == 0);
 }
 
 struct phrase facts_range_text(enum scenario_metric metric, struct facts_range range)
 {
-    return facts_range_in(measure_text, metric, range);
+    if (facts_is_exact(metric, range))
+        return facts_text(metric, range.least);
+    if (isfinite(range.most))
+        return text_phrase("between %s and %s", facts_text(metric, range.least).text,
+                           facts_text(metric, range.most).text);
+    return range.least > 0 ? text_phrase("at least %s", facts_text(metric, range.least).text)
+                           : text_phrase("unknown");
 }
 
 void facts_command(const struct outcome *outcome, struct buf *to)

@@ -7,27 +7,13 @@
 
 #include <math.h>
 
-#include "chaos/base/text/text_output.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/judge/measure.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/findings.h"
 #include "conflict/base/alloc.h"
 
 enum { FIGURES_VERSION = 1 };
-
-static json_t *value_of(enum scenario_metric metric, double value)
-{
-    if (isnan(value))
-        return json_null();
-    if (isinf(value))
-        return json_string("never");
-    if (scenario_metric_info(metric)->unit == METRIC_UNIT_BOOL)
-        return json_boolean(value != 0);
-    if (scenario_metric_info(metric)->unit == METRIC_UNIT_TIME)
-        return json_real(value / 1e9);
-    return value == floor(value) && value < 0x1p53 ? json_integer((json_int_t)value)
-                                                   : json_real(value);
-}
 
 #define SAMPLING_NS 5e8 /* bounds of `lag` that are closer than this come from sampling */
 
@@ -45,20 +31,20 @@ static json_t *figures_of(const struct outcome *outcome, uint8_t region, json_t 
         bool sampled = metric == METRIC_LAG && !isnan(range.least) &&
                        (outcome->ongoing || range.most - range.least < SAMPLING_NS);
         json_object_set_new(figures, name,
-                            exact || sampled ? value_of(metric, range.least) : json_null());
+                            exact || sampled ? facts_value(metric, range.least) : json_null());
         if (metric == METRIC_CONVERGE && exact && measure_converge_is_bound(outcome))
             range.least = 0; /* the figure stays a number, for programs that read it */
         if (bounds != NULL && range.least != range.most && !isnan(range.least))
             json_object_set_new(bounds, name,
-                                json_pack("{so,so}", "at_least", value_of(metric, range.least),
-                                          "at_most", value_of(metric, range.most)));
+                                json_pack("{so,so}", "at_least", facts_value(metric, range.least),
+                                          "at_most", facts_value(metric, range.most)));
     }
     return figures;
 }
 
 static json_t *seconds_of(uint64_t ns)
 {
-    return ns == RTO_UNKNOWN ? json_null() : value_of(METRIC_FAILOVER, measure_time(ns));
+    return ns == RTO_UNKNOWN ? json_null() : facts_value(METRIC_FAILOVER, measure_time(ns));
 }
 
 /* Details of `failover` and `item_failover` that no limit can name. */
@@ -96,37 +82,54 @@ static json_t *homes_of(const struct outcome *outcome)
     return homes;
 }
 
-static json_t *summary_of(const struct outcome *outcome)
+/* `summary` has a line for each note on the users. */
+static json_t *users_of(const struct outcome *outcome)
 {
-    json_t *list = json_array();
-    for (enum report_topic topic = 0; topic < REPORT_TOPIC_COUNT; topic++) {
-        struct buf text cleanup(buf_deinit) = {0};
-        report_sentence(outcome, topic, &text);
-        json_array_append_new(list, json_stringn((const char *)text.at, text.len));
-    }
-    return list;
+    const struct user_figures *users = &outcome->users;
+    if (!outcome_has_service(outcome))
+        return NULL;
+    json_t *lines = json_array();
+    json_each(note, outcome->notes)
+        if (note_has(note, "topics", "users"))
+            json_array_append(lines, json_object_get(note, "text"));
+    return json_pack("{so,sI,sI,sI}", "summary", lines, "good", (json_int_t)users->good, "bad",
+                     (json_int_t)users->bad, "client_errors",
+                     (json_int_t)users->counts[USER_CLIENT_ERROR]);
 }
 
-void report_figures(const struct outcome *outcome, struct buf *to)
+json_t *report_words(const struct outcome *outcome, const char *member, const char *text)
+{
+    struct buf words cleanup(buf_deinit) = {0};
+    json_t *notes cleanup(json_decrefp) = note_select(outcome->notes, member, text);
+    note_join(notes, (struct note_style){.no_advice = strcmp(member, "part") == 0}, &words);
+    return json_string(buf_text(&words));
+}
+
+json_t *report_figures_new(const struct outcome *outcome)
 {
     const struct scenario_cluster *cluster = &outcome->scenario->cluster;
     json_t *regions = json_object(), *bounds = json_object();
     for (uint8_t i = 0; i < cluster->region_count; i = scenario_next_data(cluster, i))
         json_object_set_new(regions, facts_region(outcome, i), figures_of(outcome, i, NULL));
-    struct buf headline cleanup(buf_deinit) = {0};
-    report_headline(outcome, &headline);
     json_t *figures = figures_of(outcome, SCENARIO_REGION_ALL, bounds);
     bool complete = measure_any_write(outcome) && outcome->direct_writes == 0;
     json_t *findings = outcome_is_program(outcome) ? findings_json(outcome, complete) : json_null();
     const struct failover_wait *most = &outcome->failover.time.most;
-    text_document_take(json_pack("{si,ss,so,ss,so,so,so,so,so,so,so,so,so,so*}", "version",
-                                 FIGURES_VERSION, "result", facts_exit(outcome->exit), "verdict",
-                                 text_json_new(outcome->verdict), "headline", buf_text(&headline),
-                                 "summary", summary_of(outcome), "figures", figures, "bounds",
-                                 bounds, "failover_from",
-                                 report_mark_json(outcome, most, &most->from), "failover_to",
-                                 report_mark_json(outcome, most, &most->to), "findings", findings,
-                                 "waits", waits_of(outcome), "homes", homes_of(outcome), "regions",
-                                 regions, "users", report_users_json(outcome)),
-                       to);
+    json_t *summary = json_pack("[ooo]", report_words(outcome, "topics", "faults"),
+                                report_words(outcome, "topics", "service"),
+                                report_words(outcome, "topics", "missing"));
+    return json_pack("{si,ss,so,so,so,sO,so,so,so,so,so,so,so,so,so*}", "version", FIGURES_VERSION,
+                     "result", facts_exit(outcome->exit), "verdict",
+                     text_json_new(outcome->verdict), "headline",
+                     report_words(outcome, "part", "headline"), "summary", summary, "notes",
+                     outcome->notes, "figures", figures, "bounds", bounds, "failover_from",
+                     report_mark_json(outcome, most, &most->from), "failover_to",
+                     report_mark_json(outcome, most, &most->to), "findings", findings, "waits",
+                     waits_of(outcome), "homes", homes_of(outcome), "regions", regions, "users",
+                     users_of(outcome));
+}
+
+void report_figures(const struct outcome *outcome, struct buf *to)
+{
+    text_document_take(report_figures_new(outcome), to);
 }

@@ -5,24 +5,7 @@
 #include "chaos/judge/measure.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/lost.h"
-#include "chaos/report/summary.h"
 #include "conflict/base/alloc.h"
-
-enum { NAMED_MAX = 3, TABLES_NAMED_MAX = 6 };
-
-bool findings_is_lost(const struct outcome_table *table)
-{
-    return table->fate == OUTCOME_TABLE_GONE || table->fate == OUTCOME_TABLE_GONE_ALONE ||
-           (table->fate == OUTCOME_TABLE_KEPT && table->final.lost);
-}
-
-bool findings_any(const struct outcome *outcome)
-{
-    for (uint32_t i = 0; i < outcome->table_count; i++)
-        if (findings_is_lost(&outcome->tables[i]))
-            return true;
-    return outcome->missing.finding_count > 0;
-}
 
 static const struct history_op *op_at(const struct outcome *outcome, uint32_t op)
 {
@@ -39,13 +22,11 @@ static const char *key_of(const struct outcome *outcome, uint32_t op)
     return outcome->versions->items[op_at(outcome, op)->key].key;
 }
 
-static bool is_part(const struct missing_finding *finding, uint32_t index, bool standing)
+bool findings_is_part(const struct missing_finding *finding, uint32_t index, bool standing)
 {
     return finding->parts[index] != MISSING_PART_NONE &&
            (finding->parts[index] == MISSING_PART_STANDS) == standing;
 }
-
-/* ---- For programs ---- */
 
 static json_t *item_json(const struct outcome *outcome, uint32_t op)
 {
@@ -65,7 +46,7 @@ static json_t *parts_json(const struct outcome *outcome, const struct missing_fi
 {
     json_t *items = json_array();
     for (uint32_t i = 0; i < finding->count; i++)
-        if (is_part(finding, i, standing))
+        if (findings_is_part(finding, i, standing))
             json_array_append_new(items, item_json(outcome, finding->op + i));
     return items;
 }
@@ -93,7 +74,7 @@ static json_t *tables_json(const struct outcome *outcome)
     json_t *tables = json_array();
     for (uint32_t i = 0; i < outcome->table_count; i++) {
         const struct outcome_table *table = &outcome->tables[i];
-        if (!findings_is_lost(table))
+        if (!outcome_table_is_lost(table))
             continue;
         json_t *regions = facts_regions_json(outcome, table->final.away != 0 ? table->final.away
                                                                              : table->regions);
@@ -124,168 +105,4 @@ json_t *findings_json(const struct outcome *outcome, bool complete)
     }
     json_object_set_new(lists, "lost_tables", tables_json(outcome));
     return lists;
-}
-
-/* ---- For people ---- */
-
-/* The Regions that still have another table from the same split. */
-static uint64_t find_relatives(const struct outcome *outcome, const struct outcome_table *table)
-{
-    uint64_t regions = 0;
-    for (uint32_t i = 0; i < outcome->table_count; i++) {
-        const struct outcome_table *other = &outcome->tables[i];
-        if (outcome_is_relative(table, other) && (!other->final.lost || other->final.away != 0))
-            regions |= other->regions;
-    }
-    return regions;
-}
-
-static void say_table(const struct outcome *outcome, const struct outcome_table *table, bool brief,
-                      struct buf *to)
-{
-    buf_printf(to, "Table %s ", table->name);
-    uint64_t relatives = find_relatives(outcome, table);
-    if (relatives != 0 && table->final.away == 0) {
-        buf_append_text(to, "in ");
-        facts_regions(outcome, table->regions, to);
-        buf_append_text(to, " is lost. ");
-        if (brief)
-            return;
-        buf_printf(to, "%s. The table in ",
-                   table->final.forced_splits > 0 ? "It had been forced out of its global table"
-                                                  : "Its global table had been split");
-        facts_regions(outcome, relatives, to);
-        buf_append_text(to, " remains");
-    } else if (relatives != 0 && brief) {
-        buf_append_text(to, "of ");
-        facts_regions(outcome, table->final.away, to);
-        buf_append_text(to, " is not served");
-    } else if (brief && table->final.family != NULL && table->final.away == 0) {
-        buf_append_text(to, "in ");
-        facts_regions(outcome, table->regions, to);
-        buf_append_text(to, " is lost");
-    } else if (brief) {
-        buf_append_text(to, table->final.away != 0 ? "is served by no Region" : "is lost");
-    } else if (table->final.away != 0) {
-        buf_append_text(to, relatives != 0 ? "has been split, and one part is only in "
-                                           : "is only in ");
-        lost_holders(outcome, table->id, table->final.away, to);
-    } else {
-        bool alone = table->fate == OUTCOME_TABLE_GONE_ALONE;
-        buf_append_text(to, alone ? "had no replica outside " : "was only in ");
-        facts_regions(outcome, table->regions, to);
-        buf_append_text(to, ", and is lost with all its items");
-    }
-    buf_append_text(to, ". ");
-}
-
-const struct outcome_table *findings_find_emptied(const struct outcome *outcome)
-{
-    for (uint32_t i = 0; i < outcome->table_count; i++) {
-        const struct outcome_table *table = &outcome->tables[i];
-        if (findings_is_lost(table) && table->final.away == 0 && table->had_items)
-            return table;
-    }
-    return NULL;
-}
-
-void findings_say_tables(const struct outcome *outcome, bool brief, struct buf *to)
-{
-    uint32_t count = 0, most = brief ? NAMED_MAX : TABLES_NAMED_MAX;
-    for (uint32_t i = 0; i < outcome->table_count; i++)
-        if (findings_is_lost(&outcome->tables[i]) && ++count <= most)
-            say_table(outcome, &outcome->tables[i], brief, to);
-    if (count > most)
-        buf_printf(to, "No Region serves %s. ", text_counted(count - most, "further table").text);
-}
-
-void findings_name_item(const struct outcome *outcome, uint32_t op, struct buf *to)
-{
-    lost_key(outcome->versions, op_at(outcome, op)->key, key_of(outcome, op), to);
-    buf_printf(to, " in table %s", table_of(outcome, op));
-}
-
-static void name_parts(const struct outcome *outcome, const struct missing_finding *finding,
-                       bool standing, struct buf *to)
-{
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < finding->count; i++)
-        if (is_part(finding, i, standing) && count++ == 0)
-            findings_name_item(outcome, finding->op + i, to);
-    if (count > 1)
-        buf_printf(to, " and of %u more", count - 1);
-}
-
-static void name_finding(const struct outcome *outcome, const struct missing_finding *finding,
-                         struct buf *to)
-{
-    if (finding->kind == MISSING_TORN) {
-        buf_append_text(to, "the write of ");
-        name_parts(outcome, finding, true, to);
-        buf_append_text(to, " was kept without that of ");
-        name_parts(outcome, finding, false, to);
-        return;
-    }
-    findings_name_item(outcome, finding->op, to);
-    uint8_t region = history_writer(op_at(outcome, finding->op));
-    bool twice = finding->kind == MISSING_GRANTED_TWICE;
-    uint8_t other = twice ? history_writer(op_at(outcome, finding->other)) : region;
-    buf_printf(to, " (%s %s",
-               !twice            ? "deleted in"
-               : other == region ? "both in"
-                                 : "in",
-               facts_region(outcome, region));
-    if (other != region)
-        buf_printf(to, " and in %s", facts_region(outcome, other));
-    buf_append_u8(to, ')');
-}
-
-static void name_findings(const struct outcome *outcome, enum missing_finding_kind kind,
-                          uint32_t count, struct buf *to)
-{
-    uint32_t named = 0;
-    for (uint32_t i = 0; i < outcome->missing.finding_count && named < NAMED_MAX; i++) {
-        const struct missing_finding *finding = &outcome->missing.findings[i];
-        if (finding->kind != kind || finding->doubtful)
-            continue;
-        buf_append_text(to, named++ == 0 ? ": " : "; ");
-        name_finding(outcome, finding, to);
-    }
-    if (count > named)
-        buf_printf(to, "; and %s more", text_count(count - named).text);
-}
-
-void findings_say(const struct outcome *outcome, bool brief, struct buf *to)
-{
-    static const struct {
-        const char *noun, *one, *many, *perhaps, *why;
-    } words[MISSING_FINDING_COUNT] = {
-        [MISSING_RESURRECTED] = {"deleted item", "came back", "came back", "may have come back",
-                                 "The delete found no item, so it deleted nothing. Either the item "
-                                 "had not reached its Region yet, or an earlier deletion did not "
-                                 "last. That Region has the item, or will get it."},
-        [MISSING_TORN] = {"transaction", "was torn", "were torn", "may be torn",
-                          "A transaction is atomic only in its own Region."},
-        [MISSING_GRANTED_TWICE] =
-            {"item", "took two conditional writes that had not seen each other",
-             "each took two conditional writes that had not seen each other",
-             "may have taken two conditional writes that had not seen each other",
-             "Both conditions held. If they guard a lock or a version, it was granted twice."},
-    };
-    for (enum missing_finding_kind kind = 0; kind < MISSING_FINDING_COUNT; kind++) {
-        uint32_t count = measure_findings(outcome, kind, false);
-        uint32_t doubtful = measure_findings(outcome, kind, true);
-        if (count > 0)
-            buf_printf(to, "%s %s", text_counted(count, words[kind].noun).text,
-                       count == 1 ? words[kind].one : words[kind].many);
-        if (count > 0 && !brief) {
-            summary_limits(outcome, measure_metric_of(kind), to);
-            name_findings(outcome, kind, count, to);
-        }
-        if (count > 0)
-            buf_printf(to, ". %s%s", brief ? "" : words[kind].why, brief ? "" : " ");
-        if (doubtful > 0)
-            buf_printf(to, "%s %s%s. ", text_counted(doubtful, words[kind].noun).text,
-                       count > 0 ? "more " : "", words[kind].perhaps);
-    }
 }

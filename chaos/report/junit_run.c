@@ -7,8 +7,8 @@
 
 #include <inttypes.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
-#include "chaos/judge/judge.h"
 #include "chaos/judge/measure.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/junit.h"
@@ -17,32 +17,34 @@
 
 enum { MS_NS = 1000000 };
 
+static struct bytes text_of(const json_t *note)
+{
+    return bytes_text(json_get_text_or(note, "text", ""));
+}
+
+static void put_report(const struct outcome *outcome, struct buf *to)
+{
+    const struct phrase word = text_phrase("%s: ", facts_exit_text(outcome->exit));
+    note_layout(outcome->notes, (struct note_style){.verdict = word.text}, to);
+}
+
 static void add_run(struct junit *junit, const struct outcome *outcome)
 {
-    const struct outcome_fault *dud = judge_dud(outcome);
-    struct buf message cleanup(buf_deinit) = {0}, output cleanup(buf_deinit) = {0};
-    struct junit_case run = {.kind = "run",
-                             .name = "run",
-                             .ms = junit->ms,
-                             .result = JUNIT_ERROR,
-                             .type = "harness",
-                             .output = &output};
-    if (outcome->harness != NULL) {
-        run.message = bytes_text(outcome->harness);
-    } else if (dud != NULL) {
-        buf_printf(&message, "fault %s (%s) %s", dud->id,
-                   scenario_verb_info((enum scenario_verb)dud->verb)->name,
-                   dud->refused ? "could not be begun" : "did not take effect");
-        run.message = buf_view(&message);
-        run.details = dud->evidence == NULL ? BYTES_NONE : bytes_text(dud->evidence);
-    } else if (outcome->exit == OUTCOME_SLOW && outcome->stopped != NULL) {
-        run.result = JUNIT_FAILURE;
-        run.type = "slow";
-        run.message = bytes_text(outcome->stopped);
-    } else {
-        run.result = JUNIT_PASSED;
+    struct buf output cleanup(buf_deinit) = {0};
+    struct junit_case run = {
+        .kind = "run", .name = "run", .ms = junit->ms, .result = JUNIT_PASSED, .output = &output};
+    json_each(note, outcome->notes) {
+        bool failed = note_has(note, "code", "run_failed") ||
+                      note_has(note, "code", "fault_refused") ||
+                      note_has(note, "code", "fault_missed");
+        if (!failed && !(note_has(note, "code", "stopped") && outcome->exit == OUTCOME_SLOW))
+            continue;
+        run.result = failed ? JUNIT_ERROR : JUNIT_FAILURE;
+        run.type = failed ? "harness" : "slow";
+        run.message = text_of(note);
     }
-    buf_printf(&output, "%s\nagain: ", outcome->verdict);
+    put_report(outcome, &output);
+    buf_append_text(&output, "again: ");
     facts_command(outcome, &output);
     junit_add_case(junit, run);
 }
@@ -50,13 +52,13 @@ static void add_run(struct junit *junit, const struct outcome *outcome)
 /* A phase that did not reach what it waits for is judged as slow. */
 static void add_phase(struct junit *junit, const struct outcome_phase *phase)
 {
+    json_t *note cleanup(json_decrefp) = note_new(NOTE_PHASE_TIMED_OUT, phase->name);
     struct junit_case slow = {.kind = "phase",
                               .name = phase->name,
                               .ms = (phase->to_ns - phase->from_ns) / MS_NS,
                               .result = JUNIT_FAILURE,
                               .type = "slow",
-                              .message =
-                                  bytes_literal("it did not reach what it waits for in time")};
+                              .message = text_of(note)};
     if (phase->timed_out)
         junit_add_case(junit, slow);
 }
@@ -103,23 +105,22 @@ static uint32_t reasons_of(uint8_t metric)
         return LOST_RPO;
     if (metric == METRIC_LOST_UPDATES)
         return LOST_OVERWRITTEN;
+    if (metric == METRIC_MISSING)
+        return LOST_RPO | LOST_OVERWRITTEN | LOST_UNEXPLAINED;
     return metric == METRIC_LOST_OTHER ? LOST_UNEXPLAINED : 0;
 }
 
-static void put_lost_keys(const struct outcome *outcome, uint8_t metric, struct buf *to)
+/* The report, and more of the keys than it has. */
+static void put_details(const struct outcome *outcome, uint8_t metric, struct buf *to)
 {
     struct lost_group group;
+    put_report(outcome, to);
     lost_group(outcome, reasons_of(metric), &group);
-    if (group.items == 0)
-        return;
-    if (group.table != NULL)
-        buf_printf(to, "Items with missing writes in table %s: ", group.table);
-    else
-        buf_append_text(to, "Missing writes: ");
-    lost_names(&group, LOST_NAMED_MAX, LOST_NAMED_MAX, to);
-    buf_append_text(to, ". ");
-    lost_states(&group, to);
-    to->len--; /* its last space */
+    for (uint32_t i = 0; i < group.table_count && i < LOST_NAMED_MAX; i++) {
+        json_t *note cleanup(json_decrefp) =
+            lost_items(&group, NOTE_LOST_ITEMS, i, (LOST_NAMED_MAX - 1) / group.table_count + 1);
+        buf_printf(to, "\n%s", json_get_text(note, "text"));
+    }
 }
 
 static void add_expect(struct junit *junit, const struct outcome *outcome,
@@ -130,12 +131,14 @@ static void add_expect(struct junit *junit, const struct outcome *outcome,
                                : found->holds ? JUNIT_PASSED
                                               : JUNIT_FAILURE;
     struct buf text cleanup(buf_deinit) = {0}, details cleanup(buf_deinit) = {0};
-    buf_printf(&text, "%s: ", expect->text);
-    judge_say_measured(outcome, found, "", &text);
+    json_t *notes cleanup(json_decrefp) = json_pack("[O*]", found->note);
+    json_each(note, outcome->notes)
+        if (!found->holds && json_get_text(note, "advice") != NULL &&
+            note_has(note, "about", scenario_metric_name(expect->metric)))
+            json_array_append(notes, note);
+    note_join(notes, (struct note_style){.brief = !found->holds}, &text);
     if (result == JUNIT_FAILURE)
-        put_lost_keys(outcome, expect->metric, &details);
-    if (result != JUNIT_PASSED && expect->metric == METRIC_FAILOVER)
-        report_failover_evidence(outcome, &details);
+        put_details(outcome, expect->metric, &details);
     const char *type = measure_is_timing(outcome, expect) ? "slow" : "wrong";
     junit_add_case(junit, (struct junit_case){.kind = "expect",
                                               .name = expect->text,

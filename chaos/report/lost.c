@@ -6,14 +6,12 @@
 
 #include <inttypes.h>
 
-#include "chaos/base/text/text_output.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/history/items.h"
 #include "chaos/journal/work.h"
 #include "chaos/judge/measure.h"
-#include "chaos/report/facts.h"
 #include "chaos/report/report.h"
 #include "conflict/base/array.h"
-#include "conflict/base/check.h"
 #include "conflict/base/hex.h"
 #include "conflict/version_text.h"
 
@@ -44,24 +42,22 @@ const char *lost_reason_name(enum missing_reason reason)
 enum standing { PAUSED, DEAD, FILLING, REMOVING, KEYLESS };
 
 static const struct {
-    const char *name, *one, *many;
-} standings[] = {
-    [PAUSED] = {"paused", "which is paused", "which are paused"},
-    [DEAD] = {"dead", "which is down", "which are down"},
-    [FILLING] = {"filling", "whose replica is still being filled",
-                 "whose replicas are still being filled"},
-    [REMOVING] = {"removing", "whose replica is being removed", "whose replicas are being removed"},
-    [KEYLESS] = {"keyless", "whose copy was stopped by the loss of a KMS key",
-                 "whose copies were stopped by the loss of a KMS key"}};
+    const char *name, *words;
+} standings[] = {[PAUSED] = {"paused", "paused"},
+                 [DEAD] = {"dead", "down"},
+                 [FILLING] = {"filling", "still being filled"},
+                 [REMOVING] = {"removing", "being removed"},
+                 [KEYLESS] = {"keyless", "without its KMS key"}};
 
-/* Why a Region does not serve a table, as bits of enum standing. NULL: any of its tables. */
-static uint32_t find_standings(const struct outcome *outcome, const char *table_id, uint8_t region)
+/* Why a Region does not serve a table. NULL: any of its tables. */
+static enum standing find_standing(const struct outcome *outcome, const char *table_id,
+                                   uint8_t region)
 {
     uint32_t found = 0;
     if (outcome->paused_regions >> region & 1)
-        return 1u << PAUSED;
+        return PAUSED;
     if (outcome->down_regions >> region & 1 || !outcome->ongoing)
-        return 1u << DEAD;
+        return DEAD;
     for (uint32_t i = 0; i < outcome->table_count; i++) {
         const struct final_state *final = &outcome->tables[i].final;
         if (!(final->away >> region & 1) ||
@@ -73,7 +69,7 @@ static uint32_t find_standings(const struct outcome *outcome, const char *table_
                 standing = final->removals[j].keyless ? KEYLESS : REMOVING;
         found |= 1u << standing;
     }
-    return found != 0 ? found : 1u << FILLING;
+    return found != 0 ? (enum standing)__builtin_ctz(found) : FILLING;
 }
 
 static void put_holders(const struct outcome *outcome, const struct missing_write *loss,
@@ -82,7 +78,7 @@ static void put_holders(const struct outcome *outcome, const struct missing_writ
     buf_append_text(to, ",\"held_by\":[");
     for (uint64_t rest = loss->held_by; rest != 0; rest &= rest - 1) {
         uint8_t region = (uint8_t)__builtin_ctzll(rest);
-        int standing = __builtin_ctz(find_standings(outcome, loss->table_id, region));
+        enum standing standing = find_standing(outcome, loss->table_id, region);
         buf_printf(to, "%s{\"region\":\"%s\",\"state\":\"%s\"}", rest == loss->held_by ? "" : ",",
                    facts_region(outcome, region),
                    loss->reason == MISSING_DOWN ? standings[standing].name : "serving");
@@ -145,19 +141,41 @@ void report_lost_entry(const struct outcome *outcome, const struct missing_write
 
 /* ---- For people ---- */
 
-void lost_holders(const struct outcome *outcome, const char *table_id, uint64_t regions,
-                  struct buf *to)
+json_t *lost_holders(const struct outcome *outcome, const char *table_id, uint64_t regions)
 {
-    uint32_t found = regions == 0 ? 1u << DEAD : 0;
-    for (uint64_t rest = regions; rest != 0; rest &= rest - 1)
-        found |= find_standings(outcome, table_id, (uint8_t)__builtin_ctzll(rest));
-    bool many = __builtin_popcountll(regions) > 1;
-    int standing = __builtin_ctz(found);
-    facts_regions(outcome, regions, to);
-    if (__builtin_popcount(found) > 1)
-        buf_printf(to, ", which %s not serving that data", many ? "are" : "is");
-    else
-        buf_printf(to, ", %s", many ? standings[standing].many : standings[standing].one);
+    json_t *holders = json_array();
+    for (; regions != 0; regions &= regions - 1) {
+        uint8_t region = (uint8_t)__builtin_ctzll(regions);
+        json_array_append_new(holders,
+                              note_new(NOTE_HOLDER, facts_region(outcome, region),
+                                       standings[find_standing(outcome, table_id, region)].words));
+    }
+    return holders;
+}
+
+json_t *lost_why(const json_t *write)
+{
+    json_t *holders cleanup(json_decrefp) = json_array();
+    const char *lost_in = json_get_text_or(write, "lost_in", "?");
+    json_each(holder, json_object_get(write, "held_by")) {
+        const char *words = NULL;
+        for (size_t i = 0; i < array_len(standings); i++)
+            words = json_has_text(holder, "state", standings[i].name) ? standings[i].words : words;
+        json_array_append_new(holders,
+                              note_new(NOTE_HOLDER, json_get_text(holder, "region"), words));
+    }
+    if (json_has_text(write, "why", reason_names[MISSING_DOWN]))
+        return note_new(NOTE_HELD_BY, json_get_flag(write, "held_by_some"), json_incref(holders),
+                        json_get_flag(write, "or_witness"));
+    if (json_has_text(write, "why", reason_names[MISSING_DISK]))
+        return note_new(NOTE_WHY_LOST_WITH_DISK, lost_in);
+    if (json_has_text(write, "why", reason_names[MISSING_REMOVED]))
+        return note_new(NOTE_WHY_REPLICA_REMOVED, lost_in);
+    if (!json_has_text(write, "why", reason_names[MISSING_OVERWRITTEN]))
+        return note_new(NOTE_WHY_UNEXPLAINED);
+    if (json_array_size(holders) > 0)
+        return note_new(NOTE_WHY_PENDING, json_incref(holders));
+    return note_new(json_get_flag(write, "late") ? NOTE_WHY_LATE : NOTE_WHY_OVERWRITTEN);
 }
 
 static void put_value(json_t *attribute, struct buf *to)
@@ -188,6 +206,23 @@ void lost_key(const struct versions *versions, uint32_t item, const char *json, 
         buf_append_text(to, " / ");
         put_value(json_object_iter_value(swap ? first : second), to);
     }
+}
+
+json_t *lost_key_new(const struct versions *versions, uint32_t item, const char *json)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    lost_key(versions, item, json, &text);
+    return json_string(buf_text(&text));
+}
+
+json_t *lost_item(const struct outcome *outcome, uint32_t op, uint32_t more)
+{
+    const struct versions *versions = outcome->versions;
+    const struct history_op *of = &outcome->history.ops[op];
+    if (versions == NULL)
+        return NULL;
+    return note_new(NOTE_ITEM, lost_key_new(versions, of->key, versions->items[of->key].key),
+                    versions->names[of->table].text, more);
 }
 
 /* ---- Groups ---- */
@@ -234,155 +269,67 @@ uint32_t lost_share(const struct outcome *outcome, uint32_t *list, uint32_t coun
     return kept;
 }
 
-/* Lists one write for each item, by state. An item has the first state that any of its writes has.
- */
-static void list_items(struct lost_group *group, uint32_t reasons, uint32_t *list)
+static void add_write(struct lost_group *group, const struct missing_write *loss, uint32_t place,
+                      bool new_item)
 {
-    const struct outcome *outcome = group->outcome;
-    uint64_t key_max = 0;
-    for (uint32_t i = 0; i < outcome->missing.count; i++)
+    struct lost_table *table =
+        place < LOST_NAMED_MAX ? &group->tables[place] : &(struct lost_table){0};
+    group->writes++;
+    table->writes++;
+    group->held_by |= loss->held_by;
+    group->held_by_some |= missing_is_held_by_some(loss);
+    group->or_witness |= loss->or_witness;
+    if (loss->table_deleted && group->deleted_table == NULL)
+        group->deleted_table = loss->table;
+    if (new_item && table->items++ < LOST_NAMED_MAX)
+        table->named[table->items - 1] = loss;
+    group->items += new_item;
+    group->states[loss->state] += new_item;
+    group->back += new_item && loss->state == MISSING_OLDER && loss->deletion;
+}
+
+/* An item has the first state that any of its writes has. */
+void lost_group(const struct outcome *outcome, uint32_t reasons, struct lost_group *ret)
+{
+    uint64_t key_max = 0, table_max = 0;
+    *ret = (struct lost_group){.outcome = outcome};
+    for (uint32_t i = 0; i < outcome->missing.count; i++) {
         numbers_raise(&key_max, op_of(outcome, i)->key);
-    bool *listed cleanup(array_free) = xcalloc(key_max + 1, sizeof(*listed));
+        numbers_raise(&table_max, op_of(outcome, i)->table);
+    }
+    bool *seen cleanup(array_free) = xcalloc(key_max + 1, sizeof(*seen));
+    uint32_t *places cleanup(array_free) = xcalloc(table_max + 1, sizeof(*places)); /* from 1 */
     for (uint32_t state = 0; state < MISSING_STATE_COUNT; state++)
         for (uint32_t i = 0; i < outcome->missing.count; i++) {
-            const struct missing_write *loss = &outcome->missing.at[i];
-            if (loss->state != state || !lost_is_in(loss, reasons) ||
-                listed[op_of(outcome, i)->key])
+            const struct history_op *op = op_of(outcome, i);
+            if (outcome->missing.at[i].state != state ||
+                !lost_is_in(&outcome->missing.at[i], reasons))
                 continue;
-            listed[op_of(outcome, i)->key] = true;
-            group->states[state]++;
-            group->back += state == MISSING_OLDER && loss->deletion;
-            list[group->items++] = i;
+            places[op->table] = places[op->table] != 0 ? places[op->table] : ++ret->table_count;
+            add_write(ret, &outcome->missing.at[i], places[op->table] - 1, !seen[op->key]);
+            seen[op->key] = true;
         }
 }
 
-static void count_writes(struct lost_group *group, uint32_t reasons, struct lost_table *tables)
+json_t *lost_items(const struct lost_group *group, enum note_code code, uint32_t table,
+                   uint32_t names_max)
 {
+    const struct lost_table *of = &group->tables[table];
     const struct outcome *outcome = group->outcome;
-    for (uint32_t i = 0; i < outcome->missing.count; i++) {
-        const struct missing_write *loss = &outcome->missing.at[i];
-        if (!lost_is_in(loss, reasons))
-            continue;
-        group->writes++;
-        group->held_by |= loss->held_by;
-        group->held_by_some |= missing_is_held_by_some(loss);
-        group->or_witness |= loss->or_witness;
-        tables[op_of(outcome, i)->table].writes++;
-        if (loss->table_deleted && group->deleted_table == NULL)
-            group->deleted_table = loss->table;
-        else if (loss->table_deleted)
-            group->more_deleted |= strcmp(group->deleted_table, loss->table) != 0;
-    }
+    uint32_t count = of->items < names_max ? of->items : names_max;
+    json_t *keys = json_array();
+    for (uint32_t i = 0; i < count; i++)
+        json_array_append_new(keys, lost_key_new(outcome->versions,
+                                                 outcome->history.ops[of->named[i]->op].key,
+                                                 of->named[i]->key));
+    return note_new(code, of->named[0]->table, of->writes, of->writes != of->items, keys,
+                    of->items - count);
 }
 
-void lost_group(const struct outcome *outcome, uint32_t reasons, struct lost_group *ret)
-{
-    *ret = (struct lost_group){.outcome = outcome};
-    if (outcome->missing.count == 0)
-        return;
-    struct lost_table *tables cleanup(array_free) = xcalloc(TABLE_NUMBERS, sizeof(*tables));
-    uint32_t *list cleanup(array_free) = xcalloc(outcome->missing.count, sizeof(*list));
-    count_writes(ret, reasons, tables);
-    list_items(ret, reasons, list);
-    for (uint32_t i = 0; i < ret->items; i++)
-        ret->table_count += tables[op_of(outcome, list[i])->table].items++ == 0;
-    ret->named_count = lost_share(outcome, list, ret->items, LOST_NAMED_MAX);
-    for (uint32_t i = 0, taken = 0; i < ret->named_count; i++) {
-        struct lost_table *table = &tables[op_of(outcome, list[i])->table];
-        ret->named[i] = &outcome->missing.at[list[i]];
-        if (table->first != NULL)
-            continue;
-        table->first = ret->named[i];
-        ret->tables[taken++] = *table;
-        if (ret->table_count == 1)
-            ret->table = table->first->table;
-    }
-}
-
-static void name_items(const struct lost_group *group, const struct lost_table *table,
-                       uint32_t names_max, struct buf *to)
-{
-    const struct history_op *ops = group->outcome->history.ops;
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < group->named_count && count < names_max; i++) {
-        const struct missing_write *loss = group->named[i];
-        if (ops[loss->op].table != ops[table->first->op].table)
-            continue;
-        buf_append_text(to, text_separator(count++, table->items));
-        lost_key(group->outcome->versions, ops[loss->op].key, loss->key, to);
-    }
-    if (count < table->items)
-        buf_printf(to, " and %s more", text_count(table->items - count).text);
-}
-
-void lost_names(const struct lost_group *group, uint32_t tables_max, uint32_t names_max,
-                struct buf *to)
-{
-    uint32_t rest = group->writes;
-    check(tables_max <= LOST_NAMED_MAX);
-    if (group->table_count == 1) {
-        name_items(group, &group->tables[0], names_max, to);
-        return;
-    }
-    for (uint32_t i = 0; i < group->table_count && i < tables_max; i++) {
-        const struct lost_table *table = &group->tables[i];
-        buf_printf(to, "%s%s in table %s (", text_separator(i, group->table_count),
-                   text_count(table->writes).text, table->first->table);
-        name_items(group, table, names_max, to);
-        buf_append_u8(to, ')');
-        rest -= table->writes;
-    }
-    if (rest > 0)
-        buf_printf(to, " and %s in %s", text_count(rest).text,
-                   text_counted(group->table_count - tables_max, "more table").text);
-}
-
-bool lost_may_be_in_departed_replica(const struct lost_group *group)
-{
-    for (uint32_t i = 0; i < group->outcome->table_count; i++) {
-        const struct outcome_table *table = &group->outcome->tables[i];
-        if (table->fate == OUTCOME_TABLE_KEPT && table->final.forced_splits > 0 &&
-            (group->table == NULL || strcmp(group->table, table->name) == 0))
-            return true;
-    }
-    return false;
-}
-
-void lost_states(const struct lost_group *group, struct buf *to)
+json_t *lost_states(const struct lost_group *group)
 {
     const uint32_t *states = group->states;
-    const struct {
-        uint32_t count;
-        const char *one, *many;
-    } rows[] = {
-        {states[MISSING_GONE], "is gone", "are gone"},
-        {states[MISSING_OLDER] - group->back, "has an older value", "have an older value"},
-        {group->back, "was deleted and is back", "were deleted and are back"},
-        {states[MISSING_WRITTEN_AGAIN], "has a later write, made without the lost one",
-         "have later writes, made without the lost ones"},
-        {states[MISSING_DELETED_LATER], "was deleted later", "were deleted later"},
-        {states[MISSING_UNREAD], "could not be read", "could not be read"},
-    };
-    uint32_t kinds = 0, written = 0;
-    if (group->items == 0)
-        return;
-    for (size_t i = 0; i < array_len(rows); i++)
-        kinds += rows[i].count > 0;
-    buf_append_text(to, kinds > 1          ? "Of these items, "
-                        : group->items > 1 ? "These items"
-                                           : "This item");
-    for (size_t i = 0; i < array_len(rows); i++) {
-        if (rows[i].count == 0)
-            continue;
-        buf_append_text(to, text_separator(written++, kinds));
-        if (kinds > 1)
-            buf_append_text(to, text_count(rows[i].count).text);
-        buf_printf(to, " %s", rows[i].count > 1 ? rows[i].many : rows[i].one);
-    }
-    if (lost_may_be_in_departed_replica(group))
-        buf_append_text(to, ", except perhaps in a replica that was forced out");
-    buf_append_text(to, ". ");
-    if (group->deleted_table != NULL)
-        buf_printf(to, "That was the state before table %s %s deleted. ", group->deleted_table,
-                   group->more_deleted ? "and others were" : "was");
+    return note_new(NOTE_ITEMS_NOW, group->items, states[MISSING_GONE],
+                    states[MISSING_OLDER] - group->back, group->back, states[MISSING_WRITTEN_AGAIN],
+                    states[MISSING_DELETED_LATER], states[MISSING_UNREAD], group->deleted_table);
 }

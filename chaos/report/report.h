@@ -7,55 +7,27 @@
 
 #include <stdbool.h>
 
-#include "chaos/base/text/text_output.h"
-#include "chaos/judge/outcome.h"
+#include "chaos/report/note.h"
 #include "conflict/base/bytes.h"
+
+/* summary.c: gives a judged outcome its notes and its verdict, which all that follows needs. */
+void report_summarize(struct outcome *outcome);
+/* A JSON string: the notes that have this text in that member, on one line. */
+json_t *report_words(const struct outcome *outcome, const char *member, const char *text);
 
 void report_result(const struct outcome *outcome, struct buf *to);
 void report_result_schema(struct buf *to);
 /* `directory` is where the other files are: the properties `report` and `lost` name them. */
 void report_junit(const struct outcome *outcome, const char *directory, struct buf *to);
-/* figures.json: the verdict, the summary, and every figure under its name in `expect`. */
+/* figures.json: the verdict, the notes, and every figure under its name in `expect`. */
+json_t *report_figures_new(const struct outcome *outcome);
 void report_figures(const struct outcome *outcome, struct buf *to);
 /* One page: no script is needed, nothing is fetched; at most budgets.report_bytes. */
 void report_html(const struct outcome *outcome, struct buf *to);
 
-/* headline.c: the three figures that a report begins with, such as "24 writes (RPO 168 ms)". */
-enum report_figure { REPORT_FAILOVER, REPORT_LOST, REPORT_OVERWRITTEN, REPORT_FIGURE_COUNT };
-const char *report_figure_name(enum report_figure figure);
-struct phrase report_figure(const struct outcome *outcome, enum report_figure figure);
-/* What these figures leave out, in short sentences; often nothing. */
-void report_remarks(const struct outcome *outcome, struct buf *to);
-/* The figures and the remarks on one line, without a newline. */
-void report_headline(const struct outcome *outcome, struct buf *to);
-
-/* users.c: the lines after the headline, and the member `users` of figures.json. Without a service
- * they are nothing and NULL. */
-void report_users(const struct outcome *outcome, struct buf *to);
-json_t *report_users_json(const struct outcome *outcome);
-
-/* waits.c: the line "failover: the wait of a write, from ... to ...", which names the requests that
- * bound the figure. Nothing if that is only the latency of a write. */
-void report_failover_evidence(const struct outcome *outcome, struct buf *to);
 /* One end of the wait, as `failover_from` of figures.json has it; null if it has none. */
 json_t *report_mark_json(const struct outcome *outcome, const struct failover_wait *wait,
                          const struct failover_mark *mark);
-
-/* The summary: what happened, what clients noticed, and which writes are missing. */
-enum report_topic { REPORT_FAULTS, REPORT_SERVICE, REPORT_MISSING, REPORT_TOPIC_COUNT };
-/* One topic as plain text, without a newline or another control character. */
-void report_sentence(const struct outcome *outcome, enum report_topic topic, struct buf *to);
-
-/* ignored_headers.c: a sentence and a space for each header of which requests had a bad value. */
-void report_ignored_headers(const struct outcome *outcome, struct buf *to);
-
-/* homes.c: "312 writes at home, 3 strays, 40 in a failover.", and whose counts are missing. */
-void report_home_counts(const struct outcome *outcome, struct buf *to);
-/* "14 ms", "at least 2 s", or "none" if it was not measured. */
-struct phrase report_home_time(struct takeover_time time);
-/* The lines of `tidemark drill`: the outages of one home, the missing writes and the first strays.
- * Nothing if no item of that home was written. */
-void report_home_timeline(const struct outcome *outcome, uint8_t home, struct buf *to);
 
 /* Whether `outcome->missing` may be published: it has entries, or nothing is missing for certain.
  */
@@ -66,8 +38,7 @@ void report_lost_entry(const struct outcome *outcome, const struct missing_write
 
 #define REPORT_PAGE_NAME "report.html"
 #define REPORT_LOST_NAME "lost.ndjson"
-/* The lines that follow a verdict: where the page is, the list if it has entries, and the
- * evidence of the failover time. */
+/* The lines that follow a verdict: where the page is, and the list if it has entries. */
 void report_print_paths(const struct outcome *outcome, const char *directory);
 
 /* Writes the files that README.md lists into the directory, each whole or not at all. */

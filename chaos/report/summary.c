@@ -1,309 +1,283 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The summary with which a report begins, for a reader who does not know Tidemark. This file joins
- * its three parts and writes the second: how clients were served. */
+/* Gathers the notes of a judged run, and puts them in the order in which they are shown. This file
+ * also finds the last ones: each limit, and the reasons for the verdict. */
 
 #include "chaos/report/summary.h"
 
-#include "chaos/base/text/text_output.h"
+#include <math.h>
+
+#include "chaos/base/text/json_get.h"
 #include "chaos/judge/judge.h"
 #include "chaos/judge/measure.h"
-#include "chaos/report/facts.h"
-#include "chaos/report/findings.h"
 #include "chaos/report/report.h"
 #include "conflict/base/alloc.h"
-#include "conflict/base/check.h"
 
-void summary_limits(const struct outcome *outcome, enum scenario_metric metric, struct buf *to)
+static const char *const parts[] = {
+    [NOTE_KIND_HEADLINE] = "headline", [NOTE_KIND_REMARK] = "headline",
+    [NOTE_KIND_EVENT] = "timeline",    [NOTE_KIND_FIGURE] = "figures",
+    [NOTE_KIND_WARNING] = "figures",   [NOTE_KIND_DOUBT] = "figures",
+    [NOTE_KIND_LIMIT] = "limits",      [NOTE_KIND_VERDICT] = "verdict"};
+
+static void set_text(json_t *note, const char *member, const char *text)
 {
-    bool any = false;
+    json_object_set_new(note, member, text_json_new(text));
+}
+
+static void add_to_list(json_t *note, const char *member, const char *text)
+{
+    if (text != NULL && json_object_get(note, member) == NULL)
+        json_object_set_new(note, member, json_array());
+    if (text != NULL && !note_has(note, member, text))
+        json_array_append_new(json_object_get(note, member), json_string(text));
+}
+
+/* ---- Adding ---- */
+
+json_t *summary_take(struct summary *summary, enum note_code code, json_t *note)
+{
+    enum note_kind kind = note_rows[code].kind;
+    json_t *kept = NULL;
+    if (note == NULL)
+        return NULL;
+    json_each(each, summary->notes)
+        if ((kind == NOTE_KIND_DOUBT || code == NOTE_DIRECT_WRITES) &&
+            json_has_text(each, "code", json_get_text(note, "code")))
+            kept = each;
+    if (kept == NULL) {
+        bool of_limit = kind == NOTE_KIND_DOUBT && strcmp(summary->topic, "verdict") == 0;
+        set_text(note, "part", parts[of_limit ? NOTE_KIND_LIMIT : kind]);
+        json_array_append(summary->notes, kept = note);
+    }
+    json_decref(note);
+    add_to_list(kept, "topics", summary->topic);
+    add_to_list(kept, "about", summary->about);
+    return kept;
+}
+
+json_t *summary_add(struct summary *summary, enum note_code code, json_t *const *arguments)
+{
+    return summary_take(summary, code, note_make(code, arguments));
+}
+
+struct phrase summary_moment(const struct outcome *outcome, uint64_t at_ns)
+{
+    if (outcome->ongoing)
+        return text_phrase("%.10s", strchr(text_date(facts_wall_ms(outcome, at_ns)).text, 'T') + 1);
+    return text_phrase("%.1f s", (double)(int64_t)(at_ns - outcome->began_ns) / 1e9);
+}
+
+void summary_date(struct summary *summary, uint64_t at_ns, json_t *note)
+{
+    set_text(note, "label", summary_moment(summary->outcome, at_ns).text);
+    json_object_set_new(note, "at_ns", json_integer((int64_t)(at_ns - summary->outcome->began_ns)));
+}
+
+json_t *summary_figure(const struct summary *summary, enum scenario_metric metric)
+{
+    return note_figure(metric, facts_figure(summary->outcome, metric, SCENARIO_REGION_ALL));
+}
+
+json_t *summary_events(struct summary *summary, const char *kind, enum note_code code)
+{
+    json_t *last = NULL;
+    for (uint32_t i = 0; i < summary->outcome->event_count; i++)
+        if (strcmp(summary->outcome->events[i].kind, kind) == 0)
+            last = note_add(summary, code, summary->outcome->events[i].text);
+    return last;
+}
+
+/* ---- Limits ---- */
+
+/* A kept limit does not repeat a figure that other notes have. */
+static bool is_told(const struct scenario_expect *expect)
+{
+    return expect->region == SCENARIO_REGION_ALL &&
+           (scenario_metric_info(expect->metric)->option != NULL ||
+            scenario_metric_info(expect->metric)->unit == METRIC_UNIT_BOOL ||
+            expect->metric == METRIC_RPO_TIME || expect->metric == METRIC_LOST_UPDATES ||
+            expect->metric == METRIC_CONVERGE);
+}
+
+static json_t *figure_of(const struct outcome *outcome, const struct outcome_expect *found)
+{
+    enum scenario_metric metric = found->expect->metric;
+    const struct facts_range range = facts_of_limit(outcome, found);
+    bool exact = facts_is_exact(metric, range);
+    if (found->holds
+            ? is_told(found->expect) || !exact || range.most == found->expect->limit
+            : !found->known && (is_told(found->expect) || !(range.least > 0 || range.most > 0)))
+        return NULL;
+    /* A figure that is rounded to its limit would seem to keep it. */
+    if (!found->holds &&
+        facts_is_exact(metric, (struct facts_range){range.least, found->expect->limit}))
+        return json_pack("{so,so,ss}", "at_least", facts_value(metric, range.least), "at_most",
+                         facts_value(metric, range.most), "text",
+                         measure_text(metric, range.least).text);
+    return note_figure(metric, range);
+}
+
+static void add_limit(struct summary *summary, struct outcome_expect *found)
+{
+    struct outcome *outcome = summary->outcome;
+    const struct scenario_expect *expect = found->expect;
+    const struct metric_info *info = scenario_metric_info(expect->metric);
+    bool of_options = outcome->of_options, given = expect->comparison == SCENARIO_AT_MOST;
+    if (of_options && !given && found->holds)
+        return; /* a drill's own limit, which asks only that the figure be measured */
+    summary->about = info->name;
+    found->note = note_add(summary,
+                           !found->known  ? NOTE_LIMIT_UNKNOWN
+                           : found->holds ? NOTE_LIMIT_KEPT
+                                          : NOTE_LIMIT_BROKEN,
+                           figure_of(outcome, found));
+    summary->about = NULL;
+    set_text(found->note, "label",
+             !of_options ? expect->text
+             : given ? outcome_text(outcome, "--%s %s", info->option, strchr(expect->text, '=') + 1)
+                     : info->name);
+    set_text(found->note, "result", facts_exit(judge_limit(outcome, found)));
+    set_text(found->note, "tone", !found->known ? "warning" : found->holds ? "good" : "bad");
+    if (!found->known ||
+        (!found->holds && !facts_is_exact(expect->metric, facts_of_limit(outcome, found))))
+        summary_explain(summary, expect);
+}
+
+/* The writes of this kind that may be missing, unless a limit is about them. */
+static uint64_t count_unlimited(const struct outcome *outcome, enum scenario_metric metric)
+{
+    double count;
     for (uint32_t i = 0; i < outcome->expect_count; i++) {
-        const struct outcome_expect *found = &outcome->expects[i];
-        if (found->expect->metric != metric)
-            continue;
-        /* The text begins with the metric's name. */
-        buf_printf(to, "%sexpected%s: %s", any ? "; " : " (",
-                   found->expect->text + strcspn(found->expect->text, " "),
-                   !found->known  ? "not decided"
-                   : found->holds ? "kept"
-                                  : "broken");
-        any = true;
+        uint8_t limited = outcome->expects[i].expect->metric;
+        bool of_rpo = limited == METRIC_RPO_ITEMS || limited == METRIC_RPO_TIME ||
+                      limited == METRIC_RPO_BYTES;
+        if (limited == metric || limited == METRIC_MISSING ||
+            (of_rpo && metric == METRIC_RPO_COUNT))
+            return 0;
     }
-    buf_append_text(to, any ? ")" : "");
+    return measure_data(outcome, metric, &count) ? (uint64_t)count : 0;
 }
 
-struct requests {
-    uint64_t count, bad;
-    uint64_t throttled; /* of the bad ones */
-    uint64_t waiting;   /* bad ones whose client still waits */
-    uint64_t probes;    /* bad calls without items, which are not in `count` */
-};
+/* ---- The verdict ---- */
 
-static struct requests count_requests(const struct outcome *outcome, const struct history *history)
+static void add_check(struct summary *summary, const struct outcome_check *found)
 {
-    struct requests requests = {0};
-    for (uint32_t i = 0; i < history->count; i++) {
-        const struct history_op *op = &history->ops[i];
-        requests.probes += op->probe && !history_is_good(op);
-        if (!history_is_request(op))
-            continue;
-        requests.count++;
-        requests.bad += !history_is_good(op);
-        requests.throttled += op->reason == HISTORY_REASON_THROTTLED;
-        requests.waiting += outcome->ongoing && op->reason == HISTORY_REASON_UNFINISHED;
-    }
-    return requests;
-}
-
-/* "3 of them were throttled. " */
-static void say_part(uint64_t count, const char *one, const char *many, struct buf *to)
-{
-    if (count > 0)
-        buf_printf(to, "%s of them %s. ", text_count(count).text, count == 1 ? one : many);
-}
-
-static void say_requests(const struct outcome *outcome, const struct requests *requests,
-                         uint64_t unprocessed, struct buf *to)
-{
-    buf_printf(to, "%s of %s failed or got no answer. ", text_count(requests->bad).text,
-               text_counted(requests->count, outcome_has_event(outcome, OUTCOME_AWS_UNSEEN)
-                                                 ? "recorded request"
-                                                 : "request")
-                   .text);
-    say_part(requests->throttled, "was throttled", "were throttled", to);
-    say_part(requests->waiting, "is still waiting", "are still waiting", to);
-    if (count_requests(outcome, &outcome->unjudged.history).bad > requests->bad)
-        buf_append_text(to, "That leaves out the failed requests to tables that are not judged. ");
-    if (requests->probes > 0)
-        buf_printf(to, "%s without items, such as DescribeTable, failed too. ",
-                   text_counted(requests->probes, "call").text);
-    if (unprocessed > 0)
-        buf_printf(to, "Batches left %s unprocessed. ", text_counted(unprocessed, "item").text);
-}
-
-static void say_refusal(const char *which, const char *refusal, struct buf *to)
-{
-    buf_printf(to, "The first %s was: %s%s ", which, refusal,
-               refusal[strlen(refusal) - 1] == '.' ? "" : ".");
-}
-
-static void say_mistakes(const struct outcome *outcome, struct buf *to)
-{
-    const struct journal_tally *tally = &outcome->tally;
-    const char *why =
-        tally->mistakes == 1 ? " as the program's own mistake" : " as the program's own mistakes";
-    for (uint32_t i = 0; i < outcome->table_count; i++)
-        if (findings_is_lost(&outcome->tables[i]) &&
-            strstr(tally->mistake, "ResourceNotFound") != NULL)
-            why = ", perhaps because a table is lost";
-    bool has_other = tally->promised == 0 && tally->refusal[0] != 0 &&
-                     strcmp(tally->refusal, tally->mistake) != 0;
-    if (has_other)
-        say_refusal("refusal", tally->refusal, to);
-    if (tally->mistakes > 0) {
-        buf_printf(to, "%s %s refused%s. ", text_counted(tally->mistakes, "further request").text,
-                   tally->mistakes == 1 ? "was" : "were", why);
-        say_part(tally->denied, "was denied by a policy", "were denied by a policy", to);
-        say_refusal(has_other ? "such refusal" : "refusal", tally->mistake, to);
-    }
-    if (tally->refused_statements > 0) {
-        buf_printf(to, "Batches refused at least %s as the program's own mistake",
-                   text_counted(tally->refused_statements, "statement").text);
-        judge_say_table(outcome, ", first on", tally->refused_table, ". ", to);
-    }
-}
-
-/* Clients that have left a Region after a failure do not wait for it. */
-static uint64_t wait_of(const struct rto_row *row)
-{
-    return row->rto_ns == RTO_UNKNOWN ? 0 : row->rto_ns;
-}
-
-/* The Region whose own clients waited longest, and those whose errors lasted longer still. */
-static void say_recovery(const struct outcome *outcome, struct buf *to)
-{
-    const struct rto_row *worst = NULL;
-    uint64_t unknown = 0; /* the Regions in which some kind of request has no known wait */
-    for (uint32_t i = 0; i < outcome->rto.count; i++) {
-        const struct rto_row *row = &outcome->rto.rows[i];
-        unknown |= (uint64_t)(row->rto_ns == RTO_UNKNOWN) << row->region;
-        if (wait_of(row) > (worst == NULL ? 0 : wait_of(worst)))
-            worst = row;
-    }
-    if (worst == NULL)
+    if (found == NULL)
         return;
-    buf_printf(to, "Clients of %s ", facts_region(outcome, worst->region));
-    if (worst->rto_ns == RTO_NEVER)
-        buf_printf(to,
-                   "were not seen to get normal service again: their last %s failed or got no "
-                   "answer. ",
-                   worst->class == RTO_WRITE         ? "write"
-                   : worst->class == RTO_READ_STRONG ? "strong read"
-                                                     : "eventual read");
-    else if (unknown >> worst->region & 1)
-        buf_printf(to,
-                   "met an outage of at least %s, and were not seen to get normal service for all "
-                   "requests. ",
-                   text_duration(worst->rto_least_ns).text);
-    else /* the outage may be older than their first request */
-        buf_printf(to, "waited up to %s for normal service there. ",
-                   text_duration(worst->rto_ns).text);
-    uint64_t longer = 0;
-    for (uint32_t i = 0; i < outcome->rto.count; i++) {
-        const struct rto_row *row = &outcome->rto.rows[i];
-        if (row->region != worst->region && row->rto_least_ns > wait_of(worst))
-            longer |= UINT64_C(1) << row->region;
-    }
-    if (longer == 0)
+    const char *finding = bytes_copy_text(&summary->outcome->arena, buf_view(&found->verdict.text));
+    bool search = strcmp(found->name, "register") == 0,
+         of_homes = strcmp(found->name, "homes") == 0;
+    bool of_losses = strcmp(found->name, "journal") == 0 || strcmp(found->name, "rpo") == 0;
+    if (found->verdict.kind == VERDICT_WRONG) {
+        note_add(summary, NOTE_CHECK_FAILED, found->name, finding);
         return;
-    buf_append_text(to, "The outage of ");
-    facts_regions(outcome, longer, to);
-    buf_append_text(to, " was longer, and was not seen to end. ");
+    }
+    note_add(summary, NOTE_CHECK_UNKNOWN, found->name, finding, search,
+             !search && !of_homes && !of_losses);
+    if (of_homes || of_losses)
+        summary_explain(summary,
+                        &(struct scenario_expect){of_homes ? METRIC_STRAYS : METRIC_MISSING,
+                                                  .region = SCENARIO_REGION_ALL});
 }
 
-static void say_repeated(const struct outcome *outcome, struct buf *to)
+static void add_failure(struct summary *summary)
 {
-    double count = facts_figure(outcome, METRIC_REPEATED_WRITES, SCENARIO_REGION_ALL).least;
-    uint32_t perhaps = outcome->missing.perhaps_repeated;
-    if (count == 0 && perhaps > 0)
-        buf_printf(to, "%s without a full success may have been sent again and carried out twice. ",
-                   text_counted(perhaps, "write").text);
-    if (!(count > 0))
+    const struct outcome_fault *dud = judge_dud(summary->outcome);
+    struct buf target cleanup(buf_deinit) = {0};
+    if (note_add(summary, NOTE_RUN_FAILED, summary->outcome->harness) != NULL || dud == NULL)
         return;
-    buf_printf(to, "%s%s took effect more than once", perhaps > 0 ? "At least " : "",
-               text_counted((uint64_t)count, "write").text);
-    summary_limits(outcome, METRIC_REPEATED_WRITES, to);
-    if (outcome->versions != NULL) {
-        buf_append_text(to, ", for example on ");
-        findings_name_item(outcome, outcome->missing.first_repeated, to);
+    outcome_fault_print(dud, &target);
+    note_add(summary, dud->refused ? NOTE_FAULT_REFUSED : NOTE_FAULT_MISSED, dud->id,
+             scenario_verb_info(dud->verb)->name, buf_text(&target), dud->evidence);
+}
+
+/* The gravest reason comes first. */
+static void add_verdict(struct summary *summary)
+{
+    struct outcome *outcome = summary->outcome;
+    uint32_t counts[OUTCOME_SLOW + 1] = {0};
+    bool cut_off = false;
+    for (uint32_t i = 0; i < outcome->expect_count; i++) {
+        struct outcome_expect *found = &outcome->expects[i];
+        add_limit(summary, found);
+        counts[judge_limit(outcome, found)] += found->note != NULL;
+        cut_off |= !found->holds && found->expect->metric == METRIC_EXIT_CODE && outcome->cut_off;
     }
-    buf_append_text(to, ". A request was sent again, with its token or for want of a full answer, "
-                        "and was carried out again. ");
-}
-
-static void say_stale(const struct outcome *outcome, struct buf *to)
-{
-    const struct journal_tally *tally = &outcome->tally;
-    const char *before = ": ";
-    if (tally->stale.count == 0)
-        return;
-    buf_printf(to, "%s%s missed an earlier write",
-               measure_doubt(outcome, METRIC_STALE_READS) > 0 ? "At least " : "",
-               text_counted(tally->stale.count, "stale read").text);
-    summary_limits(outcome, METRIC_STALE_READS, to);
-    for (enum op_kind kind = 0; kind < OP_KIND_COUNT; kind++) {
-        if (tally->stale.by_operation[kind] == 0)
-            continue;
-        buf_printf(to, "%s%s %s", before, text_count(tally->stale.by_operation[kind]).text,
-                   op_name(kind));
-        before = ", ";
+    add_failure(summary);
+    const struct outcome_check *wrong = judge_disagreement(outcome);
+    add_check(summary, wrong != NULL ? wrong : judge_first_check(outcome, VERDICT_WRONG));
+    if (outcome->exit == OUTCOME_UNKNOWN) {
+        add_check(summary, judge_first_check(outcome, VERDICT_UNKNOWN));
+        note_add(summary, NOTE_LIMITS_UNKNOWN, counts[OUTCOME_UNKNOWN]);
+        if (outcome->incomplete != NULL)
+            note_add(summary, NOTE_INCOMPLETE);
     }
-    if (tally->stale.table[0] != 0)
-        buf_printf(to, ", for example of table %s", tally->stale.table);
-    buf_append_text(
-        to,
-        ". ConsistentRead sees all writes of its Region, but a global index does not take it. ");
+    if (cut_off && outcome->stopped == NULL)
+        note_add(summary, NOTE_PROGRAM_CUT_OFF);
+    note_add(summary, NOTE_LIMITS_BROKEN, counts[OUTCOME_WRONG] + counts[OUTCOME_SLOW]);
+    note_add(summary, NOTE_STOPPED, outcome->stopped);
+    for (uint32_t i = 0; i < outcome->phase_count; i++)
+        note_add(summary, NOTE_PHASE_TIMED_OUT,
+                 outcome->phases[i].timed_out ? outcome->phases[i].name : NULL);
+    if (outcome->exit == OUTCOME_PASS &&
+        note_add(summary, NOTE_UNLIMITED,
+                 count_unlimited(outcome, METRIC_RPO_COUNT) +
+                     count_unlimited(outcome, METRIC_LOST_UPDATES),
+                 outcome->of_options ? "--missing 0" : "`missing: 0` to `expect`") == NULL)
+        note_add(summary, NOTE_PASSED, counts[OUTCOME_PASS]);
+    json_each(note, summary->notes)
+        if (note_has(note, "part", "verdict"))
+            set_text(note, "tone", outcome->exit == OUTCOME_PASS ? "good" : "bad");
 }
 
-/* The latest event of each table and Region, which stand before its first comma. */
-static void say_ranges(const struct outcome *outcome, struct buf *to)
+/* ---- All ---- */
+
+/* By part. The headline's figures precede its remarks, and the timeline goes by time. */
+static bool comes_before(const json_t *a, const json_t *b)
 {
-    enum { TABLES_NAMED_MAX = 4 };
-    const char *said[TABLES_NAMED_MAX];
-    uint32_t count = 0;
-    for (uint32_t i = outcome->event_count; i-- > 0;) {
-        const char *text = outcome->events[i].text;
-        bool wanted = strcmp(outcome->events[i].kind, "ranges") == 0;
-        for (uint32_t j = 0; wanted && j < count; j++)
-            wanted = strncmp(text, said[j], strcspn(text, ",") + 1) != 0;
-        if (!wanted)
-            continue;
-        if (count == TABLES_NAMED_MAX) {
-            buf_append_text(to, "Only the latest changes of key ranges are named here. ");
-            return;
-        }
-        said[count++] = text;
-        buf_printf(to, "%s ", text);
+    size_t places[2] = {0};
+    for (size_t i = 0; i < 2; i++)
+        while (!note_has(i == 0 ? a : b, "part", parts[places[i]]))
+            places[i]++;
+    if (places[0] != places[1])
+        return places[0] < places[1];
+    if (places[0] == NOTE_KIND_HEADLINE)
+        return note_is_headline(a) && !note_is_headline(b);
+    return json_object_get(a, "at_ns") != NULL &&
+           (json_object_get(b, "at_ns") == NULL ||
+            json_get_integer(a, "at_ns") < json_get_integer(b, "at_ns"));
+}
+
+void report_summarize(struct outcome *outcome)
+{
+    struct summary summary = {outcome, json_array(), .topic = "faults"};
+    bool struck = summary_faults(&summary);
+    summary.topic = "service";
+    summary_waits(&summary, struck);
+    summary.topic = "users";
+    summary_users(&summary);
+    summary.topic = "service";
+    summary_requests(&summary);
+    summary.topic = "missing";
+    summary_missing(&summary);
+    summary.topic = "service";
+    summary_homes(&summary);
+    summary.topic = "verdict";
+    add_verdict(&summary);
+
+    json_decref(outcome->notes);
+    outcome->notes = json_array();
+    json_each(note, summary.notes) {
+        size_t at = json_array_size(outcome->notes);
+        while (at > 0 && comes_before(note, json_array_get(outcome->notes, at - 1)))
+            at--;
+        /* Two faults may share their Region's return. */
+        if (!note_has(note, "code", "back") ||
+            !json_equal(note, json_array_get(outcome->notes, at - 1)))
+            json_array_insert(outcome->notes, at, note);
     }
-}
-
-static void say_hits(const struct outcome *outcome, struct buf *to)
-{
-    const struct journal_tally *tally = &outcome->tally;
-    if (tally->hits.count == 0)
-        return;
-    buf_printf(to, "DAX answered %s from its caches", text_counted(tally->hits.count, "read").text);
-    if (tally->hits.stale > 0) {
-        buf_printf(to, ", and %s%s of them missed an earlier write",
-                   measure_doubt(outcome, METRIC_STALE_READS) > 0 ? "at least " : "",
-                   text_count(tally->hits.stale).text);
-        summary_limits(outcome, METRIC_STALE_READS, to);
-        buf_append_text(to, ". DAX sees neither replicated writes nor others that go around it. "
-                            "A write counts even if it changed no value");
-    }
-    buf_append_text(to, ". ");
-    uint64_t age_ns = 0;
-    for (uint32_t i = 0; i < outcome->staleness.count && tally->hits.stale > 0; i++)
-        if (outcome->staleness.rows[i].age_max_ns > age_ns)
-            age_ns = outcome->staleness.rows[i].age_max_ns;
-    if (age_ns > 0)
-        buf_printf(
-            to, "The oldest write that a read of DAX or of a table was seen to miss was %s old. ",
-            text_duration(age_ns).text);
-    if (tally->hits.doubtful > 0)
-        buf_printf(to, "The staleness of %s is not known. ",
-                   text_counted(tally->hits.doubtful, "hit").text);
-}
-
-static void say_events(const struct outcome *outcome, const char *kind, struct buf *to)
-{
-    for (uint32_t i = 0; i < outcome->event_count; i++)
-        if (strcmp(outcome->events[i].kind, kind) == 0)
-            buf_printf(to, "%s ", outcome->events[i].text);
-}
-
-static void summary_service(const struct outcome *outcome, struct buf *to)
-{
-    struct requests requests = count_requests(outcome, &outcome->history);
-    if (requests.count > 0 && outcome_has_service(outcome))
-        buf_append_text(to, "At DynamoDB, ");
-    if (requests.count > 0)
-        say_requests(outcome, &requests, outcome->tally.unprocessed, to);
-    if (requests.count > 0 && requests.bad == 0 && outcome->tally.promised == 0 &&
-        outcome->tally.refusal[0] != 0)
-        buf_append_text(to, "That counts only reads and writes of items. ");
-    if (outcome->tally.unread > 0)
-        buf_printf(to, "The front door refused %s unread, because it held too many large bodies. ",
-                   text_counted(outcome->tally.unread, "further request").text);
-    if (outcome->tally.keyless_failure)
-        buf_append_text(to, "A failed write was too large for the journal, which found no key. ");
-    say_events(outcome, OUTCOME_AWS_UNSEEN, to);
-    say_events(outcome, OUTCOME_FAULTS_UNSEEN, to);
-    if (!measure_has_all_requests(outcome))
-        buf_append_text(to, "Waiting times are not known, as not all requests could be judged. ");
-    else if (requests.count == 0)
-        buf_append_text(to, "No request to read or write items was measured. ");
-    say_mistakes(outcome, to);
-    summary_waits(outcome, to);
-    say_recovery(outcome, to);
-    say_ranges(outcome, to);
-    say_repeated(outcome, to);
-    say_stale(outcome, to);
-    say_hits(outcome, to);
-    say_events(outcome, OUTCOME_AWS_KEY, to);
-    say_events(outcome, OUTCOME_AWS_TROUBLE, to);
-    say_events(outcome, OUTCOME_AWS_SUMMARY, to);
-    report_ignored_headers(outcome, to);
-}
-
-void report_sentence(const struct outcome *outcome, enum report_topic topic, struct buf *to)
-{
-    static void (*const parts[])(const struct outcome *, struct buf *) = {
-        [REPORT_FAULTS] = summary_faults,
-        [REPORT_SERVICE] = summary_service,
-        [REPORT_MISSING] = summary_missing,
-    };
+    json_decref(summary.notes);
     struct buf text cleanup(buf_deinit) = {0};
-    parts[topic](outcome, &text);
-    check(text.len > 0);
-    text_line(bytes_make(text.at, text.len - 1), SIZE_MAX, to);
+    const struct phrase word = text_phrase("%s: ", facts_exit_text(outcome->exit));
+    note_join(outcome->notes, (struct note_style){word.text, .brief = true}, &text);
+    outcome->verdict = bytes_copy_text(&outcome->arena, buf_view(&text));
 }

@@ -1,233 +1,209 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The third part of the summary: which acknowledged writes are missing. A program's writes are
- * counted and named from its list, those of a built-in workload from the checkers' figures. "No
- * acknowledged write is missing" is said only if every write was judged, every kind of loss was
- * measured, and nothing else was found. */
+/* Which acknowledged writes are missing. A program's writes are named from its list; a built-in
+ * workload has only the checkers' figures. The headline counts the writes that are lost for good or
+ * overwritten already. Its remarks tell all other harm, so that a line of zeros hides none. */
 
 #include "chaos/report/summary.h"
 
 #include <math.h>
 
-#include "chaos/base/text/text_output.h"
+#include "chaos/base/text/json_get.h"
+#include "chaos/history/items.h"
 #include "chaos/judge/judge.h"
 #include "chaos/judge/measure.h"
-#include "chaos/report/facts.h"
 #include "chaos/report/findings.h"
 #include "chaos/report/lost.h"
-#include "conflict/base/alloc.h"
-#include "conflict/base/check.h"
 
 enum { NAMED_MAX = 3, TABLES_MAX = 6 };
 
-struct kind { /* of loss */
-    enum scenario_metric metric;
-    struct lost_group group;
-    uint64_t count;
-    bool measured, exact;
-};
+/* ---- The headline ---- */
 
-static struct kind kind_of(const struct outcome *outcome, enum scenario_metric metric,
-                           uint32_t reasons)
+/* Of a running cluster, where these writes may still return, or are not overwritten yet. */
+static uint32_t count_open(const struct outcome *outcome, uint32_t reasons)
 {
-    double figure = 0;
-    struct kind kind = {.metric = metric, .measured = measure_data(outcome, metric, &figure)};
-    kind.exact = kind.measured && measure_doubt(outcome, metric) <= 0 && !outcome->tally.has_gap;
-    lost_group(outcome, reasons, &kind.group);
-    kind.count =
-        outcome->missing.count > 0 || !kind.measured ? kind.group.writes : (uint64_t)figure;
-    return kind;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < outcome->missing.count && outcome->ongoing; i++)
+        count += lost_is_in(&outcome->missing.at[i], reasons);
+    return count;
 }
 
-/* "28 acknowledged writes of 3 items in table orders are " */
-static void say_subject(const struct kind *kind, const char *one, const char *many, struct buf *to)
+static struct facts_range without(const struct outcome *outcome, enum scenario_metric metric,
+                                  uint32_t count)
 {
-    buf_printf(to, "%s%s", kind->exact ? "" : "At least ",
-               text_counted(kind->count, "acknowledged write").text);
-    if (kind->group.items != kind->group.writes)
-        buf_printf(to, " of %s", text_counted(kind->group.items, "item").text);
-    if (kind->group.table != NULL)
-        buf_printf(to, " in table %s", kind->group.table);
-    buf_printf(to, " %s", kind->count == 1 ? one : many);
+    const struct facts_range all = facts_figure(outcome, metric, SCENARIO_REGION_ALL);
+    return (struct facts_range){all.least - count,
+                                judge_is_incomplete(outcome) ? NAN : all.most - count};
 }
 
-static void say_names(const struct lost_group *group, struct buf *to)
+static void add_headline(struct summary *summary)
 {
-    buf_append_text(to, group->items > 0 ? ": " : "");
-    lost_names(group, TABLES_MAX, group->table_count > TABLES_MAX / 2 ? 1 : NAMED_MAX, to);
-    buf_append_text(to, ". ");
-}
-
-static void say_kind(const struct outcome *outcome, const struct kind *kind, const char *one,
-                     const char *many, struct buf *to)
-{
-    if (kind->count == 0)
-        return;
-    say_subject(kind, one, many, to);
-    summary_limits(outcome, kind->metric, to);
-    say_names(&kind->group, to);
-}
-
-static void say_waiting(const struct outcome *outcome, const struct kind *kind, struct buf *to)
-{
-    if (kind->count == 0)
-        return;
-    say_subject(kind, "is only in ", "are only in ", to);
-    buf_append_text(to, kind->group.held_by_some ? LOST_SOME_OF : "");
-    lost_holders(outcome, NULL, kind->group.held_by, to);
-    buf_append_text(to, kind->group.or_witness ? LOST_OR_WITNESS : "");
-    if (lost_may_be_in_departed_replica(&kind->group))
-        buf_append_text(to, ", and perhaps in a replica that was forced out");
-    say_names(&kind->group, to);
-}
-
-static void say_doubt(const struct outcome *outcome, const struct kind *rpo,
-                      const struct kind *updates, bool more, struct buf *to)
-{
-    struct lost_group doubtful;
-    lost_group(outcome, LOST_DOUBTFUL, &doubtful);
-    double doubt = fmax(doubtful.writes, fmax(measure_doubt(outcome, METRIC_RPO_COUNT),
-                                              measure_doubt(outcome, METRIC_LOST_UPDATES)));
-    if (outcome->tally.has_gap || !rpo->measured || isinf(doubt)) {
-        buf_printf(to, "It is not known whether %s writes are lost", more ? "more" : "any");
-        if (outcome->tally.has_gap) {
-            buf_append_text(to, ", because ");
-            judge_say_gap(outcome, to);
-        } else if (outcome_has_event(outcome, OUTCOME_UNREADABLE)) {
-            buf_printf(to, ", because %s", outcome_find_event(outcome, OUTCOME_UNREADABLE));
-        } else if (outcome->region_rpo_why != NULL && !outcome_is_program(outcome)) {
-            buf_printf(to, ": %s", outcome->region_rpo_why);
-        }
-        buf_append_text(to, ". ");
-        return;
-    }
-    if (doubt > 0) {
-        buf_printf(to, "Up to %s may be missing",
-                   text_counted((uint64_t)doubt, more ? "more write" : "acknowledged write").text);
-        say_names(&doubtful, to);
-    }
-    if (!updates->measured)
-        buf_append_text(to, "Writes that overwrote each other were not counted. ");
-}
-
-static void say_tables(const struct outcome *outcome, struct buf *to)
-{
-    const struct journal_tally *tally = &outcome->tally;
-    if (outcome->ongoing && tally->table_count == 1)
-        buf_printf(to, "Only table %s was judged", tally->tables[0]);
+    const struct outcome *outcome = summary->outcome;
+    uint32_t stranded = count_open(outcome, LOST_DOWN), pending = count_open(outcome, LOST_PENDING);
+    const struct facts_range lost = without(outcome, METRIC_RPO_COUNT, stranded);
+    struct facts_range age = facts_figure(outcome, METRIC_RPO_TIME, SCENARIO_REGION_ALL);
+    uint64_t oldest_ns = 0;
+    for (uint32_t i = 0; i < outcome->missing.count; i++)
+        if (lost_is_in(&outcome->missing.at[i], LOST_FOR_GOOD))
+            numbers_raise(&oldest_ns, outcome->missing.at[i].age_ns);
+    if (stranded > 0 && !isnan(age.least))
+        age = (struct facts_range){(double)oldest_ns,
+                                   age.least == age.most ? (double)oldest_ns : NAN};
+    if (!isfinite(lost.most) && !(lost.least > 0))
+        note_add(summary, NOTE_LOST_UNKNOWN);
     else
-        buf_append_text(to, "Only the tables of workload.tables were judged");
-    if (tally->left_out > 0)
-        buf_printf(to, ", which leaves out %s",
-                   text_counted(tally->left_out, "acknowledged write").text);
-    buf_append_text(to, ". ");
+        note_add(summary, NOTE_LOST, note_figure(METRIC_RPO_COUNT, lost),
+                 lost.least > 0 && !isnan(age.least), note_figure(METRIC_RPO_TIME, age));
+    note_add(summary, NOTE_OVERWRITTEN,
+             note_figure(METRIC_LOST_UPDATES, without(outcome, METRIC_LOST_UPDATES, pending)));
+    json_each(note, summary->notes) /* `tidemark rpo` counts these writes too */
+        if (stranded + pending > 0 && note_is_headline(note) && note_has(note, "topics", "missing"))
+            json_object_set_new(note, "listed", json_true());
+    note_add(summary, outcome_has_event(outcome, OUTCOME_AWS_KEY) ? NOTE_UNREADABLE : NOTE_STRANDED,
+             stranded);
+    if (stranded > 0 && count_open(outcome, LOST_FOR_GOOD) > 0)
+        note_add(summary, NOTE_RPO_OF_BOTH, summary_figure(summary, METRIC_RPO_TIME));
+    note_add(summary, NOTE_PENDING, pending);
 }
 
-void summary_scope(const struct outcome *outcome, struct buf *to)
+/* ---- Writes ---- */
+
+/* Returns whether it has left some out. */
+static bool add_items(struct summary *summary, uint32_t reasons, enum note_code code)
 {
-    if (outcome->recent) {
-        buf_printf(to, "Only the writes of the last %s were judged. ",
-                   text_duration(outcome->ended_ns - outcome->began_ns).text);
-    } else if (outcome->resumed) {
-        buf_append_text(to, "Only the writes since this start of `tidemark up` were judged. ");
+    const struct outcome *outcome = summary->outcome;
+    struct lost_group group;
+    lost_group(outcome, reasons, &group);
+    uint32_t rest = group.writes, shown = 0;
+    bool cut = false;
+    for (; shown < group.table_count && shown < TABLES_MAX; shown++) {
+        json_t *note = summary_take(summary, code, lost_items(&group, code, shown, NAMED_MAX));
+        cut |= json_get_whole(note, "more") > 0;
+        rest -= group.tables[shown].writes;
     }
-    if (outcome->left_out_regions != 0) {
-        buf_append_text(to, "Only the writes that were made in ");
-        facts_regions(outcome, ~outcome->left_out_regions, to);
-        buf_append_text(to, " were judged. ");
-    }
-    if (outcome->tally.table_count > 0)
-        say_tables(outcome, to);
-    if (outcome->direct_writes > 0)
-        buf_append_text(to, "Writes sent straight to a Region's port were not checked. ");
+    note_add(summary, NOTE_MORE_ITEMS, rest, group.table_count - shown);
+    if (code == NOTE_LOST_ITEMS)
+        summary_take(summary, NOTE_ITEMS_NOW, lost_states(&group));
+    if (code == NOTE_STRANDED_ITEMS && group.writes > 0)
+        note_add(summary, NOTE_HELD_BY, group.held_by_some,
+                 lost_holders(outcome, NULL, group.held_by), group.or_witness);
+    if ((reasons & LOST_RPO) != 0 && group.writes > 0 && measure_has_forced_split(outcome))
+        note_add(summary, NOTE_IN_FORCED_OUT);
+    return cut || rest > 0;
 }
 
-static void say_overwritten(const struct outcome *outcome, const struct kind *all, struct buf *to)
+static void add_writes(struct summary *summary)
 {
-    static const struct {
-        uint32_t reasons;
-        const char *one, *many;
-    } rows[] = {
-        {LOST_CONFLICT, "was overwritten by a write that had not seen it",
-         "were overwritten by writes that had not seen them"},
-        {LOST_LATE,
-         "was overwritten by an earlier request that was carried out late, after its client had "
-         "given it up",
-         "were overwritten by earlier requests that were carried out late, after their clients had "
-         "given them up"},
-        {LOST_PENDING,
-         "will be overwritten by a write in another Region, once the Regions have exchanged their "
-         "writes",
-         "will be overwritten by writes in other Regions, once the Regions have exchanged their "
-         "writes"},
-    };
-    if (outcome->missing.count == 0) { /* a built-in workload has only a figure */
-        say_kind(outcome, all, rows[0].one, rows[0].many, to);
+    const struct outcome *outcome = summary->outcome;
+    const struct missing_writes *missing = &outcome->missing;
+    double unexplained = 0;
+    size_t first = json_array_size(summary->notes);
+    bool cut = add_items(summary, outcome->ongoing ? LOST_FOR_GOOD : LOST_RPO, NOTE_LOST_ITEMS);
+    cut |= outcome->ongoing && add_items(summary, LOST_DOWN, NOTE_STRANDED_ITEMS);
+    cut |= add_items(summary, LOST_CONFLICT, NOTE_OVERWRITTEN_ITEMS);
+    cut |= add_items(summary, LOST_LATE, NOTE_LATE_ITEMS);
+    cut |= add_items(summary, LOST_PENDING, NOTE_PENDING_ITEMS);
+    cut |= add_items(summary, LOST_DOUBTFUL, NOTE_DOUBTFUL_ITEMS);
+    cut |= add_items(summary, LOST_UNEXPLAINED, NOTE_UNEXPLAINED_ITEMS);
+    if (cut && outcome->ongoing)
+        note_add(summary, NOTE_FULL_LIST);
+    for (size_t i = first; i < json_array_size(summary->notes); i++)
+        json_object_set_new(json_array_get(summary->notes, i), "listed", json_true());
+    if (measure_data(outcome, METRIC_LOST_OTHER, &unexplained))
+        note_add(summary, NOTE_UNEXPLAINED, (uint64_t)unexplained);
+    if (missing->self_refused > 0)
+        note_add(summary, NOTE_SELF_REFUSED, missing->self_refused,
+                 lost_item(outcome, missing->first_self_refused, 0));
+}
+
+/* A loss that came before the Region's first write cannot have taken any. */
+static void add_untested(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    uint64_t first_ns[SCENARIO_REGIONS_MAX], lost = 0, tested = 0;
+    if (outcome->disk_loss_count == 0 || outcome->recent || outcome->resumed ||
+        judge_find_gap(outcome) != JUDGE_COMPLETE || !measure_any_write(outcome))
         return;
+    memset(first_ns, 0xff, sizeof(first_ns));
+    for (uint32_t i = 0; i < outcome->history.count; i++) {
+        const struct history_op *op = &outcome->history.ops[i];
+        if (op->outcome == HISTORY_OK && history_kind_writes(op->kind))
+            numbers_lower(&first_ns[history_writer(op)], op->invoke_ns);
     }
-    for (size_t i = 0; i < array_len(rows) && all->count > 0; i++) {
-        const struct kind part = kind_of(outcome, METRIC_LOST_UPDATES, rows[i].reasons);
-        say_kind(outcome, &part, rows[i].one, rows[i].many, to);
+    for (uint32_t i = 0; i < outcome->disk_loss_count; i++) {
+        const struct outcome_loss *loss = &outcome->disk_losses[i];
+        lost |= UINT64_C(1) << loss->region;
+        tested |= (uint64_t)(first_ns[loss->region] < loss->at_ns) << loss->region;
     }
+    note_add(summary, NOTE_LOSS_BEFORE_WRITE,
+             facts_regions_json(outcome, lost & ~tested & measure_lost(outcome)));
 }
 
-/* `clear`: no write is missing for another reason either. */
-static void say_no_loss(const struct outcome *outcome, bool clear, struct buf *to)
+/* ---- Other findings ---- */
+
+static json_t *name_part(const struct outcome *outcome, const struct missing_finding *finding,
+                         bool standing)
 {
-    struct buf scope cleanup(buf_deinit) = {0};
-    summary_scope(outcome, &scope);
-    for (uint32_t i = 0; i < outcome->table_count; i++)
-        if (findings_is_lost(&outcome->tables[i]))
-            return;
-    buf_append_text(to, !clear || findings_any(outcome)
-                            ? "No write was lost through the failure of a Region"
-                        : scope.len > 0 || outcome->missing.self_refused > 0
-                            ? "None of the judged writes is missing"
-                            : "No acknowledged write is missing");
-    summary_limits(outcome, METRIC_RPO_COUNT, to);
-    buf_append_text(to, ". ");
+    uint32_t count = 0, first = 0;
+    for (uint32_t i = finding->count; i-- > 0;)
+        if (findings_is_part(finding, i, standing)) {
+            first = i;
+            count++;
+        }
+    return lost_item(outcome, finding->op + first, count > 1 ? count - 1 : 0);
 }
 
-static void say_writes(const struct outcome *outcome, struct buf *to)
+static void add_findings(struct summary *summary, enum missing_finding_kind kind,
+                         enum note_code code)
 {
-    struct kind rpo =
-        kind_of(outcome, METRIC_RPO_COUNT, outcome->ongoing ? LOST_FOR_GOOD : LOST_RPO);
-    struct kind updates = kind_of(outcome, METRIC_LOST_UPDATES, LOST_OVERWRITTEN);
-    struct kind other = kind_of(outcome, METRIC_LOST_OTHER, LOST_UNEXPLAINED);
-    if (!outcome_is_program(outcome) &&
-        outcome->forks.count == 0) /* the first includes the second */
-        updates.count -= other.count < updates.count ? other.count : updates.count;
-    struct kind waiting = {0};
-    if (outcome->ongoing && outcome->missing.count > 0)
-        waiting = kind_of(outcome, METRIC_RPO_COUNT, LOST_DOWN);
-    bool any = rpo.count + updates.count + other.count + waiting.count > 0;
-    say_kind(outcome, &rpo, "is lost", "are lost", to);
-    lost_states(&rpo.group, to);
-    say_waiting(outcome, &waiting, to);
-    findings_say_tables(outcome, false, to);
-    say_overwritten(outcome, &updates, to);
-    say_kind(outcome, &other, "is missing for no known reason", "are missing for no known reason",
-             to);
-    findings_say(outcome, false, to);
-    if (rpo.exact && rpo.count + waiting.count == 0)
-        say_no_loss(outcome, !any && updates.exact, to);
-    say_doubt(outcome, &rpo, &updates, any, to);
+    const struct outcome *outcome = summary->outcome;
+    const struct history_op *ops = outcome->history.ops;
+    uint32_t sure = measure_findings(outcome, kind, false);
+    uint32_t most = sure + measure_findings(outcome, kind, true);
+    note_add(summary, code, note_figure(measure_metric_of(kind), (struct facts_range){sure, most}));
+    for (uint32_t i = 0, named = 0; i < outcome->missing.finding_count && named < NAMED_MAX; i++) {
+        const struct missing_finding *finding = &outcome->missing.findings[i];
+        if (finding->kind != kind || finding->doubtful)
+            continue;
+        uint8_t region = history_writer(&ops[finding->op]);
+        named++;
+        if (kind == MISSING_TORN)
+            note_add(summary, NOTE_TORN_ITEMS, name_part(outcome, finding, true),
+                     name_part(outcome, finding, false));
+        else if (kind == MISSING_RESURRECTED)
+            note_add(summary, NOTE_RESURRECTED_ITEM, lost_item(outcome, finding->op, 0),
+                     facts_region(outcome, region));
+        else
+            note_add(summary, NOTE_GRANTED_ITEM, lost_item(outcome, finding->op, 0),
+                     facts_regions_json(outcome,
+                                        1u << region | 1u << history_writer(&ops[finding->other])));
+    }
+    if (most > sure)
+        summary_explain_range(summary, measure_metric_of(kind));
 }
 
-static void say_self_refused(const struct outcome *outcome, struct buf *to)
+/* ---- Tables ---- */
+
+static void add_lost_table(struct summary *summary, const struct outcome_table *table)
 {
-    uint32_t count = outcome->missing.self_refused;
-    if (count == 0)
-        return;
-    buf_printf(to,
-               count == 1 ? "%s is missing that the program may rely on: "
-                          : "%s are missing that the program may rely on, such as ",
-               text_counted(count, "unacknowledged write").text);
-    findings_name_item(outcome, outcome->missing.first_self_refused, to);
-    buf_append_text(to, ". Its first try got no answer, and its retry failed its condition because "
-                        "the first try had been carried out. ");
+    const struct outcome *outcome = summary->outcome;
+    uint64_t relatives = 0; /* the Regions that still have another table from the same split */
+    for (uint32_t i = 0; i < outcome->table_count; i++) {
+        const struct outcome_table *other = &outcome->tables[i];
+        if (outcome_is_relative(table, other) && (!other->final.lost || other->final.away != 0))
+            relatives |= other->regions;
+    }
+    if (table->final.away != 0)
+        note_add(summary, NOTE_TABLE_STRANDED, table->name,
+                 lost_holders(outcome, table->id, table->final.away),
+                 facts_regions_json(outcome, relatives));
+    else if (relatives != 0)
+        note_add(summary, NOTE_TABLE_PART_LOST, table->name,
+                 facts_regions_json(outcome, table->regions),
+                 facts_regions_json(outcome, relatives));
+    else
+        note_add(summary, NOTE_TABLE_LOST, table->name,
+                 facts_regions_json(outcome, table->regions));
 }
-
-/* ---- Replicas that have left ---- */
 
 /* A lower bound: it leaves out the partitions whose numbers are not known. */
 static uint64_t count_lacking(const struct final_state *own, const struct final_state *other)
@@ -241,66 +217,74 @@ static uint64_t count_lacking(const struct final_state *own, const struct final_
     return count;
 }
 
-static void say_departure(const struct outcome *outcome, const struct outcome_table *table,
-                          struct buf *to)
+static void add_departure(struct summary *summary, const struct outcome_table *table)
 {
+    const struct outcome *outcome = summary->outcome;
     uint64_t most = 0, holders = 0;
     for (uint32_t i = 0; i < outcome->table_count; i++) {
         const struct outcome_table *other = &outcome->tables[i];
         uint64_t count =
             outcome_is_relative(table, other) ? count_lacking(&table->final, &other->final) : 0;
-        if (count > most) {
-            most = count;
-            holders = other->regions;
-        }
+        holders = count > most ? other->regions : holders;
+        numbers_raise(&most, count);
     }
-    buf_printf(to, "Table %s in ", table->name);
-    facts_regions(outcome, table->regions, to);
-    bool regrown = __builtin_popcountll(table->regions) > 1;
-    buf_printf(to,
-               regrown ? " comes from a replica that %s an earlier global table, and "
-                       : " %s its global table, and ",
-               table->final.forced_splits > 0 ? "was forced out of" : "has left");
-    if (most == 0) {
-        buf_append_text(to, regrown ? "gets no more of that table's writes. "
-                                    : "gets no more of its writes. ");
-        return;
-    }
-    buf_printf(to, "will never get at least %s held in ", text_counted(most, "write").text);
-    facts_regions(outcome, holders, to);
-    buf_append_text(to, ". ");
+    note_add(summary, table->final.forced_splits > 0 ? NOTE_FORCED_OUT : NOTE_DEPARTED, table->name,
+             facts_regions_json(outcome, table->regions), __builtin_popcountll(table->regions) > 1,
+             most, facts_regions_json(outcome, holders));
 }
 
-static void say_departures(const struct outcome *outcome, struct buf *to)
+static void add_tables(struct summary *summary)
 {
-    uint32_t count = 0;
+    const struct outcome *outcome = summary->outcome;
+    uint64_t lost = 0, departed = 0;
     for (uint32_t i = 0; i < outcome->table_count; i++) {
         const struct outcome_table *table = &outcome->tables[i];
-        if (outcome_has_departed(table) && count++ < NAMED_MAX)
-            say_departure(outcome, table, to);
+        if (outcome_table_is_lost(table) && lost++ < NAMED_MAX)
+            add_lost_table(summary, table);
+        if (outcome_has_departed(table) && departed++ < NAMED_MAX)
+            add_departure(summary, table);
     }
-    if (count > NAMED_MAX)
-        buf_printf(to, "%s left too. ", text_counted(count - NAMED_MAX, "more replica").text);
+    note_add(summary, NOTE_MORE_TABLES, numbers_since(NAMED_MAX, lost));
+    note_add(summary, NOTE_MORE_DEPARTED, numbers_since(NAMED_MAX, departed));
 }
 
-void summary_missing(const struct outcome *outcome, struct buf *to)
+/* ---- What was judged ---- */
+
+static void add_scope(struct summary *summary)
 {
-    bool program = outcome_is_program(outcome);
-    if (program && !outcome->has_journal) {
-        buf_append_text(to, "It is not known which writes are missing, as there is no journal. ");
-        findings_say_tables(outcome, false, to);
-        return;
-    }
-    if (program ? outcome->tally.promised == 0 && !outcome->tally.has_gap
-                : !measure_any_write(outcome)) {
-        findings_say_tables(outcome, false, to);
-        findings_say(outcome, false, to);
-        buf_append_text(to, "Tidemark saw no acknowledged write that changed an item, so it could "
-                            "not look for losses. ");
-    } else {
-        say_writes(outcome, to);
-    }
-    say_self_refused(outcome, to);
-    say_departures(outcome, to);
-    summary_scope(outcome, to);
+    const struct outcome *outcome = summary->outcome;
+    json_t *tables = json_array();
+    double judged;
+    if (outcome->recent)
+        note_add(summary, NOTE_ONLY_RECENT, note_duration(outcome->ended_ns - outcome->began_ns));
+    else if (outcome->resumed)
+        note_add(summary, NOTE_ONLY_SINCE_START);
+    if (outcome->left_out_regions != 0)
+        note_add(summary, NOTE_ONLY_REGIONS,
+                 facts_regions_json(outcome, ~outcome->left_out_regions));
+    for (uint32_t i = 0; i < outcome->tally.table_count; i++)
+        json_array_append_new(tables, text_json_new(outcome->tally.tables[i]));
+    note_add(summary, NOTE_ONLY_TABLES, tables, outcome->tally.left_out);
+    bool counted = outcome->region_rpo_count != UINT64_MAX &&
+                   measure_known(outcome, METRIC_RPO_COUNT, &judged);
+    note_add(summary, NOTE_DIRECT_WRITES, outcome->direct_writes,
+             counted ? numbers_since((uint64_t)judged, outcome->region_rpo_count) : 0);
+}
+
+void summary_missing(struct summary *summary)
+{
+    struct outcome *outcome = summary->outcome;
+    add_headline(summary);
+    add_tables(summary);
+    add_writes(summary);
+    add_findings(summary, MISSING_RESURRECTED, NOTE_RESURRECTED);
+    add_findings(summary, MISSING_TORN, NOTE_TORN);
+    add_findings(summary, MISSING_GRANTED_TWICE, NOTE_GRANTED_TWICE);
+    add_untested(summary);
+    add_scope(summary);
+    summary_explain_range(summary, METRIC_RPO_COUNT);
+    summary_explain_range(summary, METRIC_LOST_UPDATES);
+    if (judge_is_incomplete(outcome))
+        outcome->incomplete =
+            json_get_text(summary_explain_losses(summary, METRIC_MISSING), "text");
 }

@@ -8,9 +8,10 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/journal/writer.h"
-#include "chaos/judge/judge.h"
+#include "chaos/report/note.h"
 #include "chaos/run/run_internal.h"
 #include "conflict/base/alloc.h"
 
@@ -45,7 +46,8 @@ static void tell_silence(struct run *run)
         now_ns - run->program_ns < SILENCE_S * RUN_SECOND_NS)
         return;
     run->silence_told = true;
-    run_note(run, JUDGE_NO_REQUEST);
+    json_t *note cleanup(json_decrefp) = note_new(NOTE_NO_REQUEST, false);
+    run_note(run, "%s %s", json_get_text(note, "text"), json_get_text(note, "advice"));
 }
 
 /* Whether the scenario has anything to say of the exit code; `just`: that it is this one. */

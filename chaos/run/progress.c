@@ -9,24 +9,18 @@
 #include <unistd.h>
 
 #include "chaos/base/os/terminal.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/live/cluster/traffic.h"
 #include "chaos/run/run_internal.h"
 #include "conflict/base/alloc.h"
 
 enum { DRAW_TICKS = 2, FIGURE_TICKS = 10, BAR_LEN = 30 };
 
-static bool is_set(const char *name)
-{
-    const char *value = getenv(name);
-    return value != NULL && *value != 0;
-}
-
 void progress_init(struct progress *progress, bool quiet)
 {
-    const char *terminal = getenv("TERM");
+    const char *ci = getenv("CI");
     progress->quiet = quiet;
-    progress->live = !quiet && isatty(STDOUT_FILENO) && !is_set("NO_COLOR") && !is_set("CI") &&
-                     terminal != NULL && strcmp(terminal, "dumb") != 0;
+    progress->live = !quiet && terminal_has_colour() && (ci == NULL || *ci == 0);
 }
 
 /* ---- Drawing ---- */
@@ -39,14 +33,6 @@ void progress_clear(struct run *run)
     if (progress->lines > 0)
         terminal_write_sequence(sequence);
     progress->lines = 0;
-}
-
-static void print_seconds(uint64_t ns)
-{
-    if (ns < RUN_SECOND_NS)
-        printf("%.0f ms", (double)ns / 1e6);
-    else
-        printf("%.1f s", (double)ns / 1e9);
 }
 
 static void draw_region(struct run *run, uint32_t region_index)
@@ -65,9 +51,8 @@ static void draw_region(struct run *run, uint32_t region_index)
     if (sample != NULL && strong) {
         printf("  leads %u", sample->region[region_index].leads);
     } else if (sample != NULL) {
-        printf("  lag ");
-        print_seconds(sample->region[region_index].lag_ns);
-        printf(" (%" PRIu64 ")", sample->region[region_index].pending);
+        printf("  lag %s (%" PRIu64 ")", text_duration(sample->region[region_index].lag_ns).text,
+               sample->region[region_index].pending);
     }
     for (uint32_t i = 0; i < outcome->fault_count; i++) {
         const struct outcome_fault *fault = &outcome->faults[i];

@@ -17,6 +17,7 @@
 #include "chaos/base/os/process.h"
 #include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text.h"
+#include "chaos/live/render/render_notes.h"
 #include "chaos/report/report.h"
 #include "chaos/run/output_guard.h"
 #include "chaos/run/run_internal.h"
@@ -309,17 +310,12 @@ static void print_verdict(struct run *run, const struct buf *error)
     struct outcome *outcome = &run->outcome;
     bool written = error->len == 0;
     progress_clear(run);
-    if (run->options->print_more != NULL)
-        run->options->print_more(outcome);
     if (written && run->options->take_outcome != NULL && !run->spoilt) {
         run->options->take_outcome(run->options->context, outcome);
         if (outcome->exit == OUTCOME_PASS)
             return; /* its files may not stay */
     } else if (written) {
-        struct buf users cleanup(buf_deinit) = {0};
-        if (outcome->began_ns != 0)
-            report_users(outcome, &users);
-        printf("%s%s: %s\n", buf_text(&users), run->scenario->name, outcome->verdict);
+        render_print_outcome(outcome, run->scenario->name, run->options->brief);
         report_print_paths(outcome, run->output.directory);
     } else {
         printf("%s: harness error: the report could not be written, so this is all there is of it "
@@ -345,6 +341,7 @@ static void conclude(struct run *run)
     if (run->outcome.ended_ns == 0)
         run->outcome.ended_ns = uv_hrtime();
     outcome_judge(&run->outcome, uv_hrtime);
+    report_summarize(&run->outcome);
     report_write(&run->outcome, run->output.directory, &error);
     print_verdict(run, &error);
 }
@@ -397,6 +394,7 @@ enum outcome_exit run_scenario(const struct run_options *options)
     outcome_init(&run->outcome, options->scenario);
     run->outcome.seed = options->seed;
     run->outcome.scenario_file = options->file;
+    run->outcome.of_options = options->of_options;
     run->outcome.scenario_text = bytes_copy_text(&run->outcome.arena, options->text);
     plans_init(&run->plans, run->scenario->cluster.region[0].id);
     progress_init(&run->progress, options->quiet);

@@ -24,7 +24,8 @@ struct run_options {
     const char *directory; /* of the reports, in home or the same; made */
     bool keep_data;        /* of the Regions, in directory/data */
     bool quiet;            /* nothing but the verdict */
-    void (*print_more)(const struct outcome *outcome); /* before the verdict; may be NULL */
+    bool brief;            /* print the verdict, and not the whole report */
+    bool of_options;       /* as in struct outcome */
     /* May be NULL. It gets the outcome, and prints the verdict in the run's place. It is not called
      * if a signal or a full disk has spoilt the run or its report. */
     void (*take_outcome)(void *context, const struct outcome *outcome);

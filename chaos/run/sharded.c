@@ -13,6 +13,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/campaign/ndjson.h"
 #include "chaos/campaign/worker.h"
+#include "chaos/live/render/render_notes.h"
 #include "chaos/report/report.h"
 #include "chaos/run/output.h"
 #include "chaos/run/output_guard.h"
@@ -67,7 +68,9 @@ static void take_outcome(void *context, const struct outcome *outcome)
         run->took_ms = (outcome->ended_ns - outcome->began_ns) / 1000000;
     if (report_has_lost(outcome))
         run->lost = outcome->missing.count;
-    printf("%s, seed %" PRIu64 ": %s\n", outcome->scenario->name, run->seed, outcome->verdict);
+    char *name cleanup(text_release) =
+        text_new("%s, seed %" PRIu64, outcome->scenario->name, run->seed);
+    render_print_outcome(outcome, name, true);
     if (outcome->exit != OUTCOME_PASS || share->options->keep_data)
         report_print_paths(outcome, share->folder);
 }

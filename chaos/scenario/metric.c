@@ -40,7 +40,6 @@ static const struct row {
     const char *why;           /* the workload is in none of those */
     bool of_homes, of_service, without_service, of_functions;
 } rows[] = {
-#define PAGE(...) .page = {__VA_ARGS__}
 #define METRIC(enumerator, key, in, flags, form, function, runs, ...)                              \
     {.info = {.name = key,                                                                         \
               .unit = METRIC_UNIT_##in,                                                            \

@@ -12,23 +12,20 @@
  *             `stop_if` can limit those that are live.
  *   function  measure_of_FUNCTION in chaos/judge measures it.
  *   runs      the runs that have the figure, and the refusal for the others (metric.c).
- *   help      its description in the schema.
- *   PAGE      optional: its position, label and note in the table of losses on a run's page. */
+ *   help      its description in the schema and on the page.
+ *   .option   optional: the option of `report` or `drill` that limits it. */
 
 #include <stdbool.h>
 
 #define SCENARIO_METRIC_MAP(METRIC)                                                                \
     METRIC(RPO_COUNT, "rpo_count", NUMBER, 0, keyed, rpo, EVERY_RUN,                               \
-           "The acknowledged writes that were lost with a Region",                                 \
-           PAGE(2, "RPO in writes", "acknowledged writes that only a lost Region had"))            \
+           "The acknowledged writes that were lost with a Region", .option = "rpo")                \
     METRIC(RPO_TIME, "rpo_seconds", TIME, 0, keyed, rpo, EVERY_RUN,                                \
-           "The age of the oldest lost write at the loss",                                         \
-           PAGE(4, "RPO in time", "from the oldest lost write to the loss"))                       \
+           "The age of the oldest lost write at the loss")                                         \
     METRIC(RPO_BYTES, "rpo_bytes", BYTES, 0, keyed, rpo, EVERY_RUN,                                \
-           "The size of the lost writes' items",                                                   \
-           PAGE(5, "RPO in bytes", "the size of the lost writes"))                                 \
+           "The size of the lost writes' items")                                                   \
     METRIC(RTO, "rto", TIME, BY_REGION | TIMING, bounds, outages, NO_SERVICE,                      \
-           "The recovery time: from the fault until the Region serves normally")                   \
+           "The Region's recovery: from the fault until the Region serves normally")               \
     METRIC(FIRST_SUCCESS, "first_success", TIME, BY_REGION | TIMING, bounds, outages, NO_SERVICE,  \
            "The time from the fault to the Region's first good answer")                            \
     METRIC(UNAVAILABLE, "unavailable", TIME, BY_REGION | TIMING, bounds, outages, NO_SERVICE,      \
@@ -37,26 +34,19 @@
            ONLY(CHECKED, CHECKED, "no checker judges the order of such operations"),               \
            "Whether each item's writes and consistent reads have one order that fits real time")   \
     METRIC(LOST_UPDATES, "lost_updates", NUMBER, 0, run, lost_updates, KNOWN_ITEMS,                \
-           "The acknowledged writes that a concurrent write or a late request overwrote",          \
-           PAGE(8, "Overwritten writes", "by a write that had not seen them, or came late"))       \
+           "The acknowledged writes that a concurrent write or a late request overwrote")          \
     METRIC(LOST_OTHER, "lost_other", NUMBER, 0, run, lost_other,                                   \
            ONLY(TRACED, CHECKED, "no checker can tell why one of its writes is missing"),          \
-           "The acknowledged writes that are missing without a reason: a bug in Tidemark",         \
-           PAGE(14, "Missing without a reason", "always a bug in Tidemark"))                       \
+           "The acknowledged writes that are missing without a reason: a bug in Tidemark")         \
     METRIC(PHANTOMS, "phantoms", NUMBER, 0, run, phantoms, EVERY_RUN,                              \
-           "The values that nobody wrote, or whose write had failed",                              \
-           PAGE(15, "Phantoms", "values that nobody wrote"))                                       \
+           "The values that nobody wrote, or whose write had failed")                              \
     METRIC(ZOMBIES, "zombies", NUMBER, 0, run, zombies,                                            \
            ONLY(ALL, 0, "a strong table keeps no tombstones that could go too early"),             \
-           "The deleted items that came back after their tombstones were dropped",                 \
-           PAGE(16, "Zombies", "deleted items that came back"))                                    \
+           "The deleted items that came back after their tombstones were dropped")                 \
     METRIC(CONVERGED, "converged", BOOL, 0, run, converged, EVERY_RUN,                             \
            "Whether all Regions hold the same items in the end")                                   \
     METRIC(CONVERGE, "converge", TIME, TIMING, run, converge_time, EVERY_RUN,                      \
-           "The time from healing until all Regions first held the same items",                    \
-           PAGE(17, "Convergence",                                                                 \
-                "from the end of the faults until all Regions are equal, including any time in "   \
-                "which writes went on"))                                                           \
+           "The time from healing until all Regions first held the same items")                    \
     METRIC(CATCH_UP, "catch_up", TIME, BY_REGION | TIMING, bounds, catch_up, NO_SERVICE,           \
            "The time from the end of the Region's last fault to its first good answer")            \
     METRIC(LEDGER_COMPLETE, "ledger_complete", BOOL, 0, run, ledger_complete,                      \
@@ -88,57 +78,49 @@
            "The exit code of the workload's program")                                              \
     METRIC(WRITES, "writes", NUMBER, 0, run, writes,                                               \
            PROGRAMS("only the writes of a program (`kind: exec`) pass the front door"),            \
-           "The program's acknowledged writes, even of equal values; by default at least one",     \
-           PAGE(1, "Acknowledged writes", "each item of a batch counts"))                          \
+           "The program's acknowledged writes, even of equal values; by default at least one")     \
     METRIC(RPO_ITEMS, "rpo_items", NUMBER, 0, keyed, journal,                                      \
            PROGRAMS("it is counted only for a program (`kind: exec`): use rpo_count"),             \
-           "The items of the lost writes, unless the program wrote or deleted them again later",   \
-           PAGE(3, "RPO in items", "their items, unless written or deleted again later"))          \
+           "The items of the lost writes, unless the program wrote or deleted them again later")   \
     METRIC(REPEATED_WRITES, "repeated_writes", NUMBER, 0, keyed, journal,                          \
            PROGRAMS("only a program (`kind: exec`) sends a write again"),                          \
-           "The calls that were sent again, and changed an item more than once",                   \
-           PAGE(10, "Repeated writes", "carried out again when they were sent again"))             \
+           "The calls that were sent again, and changed an item more than once")                   \
     METRIC(FAILOVER, "failover", TIME, TIMING, bounds, failover, EVERY_RUN,                        \
            "The failover time: the longest wait for an acknowledged write, in any Region",         \
-           PAGE(6, "Failover time", "the longest wait for a successful write, in any Region"))     \
+           .option = "failover")                                                                   \
     METRIC(ITEM_FAILOVER, "item_failover", TIME, TIMING, bounds, item_failover, NO_SERVICE,        \
-           "The failover time of the items whose last write was in the failed Region",             \
-           PAGE(7, "Failover time of an item",                                                     \
-                "the longest wait to write an item of a failed Region again"))                     \
+           "The failover time of the items whose last write was in the failed Region")             \
     METRIC(STRAYS, "strays", NUMBER, 0, run, strays, HOMES,                                        \
-           "The writes outside their item's home Region while it served")                          \
+           "The writes outside their item's home Region while it served", .option = "strays")      \
     METRIC(TAKEOVER, "takeover", TIME, BY_REGION | TIMING, bounds, homes, HOMES,                   \
-           "The time from a home Region's outage to the first write of its items elsewhere")       \
+           "The time from a home Region's outage to the first write of its items elsewhere",       \
+           .option = "takeover")                                                                   \
     METRIC(FAILBACK, "failback", TIME, BY_REGION | TIMING, bounds, homes, HOMES,                   \
-           "The time from a home Region's return to the last write of its items elsewhere")        \
+           "The time from a home Region's return to the last write of its items elsewhere",        \
+           .option = "failback")                                                                   \
     METRIC(MISSING, "missing", NUMBER, 0, run, missing, KNOWN_ITEMS,                               \
-           "The acknowledged writes that are lost or overwritten",                                 \
-           PAGE(9, "Missing writes", "lost or overwritten"))                                       \
+           "The acknowledged writes that are lost or overwritten", .option = "missing")            \
     METRIC(RESURRECTED, "resurrected", NUMBER, 0, keyed, findings,                                 \
            PROGRAMS("it is counted only for a program (`kind: exec`): use zombies"),               \
-           "The deleted items that came back, because the deleting Region did not have them",      \
-           PAGE(11, "Deleted items that came back", "the delete had not found them"))              \
+           "The deleted items that came back, because the deleting Region did not have them")      \
     METRIC(TORN, "torn_transactions", NUMBER, 0, keyed, findings,                                  \
            PROGRAMS("only a program (`kind: exec`) sends transactions"),                           \
-           "The transactions of which only some items stand",                                      \
-           PAGE(12, "Torn transactions", "only some of their items stand"))                        \
+           "The transactions of which only some items stand")                                      \
     METRIC(GRANTED_TWICE, "granted_twice", NUMBER, 0, keyed, findings,                             \
            PROGRAMS("it is counted only for a program (`kind: exec`): use lost_updates"),          \
-           "The items on which two conditional writes succeeded without seeing each other",        \
-           PAGE(13, "Granted twice",                                                               \
-                "items with two conditional writes that had not seen each other"))                 \
+           "The items on which two conditional writes succeeded without seeing each other")        \
     METRIC(STALE_READS, "stale_reads", NUMBER, 0, run, stale_reads,                                \
            PROGRAMS("it is counted only for a program (`kind: exec`): use staleness_max"),         \
            "The reads that missed a write of their Region under `read.delay`, or that "            \
-           "`stale-read` struck, and stale hits of DAX",                                           \
-           PAGE(18, "Stale reads",                                                                 \
-                "by a read delay, stale-read or DAX; not by the lag of indexes or other Regions")) \
+           "`stale-read` struck, and stale hits of DAX")                                           \
     METRIC(USER_OUTAGE, "user_outage", TIME, TIMING, bounds, user_outage, SERVICE,                 \
-           "The time from the first bad request of the service's users to the end of the last")    \
+           "The time from the first bad request of the service's users to the end of the last",    \
+           .option = "user-outage")                                                                \
     METRIC(USER_ERROR_RATE, "user_error_rate", NUMBER, TIMING, run, user_errors, SERVICE,          \
            "The share of the users' requests that got a 5xx or no answer")                         \
     METRIC(BOTH_WROTE, "both_wrote", TIME, TIMING, bounds, both_wrote, SERVICE,                    \
-           "The total time in which a table took the service's writes in two Regions or more")     \
+           "The total time in which a table took the service's writes in two Regions or more",     \
+           .option = "both-wrote")                                                                 \
     METRIC(HANDLED_TWICE, "handled_twice", NUMBER, 0, run, handled_twice, FUNCTIONS,               \
            "The changes that a Lambda function handled more than once, over all Regions")          \
     METRIC(NEVER_HANDLED, "never_handled", NUMBER, 0, run, never_handled, FUNCTIONS,               \
@@ -147,10 +129,9 @@
            "The changes that a Lambda function handled, and that were then lost with a Region")    \
     METRIC(ERROR_SPAN, "error_span", TIME, TIMING, bounds, error_span, NO_SERVICE,                 \
            "The time from the start of the first bad request to the end of the last",              \
-           PAGE(19, "Span of errors", "from the first bad request to the last"))                   \
+           .option = "error-span")                                                                 \
     METRIC(UNRETRIED, "unretried", NUMBER, 0, run, unretried, NO_SERVICE,                          \
-           "The bad writes that had no retry",                                                     \
-           PAGE(20, "Writes without a retry", "they failed, and nobody sent them again"))
+           "The bad writes that had no retry", .option = "unretried")
 
 enum scenario_metric {
 #define METRIC(enumerator, ...) METRIC_##enumerator,
@@ -162,13 +143,9 @@ enum scenario_metric {
 enum metric_unit { METRIC_UNIT_NUMBER, METRIC_UNIT_TIME, METRIC_UNIT_BYTES, METRIC_UNIT_BOOL };
 
 struct metric_info {
-    const char *name, *help;
+    const char *name, *help, *option;
     enum metric_unit unit;
     bool by_region, timing, live;
-    struct {
-        unsigned position; /* from 1; 0: the table leaves it out */
-        const char *label, *note;
-    } page;
 };
 
 struct scenario;

@@ -407,4 +407,15 @@ static inline bool scenario_has_copies(const struct scenario_cluster *cluster)
     return cluster->copies == SCENARIO_COPIES;
 }
 
+/* The fault of a phase with this id; NULL: there is none. */
+static inline const struct scenario_fault *scenario_find_fault(const struct scenario *scenario,
+                                                               const char *id)
+{
+    for (uint32_t i = 0; i < scenario->phase_count && id != NULL; i++)
+        for (uint32_t j = 0; j < scenario->phases[i].fault_count; j++)
+            if (strcmp(scenario->phases[i].faults[j].id, id) == 0)
+                return &scenario->phases[i].faults[j];
+    return NULL;
+}
+
 #endif

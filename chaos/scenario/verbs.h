@@ -143,7 +143,7 @@ enum scenario_severity {
     SEVERITY_COUNT
 };
 
-/* The summary's words before and after the fault's Regions. NULL: it gives the verb's name. */
+/* A report's words before and after the fault's links or Regions. NULL: it gives the verb. */
 struct scenario_phrase {
     const char *before, *after;
     enum scenario_severity severity;
@@ -156,17 +156,17 @@ struct scenario_phrase {
 #define SCENARIO_VERB_MAP(VERB)                                                                    \
     VERB(LINK_CUT, "link.cut", HOLDS, LINKS, LINK_ENDS, PARAM_BIT(DIRECTION), HEAL_ALL,            \
          "Resets the link's connections and refuses new ones", .flags = VERB_COUNTS_HITS,          \
-         .phrase = {"a network cut began between ", "", SEVERITY_CUT_OFF})                         \
+         .phrase = {"link ", " was cut", SEVERITY_CUT_OFF})                                        \
     VERB(LINK_BLACKHOLE, "link.blackhole", HOLDS, LINKS, LINK_ENDS, PARAM_BIT(DIRECTION),          \
          HEAL_ALL, "Accepts connections and delivers nothing", .flags = VERB_COUNTS_HITS,          \
-         .phrase = {"a silent network cut began between ", "", SEVERITY_CUT_OFF})                  \
+         .phrase = {"link ", " went silent", SEVERITY_CUT_OFF})                                    \
     VERB(LINK_RESET, "link.reset", REPEATS, LINKS, LINK_ENDS,                                      \
          PARAM_BIT(DIRECTION) | PARAM_BIT(PERIOD), HEAL_ALL,                                       \
          "Resets the link's connections; new ones are let in")                                     \
     VERB(LINK_DELAY, "link.delay", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(DELAY),                     \
          PARAM_BIT(DIRECTION) | PARAM_BIT(JITTER) | PARAM_BIT(DISTRIBUTION), HEAL_ALL,             \
          "Adds to the link's delay", .flags = VERB_COUNTS_HITS,                                    \
-         .phrase = {"a network delay began between ", "", SEVERITY_OTHER})                         \
+         .phrase = {"link ", " was delayed", SEVERITY_OTHER})                                      \
     VERB(LINK_JITTER, "link.jitter", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(JITTER),                  \
          PARAM_BIT(DIRECTION) | PARAM_BIT(DISTRIBUTION), HEAL_ALL, "Makes the delay uneven",       \
          .flags = VERB_COUNTS_HITS)                                                                \
@@ -179,7 +179,7 @@ struct scenario_phrase {
     VERB(LINK_LOSS, "link.loss", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERCENT),                     \
          PARAM_BIT(DIRECTION) | PARAM_BIT(CORRELATION), HEAL_ALL, "Drops messages",                \
          .flags = VERB_COUNTS_HITS,                                                                \
-         .phrase = {"the network between ", " began to drop messages", SEVERITY_OTHER})            \
+         .phrase = {"link ", " began to drop messages", SEVERITY_OTHER})                           \
     VERB(LINK_DUPLICATE, "link.duplicate", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERCENT),           \
          PARAM_BIT(DIRECTION) | PARAM_BIT(CORRELATION), HEAL_ALL, "Delivers messages twice",       \
          .flags = VERB_COUNTS_HITS)                                                                \
@@ -268,7 +268,7 @@ struct scenario_phrase {
          "Writes only half of the next write, and ends the process there", .flags = VERB_KILLS)    \
     VERB(DISK_WIPE, "disk.wipe", HOLDS, DISK, PARAM_BIT(REGION), 0, PROCESS_START,                 \
          "Ends a Region's process and removes its data", .flags = VERB_KILLS,                      \
-         .phrase = {"", " went down and lost all data on disk", SEVERITY_WIPED})                   \
+         .phrase = {"", " went down and lost its disk", SEVERITY_WIPED})                           \
     VERB(LEADER_KILL, "leader.kill", HOLDS, LEADER, 0, PARAM_BIT(TABLE) | KILL_HOW, PROCESS_START, \
          "Ends the process that leads the table's groups (strong mode)", .flags = VERB_KILLS,      \
          .phrase = {"the leader, ", ", went down", SEVERITY_DOWN})                                 \
@@ -306,12 +306,14 @@ struct scenario_phrase {
          .phrase = {"reads began to lag in ", "", SEVERITY_OTHER})                                 \
     VERB(ZONE_STOP, "zone.stop", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(ZONE), 0, HEAL_ALL,   \
          "Stops a zone; the key ranges that it leads stall until their lease ends",                \
-         .flags = VERB_COUNTS_HITS | VERB_STOPS_PART | VERB_AFTER_0_1_0)                           \
+         .flags = VERB_COUNTS_HITS | VERB_STOPS_PART | VERB_AFTER_0_1_0,                           \
+         .phrase = {"a zone of ", " was stopped", SEVERITY_OTHER})                                 \
     VERB(ZONE_WIPE, "zone.wipe", ONCE, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(ZONE), 0, HEAL_ALL,    \
          "Erases one of three copies, which the Region then rebuilds", .flags = VERB_AFTER_0_1_0)  \
     VERB(METADATA_STOP, "metadata.stop", HOLDS, ITEMS, PARAM_BIT(REGION), 0, HEAL_ALL,             \
          "Fails the control plane, and the tables that a Region's routers do not know",            \
-         .flags = VERB_COUNTS_HITS | VERB_STOPS_PART | VERB_AFTER_0_1_0)                           \
+         .flags = VERB_COUNTS_HITS | VERB_STOPS_PART | VERB_AFTER_0_1_0,                           \
+         .phrase = {"the metadata service of ", " was stopped", SEVERITY_OTHER})                   \
     VERB(STORE_CUT, "store.cut", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL,                     \
          "Resets a Region's connections to its PostgreSQL servers and refuses new ones",           \
          .flags = VERB_REFUSES_CLIENTS | VERB_COUNTS_HITS | VERB_AFTER_0_1_0,                      \

@@ -2,7 +2,7 @@
 # hybrid clocks then stand still, and only count on from the highest count that they have seen. Because
 # the links have a delay, different Regions reach the same count. The writers' Regions break such a tie,
 # in the same way everywhere. If each Region kept its own write instead, they would differ for good.
-# What to look for: "all Regions equal". Each overwritten write is in the ledger, with the same winner in
+# What to look for: "All Regions ended equal". Each overwritten write is in the ledger, with the same winner in
 # every Region.
 name: equal-times
 about: Clocks are set back and stand still; writes of equal times end alike in every Region

@@ -1,7 +1,7 @@
 # What it teaches: under eventual consistency, an acknowledged write is in only one Region until it has
 # been replicated. us-east-1 dies with its disk while its links have a delay of 150 ms, so its last
 # acknowledged writes are gone for good. These writes are the RPO.
-# What to look for: "RPO" in the verdict, and how it grows with the links' delay or the rate. The
+# What to look for: "RPO" in the headline, and how it grows with the links' delay or the rate. The
 # survivors' latencies do not change. us-east-1 comes back empty and is filled again.
 name: region-loss-eventual
 about: A Region and its disk are lost; what it had not yet sent is the RPO

@@ -2,8 +2,8 @@
 # because each was durable in two of three members first. us-east-1 is killed and loses its unsynced
 # data, as in a power cut. The RPO is 0. The price is a round trip for each write, and a pause of about
 # one election if the dead Region was the leader.
-# What to look for: "RPO 0" and "linearizable" in the verdict. The gap in us-east-2's success rate after
-# the loss is the RTO. The leader mark moves.
+# What to look for: "Lost 0 writes" and "linearizable". The gap in us-east-2's success rate after the
+# loss is the failover time, which is the RTO. The leader mark moves.
 name: region-loss-strong
 about: A Region is lost under strong consistency; RPO is 0, RTO is about one election
 seed: 2

@@ -1,6 +1,6 @@
 # What it teaches: the loss of a zone is a stall, not an outage. Writes and strong reads of the key ranges
 # that the zone led wait two seconds for its lease, and then go on. With two zones stopped they fail.
-# What to look for: the summary's count of requests that waited, a spike of latency at each stop, errors
+# What to look for: the report's count of requests that waited, a spike of latency at each stop, errors
 # only in us-east-1 while it lacks two zones, and "linearizable".
 name: zone-loss
 about: Zones stop under a strong table; requests stall for a lease, and none is lost or stale

@@ -86,6 +86,13 @@ static FILE *open_escaped(struct escaping_stream *stream, int buffering)
     return file;
 }
 
+bool terminal_has_colour(void)
+{
+    const char *refusal = getenv("NO_COLOR"), *terminal = getenv("TERM");
+    return isatty(STDOUT_FILENO) && (refusal == NULL || *refusal == 0) && terminal != NULL &&
+           strcmp(terminal, "dumb") != 0;
+}
+
 void terminal_write_sequence(const char *sequence)
 {
     fflush(stdout);

@@ -17,6 +17,8 @@ enum { EXIT_DONE = 0, EXIT_FAILED = 1, EXIT_USAGE = 2, EXIT_UNKNOWN = 3 };
 
 /* The first thing in main. The check itself comes when the process exits, however it does. */
 void terminal_begin(void);
+/* Whether standard output is a terminal that takes colours, and NO_COLOR is not set. */
+bool terminal_has_colour(void);
 /* Writes a control sequence of our own to standard output. */
 void terminal_write_sequence(const char *sequence);
 /* Each line of the text to standard error, after our name. */

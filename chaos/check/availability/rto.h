@@ -30,6 +30,14 @@ static inline bool rto_was_available(const struct history_op *op)
     return history_is_good(op) && op->return_ns - op->intended_ns <= RTO_HUNG_NS;
 }
 
+/* Whether it took over a second, or got no answer in 50 ms. Another bad request has just failed. */
+static inline bool rto_has_hung(const struct history_op *op)
+{
+    bool unanswered = op->abandoned || op->reason == HISTORY_REASON_TIMEOUT ||
+                      op->reason == HISTORY_REASON_UNFINISHED;
+    return op->return_ns - op->intended_ns > (unanswered ? RTO_HUNG_NS / 20 : RTO_HUNG_NS);
+}
+
 /* A fault that may hurt clients. */
 struct rto_fault {
     uint64_t from_ns, to_ns; /* to: UINT64_MAX if it never ended */

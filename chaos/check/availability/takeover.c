@@ -77,10 +77,7 @@ struct takeover_times takeover_measure(const struct takeover_counts *counts,
         }
         if (failover && (times.first == NULL || tally->first_ns < times.first->first_ns))
             times.first = tally;
-        if (tally->last_ns > times.last_ns) {
-            times.last_ns = tally->last_ns;
-            times.last_region = tally->region;
-        }
+        numbers_raise(&times.last_ns, tally->last_ns);
         numbers_raise(&left_ns, left_by_ns(counts, tally));
     }
     if (times.first != NULL) {

@@ -36,7 +36,6 @@ struct takeover_time {
 struct takeover_times {
     const struct takeover_tally *first; /* has the first write elsewhere; NULL: none is known */
     uint64_t last_ns;                   /* the last write elsewhere that is no stray */
-    uint8_t last_region;                /* the Region index where that write was made */
     struct takeover_time takeover;      /* not measured if nobody tried to write in the outage */
     struct takeover_time failback;      /* not measured without a takeover, or without a return */
 };

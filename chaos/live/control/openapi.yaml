@@ -141,6 +141,9 @@ routes:
       503: 64 reports are waiting. They are made one at a time.
 
   GET /v1/live-report:
+    description: Each parameter `max_KEY` is a limit of `tidemark report`, on the measurement KEY. Its value is a whole
+      number, or a time such as `5s`. The answer has a note for each limit. A broken limit changes its `result`,
+      and the status is still 200.
     parameters:
       - name: format
         in: query
@@ -149,6 +152,13 @@ routes:
       - $ref: "#/components/parameters/since"
       - $ref: "#/components/parameters/since_ms"
       - $ref: "#/components/parameters/units"
+      - {name: max_missing, in: query, schema: {type: integer}, description: As `--missing`.}
+      - {name: max_rpo_count, in: query, schema: {type: integer}, description: As `--rpo`.}
+      - {name: max_unretried, in: query, schema: {type: integer}, description: As `--unretried`.}
+      - {name: max_failover, in: query, schema: {type: string}, description: As `--failover`.}
+      - {name: max_error_span, in: query, schema: {type: string}, description: As `--error-span`.}
+      - {name: max_user_outage, in: query, schema: {type: string}, description: As `--user-outage`.}
+      - {name: max_both_wrote, in: query, schema: {type: string}, description: As `--both-wrote`.}
     answer: {$ref: "#/components/schemas/LiveReport"}
     page: {type: string}
     errors:
@@ -1917,6 +1927,9 @@ components:
         version: {$ref: "#/components/schemas/Version"}
         item: {anyOf: [$ref: "#/components/schemas/Item", {type: "null"}], description: Null for a deletion.}
         expired: {type: boolean, const: true, description: Present if it is a deletion by TTL.}
+        why:
+          $ref: "#/components/schemas/MissingReason"
+          description: Only in the output of `tidemark conflicts --json`, and only if `/v1/lost` lists the write.
 
     Lack:
       description: Something that a replica does not have yet.
@@ -2299,14 +2312,18 @@ components:
       description: The acknowledged writes that are missing from a running cluster.
       allOf: [$ref: "#/components/schemas/Judged", $ref: "#/components/schemas/Findings"]
       type: object
-      required: [lost, summary]
+      required: [lost, summary, notes]
       properties:
         lost:
           type: [array, "null"]
           items: {$ref: "#/components/schemas/MissingWrite"}
           description: The missing writes, oldest first, up to 100,000 or 32 MiB. Null if none was found and `complete`
             is false.
-        summary: {type: string, description: "All of this in sentences, as the report says it."}
+        summary: {type: string, description: The words of `notes` in one line.}
+        notes:
+          type: array
+          items: {$ref: "#/components/schemas/Note"}
+          description: The report's notes that have the topic `missing`.
 
     JournalPage:
       description: Requests that have passed the front door, in the order of their ends.
@@ -2350,11 +2367,47 @@ components:
         waited_ms: {type: integer, description: How long the unit had waited before. It adds to the wait.}
         fault: {type: [string, "null"], description: "The fault's verb, such as `process.kill`."}
 
+    Note:
+      description: One fact of a report. Its further members are the arguments of its code, which `docs/notes.md` lists.
+        A count is an integer, and a time is seconds. A range has `at_least`, `at_most` and `text`. An argument that is
+        itself a note has `code`, `text` and its own arguments. Read codes and arguments, because the words may change.
+      type: object
+      required: [code, label, text, tone, part, topics]
+      properties:
+        code: {type: string, description: "The kind of fact, such as `no_retry`. Later releases may add codes."}
+        label:
+          type: string
+          description: The word before the text, such as `Errors`. It is the time in the timeline, and the limit itself
+            in a limit's note. It may be empty.
+        text: {type: string, description: "The fact in words. It may have a user's text, such as a key."}
+        advice: {type: string, description: What to do. Absent if there is nothing to do.}
+        tone:
+          type: string
+          enum: [plain, good, warning, bad]
+          description: How to show it. In the part `headline`, the three figures are `plain`, and remarks are `warning`.
+        part:
+          type: string
+          enum: [headline, timeline, figures, limits, verdict]
+          description: Its place in the report. The notes come in this order.
+        topics:
+          type: array
+          items: {type: string, enum: [faults, service, users, missing, verdict]}
+          description: Its subjects. The three texts of `summary` join the notes of `faults`, `service` and `missing`.
+        about:
+          type: array
+          items: {type: string}
+          description: The keys of the measurements that it limits, or whose range or unknown value it explains. Absent
+            if there are none.
+        at_ns: {type: integer, description: "The time of an event, in nanoseconds since the judged time began."}
+        result: {$ref: "#/components/schemas/Result", description: "Of a limit, the result that it alone would give."}
+        listed: {type: boolean, const: true, description: Present if it only sums up writes that `/v1/lost` lists.}
+      additionalProperties: true
+
     Figures:
       description: The summary and the measurements of a run, as in its `figures.json`. Later releases may add members.
       type: object
-      required: [version, result, verdict, headline, summary, figures, bounds, failover_from, failover_to, findings,
-        waits, homes, regions]
+      required: [version, result, verdict, headline, summary, notes, figures, bounds, failover_from, failover_to,
+        findings, waits, homes, regions]
       properties:
         version: {type: integer, description: "The version of this format, which is 1."}
         result: {$ref: "#/components/schemas/Result"}
@@ -2366,6 +2419,10 @@ components:
           type: array
           items: {type: string}
           description: Three texts, which tell what happened, what clients noticed, and which writes are missing.
+        notes:
+          type: array
+          items: {$ref: "#/components/schemas/Note"}
+          description: All that the report says, in its order.
         figures:
           type: object
           additionalProperties: {$ref: "#/components/schemas/Measurement"}
@@ -2387,11 +2444,12 @@ components:
         users:
           type: object
           description: The users of the service, if the cluster has one.
-          required: [summary, good, bad]
+          required: [summary, good, bad, client_errors]
           properties:
-            summary: {type: array, items: {type: string}, description: The lines that follow the headline.}
+            summary: {type: array, items: {type: string}, description: The text of each note with the topic `users`.}
             good: {type: integer, description: Their requests with an answer below 500.}
             bad: {type: integer, description: Those with a 5xx or without an answer.}
+            client_errors: {type: integer, description: The good requests whose answer had a 4xx status.}
         waits:
           description: Details of `failover` and `item_failover`. Null if no write was tried, or the journal has a gap.
           type: [object, "null"]
@@ -2429,11 +2487,13 @@ components:
         exact: {type: boolean, description: "If false, the counts are lower bounds."}
 
     LiveReport:
-      description: The output of `tidemark report --json`. It has no expectations, so `result` is `pass` whatever was
-        lost. If `complete` is false, `result` is `unknown` instead, and a measurement of missing writes is null, not 0.
+      description: The output of `tidemark report --json`. A lost write changes `result` only through a limit. If
+        `complete` is false, `result` is never `pass`, and a measurement of missing writes is null, not 0.
       allOf: [$ref: "#/components/schemas/Figures", $ref: "#/components/schemas/Judged"]
       type: object
+      required: [text]
       properties:
+        text: {type: string, description: "The lines that `tidemark report` prints, without the path of its page."}
         html: {type: string, description: "The page, with `format=both`."}
 
     ForgetReport:
@@ -3236,7 +3296,7 @@ components:
         journal cannot be judged, `complete` is false, and the other members of `/v1/lost` are null.
       allOf: [$ref: "#/components/schemas/WritesAtRisk", $ref: "#/components/schemas/Findings"]
       type: object
-      required: [lost, overwritten, complete, why_incomplete, since_ms, judged_writes, all_writes, summary]
+      required: [lost, overwritten, complete, why_incomplete, since_ms, judged_writes, all_writes, summary, notes]
       properties:
         lost:
           type: [array, "null"]
@@ -3252,17 +3312,20 @@ components:
         judged_writes: {type: [integer, "null"], description: As in Judged.}
         all_writes: {type: [integer, "null"], description: As in Judged.}
         summary: {type: [string, "null"], description: As in MissingWrites.}
+        notes: {type: [array, "null"], items: {$ref: "#/components/schemas/Note"}, description: As in MissingWrites.}
 
     ForgetOutput:
       description: The output of `tidemark region forget --json`.
       allOf: [$ref: "#/components/schemas/ForgetReport"]
       type: object
-      required: [summary, why_no_summary]
+      required: [summary, why_no_summary, none_missing]
       properties:
         summary:
           type: [string, "null"]
           description: The `summary` of `/v1/lost`, which tells the acknowledged writes that are missing in all Regions.
         why_no_summary: {type: [string, "null"], description: "The reason, if `summary` is null."}
+        notes: {type: array, items: {$ref: "#/components/schemas/Note"}, description: Those of `/v1/lost`.}
+        none_missing: {type: boolean, description: True if the list of `/v1/lost` is complete and empty.}
 
     StraysOutput:
       description: The output of `tidemark strays --json`, with the rows of all pages. With `--follow`, each line is one

@@ -191,6 +191,7 @@ static void judge(uv_work_t *work)
         job->lack = "the journal can't be read";
     add_unanswered(job);
     outcome->tally.has_gap |= job->lack != NULL;
+    outcome->journal_lack = job->lack;
     if (!again && !report->closing)
         job->reads = item_reads_new(outcome);
     if (job->reads != NULL || report->closing)

@@ -5,8 +5,6 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/judge/judge.h"
-#include "chaos/judge/measure.h"
 #include "chaos/live/monitor/live_report_internal.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/findings.h"
@@ -15,48 +13,6 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
 #include "region/api/json/json.h"
-
-/* ---- What is not known ---- */
-
-/* Why writes that passed the front door were not looked at; appends nothing if all were. */
-static void say_unseen(const struct live_report_job *job, struct buf *to)
-{
-    if (job->lack != NULL)
-        buf_append_text(to, job->lack);
-    else if (job->outcome.tally.has_gap)
-        judge_say_gap(&job->outcome, to);
-    else if (job->outcome.shortened)
-        buf_append_text(to, LIVE_REPORT_SHORTENED);
-}
-
-/* Appends nothing if outcome->missing is exactly the writes that are missing. Without any
- * acknowledged write the empty list is exact, although the RPO is unknown. */
-static void say_incomplete(const struct live_report_job *job, struct buf *to)
-{
-    const struct outcome *outcome = &job->outcome;
-    double count;
-    say_unseen(job, to);
-    if (to->len > 0)
-        return;
-    if (outcome_has_event(outcome, OUTCOME_UNREADABLE))
-        buf_append_text(to, outcome_find_event(outcome, OUTCOME_UNREADABLE));
-    else if (measure_doubt(outcome, METRIC_RPO_COUNT) > 0 ||
-             measure_doubt(outcome, METRIC_LOST_UPDATES) > 0)
-        buf_append_text(
-            to, job->stalled
-                    ? "a Region without a quorum may hold the doubtful writes: start its zones"
-                : job->unsettled
-                    ? "writes of a lost Region or replica are still on their way: ask again shortly"
-                    : "the Regions can't tell whether the doubtful writes are missing");
-    else if (outcome->direct_writes > 0)
-        buf_append_text(to,
-                        "writes were sent straight to a Region's port, and those are not judged");
-    else if (outcome->missing.count == 0 && findings_find_emptied(outcome) != NULL)
-        buf_printf(to, "table %s is lost, and the writes of its items are not known",
-                   findings_find_emptied(outcome)->name);
-    else if (measure_any_write(outcome) && !measure_data(outcome, METRIC_RPO_COUNT, &count))
-        buf_append_text(to, outcome->verdict);
-}
 
 static json_t *counts_of(const struct missing_writes *missing, bool complete)
 {
@@ -70,18 +26,17 @@ static json_t *counts_of(const struct missing_writes *missing, bool complete)
     return json;
 }
 
-/* The members that both kinds of JSON answer have. `judged`: all writes could be judged. */
-static json_t *head_of(const struct outcome *outcome, const struct buf *why, bool judged)
+/* The members that both kinds of JSON answer have. `why` they are not complete, or NULL. */
+static json_t *head_of(const struct outcome *outcome, const char *why)
 {
-    json_t *reason = why->len == 0 ? NULL : json_stringn((const char *)why->at, why->len);
     uint64_t writes =
         outcome->left_out_regions != 0 ? outcome->missing.acknowledged : outcome->tally.promised;
-    return json_pack("{s:b, s:o?, s:I, s:I, s:I, s:I, s:o}", "complete", why->len == 0,
-                     "why_incomplete", reason, "since_ms", (json_int_t)outcome->began_wall_ms,
+    return json_pack("{s:b, s:s?, s:I, s:I, s:I, s:I, s:o}", "complete", why == NULL,
+                     "why_incomplete", why, "since_ms", (json_int_t)outcome->began_wall_ms,
                      "until_ms", (json_int_t)facts_wall_ms(outcome, outcome->ended_ns),
                      "judged_writes", (json_int_t)writes, "all_writes",
                      (json_int_t)outcome->tally.promised, "counts",
-                     counts_of(&outcome->missing, judged));
+                     counts_of(&outcome->missing, outcome->incomplete == NULL));
 }
 
 /* ---- /v1/lost ---- */
@@ -89,10 +44,8 @@ static json_t *head_of(const struct outcome *outcome, const struct buf *why, boo
 static void write_lost(const struct live_report_job *job, struct buf *to)
 {
     const struct outcome *outcome = &job->outcome;
-    struct buf text cleanup(buf_deinit) = {0};
     uint32_t count = outcome->missing.count, listed = 0;
-    say_incomplete(job, &text);
-    bool judged = text.len == 0, unknown = count == 0 && !judged;
+    bool judged = outcome->incomplete == NULL, unknown = count == 0 && !judged;
     buf_append_text(to, unknown ? "{\"lost\":null" : "{\"lost\":[");
     for (size_t images = 0;
          listed < count && listed < LIVE_REPORT_LOST_MAX && to->len < LIVE_REPORT_LOST_BYTES_MAX;
@@ -103,14 +56,13 @@ static void write_lost(const struct live_report_job *job, struct buf *to)
         buf_append_text(to, listed == 0 ? "" : ",");
         report_lost_entry(outcome, &loss, to);
     }
-    if (listed < count)
-        buf_printf(&text, "%sonly the first %u of %u writes are listed", judged ? "" : "; ", listed,
-                   count);
-    json_t *head cleanup(json_release) = head_of(outcome, &text, judged);
+    json_t *cut cleanup(json_release) =
+        note_new(NOTE_LIST_CUT, listed < count, outcome->incomplete, listed, count);
+    json_t *head cleanup(json_release) =
+        head_of(outcome, json_get_text_or(cut, "text", outcome->incomplete));
     json_object_update_new(head, findings_json(outcome, judged));
-    buf_reset(&text);
-    report_sentence(outcome, REPORT_MISSING, &text);
-    json_object_set_new(head, "summary", json_stringn((const char *)text.at, text.len));
+    json_object_set_new(head, "summary", report_words(outcome, "topics", "missing"));
+    json_object_set_new(head, "notes", note_select(outcome->notes, "topics", "missing"));
     char *members cleanup(text_release) = json_dumps(head, JSON_COMPACT | JSON_EMBED);
     buf_append_text(to, unknown ? "," : "],");
     buf_append_text(to, members);
@@ -119,8 +71,8 @@ static void write_lost(const struct live_report_job *job, struct buf *to)
 
 /* ---- /v1/live-report ---- */
 
-/* A report that is not complete cannot pass, and cannot say that no write is missing. */
-static void doubt_figures(json_t *all, const char *why)
+/* A report that is not complete cannot say that no write is missing. */
+static void doubt_figures(json_t *all)
 {
     static const enum scenario_metric counts[] = {METRIC_MISSING,   METRIC_RPO_COUNT,
                                                   METRIC_RPO_ITEMS, METRIC_RPO_TIME,
@@ -129,23 +81,19 @@ static void doubt_figures(json_t *all, const char *why)
     for (size_t i = 0; i < array_len(counts); i++)
         if (json_number_value(json_object_get(figures, scenario_metric_name(counts[i]))) == 0)
             json_object_set_new(figures, scenario_metric_name(counts[i]), json_null());
-    if (json_has_text(all, "result", facts_exit(OUTCOME_PASS))) {
-        json_object_set_new(all, "result", json_string(facts_exit(OUTCOME_UNKNOWN)));
-        json_object_set_new(all, "verdict", json_sprintf("unknown: %s", why));
-    }
 }
 
 static void write_figures(const struct live_report_job *job, struct buf *to)
 {
     struct buf text cleanup(buf_deinit) = {0};
-    report_figures(&job->outcome, &text);
-    json_t *all = json_loadb((const char *)text.at, text.len, JSON_ALLOW_NUL, NULL);
-    buf_reset(&text);
-    say_incomplete(job, &text);
-    check(json_object_update_new(all, head_of(&job->outcome, &text, text.len == 0)) == 0);
-    json_object_set_new(all, "findings", findings_json(&job->outcome, text.len == 0));
-    if (text.len > 0)
-        doubt_figures(all, buf_text(&text));
+    const struct outcome *outcome = &job->outcome;
+    json_t *all = report_figures_new(outcome);
+    check(json_object_update_new(all, head_of(outcome, outcome->incomplete)) == 0);
+    json_object_set_new(all, "findings", findings_json(outcome, outcome->incomplete == NULL));
+    if (outcome->incomplete != NULL)
+        doubt_figures(all);
+    note_layout(outcome->notes, (struct note_style){0}, &text);
+    json_object_set_new(all, "text", json_string(buf_text(&text)));
     if (job->kind == LIVE_REPORT_BOTH) {
         buf_reset(&text);
         report_html(&job->outcome, &text);
@@ -191,41 +139,25 @@ static struct cost cost_of(const struct outcome *outcome, const struct outcome_l
     return cost;
 }
 
-static void say_cost(const struct live_report_job *job, const struct outcome_loss *loss,
-                     struct buf *to)
+static void write_cost(const struct outcome *outcome, const struct outcome_loss *loss,
+                       struct buf *to)
 {
-    const char *region = facts_region(&job->outcome, loss->region);
-    const struct cost cost = cost_of(&job->outcome, loss);
-    struct buf unseen cleanup(buf_deinit) = {0};
-    say_unseen(job, &unseen);
-    buf_printf(to, "%s lost %s", region, cost.doubtful > 0 ? "up to " : "");
-    if (cost.writes == 0) {
-        buf_append_text(to, "no acknowledged write");
-    } else {
-        buf_printf(to, "%s of %s", text_counted(cost.writes, "acknowledged write").text,
-                   text_counted(cost.items, "item").text);
-    }
-    if (job->outcome.tally.table_count > 0)
-        buf_append_text(to, " in `workload.tables`");
-    if (unseen.len > 0)
-        buf_printf(to, " among those that could be judged (%s)", buf_text(&unseen));
-    else if (job->outcome.direct_writes > 0)
-        buf_append_text(to, " among those that passed the front door");
-    else if (job->outcome.resumed)
-        buf_append_text(to, " among those since this start of `tidemark up`");
-    if (cost.others > 0)
-        buf_printf(to, "; with the other losses of this cluster, the count is at least %s",
-                   text_count(cost.others + cost.writes - cost.doubtful).text);
-    if (cost.waiting > 0) {
-        buf_printf(to, "; %s %s only in ", text_counted(cost.waiting, "write").text,
-                   cost.waiting == 1 ? "is" : "are");
-        lost_holders(&job->outcome, NULL, cost.held_by, to);
-        buf_append_text(to, cost.or_witness ? LOST_OR_WITNESS : "");
-    }
+    const struct cost cost = cost_of(outcome, loss);
+    bool gap = outcome->tally.has_gap || outcome->shortened, direct = outcome->direct_writes > 0;
+    json_t *note cleanup(json_release) = note_new(
+        NOTE_LOSSES_COST,
+        note_new(NOTE_LOSS_COST, facts_region(outcome, loss->region), cost.doubtful > 0,
+                 cost.writes == 0, cost.writes, cost.items, outcome->tally.table_count > 0, gap,
+                 !gap && direct, !gap && !direct && outcome->resumed),
+        cost.others > 0 ? cost.others + cost.writes - cost.doubtful : 0, cost.waiting,
+        note_new(NOTE_HELD_BY, false, lost_holders(outcome, NULL, cost.held_by), cost.or_witness));
+    buf_append(to, json_get_text(note, "text"), strlen(json_get_text(note, "text")) + 1);
 }
 
 void live_report_answer(struct live_report_job *job)
 {
+    if (job->kind != LIVE_REPORT_LOSSES)
+        report_summarize(&job->outcome);
     switch (job->kind) {
     case LIVE_REPORT_HTML:
         report_html(&job->outcome, &job->answer);
@@ -238,10 +170,8 @@ void live_report_answer(struct live_report_job *job)
         write_lost(job, &job->answer);
         return;
     case LIVE_REPORT_LOSSES:
-        for (uint32_t i = 0; i < job->loss_count; i++) {
-            say_cost(job, &job->losses[i], &job->answer);
-            buf_append_u8(&job->answer, 0);
-        }
+        for (uint32_t i = 0; i < job->loss_count; i++)
+            write_cost(&job->outcome, &job->losses[i], &job->answer);
         return;
     case LIVE_REPORT_JOURNAL: /* it is not judged */
         break;

@@ -11,6 +11,7 @@
 #include "chaos/live/monitor/live_report_internal.h"
 #include "conflict/base/alloc.h"
 
+enum { LIMIT_BYTES_MAX = 64 };
 enum { AHEAD_MS_MAX = 1000 }; /* a later since_ms is a mistake, such as a wrong unit */
 
 /* ---- Commands ---- */
@@ -109,6 +110,28 @@ static bool read_scope(struct control_request *request, struct live_report_job *
     return true;
 }
 
+/* Such as max_failover=5s, for each limit that `tidemark report` has. */
+static bool read_limit(struct control_request *request, enum scenario_metric metric,
+                       struct live_report_job *job)
+{
+    const struct metric_info *info = scenario_metric_info(metric);
+    struct bytes value = control_query(request, text_phrase("max_%s", info->name).text);
+    bool is_time = info->unit == METRIC_UNIT_TIME;
+    uint64_t most;
+    if (value.at == NULL)
+        return true;
+    if (info->option == NULL || scenario_metric_is_of_homes(metric))
+        return control_refuse(request, 400, "max_%s: only a scenario can limit it", info->name);
+    if (value.len > LIMIT_BYTES_MAX || !(is_time ? value_time : value_whole)(value, &most))
+        return control_refuse(request, 400, "max_%s: expected %s", info->name,
+                              is_time ? "a time such as 5s or 500ms" : "a whole number");
+    job->limit_texts[metric] = text_phrase("%s <=%.*s", info->name, (int)value.len, value.at);
+    job->limits[job->limit_count++] = (struct scenario_expect){
+        metric, .region = SCENARIO_REGION_ALL, .comparison = SCENARIO_AT_MOST,
+        .limit = (double)most, .text = job->limit_texts[metric].text};
+    return true;
+}
+
 static bool read_format(struct control_request *request, struct live_report_job *job)
 {
     static const char *const formats[] = {
@@ -117,8 +140,11 @@ static bool read_format(struct control_request *request, struct live_report_job 
     for (size_t i = 0; i < array_len(limits); i++)
         if (control_query(request, limits[i]).at != NULL)
             return control_refuse(request, 400,
-                                  "%s: this route takes no expectations; compare its `figures`",
+                                  "%s: this route takes limits as max_KEY, such as max_missing=0",
                                   limits[i]);
+    for (enum scenario_metric metric = 0; metric < SCENARIO_METRIC_COUNT; metric++)
+        if (!read_limit(request, metric, job))
+            return false;
     struct bytes format = control_query(request, "format");
     for (job->kind = LIVE_REPORT_HTML; job->kind < array_len(formats); job->kind++)
         if (format.at == NULL || bytes_is(format, formats[job->kind]))

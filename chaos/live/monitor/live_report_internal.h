@@ -4,16 +4,14 @@
 
 /* live_report.c leads jobs through their stages, live_report_api.c makes jobs of requests,
  * live_report_outcome.c makes a job's outcome, and live_report_answer.c puts the judged outcome
- * into words. live_report_journal.c makes the pages of /v1/journal. */
+ * into its answer. live_report_journal.c makes the pages of /v1/journal. */
 
 #include <stdatomic.h>
 
+#include "chaos/base/text/text_output.h"
 #include "chaos/live/monitor/live_report.h"
 
 #define LIVE_REPORT_MS_NS UINT64_C(1000000)
-#define LIVE_REPORT_SHORTENED                                                                      \
-    "the cluster has forgotten its oldest faults or tables, so the count begins later than was "   \
-    "asked for"
 
 enum {
     LIVE_REPORT_WAITING_MAX = 64,  /* requests; more are refused */
@@ -43,6 +41,9 @@ struct live_report_job {
     char table[TABLE_NAME_MAX + 1];  /* empty: all */
     uint64_t from;                   /* the bit of the only Region whose writes count; 0: all */
     uint8_t units;                   /* enum scenario_units */
+    struct scenario_expect limits[SCENARIO_METRIC_COUNT];
+    struct phrase limit_texts[SCENARIO_METRIC_COUNT]; /* by metric */
+    uint32_t limit_count;
     struct outcome_loss losses[LIVE_REPORT_LOSSES_MAX];
     uint32_t loss_count;
     /* The requests that hung at the front door when the Regions were asked, and later those under

@@ -197,11 +197,11 @@ void live_report_outcome(const struct live_report_config *config, uint64_t whole
     job->zero_ns = record->began_ns;
     job->zero_ms = record->began_wall_ms;
     job->scenario = *record->scenario;
-    job->scenario.expect.count = 0; /* its limits are for the whole run */
+    /* A run's own limits are for all of it. */
+    job->scenario.expect = (struct scenario_expects){job->limits, job->limit_count};
     job->scenario.workload.units = job->units;
-    if (shortened)
-        job->scenario.about = "Note: " LIVE_REPORT_SHORTENED ".";
     outcome_init(outcome, &job->scenario);
+    outcome->of_options = true;
     if (job->table[0] != 0) {
         const char *name = job->table;
         job->scenario.workload.tables =
@@ -217,6 +217,7 @@ void live_report_outcome(const struct live_report_config *config, uint64_t whole
     outcome->recent = shortened || asked_ns > record->began_ns;
     outcome->writes_under_way = job->writes_under_way;
     outcome->arriving = job->unsettled;
+    outcome->stalled = job->stalled;
     outcome->resumed = record->resumed && watch_history(config->watch)->began_with_tables;
     outcome->left_out_regions = job->from == 0 ? 0 : ~job->from;
     outcome->seed = record->seed;

@@ -71,6 +71,7 @@ static void amend(struct outcome_fault *fault, const struct cluster_event *event
 {
     static const char more[] = "; more changes followed";
     char *old = (char *)fault->evidence;
+    fault->amended |= setting != fault->setting;
     if (setting == fault->setting || strstr(old, more) != NULL)
         return;
     fault->setting = setting;

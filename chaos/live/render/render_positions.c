@@ -127,15 +127,9 @@ void render_rpo(json_t *answer, struct buf *to)
     if (json_is_array(lost))
         render_missing("lost so far", lost, to);
     else
-        buf_printf(to, "lost so far: unknown (%s)\n", text(answer, "why_incomplete"));
+        buf_append_text(to, "lost so far: unknown\n");
     if (json_array_size(overwritten) > 0)
         render_missing("overwritten so far", overwritten, to);
-    if (!json_is_string(json_object_get(answer, "summary")))
-        return;
-    buf_printf(
-        to, "counted since %s; writes from before this start of `tidemark up` are never counted\n",
-        render_instant(answer, "since_ms").text);
-    if (json_is_array(lost) && !json_get_flag(answer, "complete"))
-        buf_printf(to, "the list is not exact: %s\n", text(answer, "why_incomplete"));
-    buf_printf(to, "%s\n", text(answer, "summary"));
+    if (json_is_integer(json_object_get(answer, "since_ms")))
+        buf_printf(to, "counted since %s\n\n", render_instant(answer, "since_ms").text);
 }

@@ -8,8 +8,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/markup.h"
-#include "chaos/base/text/text_output.h"
 #include "chaos/judge/judge.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/html/page.h"
@@ -45,55 +45,33 @@ static void put_facts(struct page *page)
     page_put(page, "</dl>\n");
 }
 
-/* Without the word that it begins with, which the banner says larger. */
-static const char *sentence_of(const struct outcome *outcome)
-{
-    const char *word = facts_exit(outcome->exit);
-    size_t len = strlen(word);
-    bool begins =
-        strncmp(outcome->verdict, word, len) == 0 && strncmp(outcome->verdict + len, ": ", 2) == 0;
-    return outcome->verdict + (begins ? len + 2 : 0);
-}
-
-static void put_headline(struct page *page)
-{
-    struct buf text cleanup(buf_deinit) = {0};
-    page_put(page, "<dl id=\"headline\">\n");
-    for (enum report_figure figure = 0; figure < REPORT_FIGURE_COUNT; figure++)
-        page_fact(page, report_figure_name(figure), report_figure(page->outcome, figure).text);
-    page_put(page, "</dl>\n");
-    report_remarks(page->outcome, &text);
-    if (text.len > 0)
-        page_put(page, "<p id=\"remarks\">%s</p>\n", page_keep(page, &text));
-    report_users(page->outcome, &text);
-    if (text.len > 0)
-        page_put(page, "<p id=\"users\">%s</p>\n", page_keep(page, &text));
-}
-
-static void put_summary(struct page *page)
-{
-    static const char *const headings[] = {[REPORT_FAULTS] = "What happened",
-                                           [REPORT_SERVICE] = "What clients noticed",
-                                           [REPORT_MISSING] = "What is missing"};
-    page_put(page, "<dl id=\"summary\">\n");
-    for (enum report_topic topic = 0; topic < REPORT_TOPIC_COUNT; topic++) {
-        struct buf text cleanup(buf_deinit) = {0};
-        report_sentence(page->outcome, topic, &text);
-        page_fact(page, headings[topic], buf_text(&text));
-    }
-    page_put(page, "</dl>\n");
-}
-
-static void put_verdict(struct page *page)
+/* The lines of the terminal, but that the headline is larger and the verdict is a banner. */
+static void put_notes(struct page *page)
 {
     const struct outcome *outcome = page->outcome;
-    if (outcome->ongoing && outcome->exit == OUTCOME_PASS)
-        return; /* a running cluster has no limits to pass */
-    page_verdict(page, outcome->exit, sentence_of(outcome));
-    if (outcome->stopped != NULL)
-        page_put(page, "<p>The run ended early: %s</p>\n", outcome->stopped);
-    if (outcome->harness != NULL)
-        page_put(page, "<p>The run itself failed: %s</p>\n", outcome->harness);
+    bool judged = !outcome->ongoing || outcome->exit != OUTCOME_PASS || outcome->expect_count > 0;
+    json_t *lines cleanup(json_decrefp) =
+        note_lines(outcome->notes, (struct note_style){.verdict = judged ? "" : NULL});
+    const char *part = "";
+    page_put(page, "<dl id=\"headline\">\n");
+    json_each(note, outcome->notes)
+        if (note_is_headline(note))
+            page_fact(page, json_get_text(note, "label"), json_get_text(note, "text"));
+    json_each(line, lines) {
+        if (note_is_headline(line))
+            continue;
+        if (!note_has(line, "part", part)) {
+            part = json_get_text(line, "part");
+            page_put(page, "</dl>\n");
+            if (strcmp(part, "verdict") == 0)
+                page_verdict(page, outcome->exit, json_get_text(line, "text"));
+            page_put(page, "<dl id=\"notes-%s\" class=\"notes\">\n", part);
+        }
+        if (strcmp(part, "verdict") != 0 || *json_get_text(line, "label") != 0)
+            page_put(page, "<dt>%s</dt><dd class=\"%s\">%s</dd>\n", json_get_text(line, "label"),
+                     json_get_text(line, "tone"), json_get_text(line, "text"));
+    }
+    page_put(page, "</dl>\n");
 }
 
 static void put_header(struct page *page)
@@ -108,18 +86,15 @@ static void put_header(struct page *page)
         page_put(page, outcome->simulated ? "Tidemark, simulated run" : "Tidemark run");
     page_put(page, "</p>\n<h1>%s</h1>\n<p>%s</p>\n", outcome->scenario->name,
              outcome->scenario->about);
-    put_headline(page);
-    put_summary(page);
-    put_verdict(page);
+    put_notes(page);
     page_put(page, "</header>\n<nav aria-label=\"Contents\"><ul>"
                    "<li><a href=\"#timeline\">Timeline</a></li>");
     if (judge_first_check(outcome, VERDICT_WRONG) != NULL)
         page_put(page, "<li><a href=\"#wrong\">What is wrong</a></li>");
-    if (outcome->expect_count > 0)
-        page_put(page, "<li><a href=\"#limits\">Expectations</a></li>");
     page_put(page, "<li><a href=\"#figures\">Measurements</a></li>"
                    "<li><a href=\"#faults\">Faults and events</a></li>"
                    "<li><a href=\"#checkers\">Checks</a></li>"
+                   "<li><a href=\"#method\">What it cannot see</a></li>"
                    "<li><a href=\"#about\">About this report</a></li></ul></nav>\n<main>\n");
 }
 
@@ -179,6 +154,12 @@ static void put_foot(struct page *page, bool with_scenario)
 {
     page_fold(page, "about", "About this report", false);
     put_facts(page);
+    page_put(page,
+             "<h3 id=\"method\">What a report cannot see</h3>\n<p>Tidemark sees requests, and not "
+             "the threads or queues behind them. Users may wait longer than the failover time, "
+             "unless the program names its units of work. A limit without a Region is about the "
+             "worst Region, and throughput is their sum. The manual defines each figure, in "
+             "<code>failover-time.md</code> and <code>measurements.md</code>.</p>\n");
     if (!page->outcome->ongoing)
         put_again(page, with_scenario);
     put_left_out(page);

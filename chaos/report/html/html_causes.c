@@ -5,7 +5,6 @@
 #include "chaos/base/text/markup.h"
 #include "chaos/judge/judge.h"
 #include "chaos/report/html/page.h"
-#include "chaos/report/summary.h"
 
 static void put_phases(struct page *page)
 {
@@ -48,13 +47,7 @@ static void put_faults(struct page *page)
 {
     const struct outcome *outcome = page->outcome;
     uint32_t shown = page_shown(page, outcome->fault_count);
-    if (outcome->fault_count == 0 && summary_count_denials(outcome) > 0)
-        page_put(page, "<p>A resource policy denied replication: see the events.</p>\n");
-    else if (outcome->fault_count == 0 && summary_saw_unusable_key(outcome))
-        page_put(page, "<p>A KMS key was unusable: see the events.</p>\n");
-    else if (outcome->fault_count == 0)
-        page_put(page, "<p>No fault was injected.</p>\n");
-    else {
+    if (outcome->fault_count > 0) {
         page_table(page, "Faults, with evidence of their effect", "Fault", "Kind", "Target",
                    "#From", "#Lasted", "Effect", "Evidence", NULL);
         for (uint32_t i = 0; i < shown; i++)

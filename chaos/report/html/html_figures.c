@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What was measured, against what was asked: first the lines of `expect`, then RPO, RTO and
- * staleness in full. */
-
-#include <math.h>
+/* All that was measured: losses, the Regions' recovery, staleness and latency. */
 
 #include "chaos/judge/measure.h"
 #include "chaos/report/facts.h"
@@ -13,80 +10,23 @@ static struct phrase time_text(bool measured, uint64_t ns)
     return measured && ns != RTO_UNKNOWN ? text_duration(ns) : text_phrase("unknown");
 }
 
-/* ---- Expectations ---- */
-
-static struct facts_range range_of(const struct outcome *outcome,
-                                   const struct outcome_expect *found)
-{
-    enum scenario_metric metric = (enum scenario_metric)found->expect->metric;
-    struct measure_bounds bounds = measure_bounds(outcome, found->expect);
-    if (bounds.measured)
-        return facts_times(bounds.least_ns, bounds.most_ns);
-    if (measure_doubt(outcome, metric) > 0)
-        return facts_figure(outcome, metric, found->expect->region);
-    double actual = found->known ? found->actual : NAN;
-    return (struct facts_range){actual, actual};
-}
-
-static void put_expects(struct page *page)
-{
-    const struct outcome *outcome = page->outcome;
-    if (outcome->expect_count == 0)
-        return;
-    bool failed = false;
-    for (uint32_t i = 0; i < outcome->expect_count; i++)
-        failed |= !outcome->expects[i].holds;
-    page_fold(page, "limits", "Expectations", failed);
-    page_table(page, "What the scenario expects", "Expected", "#Measured", "Result", NULL);
-    for (uint32_t i = 0; i < outcome->expect_count; i++) {
-        const struct outcome_expect *expect = &outcome->expects[i];
-        page_put(page, "<tr><th scope=\"row\">%s</th>", expect->expect->text);
-        page_number(page, facts_range_text(expect->expect->metric, range_of(outcome, expect)).text);
-        page_put(page, !expect->known  ? "<td class=\"nowrap doubt\">? unknown</td></tr>\n"
-                       : expect->holds ? "<td class=\"nowrap good\">✓ kept</td></tr>\n"
-                                       : "<td class=\"nowrap bad\">✗ broken</td></tr>\n");
-    }
-    page_table_end(page);
-    page_put(page, "<p class=\"muted\">Measurements that are taken by Region, such as error_rate, "
-                   "rto, latency and staleness, are those of the worst Region, unless the "
-                   "expectation names one. Throughput is the sum.</p>\n");
-    page_fold_end(page);
-}
-
 /* ---- Figures of the whole run ---- */
-
-static void put_figure(struct page *page, enum scenario_metric metric)
-{
-    const struct metric_info *info = scenario_metric_info(metric);
-    page_put(page, "<tr><th scope=\"row\">%s<br/><span class=\"muted\">%s</span></th>",
-             info->page.label,
-             metric == METRIC_FAILOVER && outcome_has_service(page->outcome)
-                 ? "the users' longest period of errors, or wait for an answer"
-                 : info->page.note);
-    struct facts_range range = facts_figure(page->outcome, metric, SCENARIO_REGION_ALL);
-    page_numbers(page, facts_range_text(metric, range).text, NULL);
-}
 
 static void put_totals(struct page *page)
 {
     const struct outcome *outcome = page->outcome;
-    const struct failover_items *items = &outcome->failover.items;
-    page_table(page, "Losses and failover", "Measurement", "#Measured", NULL);
-    for (uint32_t position = 1; position <= SCENARIO_METRIC_COUNT; position++)
-        for (enum scenario_metric metric = 0; metric < SCENARIO_METRIC_COUNT; metric++)
-            if (scenario_metric_info(metric)->page.position == position &&
-                scenario_never_measured(outcome->scenario, metric) == NULL)
-                put_figure(page, metric);
-    page_table_end(page);
-    if (items->count > 0) {
-        page_put(page,
-                 "<p>A write failed for %s of a failed Region. Items for which no later try "
-                 "ended in a success or a failed condition: %s",
-                 text_counted(items->count, "item").text, text_count(items->never).text);
-        if (items->never < items->count)
-            page_put(page, ". Median wait of the others: %s", text_duration(items->median_ns).text);
-        page_put(page, ".</p>\n");
+    page_table(page, "The measurements of all Regions, by their keys", "Measurement", "#Measured",
+               NULL);
+    for (enum scenario_metric metric = 0; metric < SCENARIO_METRIC_COUNT; metric++) {
+        const struct metric_info *info = scenario_metric_info(metric);
+        if (info->by_region || scenario_never_measured(outcome->scenario, metric) != NULL)
+            continue;
+        page_put(page, "<tr><th scope=\"row\">%s<br/><span class=\"muted\">%s</span></th>",
+                 info->name, info->help);
+        struct facts_range range = facts_figure(outcome, metric, SCENARIO_REGION_ALL);
+        page_numbers(page, facts_range_text(metric, range).text, NULL);
     }
+    page_table_end(page);
     if (outcome->region_rpo_count != UINT64_MAX)
         page_put(page,
                  "<p>The logs of the Regions show %s. This count may include writes that no "
@@ -94,7 +34,7 @@ static void put_totals(struct page *page)
                  text_counted(outcome->region_rpo_count, "lost write").text);
 }
 
-/* ---- RTO ---- */
+/* ---- Recovery ---- */
 
 static void open_row(struct page *page, uint8_t region, const char *requests)
 {
@@ -107,13 +47,13 @@ static const char *const class_names[RTO_CLASS_COUNT] = {"writes", "strong reads
 static void put_rto(struct page *page)
 {
     const struct rto_table *table = &page->outcome->rto;
-    page_put(page, "<h3>Recovery time (RTO) for clients that stay in one Region</h3>\n");
+    page_put(page, "<h3>The Regions' recovery, for clients that stay in one Region</h3>\n");
     if (table->count == 0) {
         page_put(page, "<p>No request was measured after a fault.</p>\n");
         return;
     }
     page_table(page, "Per Region and kind of request", "Region and requests", "#p50 before",
-               "#p99 before", "#First success", "#RTO", "#Unavailable", NULL);
+               "#p99 before", "#First success", "#Recovery (rto)", "#Unavailable", NULL);
     for (uint32_t i = 0; i < table->count; i++) {
         const struct rto_row *row = &table->rows[i];
         struct facts_range first = facts_times(row->first_success_least_ns, row->first_success_ns);
@@ -122,10 +62,10 @@ static void put_rto(struct page *page)
                      time_text(row->baseline_count > 0, row->baseline_p99_ns).text,
                      facts_range_text(METRIC_FIRST_SUCCESS, first).text,
                      facts_range_text(METRIC_RTO, facts_times(row->rto_least_ns, row->rto_ns)).text,
-                     measure_text(METRIC_UNAVAILABLE, (double)row->unavailable_ns).text, NULL);
+                     facts_text(METRIC_UNAVAILABLE, (double)row->unavailable_ns).text, NULL);
     }
     page_table_end(page);
-    page_put(page, "<p class=\"muted\">The RTO lasts from a fault until 99 %% of the requests "
+    page_put(page, "<p class=\"muted\">The recovery lasts from a fault until 99 %% of the requests "
                    "succeed quickly again, and do so for two seconds. It is unknown if no client "
                    "came back to the Region.</p>\n");
 }
@@ -181,7 +121,6 @@ static void put_latency(struct page *page)
 
 void page_figures(struct page *page)
 {
-    put_expects(page);
     page_fold(page, "figures", "Measurements", false);
     put_totals(page);
     if (!outcome_has_service(page->outcome))

@@ -1,22 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The section on home Regions: the counts, each outage of a home, and the first strays. */
+/* The section on home Regions: each outage of a home, and the first strays. */
 
 #include "chaos/judge/measure.h"
+#include "chaos/report/facts.h"
 #include "chaos/report/html/page.h"
-#include "chaos/report/report.h"
-#include "conflict/base/alloc.h"
 
-enum { SHOWN_MAX = 100 };
-
-static uint32_t count_shown(const struct page *page, uint32_t count)
+static struct phrase time_of(struct takeover_time time)
 {
-    uint32_t most = page_shown(page, SHOWN_MAX);
-    return count < most ? count : most;
+    return time.measured
+               ? facts_range_text(METRIC_TAKEOVER, facts_times(time.least_ns, time.most_ns))
+               : text_phrase("none");
 }
 
 static void put_outages(struct page *page, const struct outcome_homes *homes)
 {
-    uint32_t shown = count_shown(page, homes->outage_count);
+    uint32_t shown = page_shown(page, homes->outage_count);
     page_table(page,
                "Outages: the time to the first write elsewhere, and from the return to the last",
                "Home", "#Down", "#Takeover", "#Back", "#Failback", NULL);
@@ -24,9 +22,9 @@ static void put_outages(struct page *page, const struct outcome_homes *homes)
         uint64_t back_ns = homes->outages[i].back_ns;
         page_put(page, "<tr><th scope=\"row\">%s</th>", page_region(page, homes->outages[i].home));
         page_numbers(page, page_moment(page, homes->outages[i].down_ns).text,
-                     report_home_time(homes->times[i].takeover).text,
+                     time_of(homes->times[i].takeover).text,
                      back_ns == 0 ? "never" : page_moment(page, back_ns).text,
-                     report_home_time(homes->times[i].failback).text, NULL);
+                     time_of(homes->times[i].failback).text, NULL);
     }
     page_table_end(page);
     page_cut(page, "outages", shown, homes->outage_count);
@@ -34,7 +32,7 @@ static void put_outages(struct page *page, const struct outcome_homes *homes)
 
 static void put_strays(struct page *page, const struct outcome_homes *homes)
 {
-    uint32_t shown = count_shown(page, homes->stray_count);
+    uint32_t shown = page_shown(page, homes->stray_count);
     page_table(page, "Strays: writes in another Region while the home served", "#Time", "Write",
                NULL);
     for (uint32_t i = 0; i < shown; i++)
@@ -47,11 +45,9 @@ static void put_strays(struct page *page, const struct outcome_homes *homes)
 void page_homes(struct page *page)
 {
     const struct outcome_homes *homes = &page->outcome->homes;
-    if (!homes->counted)
+    if (!homes->counted || homes->outage_count + homes->stray_count == 0)
         return;
-    struct buf counts cleanup(buf_deinit) = {0};
-    report_home_counts(page->outcome, &counts);
-    page_put(page, "<h2 id=\"homes\">Home Regions</h2>\n<p>%s</p>\n", buf_text(&counts));
+    page_put(page, "<h2 id=\"homes\">Home Regions</h2>\n");
     if (homes->outage_count > 0)
         put_outages(page, homes);
     if (homes->stray_count > 0)

@@ -3,44 +3,24 @@
  * and doubtful writes come last, so that thousands of other writes do not hide a few lost orders.
  */
 
-#include "chaos/base/text/text_output.h"
-#include "chaos/report/facts.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/report/html/page.h"
 #include "chaos/report/lost.h"
 #include "chaos/report/report.h"
 #include "conflict/base/array.h"
-#include "conflict/base/check.h"
 
 enum { SHOWN_MAX = 100, IMAGE_SHOWN_MAX = 400 /* bytes */ };
 
-static void put_why(struct page *page, const struct missing_write *loss, const char *region)
+static void put_why(struct page *page, struct missing_write loss)
 {
-    const char *lost_in = facts_region(page->outcome, loss->lost_in);
-    struct buf holders cleanup(buf_deinit) = {0};
-    page_put(page, loss->doubtful ? "<td><b>not certain:</b> " : "<td>");
-    switch ((enum missing_reason)loss->reason) {
-    case MISSING_DISK:
-        page_put(page, "lost with the data of <span class=\"nowrap\">%s</span>", lost_in);
-        break;
-    case MISSING_REMOVED:
-        page_put(page, "lost when the replica in <span class=\"nowrap\">%s</span> was removed",
-                 lost_in);
-        break;
-    case MISSING_DOWN:
-        buf_append_text(&holders, missing_is_held_by_some(loss) ? LOST_SOME_OF : "");
-        lost_holders(page->outcome, loss->table_id, loss->held_by, &holders);
-        page_put(page, "only in %s%s", buf_text(&holders), loss->or_witness ? LOST_OR_WITNESS : "");
-        break;
-    case MISSING_OVERWRITTEN:
-    case MISSING_UNEXPLAINED:
-    case MISSING_REASON_COUNT:
-        page_put(page, "written in <span class=\"nowrap\">%s</span>, %s", region,
-                 loss->reason != MISSING_OVERWRITTEN ? "missing because of a bug in Tidemark"
-                 : loss->held_by != 0 ? "will be overwritten by a write that had not seen it"
-                 : loss->late ? "overwritten by an earlier request that was carried out late"
-                              : "overwritten by a write that had not seen it");
-    }
-    page_put(page, "</td>");
+    struct buf line cleanup(buf_deinit) = {0};
+    loss.image = NULL;
+    loss.key = "null"; /* jansson refuses some keys */
+    report_lost_entry(page->outcome, &loss, &line);
+    json_t *write cleanup(json_decrefp) = json_loads(buf_text(&line), 0, NULL);
+    json_t *why cleanup(json_decrefp) = lost_why(write);
+    page_put(page, loss.doubtful ? "<td><b>not certain:</b> " : "<td>");
+    page_put(page, "%s</td>", json_get_text(why, "text"));
 }
 
 static const char *now_of(const struct missing_write *loss, bool ongoing)
@@ -77,7 +57,8 @@ static void put_row(struct page *page, const struct missing_write *loss)
     put_work(page, op);
     page_put(page, "</th>");
     page_number(page, page_moment(page, op->return_ns).text);
-    put_why(page, loss, facts_region(page->outcome, history_writer(op)));
+    page_put(page, "<td class=\"nowrap\">%s</td>", page_region(page, history_writer(op)));
+    put_why(page, *loss);
     page_put(page, "<td>%s%s", now_of(loss, page->outcome->ongoing),
              loss->table_deleted ? "; then its table was deleted" : "");
     if (loss->image != NULL) {
@@ -98,7 +79,7 @@ void page_missing(struct page *page)
     page_put(page, "<h2 id=\"missing\">Missing writes (%s)</h2>\n<div class=\"missing\">",
              text_count(missing->count).text);
     page_table(page, "The program was told that each of these writes had succeeded", "Item",
-               "#Written", "Why", "Item now", NULL);
+               "#Written", "In", "Why", "Item now", NULL);
     uint32_t *list cleanup(array_free) = xcalloc(missing->count, sizeof(*list));
     for (size_t group = 0; group < array_len(order); group++)
         for (uint32_t i = 0; i < missing->count; i++)

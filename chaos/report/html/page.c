@@ -94,18 +94,17 @@ void page_fact(struct page *page, const char *name, const char *text)
 
 void page_verdict(struct page *page, enum outcome_exit exit, const char *sentence)
 {
-    static const struct {
-        const char *class, *words;
-    } banners[] = {
-        [OUTCOME_PASS] = {"good", "✓ Pass: no expectation of the scenario was broken"},
-        [OUTCOME_WRONG] = {"bad", "✗ Wrong: a check of the data or an expectation failed"},
-        [OUTCOME_HARNESS] = {"doubt", "! Harness error: the scenario did not run as planned"},
-        [OUTCOME_UNKNOWN] = {"doubt", "? Unknown: a part of the result could not be measured"},
-        [OUTCOME_SLOW] = {"doubt", "◷ Too slow: an expectation of time or service was broken"},
-    };
+    static const char *const banners[] = {[OUTCOME_PASS] = "✓ Pass",
+                                          [OUTCOME_WRONG] = "✗ Wrong",
+                                          [OUTCOME_HARNESS] = "! Harness error",
+                                          [OUTCOME_UNKNOWN] = "? Unknown",
+                                          [OUTCOME_SLOW] = "◷ Too slow"};
     page_put(page,
              "<p class=\"verdict %s\" role=\"status\"><strong>%s</strong><span>%s</span></p>\n",
-             banners[exit].class, banners[exit].words, sentence);
+             exit == OUTCOME_PASS    ? "good"
+             : exit == OUTCOME_WRONG ? "bad"
+                                     : "doubt",
+             banners[exit], sentence);
 }
 
 /* The id is on the content: a browser unfolds the section when a link leads into it. */

@@ -83,7 +83,7 @@ void page_homes(struct page *page);       /* html_homes.c */
 void page_timeline(struct page *page);    /* html_timeline.c */
 /* The sections below are folded. Each is open if it holds a reason why the run did not pass. */
 void page_windows(struct page *page);      /* html_window.c: operations that show a violation */
-void page_figures(struct page *page);      /* html_figures.c: limits, RPO, RTO, staleness */
+void page_figures(struct page *page);      /* html_figures.c: all measurements */
 void page_lost_updates(struct page *page); /* html_losses.c: of a built-in workload */
 void page_staleness(struct page *page);    /* html_staleness.c */
 void page_causes(struct page *page);       /* html_causes.c: phases, faults, events, checkers */

@@ -52,6 +52,7 @@ static const struct line_field run_fields[] = {
     {LINE_OF(outcome, exited), .type = LINE_BOOL},
     {LINE_OF(outcome, exit_code), .type = LINE_INT},
     {LINE_OF(outcome, cut_off), .type = LINE_BOOL},
+    {LINE_OF(outcome, of_options), .type = LINE_BOOL},
     {LINE_OF(outcome, marks_stale), .type = LINE_BOOL},
     {LINE_OF(outcome, triggers.counted), .type = LINE_BOOL},
     {LINE_OF(outcome, triggers.partial), .type = LINE_BOOL},

@@ -202,9 +202,6 @@ void report_print_paths(const struct outcome *outcome, const char *directory)
     printf("report: %s/" REPORT_PAGE_NAME "\n", directory);
     if (report_has_lost(outcome) && outcome->missing.count > 0)
         printf("missing writes: %s/" REPORT_LOST_NAME "\n", directory);
-    struct buf evidence cleanup(buf_deinit) = {0};
-    report_failover_evidence(outcome, &evidence);
-    printf("%s", buf_text(&evidence));
 }
 
 /* ---- Reading ---- */

@@ -3,10 +3,13 @@
  * (chaos/history/final_state.h). saved.c adds the end record. Each table of events.ndjson has a
  * line, in the same order, and the lines below it are its own:
  *
- *     ledger  conflict*  unjudged*  ( table  ( log  known* )*  removal*  item* )*
+ *     ledger  conflict*  unjudged*  ( table  ( log  known* )*  removal*  ( absence  known* )* item*
+ * )*
  *
  * Keys and the names of their attributes are compared with the journal's. So they are kept as they
- * are, and do not pass text_output.h as other texts do. */
+ * are, and do not pass text_output.h as other texts do.
+ *
+ * The file has over 500 lines, because the writer and the reader share the tables of fields. */
 
 #include "chaos/report/record/saved.h"
 
@@ -24,6 +27,11 @@ struct known { /* an entry of a vector */
     const char *region;
     uint64_t epoch, count;
     bool former;
+};
+
+struct absence { /* one partition of a final_absence */
+    const char *region;
+    uint64_t since_ns, partition;
 };
 
 struct version_members {
@@ -99,12 +107,30 @@ static const struct line_field holder_fields[] = {
     {LINE_OF(final_holder, state), .type = LINE_NAME, .names = holder_states, .required = true},
     {0},
 };
+static const struct line_field absence_fields[] = {
+    {LINE_OF(absence, region), .type = LINE_TEXT, .required = true},
+    {LINE_OF(absence, since_ns), .type = LINE_MOMENT},
+    {LINE_OF(absence, partition), .type = LINE_U64},
+    {0},
+};
 static const struct line_field item_fields[] = {
     {LINE_OF(final_item, deleted), .type = LINE_BOOL},
     {0},
 };
 
-enum kind { LEDGER, CONFLICT, UNJUDGED, TABLE, LOG, KNOWN, REMOVAL, HOLDER, ITEM, KIND_COUNT };
+enum kind {
+    LEDGER,
+    CONFLICT,
+    UNJUDGED,
+    TABLE,
+    LOG,
+    KNOWN,
+    REMOVAL,
+    HOLDER,
+    ABSENCE,
+    ITEM,
+    KIND_COUNT
+};
 
 static const struct {
     const char *type;
@@ -119,6 +145,7 @@ static const struct {
     [KNOWN] = {"known", known_fields, (LOGS_MAX * VV_MAX)},
     [REMOVAL] = {"removal", removal_fields, REMOVALS_MAX},
     [HOLDER] = {"holder", holder_fields, (OUTCOME_TABLES_MAX * FINAL_HOLDERS_MAX)},
+    [ABSENCE] = {"absence", absence_fields, LOGS_MAX},
     [ITEM] = {"item", item_fields, FINAL_ITEMS_MAX},
 };
 
@@ -180,6 +207,17 @@ static void write_log(struct saved_sink *sink, const struct final_log *log)
         write_known(sink, log->former[i].origin, log->former[i].seq, true);
 }
 
+static void write_absence(struct saved_sink *sink, const struct final_absence *from)
+{
+    for (uint32_t i = 0; i < from->log_count; i++) {
+        const struct vv *knew = &from->others_knew[i];
+        write_line(sink, ABSENCE,
+                   &(struct absence){region_id_name(from->region), from->since_ns, i});
+        for (uint32_t j = 0; j < knew->count; j++)
+            write_known(sink, knew->at[j].origin, knew->at[j].seq, false);
+    }
+}
+
 static void write_table(struct saved_sink *sink, enum kind kind, const struct outcome_table *table)
 {
     const struct final_state *final = &table->final;
@@ -196,6 +234,8 @@ static void write_table(struct saved_sink *sink, enum kind kind, const struct ou
         for (uint32_t j = 0; j < final->holders[i].log_count; j++)
             write_log(sink, &final->holders[i].logs[j]);
     }
+    for (uint32_t i = 0; i < final->absence_count; i++)
+        write_absence(sink, &final->absences[i]);
     for (uint32_t i = 0; i < final->item_count; i++) {
         begin_line(sink, ITEM, &final->items[i]);
         write_member("key", final->items[i].key, to);
@@ -231,7 +271,8 @@ struct final_reading { /* in the outcome's arena */
     uint32_t counts[KIND_COUNT]; /* of the lines so far */
     size_t key_bytes[KIND_COUNT];
     struct final_state *final; /* of the last table */
-    struct final_log *log;     /* its last log; or NULL */
+    struct final_log *log;     /* its last log; NULL below an absence */
+    struct vv *vector;         /* of that log or absence; or NULL */
     /* The line that is being read: */
     enum kind kind;
     json_t *line;
@@ -335,7 +376,7 @@ static bool read_table(struct final_reading *reading)
         return false;
     reading->final = &outcome->tables[index].final;
     *reading->final = table.final;
-    reading->log = NULL;
+    reading->vector = NULL;
     return true;
 }
 
@@ -362,26 +403,49 @@ static bool read_log(struct final_reading *reading, struct final_state *to)
         return false;
     *logs = append(reading, *logs, count, &log, sizeof(log));
     reading->log = &(*logs)[*count - 1];
+    reading->vector = &reading->log->known;
     return true;
+}
+
+static bool read_absence(struct final_reading *reading, struct final_state *to)
+{
+    struct absence line = {0};
+    if (!take_fields(reading, &line))
+        return false;
+    const struct final_absence begun = {.region = region_id_find(bytes_text(line.region)),
+                                        .since_ns = line.since_ns};
+    if (line.partition == 0 || to->absence_count == 0)
+        to->absences = append(reading, to->absences, &to->absence_count, &begun, sizeof(begun));
+    struct final_absence *last = &to->absences[to->absence_count - 1];
+    last->others_knew =
+        append(reading, last->others_knew, &last->log_count, &(struct vv){0}, sizeof(struct vv));
+    reading->log = NULL;
+    reading->vector = &last->others_knew[last->log_count - 1];
+    return expect(reading,
+                  begun.region != REGION_ID_NONE && begun.region == last->region &&
+                      line.partition == last->log_count - 1,
+                  "region, partition", "the next partition of a Region");
 }
 
 static bool read_known(struct final_reading *reading)
 {
     struct known known = {0};
     struct final_log *log = reading->log;
-    if (!expect(reading, log != NULL, "type", "a log above") || !take_fields(reading, &known))
+    struct vv *vector = reading->vector;
+    if (!take_fields(reading, &known) ||
+        !expect(reading, vector != NULL && (log != NULL || !known.former), "type", "a log above"))
         return false;
     const struct version last = {0, region_id_find(bytes_text(known.region)),
                                  version_epoch_base(known.epoch) + known.count};
-    uint32_t before = log->known.count + log->former_count;
+    uint32_t before = vector->count;
     bool valid = last.origin != REGION_ID_NONE && known.epoch <= VERSION_EPOCH_MAX &&
                  version_epoch(known.count) == 0;
     if (valid && known.former)
         log->former = append(reading, log->former, &log->former_count, &last, sizeof(last));
     else if (valid)
-        vv_raise(&log->known, last.origin, last.seq);
-    return expect(reading, log->known.count + log->former_count > before, "region, epoch, count",
-                  "a new entry of the log");
+        vv_raise(vector, last.origin, last.seq);
+    return expect(reading, valid && (known.former || vector->count > before),
+                  "region, epoch, count", "a new entry of the log");
 }
 
 static bool read_removal(struct final_reading *reading, struct final_state *to)
@@ -422,6 +486,8 @@ static bool dispatch(struct final_reading *reading)
         return read_removal(reading, reading->final);
     case HOLDER:
         return read_holder(reading, reading->final);
+    case ABSENCE:
+        return read_absence(reading, reading->final);
     case ITEM:
         return read_item(reading, reading->final);
     case KIND_COUNT:
@@ -446,7 +512,8 @@ bool final_line_read(struct saved_reader *reader, const char *type, json_t *line
     reading->line = line;
     reading->why = why;
     return expect(reading, kind < KIND_COUNT, "type",
-                  "ledger, conflict, unjudged, table, log, known, removal, holder, item or end") &&
+                  "ledger, conflict, unjudged, table, log, known, removal, holder, absence, item "
+                  "or end") &&
            expect(reading, ++reading->counts[kind] <= kinds[kind].count_max, "type",
                   "no more such lines than a run writes") &&
            expect(reading, kind <= TABLE || reading->final != NULL, "type", "a table above") &&

@@ -2,6 +2,7 @@
 /* The course of a run: the cluster of the scenario with the figures that a Region process has by
  * default, its table, phase after phase, the end, the judgement. */
 
+#include "chaos/report/report.h"
 #include "chaos/sim/scenario/play_internal.h"
 
 #include <stdio.h>
@@ -338,6 +339,7 @@ void play_scenario(const struct scenario *scenario, const struct sim_replay *rep
         outcome->began_ns = outcome->ended_ns = now_of(play);
     }
     outcome_judge(outcome, NULL);
+    report_summarize(outcome);
     tell(play, ret);
     sim_cluster_deinit(&play->cluster);
     play_load_deinit(play);

@@ -59,26 +59,8 @@ static void run_world(const struct sim_world *world, const struct sim_replay *re
 
 static void print_expects(const struct outcome *outcome, struct buf *to)
 {
-    for (uint32_t i = 0; i < outcome->expect_count; i++) {
-        const struct outcome_expect *expect = &outcome->expects[i];
-        buf_printf(to, "  %-4s %s",
-                   !expect->known  ? "?"
-                   : expect->holds ? "ok"
-                                   : "NO",
-                   expect->expect->text);
-        buf_append_text(to, expect->known ? ", is " : ", nothing to measure");
-        if (expect->known)
-            buf_append_text(
-                to,
-                measure_text((enum scenario_metric)expect->expect->metric, expect->actual).text);
-        buf_append_text(to, "\n");
-    }
-    for (uint32_t i = 0; i < outcome->check_count; i++) {
-        const struct verdict *verdict = &outcome->checks[i].verdict;
-        if (verdict->kind != VERDICT_OK)
-            buf_printf(to, "  %s: %s: %.*s\n", outcome->checks[i].name, verdict_text(verdict->kind),
-                       (int)verdict->text.len, (const char *)verdict->text.at);
-    }
+    json_t *limits cleanup(json_decrefp) = note_select(outcome->notes, "part", "limits");
+    note_layout(limits, (struct note_style){0}, to);
     for (uint32_t i = 0; i < outcome->fault_count; i++)
         if (!outcome->faults[i].effective)
             buf_printf(to, "  %s hit nothing: %s\n", outcome->faults[i].id,

@@ -1,0 +1,357 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* All that a report can say about a run, one row each. note.h includes this file, and so does
+ * note.c. docs/notes.md is made from it.
+ *
+ *     NOTE(code, kind, label, text[, advice])
+ *
+ * Programs read the code, in lower case, and the names of the arguments. The words may change.
+ *
+ *     {name}       the next argument, or an earlier one of that name
+ *     {name,}      a list, with commas and without "and"
+ *     {-name}      an argument that is not shown
+ *     [one|many]   by the last number or list
+ *     <words>      left out if an argument in them is empty: 0, false, NULL, "" or []
+ *     `words`      taken as they stand
+ *
+ * A note does not apply if its first argument is empty, unless that argument is optional or the
+ * note is a headline or a limit. A comma or a full stop before a full stop is dropped. */
+
+/* clang-format off */
+
+/* ---- The headline ---- */
+
+NOTE(FAILOVER, HEADLINE, "Failover", "{duration}")
+NOTE(FAILOVER_NONE, HEADLINE, "Failover", "none")
+NOTE(FAILOVER_UNMEASURED, HEADLINE, "Failover", "not measured")
+NOTE(FAILOVER_ENDLESS, HEADLINE, "Failover", "did not end")
+NOTE(LOST, HEADLINE, "Lost", "{count} write[|s]< (RPO {-timed}{rpo})>")
+NOTE(LOST_UNKNOWN, HEADLINE, "Lost", "unknown")
+NOTE(OVERWRITTEN, HEADLINE, "Overwritten", "{count}")
+
+/* ---- What its figures leave out ---- */
+
+NOTE(STRANDED, REMARK, "", "{count} write[ is|s are] in no serving Region, and [is|are] lost "
+     "unless [its|their] Region comes back.", "End the fault, and ask again.")
+NOTE(UNREADABLE, REMARK, "", "{count} write[ is|s are] in no replica that serves.")
+NOTE(RPO_OF_BOTH, REMARK, "", "The RPO of both kinds is {rpo}.")
+NOTE(PENDING, REMARK, "", "{count} write[|s] will be overwritten.")
+NOTE(TABLE_LOST, REMARK, "", "Table {table} was only in {regions}, and is lost with its items.")
+NOTE(TABLE_PART_LOST, REMARK, "",
+     "Table {table} in {regions} is lost. The part that was split from it remains in {others}.")
+NOTE(TABLE_STRANDED, REMARK, "",
+     "Table {table} is only in {holders}<, but for a part that was split off in {others}>.")
+NOTE(MORE_TABLES, REMARK, "", "No Region serves {count} further table[|s].")
+NOTE(FORCED_OUT, REMARK, "", "Table {table} in {regions}< comes from a replica that{-regrown}> was "
+     "forced out of its global table<, and lacks at least {count} write[|s] of {others}>.")
+NOTE(RESURRECTED, REMARK, "", "{count} deleted item[|s] came back.")
+NOTE(TORN, REMARK, "", "{count} transaction[ was|s were] torn.")
+NOTE(GRANTED_TWICE, REMARK, "",
+     "{count} item[|s] took two conditional writes that had not seen each other.")
+NOTE(ONLY_RECENT, REMARK, "", "Only the writes of the last {duration} were judged.")
+NOTE(ONLY_SINCE_START, REMARK, "", "Only the writes since this `tidemark up` were judged.")
+NOTE(ONLY_REGIONS, REMARK, "", "Only the writes that were made in {regions} were judged.")
+NOTE(ONLY_TABLES, REMARK, "",
+     "Only {tables} [was|were] judged<, which leaves out {count} write[|s]>.")
+NOTE(DIRECT_WRITES, REMARK, "", "At least {count} write[|s] went straight to a Region's port, and "
+     "[was|were] not judged.< The lost disk took up to {lost} of them.>",
+     "Send all writes to the front door, which is in AWS_ENDPOINT_URL_DYNAMODB.")
+
+/* ---- The timeline; the label is the time ---- */
+
+NOTE(NO_FAULT, EVENT, "", "no fault was injected")
+NOTE(FAULT, EVENT, "",
+     "{-verb}{-regions}{what}< by {delay}>< ({scope})><, still on{-lasts}><: {effect}>")
+NOTE(FAULT_ENDED, EVENT, "", "{verb} ended< on {target}>")
+NOTE(MORE_FAULTS, EVENT, "", "and {count} more fault[|s]<, of which {wipes} wiped a disk>")
+NOTE(IDLE_FAULTS, EVENT, "", "{count} fault[|s] had no effect")
+NOTE(KEY_UNUSABLE, EVENT, "", "a KMS key was unusable")
+NOTE(DAX_STOPPED, EVENT, "", "DAX did not serve all the time")
+NOTE(BACK, EVENT, "", "{regions} [was|were] back")
+NOTE(STILL_DOWN, EVENT, "", "{regions} [was|were] still down")
+NOTE(DATA_LOST, EVENT, "", "{region}: {effect}{-why}")
+NOTE(WAIT_ENDED, EVENT, "", "the longest wait ended, with a write in {region}")
+NOTE(TAKEOVER, EVENT, "", "{region} took over from {home}")
+NOTE(HOME_MOVED, EVENT, "", "a home move ended. Table {event}{-event_kind}")
+NOTE(CLUSTER_EVENT, EVENT, "", "{event}{-event_kind}")
+NOTE(MORE_EVENTS, EVENT, "", "and {count} earlier event[|s] of the kind {event_kind}")
+
+/* ---- Waits and errors ---- */
+
+NOTE(WAIT, FIGURE, "Failover", "<{bound}: >from< {waited} before> {from} to {to}")
+NOTE(WAIT_OF_ONE, FIGURE, "Failover", "<{bound}: >one request, {from}<, after {waited} in a queue>")
+NOTE(WAIT_OPEN, FIGURE, "Failover", "since {from}")
+NOTE(NO_ERRORS, FIGURE, "Failover", "No request failed, so that is the slowest write's time.")
+NOTE(SLOWEST_WRITE, FIGURE, "Slowest", "The slowest write took {duration}.")
+NOTE(ERRORS, FIGURE, "Errors", "{-count}Of {requests} request[|s],< {failed_writes} write[|s] "
+     "failed,>< {failed_reads} read[|s] failed,>< {hung_writes} write[|s] hung,>< {hung_reads} "
+     "read[|s] hung,>< {throttled} [was|were] throttled,>< {waiting} [is|are] still waiting,>"
+     "< over {duration}>.")
+NOTE(NO_RETRY, FIGURE, "Errors", "{count} failed write[|s] had no retry.")
+NOTE(FAILED_CALLS, FIGURE, "Errors", "{count} call[|s] such as DescribeTable failed.")
+NOTE(UNJUDGED_ERRORS, FIGURE, "Errors", "{count} request[|s] to unjudged tables failed.")
+NOTE(UNPROCESSED, WARNING, "Errors", "Batches left {count} item[|s] unprocessed.")
+NOTE(FEW_SERVED, WARNING, "Errors",
+     "Of {requests} request[|s]< outside of faults{-calm}>, only {count} succeeded.")
+NOTE(LOW_LOAD, WARNING, "Load", "Of {asked} operations a second, only {begun} were begun.")
+NOTE(MISTAKES, FIGURE, "Refused", "{count} request[|s]<, {denied} of them by a policy><, perhaps "
+     "as a table is lost{-table_lost}>.< The first: {first}.>")
+NOTE(REFUSED_STATEMENTS, FIGURE, "Refused",
+     "At least {count} statement[|s] of batches<, first on table {table}>.")
+NOTE(IGNORED_HEADER, FIGURE, "Ignored", "{count} request[|s] had a bad header {header}.",
+     "Send {expected}.")
+NOTE(REPEATED, WARNING, "Repeated",
+     "{count} write[ was|s were] sent again and took effect again<, such as on {item}>.")
+NOTE(STALE_READS, WARNING, "Stale",
+     "{count} read[|s] missed an earlier write: {operations}<, such as of table {table}>.",
+     "Use ConsistentRead, which a global index does not take.")
+NOTE(DAX_HITS, FIGURE, "DAX", "It answered {count} read[|s]<, of which {doubtful} may be stale>.")
+NOTE(DAX_STALE, WARNING, "DAX", "{count} of its answers missed a write that was replicated or went "
+     "around it.< The oldest missed write was {age} old.>")
+NOTE(AWS_SERVICE, FIGURE, "AWS", "{event}")
+NOTE(AWS_TROUBLE, WARNING, "AWS", "{event}")
+NOTE(COMMAND_MET_FAULT, WARNING, "Faults", "{event}")
+
+/* ---- The users of a service ---- */
+
+NOTE(USER_PERIOD, FIGURE, "Failover", "The users had errors in {regions}.")
+NOTE(FOUND_UNHEALTHY, FIGURE, "Failover", "The health check of {region} failed after {duration}.")
+NOTE(SWITCHED_OFF, FIGURE, "Failover", "{region} was switched off after {duration}.")
+NOTE(USERS_MOVED, FIGURE, "Failover", "The last user had moved {duration} later.")
+NOTE(ERRORS_WENT_ON, FIGURE, "Failover", "The errors went on for {duration} after that.")
+NOTE(NO_REGION_LEFT, FIGURE, "Failover", "For a time, no Region was both healthy and switched on.")
+NOTE(STRAGGLERS, FIGURE, "Failover", "Not all users had left {region}, which was given up.")
+NOTE(MANUAL_POLICY, FIGURE, "Failover", "Under the policy `manual`, a failed check moves no user.")
+NOTE(TOO_BRIEF, FIGURE, "Failover", "Health checks can miss errors of less than {duration}.")
+NOTE(STAYED_HEALTHY, FIGURE, "Failover", "The switch took {region} for healthy all that time.")
+NOTE(USER_ERRORS, WARNING, "Users", "{-count}Of {requests} request[|s],< {failed} got a 5xx,>"
+     "< {unanswered} got no answer,>< {refused} found the switch full,>< in {periods} periods over "
+     "{duration}>.")
+NOTE(USERS_SERVED, FIGURE, "Users", "{requests} request[ was|s were] answered, none with a 5xx.")
+NOTE(CLIENT_ERRORS, WARNING, "Users",
+     "{count} answer[|s] had a 4xx status, which no figure counts as an error.")
+NOTE(USERS_UNJUDGED, FIGURE, "Users", "{-count}Not judged:< {waiting} still waiting,>< {left} "
+     "dropped as the load ended,>< the messages of {upgraded} upgraded connection[|s]>.")
+NOTE(SLOWEST_ANSWER, FIGURE, "Slowest", "The slowest answer took {duration}.")
+NOTE(BOTH_WROTE, FIGURE, "Overlap", "{regions} took writes to one table at once, for {duration}.")
+NOTE(OVERLAP_COST, FIGURE, "Overlap", "{count} of the overwritten writes [was|were] made then.")
+NOTE(CHECKS_FAILED, FIGURE, "Routing", "{count} health check[|s] of {region} failed: {effect}.")
+NOTE(ROUTE_OFF, FIGURE, "Routing", "{region} was switched off: {effect}.")
+NOTE(FALSE_GREEN, WARNING, "Health", "{percent} % of the DynamoDB requests of {region} failed, yet "
+     "its check stayed green for {duration}.")
+NOTE(SERVICE_CRASHED, WARNING, "Service", "The copy in {region} crashed, last at {moment}.")
+
+/* ---- Missing writes ---- */
+
+#define ITEMS "{table}< ({count} writes{-repeats})>: {keys,}< and {more} more>"
+NOTE(LOST_ITEMS, FIGURE, "Lost", ITEMS)
+NOTE(ITEMS_NOW, FIGURE, "Lost", "{-count}Of these items,< {gone} [is|are] gone,>< {older} "
+     "[has|have] an older value,>< {back} [is|are] back,>< {written_again} [was|were] written "
+     "again,>< {deleted_later} [was|were] deleted later,>< {unread} could not be read,>< until "
+     "table {table} was deleted>.")
+NOTE(STRANDED_ITEMS, FIGURE, "Stranded", ITEMS)
+NOTE(HELD_BY, FIGURE, "Stranded",
+     "only in< one or more of{-some}> {holders}< or a witness{-or_witness}>")
+NOTE(IN_FORCED_OUT, FIGURE, "Lost", "A replica that was forced out may have some of them.")
+NOTE(OVERWRITTEN_ITEMS, FIGURE, "Overwritten", ITEMS ", each by a write that had not seen it")
+NOTE(LATE_ITEMS, FIGURE, "Overwritten", ITEMS ", each by a request that its client had given up")
+NOTE(PENDING_ITEMS, FIGURE, "Pending", ITEMS ", once the Regions have exchanged their writes")
+NOTE(UNEXPLAINED_ITEMS, WARNING, "Missing", ITEMS ", for no known reason")
+NOTE(DOUBTFUL_ITEMS, FIGURE, "In doubt", ITEMS)
+#undef ITEMS
+NOTE(MORE_ITEMS, FIGURE, "", "and {count} write[|s] in {tables} more table[|s]")
+NOTE(FULL_LIST, FIGURE, "", "`tidemark rpo` lists more.")
+NOTE(UNEXPLAINED, WARNING, "Missing", "{count} write[ is|s are] missing for no known reason.",
+     "Report this as a bug of Tidemark.")
+NOTE(SELF_REFUSED, WARNING, "Missing", "{count} write[|s] took effect, failed [its|their] own "
+     "retry's condition, and [is|are] missing, such as on {item}.")
+NOTE(RESURRECTED_ITEM, FIGURE, "Came back",
+     "{item}: its delete in {region} found nothing to delete.")
+NOTE(TORN_ITEMS, FIGURE, "Torn", "{kept} was kept, and {missing} was not.")
+NOTE(GRANTED_ITEM, FIGURE, "Twice", "{item}, in {regions}: a lock may be granted twice.")
+NOTE(DEPARTED, WARNING, "Split", "Table {table} in {regions}< comes from a replica that{-regrown}> "
+     "has left its global table<, and lacks at least {count} write[|s] of {others}>.")
+NOTE(MORE_DEPARTED, FIGURE, "Split", "{count} more replica[|s] left too.")
+NOTE(LOSS_BEFORE_WRITE, WARNING, "Untested", "{regions} had taken no write before [it was|they "
+     "were] lost, so no write could be lost there.",
+     "To test that loss, first wait with `until: {writes: N}` or `tidemark wait writes`.")
+
+/* ---- Home Regions, order and convergence ---- */
+
+NOTE(HOME_COUNTS, FIGURE, "Homes", "<At least {-partial}>{at_home} write[|s] at home, {strays} "
+     "stray[|s],< {failover} in a failover,>< {settling} while settling,>< {no_rule} without a "
+     "home,>< {forwarded} forwarded>.")
+NOTE(HOME_TIMES, FIGURE, "Homes", "Takeover {takeover}<, failback {-returned}{failback}>.")
+NOTE(DELAYED, FIGURE, "Delayed", "{count} write[|s]< or more{-partial}> reached the others only "
+     "when {home} was back<, and {overwritten} [was|were] then overwritten>.")
+NOTE(FIRST_STRAY, FIGURE, "Stray", "{event}")
+NOTE(LINEARIZABLE, FIGURE, "Checked", "The writes and strong reads are linearizable.")
+NOTE(NOT_LINEARIZABLE, WARNING, "Checked", "The writes and strong reads are not linearizable.")
+NOTE(CONVERGED, FIGURE, "Checked", "All Regions ended equal<, within {duration} after healing>.")
+NOTE(DIVERGED, WARNING, "Checked", "The Regions differ in the end.")
+
+/* ---- Why a figure is a range or unknown, and what to do ---- */
+
+#define DOUBT(code, text, advice) NOTE(code, DOUBT, "Unsure", text, advice)
+DOUBT(PERHAPS_RETRY, "A write after a pause may be a retry, or a new write of its item.",
+      "Name each piece of work in the header x-tidemark-unit.")
+DOUBT(PERHAPS_IDLE, "For a while no request failed, so the program may have been idle.",
+      "Keep it writing during the fault.")
+DOUBT(PERHAPS_OUTAGE,
+      "Writes failed without a retry while another Region served, so some users may have waited.",
+      "Retry failed writes in another Region.")
+DOUBT(NO_WRITE_SINCE, "No write has succeeded< or failed{-idle}> since then.",
+      "Keep the program writing after the fault, and let it move to another Region.")
+DOUBT(NOT_RECOVERED, "No write< to table {table}> has succeeded since that failure.",
+      "Retry in a Region that has a replica. If the program still retries, ask again later.")
+DOUBT(STILL_WAITING, "A request is still waiting for its answer.", "Ask again when it ends.")
+DOUBT(BEGAN_EARLIER, "The wait may have begun before the time that was judged.",
+      "Choose a --since that covers the whole fault.")
+DOUBT(UNJUDGED_TABLE, "Writes may have waited for a table that is not judged.",
+      "Add that table to `workload.tables`.")
+DOUBT(ITEMS_NOT_WRITTEN, "{count} item[ was|s were] never written again.", "Retry failed writes.")
+DOUBT(ITEM_WAITED_EARLIER, "An item may have waited in a read or a health check before its write.",
+      "Limit `failover` instead, which counts such waits.")
+DOUBT(REGION_NOT_ASKED, "Nobody asked the Region often enough to see when it recovered.",
+      "End its faults and keep sending it requests, or limit `failover` instead.")
+DOUBT(LAG_UNSEEN, "A Region was down while it may have had writes to send.",
+      "Name another Region in the limit, or limit `rpo_seconds` instead.")
+DOUBT(NO_REQUEST,
+      "No request reached Tidemark's front door< in the time that was judged{-recent}>.",
+      "Check that your program runs, and that its SDK reads AWS_ENDPOINT_URL_DYNAMODB.")
+DOUBT(ALL_DIRECT, "All< {count}> writes went straight to a Region's port.",
+      "Send them to the front door, which is in AWS_ENDPOINT_URL_DYNAMODB.")
+DOUBT(ALL_REFUSED, "Of {requests} request[|s], {good} [was|were] good, and no write was "
+      "acknowledged. The first error: {first}.", "Mend its cause.")
+DOUBT(ONLY_READS, "Your program sent {requests} request[|s], and wrote nothing< to the tables that "
+      "are judged{-left_out}>.", "Let it write< or, if it only reads, expect `writes: 0`{-run}>.")
+DOUBT(NO_WRITE, "No write was acknowledged.", "Let the workload write before the fault.")
+DOUBT(BROKE_OFF, "The run failed before that was measured.", "Mend its error, and run it again.")
+DOUBT(NO_JOURNAL, "This run has no journal, so its requests are not known.", "Run it again.")
+DOUBT(JOURNAL_GAP, "The journal is not whole<: it lacks {count} request[|s]><: {why}>.",
+      "Give it room: free disk space, and a larger `budgets.journal` or `up --journal`.")
+DOUBT(TOO_MANY_ITEMS, "The requests name more than {limit} items, so they are not judged.",
+      "Raise `budgets.operations` of a run, or give a report a shorter --since.")
+DOUBT(WRITE_TOO_LARGE, "A write that failed was too large for the journal, which found no key.",
+      "Send smaller requests during the fault.")
+DOUBT(BODIES_UNREAD,
+      "The front door refused {count} request[|s] unread, as it held too many large bodies.",
+      "Send fewer large requests at once.")
+DOUBT(CALLS_UNSEEN, "{event}", "Keep DAX serving, or measure the waits in your program.")
+DOUBT(FAULTS_UNSEEN, "{event}", "Inject fewer faults in one run.")
+DOUBT(HISTORY_FORGOTTEN,
+      "The cluster has forgotten its oldest faults or tables, so the count begins late.",
+      "Choose a shorter --since, or run `tidemark reset` before the next test.")
+DOUBT(KEY_LOST, "The list may be incomplete: {why}.",
+      "Enable the key again before the end, if you can.")
+DOUBT(NO_QUORUM, "A Region without a quorum may hold the doubtful writes.", "Start its zones.")
+DOUBT(ON_THEIR_WAY, "Writes of a lost replica are still on their way.", "Ask again shortly.")
+DOUBT(WRITES_IN_DOUBT, "The Regions cannot tell whether the doubtful writes are missing.",
+      "Bring all Regions back before the end, or read these items yourself.")
+DOUBT(TABLE_EMPTIED, "Table {table} is lost, and the writes of its items are not known.",
+      "Count all its items as lost, and give it a replica.")
+DOUBT(LOSSES_UNCOUNTED, "The losses could not be counted<: {why}>.", "Read the page's checks.")
+DOUBT(NOT_OF_WORKLOAD, "This workload has no figure {metric}<: {why}>.",
+      "Choose a workload that has it, or your own program.")
+DOUBT(PERHAPS_REPEATED,
+      "A write without a full answer may have been sent again and carried out twice.",
+      "Give such writes a condition, or a ClientRequestToken.")
+DOUBT(READS_IN_DOUBT, "Of some reads, nobody can tell whether they missed a write.",
+      "Read single items, with GetItem.")
+DOUBT(NO_USER,
+      "No user's request got an answer from the switch< in the time that was judged{-recent}>.",
+      "Send the load to $TIDEMARK_SERVICE_URL, and let it wait for its answers.")
+DOUBT(USERS_UNTRIED, "No user sent a request when {verb} struck {regions}.",
+      "Keep the load running from before the fault.")
+DOUBT(USERS_PAUSED, "No user sent a request for over a second after errors in {region}.",
+      "Keep the load steady until the errors have ended.")
+DOUBT(ERRORS_UNENDED, "The users' errors in {region} were not seen to end.", "<Switch {region} "
+      "off, as the policy is `manual`.{-manual} >Keep the load running for longer.")
+DOUBT(MOVE_UNTRIED, "No user sent a request during a move, so its cost is not known.",
+      "Keep the load running during each move.")
+DOUBT(MOVE_UNENDED, "The load ended before the last move was over, so its cost is not known.",
+      "Keep the load running until the users have moved, and moved back.")
+DOUBT(HOME_COUNTS_MISSING, "The counts of {regions} are missing, so there may be more strays.",
+      "Let the run end with all Regions serving, and with their disks.")
+DOUBT(NO_HOME_WRITE, "No write had a home< in {regions}>.",
+      "Check that a rule fits your keys, and that its table has a replica in that home.")
+DOUBT(TAKEOVER_UNTRIED, "Nobody tried to write an item while its home was down.",
+      "Keep the program writing that home's items during the fault.")
+DOUBT(NO_TAKEOVER, "No other Region was seen to take over.", "Retry in another Region.")
+DOUBT(OUTAGES_MIXED, "The counts of several outages are mixed.", "Inject fewer outages.")
+DOUBT(NO_RETURN, "No home came back after a takeover.", "End the fault before the program ends.")
+DOUBT(NO_FAILBACK, "The writes were not seen to return home.", "Try the home again, or run longer.")
+DOUBT(STRAYS_FOLLOWED, "Strays followed in the Region that took over.",
+      "Let the program return home within the table's `settle`.")
+DOUBT(NO_STRONG_WRITE, "The program wrote to no strong table.", "Remove the limit.")
+DOUBT(REPLICA_FORCED_OUT, "A replica was forced out, and nothing compares it with the others.",
+      "Compare them with `tidemark diff`, or remove the limit.")
+DOUBT(CONVERGE_BOUNDED, "Only an upper bound is known.", "Stop writing before the faults end.")
+DOUBT(TRANSACTIONS_STRADDLE, "Some transactions also wrote tables that are not judged.",
+      "Add these tables to `workload.tables`.")
+DOUBT(PARTLY_MEASURED, "The run could judge only a part of what {metric} counts.",
+      "Read the page's checks and events, or choose a limit that both bounds keep.")
+DOUBT(NOTHING_TO_MEASURE, "The run had nothing to measure {metric} by.",
+      "Add the fault or the requests that it needs, or remove the limit.")
+#undef DOUBT
+
+/* ---- Limits, whose label is the limit; and the verdict, after its word ---- */
+
+NOTE(LIMIT_KEPT, LIMIT, "", "kept<: {figure}>")
+NOTE(LIMIT_BROKEN, LIMIT, "", "BROKEN: {figure}")
+NOTE(LIMIT_UNKNOWN, LIMIT, "", "UNKNOWN<: {figure}>")
+NOTE(PASSED, VERDICT, "", "all checks passed<, and {count} limit[ was|s were] kept>")
+NOTE(UNLIMITED, VERDICT, "", "{count} write[ is|s are] missing, and no limit covers [it|them]",
+     "Add {limit}.")
+NOTE(LIMITS_BROKEN, VERDICT, "", "{count} limit[ is|s are] broken")
+NOTE(LIMITS_UNKNOWN, VERDICT, "", "{count} limit[|s] cannot be judged")
+NOTE(CHECK_FAILED, VERDICT, "", "{check}: {finding}")
+NOTE(CHECK_UNKNOWN, VERDICT, "", "{check}: {finding}", "<Raise `budgets.checker_seconds`, or use "
+     "more keys.{-search}><Read the page's checks.{-other}>")
+NOTE(INCOMPLETE, VERDICT, "", "the list of missing writes is not complete")
+NOTE(RUN_FAILED, VERDICT, "", "{why}")
+NOTE(FAULT_REFUSED, VERDICT, "", "fault {id} ({verb} {target}) could not be begun<: {evidence}>")
+NOTE(FAULT_MISSED, VERDICT, "", "fault {id} ({verb} {target}) hit nothing<: {evidence}>")
+NOTE(STOPPED, VERDICT, "", "stopped early: {why}")
+NOTE(PHASE_TIMED_OUT, VERDICT, "", "phase {phase} did not reach what it waits for in time")
+NOTE(PROGRAM_CUT_OFF, VERDICT, "",
+     "the program still ran when the phases were over, so Tidemark ended it",
+     "Give the last phase a longer `for`.")
+
+/* ---- Arguments of other notes, and lines of lists and events ---- */
+
+#define PHRASE(code, text) NOTE(code, PHRASE, "", text)
+#define REQUEST "{operation}< {item}>< on table {table}>"
+#define WORK "< (unit {unit})>< (trace {trace})>"
+PHRASE(REQUEST_GOOD, REQUEST " in {region}" WORK)
+PHRASE(REQUEST_FAILED, REQUEST " failing in {region}" WORK)
+PHRASE(REQUEST_HUNG, REQUEST " hanging in {region}" WORK)
+#undef REQUEST
+#undef WORK
+PHRASE(STOP_BEGAN, "{verb} striking< {region}>")
+PHRASE(STOP_ENDED, "the end of {verb}< in {region}>")
+PHRASE(AT_LEAST, "at least")
+PHRASE(AT_MOST, "at most")
+PHRASE(ITEM, "{key} of table {table}< and {more} more>")
+PHRASE(REQUESTS, "{count} {operation}")
+PHRASE(HOLDER, "{region}< ({state})>")
+PHRASE(HEALTH_UNCHANGED, "that did not change its health")
+PHRASE(NOBODY_MOVED, "under the policy `manual`, that moves no user")
+PHRASE(HAD_NO_USERS, "it had no users, so nobody moved")
+PHRASE(USERS_LEFT, "its users moved")
+PHRASE(USERS_RETURNED, "its users moved, and came back")
+PHRASE(NOWHERE_TO_GO, "no other Region was both healthy and switched on")
+PHRASE(USERS_STAYED, "not all its users were seen to leave")
+PHRASE(WHY_LOST_WITH_DISK, "lost with the data of {region}")
+PHRASE(WHY_REPLICA_REMOVED, "lost when the replica in {region} was removed")
+PHRASE(WHY_OVERWRITTEN, "overwritten by a write that had not seen it")
+PHRASE(WHY_LATE, "overwritten by a late request, which its client had given up")
+PHRASE(WHY_PENDING, "will be overwritten when the winning write reaches {holders}")
+PHRASE(WHY_UNEXPLAINED, "missing for no known reason, which is a bug of Tidemark")
+PHRASE(LIST_CUT, "{-cut}<{why} >Only the first {listed} of {count} writes are listed.")
+PHRASE(LOSS_COST, "{region} lost< up to{-doubtful}>< no acknowledged write{-none}>< {count} "
+       "acknowledged write[|s] of {items} item[|s]>< in `workload.tables`{-some_tables}>< among "
+       "those that could be judged{-gap}>< among those that passed the front door{-direct}>< among "
+       "those since this start of `tidemark up`{-resumed}>")
+PHRASE(LOSSES_COST, "{cost}<; with the other losses of this cluster, the count is at least {count}>"
+       "<; {stranded} write[ is|s are] {held_by}>")
+#undef PHRASE

@@ -403,9 +403,9 @@ function reportLink(run) {
 
 function makeRun(run) {
   return make("li", {},
-    make("p", {}, make("span", { class: "result", "data-tone": run.tone }, run.word), " ", reportLink(run), " ",
+    make("p", { "data-tone": run.tone }, make("span", { class: "dot" }), " ", reportLink(run), " ",
       make("time", { datetime: new Date(run.at).toISOString() }, day.format(new Date(run.at)))),
-    make("p", { class: "soft" }, run.sentence));
+    make("p", { class: "soft" }, run.verdict));
 }
 
 // ---- All of it

@@ -1,34 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
-// The panel of missing writes. Its figures come from /v1/live-report, which judges the whole journal. So the panel
-// asks only when something could have changed the answer, and says when its figures are older than the cluster's state.
+// The panel of the report. It shows the notes of /v1/live-report, which judges the whole journal. So the panel asks
+// only when something could have changed the answer, and says when its figures are older than the cluster's state.
 
-import { mark, say } from "./dom.mjs";
-import { formatCount, formatTime } from "./model.mjs";
+import { make, mark, say } from "./dom.mjs";
+import { formatTime } from "./model.mjs";
 
 const PAUSE_MS_MIN = 1000;
 const PAUSE_FACTOR = 5; // times as long as the last answer took, so that judging leaves the machine to the Regions
 const RETRIES_MAX = 5; // after a change, while writes are in doubt or no answer comes
 const HARMLESS_EVENTS = new Set(["leader", "follower", "stream", "homes"]);
 
-/** Each figure, the reasons of /v1/lost that it adds up, and its tone. @type {[string, string[], string][]} */
-const FIGURES = [
-  ["lost", ["lost_with_disk", "replica_removed", "unexplained"], "bad"],
-  ["down", ["region_down"], "warn"],
-  ["overwritten", ["overwritten"], "bad"],
-];
-
 /**
- * @typedef {{counts: Record<string, number?>, complete: boolean, why_incomplete: string?, judged_writes: number,
- *   until_ms: number, headline: string, summary: string[]}} Report
+ * @typedef {{label: string, text: string, tone: string, code?: string, part?: string, advice?: string,
+ *   count?: number | {at_least: number?}, duration?: number | {at_least: number?}}} Note
+ * @typedef {{counts: {doubtful: number?}, judged_writes: number, until_ms: number, notes: Note[]}} Report
  * @typedef {import("./traffic.mjs").Second & {at_ms: number}} Second
  */
 
-/** @type {(report: Report?, reasons: string[]) => {text: string, count: number}} */
-function figureOf(report, reasons) {
-  const count = reasons.reduce((sum, reason) => sum + (report?.counts[reason] ?? 0), 0);
-  if (report?.complete && report.judged_writes > 0) return { text: formatCount(count), count };
-  return { text: count > 0 ? `≥ ${formatCount(count)}` : "unknown", count };
+/** @type {(note: Note) => boolean} */
+const isHeadline = (note) => note.part === "headline" && note.tone === "plain";
+
+/** Only a figure that is known and up to date has no tone. @type {(note: Note, outdated: boolean) => string} */
+function toneOf({ code, count, duration }, outdated) {
+  if (code === "failover_endless" || (typeof count === "object" ? count.at_least : count) > 0) return "bad";
+  return !outdated && (code === "failover_none" || typeof (count ?? duration) === "number") ? "" : "quiet";
 }
+
+/** The rows of one part, as on a terminal. @type {(notes: Note[]) => HTMLElement[]} */
+const rowsOf = (notes) => notes
+  .flatMap((note) => (note.advice ? [note, { label: "To do", text: note.advice, tone: note.tone }] : [note]))
+  .flatMap(({ label, text, tone, part }, i, rows) => [
+    make("dt", {}, part === "figures" && label === rows[i - 1]?.label ? "" : label),
+    make("dd", { "data-tone": tone === "warning" ? "warn" : tone }, text)]);
 
 /** The end of the last second in which a client tried to write, or 0. @type {(seconds: Second[]) => number} */
 const lastWriteMs = (seconds) => Math.max(0, ...seconds
@@ -92,7 +95,7 @@ export class MissingPanel {
       this.report = await this.ask();
       unsettled = this.report.counts.doubtful > 0;
     } catch (error) {
-      [this.report, this.trouble] = [null, error.message];
+      [this.report, this.trouble] = [null, `There is no report: ${error.message}`];
       unsettled = error.status !== 409; // the journal is off
     }
     const ended = performance.now();
@@ -111,15 +114,22 @@ export class MissingPanel {
 
   draw() {
     const { report, find } = this;
-    const outdated = this.asking || this.due;
-    for (const [name, reasons, tone] of FIGURES) {
-      const { text, count } = figureOf(report, reasons);
-      say(find(`missing-${name}`), text);
-      mark(find(`missing-${name}`), "data-tone", count > 0 ? tone : outdated || text === "unknown" ? "quiet" : "");
+    const notes = report?.notes ?? [{ part: "headline", tone: "warning", label: "", text: this.trouble }];
+    const figures = notes.filter(isHeadline);
+    find("missing-top").querySelectorAll("dd").forEach((/** @type {HTMLElement} */ value, /** @type {number} */ i) => {
+      say(value, figures[i]?.text ?? "unknown");
+      mark(value, "data-tone", figures[i] ? toneOf(figures[i], this.asking || this.due) : "quiet");
+    });
+    for (const part of ["headline", "timeline", "figures"]) {
+      const list = find(`missing-${part}`);
+      const rows = rowsOf(notes.filter((note) => note.part === part && note.text && !isHeadline(note)));
+      rows.forEach((row, i) => {
+        if (!list.children[i]) list.append(row);
+        else if (!row.isEqualNode(list.children[i])) list.children[i].replaceWith(row);
+      });
+      while (list.children.length > rows.length) list.lastChild.remove();
     }
     say(find("missing-age"), this.age);
-    say(find("missing-headline"), report?.headline ?? "");
-    say(find("missing-summary"), report?.summary[2] ?? (this.trouble && `There is no report: ${this.trouble}`));
     mark(find("missing-judge"), "aria-busy", `${this.asking}`);
   }
 }

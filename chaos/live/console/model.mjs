@@ -197,12 +197,9 @@ const results = {
   unknown: ["unknown", "warn"],
 };
 
-// A finished run; its sentence without the word that it begins with, which is told apart.
 export function runOf(row) {
   const [word, tone] = results[row.result] ?? [row.result, "warn"];
-  const colon = row.verdict.indexOf(": ");
-  const sentence = colon > 0 && colon < 20 ? row.verdict.slice(colon + 2) : row.verdict;
-  return { name: row.name, time: row.time, word, tone, sentence, at: row.at_ms, report: row.report };
+  return { name: row.name, word, tone, verdict: row.verdict, at: row.at_ms, report: row.report };
 }
 
 // An attribute value as a person writes it: {"M": {"a": {"N": "1"}}} is {a: 1}.

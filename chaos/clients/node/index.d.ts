@@ -315,17 +315,39 @@ export interface Report {
   figure(name: string, region?: string): number;
   /** What happened, in sentences. */
   readonly summary: string;
+  /** The report's facts, in its order. Empty from a cluster of 0.3.0. */
+  readonly notes: Note[];
   readonly answer: ReportAnswer;
+  /** The text of `tidemark report`. */
+  toString(): string;
 }
 
 // ---- Answers of the control API. Their members keep the API's names.
 
 export type Figure = number | boolean | 'never' | null;
 
+/** One fact of a report. Assert on its code and its arguments, because the words may change. */
+export interface Note {
+  code: string;
+  label: string;
+  text: string;
+  /** What to do. */
+  advice?: string;
+  tone: 'plain' | 'good' | 'warning' | 'bad';
+  part: 'headline' | 'timeline' | 'figures' | 'limits' | 'verdict';
+  topics: string[];
+  /** The measurements that it limits, or whose range or unknown value it explains. */
+  about?: string[];
+  [argument: string]: unknown;
+}
+
 export interface ReportAnswer {
   verdict: string;
   headline: string;
   summary: string[];
+  /** A cluster of 0.3.0 has neither `notes` nor `text`. */
+  notes?: Note[];
+  text?: string;
   findings: { [Name in keyof Findings]: Findings[Name] | null } & { lost_tables: LostTable[] };
   figures: Record<string, Figure>;
   regions: Record<string, Record<string, Figure>>;

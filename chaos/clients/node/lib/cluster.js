@@ -9,7 +9,7 @@ const { whyNotConverged } = require('./converged.js');
 const { TidemarkError, refuseUnknown } = require('./error.js');
 const { send } = require('./http.js');
 const { findProgram } = require('./programs.js');
-const { Report } = require('./report.js');
+const { Report, lacksWrites, whyUnknown } = require('./report.js');
 const { Search, underCommand } = require('./search.js');
 const { Stream } = require('./stream.js');
 const { Trigger } = require('./trigger.js');
@@ -363,11 +363,8 @@ class Cluster {
   async lost({ table, sinceMs, partial, ...rest } = {}) {
     refuseUnknown(rest);
     const answer = await this.request('GET', route(['lost'], { table, since_ms: sinceMs }));
-    if (!partial && !answer.complete) {
-      throw new TidemarkError(`The list of missing writes is incomplete: ${answer.why_incomplete}`, { answer });
-    }
-    if (!partial && answer.judged_writes === 0) {
-      throw new TidemarkError('The missing writes are unknown: the front door acknowledged no write.', { answer });
+    if (!partial && lacksWrites(answer)) {
+      throw new TidemarkError(`The list of missing writes is incomplete: ${whyUnknown(answer, 'missing')}`, { answer });
     }
     return answer.lost ?? [];
   }

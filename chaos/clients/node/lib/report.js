@@ -8,11 +8,34 @@ const { TidemarkError } = require('./error.js');
 /** Measurements that count missing writes. They are only lower bounds unless the report is complete. */
 const OF_MISSING_WRITES = /^(rpo_|lost_|missing|resurrected|torn_transactions|granted_twice)/;
 
+/** @typedef {import('../index').ReportAnswer} Judged /v1/lost has the same members on what was judged. */
+
+/** Whether the answer's counts and lists of missing writes prove nothing. @type {(answer: Judged) => boolean} */
+const lacksWrites = (answer) => !answer.complete || answer.judged_writes === 0;
+
+/**
+ * The cluster's reasons and advice. A cluster of 0.3.0 has no notes, and no note explains a list that was cut.
+ * @type {(answer: Judged, name: string) => string}
+ */
+function whyUnknown(answer, name) {
+  const ofWrites = OF_MISSING_WRITES.test(name);
+  const told = (answer.notes ?? [])
+    .filter(({ advice, about = [] }) => advice && (about.includes(name) || (ofWrites && about.includes('rpo_count'))))
+    .map(({ text, advice }) => `${text} ${advice}`).join(' ');
+  if (ofWrites && lacksWrites(answer)) return told || answer.why_incomplete || 'the front door acknowledged no write.';
+  return told || 'the cluster did not measure it exactly.';
+}
+
 class Report {
   /** @param {import('../index').ReportAnswer} answer */
   constructor(answer) {
     this.answer = answer;
     this.summary = answer.summary.join('\n');
+    this.notes = answer.notes ?? [];
+  }
+
+  toString() {
+    return this.answer.text ?? `${this.headline}\n${this.summary}\n`;
   }
 
   get headline() {
@@ -56,17 +79,13 @@ class Report {
     const what = region === undefined ? name : `${name} of ${region}`;
     const value = (region === undefined ? answer.figures : answer.regions[region])?.[name];
     if (value === undefined) throw new TidemarkError(`The report has no measurement ${what}.`, { answer });
-    const unknown = (/** @type {string} */ why) => new TidemarkError(`${what} is unknown: ${why}`, { answer });
-    if (OF_MISSING_WRITES.test(name)) {
-      if (!answer.complete) throw unknown(`${answer.why_incomplete}`);
-      if (answer.judged_writes === 0) throw unknown('the front door acknowledged no write');
-    }
-    if (value === null) {
+    if (value === null || (OF_MISSING_WRITES.test(name) && lacksWrites(answer))) {
       const bounds = region === undefined && answer.bounds[name];
-      throw unknown(bounds ? `its bounds are ${JSON.stringify(bounds)}` : 'the cluster did not measure it');
+      const known = bounds ? ` Its bounds are ${JSON.stringify(bounds)}` : '';
+      throw new TidemarkError(`${what} is unknown: ${whyUnknown(answer, name)}${known}`, { answer });
     }
     return value === 'never' ? Infinity : Number(value);
   }
 }
 
-module.exports = { Report };
+module.exports = { Report, lacksWrites, whyUnknown };

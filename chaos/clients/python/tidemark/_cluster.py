@@ -14,7 +14,7 @@ from ._error import TidemarkError
 from ._http import Answer, given, send, url_of
 from ._lambda import Handler
 from ._programs import StrPath, find_program
-from ._report import Report
+from ._report import Report, lacks_writes, why_unknown
 from ._search import Run, Search, call_plain, run_check, under_command
 from ._stream import Stream
 from ._trigger import Trigger
@@ -360,10 +360,9 @@ class Cluster:
         door acknowledged no write. With `partial` it gives what is known, and an empty list then proves nothing.
         A row has the `unit` and the `trace` id of its request, if that had them."""
         answer = self.request("GET", _route("lost", table=table, since_ms=since_ms))
-        if not (answer["complete"] or partial):
-            raise TidemarkError(f"The list of missing writes is incomplete: {answer['why_incomplete']}", answer=answer)
-        if answer["judged_writes"] == 0 and not partial:
-            raise TidemarkError("The missing writes are unknown: the front door acknowledged no write.", answer=answer)
+        if lacks_writes(answer) and not partial:
+            why = why_unknown(answer, "missing")
+            raise TidemarkError(f"The list of missing writes is incomplete: {why}", answer=answer)
         return answer["lost"] or []
 
     def conflicts(self, *, partial: bool = False) -> list[Json]:

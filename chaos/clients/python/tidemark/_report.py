@@ -14,12 +14,33 @@ from ._error import TidemarkError
 OF_MISSING_WRITES = ("rpo_", "lost_", "missing", "resurrected", "torn_transactions", "granted_twice")
 
 
+def why_unknown(answer: dict[str, Any], name: str) -> str:
+    """The cluster's reasons and advice. A cluster of 0.3.0 has no notes, and no note explains a list that was cut."""
+    of_writes = name.startswith(OF_MISSING_WRITES)
+    keys = {name, "rpo_count"} if of_writes else {name}
+    told = " ".join(f"{note['text']} {note['advice']}" for note in answer.get("notes", ())
+                    if "advice" in note and keys.intersection(note.get("about", ())))
+    if of_writes and lacks_writes(answer):
+        return told or answer["why_incomplete"] or "the front door acknowledged no write."
+    return told or "the cluster did not measure it exactly."
+
+
+def lacks_writes(answer: dict[str, Any]) -> bool:
+    """Whether the answer's counts and lists of missing writes prove nothing."""
+    return not answer["complete"] or answer["judged_writes"] == 0
+
+
 class Report:
-    """`summary` tells what happened, in sentences. `answer` is the route's JSON."""
+    """`str(report)` is the text of `tidemark report`, and `notes` has its facts, each with a `code` and arguments.
+    `summary` has these facts in three lines. `answer` is the route's JSON."""
 
     def __init__(self, answer: dict[str, Any]) -> None:
         self.answer = answer
         self.summary = "\n".join(answer["summary"])
+        self.notes: list[dict[str, Any]] = answer.get("notes", [])
+
+    def __str__(self) -> str:
+        return self.answer.get("text") or f"{self.headline}\n{self.summary}\n"
 
     def __repr__(self) -> str:
         return f"<Report {self.answer['verdict']}>"
@@ -67,14 +88,8 @@ class Report:
         figures = answer["figures"] if region is None else answer["regions"].get(region, {})
         if name not in figures:
             raise TidemarkError(f"The report has no measurement {what}.", answer=answer)
-        if name.startswith(OF_MISSING_WRITES) and not answer["complete"]:
-            why = answer["why_incomplete"]
-        elif name.startswith(OF_MISSING_WRITES) and answer["judged_writes"] == 0:
-            why = "the front door acknowledged no write"
-        elif figures[name] is not None:
+        if figures[name] is not None and not (name.startswith(OF_MISSING_WRITES) and lacks_writes(answer)):
             return math.inf if figures[name] == "never" else float(figures[name])
-        elif region is None and name in answer["bounds"]:
-            why = f"its bounds are {json.dumps(answer['bounds'][name])}"
-        else:
-            why = "the cluster did not measure it"
-        raise TidemarkError(f"{what} is unknown: {why}", answer=answer)
+        bounds = region is None and answer["bounds"].get(name)
+        known = f" Its bounds are {json.dumps(bounds)}" if bounds else ""
+        raise TidemarkError(f"{what} is unknown: {why_unknown(answer, name)}{known}", answer=answer)

@@ -16,7 +16,7 @@ set(room_os os)
 set(room_check check)
 set(room_journal journal)
 set(room_scenario scenario)
-set(room_judge judge)
+set(room_judge judge report) # a test reads the notes of a judged run
 set(room_run run)
 set(room_report report)
 set(room_explore explore)

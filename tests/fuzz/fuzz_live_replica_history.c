@@ -6,6 +6,7 @@
 #include "chaos/live/status/replica_history.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "tests/lib/report/notes.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len);
 
@@ -39,6 +40,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len)
     replica_history_conclude(&replicas, 2, &outcome);
     replica_history_conclude(&replicas, 3, &outcome);
     outcome_judge(&outcome, NULL);
+    report_summarize(&outcome);
+    check(notes_flaw(outcome.notes) == NULL);
     replica_history_deinit(&replicas);
     outcome_deinit(&outcome);
     scenario_deinit(&scenario);

@@ -8,6 +8,7 @@
 #include "chaos/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "tests/lib/report/notes.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -107,6 +108,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         add_row(&outcome, intake, at, bytes_make(end, size - (size_t)(end - data)));
     intake_end(intake);
     outcome_judge(&outcome, NULL);
+    report_summarize(&outcome);
+    check(notes_flaw(outcome.notes) == NULL);
     report_result(&outcome, &text);
     report_junit(&outcome, "out", &text);
     report_figures(&outcome, &text);

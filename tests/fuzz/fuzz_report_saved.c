@@ -6,6 +6,7 @@
 #include "chaos/report/record/saved.h"
 #include "chaos/report/report.h"
 #include "conflict/base/check.h"
+#include "tests/lib/report/notes.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -82,6 +83,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check(bytes_equal(buf_view(&first.to), buf_view(&second.to)));
         outcome_deinit(&again);
         outcome_judge(&outcome, NULL);
+        report_summarize(&outcome);
+        check(notes_flaw(outcome.notes) == NULL);
         use(&outcome);
     }
     buf_deinit(&first.to);

@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "chaos/judge/outcome.h"
+#include "tests/lib/report/notes.h"
 
 #define SECOND_NS UINT64_C(1000000000)
 #define MS_NS UINT64_C(1000000)
@@ -91,14 +92,12 @@ static inline void free_run(struct made *made)
 static inline void judge(struct made *made)
 {
     outcome_judge(&made->outcome, NULL);
+    notes_summarize(&made->outcome);
 }
 
-static inline void expect_exit(struct made *made, enum outcome_exit exit, const char *part)
-{
-    if (made->outcome.exit != exit || strstr(made->outcome.verdict, part) == NULL)
-        fail_msg("expected exit %d \"%s\", got %d \"%s\"", exit, part, made->outcome.exit,
-                 made->outcome.verdict);
-}
+/* `terms` are those of assert_notes. */
+#define expect_exit(made, code, terms)                                                             \
+    (assert_notes(&(made)->outcome, terms), assert_int_equal((made)->outcome.exit, code))
 
 static inline double actual(const struct made *made, uint32_t index)
 {

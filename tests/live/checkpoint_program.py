@@ -448,11 +448,14 @@ class Stopwatch:
         self.was_idle = any(self._idle(start, end, IDLE_S - 4 * SLACK_S) for start, end in spans + retries)
 
     def _idle(self, start, end, longer_than, calm=False):
-        """The long gaps before requests that are writes or bad. Silence during a fault may be a backoff: `calm` leaves
-        it out."""
+        """The long gaps before requests that are writes or bad. Silence during a fault or right after a failure
+        may be a backoff: `calm` leaves it out."""
+        def first_good(since):
+            return next((each.ended for each in self.tries if each.grade == GOOD and each.ended >= since), since)
+
         busy = [each for each in self.tries
                 if (each.call.writes or each.grade != GOOD) and start < each.ended and each.began < end]
-        gaps = [each.began - (max(since, each.calm_since) if calm else since)
+        gaps = [each.began - (max(first_good(since), each.calm_since) if calm else since)
                 for since, each in zip([start, *(each.ended for each in busy)], busy)]
         return sum(gap for gap in gaps if gap > longer_than)
 
@@ -482,7 +485,8 @@ class Stopwatch:
 
     def _next_good(self, at, table, item=None):
         return next((each.ended for each in self.writes if each.began > at and each.grade == GOOD and any(
-            write.item == item if item else write.item[0] == table for write in each.call.writes)), math.inf)
+            write.item == item if item else write.item[0] == table and each.status == 200
+            for write in each.call.writes)), math.inf)
 
     def _start(self, bad, faults):
         last, _ = self._last_and_next(bad.began)

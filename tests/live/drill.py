@@ -23,6 +23,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import notes
 from cluster import DEADLINE, REGIONS, TIDEMARK, Client, Cluster, wait_until
 
 PASS, WRONG, HARNESS, UNKNOWN = range(4)
@@ -198,19 +199,22 @@ class Drill(Cluster):
         for fault in self.events("fault"):
             if not fault.get("effective"):
                 raise Late(f"{fault['verb']} hit nothing: {fault.get('evidence')}")
-        self.verdict = re.findall("^drill: .*", self.printed(), re.M)[-1]
+        self.lost, self.report = self._results(self.out)
+        self.figures, self.verdict = self.report["figures"], self.report["verdict"]
         self.began_ns = self.events("run")[0]["began_ns"]
         expect.assertNotEqual(self.code, HARNESS, self.verdict)
-        self.lost, self.figures = self._results(self.out)
+        expect.assertIn(f"\ndrill: {self.verdict.partition(':')[0]}: ", self.printed())
         again = subprocess.run(self._chaos("recheck", "out", "--out", "again"), cwd=self.folder, text=True,
                                capture_output=True, timeout=DEADLINE, check=False)
-        expect.assertEqual((again.returncode, again.stdout.partition("\n")[0], again.stderr),
-                           (self.code, self.verdict, ""))
-        expect.assertEqual(self._results(self.folder / "again"), (self.lost, self.figures))
+        expect.assertEqual((again.returncode, again.stderr), (self.code, ""))
+        expect.assertIn(" ".join(f"drill: {self.verdict}".split()), " ".join(again.stdout.split()))
+        expect.assertEqual(self._results(self.folder / "again"), (self.lost, self.report))
 
     @staticmethod
     def _results(folder):
-        return json_lines(folder / "lost.ndjson"), json.loads((folder / "figures.json").read_text())["figures"]
+        report = notes.of_run(folder)
+        notes.check_explained(report)
+        return json_lines(folder / "lost.ndjson"), report
 
     def expect_figures(self, **figures):
         expect.assertEqual({name: self.figures[name] for name in figures}, figures, self.verdict)

@@ -4,10 +4,10 @@
 import json
 import unittest
 
+import notes
 from cluster import EUROPE, USA, Client, Cluster, Unknown, item, wait_until
 
 TABLE = "orders"
-ALL_CLEAR = "No acknowledged write is missing."
 
 
 def put(key, **attributes):
@@ -32,6 +32,12 @@ def transaction(*actions, **members):
 
 def names(lines):
     return [line["key"]["pk"]["S"] for line in lines]
+
+
+def is_all_clear(answer):
+    """Whether the headline has two zeros for the missing writes, and no remark on them."""
+    return [(note["code"], note.get("count")) for note in answer["notes"]
+            if note["part"] == "headline" and "missing" in note["topics"]] == [("lost", 0), ("overwritten", 0)]
 
 
 class EdgeTest(unittest.TestCase):
@@ -97,13 +103,15 @@ class EdgeTest(unittest.TestCase):
                   "repeated_writes": 0, **figures}
         self.assertEqual({name: report["figures"][name] for name in wanted}, wanted)
         self.assertEqual(answer["summary"], report["summary"][2])
+        notes.check_explained(report)
         found = [name for name, entries in report["findings"].items() if entries]
-        self.assertEqual(ALL_CLEAR in answer["summary"], not lost and not found, answer["summary"])
+        self.assertEqual(is_all_clear(answer), not lost and not found, answer["summary"])
         return {**answer, "headline": report["headline"]}
 
     def doubted(self):
         answer = self.ask("lost")
-        self.assertNotIn(ALL_CLEAR, answer["summary"])
+        self.assertFalse(is_all_clear(answer), answer["summary"])
+        notes.check_explained(answer)
         self.assertTrue(all(line["doubtful"] for line in answer["lost"]), answer)
         return names(answer["lost"])
 

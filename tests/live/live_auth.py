@@ -19,6 +19,7 @@ from botocore.config import Config
 from botocore.credentials import Credentials
 from botocore.exceptions import BotoCoreError, ClientError
 
+import notes
 from cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, Client, Cluster, item, main, wait_until
 
 sys.path.insert(0, os.path.join(ROOT, "chaos", "clients", "python"))
@@ -190,26 +191,29 @@ class Auth(unittest.TestCase):
         self.assertIn(cause, self.cluster.command("wait", "converged", "--timeout", "0s", status=1))
         with tidemark.attach(self.cluster.control) as attached, self.assertRaisesRegex(tidemark.TidemarkError, cause):
             attached.wait_converged(timeout=0)
-        self.assertIn(f"A resource policy in {USA} still denies the replication of table orders.", self.report())
+        self.assertIn(f"A resource policy in {USA} still denies the replication of table orders",
+                      notes.one(self.report(), "cluster_event", event_kind="denying")["event"])
         self.put_policy(NO_SCANS)
         self.cluster.command("wait", "converged")
-        self.assertRegex(self.report(), "orders. Seen at .*no longer denies")
-        self.assertNotIn("No fault", self.report())
+        report = self.report()
+        self.assertEqual([note["event_kind"] for note in notes.every(report, "cluster_event")], ["denied", "allowed"])
+        notes.none(report, "no_fault")
         self.assertIn("table=orders: Statement[0].Action[1]: This never matches", self.cluster.log_tail(100000))
 
     def test_the_report_tells_a_short_denial_but_none_from_before_a_reset(self):
         self.addCleanup(self.cluster.command, "reset")
         pause = policy("Deny", "dynamodb:PutItem", Principal={"AWS": ROLE})
         self.put_policy(pause)
-        self.assertIn("denies", self.report())
+        self.assertIn("denies", notes.one(self.report(), "cluster_event")["event"])
         self.cluster.command("reset")
-        self.assertIn("No fault was injected", self.report())
+        notes.one(self.report(), "no_fault")
         self.put_policy(pause)
         self.put_policy(NO_SCANS)
-        self.assertRegex(self.report(), "(briefly denied|denies) the replication of table orders")
+        self.assertRegex(notes.one(self.report(), "cluster_event")["event"],
+                         "(briefly denied|denies) the replication of table orders")
 
     def report(self):
-        return " ".join(self.run_tidemark("report", "--control", self.cluster.control).stdout.split())
+        return json.loads(self.run_tidemark("report", "--json", "--control", self.cluster.control).stdout)
 
     def test_a_retry_that_is_denied_was_not_given_up(self):
         self.addCleanup(self.cluster.command, "reset")
@@ -225,8 +229,8 @@ class Auth(unittest.TestCase):
         self.assertEqual([each.get("Error", {}).get("Code") for each in answers], [None, "AccessDenied"])
         self.refused("AccessDenied", self.shop.put_item, TableName="orders", Item=item(pk="theirs"))
         report = self.report()
-        self.assertIn("2 of 3 requests failed", report)
-        self.assertNotIn("had no retry", report)
+        notes.one(report, "errors", count=2, requests=3)
+        notes.none(report, "no_retry")
 
     def test_a_wipe_tells_that_policies_are_lost(self):
         self.addCleanup(self.cluster.command, "reset")

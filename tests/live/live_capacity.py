@@ -9,6 +9,7 @@ import tempfile
 import time
 import unittest
 
+import notes
 from cluster import DEADLINE, EUROPE, TIDEMARK, USA, Client, ClusterTest, item, main, wait_until
 
 try:
@@ -128,7 +129,7 @@ class Capacity(ClusterTest):
         return done.stderr
 
     def begin_report(self):
-        """Gives a function that fetches the summary and the page of all requests from now on."""
+        """Gives a function that fetches the report, with its page, on all requests from now on."""
         self.client().create(self.table)
         self.door = Client(USA, self.cluster.front)
         since_ms = int(time.time() * 1000) + 2
@@ -137,8 +138,7 @@ class Capacity(ClusterTest):
 
         def report():
             path = f"/v1/live-report?format=both&since_ms={since_ms}"
-            answer = json.loads(Client(None, self.cluster.control_port).http("GET", path)[2])
-            return " ".join(answer["summary"]), answer["html"]
+            return json.loads(Client(None, self.cluster.control_port).http("GET", path)[2])
         return report
 
     def test_the_report_counts_unprocessed_items_exactly(self):
@@ -146,11 +146,11 @@ class Capacity(ClusterTest):
         self.throttle("--table", self.table, "--key", "hot")
         for _ in range(10):
             self.door.call("BatchGetItem", RequestItems={self.table: {"Keys": keys}})
-        self.assertIn("Batches left 10 items unprocessed.", report()[0])
+        notes.one(report(), "unprocessed", count=10)
         for _ in range(10):
             self.door.call("BatchExecuteStatement", Statements=[
                 {"Statement": f'SELECT * FROM "{self.table}" WHERE pk = ?', "Parameters": [key["pk"]]} for key in keys])
-        self.assertIn("Batches left 20 items unprocessed.", report()[0])
+        notes.one(report(), "unprocessed", count=20)
 
     def test_a_hot_key_is_no_outage_of_its_table(self):
         report = self.begin_report()
@@ -158,9 +158,8 @@ class Capacity(ClusterTest):
         for _ in range(10):
             self.door.call("BatchWriteItem", RequestItems={
                 self.table: [{"PutRequest": {"Item": item(pk=key)}} for key in ("hot", "cold")]})
-        summary = report()[0]
-        self.assertNotRegex(summary, "not seen to recover")
-        self.assertIn("1 failed write had no retry", summary)
+        notes.none(report(), "failover_endless", "not_recovered")
+        notes.one(report(), "no_retry", count=1)
 
     def test_the_report_counts_throttled_requests(self):
         report = self.begin_report()
@@ -169,15 +168,15 @@ class Capacity(ClusterTest):
         self.refused("TransactionCanceledException", "ThrottlingError", self.door.call, "TransactGetItems",
                      TransactItems=[{"Get": {"TableName": self.table, "Key": item(pk=str(key))}}
                                     for key in [*range(60), "hot"]])
-        self.assertIn("2 of 3 requests failed or got no answer. 2 of them were throttled.", report()[0])
+        notes.one(report(), "errors", count=2, requests=3, throttled=2)
 
     def test_the_report_names_what_was_throttled(self):
         report = self.begin_report()
         self.throttle("--table", self.table, "--key", "<i>", "--reason", HOT_WRITE)
         self.throttle("--index", "by-day")
-        summary, page = report()
-        self.assertIn(f'throttle requests (table {self.table}, key "<i>", reason {HOT_WRITE}).', summary)
-        self.assertIn('throttle requests (index "by-day").', summary)
+        for scope in f'table {self.table}, key "<i>", reason {HOT_WRITE}', 'index "by-day"':
+            notes.one(report(), "fault", verb="api.throttle", scope=scope)
+        page = report()["html"]
         self.assertIn(f"--key &#39;&lt;i&gt;&#39; --reason {HOT_WRITE}", page)
         self.assertNotIn("&quot;<i>", page)
 

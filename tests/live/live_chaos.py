@@ -17,9 +17,11 @@ import tempfile
 import unittest
 import xml.etree.ElementTree
 
+import notes
 from cluster import DEADLINE, ROOT, TIDEMARK, children_of, is_running, main, wait_until
 
 PASS, WRONG, HARNESS, UNKNOWN, SLOW = range(5)
+WORDS = "pass", "wrong", "harness error", "unknown", "too slow"
 
 QUICK = """
 name: quick
@@ -103,14 +105,16 @@ class Chaos(unittest.TestCase):
             return json.load(file)
 
     def run_one(self, text, code, out="out"):
-        """Runs a scenario; gives the sentence of its verdict, having judged it again."""
+        """Runs a scenario; gives its figures.json, having judged it again."""
         said = self.chaos("run", self.write(text), "--out", out, "--quiet", code=code)[0]
-        sentence = said.splitlines()[0]
         self.assertIn(f"report: {out}/report.html", said)
-        self.assertEqual(self.chaos("recheck", out, code=code)[0].splitlines()[0], sentence)
+        self.assertRegex(said, f"^quick: {WORDS[code]}: ")
+        self.assertEqual(self.chaos("recheck", out, code=code)[0].strip(), said.partition("\nreport: ")[0].strip())
         self.assertFalse(os.path.exists(self.path(out, "data")))
         self.assertFalse(os.path.exists(self.path(out, ".undo")))
-        return sentence
+        report = notes.of_run(self.path(out))
+        notes.check_explained(report)
+        return report
 
     # ---- Words
 
@@ -168,40 +172,40 @@ class Chaos(unittest.TestCase):
         self.chaos("recheck", "out")
 
     def test_region_loss_strong(self):
-        said = self.chaos("run", "region-loss-strong", "--out", "out")[0]
-        self.assertIn("pass: RPO 0 writes", said)
-        self.assertIn(", linearizable", said)
+        self.assertIn("\nregion-loss-strong: pass: ", self.chaos("run", "region-loss-strong", "--out", "out")[0])
+        notes.one(notes.of_run(self.path("out")), "lost", count=0)
+        notes.one(notes.of_run(self.path("out")), "linearizable")
 
     def test_wrong(self):
-        sentence = self.run_one(scenario(faults=CUT, expect="lost_updates: 0"), WRONG)
-        self.assertIn("wrong: expected lost_updates 0, but got ", sentence)
+        report = self.run_one(scenario(faults=CUT, expect="lost_updates: 0"), WRONG)
+        notes.one(report, "limit_broken", about=["lost_updates"], figure=report["figures"]["lost_updates"])
         suite = xml.etree.ElementTree.parse(self.path("out", "junit.xml")).getroot()
         self.assertEqual(len(list(suite.iter("failure"))), 1)
         # The same, expected; and every one of them is in the Regions' ledgers.
         self.run_one(scenario(faults=CUT, expect="lost_updates: '>0', ledger_complete: true"), PASS)
 
     def test_slow_and_stopped(self):
-        sentence = self.run_one(scenario(faults=CUT, expect="converge: '<=1ms'"), SLOW)
-        self.assertIn("too slow: expected converge <=1ms", sentence)
+        report = self.run_one(scenario(faults=CUT, expect="converge: '<=1ms'"), SLOW)
+        notes.one(report, "limit_broken", label="converge <=1ms")
         text = scenario(length="60s", faults="{at: 0s, do: client.block, region: us-east-1, id: b}")
-        sentence = self.run_one(text + "stop_if: {error_rate: '>0.9 for 1s'}\n", SLOW)
-        self.assertIn("stopped early: stop_if error_rate >0.9 for 1s", sentence)
+        report = self.run_one(text + "stop_if: {error_rate: '>0.9 for 1s'}\n", SLOW)
+        self.assertIn("stop_if error_rate >0.9 for 1s", notes.one(report, "stopped")["why"])
 
     def test_harness(self):
         # There is no table file yet that could be read.
         text = scenario(faults="{at: 0s, for: 500ms, do: disk.io_error, region: us-east-1, "
                                "files: tables, calls: read, id: nothing}")
-        sentence = self.run_one(text, HARNESS)
-        self.assertIn("harness error: fault nothing (disk.io_error us-east-1) hit nothing", sentence)
+        notes.one(self.run_one(text, HARNESS), "fault_missed", id="nothing", verb="disk.io_error", target="us-east-1")
 
     def test_unknown(self):
-        sentence = self.run_one(scenario(faults="", expect="catch_up: '<1s'"), UNKNOWN)
-        self.assertIn("unknown: expected catch_up <1s, and there was nothing", sentence)
+        report = self.run_one(scenario(faults="", expect="catch_up: '<1s'"), UNKNOWN)
+        notes.one(report, "limit_unknown", label="catch_up <1s")
+        self.assertEqual(notes.doubts(report, "catch_up"), ["nothing_to_measure"])
 
     def test_strong_leader_lost(self):
         text = scenario("strong", SWAP, "3s", "{at: 0s, for: 1500ms, do: leader.kill, id: kill}",
                         "linearizable: true, rpo_count: 0, converged: true, catch_up: '<10s'")
-        self.assertIn(", linearizable", self.run_one(text, PASS))
+        notes.one(self.run_one(text, PASS), "linearizable")
 
     def test_seeds(self):
         text = scenario(faults=CUT, expect="lost_updates: '>0'")
@@ -249,14 +253,13 @@ class Chaos(unittest.TestCase):
 
     def test_program_that_should_end_well(self):
         """Its own exit code is judged. One that can't be started, or that the run has to end, has none."""
-        ended = "too slow: the program was still running when the phases were over, so Tidemark ended it"
-        missing = "harness error: the workload's program could not be started (exit code 127)"
-        for program, code, said in (("[sleep, '1000']", SLOW, ended),
-                                    ("[/nonexistent/program]", HARNESS, missing),
-                                    ("/nonexistent/program", HARNESS, missing),
-                                    ("exit 3", WRONG, "wrong: expected exit_code 0, but got 3")):
+        missing = {"why": "the workload's program could not be started (exit code 127); out/exec.log says why"}
+        for program, code, note, arguments in (("[sleep, '1000']", SLOW, "program_cut_off", {}),
+                                               ("[/nonexistent/program]", HARNESS, "run_failed", missing),
+                                               ("/nonexistent/program", HARNESS, "run_failed", missing),
+                                               ("exit 3", WRONG, "limit_broken", dict(label="exit_code 0", figure=3))):
             text = scenario(workload="{kind: exec, exec: %s}" % program, faults="", expect="exit_code: 0, writes: 0")
-            self.assertIn(said, self.run_one(text, code))
+            notes.one(self.run_one(text, code), note, **arguments)
 
     def test_program_that_ends_early(self):
         """The phases go on without it. Its report can't be written: then standard output has it all."""
@@ -277,12 +280,11 @@ class Chaos(unittest.TestCase):
         if isinstance(workload, str):
             workload = {"exec": f"exec {sys.executable} writer.py {workload}", "tables": ["orders"]}
         wipe = {"for": "100ms", "faults": [{"at": "0s", "do": "disk.wipe", "region": "us-east-1"}]}
-        self.run_one(json.dumps({
+        report = self.run_one(json.dumps({
             "name": "quick", "cluster": {"durability": "os", "regions": ["us-east-1", "eu-west-1"]},
             "workload": workload, "expect": {"rpo_count": "<=5"} if code == PASS else {},
             "phases": [*({"until": until} for until in untils), wipe]}), code)
-        with open(self.path("out", "figures.json")) as file:
-            return [phase["timed_out"] for phase in self.result()["phases"]], json.load(file)["figures"]
+        return [phase["timed_out"] for phase in self.result()["phases"]], report["figures"]
 
     def test_a_late_program_is_struck_after_its_writes(self):
         timed_out, figures = self.wait_for_writes("2 5 600", [{"writes": 5}], PASS)

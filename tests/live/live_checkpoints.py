@@ -15,11 +15,13 @@ import time
 import traceback
 from concurrent.futures import ProcessPoolExecutor
 
+import notes
 from checkpoint_oracle import DISK, DOWN, OVERWRITTEN, Finding, Watch, count, trail
 from checkpoint_program import (DEAD, DELETE, EVENTUAL, OPERATIONS, PAUSED, REGIONAL, SERVING, STRONG, Program, Stage,
                                 Stopwatch, Unknowable)
 from cluster import DEADLINE, REGIONS, wait_until
 from drill import command_line
+from edges import is_all_clear
 
 # An episode is a row of faults that overlap. They strike the program's Region, or after "second" or "third" another.
 CUTS = ("isolate", "isolate", "cut", "cut both", "delay")
@@ -31,9 +33,7 @@ EPISODES = ((CUTS, ENDS), (CUTS, ENDS), (CUTS, ERRORS), (ERRORS, ENDS), (ERRORS,
             (HANGS, CUTS), (CUTS, "second", ENDS), (ERRORS, "second", ENDS), TWO_DOWN,
             *2 * [(("isolate",), "between tries", ENDS)])
 SETTINGS = ("clock offset", "clock offset", "clock rate", "index delay", "stream split")
-ALL_IS_WELL = "No acknowledged write is missing."
-HEADLINE = {"rpo_count": r"Lost (\d+) |(\d+) writes? (?:is|are) in no serving",
-            "lost_updates": r"Overwritten (\d+)\.|(\d+) writes? will be overwritten"}
+HEADLINE = {"rpo_count": ("lost", "stranded"), "lost_updates": ("overwritten", "pending")}
 DURING, HEALED = "during faults", "after healing"
 UNKNOWN_SHARE_MAX, UNFINISHED_SHARE_MAX, RUNS_FOR_A_SHARE = 0.02, 0.05, 50
 UNFINISHED = "seeds that were not played to their end"
@@ -111,7 +111,7 @@ class Comparison:
         for entry in self.entries(subject, told, self.truth.missing, answer["complete"]):
             self._line(*entry)
         self.findings(answer, answer["complete"])
-        self.summary(answer["summary"], answer["complete"])
+        self.summary(answer)
 
     def findings(self, lists, complete):
         for name in ("resurrected", "granted_twice"):
@@ -129,11 +129,13 @@ class Comparison:
         for _, entry, finding in self.entries("lost_tables", told, self.found["lost_tables"], True):
             self.require(entry["why"] in finding.whys, "why of a lost table", entry)
 
-    def summary(self, text, complete):
+    def summary(self, answer):
+        complete, told = answer["complete"], [note["code"] for note in answer["notes"] if "missing" in note["topics"]]
         least, most = count([finding for found in (self.truth.missing, *self.found.values())
                              for finding in found.values()])
-        self.require(not (ALL_IS_WELL in text and (least or not complete)), "summary says that all is well", text)
-        self.require(text == ALL_IS_WELL or most or not complete, "summary does not say that all is well", text)
+        self.require(not (is_all_clear(answer) and (least or not complete)), "summary says that all is well", told)
+        is_plain = is_all_clear(answer) and set(told) <= {"lost", "overwritten", "loss_before_write"}
+        self.require(is_plain or most or not complete, "summary does not say that all is well", told)
 
     def _missing(self, whys):
         return [Finding(fate.sure and fate.whys <= whys) for fate in self.truth.missing.values() if fate.whys & whys]
@@ -145,11 +147,13 @@ class Comparison:
                 **{name: self.found[name].values() for name in ("resurrected", "torn_transactions", "granted_twice")}}
         for name, findings in true.items():
             self.number(name, findings, figures[name], **report["bounds"].get(name, {}))
-        for name, pattern in HEADLINE.items():
-            told = sum(int(first or second) for first, second in re.findall(pattern, report["headline"]))
-            self.require(figures[name] in (None, told), "headline", report["headline"])
+        for name, codes in HEADLINE.items():
+            told = [note["count"] for code in codes for note in notes.every(report, code)]
+            told = [each["at_least"] if isinstance(each, dict) else each for each in told]
+            self.require(figures[name] is None or figures[name] == sum(told), "headline", report["headline"])
         self.findings(report["findings"], report["complete"])
-        self.summary(report["summary"][2], report["complete"])
+        self.summary(report)
+        notes.check_explained(report)
 
     def failover(self, report, watch):
         told, bounds = report["figures"]["failover"], report["bounds"].get("failover", {})

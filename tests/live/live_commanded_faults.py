@@ -7,6 +7,7 @@ import json
 import unittest
 from pathlib import Path
 
+import notes
 from cluster import EUROPE, USA, main
 from live_journal import PASS, UNKNOWN, Run
 from live_service import SLOW
@@ -26,16 +27,16 @@ client.put(client.create("orders", SSESpecification={"SSEType": "KMS", "KMSMaste
 
 class Commands(unittest.TestCase):
     def play(self, program, code, **more):
-        """Returns the verdict, the faults and the summary."""
+        """Returns figures.json and the faults."""
         ran = Run(self.addCleanup, ["-c", f"exec({START + program!r})"], **more)
         self.assertEqual(ran.verdict[0], code, ran.verdict[1])
         self.assertEqual(ran.chaos("recheck", "out"), ran.verdict)
-        result, figures = (json.loads(Path(ran.folder, "out", name).read_text())
-                           for name in ("result.json", "figures.json"))
-        return ran.verdict[1], result["faults"], " ".join(figures["summary"])
+        report = notes.of_run(Path(ran.folder, "out"))
+        notes.check_explained(report)
+        return report, json.loads(Path(ran.folder, "out/result.json").read_text())["faults"]
 
     def test_their_outage_counts(self):
-        verdict, _, summary = self.play("""
+        report, _ = self.play("""
 command("api", "throttle", USA, "--table", "orders", "--operations", "PutItem")
 for _ in range(10):
     with contextlib.suppress(ApiError):
@@ -43,11 +44,11 @@ for _ in range(10):
     time.sleep(0.1)
 command("api", "heal", USA)
 client.put("orders", pk="a")""", SLOW, expect={"rto": "<500ms"})
-        self.assertIn("expected rto <500ms, but", verdict)
-        self.assertRegex(summary, rf"^At .*{USA}.*\(table orders, only PutItem\)")
+        notes.one(report, "limit_broken", label="rto <500ms")
+        notes.one(report, "fault", verb="api.throttle", regions=[USA], scope="table orders, only PutItem")
 
     def test_each_is_noted_once_with_its_end(self):
-        _, faults, _ = self.play("""
+        _, faults = self.play("""
 command("link", "cut", USA, EUROPE); command("link", "heal", USA, EUROPE)
 command("kms", "disable", USA, "orders"); time.sleep(0.5); command("kms", "enable", USA, "orders")
 command("region", "pause", EUROPE); command("region", "resume", EUROPE)
@@ -59,7 +60,7 @@ command("region", "kill", EUROPE)""", PASS)
         self.assertGreater(faults[-1]["to_ns"], faults[-1]["from_ns"])
 
     def test_a_fault_that_is_set_anew_tells_its_changes(self):
-        _, faults, summary = self.play("""
+        report, faults = self.play("""
 for table in "safe", "vault":
     client.create(table, SSESpecification={"SSEType": "KMS", "KMSMasterKeyId": "alias/vault"})
 for percent, table in ("1", "orders"), ("99", "vault"):
@@ -70,7 +71,7 @@ command("kms", "enable", USA, "orders"); command("kms", "enable", USA, "vault")"
         for fault, changes in zip(faults, ("percent 1; after.*percent 99$", " 1000; after.* 99000$",
                                            r"orders\) was.*were unusable; after.*\) was unusable$"), strict=True):
             self.assertRegex(fault["evidence"], changes)
-        self.assertRegex(summary, "tables (safe, vault|vault, safe)")
+        self.assertRegex(notes.one(report, "fault", verb="kms.disable")["text"], "tables (safe, vault|vault, safe)")
 
     def play_during(self, faults, program, code=PASS, **more):
         """The program begins when the faults hold."""
@@ -80,7 +81,7 @@ command("kms", "enable", USA, "orders"); command("kms", "enable", USA, "vault")"
     def test_the_faults_of_the_scenario_are_not_noted_again(self):
         cluster = {"regions": [USA, EUROPE], "links": {"default": {"bandwidth": "10MB/s"}}}
         own = [{"do": "clock.offset", "region": USA, "offset": "1s"}, {"do": "disk.wipe", "region": EUROPE}]
-        _, faults, _ = self.play_during(own, """
+        _, faults = self.play_during(own, """
 time.sleep(0.3); command("link", "cut", EUROPE, USA); command("link", "heal", EUROPE, USA)""", cluster=cluster)
         self.assertEqual([fault["verb"] for fault in faults if "#" in fault["id"]], ["link.cut"])
 
@@ -90,25 +91,26 @@ time.sleep(0.3); command("link", "cut", EUROPE, USA); command("link", "heal", EU
                             ({"do": "zone.stop", "region": EUROPE, "zone": "a"}, ["zone", "start", EUROPE, "a"]),
                             ({"do": "link.cut", "from": USA, "to": EUROPE}, ["link", "heal", USA, EUROPE])):
             with self.subTest(undo):
-                verdict, faults, summary = self.play(f"""
+                report, faults = self.play(f"""
 await_event({fault["do"]!r}); time.sleep(0.3); command(*{undo})
 command("region", "kill", EUROPE); command("region", "restart", EUROPE)""", PASS,
-                                                     phases=[{"for": "1m", "faults": [fault]}])
-                for text in verdict, summary:
+                                           phases=[{"for": "1m", "faults": [fault]}])
+                for text in report["verdict"], notes.one(report, "command_met_fault")["event"]:
                     self.assertIn(f"f1 was ended early by `tidemark {' '.join(undo)}", text)
                 self.assertEqual([(at["id"], at["effective"]) for at in faults], [("f1", True), ("command#1", None)])
                 self.assertLessEqual(faults[0]["to_ns"], faults[1]["from_ns"])
 
     def test_a_fault_that_is_undone_in_part_has_no_known_end(self):
         cut = {"do": "link.cut", "from": "all", "to": "all"}
-        verdict, _, _ = self.play_during([cut], """
+        report, _ = self.play_during([cut], """
 command("link", "heal", USA, EUROPE); await_event("f1 is over"); time.sleep(0.3)
 client.put("orders", pk="b")""", UNKNOWN, expect={"catch_up": {USA: "<1m"}})
-        self.assertIn("f1 may have been changed or lifted by `tidemark link heal", verdict)
+        self.assertIn("f1 may have been changed or lifted by `tidemark link heal",
+                      notes.one(report, "command_met_fault")["event"])
 
     def test_a_like_fault_of_the_scenario_hides_none(self):
         like = [{"do": "kms.disable", "region": USA, "table": "other"}, {"do": "link.cut", "from": USA, "to": EUROPE}]
-        _, faults, _ = self.play_during(like, """
+        _, faults = self.play_during(like, """
 command("kms", "disable", USA, "orders"); time.sleep(0.3); command("kms", "enable", USA, "orders")
 command("link", "cut", EUROPE, USA); command("link", "delay", EUROPE, USA, "900")
 with contextlib.suppress(ApiError):
@@ -117,16 +119,17 @@ with contextlib.suppress(ApiError):
                          [("kms.disable", False), ("link.cut", False), ("link.delay", False)])
 
     def test_a_key_that_stays_disabled_leaves_catch_up_unknown(self):
-        verdict, _, _ = self.play_during([{"do": "process.pause", "region": EUROPE}], """
+        report, _ = self.play_during([{"do": "process.pause", "region": EUROPE}], """
 command("kms", "disable", USA, "orders"); await_event("f1 is over"); time.sleep(0.3)
 client.put(client.create("other"), pk="a")""", UNKNOWN, expect={"catch_up": {USA: "<1m"}, "throughput": ">9000"})
-        self.assertIn("has no known end; also expected throughput >9000, but", verdict)
+        self.assertEqual(notes.doubts(report, "catch_up"), ["region_not_asked"])
+        notes.one(report, "limit_broken", label="throughput >9000")
 
     def test_too_many_leave_the_times_unknown(self):
-        verdict, faults, _ = self.play("""
+        report, faults = self.play("""
 for verb in ("isolate", "rejoin") * 1025:
     assert control.http("POST", f"/v1/regions/{USA}/{verb}")[0] == 200""", UNKNOWN, expect={"failover": "<1m"})
-        self.assertIn("notes at most 1024 faults", verdict)
+        self.assertIn("at most 1024 faults", notes.one(report, "faults_unseen", about=["failover"])["event"])
         self.assertEqual(len(faults), 1024)
 
 

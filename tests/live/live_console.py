@@ -261,7 +261,7 @@ class Console(ClusterTest):
 
     def test_the_report_of_the_cluster_is_linked(self):
         self.browser.open(self.browser.run("return document.querySelector('#live-report a').href"))
-        self.assertIn("What is missing", self.browser.text("#summary"))
+        self.assertRegex(self.browser.text("#headline"), r"(?s)Failover.*Lost.*Overwritten")
 
     def test_delays_a_link_by_keyboard(self):
         self.tab_to(f"Delay from {EUROPE} to {JAPAN}, in milliseconds")
@@ -411,8 +411,8 @@ class Console(ClusterTest):
 
     def test_nothing_moves(self):
         places = lambda: self.browser.run(
-            "return [...document.querySelectorAll('button, input, h1, h2, h3, dt, td, th')].map((node) => {"
-            "const { x, y } = node.getBoundingClientRect(); return [node.tagName, x, y]; })")
+            "return [...document.querySelectorAll('button, input, h1, h2, h3, dt:not(#missing *), td, th')]"
+            ".map((node) => { const { x, y } = node.getBoundingClientRect(); return [node.tagName, x, y]; })")
         for width in (390, 1280):
             with self.subTest(width=width):
                 self.browser.show(width)
@@ -434,7 +434,9 @@ class Console(ClusterTest):
 
     def test_finished_runs_are_listed(self):
         self.see("#runs", "split")
-        self.assertRegex(self.browser.text("#runs"), r"(?s)wrong.*loss.*<b>3</b> writes are lost.*pass.*split")
+        self.assertRegex(self.browser.text("#runs"), r"(?s)loss.*wrong: <b>3</b> writes are lost.*split.*pass: nothing")
+        self.assertEqual(self.browser.run("return [...document.querySelectorAll('#runs [data-tone]')]"
+                                          ".map((node) => node.dataset.tone)"), ["bad", "good"])
         self.assertIn("loss", self.browser.text("#last-run"))
         self.assertEqual(self.browser.run("return document.querySelector('#runs a').getAttribute('href')"),
                          "/v1/runs/loss/20260102T000000Z")

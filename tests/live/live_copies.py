@@ -17,6 +17,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import notes
 from cluster import DEADLINE, EUROPE, JAPAN, TIDEMARK, USA, ApiError, Client, Cluster, Unknown, item, main, wait_until
 
 ALL = os.environ.get("TIDEMARK_COPIES") == "all"
@@ -80,8 +81,9 @@ class Copies(unittest.TestCase):
             self.see_rebuilds(1, 0, 0, 0)
             self.command("fault", "zone.wipe", f"region={USA}", "zone=b")
             self.see_rebuilds(1, 1, 0, 0)
-            self.assertRegex(tidemark("report", "--control", self.cluster.control).stdout,
-                             r"(?s)zone.wipe.*\(zone\sa\).*zone.wipe.*\(zone\sb\)")
+            report = json.loads(tidemark("report", "--json", "--control", self.cluster.control).stdout)
+            self.assertEqual([(note["verb"], note["scope"]) for note in notes.every(report, "fault")],
+                             [("zone.wipe", "zone a"), ("zone.wipe", "zone b")])
             self.assertEqual(self.cluster.client(USA).http("PUT", "/tidemark/flush")[0], 200)
             with next(self.store.glob("zone-c/*.ldb")).open("r+b") as table:
                 first = table.read(20000)
@@ -314,7 +316,7 @@ class Scenarios(unittest.TestCase):
         done = tidemark("chaos", "run", folder / "copies.yaml", "--out", folder / "run")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         if ALL:
-            print(done.stdout.splitlines()[-2],
+            print(notes.of_run(folder / "run")["verdict"],
                   re.findall(r'"latency_p99": *[^,]+', (folder / "run/figures.json").read_text()))
 
     def test_power_cuts_lose_nothing_though_a_zone_is_damaged_in_each(self):

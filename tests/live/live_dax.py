@@ -19,6 +19,7 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 from botocore.exceptions import ClientError
 
+import notes
 from cluster import DEADLINE, EUROPE, REGIONS, TIDEMARK, USA, ApiError, ClusterTest, item, main, wait_until
 from dax_wire import NO_ITEM, ask, connect, get_item
 
@@ -235,14 +236,15 @@ class Caches(DaxTest):
         hit = self.dax("Scan", TableName=self.table, ReturnConsumedCapacity="TOTAL")
         self.assertEqual((hit["Count"], hit["ConsumedCapacity"]["CapacityUnits"]), (0, 0))
         self.assertEqual(self.dax("Scan", TableName=self.table, ConsistentRead=True)["Count"], 3)
-        self.assertRegex(self.report(), "at least 2 of them missed .* The staleness of 1 hit is not known")
+        notes.one(self.report(), "dax_stale", count=2)
+        notes.one(self.report(), "dax_hits", doubtful=1)
         self.cluster.command("clock", "offset", USA, "5m")
         self.assertEqual(self.dax("Scan", TableName=self.table)["Count"], 3)
 
     def report(self):
-        done = subprocess.run([TIDEMARK, "report", "--control", self.cluster.control], cwd=self.cluster.data,
+        done = subprocess.run([TIDEMARK, "report", "--json", "--control", self.cluster.control],
                               capture_output=True, text=True, timeout=4 * DEADLINE, check=False)
-        return " ".join(done.stdout.split())
+        return json.loads(done.stdout)
 
     def test_the_first_cache_is_stale_after_a_failback(self):
         self.cluster.make_global(self.table, create=False)
@@ -259,8 +261,8 @@ class Caches(DaxTest):
         self.assertEqual(self.get("a"), 1)
         self.cluster.command("clock", "offset", USA, "5m")
         self.assertEqual(self.get("a"), 2)
-        self.assertIn("DAX answered 2 reads from its caches, and 1 of them missed an earlier write", self.report())
-        self.assertRegex(self.report(), r"was seen to miss was \S+ \S*s old")
+        notes.one(self.report(), "dax_hits", count=2, doubtful=0)
+        self.assertGreater(notes.one(self.report(), "dax_stale", count=1)["age"], 0)
 
     def test_a_hit_from_an_earlier_table_is_in_doubt(self):
         self.put("a", 1)
@@ -269,7 +271,7 @@ class Caches(DaxTest):
         wait_until("it is made again", lambda: self.client().call("CreateTable", **definition(self.table, "S")))
         self.around("a", 2)
         self.assertEqual([self.get("a"), self.get("a")], [1, 1])
-        self.assertIn("The staleness of 2 hits is not known", self.report())
+        notes.one(self.report(), "dax_hits", doubtful=2)
         self.assertIsNone(self.cluster.command("report", "--json")["figures"]["staleness_max"])
 
     def test_a_write_that_is_sent_again_around_dax_is_one_call(self):
@@ -296,7 +298,7 @@ class Caches(DaxTest):
         for key in "abc":
             self.put(key, 1, self.clients.of(EUROPE, doomed=True))
         self.cluster.command("region", "wipe", EUROPE)
-        self.assertIn("Lost 3 writes", self.report())
+        notes.one(self.report(), "lost", count=3)
 
     def test_a_client_lives_through_a_reset(self):
         self.dax("PutItem", TableName=self.table, Item=item(pk="a", price=1))

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from botocore.exceptions import ClientError
 
+import notes
 from cluster import DEADLINE, EUROPE, TIDEMARK, USA, Cluster, main, wait_until
 from dax_wire import ENDPOINTS, NO_ITEM, ask, connect, get_item
 from live_dax import DaxTest, aws, clusters, definition
@@ -122,7 +123,8 @@ class Scenario(unittest.TestCase):
             done = subprocess.run([TIDEMARK, "chaos", *words], capture_output=True, text=True, timeout=10 * DEADLINE,
                                   check=False)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-            self.assertIn("10 stale reads, 10 of them from a DAX cache", " ".join(done.stdout.split()))
+            self.assertIn(notes.one(notes.of_run(out), "dax_stale", count=10)["text"], " ".join(done.stdout.split()))
+        notes.none(notes.of_run(out), "stale_reads")
 
 
 if __name__ == "__main__":

@@ -3,10 +3,9 @@
 """What a report knows of the calls that DAX did not serve."""
 
 import json
-import os
-import tempfile
 import time
 
+import notes
 from cluster import EUROPE, USA, Client, Cluster, Unknown, item, main, wait_until
 from dax_wire import NO_ITEM, ask, connect, delete_item, get_item
 from live_dax import OPTIONS, DaxTest, aws, clusters
@@ -26,13 +25,22 @@ class Outages(DaxTest):
         self.assertEqual(ask(self.connection, delete_item(self.table, "a")), NO_ITEM)
 
     def report(self, *limits, status=0):
-        out = os.path.join(self.enterContext(tempfile.TemporaryDirectory()), "report.html")
-        return " ".join(self.cluster.command("report", "--out", out, *limits, status=status).split())
+        report = self.cluster.command("report", "--json", *limits, status=status)
+        notes.check_explained(report)
+        return report
+
+    def unknown_times(self, why):
+        """The report, in which DAX gives that reason."""
+        report = self.report("--failover", "1h", status=3)
+        self.assertIn("Failover unknown.", report["headline"])
+        self.assertIn(why, notes.one(report, "calls_unseen", about=["failover"])["event"])
+        return report
 
     def give_up(self, request):
         with connect(self.url) as hasty:
             hasty.sendall(request)
-            wait_until("the call waits", lambda: "still waiting" in self.report(), poll=0.1)
+            wait_until("the call waits", lambda: any(note["waiting"] for note in notes.every(self.report(), "errors")),
+                       poll=0.1)
 
     def test_a_late_write_from_a_paused_region_is_judged(self):
         self.client(through_door=True).put(self.table, pk="a")
@@ -43,40 +51,40 @@ class Outages(DaxTest):
         self.cluster.command("region", "resume", USA)
         wait_until("it is overwritten", lambda: not self.client(EUROPE).get(self.table, pk="a"))
         self.cluster.command("wait", "converged")
-        self.assertIn("Overwritten 1.", self.report("--missing", "0", status=1))
+        notes.one(self.report("--missing", "0", status=1), "overwritten", count=1)
 
     def test_a_hit_that_waits_in_a_paused_region_is_counted(self):
         self.cluster.command("region", "pause", USA)
         self.give_up(get_item(self.table, "a"))
         self.cluster.command("region", "resume", USA)
-        self.assertIn("1 of 3 requests failed", self.report())
+        notes.one(self.report(), "errors", count=1, requests=3)
 
     def test_a_call_that_waits_for_its_keys_leaves_times_unknown(self):
         self.cluster.command("region", "pause", USA)
         self.connection.sendall(get_item("other", "a"))
-        wait_until("it is told", lambda: "waited or failed while DAX asked" in self.report(), poll=0.1)
+        wait_until("it is told", lambda: notes.every(self.report(), "calls_unseen"), poll=0.1)
         self.cluster.command("region", "resume", USA)
         self.assertIn(b"ResourceNotFound", self.connection.recv(999))
-        self.assertIn("Failover unknown.", self.report("--failover", "1h", status=3))
+        self.unknown_times("waited or failed while DAX asked")
 
     def test_known_keys_are_told_during_a_pause_or_a_block(self):
         question = bytes.fromhex("013a2c43e27e") + bytes([0x58, len(self.table)]) + self.table.encode()
         for fault in ("region", "pause", USA), ("fault", "client.block", f"region={USA}", "how=blackhole"):
             self.cluster.command(*fault)
             self.assertIn(b"pk", ask(self.connection, question))
-            self.assertNotIn("while DAX asked", self.report())
+            notes.none(self.report(), "calls_unseen")
             self.cluster.command("heal")
 
     def test_an_injected_error_is_no_mistake_of_the_program(self):
         self.client().create("other")
         self.cluster.command("api", "fail", USA, "--error", "ResourceNotFoundException")
         self.assertIn(b"ResourceNotFound", ask(self.connection, get_item("other", "a")))
-        self.assertIn("1 of 3 requests failed", self.report())
+        notes.one(self.report(), "errors", count=1, requests=3)
 
     def test_throttling_spares_the_question_for_a_new_table(self):
         self.cluster.command("api", "throttle", USA, "--table", self.client().create("other"))
         self.assertIn(b"ProvisionedThroughputExceeded", ask(self.connection, get_item("other", "a")))
-        self.assertIn("1 of 3 requests failed or got no answer. 1 of them was throttled.", self.report())
+        notes.one(self.report(), "errors", count=1, requests=3, throttled=1)
 
     def retried(self, operation, **request):
         self.cluster.command("request", "lost-answer")
@@ -86,7 +94,7 @@ class Outages(DaxTest):
 
     def staleness_of_a_hit(self):
         self.assertEqual(ask(self.connection, get_item(self.table, "a")), NO_ITEM)
-        figures = self.cluster.command("report", "--json")["figures"]
+        figures = self.report()["figures"]
         return figures["stale_reads"], figures["staleness_max"] > 0
 
     def test_a_write_that_only_its_retry_acknowledges_makes_a_hit_stale(self):
@@ -98,8 +106,7 @@ class Outages(DaxTest):
         self.cluster.command("request", "lost-answer")
         self.assertRaises(Unknown, self.client(through_door=True).put, self.table, pk="a")
         self.assertEqual(ask(self.connection, get_item(self.table, "a")), NO_ITEM)
-        self.assertEqual(self.cluster.command("report", "--json")["bounds"].get("stale_reads"),
-                         {"at_least": 0, "at_most": 1})
+        self.assertEqual(self.report()["bounds"].get("stale_reads"), {"at_least": 0, "at_most": 1})
 
     def test_an_unacknowledged_deletion_between_two_writes_explains_no_hit(self):
         client = self.client(through_door=True)
@@ -109,7 +116,7 @@ class Outages(DaxTest):
             self.cluster.command("request", "lost-answer")
             self.assertRaises(Unknown, write, self.table, pk="b")
         self.assertEqual(ask(self.connection, get_item(self.table, "b")), NO_ITEM)
-        self.assertIn("staleness_max", self.cluster.command("report", "--json")["bounds"])
+        self.assertIn("staleness_max", self.report()["bounds"])
 
     def test_a_hit_that_misses_a_lost_write_has_no_exact_staleness(self):
         self.cluster.command("wait", "converged")
@@ -117,7 +124,7 @@ class Outages(DaxTest):
         self.client(EUROPE, through_door=True).put(self.table, pk="a")
         self.cluster.command("region", "wipe", EUROPE)
         self.assertEqual(ask(self.connection, get_item(self.table, "a")), NO_ITEM)
-        self.assertIn("staleness_max", self.cluster.command("report", "--json")["bounds"])
+        self.assertIn("staleness_max", self.report()["bounds"])
 
     def test_a_write_from_before_the_span_may_be_the_newest(self):
         self.cluster.cut(EUROPE, USA)
@@ -136,7 +143,7 @@ class Outages(DaxTest):
         found = ask(self.connection, get_item(self.table, "b"))
         self.client(EUROPE, through_door=True).delete(self.table, pk="b")
         self.assertEqual(ask(self.connection, get_item(self.table, "b")), found)
-        self.assertIsNone(self.cluster.command("report", "--json")["figures"]["stale_reads"])
+        self.assertIsNone(self.report()["figures"]["stale_reads"])
 
     def test_a_lost_deletion_makes_no_absence_current(self):
         self.client(through_door=True).put(self.table, pk="a")
@@ -145,7 +152,7 @@ class Outages(DaxTest):
         self.client(EUROPE, through_door=True).delete(self.table, pk="a")
         self.cluster.command("region", "wipe", EUROPE)
         self.assertEqual(ask(self.connection, get_item(self.table, "a")), NO_ITEM)
-        self.assertIsNone(self.cluster.command("report", "--json")["figures"]["stale_reads"])
+        self.assertIsNone(self.report()["figures"]["stale_reads"])
 
     def test_a_retried_deletion_makes_an_absence_current(self):
         self.client(through_door=True).put(self.table, pk="a")
@@ -161,59 +168,58 @@ class Outages(DaxTest):
         self.cluster.command("ttl", "sweep", USA)
         for _ in range(2):
             self.assertEqual(ask(self.connection, get_item(self.table, "a")), NO_ITEM)
-        self.assertEqual(self.cluster.command("report", "--json")["figures"]["stale_reads"], 0)
+        self.assertEqual(self.report()["figures"]["stale_reads"], 0)
 
     def test_closed_ports_leave_times_unknown(self):
         self.report("--failover", "1h")
         self.cluster.command("region", "kill", USA)
         self.client(EUROPE, through_door=True).put(self.table, pk="b")
-        self.assertIn("closed with its Region", self.report("--failover", "1h", status=3))
+        self.unknown_times("closed with its Region")
         self.cluster.command("region", "restart", USA)
-        self.assertIn("Failover unknown.", self.report("--failover", "1h", status=3))
+        self.unknown_times("closed with its Region")
 
     def test_a_new_cluster_has_had_no_outage(self):
-        with Cluster(self.regions, options=OPTIONS) as fresh, tempfile.TemporaryDirectory() as out:
-            self.assertNotIn("DAX", fresh.command("report", "--out", f"{out}/report.html", status=3))
+        with Cluster(self.regions, options=OPTIONS) as fresh:
+            self.assertNotIn("DAX", fresh.command("report", "--json", status=3)["text"])
 
     def test_a_reboot_leaves_times_unknown(self):
         aws(self.cluster, "dax").reboot_node(ClusterName="tidemark", NodeId="tidemark-a")
-        report = self.report("--failover", "1h", status=3)
-        self.assertIn("a node has rebooted", report)
-        self.assertNotIn("No fault was injected", report)
+        notes.none(self.unknown_times("a node has rebooted"), "no_fault")
 
     def test_a_deleted_cluster_leaves_later_times_unknown(self):
         dax = aws(self.cluster, "dax")
         dax.create_cluster(ClusterName="shop", NodeType="any", ReplicationFactor=1, IamRoleArn="role")
         dax.delete_cluster(ClusterName="shop")
-        self.assertIn("a cluster was deleted", self.report("--failover", "1h", status=3))
+        self.unknown_times("a cluster was deleted")
 
     def test_a_removed_node_leaves_later_times_unknown(self):
         dax = aws(self.cluster, "dax")
         dax.create_cluster(ClusterName="shop", NodeType="any", ReplicationFactor=3, IamRoleArn="role")
         dax.decrease_replication_factor(ClusterName="shop", NewReplicationFactor=1)
-        self.assertIn("a node or a cluster was deleted", self.report("--failover", "1h", status=3))
+        self.unknown_times("a node or a cluster was deleted")
 
     def test_a_table_that_only_another_region_has_is_no_mistake(self):
         self.client(EUROPE).create("other")
         self.cluster.command("wait", "converged")
         self.assertIn(b"ResourceNotFound", ask(self.connection, get_item("other", "a")))
-        self.assertIn("while DAX asked", self.report("--failover", "1h", status=3))
+        self.unknown_times("while DAX asked")
 
     def test_a_reset_that_removes_a_cluster_leaves_no_doubt(self):
         aws(self.cluster, "dax").create_cluster(ClusterName="shop", NodeType="any", ReplicationFactor=1, IamRoleArn="r")
         with connect(clusters(self.cluster)[USA, "shop"]["url"]) as connection:
             self.assertEqual(ask(connection, get_item(self.table, "a")), NO_ITEM)
             self.cluster.command("reset")
-        self.assertNotIn("DAX", self.report(status=3))
+        self.assertNotIn("DAX", self.report(status=3)["text"])
 
     def test_a_failed_question_for_keys_is_no_refusal(self):
         self.cluster.command("fault", "client.block", f"region={USA}")
         self.assertIn(b"InternalServerError", ask(self.connection, get_item("other", "a")))
-        self.assertRegex(self.report(), "^(?!.*itself refused).*while DAX asked")
+        notes.none(self.unknown_times("while DAX asked"), "aws_service")
 
     def test_its_own_refusals_are_told(self):
         self.assertIn(b"ResourceNotFound", ask(self.connection, get_item("other", "a")))
-        self.assertIn(f"DAX in {USA} has itself refused 1 call", self.report("--failover", "1h"))
+        self.assertIn(f"DAX in {USA} has itself refused 1 call",
+                      notes.one(self.report("--failover", "1h"), "aws_service")["event"])
 
     def test_a_reset_of_connections_fails_one_call(self):
         self.cluster.command("fault", "client.block", f"region={USA}", "how=reset")

@@ -12,6 +12,7 @@ import os
 import random
 import unittest
 
+import notes
 from aws_call import tidemark
 from cluster import EUROPE, JAPAN, REGIONS, USA, ApiError, Cluster, Unknown, main, wait_until
 
@@ -93,7 +94,7 @@ class Departures(unittest.TestCase):
             if not any(table.get("forced_splits") for table in program.cluster.region_status(region)["tables"]):
                 self.assertEqual(keys & (gone | sure.keys()), set(), (region, answer))
             elif keys & sure.keys():  # such a write is missing only from the global table
-                self.assertIn("perhaps in a replica that was forced out", answer["summary"])
+                notes.one(answer, "in_forced_out")
         return answer
 
     def play(self, seed, steps):

@@ -18,6 +18,7 @@ import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+import notes
 from cluster import DEADLINE, EUROPE, TIDEMARK, USA, Client, Cluster, authorization, item, main, wait_until
 from live_hostile import PREFACE, frame
 from live_journal import Run
@@ -195,8 +196,10 @@ class Crowds(unittest.TestCase):
         self.assertEqual(len(self.door.scan("orders")), len(held))
 
     def report(self, status):
-        page = self.enterContext(tempfile.NamedTemporaryFile(suffix=".html"))
-        return self.cluster.command("report", "--missing", "0", "--out", page.name, status=status)
+        return self.cluster.command("report", "--json", "--missing", "0", status=status)
+
+    def errors(self):
+        return sum(note["count"] for note in notes.every(self.report(0), "errors"))
 
     def acknowledged(self):
         page = self.enterContext(tempfile.NamedTemporaryFile(suffix=".html"))
@@ -241,9 +244,9 @@ class Crowds(unittest.TestCase):
                 connection.sendall(frame(1, 4, stream, head) + frame(0, 1, stream, body))
             wait_until("all have landed", lambda: len(self.door.scan("orders")) == 3)
             connection.sendall(frame(3, 0, 1, struct.pack(">I", 8)) + frame(8, 0, 5, struct.pack(">I", 100)))
-            wait_until("the cancelled one is told", lambda: re.search(r"\b1 of \d+ requests failed", self.report(0)))
+            wait_until("the cancelled one is told", lambda: self.errors() == 1)
             connection.recv(65536)  # so that closing is no reset
-        wait_until("the one that was left is told", lambda: re.search(r"\b2 of \d+ requests failed", self.report(0)))
+        wait_until("the one that was left is told", lambda: self.errors() == 2)
 
     def test_a_large_late_put_overwrites_a_write(self):
         cluster = self.cluster = self.enterContext(Cluster([USA, EUROPE]))
@@ -258,7 +261,7 @@ class Crowds(unittest.TestCase):
         europe.put("orders", pk="a")
         cluster.command("region", "resume", USA)
         wait_until("it has landed", lambda: "pad" in europe.get("orders", pk="a"))
-        self.assertIn("Overwritten 1.", self.report(status=1))
+        notes.one(self.report(status=1), "overwritten", count=1)
 
     def test_a_write_that_is_too_large_for_an_outline_leaves_doubt(self):
         self.start()
@@ -275,7 +278,7 @@ class Crowds(unittest.TestCase):
                 self.cluster.command("region", "kill", USA)
             self.assertIsNone(status_of(connection))
             self.cluster.command("region", "restart", USA)
-            self.assertEqual("Waiting times are not known" in " ".join(self.report(status).split()), doubt)
+            self.assertEqual("write_too_large" in notes.doubts(self.report(status), "failover"), doubt)
 
     def test_a_region_that_stops_answers_first(self):
         held = self.hold(200)

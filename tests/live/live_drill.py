@@ -11,6 +11,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import notes
 from cluster import DEADLINE, ROOT, TIDEMARK, Cluster, main
 from drill import json_lines
 
@@ -68,9 +69,14 @@ class Drills(unittest.TestCase):
     def play(self, code, command, *program):
         """A recheck must give the same verdict and figures."""
         printed = self.tidemark(code, *command, "--out", "out", *program)
-        self.assertIn(self.tidemark(code, "chaos", "recheck", "out", "--out", "again").splitlines()[0], printed)
-        self.told = json.loads((self.out / "figures.json").read_text())
-        self.assertEqual(json.loads((self.folder / "again/figures.json").read_text()), self.told)
+        again = self.tidemark(code, "chaos", "recheck", "out", "--out", "again")
+        self.assertIn("\n" + re.match(r"\w+: [\w ]+: ", again)[0], printed)
+        self.told = notes.of_run(self.out)
+        self.assertEqual(notes.of_run(self.folder / "again"), self.told)
+        notes.check_explained(self.told)
+        report = re.search(r"^Failover .*?^report: ", printed, re.M | re.S)
+        if report and command[0] == "drill" and "table_lost" not in notes.codes(self.told):
+            self.assertLessEqual(len(report[0].split()), 130, printed)
         return printed
 
     def events(self, kind):
@@ -87,18 +93,19 @@ class Drills(unittest.TestCase):
         *writes, kept = json_lines(self.out / "exec.log")
         figures, homes = self.told["figures"], self.told["homes"]
         self.assertEqual((figures["strays"], homes["exact"]), (2, True))
-        self.assertEqual(re.findall(r'PutItem {"PK":"(.*)"}  home \S+ written in (\S+)', printed),
-                         [(write["key"], write["region"]) for write in writes[:2]])
+        self.assertEqual(re.findall(r'PutItem {"PK":"(.*)"}  home \S+ written in (\S+)',
+                                    notes.one(self.told, "first_stray")["event"]),
+                         [(writes[0]["key"], writes[0]["region"])])
         page = (self.out / "report.html").read_text().partition('id="homes"')[2]
-        self.assertIn("CUST#us-&lt;b&gt;", page)
+        self.assertRegex(page, f"(?s)CUST#us-&lt;b&gt;.*{EUROPE}.*CUST#eu-stray.*{USA}")
 
         lost = {write["key"] for write in writes[:-1]} - set(kept)  # the last write may be on its way
         self.assertIn("CUST#us-<b>", lost)
         self.assertEqual(set(re.findall('"(CUST#[^"]*)"', (self.out / "lost.ndjson").read_text())), lost)
         self.assertEqual(figures["rpo_count"], len(lost) + 1)
-        self.assertIn("--rpo was not given", printed)
-        self.assertNotIn("after healing", printed)
-        self.assertIn(f"table sessions was lost with {EUROPE}", printed)
+        notes.none(self.told, "converged")
+        notes.one(self.told, "table_lost", table="sessions", regions=[EUROPE])
+        notes.one(self.told, "limit_broken", about=["strays"], figure=2)
 
         away = [write for write in writes[2:] if "eu-" in write["key"] and write["region"] == USA]
         self.assertEqual(homes["failover"] + homes["settling"], len(away))
@@ -108,8 +115,13 @@ class Drills(unittest.TestCase):
         for since, figure, write in ((down, "takeover", away[0]), (back, "failback", away[-1])):
             self.assertGreaterEqual(figures[figure], write["sent"] - since - 0.002)  # times are whole milliseconds
             self.assertLessEqual(figures[figure], max(0, write["done"] - since) + 0.002)
-        self.assertRegex(printed, r"(?s)^rules.* from homes.yaml\n.*\+0.000 s  first write.* is lost, disk and all\n"
-                                  r".*in us-east-1: takeover \d.* is back.*: failback \d.*\nlost: .*CUST#")
+        wiped = notes.one(self.told, "fault", verb="disk.wipe", regions=[EUROPE])
+        told = (wiped, notes.one(self.told, "takeover", region=USA, home=EUROPE),
+                notes.one(self.told, "back", regions=[EUROPE]), notes.one(self.told, "lost_items", table="orders"))
+        self.assertRegex(" ".join(printed.split()),
+                         "rules.* from homes.yaml .*" + ".*".join(re.escape(note["text"]) for note in told))
+        for figure in "takeover", "failback":
+            self.assertAlmostEqual(notes.one(self.told, "home_times")[figure], figures[figure])
         self.assertIn("note: --after 10m is shorter than the `settle` of table orders", printed)
 
     def test_without_a_lost_disk_writes_are_delayed(self):
@@ -117,32 +129,36 @@ class Drills(unittest.TestCase):
         self.assertNotIn("note: --after", printed)
         writes = [write for write in json_lines(self.out / "exec.log")[:-1] if "eu-" in write["key"]]
         places = [write["region"] for write in writes]
-        lost_after = float(re.search(rf"\+(\S+) s  {EUROPE} is lost", printed)[1])
-        self.assertLessEqual(lost_after, writes[places.index(USA)]["done"] - writes[0]["sent"] + 0.002)
-        self.assertRegex(printed, rf"\ndelayed: {places.index(USA)} acknowledged writes? \w+ missing elsewhere until "
-                                  rf"{EUROPE} was back; newer writes then overwrote 1\.")
-        self.assertRegex(printed, r"\nresult: Failover .*\. Lost 0 writes\. Overwritten 1\.\n")
-        self.assertIn("--missing was not given, so the overwritten writes do not fail the drill", printed)
+        lost_at = self.events("run")[0]["began_wall_ms"] / 1e3 + notes.one(self.told, "fault")["at_ns"] / 1e9
+        self.assertLessEqual(lost_at, writes[places.index(USA)]["done"] + 0.002)
+        notes.one(self.told, "delayed", count=places.index(USA), home=EUROPE, overwritten=1)
+        self.assertRegex(printed, r"\nFailover .*\. Lost 0 writes\. Overwritten 1\.\n")
+        notes.one(self.told, "unlimited", count=1, limit="--missing 0")
 
     def test_missing_limits_overwritten_writes_too(self):
         words = [*DRILL, "--before", "500ms", "--after", "1h", "--m", "observe", "--rpo", "0", "--missing", "0"]
-        printed = self.play(1, words, "--", *PYTHON, "service.py", "again")
-        self.assertIn("wrong: expected missing <=0, but got 1 (RPO 0 writes", printed)
+        self.play(1, words, "--", *PYTHON, "service.py", "again")
+        notes.one(self.told, "limit_kept", label="--rpo 0")
+        notes.one(self.told, "limit_broken", label="--missing 0", figure=1)
 
     def test_a_correct_program_passes_the_printed_scenario(self):
         limits = ["--rpo", "9999", "--failover", "5m", "--takeover", "5m", "--failback", "5m"]
         text = self.tidemark(0, *DRILL, "--disk", *limits, "--print", "--", *PYTHON, "service.py")
         self.assertEqual(set(json.loads(text)["expect"]), {"strays", "rpo_count", "failover", "takeover", "failback"})
         (self.folder / "s.yaml").write_text(text)
-        self.assertRegex(self.play(0, ["chaos", "run", "s.yaml"]), r"pass: RPO .*, 0 strays, takeover \d.*failback \d")
+        self.play(0, ["chaos", "run", "s.yaml"])
+        notes.one(self.told, "passed", count=5)
+        notes.one(self.told, "home_counts", strays=0)
+        times = notes.one(self.told, "home_times", returned=True)
+        self.assertGreaterEqual(min(times["takeover"], times["failback"]), 0)
 
     def test_words_stay_text_and_a_drill_without_a_write_of_the_home_is_unknown(self):
         words = ["$(false); `x`", "\"]}, 'a': #", "null", "--disk", "--", "\\n \u00e9\u2028\U0001f30a"]
         (self.folder / "idle.py").write_text(
             SERVICE.partition('link("cut")')[0] + 'put("CUST#us-1", "us"); print(json.dumps(sys.argv[1:]))')
-        printed = self.play(3, DRILL, "--", *PYTHON, "idle.py", *words)
-        self.assertIn(f"the program wrote nothing that has its home in {EUROPE}", printed)
-        self.assertNotIn("no replica in eu", printed)
+        self.play(3, DRILL, "--", *PYTHON, "idle.py", *words)
+        notes.one(self.told, "no_home_write", regions=[EUROPE])
+        self.assertNotIn("no replica", notes.one(self.told, "check_unknown", check="homes")["finding"])
         self.assertEqual(json_lines(self.out / "exec.log")[-1], words)
         self.assertEqual(self.events("fault"), [])
 
@@ -152,14 +168,17 @@ CLIENTS[USA].create_table(TableName="orders", KeySchema=[dict(AttributeName="PK"
                           AttributeDefinitions=[dict(AttributeName="PK", AttributeType="S")],
                           BillingMode="PAY_PER_REQUEST")
 put("CUST#eu-1", "us")""")
-        self.assertIn(f"has its home in {EUROPE}: table orders has no replica in {EUROPE}",
-                      self.play(3, DRILL, "--", *PYTHON, "alone.py"))
+        self.play(3, DRILL, "--", *PYTHON, "alone.py")
+        self.assertIn(f"table orders has no replica in {EUROPE}",
+                      notes.one(self.told, "check_unknown", check="homes")["finding"])
 
-    def test_the_failback_line_names_the_region(self):
+    def test_a_late_stray_makes_the_failback_a_range(self):
         (self.folder / "late.py").write_text(SERVICE.replace(
             "order_until(EUROPE)", 'order_until(EUROPE); time.sleep(0.05); put("CUST#eu-late", "us")'))
-        self.assertIn(f"last write elsewhere that is no stray, in {USA}: failback",
-                      self.play(0, DRILL, "--", *PYTHON, "late.py"))
+        self.play(0, DRILL, "--", *PYTHON, "late.py")
+        notes.one(self.told, "takeover", region=USA, home=EUROPE)
+        self.assertIn("at_least", notes.one(self.told, "home_times")["failback"])
+        self.assertEqual(notes.doubts(self.told, "failback"), ["no_failback"])
 
     def test_counts_of_a_disk_that_was_lost_twice_are_bounds(self):
         wipe = {"for": "500ms", "faults": [{"at": "0s", "do": "disk.wipe", "region": EUROPE}]}
@@ -167,7 +186,8 @@ put("CUST#eu-1", "us")""")
         file = self.scenario(homes={"tidemark-chaos": {"rules": [USA]}}, expect={"strays": 0},
                              workload={"kind": "ycsb-a", "rate": "100/s", "writers": [USA]},
                              phases=[{"until": {"homes_written": [USA]}}, *[wipe, heal] * 2])
-        self.assertIn(f"counts of {EUROPE} are missing", self.play(3, ["chaos", "run", file]))
+        self.play(3, ["chaos", "run", file])
+        notes.one(self.told, "home_counts_missing", regions=[EUROPE])
         self.assertEqual((self.told["figures"]["strays"], self.told["bounds"]["strays"]),
                          (None, {"at_least": 0, "at_most": None}))
 
@@ -182,7 +202,8 @@ put("CUST#eu-1", "us")""")
 
     def test_a_run_that_judged_no_write_is_unknown(self):
         file = self.scenario(homes=SETTINGS["homes"], workload={"kind": "ycsb-a", "rate": "100/s"})
-        self.assertIn("no write was judged", self.play(3, ["chaos", "run", file]))
+        self.play(3, ["chaos", "run", file])
+        self.assertEqual(notes.doubts(self.told, "strays"), ["no_home_write"])
         self.assertIsNone(self.told["figures"]["strays"])
 
     def test_settings_come_from_a_running_cluster(self):

@@ -3,12 +3,11 @@
 """Verdicts on a running cluster at the edges: retries, requests that were given up, torn transactions, several Regions
 down, and items that must be read. Each case checks the items themselves, and then what Tidemark says of them."""
 
-import os
-import tempfile
 import time
 
+import notes
 from cluster import EUROPE, JAPAN, REGIONS, USA, item, main, wait_until
-from edges import TABLE, EdgeTest, address, members, names, put, transaction, update
+from edges import TABLE, EdgeTest, address, is_all_clear, members, names, put, transaction, update
 
 
 class Edges(EdgeTest):
@@ -31,7 +30,7 @@ class Edges(EdgeTest):
         self.do("wipe")
         self.assertEqual(list(self.items()), ["user"])
         answer = self.judged([("order", "lost_with_disk"), ("user", "lost_with_disk")])
-        self.assertIn("1 is gone and 1 was deleted and is back", answer["summary"])
+        notes.one(answer, "items_now", gone=1, back=1)
         self.assertRegex(answer["headline"], r"^Failover .*\. Lost 2 writes \(RPO [\d.]+ m?s\)\. Overwritten 0\.$")
 
     def test_a_deleted_item_comes_back(self):
@@ -50,7 +49,9 @@ class Edges(EdgeTest):
         self.assertIn("back", self.items())
         answer = self.judged([], resurrected=2)
         self.assertEqual(names(answer["resurrected"]), ["back", "updated"])
-        self.assertIn("2 deleted items came back: back in table orders (deleted in eu-west-1)", answer["summary"])
+        notes.one(answer, "resurrected", count=2)
+        first = notes.one(answer, "resurrected_item", region=EUROPE)["item"]
+        self.assertEqual((first["key"], first["table"]), ("back", TABLE))
 
     def test_a_late_request_overwrites_only_what_it_replaces(self):
         self.start()
@@ -187,8 +188,7 @@ class Edges(EdgeTest):
         self.do("isolate")
         self.ask(f"regions/{USA}/transaction-hold", ms=0)
         wait_until("the transaction is carried out", lambda: self.items(USA) != self.items())
-        self.assertIn("1 write will be overwritten",
-                      self.judged([("order", "overwritten")], repeated_writes=None)["headline"])
+        notes.one(self.judged([("order", "overwritten")], repeated_writes=None), "pending", count=1)
 
     def test_a_transaction_is_whole_if_its_deleted_item_is_gone(self):
         self.start()
@@ -216,7 +216,7 @@ class Edges(EdgeTest):
         torn, = answer["torn_transactions"]
         self.assertEqual((names(torn["stand"]), names(torn["missing"]), torn["acknowledged"]), (["to"], ["from"], True))
         self.assertEqual(answer["lost"][0]["item"], item(pk="from", n=-5))
-        self.assertTrue(answer["headline"].endswith("Lost 0 writes. Overwritten 1. 1 transaction was torn."))
+        self.assertIn("Lost 0 writes. Overwritten 1. " + notes.one(answer, "torn", count=1)["text"], answer["headline"])
 
     def test_a_lock_is_granted_twice(self):
         self.start()
@@ -231,7 +231,7 @@ class Edges(EdgeTest):
         answer = self.judged(missing, granted_twice=1)
         self.assertEqual(answer["lost"][0]["held_by"], [{"region": USA, "state": "serving"}])
         self.assertEqual(answer["lost"][0]["item"], item(pk="lock", owner=USA))
-        self.assertIn("Overwritten 0. 2 writes will be overwritten.", answer["headline"])
+        self.assertIn("Overwritten 0. " + notes.one(answer, "pending", count=2)["text"], answer["headline"])
         self.do("rejoin")
         self.settle()
         answer = self.judged(missing, granted_twice=1)
@@ -251,8 +251,8 @@ class Edges(EdgeTest):
         self.assertEqual(self.judged([("a", "region_down")])["lost"][0]["held_by"],
                          [{"region": USA, "state": "dead"}, {"region": EUROPE, "state": "paused"}])
         self.do("wipe")
-        self.assertEqual(self.loss_events(1), ["us-east-1 lost no acknowledged write; 1 write is only in eu-west-1, "
-                                               "which is paused."])
+        event, = self.loss_events(1)
+        self.assertRegex(event, "^us-east-1 lost no acknowledged write; 1 write .* eu-west-1.*paused")
         self.do("resume", region=EUROPE)
         self.judged([])
         before = time.time()
@@ -350,10 +350,11 @@ class Edges(EdgeTest):
         answer = self.ask("lost")
         self.assertEqual((answer["lost"], answer["complete"]), (None, False))
         self.assertEqual([(table["table"], table["regions"]) for table in answer["lost_tables"]], [("restored", [USA])])
-        with tempfile.TemporaryDirectory() as folder:
-            lines = self.cluster.command("report", "--out", os.path.join(folder, "page.html")).splitlines()
-        self.assertRegex(lines[0], "Lost unknown.* Table restored is lost.$")
-        self.assertEqual(lines[3], "Table restored had no replica outside us-east-1, and is lost with all its items.")
+        report = self.cluster.command("report", "--json")
+        notes.one(report, "lost_unknown")
+        notes.one(report, "table_emptied", table="restored")
+        for told in report["headline"], report["text"]:
+            self.assertIn(notes.one(report, "table_lost", table="restored", regions=[USA])["text"], told)
 
     def test_a_write_from_a_slow_clock_lives_on_elsewhere(self):
         self.start(REGIONS, options=("--clock", "wall"))
@@ -409,11 +410,12 @@ class Edges(EdgeTest):
         self.call(EUROPE, "PutItem", put("b"))
         self.do("wipe")
         self.judged([("a", "lost_with_disk")])
-        for query, scope in ((f"since_ms={since_ms}", "of the last"),
-                             (f"from={EUROPE}", "that were made in eu-west-1")):
+        for query, code, scope in ((f"since_ms={since_ms}", "only_recent", {}),
+                                   (f"from={EUROPE}", "only_regions", {"regions": [EUROPE]})):
             answer = self.ask("lost?" + query)
             self.assertEqual((answer["lost"], answer["judged_writes"]), ([], 1))
-            self.assertRegex(answer["summary"], f"^None of the judged writes is missing. Only the writes {scope}")
+            self.assertFalse(is_all_clear(answer))
+            notes.one(answer, code, **scope)
         self.assertEqual(len(self.ask(f"lost?from={EUROPE}%2C{USA}")["lost"]), 1)
 
 

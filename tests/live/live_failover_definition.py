@@ -16,6 +16,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import notes
 from cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, item, main
 
 sys.path.insert(0, os.path.join(ROOT, "docs", "examples"))
@@ -173,7 +174,8 @@ class Definition(unittest.TestCase):
         done = subprocess.run([TIDEMARK, "chaos", "recheck", folder, "--out", folder / "out"], text=True,
                               capture_output=True, timeout=DEADLINE, check=False)
         self.assertTrue((folder / "out/figures.json").exists(), done)
-        report, run = json.loads((folder / "out/figures.json").read_text()), failover_time.Run(folder / "out")
+        report, run = notes.of_run(folder / "out"), failover_time.Run(folder / "out")
+        notes.check_explained(report)
         if not any(request.write for request in run.requests):
             return "no write"
         least, most = run.failover()

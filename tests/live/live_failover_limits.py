@@ -10,6 +10,7 @@ import threading
 import time
 import unittest
 
+import notes
 from cluster import EUROPE, TIDEMARK, USA, Cluster, Unknown, item, main
 
 PAUSE = 0.1
@@ -71,7 +72,8 @@ class Limits(unittest.TestCase):
         for mark, member in (start, "start_ns"), (end, "end_ns"):
             self.assertIn((mark["at_ns"], mark["region"], mark["unit"]),
                           [(line.get(member), line.get("region"), line.get("unit")) for line in lines])
-        self.assertIn(f"unit {start['unit']})", report["summary"][1])
+        evidence, = notes.every(report, "wait") + notes.every(report, "wait_of_one")
+        self.assertEqual(evidence["from"]["unit"], start["unit"])
 
     @contextlib.contextmanager
     def beside(self, *requests):

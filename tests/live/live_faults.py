@@ -13,6 +13,7 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+import notes
 from cluster import (DEADLINE, EUROPE, REGIONS, ROOT, USA, ApiError, Client, Cluster, ClusterTest, Unknown, main,
                      wait_until)
 
@@ -43,9 +44,9 @@ class Faults(ClusterTest):
         return [fault["verb"] for fault in self.helper.request("GET", "/v1/faults")["faults"]]
 
     def reported(self):
-        page = self.helper.request("GET", "/v1/live-report?format=both")["html"]
-        rows = re.findall(r">F\d+ ([^<]+)</th><td[^>]*>([^<]+)</td><td>([^<]*)<", page)
-        self.assertEqual("No fault was injected" in page, not rows)
+        report = self.helper.request("GET", "/v1/live-report?format=both")
+        rows = re.findall(r">F\d+ ([^<]+)</th><td[^>]*>([^<]+)</td><td>([^<]*)<", report["html"])
+        self.assertEqual("no_fault" in notes.codes(report), not rows)
         return [dict(zip(("id", "verb", "target"), row)) for row in rows]
 
     def refusal(self, status, text, function, *arguments, **keys):
@@ -325,7 +326,7 @@ class Faults(ClusterTest):
         self.assertIsNotNone(self.client().get(self.table, pk="a"))
         self.client(EUROPE).put(self.table, pk="b")
         self.assertEqual(len(self.cluster.wait_converged(self.table)), 2)
-        self.assertIn("No fault", self.helper.request("GET", "/v1/live-report?format=both&since=0s")["html"])
+        notes.one(self.helper.request("GET", "/v1/live-report?format=json&since=0s"), "no_fault")
 
     def test_heal_keeps_a_forgotten_region_dead_and_a_configured_delay(self):
         with tempfile.NamedTemporaryFile("w", suffix=".yaml") as config:
@@ -400,14 +401,14 @@ class Faults(ClusterTest):
         self.helper.isolate(USA)
         usa.put(self.table, pk="b")
         self.cluster.command("api", "throttle", USA)
-        self.assertIn("failed since the fault api.throttle began", self.helper.report().summary)
+        self.assertEqual(notes.one(self.helper.report().answer, "wait_open")["from"]["verb"], "api.throttle")
         self.cluster.command("api", "heal", USA)
         self.helper.wipe(USA)
         expect(3, "--failover", "1h")
         untried = self.helper.report()
         self.assertIsNone(untried.answer["figures"]["failover"])
         self.assertIn("Failover not measured.", untried.headline)
-        self.assertIn("no write has succeeded or failed since the fault", untried.summary)
+        self.assertEqual(notes.doubts(untried.answer, "failover"), ["no_write_since"])
         self.assertEqual(self.fails(lambda: usa.put(self.table, pk="c")), "no answer")
         europe.put(self.table, pk="c")
         expect(0)
@@ -417,7 +418,7 @@ class Faults(ClusterTest):
         self.client(EUROPE).put(self.table, pk="past the front door")
         expect(3, "--rpo", "5", "--failover", "0s")
         expect(1, "--rpo", "0")
-        self.refusal(400, "takes no expectations", self.helper.request, "GET", "/v1/live-report?format=json&rpo=0")
+        self.refusal(400, "limits as max_KEY", self.helper.request, "GET", "/v1/live-report?format=json&rpo=0")
         for wrong in (["--rpo", "-1"], ["--rpo", "1s"], ["--failover", "5"], ["--missing"]):
             self.cluster.command("report", *wrong, status=2)
 
@@ -430,15 +431,14 @@ class Faults(ClusterTest):
         europe.put(self.table, pk="a")
         whole, recent = (self.helper.request("GET", f"/v1/live-report?format=json&since_ms={since_ms}")
                          for since_ms in (0, began_ms))
-        self.assertNotIn("is at least", whole["summary"][1])
-        self.assertIn("may have begun before the time that was judged", recent["summary"][1])
+        self.assertIsNotNone(whole["figures"]["failover"])
+        self.assertEqual(notes.doubts(recent, "failover"), ["began_earlier"])
         self.assertIsNone(recent["bounds"]["failover"]["at_most"])
         later_ms = int(time.time() * 1000) + 5
         wait_until("a later time has begun", lambda: time.time() * 1000 > later_ms + 5)
         europe.put(self.table, pk="b")
         later = self.helper.request("GET", f"/v1/live-report?format=json&since_ms={later_ms}")
-        self.assertEqual(["a wait from then is not counted" in report["summary"][1] for report in (whole, later)],
-                         [False, True])
+        self.assertEqual(["began_earlier" in notes.codes(report) for report in (whole, later)], [False, True])
 
     def test_a_region_on_demand_and_a_stop(self):
         with Cluster((USA,)) as cluster:

@@ -22,6 +22,7 @@ import boto3
 import botocore.config
 import botocore.exceptions
 
+import notes
 from cluster import DEADLINE, EUROPE, JAPAN, REGIONS, TIDEMARK, USA, Client, Cluster, item, main, wait_until
 from engine import COPIES, POSTGRESQL, leveldb_only, store_options
 from live_ledger import KEYS, TABLE, LedgerWrites, losers
@@ -112,7 +113,7 @@ class Cases(LedgerWrites, ForgetTest):
             rf"  orders: 2 writes, the oldest from \S+ by the lost Region's clock\n"
             rf"table sessions \(1 item\) was only in {JAPAN}\n"
             r"strong tables that still count it as a member: accounts\n"
-            r"tables whose home rules still name it: orders\n.+\n$"))
+            r"tables whose home rules still name it: orders\nLost unknown\. "))
         for region in USA, EUROPE:
             self.assertEqual(self.keys(region), set(KEYS))
             self.assertEqual(len(cluster.client(region).describe(TABLE)["Replicas"]), 1)
@@ -122,9 +123,9 @@ class Cases(LedgerWrites, ForgetTest):
             ("sessions", item(pk="s"), item(pk="s"))])
         self.assertRegex(cluster.command("conflicts"), "^no write has been overwritten")
         page = self.data / "report.html"
-        for told in cluster.command("report", "--out", str(page), status=3), page.read_text():
-            self.assertIn(f"{JAPAN} was forgotten.", told)
-            self.assertIn(", in the direction ", told)
+        told = cluster.command("report", "--json", "--out", str(page), status=3)
+        self.assertIn(notes.one(told, "data_lost", region=JAPAN, why="forgotten")["text"], page.read_text())
+        self.assertIn(f"{JAPAN}->{USA}", notes.one(told, "fault", verb="link.cut")["what"])
         self.assertRegex(cluster.command("strays", status=3), r"(?s)missing \(forgotten\).*--reset")
         cluster.client(USA).delete(TABLE, pk="k1")
 
@@ -205,7 +206,8 @@ class Cases(LedgerWrites, ForgetTest):
         self.assertEqual((report["lost"]["writes"], report["uncounted"]), (None, [TABLE]))
         self.assertEqual(self.cluster.client(JAPAN).call("Scan", TableName=TABLE)["Count"], 0)
         self.assertEqual(report["summary"], self.control("lost", method="GET")["summary"])
-        self.assertRegex(told.splitlines()[-1], "1 acknowledged write")
+        self.assertIn(report["notes"][-1]["text"], " ".join(told.split()))
+        notes.one(self.control("lost", method="GET"), "lost", count=1)
 
     def test_a_witness_keeps_the_writes_of_a_strong_table_while_it_runs(self):
         for dead, writes, uncounted in ([USA], 0, []), ([JAPAN, USA], None, [TABLE]):

@@ -17,6 +17,7 @@ import tempfile
 import time
 import unittest
 
+import notes
 from cluster import BUILD, DEADLINE, REGIONS, ROOT, TIDEMARK, USA, Client, Cluster, Unknown, item, main, wait_until
 
 PASS, WRONG, HARNESS, UNKNOWN = range(4)
@@ -42,11 +43,16 @@ class Run:
             json.dump({**self.scenario, **more}, file)
 
     def chaos(self, *words):
-        """The exit code, and the verdict with all that went to standard error."""
+        """The exit code, and the verdict's lines with all that went to standard error."""
         done = subprocess.run([TIDEMARK, "chaos", *words], cwd=self.folder, text=True, capture_output=True,
                               env={**os.environ, "PYTHONPATH": HERE, "TIDEMARK_BUILD": os.path.abspath(BUILD)},
                               timeout=6 * DEADLINE, check=False)
-        return done.returncode, done.stdout.partition("\n")[0] + done.stderr
+        return done.returncode, re.match(r".*(\n  .*)*", done.stdout)[0] + done.stderr
+
+    def report(self, out="out"):
+        report = notes.of_run(f"{self.folder}/{out}")
+        notes.check_explained(report)
+        return report
 
     def expecting(self, writes):
         self.write_scenario("out/scenario.yaml", expect={"writes": writes})
@@ -211,8 +217,8 @@ class Ledger(unittest.TestCase):
             code, verdict = self.ran.chaos("recheck", "again")
             self.assertEqual((code, said in verdict), (HARNESS, True), verdict)
         os.remove(path)
-        code, verdict = self.ran.chaos("recheck", "again")
-        self.assertEqual((code, "this run has no journal" in verdict), (UNKNOWN, True), verdict)
+        self.assertEqual(self.ran.chaos("recheck", "again", "--out", "bare")[0], UNKNOWN)
+        notes.one(self.ran.report("bare"), "no_journal")
 
     def test_the_manual_names_each_member(self):
         with open(f"{ROOT}/chaos/journal/README.md", encoding="utf-8") as file:
@@ -223,43 +229,48 @@ class Ledger(unittest.TestCase):
 
 
 class NothingWritten(unittest.TestCase):
-    def verdict(self, lines, code, pattern, **more):
+    def unknown(self, lines, doubt, **more):
+        """The run, and its note of that code."""
         start = ["from cluster import *", "port = lambda text: int(text.rpartition(':')[2])",
                  "door = Client(USA, port(os.environ['AWS_ENDPOINT_URL_DYNAMODB']))"]
         run = Run(self.addCleanup, ["-c", "; ".join(start + lines)], **more)
-        self.assertEqual(run.verdict[0], code, run.verdict)
-        self.assertRegex(run.verdict[1], pattern)
+        self.assertEqual(run.verdict[0], UNKNOWN, run.verdict)
+        self.assertRegex(run.verdict[1], "^own: unknown: [ -~\n]+$")
         self.assertEqual(run.chaos("recheck", "out"), run.verdict)
-        return run
+        return run, notes.one(run.report(), doubt)
 
     def test_every_call_is_refused(self):
-        run = self.verdict(
+        run, note = self.unknown(
             ["door.raw('DescribeTable', {'TableName': 'orders'})",
              "door.raw('CreateTable', {'TableName': 'or' + chr(27) + 'ders'})",
-             "[door.raw('PutItem', {'TableName': 'orders', 'Item': item(pk=n)}) for n in 'abc']"], UNKNOWN,
-            "^own: unknown: your program wrote nothing: 5 requests, none good; first refused: CreateTable, "
-            "ValidationException: [ -~]+$")
+             "[door.raw('PutItem', {'TableName': 'orders', 'Item': item(pk=n)}) for n in 'abc']"], "all_refused")
+        self.assertEqual((note["requests"], note["good"]), (5, 0))
+        self.assertRegex(note["first"], "^CreateTable, ValidationException: ")
         for writes in 0, ">=3":
-            self.assertEqual(run.expecting(writes), run.verdict)
+            code, verdict = run.expecting(writes)
+            self.assertEqual(code, UNKNOWN, verdict)
+            self.assertIn(note["text"], " ".join(verdict.split()))
 
     def test_no_request(self):
-        self.verdict([], UNKNOWN, "^own: unknown: no request reached Tidemark.*AWS_ENDPOINT_URL_DYNAMODB[?]$")
+        self.unknown([], "no_request")
 
     def test_writes_at_a_regions_own_port(self):
-        self.verdict(["status = json.loads(subprocess.check_output([TIDEMARK, 'status', '--json']))",
-                      "direct = Client(USA, port(status['regions'][0]['address']))", "direct.create('orders')",
-                      "[direct.put('orders', pk=str(n)) for n in range(200)]"], UNKNOWN,
-                     "^own: unknown: all 200 writes went straight to a Region's port: send them to the front door")
+        _, note = self.unknown(["status = json.loads(subprocess.check_output([TIDEMARK, 'status', '--json']))",
+                                "direct = Client(USA, port(status['regions'][0]['address']))",
+                                "direct.create('orders')", "[direct.put('orders', pk=str(n)) for n in range(200)]"],
+                               "all_direct")
+        self.assertEqual(note["count"], 200)
 
     def test_a_program_that_only_reads(self):
-        run = self.verdict(["door.call('ListTables')"], UNKNOWN, "wrote nothing: 1 request, 1 good.*writes: 0")
+        run, note = self.unknown(["door.call('ListTables')"], "only_reads")
+        self.assertEqual((note["requests"], note["run"]), (1, True))
         self.assertEqual(run.expecting(0)[0], PASS)
 
     def test_a_full_journal(self):
-        run = self.verdict(["door.create('orders')", "[door.put('orders', pk='x' * 2000) for n in range(50)]"],
-                           UNKNOWN, r"the journal lacks \d+ requests: raise `budgets.journal`",
-                           budgets={"journal": "64KiB"}, expect={"writes": "<=40"})
+        run, note = self.unknown(["door.create('orders')", "[door.put('orders', pk='x' * 2000) for n in range(50)]"],
+                                 "journal_gap", budgets={"journal": "64KiB"}, expect={"writes": "<=40"})
         *rows, gap, _ = map(json.loads, run.lines())
+        self.assertEqual(note["count"], gap["requests"])
         self.assertEqual((gap["why"], gap["requests"] + sum(bool(items(row)) for row in rows)), ("full", 50))
 
 

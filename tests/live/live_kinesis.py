@@ -16,6 +16,7 @@ import threading
 import unittest
 from pathlib import Path
 
+import notes
 from aws_call import SCHEMA, ServiceTest
 from cluster import DEADLINE, EUROPE, REGIONS, TIDEMARK, USA, Cluster, authorization, item, main, wait_until
 
@@ -186,7 +187,7 @@ class Streams(StreamTest):
             return " ".join(self.cluster.command("report", "--out", self.file({}), status=3).split())
         with self.helper.fault("kinesis.duplicate", region=USA, table="typo"):
             self.assertIn("has repeated 0 records of table typo", report())
-        self.assertIn("1 fault had no effect", report())
+        notes.one(self.cluster.command("report", "--json", status=3), "idle_faults", count=1)
 
     def test_positions(self):
         for region in USA, EUROPE:
@@ -451,7 +452,7 @@ client.put("orders", pk="1")"""
 
     def test_refused_repeats_are_no_effect_of_the_fault(self):
         self.answers.set()
-        self.assertIn("hit nothing: 0 records repeated", self.run_with_repeats().stdout.read())
+        self.assertIn("hit nothing: 0 records repeated", " ".join(self.run_with_repeats().stdout.read().split()))
         self.assertGreater(self.calls, 0)
 
     def test_repeats_count_although_their_answer_comes_after_the_fault(self):

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """KMS keys with @aws-sdk/client-kms, and what a disabled key does to tables and replicas."""
 
+import html
 import json
 import os
 import subprocess
@@ -11,6 +12,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import notes
 from aws_call import SCHEMA, ServiceTest, tidemark
 from cluster import DEADLINE, EUROPE, TIDEMARK, USA, ApiError, Cluster, authorization, main, wait_until
 
@@ -31,6 +33,13 @@ class KeyTest(ServiceTest):
 
     def lost(self):
         return self.helper.request("GET", "/v1/lost")["lost"]
+
+    def report(self, *options, status=0):
+        """Also makes the page, in self.page."""
+        self.page = Path(self.file({}))
+        report = self.cluster.command("report", "--json", "--out", self.page, *options, status=status)
+        notes.check_explained(report)
+        return report
 
     def wait_status(self, region, status):
         wait_until(status, lambda: self.client(region).describe(self.table)["TableStatus"] == status)
@@ -58,9 +67,9 @@ class Keys(KeyTest):
         self.assertEqual(europe.describe(self.table)["ItemCount"], 0)
         self.call("enableKey", EUROPE, KeyId=key)
         wait_until("all writes arrive", lambda: len(europe.scan(self.table)) == 100)
-        report = self.shown("report", "--out", self.file({}))
-        self.assertIn(f"in {EUROPE} was disabled for a time", report)
-        self.assertNotIn("resource policy", report)
+        report = self.report()
+        self.assertIn(f"in {EUROPE} was disabled for a time", notes.one(report, "aws_trouble")["event"])
+        notes.none(report, "cluster_event")  # of a resource policy
 
         self.cluster.command("kms", "disable", EUROPE, self.table)
         self.cluster.command("clock", "offset", EUROPE, "19h")
@@ -103,8 +112,7 @@ class Keys(KeyTest):
         self.call("disableKey", KeyId=key)
         self.fails(text="is disabled")
         self.assertRaises(ApiError, self.client().get, "typo", pk="a")
-        self.assertIn("such refusal was: GetItem, ResourceNotFound",
-                      self.cluster.command("report", "--out", self.file({}), status=3))
+        self.assertIn("GetItem, ResourceNotFound", notes.one(self.report(status=3), "mistakes", count=1)["first"])
 
     def test_the_archive_waits_for_a_transaction(self):
         def is_claimed():
@@ -195,11 +203,11 @@ class Keys(KeyTest):
         bad, good = self.key(), self.key()
         self.call("createAlias", AliasName="alias/late", TargetKeyId=bad)
         self.call("disableKey", KeyId=bad)
-        report = "report", "--out", self.file({})
-        wait_until("it is told", lambda: "still lasts" in " ".join(self.cluster.command(*report, status=3).split()))
+        notes.none(wait_until("it is told", lambda: notes.one(told := self.report(status=3), "fault") and told),
+                   "fault_ended")
         self.call("updateAlias", AliasName="alias/late", TargetKeyId=good)
         self.client().put(self.table, pk="a")
-        self.assertNotIn("still lasts", self.shown(*report))
+        notes.one(self.report(), "fault_ended", verb="kms.disable")
 
     def test_a_dead_region_is_known_only_by_its_last_answer(self):
         self.client().create(self.table)
@@ -250,11 +258,11 @@ class Long(KeyTest):
         self.client().put(self.table, pk="a")
         for verb in "disableKey", "enableKey":
             self.call(verb, KeyId=unused)
-            self.assertIn("No fault was injected", self.shown("report", "--out", self.file({})))
+            notes.one(self.report(), "no_fault")
         self.call("scheduleKeyDeletion", KeyId=used)
         self.restart(EUROPE)
-        self.assertRegex(self.shown("report", "--out", self.file({})),
-                         "KMS key was disabled in.* is scheduled for deletion")
+        notes.one(report := self.report(), "fault", verb="kms.disable")
+        self.assertIn("is scheduled for deletion", notes.one(report, "aws_trouble")["event"])
 
     def test_the_key_of_a_table_that_was_just_deleted_is_no_fault(self):
         key = self.key()
@@ -263,7 +271,7 @@ class Long(KeyTest):
         self.cluster.command("wait", "converged")
         self.client().call("DeleteTable", TableName=self.table)
         self.call("disableKey", KeyId=key)
-        self.assertIn("No fault was injected", self.shown("report", "--out", self.file({})))
+        notes.one(self.report(), "no_fault")
 
     def test_a_disabled_key_is_a_fault(self):
         self.create("alias/here")
@@ -271,14 +279,15 @@ class Long(KeyTest):
         for verb in "disable", "enable":
             self.cluster.command("kms", verb, USA, self.table)
             self.assertEqual(f"in {USA} is still stopped by the loss" in self.shown("heal"), verb == "disable")
-            page = self.file({})
-            for text in self.shown("report", "--out", page), Path(page).read_text(encoding="utf-8"):
-                self.assertNotIn("No fault was injected", text)
-                self.assertIn(f"KMS key was disabled in {USA}. This fault "
-                              + ("still lasts" if verb == "disable" else "ended at"), text)
+            report = self.report()
+            notes.none(report, "no_fault")
+            fault = notes.one(report, "fault", verb="kms.disable", regions=[USA])
+            self.assertEqual(len(ends := notes.every(report, "fault_ended")), verb == "enable")
+            for text in fault["what"], *(end["text"] for end in ends):
+                self.assertIn(text, html.unescape(self.page.read_text(encoding="utf-8")))
         self.cluster.command("region", "wipe", USA)
         self.cluster.command("region", "restart", USA)
-        self.assertIn(f"KMS key was disabled in {USA}. This fault ended", self.shown("report", "--out", page))
+        notes.one(self.report(), "fault_ended", verb="kms.disable", target=USA)
 
     def test_healing_names_a_disabled_key_before_it_stops_requests(self):
         with Cluster((USA,), options=("--transitions", "real")) as self.cluster:
@@ -297,7 +306,7 @@ class Long(KeyTest):
         for _ in range(120):
             self.client().put("plain", pk="a")
         self.refused("ValidationException", "Disabled", self.client().put, self.table, pk="a")
-        self.assertNotIn("for normal service there", self.shown("report", "--out", self.file({})))
+        self.assertIsNone(self.report()["bounds"]["rto"]["at_most"])
 
     def test_reads_that_recover_say_nothing_of_writes(self):
         self.create("alias/here")
@@ -309,19 +318,20 @@ class Long(KeyTest):
         self.client().get(self.table, pk="a")
         time.sleep(2.1)  # or the failed write would count as one that never recovers
         self.client().get(self.table, pk="a")
-        self.assertIn("normal service for all requests", self.shown("report", "--out", self.file({})))
+        self.assertIsNone(self.report()["bounds"]["rto"]["at_most"])
 
     def test_a_deleted_key_stays_so_and_leaves_losses_unknown(self):
         key = self.key()
         self.create(key)
         self.client().put(self.table, pk="a")
         self.call("scheduleKeyDeletion", KeyId=key, PendingWindowInDays=7)
-        self.assertIn("Lost 0 writes", self.shown("report", "--out", self.file({})))
+        notes.one(self.report(), "lost", count=0)
         self.cluster.command("clock", "offset", USA, "P9D")
         self.cluster.command("heal")
         self.refused("NotFoundException", "", self.call, "cancelKeyDeletion", KeyId=key)
-        report = self.cluster.command("report", "--rpo", "0", "--out", self.file({}), status=1)
-        self.assertRegex(" ".join(report.split()), "Lost unknown.* because a table's KMS key is deleted")
+        report = self.report("--rpo", "0", status=1)
+        notes.one(report, "lost_unknown")
+        self.assertIn("KMS key is deleted", notes.one(report, "key_lost")["why"])
 
     def test_a_strong_replica_stays_lost_after_seven_days(self):
         self.cluster = self.enterContext(Cluster())
@@ -368,23 +378,27 @@ class Long(KeyTest):
             "phases": [{"for": "2s", "faults": [
                 {"at": "500ms", "for": "1s", "do": "kms.disable", "region": EUROPE, "table": "tidemark-chaos"},
                 *faults]}]})
-        return subprocess.run([TIDEMARK, "chaos", "run", scenario], text=True, capture_output=True, check=False,
-                              cwd=self.enterContext(tempfile.TemporaryDirectory()), timeout=4 * DEADLINE)
+        return self.play(scenario)
+
+    def play(self, scenario):
+        out = Path(self.enterContext(tempfile.TemporaryDirectory()), "run")
+        done = subprocess.run([TIDEMARK, "chaos", "run", scenario, "--out", out], text=True, capture_output=True,
+                              check=False, timeout=4 * DEADLINE)
+        notes.check_explained(report := notes.of_run(out))
+        return done, report
 
     def test_a_built_in_workload_is_not_judged_after_a_replica_has_left(self):
-        done = self.run_without_key({"at": "600ms", "do": "clock.offset", "region": EUROPE, "offset": "21h"})
+        done, report = self.run_without_key({"at": "600ms", "do": "clock.offset", "region": EUROPE, "offset": "21h"})
         self.assertEqual(done.returncode, 2, done)
-        self.assertIn(f"the replica in {EUROPE} cannot return to its global table", " ".join(done.stdout.split()))
+        self.assertIn(f"the replica in {EUROPE} cannot return to its global table",
+                      notes.one(report, "run_failed")["why"])
 
     def run_program(self, program, *faults):
         scenario = self.file({"name": "key", "cluster": {"regions": self.regions, "capacity": "declared"},
                               "phases": [{"for": "8s", "faults": faults}],
                               "workload": {"kind": "exec", "exec": [sys.executable, "-c", program]},
                               "expect": {"missing": 0, "exit_code": 0}})
-        out = Path(self.enterContext(tempfile.TemporaryDirectory()), "run")
-        done = subprocess.run([TIDEMARK, "chaos", "run", scenario, "--out", out], text=True, capture_output=True,
-                              check=False, timeout=4 * DEADLINE)
-        return done, json.loads((out / "figures.json").read_text())["figures"]
+        return self.play(scenario)
 
     def test_a_run_that_ends_without_the_only_key_is_unknown(self):
         program = f"""
@@ -395,10 +409,10 @@ client = Client({USA!r}, int(os.environ["TIDEMARK_ENDPOINT"].rpartition(":")[2])
 client.create("vault", SSESpecification={{"SSEType": "KMS", "KMSMasterKeyId": "alias/vault"}})
 client.put("vault", pk="a")
 os.execl({os.path.abspath(TIDEMARK)!r}, "tidemark", "kms", "disable", {USA!r}, "vault")"""
-        done, _ = self.run_program(program)
+        done, report = self.run_program(program)
         self.assertEqual(done.returncode, 3, done)
-        self.assertIn("has lost its KMS key", " ".join(done.stdout.split()))
-        self.assertNotIn("all Regions equal", " ".join(done.stdout.split()))
+        self.assertIn("has lost its KMS key", notes.one(report, "key_lost")["why"])
+        notes.none(report, "converged")
 
     def test_a_run_that_ends_with_writes_behind_a_disabled_key_has_no_exact_rpo(self):
         program = f"""
@@ -414,9 +428,8 @@ for words in ("wait", "converged"), ("region", "isolate", USA):
 client.put("vault", pk="a")
 client.delete("vault", pk="a")
 subprocess.run([TIDEMARK, "kms", "disable", USA, "vault"], check=True)"""
-        done, figures = self.run_program(program)
-        self.assertIn("RPO unknown", done.stdout)
-        self.assertEqual((figures["converged"], figures["converge"]), (True, None))
+        _, report = self.run_program(program)
+        self.assertEqual([report["figures"][key] for key in ("rpo_count", "converged", "converge")], [None, True, None])
 
     def test_a_run_is_unknown_if_a_former_replica_has_own_writes_and_no_key(self):
         for keys, status in ("", 0), ("b", 3):
@@ -439,23 +452,23 @@ while "Replicas" in client.describe("vault"):  # until the clock jumps ahead whi
 for key in {keys!r}:
     client.put("vault", pk=key)
 tidemark("kms", "disable", USA, "vault")"""
-            done, figures = self.run_program(
+            done, report = self.run_program(
                 program, {"at": "0s", "do": "clock.strobe", "region": USA, "offset": "21h", "period": "1s"})
             self.assertEqual(done.returncode, status, done)
-            self.assertEqual((figures["converged"], figures["converge"]), (None, None))
+            self.assertEqual((report["figures"]["converged"], report["figures"]["converge"]), (None, None))
 
     def test_a_fault_on_an_absent_table_is_told(self):
         self.helper.fault("kms.disable", region=USA, table="typo")
         report = self.cluster.command("report", "--out", self.file({}), status=3)
         self.assertIn(f"kms.disable names table typo, which {USA} does not have", " ".join(report.split()))
         self.cluster.command("heal")
-        self.assertIn("1 fault had no effect", self.cluster.command("report", "--out", self.file({}), status=3))
+        notes.one(self.report(status=3), "idle_faults", count=1)
 
     def test_a_run_names_the_key(self):
-        done = self.run_without_key()
+        done, report = self.run_without_key()
         self.assertEqual(done.returncode, 0, done)
         self.assertIn("a Region has said that the table lost its key", done.stdout + done.stderr)
-        self.assertRegex(done.stdout, r"[1-9]\d* failed writes")
+        self.assertGreater(notes.one(report, "errors")["failed_writes"], 0)
 
 
 if __name__ == "__main__":

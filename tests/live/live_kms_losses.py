@@ -6,8 +6,8 @@ import json
 import os
 import signal
 import time
-from pathlib import Path
 
+import notes
 from aws_call import tidemark
 from cluster import EUROPE, USA, ApiError, Cluster, item, main, wait_until
 from live_kms import INACCESSIBLE, KeyTest
@@ -36,12 +36,10 @@ class Losses(KeyTest):
         usa, europe = self.client(), self.client(EUROPE)
         self.cluster.command("clock", "offset", EUROPE, "21h")
         wait_until("both stand alone", lambda: all("Replicas" not in c.describe(self.table) for c in (usa, europe)))
-        report = self.shown("report", "--out", self.file({}))
-        self.assertIn("Lost 3 writes", report)
-        self.assertIn("A replica was forced out of its global table.", report)
-        self.assertIn("are gone, except perhaps in a replica that was forced out.", report)
-        self.assertIn(f"in {EUROPE} was forced out of its global table, and will never get at least 2 writes held in "
-                      f"{USA}.", report)
+        report = self.report()
+        notes.one(report, "lost", count=3)
+        notes.one(report, "in_forced_out")
+        notes.one(report, "forced_out", regions=[EUROPE], count=2, others=[USA])
 
     def leave_unseen(self, delete):
         self.strand_three_writes(lambda: self.cluster.command("kms", "disable", EUROPE, self.table))
@@ -63,7 +61,9 @@ class Losses(KeyTest):
     def test_the_headline_tells_the_rpo_with_the_stranded_writes_too(self):
         self.strand_three_writes(lambda: self.cluster.command("kms", "disable", EUROPE, self.table))
         self.cluster.command("region", "wipe", USA)
-        self.assertRegex(self.cluster.command("report", "--json")["headline"], "Lost 2 writes .* RPO of both kinds is")
+        report = self.report()
+        notes.one(report, "lost", count=2)
+        self.assertIn(notes.one(report, "rpo_of_both")["text"], report["headline"])
 
     def test_a_kill_does_not_hide_that_a_replica_was_forced_out(self):
         self.leave_unseen(delete=False)
@@ -71,7 +71,7 @@ class Losses(KeyTest):
 
     def test_a_kill_does_not_hide_the_backlog_of_a_deleted_replica(self):
         self.leave_unseen(delete=True)
-        wait_until("it is told", lambda: "Lost 3 writes" in self.shown("report", "--out", self.file({})))
+        wait_until("it is told", lambda: notes.one(self.report(), "lost", count=3))
 
     def test_a_replica_that_leaves_for_a_policy_loses_its_backlog(self):
         arn = f"arn:aws:dynamodb:{EUROPE}:000000000000:table/{self.table}"
@@ -122,17 +122,14 @@ class Losses(KeyTest):
         self.assertEqual(self.client(third).get(self.table, pk="a"), self.client(EUROPE).get(self.table, pk="a"))
 
     def test_a_lost_key_is_a_stop_of_its_table(self):
-        def report():
-            return self.cluster.command("report", "--json")
-
         self.halt_europe()
-        self.assertNotIn("failover", report()["bounds"])
+        self.assertNotIn("failover", self.report()["bounds"])
         self.cluster.command("fault", "end")
         self.helper.fault("kms.disable", region=USA, table=self.table)
-        self.assertIsNone(report()["bounds"]["failover"]["at_most"])
+        self.assertIsNone(self.report()["bounds"]["failover"]["at_most"])
         time.sleep(1.1)
         self.client(EUROPE).put(self.table, pk="b")
-        moved = report()
+        moved = self.report()
         self.assertGreater(moved["bounds"]["failover"]["at_most"], 1.1)
         self.assertEqual([moved["failover_from"][name] for name in ("fault", "region", "table")],
                          ["kms.disable", USA, self.table])
@@ -161,9 +158,8 @@ class Losses(KeyTest):
             wait_until("it has left", lambda: "Replicas" not in self.client(region).describe(self.table))
         self.cluster.command("fault", "end")
         self.assertEqual([(row["doubtful"], row["now"]) for row in self.lost()], [(True, "unknown")])
-        page = self.file({})
-        self.shown("report", "--out", page)
-        self.assertIn("2 tables: 2 kept, 0 deleted by the program", Path(page).read_text())
+        self.report()
+        self.assertRegex(self.page.read_text(), ">kept 2<.*>deleted 0<")
 
     def test_each_table_of_a_region_has_its_own_reason_not_to_serve(self):
         europe = self.client(EUROPE)
@@ -204,7 +200,7 @@ class Losses(KeyTest):
         self.strand_three_writes(lambda: self.cluster.command("kms", "disable", EUROPE, self.table))
         self.assertEqual([(row["why"], row["held_by"]) for row in self.lost()],
                          [("region_down", [{"region": EUROPE, "state": "keyless"}])] * 3)
-        ages = [self.cluster.command("report", "--json")["figures"]["rpo_seconds"] for _ in range(2)]
+        ages = [self.report()["figures"]["rpo_seconds"] for _ in range(2)]
         self.assertGreater(ages[0], 0)
         self.assertEqual(ages[0], ages[1])
         self.cluster.command("kms", "enable", EUROPE, self.table)
@@ -213,14 +209,15 @@ class Losses(KeyTest):
     def test_writes_that_only_a_departed_table_without_its_key_has_are_in_doubt(self):
         self.halt_europe()
         self.cluster.command("clock", "offset", EUROPE, "21h")
-        wait_until("it has left", lambda: "was forced out" in self.shown("report", "--out", self.file({})))
+        wait_until("it has left", lambda: notes.one(self.report(), "forced_out"))
         self.cluster.command("region", "wipe", USA)
-        self.assertIn("no other copy serves", self.helper.request("GET", "/v1/lost")["why_incomplete"])
+        lost = self.helper.request("GET", "/v1/lost")
+        self.assertIn("no other copy serves", notes.one(lost, "key_lost", text=lost["why_incomplete"])["why"])
 
     def test_a_former_replica_without_its_key_may_have_what_a_wipe_took(self):
         self.halt_europe()
         self.cluster.command("clock", "offset", EUROPE, "21h")
-        wait_until("it has left", lambda: "was forced out" in self.shown("report", "--out", self.file({})))
+        wait_until("it has left", lambda: notes.one(self.report(), "forced_out"))
         self.cluster.command("fault", "end")
         self.cluster.command("region", "wipe", USA)
         self.assertEqual(self.lost(), [])
@@ -256,7 +253,7 @@ class Losses(KeyTest):
         wait_until("it is written", lambda: self.cluster.client(USA, through_door=True).put(self.table, pk="a") or True)
         self.helper.fault("kms.disable", region="all", table=self.table)
         self.assertEqual({(row["why"], row["held_by_some"]) for row in self.lost()}, {("region_down", True)})
-        self.assertIn("only in one or more of", self.shown("report", "--out", self.file({})))
+        notes.one(self.report(), "held_by", some=True)
 
     def test_a_voluntary_departure_beside_a_forced_one_loses_nothing(self):
         self.cluster = self.enterContext(Cluster())
@@ -270,9 +267,9 @@ class Losses(KeyTest):
         self.helper.request("POST", f"/v1/links/{EUROPE}/{USA}/cut")  # drops the writes that are still on the link
         self.cluster.heal(EUROPE, USA)
         wait_until("both stand alone", lambda: stands_alone(self.client(), self.table))
-        report = self.shown("report", "--out", self.file({}))
-        self.assertIn("Lost 0 writes", report)
-        self.assertIn(f"in {EUROPE} has left its global table, and gets no more of its writes", report)
+        report = self.report()
+        notes.one(report, "lost", count=0)
+        notes.one(report, "departed", regions=[EUROPE], count=0)
 
     def halt_europe(self):
         self.cluster.make_global(self.table, self.regions)
@@ -287,14 +284,14 @@ class Losses(KeyTest):
     def test_the_loss_of_a_former_replica_spares_the_global_table(self):
         self.halt_europe()
         self.cluster.command("clock", "offset", EUROPE, "21h")
-        wait_until("it has left", lambda: "was forced out" in self.shown("report", "--out", self.file({})))
+        wait_until("it has left", lambda: notes.one(self.report(), "forced_out"))
         self.wipe(EUROPE)
         self.client(EUROPE).create("other")  # a Region without tables waits for its peers
         self.refused("ResourceNotFoundException", "", self.client(EUROPE).get, self.table, pk="a")
-        report = self.shown("report", "--out", self.file({}))
-        self.assertIn(f"Lost 0 writes. Overwritten 0. Table orders in {EUROPE} is lost.", report)
-        self.assertIn(f"It had been forced out of its global table. The table in {USA} remains.", report)
-        self.assertNotIn("own mistake", report)
+        report = self.report()
+        self.assertIn("Lost 0 writes. Overwritten 0.", report["headline"])
+        notes.one(report, "table_part_lost", table="orders", regions=[EUROPE], others=[USA])
+        notes.one(report, "mistakes", table_lost=True)
 
     def test_a_new_replica_of_a_former_one_was_not_forced_out(self):
         self.halt_europe()
@@ -304,7 +301,7 @@ class Losses(KeyTest):
         self.client().call("DeleteTable", TableName=self.table)
         wait_until("it is gone", lambda: not self.client().call("ListTables")["TableNames"])
         self.cluster.make_global(self.table, (EUROPE, USA), create=False)
-        self.assertIn(f"{USA} and {EUROPE} comes from a replica that", self.shown("report", "--out", self.file({})))
+        notes.one(self.report(), "forced_out", regions=[USA, EUROPE], regrown=True)
 
     def test_a_retry_in_the_other_part_of_a_split_table_is_the_same_write(self):
         self.halt_europe()
@@ -312,7 +309,7 @@ class Losses(KeyTest):
         wait_until("it stands alone", lambda: stands_alone(self.client(), self.table))
         self.refused("ValidationException", "Disabled", self.client(EUROPE).put, self.table, pk="b")
         self.client().put(self.table, pk="b")
-        self.assertNotIn("had no retry", self.shown("report", "--out", self.file({})))
+        notes.none(self.report(), "no_retry")
 
     def transact(self, region, *keys):
         """Checks an item of the table flags, and puts these."""
@@ -325,12 +322,12 @@ class Losses(KeyTest):
         self.cluster.make_global("flags", self.regions)
         self.refused("ValidationException", "Disabled", self.transact, EUROPE, "b")
         self.client().put(self.table, pk="b")
-        self.assertNotIn("had no retry", self.shown("report", "--out", self.file({})))
+        notes.none(self.report(), "no_retry")
         self.cluster.command("api", "fail", USA)
         self.assertRaises(ApiError, self.transact, USA)
         self.cluster.command("api", "heal", USA)
         self.transact(USA)
-        self.assertNotRegex(self.shown("report", "--out", self.file({})), "had no retry|did not end")
+        notes.none(self.report(), "no_retry", "failover_endless")
 
     def test_the_program_waits_for_the_key_of_a_table_that_it_only_reads(self):
         for table in self.table, "flags":
@@ -338,9 +335,9 @@ class Losses(KeyTest):
         self.client().put(self.table, pk="a")
         self.helper.fault("kms.disable", region=USA, table="flags")
         self.assertRaises(ApiError, self.client().get, "flags", pk="x")
-        self.assertIsNone(self.cluster.command("report", "--json")["bounds"]["failover"]["at_most"])
+        self.assertIsNone(self.report()["bounds"]["failover"]["at_most"])
         self.client().put(self.table, pk="a")
-        self.assertEqual(self.cluster.command("report", "--json")["failover_from"]["table"], "flags")
+        self.assertEqual(self.report()["failover_from"]["table"], "flags")
 
     def test_a_condition_check_is_no_retry(self):
         for table in self.table, "flags":
@@ -350,7 +347,7 @@ class Losses(KeyTest):
         self.cluster.command("api", "heal", USA)
         for keys in "b", "":
             self.transact(USA, *keys)
-            self.assertIn("table flags were not seen to recover", self.shown("report", "--out", self.file({})))
+            notes.one(self.report(), "not_recovered", table="flags")
 
     def test_a_refill_ends_when_its_only_source_is_forced_out(self):
         self.halt_europe()
@@ -361,7 +358,7 @@ class Losses(KeyTest):
         self.assertIn(f"{USA}: the replica of orders is CREATING", self.shown("status"))
         self.cluster.command("clock", "offset", EUROPE, "21h")
         self.wait_status(USA, "ACTIVE")
-        self.assertIn("Lost 1 write", self.shown("report", "--out", self.file({})))
+        notes.one(self.report(), "lost", count=1)
         self.client().call("DeleteTable", TableName=self.table)
 
     def test_a_replica_without_its_key_hands_nothing_over(self):
@@ -376,7 +373,8 @@ class Losses(KeyTest):
             self.client().call("TransactWriteItems", TransactItems=[
                 {"Put": {"TableName": table, "Item": item(pk=key)}} for table, key in zip((self.table, other), "ab")])
         self.cluster.command("kms", "disable", USA, self.table)
-        self.assertIn("1 transaction may be torn", self.shown("report", "--out", self.file({})))
+        torn = notes.one(self.report(), "torn")["count"]
+        self.assertEqual((torn["at_least"], torn["at_most"]), (0, 1))
 
     def test_a_replica_without_its_key_is_no_safe_copy(self):
         self.halt_europe()
@@ -414,7 +412,8 @@ class Losses(KeyTest):
         self.assertIsNone(self.helper.request("GET", f"/v1/rpo?from={EUROPE}")["regions"][0]["tables"][0]["gone"])
         self.cluster.command("region", "wipe", EUROPE)
         self.assertEqual([row.get("or_witness") for row in self.lost()], [True])
-        self.assertIn("the loss of a KMS key, or in a witness", self.shown("report", "--out", self.file({})))
+        holder, = notes.one(self.report(), "held_by", or_witness=True)["holders"]
+        self.assertEqual((holder["region"], "KMS key" in holder["state"]), (USA, True))
         self.cluster.command("region", "restart", EUROPE)
         wait_until("it is back", lambda: self.cluster.client(EUROPE).describe(self.table)["TableStatus"] == "ACTIVE")
         self.assertNotEqual(self.lost(), [])
@@ -448,7 +447,7 @@ class Losses(KeyTest):
                     self.client(region).describe(self.table)["TableStatus"] == "DELETING" for region in others))
                 self.cluster.command("fault", "end")
                 self.cluster.command("wait", "converged", "--timeout", "0s", status=1)
-                self.cluster.command("report", "--rpo", "0", "--out", self.file({}), status=3 if wiped else 1)
+                self.report("--rpo", "0", status=3 if wiped else 1)
 
 
 if __name__ == "__main__":

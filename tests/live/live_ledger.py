@@ -195,7 +195,7 @@ class WhatTheLedgerLacks(unittest.TestCase):
         self.assertRegex(self.cluster.command("conflicts"), (
             r"^no overwritten write is in the ledger\n"
             r'overwritten according to the journal only: 1 acknowledged write\n.*"a".*\n'
-            r"1 marked overwritten: will be replaced when .*\nsome writes have not reached all Regions"))
+            r"1 marked overwritten: .* reaches us-east-1\nsome writes have not reached all Regions"))
         self.cluster.heal_both(USA, EUROPE)
         self.cluster.command("wait", "converged")
         self.assertRegex(self.cluster.command("conflicts"), r"^.* noticed in .*\n  kept .*\n  lost .*\n$")
@@ -249,7 +249,7 @@ class WhatTheLedgerLacks(unittest.TestCase):
         self.cluster.client(EUROPE, through_door=True).put(TABLE, pk="a", state="shipped")
         wait_until("it is carried out", lambda: self.cluster.client(EUROPE).get(TABLE, pk="a")["state"]["S"] == "paid")
         self.assertRegex(self.cluster.command("conflicts"),
-                         r'(?s)^no overwritten write is in the ledger\n.*"a".*: replaced by a late request')
+                         r'(?s)^no overwritten write is in the ledger\n.*"a".*marked overwritten: .* late request')
 
 
 if __name__ == "__main__":

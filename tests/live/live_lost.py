@@ -17,6 +17,7 @@ import boto3
 from botocore.config import Config
 from botocore.exceptions import ReadTimeoutError
 
+import notes
 from cluster import EUROPE, TIDEMARK, USA, Client, Cluster, main, wait_until
 from engine import POSTGRESQL
 
@@ -45,6 +46,11 @@ class Lost(unittest.TestCase):
         came, _, content = self.control.http(method, "/v1/" + path, headers=headers)
         self.assertEqual(came, status, content)
         return json.loads(content)
+
+    def report(self, query=""):
+        report = self.ask("live-report?format=json&" + query)
+        notes.check_explained(report)
+        return report
 
     def do(self, *verbs, region=USA):
         for verb in verbs:
@@ -85,7 +91,7 @@ class Lost(unittest.TestCase):
         self.assertEqual(self.lost(), [])
         self.do("kill")
         self.assertEqual(self.lost(), ledger)
-        self.assertIn("are only in us-east-1", self.cluster.command("report", "--json")["summary"][2])
+        self.assertEqual([holder["region"] for holder in notes.one(self.report(), "held_by")["holders"]], [USA])
         self.do("restart")
         self.assertEqual(self.lost(), [])
         ledger = self.write("xx", "overwritten")
@@ -119,9 +125,12 @@ class Lost(unittest.TestCase):
         self.assertEqual(self.lost(), first + second)
         self.assertEqual(self.lost(f"since_ms={since_ms}"), second)
         path = os.path.join(self.cluster.data, "page.html")
-        _, faults, _, missing, where = self.cluster.command("report", "--since", "1h", "--out", path).splitlines()
-        self.assertEqual(faults.count("us-east-1 went down"), 2, faults)
-        self.assertIn("4 acknowledged writes of 3 items", missing)
+        headline, *_, where = self.cluster.command("report", "--since", "1h", "--out", path).splitlines()
+        self.assertIn("Lost 4 writes", headline)
+        report = self.report("since=1h")
+        self.assertEqual([note["regions"] for note in notes.every(report, "fault") if note["verb"] == "disk.wipe"],
+                         [[USA]] * 2)
+        self.assertCountEqual(notes.one(report, "lost_items", count=4, more=0)["keys"], ["b", "<c>", "f"])
         self.assertEqual(where, "report: " + path)
         with open(path) as file:
             page = file.read()
@@ -135,14 +144,14 @@ class Lost(unittest.TestCase):
         self.cluster.client(USA).create("orders")
         carts, orders = self.write("a", region=EUROPE, table="carts"), self.write("ab")
         self.do("kill")
-        report = self.ask("live-report?format=json")
+        report = self.report()
         self.assertNotEqual(report["result"], "wrong", report)
         self.do("wipe", "restart")
         self.told("table orders has no replica outside us-east-1")
         self.assertEqual((self.lost(), self.lost("table=carts")), (orders, []))
         since_ms = moment_ms()
         carts += self.write("b", region=EUROPE, table="carts")
-        self.assertEqual(self.ask(f"live-report?format=json&since_ms={since_ms}")["result"], "pass")
+        self.assertEqual(self.report(f"since_ms={since_ms}")["result"], "pass")
         self.do("wipe" if POSTGRESQL else "kill", region=EUROPE)  # `up` notices a loss by hand in LevelDB's files only
         self.cluster.lose_disk(EUROPE)
         self.do("restart", region=EUROPE)
@@ -161,9 +170,6 @@ class Lost(unittest.TestCase):
         self.assertEqual(self.lost(), ledger)
 
     def test_requests_that_hang_at_the_door(self):
-        def report(query=""):
-            answer = self.ask("live-report?format=json" + query)
-            return answer["summary"][1], answer["figures"]["failover"], answer["bounds"].get("failover")
         self.start()
         self.cluster.make_global("orders")
         self.write("a")
@@ -175,23 +181,24 @@ class Lost(unittest.TestCase):
         with self.assertRaises(ReadTimeoutError):
             hasty.put_item(TableName="orders", Item={"pk": {"S": "x"}})
         self.write("x", region=EUROPE)
-        service, failover, _ = report()
-        self.assertIn("1 of 3 requests failed or got no answer.", service)
-        self.assertGreater(failover, 0.2)
+        report = self.report()
+        notes.one(report, "errors", count=1, requests=3, hung_writes=1)
+        self.assertGreater(report["figures"]["failover"], 0.2)
 
-        since = f"&since_ms={moment_ms()}"
+        since = f"since_ms={moment_ms()}"
         with ThreadPoolExecutor() as pool:
             patient = pool.submit(self.write, "y")
             self.write("z", region=EUROPE)
-            service, failover, bounds = wait_until("it has hung", lambda: "1 of" in (told := report(since))[0] and told)
+            report = wait_until("it has hung", lambda: notes.one(told := self.report(since), "errors") and told)
             self.do("resume")
             patient.result()
-        self.assertIn("1 of 2 requests failed or got no answer. 1 of them is still waiting.", service)
-        self.assertIn("The failover time is at least", service)
-        self.assertEqual((failover, bounds["at_most"]), (None, None))
+        notes.one(report, "errors", count=1, requests=2, waiting=1)
+        bounds = notes.one(report, "failover")["duration"]
+        self.assertEqual((report["figures"]["failover"], bounds["at_most"]), (None, None))
         self.assertGreaterEqual(bounds["at_least"], 1)
-        self.assertIn("0 of 2 requests", report(since)[0])
-        self.assertIn("1 of 5 requests", report()[0])
+        notes.none(report := self.report(since), "errors")
+        self.assertEqual(report["judged_writes"], 2)
+        notes.one(self.report(), "errors", count=1, requests=5)
 
     def test_a_young_request_is_no_failure(self):
         self.start()
@@ -202,11 +209,11 @@ class Lost(unittest.TestCase):
             began = time.time()
             young.sendall(b"POST / HTTP/1.1\r\nHost: localhost\r\nX-Amz-Target: DynamoDB_20120810.PutItem\r\n"
                           b"Content-Length: 2\r\n\r\n{}")
-            answer = self.ask("live-report?format=json")
+            answer = self.report()
         if answer["until_ms"] / 1000 - began > 0.9:
             self.skipTest("the machine is so slow that the request was no longer young")
-        self.assertIn("0 of 1 request failed", answer["summary"][1])
-        self.assertIn("Failover not measured.", answer["headline"])
+        notes.none(answer, "errors")
+        notes.one(answer, "failover_unmeasured")
 
     def test_writes_on_a_slow_link_die_with_their_region(self):
         self.start()
@@ -223,7 +230,7 @@ class Lost(unittest.TestCase):
         self.write("d")
         os.kill(self.ask("status")["regions"][0]["pid"], signal.SIGTERM)  # an orderly end drops nothing
         wait_until("its end", lambda: self.ask("status")["regions"][0]["state"] == "dead")
-        self.assertIn("still on their way: ask again shortly", self.ask("lost")["why_incomplete"])
+        notes.one(lost := self.ask("lost"), "on_their_way", text=lost["why_incomplete"])
 
     def test_a_second_start_on_the_same_data(self):
         data = tempfile.TemporaryDirectory(prefix="tidemark-live-")
@@ -241,13 +248,13 @@ class Lost(unittest.TestCase):
         ledger = self.write("bc")
         self.do("wipe")
         self.assertEqual((self.lost(), self.ask("lost")["judged_writes"]), (ledger, 2))
-        self.assertIn("Only the writes since this start of `tidemark up` were judged.", self.ask("lost")["summary"])
+        notes.one(self.ask("lost"), "only_since_start")
 
     def test_what_was_not_seen_is_no_empty_list(self):
         def unknown(query, why):
             answer = self.ask("lost?" + query)
             self.assertEqual((answer["lost"], answer["complete"], answer["counts"][DISK]), (None, False, None))
-            self.assertIn(why, answer["why_incomplete"])
+            notes.one(answer, why, text=answer["why_incomplete"])
             since = f"since_ms={moment_ms()}"
             self.assertEqual(self.lost(since), [])
             return since
@@ -255,14 +262,14 @@ class Lost(unittest.TestCase):
         self.cluster.client(USA).create("orders")
         for _ in range(150):  # the journal keeps the body of a refused request
             self.cluster.client(USA, through_door=True).raw("PutItem", {"Unknown": "x" * 65000})
-        since = unknown("", "the journal lacks")
+        since = unknown("", "journal_gap")
         self.cluster.client(USA).put("orders", pk="direct")
         self.cluster.client(USA, through_door=True).put("orders", pk="judged")
-        report = self.ask("live-report?format=json&" + since)
+        report = self.report(since)
         self.assertEqual((report["result"], report["figures"]["missing"]), ("unknown", None), report)
-        since = unknown(since, "straight to a Region's port")
+        since = unknown(since, "direct_writes")
         self.do(*["isolate", "rejoin"] * 1030)
-        unknown(since, "forgotten")
+        unknown(since, "history_forgotten")
 
     def test_refusals(self):
         self.start(regions=[USA])

@@ -285,6 +285,7 @@ class Links(unittest.TestCase):
 class Text(unittest.TestCase):
     def test_the_manual_is_short(self):
         words = {page.name: len(page.read_text().split()) for page in PAGES}
+        del words["notes.md"]  # a generated list, to look codes up
         self.assertLessEqual(words.pop("README.md"), README_WORDS_MAX)
         self.assertEqual({name: count for name, count in words.items() if count > PAGE_WORDS_MAX}, {})
         self.assertLessEqual(sum(words.values()), WORDS_MAX)
@@ -307,7 +308,7 @@ class Screenshots(unittest.TestCase):
         self.assertEqual({file.name for file in folder.iterdir()},
                          {file.name for file in TREE.glob("docs/pictures/*.png")})
         for text in texts.values():
-            self.assertRegex(text, r"acknowledged writes in table orders are lost: order-")
+            self.assertRegex(text, r"Lost\s+orders: order-")
 
 
 @functools.cache

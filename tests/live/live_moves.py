@@ -15,6 +15,7 @@ import subprocess
 import tempfile
 import threading
 
+import notes
 from cluster import EUROPE, JAPAN, REGIONS, USA, ApiError, Cluster, ClusterTest, Unknown, item, main, wait_until
 from live_homes import SEED, control, counts
 
@@ -253,9 +254,9 @@ class Moves(ClusterTest):
         moving = self.raise_fence()
         for answer in (self.move(USA, status=409), self.rules(USA, status=409)):
             self.assertIn(f"from {EUROPE} to {USA}, version 3, draining", answer["error"])
-        told = control(self.cluster, "GET", "live-report?format=json")["summary"][0]
-        self.assertRegex(told, rf"At \S+ UTC, a home move ended\. Table {self.table}: home moved .*"
-                               rf"{EUROPE}, .* A home move of table {self.table} is under way\.$")
+        told = control(self.cluster, "GET", "live-report?format=json")
+        self.assertRegex(notes.one(told, "home_moved")["event"], rf"^{self.table}: home moved .*{EUROPE}, ")
+        self.assertIn(f"table {self.table} ", notes.one(told, "cluster_event", event_kind="moving")["event"])
         drill = json.loads(subprocess.check_output([self.cluster.program, "drill", "--control", self.cluster.control,
                                                     "--lose", EUROPE, "--for", "1s", "--print", "--", "true"]))
         self.assertEqual(drill["homes"][self.table]["moves"], [{"from": USA, "to": EUROPE}])

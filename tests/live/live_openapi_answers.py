@@ -9,6 +9,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import notes
 from cluster import (DEADLINE, EUROPE, JAPAN, REGIONS, ROOT, TIDEMARK, USA, ApiError, Client, Cluster, Unknown,
                      item, main, wait_until)
 from openapi_check import OpenApiCheck
@@ -188,13 +189,28 @@ class Answers(unittest.TestCase):
         self.act(EUROPE, "rejoin")
         self.converge()
         self.assertTrue(self.read_all()["conflicts"])
+        rows = self.cluster.command("conflicts", "--json")
+        self.assertIn("overwritten", [self.check.component("Conflict", row)["loser"].get("why") for row in rows])
         self.ask("GET", f"/v1/lost?from={USA}&table=orders&since=10m")
         self.ask("GET", "/v1/lost?table=absent", status=404)
         self.ask("GET", "/v1/live-report")
         self.ask("GET", "/v1/live-report?format=both&since_ms=1")
         self.output("LiveReport", "report")
+        self.limit_the_report()
         self.ask("GET", "/v1/journal?bad=false&since=10m")
         self.ask("GET", "/v1/journal?cursor=1", status=410)
+
+    def limit_the_report(self):
+        """The route takes a limit on exactly those measurements for which it has a parameter."""
+        parameters = self.check.document["paths"]["/v1/live-report"]["get"]["parameters"]
+        described = {each.get("name"): each for each in parameters}
+        for key in self.ask("GET", "/v1/live-report?format=json")["figures"]:
+            if parameter := described.get(f"max_{key}"):
+                value = {"integer": "0", "string": "1s"}[parameter["schema"]["type"]]
+                notes.limit(self.ask("GET", f"/v1/live-report?format=json&max_{key}={value}"), key)
+            else:
+                for value in "0", "1s":
+                    self.ask("GET", f"/v1/live-report?max_{key}={value}", status=400)
 
     def move_homes(self):
         self.ask("PUT", "/v1/homes/orders", {"rules": [f"pk=eu*:{EUROPE}", USA], "mode": "observe", "settle_ms": 0,

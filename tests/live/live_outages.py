@@ -8,6 +8,7 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+import notes
 from cluster import EUROPE, USA, ApiError, Client, Cluster, Unknown, main, wait_until
 
 PAUSE = 1.5  # more than the 1 s up to which a pause counts as outage
@@ -41,7 +42,9 @@ class Outages(unittest.TestCase):
         return tries[0]
 
     def report(self):
-        return self.cluster.command("report", "--json")
+        report = self.cluster.command("report", "--json")
+        notes.check_explained(report)
+        return report
 
     def assert_spans(self, seconds, first, last):
         self.assertGreaterEqual(seconds, last[0] - first[1])
@@ -54,7 +57,7 @@ class Outages(unittest.TestCase):
         self.assert_spans(report["waits"]["longest_standstill"], first, last)
         self.assertEqual([(report[end]["operation"], report[end]["region"])
                           for end in ("failover_from", "failover_to")], [(operation, USA), ("PutItem", EUROPE)])
-        self.assertIn(f"from the start of {operation}", report["summary"][1])
+        self.assertEqual(notes.one(report, "wait")["from"]["operation"], operation)
         return report
 
     def assert_bounded(self, first, last):
@@ -64,7 +67,7 @@ class Outages(unittest.TestCase):
         for bounds in report["bounds"]["failover"], report["waits"]["standstill_bounds"]:
             self.assert_spans(bounds["at_most"], first, last)
             self.assertLess(bounds["at_least"], bounds["at_most"] - 1)
-        self.assertIn("may have had none to send", report["summary"][1])
+        self.assertEqual(notes.doubts(report, "failover"), ["perhaps_idle"])
 
     def test_read_before_write(self):
         self.cluster.command("region", "kill", USA)
@@ -108,7 +111,8 @@ class Outages(unittest.TestCase):
         self.assertIsNone(report["bounds"]["failover"]["at_most"])
         self.assertGreaterEqual(report["bounds"]["failover"]["at_least"], 1)
         self.assertIsNone(report["waits"]["longest_standstill"])
-        self.assertIn("no write has succeeded since a request failed or hung", report["summary"][1])
+        self.assertEqual(notes.doubts(report, "failover"), ["no_write_since"])
+        self.assertEqual(notes.one(report, "wait_open")["from"]["code"], "request_hung")
 
     def test_circuit_breaker(self):
         self.do("api-fail")

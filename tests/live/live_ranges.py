@@ -17,6 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import live_streams
+import notes
 from cluster import DEADLINE, EUROPE, TIDEMARK, USA, ApiError, ClusterTest, Unknown, item, main, wait_until
 
 HERE = Path(__file__).resolve().parent
@@ -106,27 +107,26 @@ class Commands(RangesTest):
             self.assertEqual([each["key"] for each in self.ranges() if "key" in each], [{"pk": {kind: good}}])
 
     def test_a_new_table_does_not_inherit_splits(self):
-        folder = self.enterContext(tempfile.TemporaryDirectory())
-
         def report():
-            return subprocess.run([TIDEMARK, "report", "--control", self.cluster.control], cwd=folder, text=True,
-                                  capture_output=True, timeout=DEADLINE, check=False).stdout
+            return self.cluster.command("report", "--json", status=3)
+
+        def latest():
+            return notes.every(report(), "cluster_event")[-1]["event"]
 
         def create_and_split():
             self.client().create(self.table)
             self.client().call("PutItem", TableName=self.table, Item={"pk": {"S": "a"}})
             self.cut()
-            self.assertIn(f"{self.table} in {USA}, since its creation: 4 ranges", report())
+            self.assertIn(f"{self.table} in {USA}, since its creation: 4 ranges", latest())
         self.cluster.command("reset")
         create_and_split()
         self.client().call("DeleteTable", TableName=self.table)
         wait_until("the table is gone", lambda: self.table not in self.cluster.command("status"))
-        self.assertNotIn(f"{self.table} in {USA}, since", report())
-        self.assertIn(f"{self.table} in {USA}, before it was deleted or lost: 4 ranges", report())
-        self.assertIn(f"struck {USA} (table {self.table})", report())
+        self.assertIn(f"{self.table} in {USA}, before it was deleted or lost: 4 ranges", latest())
+        notes.one(report(), "fault", verb="range.split", regions=[USA], scope=f"table {self.table}")
         create_and_split()
         self.cluster.command("reset")
-        self.assertNotIn(self.table, report())
+        self.assertNotIn(self.table, str(report()))
 
     def test_a_run_reports_its_splits(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -261,8 +261,8 @@ class Splits(RangesTest):
                          [{"pk": {"S": "hot"}, "sk": {"S": "b"}}])
         self.assertIn("was not split, because most load was on one item",
                       self.cluster.command("ranges", USA, self.table))
-        folder = self.enterContext(tempfile.TemporaryDirectory())
-        self.assertIn(text, self.cluster.command("report", "--out", f"{folder}/a.html", status=3))
+        report = self.cluster.command("report", "--json", status=3)
+        self.assertIn(text, notes.every(report, "cluster_event")[-1]["event"])
 
 
 class Rates(RangesTest):

@@ -13,6 +13,7 @@ import time
 import unittest
 from pathlib import Path
 
+import notes
 from cluster import DEADLINE, EUROPE, TIDEMARK, USA, Client, ClusterTest, item, main, wait_until
 from engine import COPIES
 
@@ -171,6 +172,7 @@ class Measurement(Orders):
     def report(self, since_ms=0):
         with contextlib.closing(Client(None, self.cluster.control_port)) as control:
             report = json.loads(control.http("GET", f"/v1/live-report?format=json&since_ms={since_ms}")[2])
+        notes.check_explained(report)
         return report["figures"]["stale_reads"], report["bounds"].get("stale_reads")
 
     @unittest.skipIf(COPIES, "with copies the count is a lower bound")
@@ -189,9 +191,9 @@ class Measurement(Orders):
         self.delay()
         self.count_stale(2)
         self.db.call("ExecuteStatement", Statement="SELECT * FROM orders")
-        printed = self.tidemark(0, "report", "--since", "1h", "--control", self.cluster.control)
-        self.assertIn("3 stale reads missed an earlier write: 2 GetItem, 1 ExecuteStatement, for example of table "
-                      "orders.", " ".join(printed.split()))
+        note = notes.one(self.run_command("report", "--since", "1h", "--json"), "stale_reads", count=3, table="orders")
+        self.assertEqual([(each["count"], each["operation"]) for each in note["operations"]],
+                         [(2, "GetItem"), (1, "ExecuteStatement")])
 
     def test_a_read_that_misses_a_new_item_has_a_staleness(self):
         self.delay()
@@ -215,24 +217,25 @@ class Measurement(Orders):
         self.assertEqual(self.report(), (None, {"at_least": 3, "at_most": None}))
 
     def play(self, code, expect, **workload):
-        """The verdict, figures.json and the program's count. A recheck must agree."""
+        """figures.json and the program's count. A recheck must agree."""
         out = self.folder / f"run-{code}"
         (self.folder / "s.yaml").write_text(json.dumps({
             "name": "s", "cluster": {"regions": [USA], "durability": "os"}, "expect": expect, "phases": [{"for": "1h"}],
             "workload": {"exec": [sys.executable, os.path.abspath(__file__), "--program"], **workload}}))
-        printed = self.tidemark(code, "chaos", "run", "s.yaml", "--out", out)
-        verdict = self.tidemark(code, "chaos", "recheck", out, "--out", out / "again").splitlines()[0]
-        self.assertIn(verdict, printed)
+        self.tidemark(code, "chaos", "run", "s.yaml", "--out", out)
+        self.tidemark(code, "chaos", "recheck", out, "--out", out / "again")
+        notes.check_explained(report := notes.of_run(out / "again"))
+        self.assertEqual(report["verdict"], notes.of_run(out)["verdict"])
         self.assertIn("Stale reads", (out / "report.html").read_text())
-        return verdict, json.loads((out / "again/figures.json").read_text()), int((out / "exec.log").read_text())
+        return report, int((out / "exec.log").read_text())
 
     def test_only_an_expectation_fails_a_run(self):
-        verdict, told, stale = self.play(0, {"missing": 0})
+        told, stale = self.play(0, {"missing": 0})
         self.assertEqual(told["figures"]["stale_reads"], stale)
-        self.assertIn(f", {stale} stale reads", verdict)
-        verdict, told, stale = self.play(1, {"stale_reads": 0}, tables=["orders"])
+        self.assertIn(notes.one(told, "stale_reads", count=stale)["text"], told["verdict"])
+        told, stale = self.play(1, {"stale_reads": 0}, tables=["orders"])
         self.assertEqual(told["bounds"]["stale_reads"], {"at_least": stale - 2, "at_most": stale - 1})
-        self.assertIn("stale_reads", verdict)
+        self.assertEqual(notes.limit(told, "stale_reads")["code"], "limit_broken")
 
 
 def work(client, seed):

@@ -7,6 +7,7 @@ import itertools
 import time
 import unittest
 
+import notes
 from cluster import USA, ApiError, Unknown, item, main
 from minutes import CLOUDWATCH, Minutes
 
@@ -35,8 +36,11 @@ class Refused(unittest.TestCase):
             Dimensions=[{"Name": name, "Value": value} for name, value in dimensions.items()],
             StartTime=time.time() - 600, EndTime=time.time() + 600, Period=60)["Datapoints"])
 
-    def summary(self):
-        return " ".join(self.cluster.api("GET", "/v1/live-report?format=json")["summary"])
+    def report(self, requests):
+        report = self.cluster.api("GET", "/v1/live-report?format=json")
+        notes.check_explained(report)
+        notes.one(report, "errors", count=1, requests=requests)
+        return report
 
     def test_a_write_waits_until_its_retry(self):
         cluster = self.cluster = self.enterContext(Minutes(regions=(USA,)))
@@ -52,12 +56,13 @@ class Refused(unittest.TestCase):
                 with contextlib.suppress(ApiError, Unknown):
                     client.call(operation, **members)
                 cluster.api("POST", "/v1/heal")
-                self.assertRegex(self.summary(), "1 of 2 requests failed.*table orders were not seen to recover")
+                notes.one(self.report(requests=2), "not_recovered", table="orders")
                 self.assertEqual([self.total("WriteThrottleEvents", TableName="orders"),
                                   self.total("ThrottledRequests", TableName="orders", Operation=operation)],
                                  ["throttle" in fault or "refused" in fault] * 2)
                 client.call(operation, **members)
-                self.assertRegex(self.summary(), "^(?!.*had no retry).*1 of 3 requests failed.*The failover time was")
+                notes.none(report := self.report(requests=3), "no_retry")
+                self.assertIsInstance(notes.one(report, "failover")["duration"], float)
 
     def test_a_request_fault_strikes_the_checks_of_its_table(self):
         cluster = self.enterContext(Minutes(regions=(USA,)))

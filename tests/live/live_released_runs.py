@@ -10,6 +10,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import notes
 from cluster import DEADLINE, ROOT, TIDEMARK, USA, main
 
 PASS, WRONG = 0, 1
@@ -50,6 +51,7 @@ class Release030(unittest.TestCase):
         self.assertEqual(done.returncode, code, done)
         truth, saved, report = (json.loads((place / path).read_text())
                                 for path in ("run/exec.log", "run/figures.json", "again/figures.json"))
+        notes.check_explained(report)
         self.assertEqual(set(members(saved)) - set(members(report)), set())
         self.assertEqual((report["figures"]["missing"], report["figures"]["writes"]), (lost, truth["writes"]))
         for figure in LOSSES:

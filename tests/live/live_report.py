@@ -115,10 +115,11 @@ class Markup(Report):
                 self.assertEqual(int(root[0].get("skipped")), len(list(root.iter("skipped"))))
 
     def test_only_the_reason_of_a_failure_is_unfolded(self):
-        for kind, wanted in (("pass", []), ("program", ["limits"]), ("illegal", ["wrong", "limits"]),
+        for kind, wanted in (("pass", []), ("program", ["limits"]), ("illegal", ["limits", "wrong"]),
                              ("dud", ["faults"]), ("slow", ["limits", "faults"])):
-            folds = xml.etree.ElementTree.fromstring(self.read(kind)).findall(".//details[@open]/div")
-            self.assertEqual([fold.get("id") for fold in folds], wanted, kind)
+            page = xml.etree.ElementTree.fromstring(self.read(kind))
+            broken = ["limits"] * bool(page.findall(".//header/dl[@id='notes-limits']/dd[@class='bad']"))
+            self.assertEqual(broken + [fold.get("id") for fold in page.findall(".//details[@open]/div")], wanted, kind)
 
     def test_the_list_has_exact_keys(self):
         keys = [json.loads(line)["key"]["id"]["S"] for line in self.read("program", "lost.ndjson").splitlines()]
@@ -203,7 +204,7 @@ class InBrowser(Report):
         self.browser.show(1280)
         self.browser.open(self.path("program"))
         self.assertFalse(shown("figures"))
-        self.browser.press(TAB, TAB, TAB, ENTER)
+        self.browser.press(TAB, TAB, ENTER)
         self.assertEqual((shown("figures"), shown("faults")), (True, False))
         for event, wanted in (("beforeprint", True), ("afterprint", False)):
             self.browser.run("dispatchEvent(new Event(arguments[0]))", event)

@@ -14,6 +14,7 @@ import threading
 import unittest
 import unittest.mock
 
+import notes
 from cluster import DEADLINE, EUROPE, JAPAN, REGIONS, USA, ApiError, Client, Cluster, item, main, wait_until
 from engine import leveldb_only
 
@@ -114,7 +115,8 @@ class Reset(unittest.TestCase):
         ask(cls.cluster, "POST", "/v1/strays/reset")  # the baseline has counts, which a reset drops
         cls.fresh = picture(cls.cluster)
         lost = cls.fresh["/v1/lost"]  # a reset also drops the writes of the earlier start, which nobody judges
-        lost["summary"] = lost["summary"].partition(" Only the writes since this start")[0]
+        lost["notes"].remove(note := notes.one(lost, "only_since_start"))
+        lost["summary"] = lost["summary"].replace(" " + note["text"], "")
         cls.pool = cls.enterClassContext(concurrent.futures.ThreadPoolExecutor(8))
 
     def setUp(self):
@@ -176,7 +178,9 @@ class Reset(unittest.TestCase):
                    for counts in second["regions"].values())
 
     def report(self):
-        return json.dumps(ask(self.cluster, "GET", "/v1/live-report?format=json"))
+        report = ask(self.cluster, "GET", "/v1/live-report?format=json")
+        notes.check_explained(report)
+        return report
 
     def test_nothing_is_left(self):
         self.door(USA).put("orders", pk="in-the-journal", state="open")
@@ -205,7 +209,7 @@ class Reset(unittest.TestCase):
         self.assertEqual([homes[count] for count in ("writes", "home", "stray", "settling")], [2, 1, 1, 0])
         lost = ask(self.cluster, "GET", "/v1/lost")
         self.assertEqual((lost["lost"], lost["complete"], lost["judged_writes"]), ([], True, 2))
-        self.assertNotRegex(self.report(), "isolated|paused|killed|is dead")
+        notes.none(self.report(), "fault", "still_down", "data_lost", "held_by")
 
     def test_a_loss_after_a_reset_is_counted(self):
         self.post(f"/v1/regions/{USA}/isolate")
@@ -213,7 +217,7 @@ class Reset(unittest.TestCase):
         self.post(f"/v1/regions/{USA}/wipe")
         lost = ask(self.cluster, "GET", "/v1/lost?table=orders")["lost"]
         self.assertEqual([entry["key"] for entry in lost], [item(pk="gone")])
-        self.assertIn("isolated", self.report())
+        notes.one(self.report(), "fault", verb="partition", regions=[USA])
 
     def test_the_first_member_of_a_strong_table_stands_at_once(self):
         """After an election timeout, any member might lead. A slow machine gets three tries."""

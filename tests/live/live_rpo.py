@@ -16,6 +16,7 @@ import boto3
 from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
 
+import notes
 from cluster import DEADLINE, EUROPE, REGIONS, TIDEMARK, USA, Cluster, main, wait_until
 
 
@@ -108,19 +109,23 @@ class Wording(unittest.TestCase):
         self.cluster.cut(USA, EUROPE)
         self.cluster.client(USA, through_door=True).put("orders", pk="a")
         command("region", "kill", USA)
-        self.assertIn(f"\n1 marked region_down: not lost for good, but only in {USA} (dead)", command("rpo", status=1))
+        self.assertRegex(command("rpo", status=1), rf"\n1 marked region_down: .*{USA} \(down\)")
         self.cluster.client(EUROPE, through_door=True).put("orders", pk="a")
         self.cluster.heal(USA, EUROPE)
         command("region", "restart", USA)
         command("wait", "converged")
-        summary, told, answer = command("report", "--json")["summary"][2], command("rpo"), command("rpo", "--json")
+        report, told, answer = command("report", "--json"), command("rpo"), command("rpo", "--json")
         self.assertRegex(told, r'lost so far: 0 acknowledged writes\noverwritten so far: 1 acknowledged write\n.*"a"')
-        self.assertEqual((told.splitlines()[-1], answer["summary"]), (summary, summary))
+        self.assertEqual(told.splitlines()[-1], "Lost 0 writes. Overwritten 1.")
+        self.assertEqual(answer["summary"], report["summary"][2])
+        self.assertEqual(notes.one(answer, "overwritten_items", keys=["a"]), notes.one(report, "overwritten_items"))
         self.assertEqual((answer["lost"], [write["region"] for write in answer["overwritten"]]), ([], [USA]))
         for regions, count in (EUROPE, 0), (USA, 1), (f"{EUROPE},{USA}", 1):
             narrowed = command("rpo", "--json", "--from", regions)
             self.assertEqual(len(narrowed["overwritten"]), count)
-            self.assertNotEqual(narrowed["summary"], "No acknowledged write is missing.")
+            notes.one(narrowed, "overwritten", count=count)
+            self.assertEqual([note["regions"] for note in notes.every(narrowed, "only_regions")],
+                             [] if "," in regions else [[regions]])
 
     def test_a_lost_table_fails_it(self):
         self.cluster.client(USA, through_door=True).create("sessions")

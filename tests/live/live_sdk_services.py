@@ -18,6 +18,7 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+import notes
 from cluster import DEADLINE, EUROPE, USA, Client, Cluster, main, wait_until
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -168,6 +169,7 @@ class Verdicts:
         run = self.runs[story].result()
         for moment, why, items, lost, report in run.checkpoints:
             truth = Truth(run.ledger, items)
+            notes.check_explained(report)
             with self.subTest("missing writes", moment=moment):
                 self.check_missing(run.ledger, truth, why, lost)
             for name, count in (("missing", len(truth.missing)), ("repeated_writes", len(truth.repeated)),

@@ -10,6 +10,7 @@ import time
 import unittest
 from pathlib import Path
 
+import notes
 from cluster import EUROPE, USA, ApiError, Client, Cluster, Unknown, item, main, wait_until
 from live_failover_definition import bounds_of, failover_time
 from live_journal import HERE, PASS, Run
@@ -47,11 +48,10 @@ class Program(unittest.TestCase):
         ran = Run(self.addCleanup, [f"{HERE}/stopwatch_program.py"],
                   expect={"failover": "<5m", "error_rate": {USA: ">0"}, "latency_p99": "<5m", "unknown_rate": 0})
         self.assertEqual(ran.verdict[0], PASS, ran.verdict[1])
-        self.assertRegex(ran.verdict[1], r"failover time (between )?\d")
+        self.assertRegex(ran.verdict[1], r"Failover (between )?\d")
         with open(f"{ran.folder}/stopwatch.json") as own, open(f"{ran.folder}/out/result.json") as result:
             writes, told = json.load(own), {e["metric"]: e["actual"] for e in json.load(result)["expectations"]}
-        with open(f"{ran.folder}/out/figures.json") as file:
-            figures = json.load(file)
+        figures = ran.report()
         self.assertEqual(figures["figures"]["unretried"], 0)
         self.assertEqual(bounds_of(figures), failover_time.Run(Path(ran.folder, "out")).failover())
         # The second client hides which write ends a wait, so only the lower bound must be close.
@@ -69,7 +69,7 @@ class Program(unittest.TestCase):
                   workload={"kind": "exec", "exec": [sys.executable, "-c", f"exec({READER!r})"], "tables": ["orders"]},
                   stop_if={"error_rate": {"read_eventual": ">0", "write": ">0", "read_strong": ">50%"}})
         self.assertEqual(ran.verdict[0], SLOW, ran.verdict[1])
-        self.assertIn("stop_if error_rate read_strong >50%", ran.verdict[1])
+        self.assertIn("stop_if error_rate read_strong >50%", notes.one(ran.report(), "stopped")["why"])
 
 
 class Traffic(unittest.TestCase):

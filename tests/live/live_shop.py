@@ -96,7 +96,7 @@ class HomeRegionLost(unittest.TestCase):
             logs = "".join(open(path, errors="replace").read() for path in glob.glob(place + "/exec.log"))
         told = done.stdout + done.stderr + logs
         self.assertEqual(done.returncode, 0, told)
-        self.assertRegex(told, r"shop: pass: RPO \d+ writes")
+        self.assertRegex(told, r"(?s)\. Lost \d+ writes?\b.*\nshop: pass: ")
         self.assertRegex(told, r"orders promised: [1-9]\d* in us-east-1, [1-9]\d* in eu-west-1\n")
         self.assertRegex(told, r"\n\d+ promised orders are lost\n")
         self.assertNotIn("did not become equal", told)  # though the report is a table of one Region alone

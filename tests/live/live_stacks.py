@@ -3,7 +3,6 @@
 """A service under `tidemark up`: the life of its copies, and where the switch sends their users."""
 
 import json
-import os
 import shutil
 import subprocess
 import tempfile
@@ -11,6 +10,7 @@ import unittest
 from collections import Counter
 from pathlib import Path
 
+import notes
 from cluster import DEADLINE, EUROPE, JAPAN, REGIONS, ROOT, TIDEMARK, USA, Client, Cluster, main, wait_until
 from processes import free_ports, is_running
 from stacks import QUICK, SERVICE, Stacks
@@ -45,7 +45,7 @@ class Fate(unittest.TestCase):
                                   "AWS_ENDPOINT_URL_ROUTE53_RECOVERY_CLUSTER": self.cluster.endpoint()}.items(),
                                  self.cluster.about(region)["variables"].items())
         self.assertRegex(self.cluster.command("status"), r"us-east-1 +running +healthy +on +100.0 %")
-        self.assertIn("not known: no request reached the switch", self.cluster.told())
+        notes.one(self.cluster.report(), "no_user")
 
     def test_a_copy_dies_and_returns(self):
         for strike, mend in (("region kill", "region restart"), ("region wipe", "region restart"),
@@ -56,7 +56,7 @@ class Fate(unittest.TestCase):
             self.users_go_to(EUROPE)
             self.cluster.command(*([*mend.split(), USA] if mend else ["heal"]))
             self.users_go_to(USA)
-        self.assertIn("the service in us-east-1 was killed", self.cluster.report()["summary"][0])
+        notes.one(self.cluster.report(), "fault", verb="service.kill", regions=[USA])
 
     def test_a_copy_is_paused_with_its_region_and_runs_on_in_isolation(self):
         pids = self.cluster.about(USA)["pids"]
@@ -101,10 +101,11 @@ class Fate(unittest.TestCase):
         self.cluster.wait_for(USA, failure="the service in us-east-1 ended by itself with exit code 7")
         self.assertIn("| last words", self.cluster.log_tail())
         self.assertNotIn("\x1b", self.cluster.log_tail())
-        self.assertIn("The service in us-east-1 ended by itself", self.cluster.told())
+        notes.one(self.cluster.report(), "service_crashed", region=USA)
         self.cluster.act(USA, "service-restart")
         self.users_go_to(USA)
-        self.assertEqual(self.cluster.command("report", "--json")["summary"][0], "No fault was injected.")
+        self.assertEqual([note["code"] for note in self.cluster.report()["notes"] if note["part"] == "timeline"],
+                         ["no_fault"])
 
     def test_no_route_takes_a_command_or_an_address(self):
         for verb in "service-kill", "service-restart", "route-on", "route-off":
@@ -118,19 +119,20 @@ class Routing(unittest.TestCase):
             cluster.visit("/add/a/1")
             cluster.command("api", "fail", USA)
             seen = set()
-            wait_until("the report tells it", lambda: seen.add(cluster.visit("/get/a")) or "green" in cluster.told())
+            wait_until("the report tells it", lambda: seen.add(cluster.visit("/get/a"))
+                       or notes.one(cluster.report(), "false_green", region=USA, percent=100))
             self.assertEqual(seen, {500})
-            self.assertRegex(cluster.command("report", "--user-outage", "1h", "--out", os.devnull, status=3),
-                             r"\nUsers had errors for at least (?s:.*)\nThe health check of us-east-1 stayed green for "
-                             r".* while 100 % of its requests to DynamoDB failed")
+            judged = cluster.command("report", "--user-outage", "1h", "--json", "--out", "/dev/null", status=3)
+            self.assertEqual(notes.doubts(judged, "user_outage"), ["errors_unended"])
             judged = cluster.command("report", "--user-outage", "1ms", "--json", status=4)
-            self.assertRegex(f"{judged['result']}, {judged['verdict']}", "^slow, too slow: expected --user-outage")
+            self.assertRegex(f"{judged['result']}, {judged['verdict']}", "^slow, too slow: ")
+            notes.one(judged, "limit_broken", label="--user-outage 1ms")
 
     def test_a_check_of_the_table_moves_the_users(self):
         with Stacks("--health", "/get/health", "--routing", "threshold=2,ttl=0s") as cluster:
             cluster.command("api", "fail", USA)
             wait_until("a user is served", lambda: cluster.visit("/get/a") == EUROPE)
-            self.assertNotIn("green", cluster.told())
+            notes.none(cluster.report(), "false_green")
 
     def test_nearest_with_named_users_and_stragglers(self):
         with Stacks("--routing", "nearest,ttl=0s,user_header=X-User,stragglers=0.25,straggle=1h",

@@ -10,6 +10,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import notes
 from cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main
 from stacks import SERVICE, TABLES
 
@@ -50,12 +51,16 @@ class Python(unittest.TestCase):
         return self.tidemark(code, "chaos", "run", "s.json", "--out", "out")
 
     def figures(self, folder="out"):
-        return json.loads((self.folder / folder / "figures.json").read_text())
+        report = notes.of_run(self.folder / folder)
+        notes.check_explained(report)
+        return report
 
     def test_a_drill_and_its_recheck(self):
         text = self.tidemark(4, "drill", "--lose", USA, "--before", "300ms", "--for", "3s", "--after", "300ms",
                              "--user-outage", "1ms", *self.options, "--", *USERS)
-        self.assertRegex(text, r"(?s)result: Failover .*\nUsers had errors .*too slow: .*user_outage")
+        self.assertRegex(text, r"(?s)\nFailover .*\ndrill: too slow: ")
+        notes.one(self.figures(), "user_errors")
+        self.assertEqual(notes.limit(self.figures(), "user_outage")["code"], "limit_broken")
         self.assertEqual((self.folder / "out/report.html").read_text().count("<b>Users of the service</b>"), 2)
         self.tidemark(4, "chaos", "recheck", "out", "--out", "again")
         self.assertEqual(self.figures("again"), self.figures())
@@ -66,9 +71,10 @@ class Python(unittest.TestCase):
                 2, "drill", "--lose", USA, "--for", "1s", limit, "1s", *self.options, "--", *USERS))
 
     def test_an_evacuation_has_no_errors_but_two_writers(self):
-        text = self.play(0, [{"at": "0s", "do": "route.off", "region": USA}],
-                         {"user_outage": "0s", "user_error_rate": 0, "both_wrote": ">0s"}, stragglers=0.5)
-        self.assertIn("Both us-east-1 and eu-west-1 took writes for at least", text)  # stragglers are left
+        self.play(0, [{"at": "0s", "do": "route.off", "region": USA}],
+                  {"user_outage": "0s", "user_error_rate": 0, "both_wrote": ">0s"}, stragglers=0.5)
+        overlap = notes.one(self.figures(), "both_wrote", regions=[USA, EUROPE])
+        self.assertIsNone(overlap["duration"]["at_most"])  # stragglers are left
 
     def test_a_search_strikes_the_calls_of_the_service(self):
         text = self.tidemark(int(self.counts_twice), "explore", "--faults", "lost-answer,crash", "--health",
@@ -78,8 +84,9 @@ class Python(unittest.TestCase):
             self.assertEqual(f"--replay {kind}" in text, self.counts_twice, text)
 
     def test_a_service_that_does_not_start_is_an_error_of_the_run(self):
-        self.assertRegex(self.play(2, [], {}, exec=f"PORT=none {self.service}"),
-                         r"(?s)\| .*harness error: the service in \S+ ended by itself with exit code 1")
+        self.assertRegex(self.play(2, [], {}, exec=f"PORT=none {self.service}"), r"(?s)\| .*s: harness error: ")
+        self.assertRegex(notes.one(self.figures(), "run_failed")["why"],
+                         r"^the service in \S+ ended by itself with exit code 1")
 
 
 class Workload(unittest.TestCase):
@@ -111,6 +118,7 @@ for status in 200, 399, 400, 404, 499:
             rows = [json.loads(line) for line in (folder / words[-1] / "events.ndjson").read_text().splitlines()]
             self.assertEqual([sum(row.get("count", 1) for row in rows if row.get("kind") == kind)
                               for kind in ("good", "client_error")], [2, 3])
+            notes.one(notes.of_run(folder / words[-1]), "client_errors", count=3)
 
 
 @unittest.skipUnless(Path(ROOT, "tests/live/js/node_modules").is_dir(), "the SDK is not installed")

@@ -14,6 +14,7 @@ import subprocess
 import tempfile
 import unittest
 
+import notes
 import postgresql
 from cluster import DEADLINE, TIDEMARK, main, wait_until
 from processes import children_of, is_running
@@ -87,6 +88,7 @@ class StoreFaults(unittest.TestCase):
         self.assertEqual(os.listdir(self.servers), [])
         with open(os.path.join(self.out, "result.json")) as file:
             result = json.load(file)
+        notes.check_explained(notes.of_run(self.out))
         self.evidence = {fault["id"]: fault["evidence"] for fault in result["faults"]}
         return result
 
@@ -125,7 +127,8 @@ class StoreFaults(unittest.TestCase):
 
     @long_form
     def test_shipped_failover(self):
-        self.assertNotIn("not judged", self.finish(self.start("store-failover"))["verdict"])
+        self.finish(self.start("store-failover"))
+        notes.one(notes.of_run(self.out), "overwritten", count=0)  # and no range
         self.assertRegex(self.evidence["hang"], r"server [23] were frozen, .* with 1 standby, .* standby \d+ ms after")
 
     @long_form
@@ -134,7 +137,7 @@ class StoreFaults(unittest.TestCase):
         owners, = (checker for checker in result["checkers"] if checker["name"] == "owners")
         self.assertEqual(owners["figures"], {"takeovers": 1, "old_owners_silent": 1, "old_owners_answers": 0})
         again = subprocess.run([TIDEMARK, "chaos", "recheck", self.out], capture_output=True, text=True, check=False)
-        self.assertIn(result["verdict"], again.stdout)
+        self.assertIn(result["verdict"], " ".join(again.stdout.split()))
 
     @long_form
     def test_a_spare_takes_over_twice_and_meets_a_hung_server(self):
@@ -198,7 +201,10 @@ class StoreFaults(unittest.TestCase):
     def test_a_server_that_cannot_be_made_is_an_error_of_the_harness(self):
         os.rmdir(self.servers)
         run = self.start(scenario(FIRST, "1s"))
-        self.assertRegex(run.stdout.read(), "PostgreSQL failed: no server was made: .* set TMPDIR")
+        self.assertIn("quick: harness error: ", run.stdout.read())
+        report = notes.of_run(self.out)
+        self.assertRegex(notes.one(report, "run_failed")["why"], "PostgreSQL failed: no server was made: .* set TMPDIR")
+        notes.none(report, "still_down")
         self.assertEqual(run.wait(DEADLINE), HARNESS)
 
 

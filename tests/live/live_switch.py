@@ -10,6 +10,7 @@ import socket
 import struct
 import unittest
 
+import notes
 from cluster import DEADLINE, EUROPE, USA, Client, Unknown, main, wait_until
 from stacks import Stacks
 
@@ -87,7 +88,7 @@ class Switch(unittest.TestCase):
         connection.sendall(b"GET /upgrade HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: shout\r\n\r\nhello\n")
         self.assertRegex(self.read(connection, b"HELLO\n"), rb"(?s) 101 .*HELLO")
         self.counted(2, 0)
-        self.assertIn("whose messages are not judged: 1 request", self.cluster.told())
+        notes.one(self.cluster.report(), "users_unjudged", upgraded=1)
 
     def test_pipelined_requests_in_any_pieces(self):
         draw = random.Random(2)
@@ -138,11 +139,11 @@ class Switch(unittest.TestCase):
 
     def test_a_waiting_request_leaves_the_outage_open(self):
         connection = self.send(post(b"/raw", b"|" + OK + b"\r\n"))
-        wait_until("the report tells of it", lambda: "Still waiting: 1 request" in self.cluster.told())
+        wait_until("the report tells of it", lambda: notes.one(self.cluster.report(), "users_unjudged", waiting=1))
         self.assertIsNone(self.cluster.report()["figures"]["user_outage"])
         self.user.http("GET", "/go")
         self.read(connection)
-        self.assertIn("The longest wait for a good answer was", self.cluster.told())
+        self.assertGreaterEqual(notes.one(self.cluster.report(), "slowest_answer")["duration"], 1)
 
 
 class Alone(unittest.TestCase):
@@ -157,7 +158,7 @@ class Alone(unittest.TestCase):
                 user.sendall(post(b"/echo", b""))
                 self.assertIn(OK, user.recv(65536))
         self.assertIsNone(cluster.visit())
-        self.assertIn("too many connections: 1 request", cluster.told())
+        notes.one(cluster.report(), "user_errors", refused=1)
         user.close()
         wait_until("there is room again", lambda: cluster.visit() == USA)
 
@@ -165,15 +166,17 @@ class Alone(unittest.TestCase):
         cluster = self.enterContext(Stacks("--routing", "ttl=300ms"))
         cluster.command("route", "off", EUROPE)
         cluster.visit("/add/x/a")
-        report = " ".join(cluster.command("report", "--both-wrote", "0s").split())
-        self.assertIn("It had no users, so nobody moved", report)
-        self.assertIn("It is still off", report)
+        report = cluster.command("report", "--both-wrote", "0s", "--json")
+        self.assertEqual(notes.one(report, "route_off", region=EUROPE)["effect"]["code"], "had_no_users")
+        notes.one(report, "fault", verb="route.off", regions=[EUROPE])
+        notes.none(report, "fault_ended")
         cluster.command("route", "on", EUROPE)
         cluster.command("route", "off", USA)
-        wait_until("the move is over", lambda: "Its users moved" in cluster.told())
+        wait_until("the move is over",
+                   lambda: notes.one(cluster.report(), "route_off", region=USA)["effect"]["code"] == "users_left")
         self.assertEqual(cluster.visit("/add/y/a"), EUROPE)
-        cluster.command("report", "--both-wrote", "0s", status=3)
-        self.assertIn("no user sent a request during a move", cluster.told())
+        report = cluster.command("report", "--both-wrote", "0s", "--json", status=3)
+        self.assertEqual(notes.doubts(report, "both_wrote"), ["move_untried"])
 
 
 if __name__ == "__main__":

@@ -12,6 +12,7 @@ import sys
 import tempfile
 import unittest
 
+import notes
 from cluster import (DEADLINE, EUROPE, JAPAN, REGIONS, ROOT, TIDEMARK, USA, Client, Cluster, ClusterTest, item, main,
                      wait_until)
 
@@ -119,8 +120,8 @@ class Template(ClusterTest):
     def test_1_the_report_does_not_count_the_load(self):
         run("tables", "save", os.path.join(FOLDER.name, "unreported"), "--control", self.cluster.control)
         report = self.cluster.command("report", "--json", status=3)
-        self.assertEqual(report["summary"][1], "No request to read or write items was measured.")
-        self.assertIn("no request reached Tidemark", report["verdict"])
+        self.assertEqual(notes.doubts(report, "failover"), ["no_request"])
+        self.assertIn(notes.one(report, "no_request")["text"], report["verdict"])
         self.assertEqual((report["judged_writes"], report["why_incomplete"]), (0, None))
         traffic = json.loads(Client(None, self.cluster.control_port).http("GET", "/v1/traffic")[2])
         self.assertNotRegex(json.dumps(traffic), r'writes": [1-9]')
@@ -241,13 +242,13 @@ class OwnClusters(unittest.TestCase):
             cluster.command("wait", "converged")
             self.assertEqual(Client(OHIO, cluster.front).scan("kept"), [item(pk="a", mine=1)])
             self.assertIn("the table that exists has other keys, indexes or Regions", cluster.log_tail())
-            for kind, other, notes in ("S", OHIO, 0), ("S", OHIO, 0), ("N", OHIO, 1), ("S", EUROPE, 1):
+            for kind, other, count in ("S", OHIO, 0), ("S", OHIO, 0), ("N", OHIO, 1), ("S", EUROPE, 1):
                 table = {"TableName": "typed", "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
                          "AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": kind}],
                          "BillingMode": "PAY_PER_REQUEST", "Replicas": [{"RegionName": USA}, {"RegionName": other}]}
                 answer = Client(None, cluster.control_port).http(
                     "POST", "/v1/tables", json.dumps({"tables": {"typed.json": json.dumps(table)}}))[2]
-                self.assertEqual(len(json.loads(answer)["notes"]), notes)
+                self.assertEqual(len(json.loads(answer)["notes"]), count)
 
     def test_only_regions_refuses_before_a_table_is_made(self):
         tables = write("wide.json", [request("near"), request("wide", OHIO)])
@@ -259,7 +260,7 @@ class OwnClusters(unittest.TestCase):
             self.assertEqual(cluster.client(USA).call("ListTables")["TableNames"], [])
 
     def play(self, status, name, script):
-        """Runs a Python program that has `load()` and a client `us`. Returns the verdict and the figures."""
+        """Runs a Python program that has `load()` and a client `us`. Returns its figures.json."""
         loading = [TIDEMARK, "tables", "load", write("run.json", request("run", EUROPE)),
                    "--items", "run=" + write("run-items.json", lines([item(pk=key, n=0) for key in "abc"]))]
         program = write(name + ".py", f"""import os, subprocess, sys
@@ -272,18 +273,18 @@ def load(): subprocess.run({loading!r}, check=True)
                                            "workload": {"kind": "exec", "exec": [sys.executable, program]},
                                            "phases": [{"for": "2s"}], "expect": {"phantoms": 0}})
         out = os.path.join(FOLDER.name, name)
-        printed = run("chaos", "run", scenario, "--out", out, status=status).stdout
-        again = run("chaos", "recheck", out, "--out", out + "-again", status=status).stdout
-        self.assertIn(again.splitlines()[0], printed)
-        with open(os.path.join(out, "figures.json")) as file:
-            return printed, json.load(file)["figures"]
+        run("chaos", "run", scenario, "--out", out, status=status)
+        run("chaos", "recheck", out, "--out", out + "-again", status=status)
+        notes.check_explained(report := notes.of_run(out))
+        self.assertEqual(notes.of_run(out + "-again")["verdict"], report["verdict"])
+        return report
 
     def test_the_program_of_a_scenario_can_load(self):
-        _, figures = self.play(0, "writer", "load(); us.put('run', pk='a'); us.put('run', pk='b'); load()")
+        figures = self.play(0, "writer", "load(); us.put('run', pk='a'); us.put('run', pk='b'); load()")["figures"]
         self.assertEqual([figures[key] for key in ("writes", "rpo_count", "lost_updates", "lost_other")], [2, 0, 0, 0])
 
     def test_a_program_that_only_loads_has_shown_nothing(self):
-        self.assertIn("unknown: no request reached Tidemark", self.play(3, "loader", "load()")[0])
+        notes.one(self.play(3, "loader", "load()"), "no_request")
 
     def test_up_takes_variables_and_ends_if_the_load_fails(self):
         done = run("up", "--port", "0", "--control", "127.0.0.1:0", "--regions", USA, "--only-regions", status=1,

@@ -13,6 +13,7 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+import notes
 import tables_program
 from cluster import DEADLINE, EUROPE, TIDEMARK, USA, main
 
@@ -32,7 +33,7 @@ def saved(out):
 
 
 def play(program, expect, loss_s=3, heal=False, **workload):
-    """The run, its recheck and its result.json. The loss comes later if the machine was too slow for it."""
+    """The run, its recheck and its files. The loss comes later if the machine was too slow for it."""
     deadline = time.monotonic() + (loss_s or DEADLINE)
     phase = {"name": "run", "for": "300s"}
     if heal:
@@ -52,7 +53,7 @@ def play(program, expect, loss_s=3, heal=False, **workload):
             return play(program, expect, 2 * loss_s, heal, **workload)
         assert os.path.exists(os.path.join(out, "result.json")), run.stdout + run.stderr
         with open(os.path.join(out, "result.json")) as file:
-            return run, chaos("recheck", out), {**json.load(file), "saved": saved(out)}
+            return run, chaos("recheck", out), {**json.load(file), "saved": saved(out), "report": notes.of_run(out)}
 
 
 class Tables(unittest.TestCase):
@@ -72,17 +73,22 @@ class Tables(unittest.TestCase):
                 "typo": pool.submit(play, "plain_beside_global", {"rpo_count": 0}, 0, tables=["ordres"]),
             }
 
-    def judged(self, name, code, *parts):
+    def judged(self, name, code, lost, *events):
+        """Gives the checkers, and sets self.report."""
         run, again, result = self.runs[name].result()
+        self.report = result["report"]
         self.assertEqual((run.returncode, again.returncode), (code, code), run.stdout + run.stderr + again.stderr)
         self.assertNotIn("Sanitizer", run.stderr + again.stderr)
-        for part in *parts, again.stdout.splitlines()[0]:
-            self.assertIn(part, run.stdout)
+        self.assertEqual(again.stdout.split(), ["run:", *self.report["verdict"].split()])
+        notes.check_explained(self.report)
+        notes.one(self.report, "lost_unknown" if lost is None else "lost", count=lost)
+        for event in events:
+            self.assertIn(event, run.stdout)
         self.assertNotIn("did not become equal", run.stdout)
         return {checker["name"]: checker for checker in result["checkers"]}
 
     def test_remains_name_keys_and_versions_as_the_journal_does(self):
-        checkers = self.judged("evidence", 0)
+        checkers = self.judged("evidence", 0, 0)
         self.assertEqual(checkers["converge"]["figures"]["items"], 10051)  # one more expires within three hours
         lines = self.runs["evidence"].result()[2]["saved"]
         self.assertEqual(lines["events", "run"][0]["direct_writes"], 2)
@@ -101,38 +107,43 @@ class Tables(unittest.TestCase):
         self.assertTrue(conflict["regions"] and lines["remains", "ledger"][0]["whole"])
 
     def test_table_without_a_replica(self):
-        self.judged("alone", 1, "wrong: tables: table orders was lost with us-east-1",
-                    "us-east-1 lost 200 acknowledged writes of 200 items",
-                    "RPO 200 writes: table orders has no replica outside us-east-1")
+        self.judged("alone", 1, 200, "us-east-1 lost 200 acknowledged writes of 200 items")
+        notes.one(self.report, "check_failed", check="tables")
+        notes.one(self.report, "table_lost", table="orders", regions=[USA])
 
     def test_table_that_is_created_again(self):
-        checkers = self.judged("again", 1, "expected rpo_count 0, but got 267", "RPO 267 writes")
+        checkers = self.judged("again", 1, 267)
+        notes.one(self.report, "limit_broken", about=["rpo_count"], figure=267)
         self.assertEqual(checkers["converge"]["figures"]["items"], 274)
 
     def test_plain_tables_beside_a_global_one(self):
-        checkers = self.judged("plain", 0, "RPO 0 writes", "table sessions (eu-west-1) does not replicate")
+        checkers = self.judged("plain", 0, 0, "table sessions (eu-west-1) does not replicate")
         self.assertEqual(checkers["converge"]["figures"]["items"], 16)
 
     def test_clean_up_hides_no_loss(self):
-        checkers = self.judged("cleans", 0, "RPO 17 writes")
-        self.assertEqual(checkers["tables"]["text"], "2 tables: 0 kept, 2 deleted by the program, 0 lost")
+        checkers = self.judged("cleans", 0, 17)
+        self.assertEqual([checkers["tables"]["figures"][fate] for fate in ("kept", "deleted", "lost")], [0, 2, 0])
 
     def test_replica_removed_and_name_taken(self):
-        self.judged("changes", 0, "RPO 17 writes: table former has no replica outside us-east-1 (10 writes)",
-                    "table orders (us-east-1) does not replicate")
+        self.judged("changes", 0, 17, "table orders (us-east-1) does not replicate")
+        notes.one(self.report, "table_lost", table="former", regions=[USA])
+        notes.one(self.report, "lost_items", table="former", count=10)
 
     def test_disassociated_replica_is_a_table_of_its_own(self):
-        self.assertIn("staleness", self.judged("split", 0, "1 replica left a global table",
-                                               "table orders (us-east-1) does not replicate"))
-        self.assertNotIn("staleness", self.judged("split_loss", 0, "RPO 7 writes"))
+        self.assertIn("staleness", self.judged("split", 0, 0, "table orders (us-east-1) does not replicate"))
+        self.assertEqual(len(notes.every(self.report, "departed")), 1)
+        self.assertNotIn("staleness", self.judged("split_loss", 0, 7))
 
     def test_regions_are_equal_while_the_program_rests(self):
-        self.judged("rests", 0, "all Regions equal")
+        self.judged("rests", 0, 0)
+        notes.one(self.report, "converged")
         _, _, result = self.runs["rests"].result()
         self.assertLess(result["convergence"]["converged_ns"], result["phases"][0]["to_ns"])
 
     def test_table_that_the_program_never_made(self):
-        self.judged("typo", 3, "workload.tables: the program made no table 'ordres'; it made ", "RPO unknown")
+        self.judged("typo", 3, None)
+        self.assertIn("workload.tables: the program made no table 'ordres'; it made ",
+                      notes.one(self.report, "losses_uncounted")["why"])
 
 
 if __name__ == "__main__":

@@ -6,13 +6,14 @@ import contextlib
 import itertools
 import time
 
+import notes
 from cluster import EUROPE, USA, ApiError, Unknown, item, main
 from live_kms import KeyTest
 
 
 class Reports(KeyTest):
     def figures(self):
-        return self.cluster.command("report", "--json")["figures"]
+        return self.report()["figures"]
 
     def test_beside_a_log_only_the_error_span_shows_throttled_reads(self):
         usa = self.client()
@@ -75,7 +76,7 @@ class Reports(KeyTest):
     def test_a_batch_that_is_sent_again_whole_repeats_its_writes(self):
         def send(*statements):
             usa.call("BatchExecuteStatement", Statements=[{"Statement": text} for text in statements])
-            return self.cluster.command("report", "--json")["figures"]["repeated_writes"]
+            return self.figures()["repeated_writes"]
 
         usa, adds = self.client(), [f"UPDATE {table} SET v = v + 1 WHERE pk = 'a'" for table in (self.table, "flags")]
         for table in self.table, "flags":
@@ -99,7 +100,7 @@ class Reports(KeyTest):
                 usa.call("BatchExecuteStatement", Statements=[
                     {"Statement": f"UPDATE {table} SET v = v + 1 WHERE pk = '{key}'"}
                     for table, key in ((self.table, other), (other, "late"))])
-            self.assertEqual(self.cluster.command("report", "--json")["bounds"]["repeated_writes"],
+            self.assertEqual(self.report()["bounds"]["repeated_writes"],
                              {"at_least": 0, "at_most": count})
 
     def test_an_equal_batch_may_be_a_new_write(self):
@@ -123,7 +124,7 @@ class Reports(KeyTest):
         waited = time.monotonic() - began
         time.sleep(0.8)
         send(EUROPE, "completed", *tables)
-        report = self.cluster.command("report", "--json")
+        report = self.report()
         self.assertEqual(report["bounds"]["repeated_writes"], {"at_least": 0, "at_most": 2})
         self.assertLess(report["figures"]["failover"] or report["bounds"]["failover"]["at_least"], waited + 0.4)
 
@@ -133,10 +134,9 @@ class Reports(KeyTest):
         self.assertRaises(ApiError, self.client().put, self.table, pk="failed")
         for key in "other", "failed":
             self.client(EUROPE).put(self.table, pk=key)
-            report = self.cluster.command("report", "--json")
+            report = self.report()
             self.assertEqual(report["figures"]["unretried"], key == "other")
-            self.assertEqual("1 failed write without a retry" in report["verdict"], key == "other")
-            self.assertEqual("1 failed write had no retry" in report["summary"][1], key == "other")
+            self.assertEqual([note["count"] for note in notes.every(report, "no_retry")], [1] * (key == "other"))
 
     def test_a_batch_that_writes_nothing_is_graded_by_its_gravest_error(self):
         usa, insert = self.client(), "INSERT INTO {} VALUE {{'pk': '{}'}}".format
@@ -146,9 +146,9 @@ class Reports(KeyTest):
                 for pair in itertools.permutations((other, insert(self.table, "a"))):
                     usa.call("BatchExecuteStatement", Statements=[{"Statement": text} for text in pair])
         usa.put(self.table, pk="a")
-        summary = self.shown("report", "--out", self.file({}))
-        self.assertIn("8 of 10 requests failed or got no answer. 8 of them were throttled.", summary)
-        self.assertIn("The failover time was", summary)
+        report = self.report()
+        notes.one(report, "errors", count=8, requests=10, throttled=8)
+        self.assertIsInstance(notes.one(report, "failover")["duration"], float)
 
     def test_a_statement_on_an_absent_table_is_no_good_write(self):
         self.cluster.make_global(self.table, self.regions)
@@ -159,8 +159,8 @@ class Reports(KeyTest):
             self.client(USA if number < 15 else EUROPE).call("BatchExecuteStatement", Statements=[
                 {"Statement": f"INSERT INTO {table} VALUE {{'pk': '{number}'}}"} for table in (self.table, "ledger")])
             time.sleep(0.1)
-        report = self.cluster.command("report", "--json")
-        self.assertRegex(" ".join(report["summary"]), "refused at least 25 statements .* on table ledger")
+        report = self.report()
+        notes.one(report, "refused_statements", count=25, table="ledger")
         self.assertEqual(report["figures"]["writes"], 14 * 2 + 1 + 25)
 
     def test_an_outage_that_the_program_avoids_bounds_rto(self):
@@ -174,9 +174,9 @@ class Reports(KeyTest):
                 self.client(EUROPE).put(self.table, pk="b")
                 if verb == "kms.disable":
                     usa.put("log", pk="a")
-                self.assertIsNone(self.cluster.command("report", "--json")["bounds"]["rto"]["at_most"])
+                self.assertIsNone(self.report()["bounds"]["rto"]["at_most"])
             usa.put(self.table, pk="a")
-            self.assertGreater(self.cluster.command("report", "--json")["bounds"]["rto"]["at_most"], sleep / 2)
+            self.assertGreater(self.report()["bounds"]["rto"]["at_most"], sleep / 2)
 
     def test_a_retry_with_another_body_may_repeat_its_write(self):
         usa = self.client()
@@ -184,11 +184,11 @@ class Reports(KeyTest):
         self.cluster.command("request", "lost-answer", "--operation", "PutItem")
         self.assertRaises(Unknown, usa.put, self.table, pk="a", at=1)
         self.client().put(self.table, pk="b")
-        self.assertEqual(self.cluster.command("report", "--json")["figures"]["repeated_writes"], 0)
+        self.assertEqual(self.figures()["repeated_writes"], 0)
         self.client().put(self.table, pk="a", at=2)
-        report = self.cluster.command("report", "--json")
+        report = self.report()
         self.assertEqual(report["bounds"]["repeated_writes"], {"at_least": 0, "at_most": 1})
-        self.assertIn("1 write without a full success may have been sent again", " ".join(report["summary"]))
+        self.assertEqual(notes.doubts(report, "repeated_writes"), ["perhaps_repeated"])
 
 
 if __name__ == "__main__":

@@ -203,7 +203,7 @@ def compare(drill, oracle):
     drill.expect_figures(writes=len(oracle.promised), rpo_count=len(rpo), lost_updates=len(pairs) - len(rpo),
                          lost_other=0)
     # A new write after an unanswered one looks like a retry with another body.
-    repeats = json.loads((drill.out / "figures.json").read_text())["bounds"].get("repeated_writes", {})
+    repeats = drill.report["bounds"].get("repeated_writes", {})
     expect.assertEqual(repeats.get("at_least", drill.figures["repeated_writes"]), 0)
     least, most = (len({(write["table"], write["key"]) for write in rpo
                         if holds(state in ("gone", "older") for state in oracle.item_states(write))})

@@ -14,6 +14,7 @@ from contextlib import closing
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
+import notes
 from cluster import DEADLINE, EUROPE, TIDEMARK, USA, Client, ClusterTest, item, main, wait_until
 from openapi_check import OpenApiCheck
 
@@ -422,7 +423,7 @@ class Scenario(unittest.TestCase):
             done = subprocess.run([TIDEMARK, "chaos", *words], text=True, capture_output=True, check=False,
                                   timeout=4 * DEADLINE)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-            self.assertRegex(" ".join(done.stdout.split()), "pass: .*Never handled: 0.*each replica's stream has the")
+            self.assertRegex(" ".join(done.stdout.split()), "(?=.*pass: ).*Never handled: 0.*each replica's stream has")
 
     def test_a_trigger_that_is_behind_at_the_end_may_still_fire(self):
         path = Path(self.enterContext(tempfile.TemporaryDirectory()), "behind.yaml")
@@ -433,7 +434,8 @@ class Scenario(unittest.TestCase):
                         "expect: {handled_twice: '<1000'}\n")
         done = subprocess.run([TIDEMARK, "chaos", "run", path, "--out", path.parent / "run"], text=True,
                               capture_output=True, check=False, timeout=4 * DEADLINE)
-        self.assertIn("1000: at least 0", (path.parent / "run/junit.xml").read_text())
+        notes.check_explained(report := notes.of_run(path.parent / "run"))
+        self.assertEqual((report["figures"]["handled_twice"], report["bounds"]["handled_twice"]["at_least"]), (None, 0))
         self.assertIn("has not finished", " ".join(done.stdout.split()))
         self.assertRegex(" ".join(done.stdout.split()), r"function g .*Never handled: ([1-9]\d*)\..* includes \1 still")
 

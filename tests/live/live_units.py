@@ -13,6 +13,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import notes
 from cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, ClusterTest, Unknown, authorization, item, main
 from drill import Drill, json_lines
 
@@ -84,15 +85,16 @@ class Running(ClusterTest):
 
     def test_the_summary_tells_of_bad_headers_also_under_way(self):
         put(self.door, "good", {"x-tidemark-unit": "a", "x-tidemark-waited": "1.5"})
-        self.assertNotIn("ignored", self.helper.report(units="trace").summary)
+        notes.none(self.helper.report(units="trace").answer, "ignored_header")
         put(self.door, "long", {"x-tidemark-unit": "a" * 129})
         put(self.door, "latin-1", {"x-tidemark-unit": "é"})
         self.helper.pause(EUROPE)
         with self.assertRaises(Unknown):
             put(self.client(EUROPE, through_door=True, timeout=0.1), "hung", {"x-tidemark-waited": "-1"})
-        self.assertIn("Tidemark ignored the header x-tidemark-unit of 2 requests: it expects 1 to 128 bytes of UTF-8. "
-                      "Tidemark ignored the header x-tidemark-waited of 1 request: it expects a number of ",
-                      self.helper.report().summary)
+        told = notes.every(self.helper.report().answer, "ignored_header")
+        self.assertEqual([(note["header"], note["count"]) for note in told],
+                         [("x-tidemark-unit", 2), ("x-tidemark-waited", 1)])
+        self.assertIn("128 bytes", told[0]["advice"])
 
     def test_the_option_and_its_neighbours(self):
         def said(code, *words):
@@ -143,7 +145,8 @@ class Run(unittest.TestCase):
             {"unit": HOSTILE, "waited_ms": 12}, {"trace": TRACE, "ignored_headers": ["x-tidemark-waited"]},
             {"unit": "three", "waited_ms": 3}])
         self.assertEqual(named(run.lost), [("one", SHOWN, None), ("two", TRACE, TRACE)])
-        self.assertIn("x-tidemark-waited of 1 request", (run.folder / "again/report.html").read_text())
+        ignored = notes.one(run.report, "ignored_header", header="x-tidemark-waited", count=1)
+        self.assertIn(ignored["text"], (run.folder / "again/report.html").read_text())
 
 
 class Clients(ClusterTest):

@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """The failover time of a program that depends on a table outside `workload.tables`."""
 
-import json
 import sys
 import unittest
 from pathlib import Path
 
+import notes
 from cluster import EUROPE, USA, main
 from live_journal import PASS, UNKNOWN, Run
 
@@ -33,7 +33,6 @@ RECOVERS = """
 client.put("vault", pk="a")
 client.put("orders", pk="b")
 """
-REASON = "writes may have waited for a table that is not judged"
 
 
 class Waits(unittest.TestCase):
@@ -45,11 +44,11 @@ class Waits(unittest.TestCase):
                   workload={"kind": "exec", "exec": words, "tables": ["orders"]}, **more)
         self.assertEqual(ran.verdict[0], code, ran.verdict[1])
         self.assertEqual(ran.chaos("recheck", "out"), ran.verdict)
-        return json.loads(Path(ran.folder, "out/figures.json").read_text())
+        return ran.report()
 
-    def bounds(self, program, expect, code, reason=REASON, **more):
+    def bounds(self, program, expect, code, reason="unjudged_table", **more):
         figures = self.play(program, expect, code, **more)
-        self.assertIn(reason, " ".join(figures["summary"]))
+        notes.one(figures, reason)
         self.assertEqual(figures["figures"]["error_rate"], 0)
         return figures["bounds"]["failover"]["at_most"], figures["failover_from"]
 
@@ -66,7 +65,7 @@ class Waits(unittest.TestCase):
         self.assertEqual(start["table"], "vault")
 
     def test_a_table_that_keeps_failing_gives_none(self):
-        self.assertIsNone(self.bounds(THROTTLED, {"failover": "<5m"}, UNKNOWN, "leaves out the failed requests")[0])
+        self.assertIsNone(self.bounds(THROTTLED, {"failover": "<5m"}, UNKNOWN, "unjudged_errors")[0])
 
     def test_a_transaction_that_checks_a_judged_table_is_a_request(self):
         figures = self.play("""
@@ -106,8 +105,7 @@ for _ in range(50):
 command("api", "throttle", USA, "--table", "vault")
 client.put("orders", pk="b")
 command("api", "heal", USA)"""
-        self.bounds(program, {"failover": "<5m"}, UNKNOWN, "need more `budgets.operations`",
-                    budgets={"operations": 1000})
+        self.bounds(program, {"failover": "<5m"}, UNKNOWN, "too_many_items", budgets={"operations": 1000})
 
 
 if __name__ == "__main__":

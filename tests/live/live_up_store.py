@@ -16,6 +16,7 @@ from pathlib import Path
 
 import engine
 import postgresql
+import notes
 from cluster import BUILD, DEADLINE, EUROPE, JAPAN, ROOT, TIDEMARK, USA, Client, Cluster, main, wait_until
 from live_reset import ask, data_of, reset
 from openapi_check import OpenApiCheck
@@ -216,7 +217,7 @@ class Commands(StoreTest):
             ask(cluster, "POST", f"/v1/regions/{JAPAN}/kill")
             report = ask(cluster, "POST", f"/v1/regions/{JAPAN}/forget")
             self.assertEqual(report["lost"]["only_there"], [{"table": "orders", "items": 1}])
-            self.assertIn(f"{JAPAN} was forgotten.", cluster.command("report", "--out", f"{self.data}/report.html"))
+            notes.one(cluster.command("report", "--json"), "data_lost", region=JAPAN, why="forgotten")
             schema = engine.schema(self.data, JAPAN)
             count = self.server.psql(f"SELECT count(*) FROM {schema}.rows")
             ask(cluster, "POST", f"/v1/regions/{JAPAN}/restart", {"empty": True})

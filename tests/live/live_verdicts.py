@@ -12,6 +12,7 @@ import time
 import boto3
 from botocore.config import Config
 
+import notes
 from cluster import DEADLINE, EUROPE, JAPAN, REGIONS, USA, Unknown, authorization, item, wait_until
 from drill import DISK, OVERWRITTEN, PASS, WRONG, Late, command_line, expect, play_all, power_cut, wipe
 
@@ -62,7 +63,7 @@ def lines(names, why, now, operation="put"):
     return [(name, operation, why, now) for name in names]
 
 
-def judged(drill, lost, *phrases, code=PASS, **figures):
+def judged(drill, lost, code=PASS, **figures):
     drill.finish()
     expect.assertEqual([(line["key"]["pk"]["S"], line["operation"], line["why"], line["now"]) for line in drill.lost],
                        lost, drill.verdict)
@@ -70,8 +71,8 @@ def judged(drill, lost, *phrases, code=PASS, **figures):
     updates = sum(why == OVERWRITTEN for _, _, why, _ in lost)
     drill.expect_figures(rpo_count=len(lost) - updates, lost_updates=updates, **figures)
     expect.assertEqual(drill.code, code, drill.verdict)
-    for phrase in phrases:
-        expect.assertIn(phrase, drill.verdict)
+    notes.one(drill.report, "lost", count=len(lost) - updates)
+    notes.one(drill.report, "overwritten", count=updates)
 
 
 @case
@@ -81,7 +82,8 @@ def fifty_overwrites(drill):
     with doomed(drill):
         versions = [usa.raw("PutItem", {"TableName": TABLE, "Item": item(pk="hot", n=n)})[1]["x-tidemark-version"]
                     for n in range(50)]
-    judged(drill, lines(["hot"] * 50, DISK, "older"), "RPO 50 writes of 1 item", rpo_items=1, writes=53)
+    judged(drill, lines(["hot"] * 50, DISK, "older"), rpo_items=1, writes=53)
+    notes.one(drill.report, "lost_items", table=TABLE, count=50, keys=["hot"])
     expect.assertEqual([line["version"] for line in drill.lost], versions)
     age_ns = drill.events("loss")[0]["at_ns"] - drill.began_ns - drill.lost[0]["at_ns"]
     expect.assertAlmostEqual(drill.figures["rpo_seconds"], age_ns / 1e9, places=5)
@@ -129,7 +131,7 @@ def table_deleted_at_the_end(drill):
     with doomed(drill):
         put(usa, keys("lost", 7))
     drill.delete_table(TABLE, BOTH)
-    judged(drill, lines(keys("lost", 7), DISK, "deleted_later"), "RPO 7 writes", rpo_items=7)
+    judged(drill, lines(keys("lost", 7), DISK, "deleted_later"), rpo_items=7)
 
 
 @case
@@ -146,8 +148,8 @@ def tables_of_one_name(drill):
     told = wait_until("the loss is printed", lambda: re.search("us-east-1 lost (.*) acknowledged", drill.printed()))
     expect.assertEqual(told[1], "6")
     put(usa, keys("order", 9), usa.create(TABLE))
-    judged(drill, lines(keys("order", 6), DISK, "gone"), "RPO 6 writes", "has no replica outside us-east-1",
-           code=WRONG, writes=27)
+    judged(drill, lines(keys("order", 6), DISK, "gone"), code=WRONG, writes=27)
+    notes.one(drill.report, "table_lost", table=TABLE, regions=[USA])
     expect.assertEqual({line["table_id"] for line in drill.lost}, {lost_id})
 
 
@@ -302,7 +304,7 @@ def time_to_live(drill):
         wait_until("the items have expired", lambda: not drill.direct(USA).scan(table))
         put(usa, ["brief0"], table)
     judged(drill, [], writes=22, lost_other=0)
-    expect.assertNotIn("front door", drill.verdict)
+    notes.none(drill.report, "direct_writes")
 
 
 @case
@@ -316,7 +318,8 @@ def writes_at_a_regions_own_port(drill):
     with doomed(drill):
         put(drill.direct(USA), keys("direct", 3))
         put(usa, ["lost"])
-    judged(drill, lines(["lost"], DISK, "gone"), "did not pass the front door", writes=9, lost_other=0)
+    judged(drill, lines(["lost"], DISK, "gone"), writes=9, lost_other=0)
+    notes.one(drill.report, "direct_writes")
 
 
 @case
@@ -362,8 +365,10 @@ def findings_fail_a_run_only_by_their_keys(drill):
                                                       for name in ("order", "stock")])
         put(europe, ["stock"])
         europe.delete(TABLE, pk="order")
-    judged(drill, lines(["stock"], OVERWRITTEN, "written_again"), "1 deleted item came back, 1 torn transaction",
-           "the overwritten writes have no expectation", missing=1, resurrected=1, torn_transactions=1, granted_twice=0)
+    judged(drill, lines(["stock"], OVERWRITTEN, "written_again"), missing=1, resurrected=1, torn_transactions=1,
+           granted_twice=0)
+    for code in "resurrected", "torn", "unlimited":
+        notes.one(drill.report, code, count=1)
     expect.assertEqual(drill.lost[0]["item"], item(pk="stock"))
 
 
@@ -380,7 +385,8 @@ def the_last_copy_is_lost_later(drill):
     for region in (USA, JAPAN):
         drill.region("rejoin", region)
     drill.wait_equal(TABLE)
-    judged(drill, lines(["order"], DISK, "gone"), "expected missing", code=WRONG, missing=1)
+    judged(drill, lines(["order"], DISK, "gone"), code=WRONG, missing=1)
+    notes.one(drill.report, "limit_broken", about=["missing"], figure=1)
     expect.assertEqual((drill.lost[0]["region"], drill.lost[0]["lost_in"]), (USA, EUROPE))
 
 

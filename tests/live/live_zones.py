@@ -12,6 +12,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import notes
 from cluster import DEADLINE, EUROPE, TIDEMARK, USA, ApiError, Client, ClusterTest, item, main, wait_until
 from engine import COPIES
 
@@ -52,11 +53,15 @@ class Orders(ClusterTest):
         self.assertIn(words, caught.exception.message)
 
     def report(self):
-        folder = self.enterContext(tempfile.TemporaryDirectory())  # for its page
-        done = subprocess.run([TIDEMARK, "report", "--control", f"127.0.0.1:{self.cluster.control_port}"], text=True,
-                              capture_output=True, check=False, timeout=DEADLINE, cwd=folder)
+        done = subprocess.run([TIDEMARK, "report", "--json", "--control", self.cluster.control], text=True,
+                              capture_output=True, check=False, timeout=DEADLINE)
         self.assertIn(done.returncode, (0, 3), done)  # 3: some figure is unknown
-        return done.stdout
+        notes.check_explained(report := json.loads(done.stdout))
+        return report
+
+    def effect(self, scope):
+        """The Region's own account of the stop."""
+        return notes.one(self.report(), "fault", regions=[USA], scope=scope)["effect"]
 
     def restart(self):
         self.command("region", "kill", USA)
@@ -77,7 +82,7 @@ class Zones(Orders):
         self.command("zone", "start", USA, "a")
         for put in puts.values():
             put.result(DEADLINE)
-        self.assertRegex(self.report(), rf"zone a of {USA} was stopped: [12] of 4 ranges of orders had no leader for "
+        self.assertRegex(self.effect("zone a"), r"^[12] of 4 ranges of orders had no leader for "
                          rf".+ s, and {len(stalled)} requests waited; batches left {len(stalled)} keys unprocessed")
 
     def test_a_batch_of_statements_is_one_request(self):
@@ -87,7 +92,7 @@ class Zones(Orders):
         wait_until("it waits", self.waits)
         self.command("zone", "stop", USA, "b")
         batch.result(DEADLINE)
-        self.assertRegex(self.report(), "1 request waited.* and 1 request failed")
+        self.assertRegex(self.effect("zone a") + self.effect("zone b"), "1 request waited.* and 1 request failed")
 
     def test_many_waiters_do_not_block_the_front_door(self):
         self.command("zone", "stop", USA, "a")
@@ -114,7 +119,7 @@ class Zones(Orders):
             self.assertIn(f"zone.stop  {USA}  zone c", self.command(*words))
         self.command("fault", "end")
         self.assertEqual(put.exception(DEADLINE).type, "ResourceNotFoundException")
-        self.assertIn("and 1 request waited", self.report())
+        self.assertIn("and 1 request waited", self.effect("zone c"))
 
     @unittest.skipIf(COPIES, "copies without a quorum hold up replication too; see live_copies.py")
     def test_two_zones_refuse_clients_but_not_replication_until_healed(self):
@@ -123,8 +128,9 @@ class Zones(Orders):
         self.command("zone", "stop", USA, "c", status=1)
         self.command("fault", "zone.stop", f"region={USA}", "zone=c", status=1)
         self.assert_fails("zones are stopped", self.put, "refused")
-        self.assertRegex(self.report(), r"no quorum for (less than )?[\d.]+ s, and 1 request failed "
-                                        r"\(.* both zones\). This fault still lasts")
+        self.assertRegex(self.effect("zone a") + self.effect("zone b"),
+                         r"no quorum for (less than )?[\d.]+ s, and 1 request failed \(.* both zones\)")
+        notes.none(self.report(), "fault_ended")
         self.restart()
         self.assertIn("zones a:stopped b:stopped c:up, no quorum of zones", self.command("status"))
         self.assert_fails("zones are stopped", self.put, "refused")
@@ -133,7 +139,8 @@ class Zones(Orders):
         self.assertFalse(self.shows("refused"))
         self.command("heal")
         self.assertEqual(self.stalled_keys(), [])
-        self.assertIn("before the Region's restart is unknown; afterwards 1 request failed", self.report())
+        self.assertIn("before the Region's restart is unknown; afterwards 1 request failed",
+                      self.effect("zone a") + self.effect("zone b"))
 
     def test_without_metadata_only_a_table_in_use_is_served(self):
         self.db.create("unused")
@@ -144,7 +151,7 @@ class Zones(Orders):
             self.put(key)
             self.assert_fails("metadata", self.db.get, "unused", pk=key)
         self.assert_fails("metadata", self.db.describe, "orders")
-        self.assertIn(f"metadata of {USA} was stopped: 101 requests failed", self.report())
+        self.assertIn("101 requests failed", notes.one(self.report(), "fault", verb="metadata.stop")["effect"])
         self.restart()
         self.assert_fails("metadata", self.put, "cold")
         self.command("metadata", "start", USA)
@@ -180,9 +187,10 @@ class Scenario(unittest.TestCase):
             done = subprocess.run([TIDEMARK, "chaos", *words], text=True, capture_output=True, check=False,
                                   timeout=4 * DEADLINE)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-            self.assertIn("linearizable", done.stdout)
-            page = (words[-1] / "report.html").read_text()
-            self.assertRegex(page, rf"zone c of {EUROPE} was stopped: \d of 4 ranges")
+            notes.one(report := notes.of_run(words[-1]), "linearizable")
+            stop = notes.one(report, "fault", regions=[EUROPE], scope="zone c")
+            self.assertRegex(stop["effect"], r"^\d of 4 ranges")
+            self.assertIn(stop["text"], (words[-1] / "report.html").read_text())
 
 
 if __name__ == "__main__":

@@ -45,4 +45,4 @@ class Minutes(Cluster):
 
     def summary(self):
         """The verdict on writes is unknown, because the tests send them to the Regions' own ports."""
-        return self.command("report", "--out", f"{self.data}/report.html", status=3)
+        return " ".join(self.command("report", "--out", f"{self.data}/report.html", status=3).split())

@@ -15,7 +15,7 @@ from pathlib import Path
 from browser import Browser
 from cluster import DEADLINE, EUROPE, ROOT, USA, Cluster, wait_until
 
-CONSOLE_WIDTH, CONSOLE_HEIGHT, REPORT_WIDTH, REPORT_HEIGHT = 1440, 975, 1100, 545
+CONSOLE_WIDTH, CONSOLE_HEIGHT, REPORT_WIDTH, REPORT_HEIGHT = 1440, 1180, 1100, 500
 
 
 def lose_a_region(cluster: Cluster) -> None:

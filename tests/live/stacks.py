@@ -5,6 +5,7 @@ import json
 import shlex
 import sys
 
+import notes
 from cluster import EUROPE, ROOT, USA, Client, Cluster, Unknown, wait_until
 
 SERVICE = shlex.join([sys.executable, "-S", f"{ROOT}/tests/live/stacks_service.py"])
@@ -53,7 +54,6 @@ class Stacks(Cluster):
             client.close()
 
     def report(self):
-        return self.ask("GET", "/v1/live-report?format=json")
-
-    def told(self):
-        return " ".join(self.report()["users"]["summary"])
+        report = self.ask("GET", "/v1/live-report?format=json")
+        notes.check_explained(report)
+        return report

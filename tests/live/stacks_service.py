@@ -61,6 +61,10 @@ class Service(BaseHTTPRequestHandler):
     def on_status(self, status):
         self.answer(int(status))
 
+    def on_sleep(self, seconds):
+        time.sleep(float(seconds))
+        self.answer(200)
+
     def on_echo(self):
         self.answer(200, self.body())
 

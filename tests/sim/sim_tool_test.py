@@ -119,14 +119,14 @@ class Sim(ToolTest):
         svg = self.path("lost.svg")
         done = run("--scenario", path, "--first", "3", "--diagram", svg)
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
-        self.assertIn("NO   rpo_count 0", done.stdout)
+        self.assertRegex(done.stdout, r"(?m)^ *rpo_count 0 +BROKEN")
         self.assertRegex(done.stdout, r"(?m)^1 fault needed, \d+ operations:$")
         self.assertIn("disk.wipe", done.stdout)
         self.assertNotIn("clock.offset", done.stdout)
         command = re.search(r"(?m)^run it again: (.*) --trace$", done.stdout)[1]
         repeated = run(*shlex.split(command)[2:])
         self.assertEqual(repeated.returncode, 1)
-        self.assertIn("NO   rpo_count 0", repeated.stdout)
+        self.assertRegex(repeated.stdout, r"(?m)^ *rpo_count 0 +BROKEN")
         whole = run("--scenario", path, "--first", "3", "--luck", "0")  # with --luck it is not made smaller
         self.assertEqual(done.stdout.splitlines()[0], whole.stdout.splitlines()[0])
         self.assertIn("\nsmaller run: " + repeated.stdout.splitlines()[0].partition(": ")[2], done.stdout)

@@ -138,7 +138,8 @@ static void test_any_number_of_shares_gives_one_result(void **state)
             "3 runs (in 2 of them, no write was acknowledged)\n"
             "  failover: median 5 ms, 99 % at most 9 ms, worst 9 ms (seed 9); unknown in 2 runs "
             "(only its bounds are known)\n"
-            "  RTO: median 0 ms, 99 % at most 0 ms, worst never (seed 7); no end seen in 1 run\n"
+            "  Region's recovery: median 0 ms, 99 % at most 0 ms, worst never (seed 7); "
+            "no end seen in 1 run\n"
             "  seed 50: loss\n    again: tidemark chaos run loss\n"
             "  seed 100: loss\n    again: tidemark chaos run loss\n");
         assert_int_equal(campaign.figures[SHARE_FAILOVER].worst, 9000009);

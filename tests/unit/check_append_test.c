@@ -153,7 +153,7 @@ static void test_planted(void **state)
     uint32_t first = list(&history, HISTORY_READ, 0, 6, 7, values, 3);
     uint32_t last = list(&history, HISTORY_READ, 0, 8, 9, values, 4);
     history.ops[last].final = true;
-    expect_append(&history, &strong, VERDICT_OK, "3 appends to 1 list, 0 lost");
+    expect_append(&history, &strong, VERDICT_OK, "appended=3 items=1 lost=0");
 
     uint64_t *seen = history.values + history.ops[first].list_at;
     seen[1] = 2, seen[2] = 3;
@@ -167,7 +167,7 @@ static void test_planted(void **state)
     seen[2] = 2;
 
     history.ops[last].list_count = 2; /* 2 was seen, and is gone */
-    expect_append(&history, &eventual, VERDICT_OK, "1 lost");
+    expect_append(&history, &eventual, VERDICT_OK, "lost=1");
     expect_append(&history, &strong, VERDICT_WRONG, "must precede it");
     history.ops[last].list_count = 4;
     history.ops[3].outcome = HISTORY_FAILED;

@@ -185,13 +185,13 @@ static void test_clean(void **state)
 {
     (void)state;
     struct history history = new_history();
-    expect_chain(&history, &strong, VERDICT_OK, "0 operations");
+    expect_chain(&history, &strong, VERDICT_OK, "operations=0");
     for (uint32_t i = 0; i < 100; i++) {
         put(&history, 0, i % 7, 10 * i + 1, 10 * i + 4, i + 1, i < 7 ? 0 : i - 6);
         get(&history, 1, i % 7, 10 * i + 3, 10 * i + 9, i + 1);
     }
-    expect_chain(&history, &strong, VERDICT_OK, "200 operations, linearizable");
-    expect_chain(&history, &eventual, VERDICT_OK, "0 writes were overwritten unseen");
+    expect_chain(&history, &strong, VERDICT_OK, "operations=200");
+    expect_chain(&history, &eventual, VERDICT_OK, "forks=0 late=0");
     history_deinit(&history);
 }
 
@@ -257,7 +257,7 @@ static void test_segments_cross(void **state)
     get(&history, 0, 0, 6, 7, 10);
     get(&history, 0, 0, 3, 4, 30);
     expect_chain(&history, &strong, VERDICT_WRONG, "two runs of writes");
-    expect_chain(&history, &eventual, VERDICT_OK, "0 writes were overwritten unseen");
+    expect_chain(&history, &eventual, VERDICT_OK, "forks=0 late=0");
     history_deinit(&history);
 }
 
@@ -268,8 +268,7 @@ static void test_unusable(void **state)
     put(&history, 0, 0, 1, 2, 10, 0);
     put(&history, 0, 0, 3, 4, 10, 10);
     expect_chain(&history, &strong, VERDICT_UNKNOWN, "two writes of one value");
-    expect_chain(&history, &eventual, VERDICT_OK,
-                 "0 writes were overwritten unseen, and 2 of which nobody can tell");
+    expect_chain(&history, &eventual, VERDICT_OK, "forks=0 late=0 unjudged=2");
     history_deinit(&history);
     history = new_history();
     put(&history, 0, 0, 1, 2, 10, 0);
@@ -300,8 +299,7 @@ static void test_forks(void **state)
     struct chain_forks forks;
     struct verdict verdict;
     check_chain(&history, &eventual, &forks, &verdict);
-    expect_verdict(&verdict, VERDICT_OK, "2 writes were overwritten unseen");
-    assert_int_equal(verdict_get(&verdict, "forks"), 2);
+    expect_verdict(&verdict, VERDICT_OK, "forks=2 late=0");
     assert_int_equal(forks.count, 2);
     assert_int_equal(forks.at[0].loser, other);
     assert_int_equal(forks.at[0].rival, first);

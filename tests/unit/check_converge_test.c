@@ -102,7 +102,7 @@ static void test_phantoms(void **state)
     op.written = 20;
     add(&history, &op);
     struct converge_item items[] = {{.key = 1, .value = 10}, {.key = 2, .element = 20}};
-    expect_items(&history, items, 2, VERDICT_OK, "2 items, alike in 1 region");
+    expect_items(&history, items, 2, VERDICT_OK, "items=2 regions=1");
     items[0].value = 11;
     expect_items(&history, items, 2, VERDICT_OK, "");
     items[0].value = 12;

@@ -122,7 +122,7 @@ static void test_planted(void **state)
     last_look(&history, 0, 0, 20, 4);
     struct verdict verdict;
     check_counter(&history, &strong, &verdict);
-    expect_verdict(&verdict, VERDICT_OK, "3 additions to 1 counter, 0 lost");
+    expect_verdict(&verdict, VERDICT_OK, "acked=3 items=1 lost=0");
     assert_int_equal(verdict_get(&verdict, "final_min"), 3);
     assert_int_equal(verdict_get(&verdict, "final_max"), 4);
     verdict_deinit(&verdict);
@@ -137,7 +137,7 @@ static void test_planted(void **state)
     history.ops[3].value = 4;
     history.ops[4].value = 2;
     expect_counter(&history, &strong, VERDICT_WRONG, "before one began that is less");
-    expect_counter(&history, &eventual, VERDICT_OK, "1 lost");
+    expect_counter(&history, &eventual, VERDICT_OK, "lost=1");
     history.ops[4].value = 5;
     expect_counter(&history, &strong, VERDICT_WRONG, "more than can have been added");
     history_deinit(&history);
@@ -163,7 +163,7 @@ static void test_not_its_business(void **state)
     uint32_t by_two = plus(&history, 1, 2, 2);
     history.ops[by_two].written = 2;
     put(&history, 0, 1, 1, 2, 5, 0);
-    expect_counter(&history, &strong, VERDICT_OK, "0 counters");
+    expect_counter(&history, &strong, VERDICT_OK, "items=0");
     history.ops[by_two].written = 1;
     history.ops[by_two].saw = HISTORY_SAW_NOTHING;
     expect_counter(&history, &strong, VERDICT_UNKNOWN, "did not ask");

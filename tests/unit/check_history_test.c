@@ -167,7 +167,7 @@ static void test_verdict(void **state)
     assert_int_equal(verdict.op_count, VERDICT_OPS_MAX);
     verdict.op_count = 2;
     verdict_figure(&verdict, "n", 5);
-    verdict_conclude(&verdict, &history, "fine");
+    verdict_conclude(&verdict, &history);
     expect_verdict(&verdict, VERDICT_WRONG, "first of 2");
     assert_int_equal(verdict.op_count, 2);
     assert_int_equal(verdict.ops[0], early);
@@ -197,7 +197,7 @@ static void test_findings(void **state)
     }
     assert_false(verdict_worsen(&verdict, VERDICT_WRONG, "too many"));
     assert_int_equal(verdict.untold, 2);
-    verdict_conclude(&verdict, &history, "fine");
+    verdict_conclude(&verdict, &history);
     expect_verdict(&verdict, VERDICT_WRONG, "first");
     assert_int_equal(verdict.op_count, 1);
     assert_true(bytes_is(buf_view(&verdict.more[0].text), "more 0"));

@@ -135,7 +135,7 @@ static void test_a_true_ledger(void **state)
         world_settle(world, 0);
         struct verdict verdict;
         judge_ledgers(world, 0, &verdict);
-        expect_verdict(&verdict, VERDICT_OK, "each in a ledger");
+        expect_verdict(&verdict, VERDICT_OK, "missing=0");
         assert_int_equal(verdict_get(&verdict, "unjudged"), 0);
         forks += verdict_get(&verdict, "forks");
         verdict_deinit(&verdict);
@@ -270,7 +270,7 @@ static void test_ledgers_with_deletions(void **state)
         assert_true(found.count >= dropped);
         verdict_deinit(&verdict);
         judge_ledgers(world, 0, &verdict);
-        expect_verdict(&verdict, VERDICT_OK, "in a ledger");
+        expect_verdict(&verdict, VERDICT_OK, "missing=0");
         forks += verdict_get(&verdict, "forks");
         pairs += verdict_get(&verdict, "pairs");
         unjudged += verdict_get(&verdict, "unjudged");
@@ -311,7 +311,7 @@ static void test_losses_with_deletions(void **state)
             const struct rpo_options options = {.rows = world->rows, .row_count = world->row_count};
             struct verdict verdict;
             check_lost_by_value(&world->history, &options, NULL, &verdict);
-            expect_verdict(&verdict, VERDICT_OK, " lost, ");
+            expect_verdict(&verdict, VERDICT_OK, "lost_other=0");
             assert_int_equal(verdict_get(&verdict, "unjudged"), 0);
             assert_true(verdict_get(&verdict, "lost_lww") >= world_dropped(world));
             lww += verdict_get(&verdict, "lost_lww");
@@ -360,7 +360,7 @@ static void test_losses(void **state)
         struct rpo_losses losses;
         struct verdict verdict;
         check_lost_by_value(&world->history, &options, &losses, &verdict);
-        expect_verdict(&verdict, VERDICT_OK, " lost, ");
+        expect_verdict(&verdict, VERDICT_OK, "lost_other=0");
         assert_int_equal(losses.count, unreplicated + lww);
         assert_int_equal(verdict_get(&verdict, "rpo_count"), unreplicated);
         assert_int_equal(verdict_get(&verdict, "lost_lww"), lww);
@@ -399,7 +399,7 @@ static void test_planted_rows(void **state)
     put(&history, 1, 0, 3, 4, 3, 1);
     last_look(&history, 0, 0, 9, 2);
     struct ledgers_row row = {.winner = 2, .loser = 3};
-    expect_row(&history, row, VERDICT_OK, "1 write was overwritten unseen, each");
+    expect_row(&history, row, VERDICT_OK, "forks=1 excused=0 open=0 missing=0");
     expect_row(&history, (struct ledgers_row){.winner = 3, .loser = 2}, VERDICT_WRONG,
                "3 was overwritten, and no ledger says so");
     expect_row(&history, (struct ledgers_row){.winner = 2, .loser = 1}, VERDICT_WRONG,

@@ -37,7 +37,7 @@ static void test_unreplicated(void **state)
     struct rpo_losses losses;
     struct verdict verdict;
     check_lost_by_value(&history, &fault_at_50, &losses, &verdict);
-    expect_verdict(&verdict, VERDICT_OK, "3 acknowledged writes; 2 lost, 0 overwritten");
+    expect_verdict(&verdict, VERDICT_OK, "acked=3 rpo_count=2 lost_lww=0");
     assert_int_equal(verdict_get(&verdict, "rpo_ns"), 30);
     assert_int_equal(verdict_get(&verdict, "rpo_bytes"), 150);
     assert_int_equal(verdict_get(&verdict, "info"), 1);

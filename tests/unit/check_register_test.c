@@ -160,7 +160,7 @@ static void test_planted(void **state)
     assert_true(names_op(&verdict, 33 * 4 + 2) && !names_op(&verdict, 33 * 4 + 3));
     verdict_deinit(&verdict);
     history.ops[33 * 4 + 2].expected = 2;
-    expect_register(&history, &(struct register_options){0}, VERDICT_OK, "240 operations");
+    expect_register(&history, &(struct register_options){0}, VERDICT_OK, "operations=240");
     history_deinit(&history);
 }
 

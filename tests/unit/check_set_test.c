@@ -171,10 +171,10 @@ static void test_planted(void **state)
     uint64_t values[] = {4, 3, 2, 1, 5, 6};
     uint32_t first = list(&history, HISTORY_SCAN, 0, 60, 61, values, 5);
     uint32_t last = list(&history, HISTORY_SCAN, 0, 70, 71, values, 5);
-    expect_set(&history, &strict, VERDICT_OK, "5 elements, 0 lost, 0 stale");
+    expect_set(&history, &strict, VERDICT_OK, "elements=5 lost=0 stale=0");
 
     history.ops[first].list_count = 3; /* misses 1 and 5, which come back */
-    expect_set(&history, &plain, VERDICT_OK, "1 stale");
+    expect_set(&history, &plain, VERDICT_OK, "stale=1");
     expect_set(&history, &strict, VERDICT_WRONG, "element 1: known, and missed by a strong scan");
     history.ops[first].strong = false;
     expect_set(&history, &strict, VERDICT_OK, "");
@@ -188,7 +188,7 @@ static void test_planted(void **state)
     assert_int_equal(verdict_get(&verdict, "lost"), 2);
     assert_int_equal(verdict_get(&verdict, "lost_info"), 1);
     verdict_deinit(&verdict);
-    expect_set(&history, &loose, VERDICT_OK, "2 lost");
+    expect_set(&history, &loose, VERDICT_OK, "lost=2");
     history.ops[last].list_count = 5;
 
     history.ops[last].list_count = 6;
@@ -236,7 +236,7 @@ static void test_large(void **state)
             list(&history, HISTORY_SCAN, 0, i + 1, i + 1, values, i);
     }
     list(&history, HISTORY_SCAN, 0, COUNT + 1, COUNT + 1, values, COUNT);
-    expect_set(&history, &strict, VERDICT_OK, "20000 elements");
+    expect_set(&history, &strict, VERDICT_OK, "elements=20000");
     history_deinit(&history);
 }
 

@@ -313,7 +313,7 @@ static void test_strong_late_effect(void **state)
     get(&history, 2, 0, 30, 31, 1);
     struct verdict verdict;
     check_staleness(&history, &strict, NULL, &verdict);
-    expect_verdict(&verdict, VERDICT_OK, "1 read, 0 stale");
+    expect_verdict(&verdict, VERDICT_OK, "reads=1 stale=0");
     verdict_deinit(&verdict);
     put(&history, 1, 0, 32, 33, 3, 1);
     get(&history, 2, 0, 40, 41, 1);

@@ -14,16 +14,18 @@ static void test_lost_updates_in_doubt(void **state)
     static const struct {
         const char *expect;
         enum outcome_exit exit;
-        const char *part;
+        const char *notes;
     } cases[] = {
         {"{lost_updates: 0}", OUTCOME_UNKNOWN,
-         "unknown: expected lost_updates 0, and 1 write is in doubt (RPO 0 writes, failover time "
-         "0.001 ms, errors over 0.001 ms, 1 failed write without a retry, 0 overwritten writes, 1 "
-         "not judged"},
-        {"{lost_updates: '<=1'}", OUTCOME_PASS, ", 0 overwritten writes, 1 not judged"},
-        {"{lost_updates: '>1'}", OUTCOME_WRONG, "expected lost_updates >1, but got at least 0"},
+         "limit_unknown {'label':'lost_updates 0'} writes_in_doubt lost {'count':0} failover "
+         "{'duration':1e-6} errors {'failed_writes':1,'duration':null} overwritten "
+         "{'count':{'at_least':0,'at_most':1}}"},
+        {"{lost_updates: '<=1'}", OUTCOME_PASS,
+         "limit_kept overwritten {'count':{'at_least':0,'at_most':1}}"},
+        {"{lost_updates: '>1'}", OUTCOME_WRONG,
+         "limit_broken {'figure':{'at_least':0,'at_most':1}}"},
         {"{ledger_complete: true}", OUTCOME_UNKNOWN,
-         "expected ledger_complete true, and not all of what the ledgers tell can be judged"},
+         "limit_unknown {'label':'ledger_complete true'} writes_in_doubt"},
     };
     for (size_t i = 0; i < array_len(cases); i++) {
         struct made made;
@@ -35,7 +37,7 @@ static void test_lost_updates_in_doubt(void **state)
         put(history, 1, 0, 10, 11, 2, 0);
         last_look(history, 0, 0, 11 * SECOND_NS, 2);
         judge(&made);
-        expect_exit(&made, cases[i].exit, cases[i].part);
+        expect_exit(&made, cases[i].exit, cases[i].notes);
         free_run(&made);
     }
 }
@@ -54,8 +56,10 @@ static void test_table_gone(void **state)
         made.outcome.lost_ns = 5 * SECOND_NS;
         made.outcome.lost_regions = 1;
         judge(&made);
-        expect_exit(&made, OUTCOME_WRONG, "wrong: tables: the table itself is gone in us-east-1, ");
-        expect_exit(&made, OUTCOME_WRONG, ": everything that was acknowledged is lost (RPO 2 ");
+        expect_exit(&made, OUTCOME_WRONG,
+                    "check_failed {'check':'tables','finding':'the table itself is gone in "
+                    "us-east-1, *: everything that was acknowledged is lost'}");
+        assert_notes(&made.outcome, "lost {'count':2}");
         assert_true(actual(&made, 0) == 2);
         free_run(&made);
     }
@@ -67,7 +71,7 @@ static void test_table_gone(void **state)
     add(&made.outcome.history, &op);
     made.outcome.gone_regions = (UINT64_C(1) << made.outcome.scenario->cluster.data_count) - 1;
     judge(&made);
-    expect_exit(&made, OUTCOME_WRONG, "RPO 1 write");
+    expect_exit(&made, OUTCOME_WRONG, "lost {'count':1}");
     free_run(&made);
 }
 
@@ -92,8 +96,10 @@ static void test_rpo_unknown(void **state)
             made.outcome.region_rpo_why = "not counted: several losses";
         judge(&made);
         expect_exit(&made, i < 2 ? OUTCOME_HARNESS : OUTCOME_UNKNOWN,
-                    i < 2 ? "interrupted by SIGINT (RPO unknown" : "not counted: several losses");
-        assert_null(strstr(made.outcome.verdict, "RPO 0"));
+                    i < 2 ? "run_failed {'why':'interrupted by SIGINT'}"
+                          : "losses_uncounted {'why':'not counted: several losses'}");
+        assert_notes(&made.outcome,
+                     i == 0 ? "lost {'count':{'at_least':0,'at_most':1}}" : "lost_unknown !lost");
         assert_false(made.outcome.expects[0].known);
         free_run(&made);
     }
@@ -144,7 +150,7 @@ static void test_recount_of_a_deletion(void **state)
     made.outcome.region_rpo_count = 0;
     judge(&made);
     assert_int_equal(verdict_get(&measure_check(&made.outcome, "rpo")->verdict, "lost_lww"), 1);
-    expect_exit(&made, OUTCOME_PASS, "pass: RPO 0 writes");
+    expect_exit(&made, OUTCOME_PASS, "lost {'count':0}");
     free_run(&made);
 }
 

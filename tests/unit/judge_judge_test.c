@@ -54,8 +54,8 @@ static void test_pass(void **state)
     made.outcome.converged_ns = 9 * SECOND_NS;
     judge(&made);
     expect_exit(&made, OUTCOME_PASS,
-                "pass: RPO 0 writes, no write took longer than 5 ms, all Regions equal within 1 s "
-                "after healing");
+                "lost {'count':0} slowest_write {'duration':0.005} converged {'duration':1} passed "
+                "{'count':7}");
     for (uint32_t i = 0; i < 6; i++)
         assert_true(made.outcome.expects[i].holds);
     assert_true(actual(&made, 6) == 1e9);
@@ -74,15 +74,15 @@ static void test_wrong(void **state)
     made.outcome.ledger_count = 1;
     judge(&made);
     expect_exit(&made, OUTCOME_WRONG,
-                "wrong: expected lost_updates 0, but got 1 (RPO 0 writes, no write took longer "
-                "than 5 ms, 1 overwritten");
+                "limit_broken {'label':'lost_updates 0','figure':1} lost {'count':0} slowest_write "
+                "{'duration':0.005} overwritten {'count':1}");
     free_run(&made);
 
     make_run(&made, "eventual", LWW, "{phantoms: '<9'}"); /* a checker, whatever is expected */
     make_clean(&made);
     get(&made.outcome.history, 0, 1, 4 * SECOND_NS, 4 * SECOND_NS + 1, 77);
     judge(&made);
-    expect_exit(&made, OUTCOME_WRONG, "wrong: chain: ");
+    expect_exit(&made, OUTCOME_WRONG, "check_failed {'check':'chain'}");
     assert_true(actual(&made, 0) == 1);
     free_run(&made);
 
@@ -91,7 +91,7 @@ static void test_wrong(void **state)
     made.outcome.scans = make_scans(&made, 2);
     made.outcome.scan_count = 2;
     judge(&made);
-    expect_exit(&made, OUTCOME_WRONG, "wrong: converge: ");
+    expect_exit(&made, OUTCOME_WRONG, "check_failed {'check':'converge'} diverged");
     assert_true(actual(&made, 0) == 0);
     free_run(&made);
 }
@@ -104,21 +104,23 @@ static void test_harness(void **state)
     make_clean(&made);
     made.outcome.harness = "no port";
     judge(&made);
-    expect_exit(&made, OUTCOME_HARNESS, "harness error: no port (RPO 0");
+    expect_exit(&made, OUTCOME_HARNESS, "run_failed {'why':'no port'} lost {'count':0}");
     free_run(&made);
 
     make_run(&made, "eventual", LWW, "{lost_updates: 0}");
     make_clean(&made);
     make_fault(&made, VERB_LINK_CUT, 5, 6)->effective = false;
     judge(&made);
-    expect_exit(&made, OUTCOME_HARNESS, "fault loss (link.cut us-east-1) hit nothing: seen");
+    expect_exit(
+        &made, OUTCOME_HARNESS,
+        "fault_missed {'id':'loss','verb':'link.cut','target':'us-east-1','evidence':'seen'}");
     free_run(&made);
 
     make_run(&made, "eventual", LWW, "{lost_updates: 0}");
     make_clean(&made);
     make_fault(&made, VERB_LINK_CUT, 5, 6)->refused = true;
     judge(&made);
-    expect_exit(&made, OUTCOME_HARNESS, "could not be begun");
+    expect_exit(&made, OUTCOME_HARNESS, "fault_refused {'id':'loss'}");
     free_run(&made);
 
     make_run(&made, "eventual", LWW, "{lost_updates: 0}"); /* drawn ones may meet each other */
@@ -126,7 +128,7 @@ static void test_harness(void **state)
     make_fault(&made, VERB_LINK_CUT, 5, 6)->refused = true;
     made.scenario.phases[0].faults[0].drawn = true;
     judge(&made);
-    expect_exit(&made, OUTCOME_PASS, "pass");
+    expect_exit(&made, OUTCOME_PASS, "passed !fault_refused");
     free_run(&made);
 }
 
@@ -137,14 +139,17 @@ static void test_unknown(void **state)
     make_run(&made, "eventual", LWW, "{lost_updates: 0, converge: '<1s'}"); /* also slow */
     put(&made.outcome.history, 0, 0, 1, 2, 1, 0);                           /* and no last look */
     judge(&made);
-    expect_exit(&made, OUTCOME_UNKNOWN, "unknown: rpo: 1 acknowledged write is on items that no");
+    expect_exit(
+        &made, OUTCOME_UNKNOWN,
+        "check_unknown {'check':'rpo','finding':'1 acknowledged write is on items that no*'}");
     free_run(&made);
 
     make_run(&made, "eventual", LWW, "{converged: true}"); /* nothing was scanned */
     make_clean(&made);
     judge(&made);
-    expect_exit(&made, OUTCOME_UNKNOWN,
-                "expected converged true, and there was nothing to measure");
+    expect_exit(
+        &made, OUTCOME_UNKNOWN,
+        "limit_unknown {'label':'converged true'} nothing_to_measure {'metric':'converged'}");
     free_run(&made);
 }
 
@@ -155,7 +160,8 @@ static void test_slow(void **state)
     make_run(&made, "eventual", LWW, "{converge: '<=2s'}");
     make_clean(&made);
     judge(&made);
-    expect_exit(&made, OUTCOME_SLOW, "too slow: expected converge <=2s, but got never");
+    expect_exit(&made, OUTCOME_SLOW,
+                "limit_broken {'label':'converge <=2s','figure':{'at_least':'never'}}");
     assert_true(isinf(actual(&made, 0)));
     free_run(&made);
 
@@ -169,21 +175,21 @@ static void test_slow(void **state)
                                                            .effective = true};
     made.outcome.converged_ns = 9 * SECOND_NS;
     judge(&made);
-    expect_exit(&made, OUTCOME_SLOW, "expected converge <=2s, but got 3 s");
+    expect_exit(&made, OUTCOME_SLOW, "limit_broken {'label':'converge <=2s','figure':3}");
     free_run(&made);
 
     make_run(&made, "eventual", LWW, "{lost_updates: 0}");
     make_clean(&made);
     made.outcome.phases[0].timed_out = true;
     judge(&made);
-    expect_exit(&made, OUTCOME_SLOW, "phase only did not reach what it waits for");
+    expect_exit(&made, OUTCOME_SLOW, "phase_timed_out {'phase':'only'}");
     free_run(&made);
 
     make_run(&made, "eventual", LWW, "{lost_updates: 0}");
     make_clean(&made);
     made.outcome.stopped = "stop_if lag >1s";
     judge(&made);
-    expect_exit(&made, OUTCOME_SLOW, "stopped early: stop_if lag >1s");
+    expect_exit(&made, OUTCOME_SLOW, "stopped {'why':'stop_if lag >1s'}");
     free_run(&made);
 }
 
@@ -207,7 +213,7 @@ static void test_losses(void **state)
     made.outcome.lost_regions = 1;
     made.outcome.lost_ns = 5 * SECOND_NS;
     judge(&made);
-    expect_exit(&made, OUTCOME_PASS, "pass: RPO 2 writes (2 s)");
+    expect_exit(&made, OUTCOME_PASS, "lost {'count':2,'rpo':2}");
     assert_true(actual(&made, 0) == 2 && actual(&made, 1) == 2e9 && actual(&made, 2) == 150);
     assert_true(actual(&made, 3) == 0); /* they are the RPO's, and no lost updates besides */
     free_run(&made);
@@ -220,7 +226,7 @@ static void test_losses(void **state)
     made.outcome.exited = true;
     made.outcome.exit_code = 3;
     judge(&made);
-    expect_exit(&made, OUTCOME_PASS, "pass: RPO 5 writes");
+    expect_exit(&made, OUTCOME_PASS, "lost {'count':5}");
     free_run(&made);
 }
 
@@ -242,7 +248,7 @@ static void test_losses_of_a_program_that_never_wrote(void **state)
         assert_int_equal(made.outcome.expect_count, 7);
         for (uint32_t j = 0; j < made.outcome.expect_count; j++)
             assert_false(made.outcome.expects[j].known);
-        assert_null(strstr(made.outcome.verdict, "RPO 0"));
+        assert_notes(&made.outcome, "lost_unknown !lost");
         free_run(&made);
     }
 }
@@ -257,14 +263,13 @@ static void test_program_cut_off(void **state)
         int code;
         const char *stopped;
         enum outcome_exit exit;
-        const char *part;
+        const char *notes;
     } cases[] = {
-        {true, 143, NULL, OUTCOME_SLOW,
-         "too slow: the program was still running when the phases were over, so Tidemark ended it: "
-         "give the last phase a longer `for` (RPO 0 writes"},
-        {true, 143, "stop_if lag >1s", OUTCOME_SLOW, "too slow: stopped early: stop_if lag >1s"},
-        {false, 143, NULL, OUTCOME_WRONG, "wrong: expected exit_code 0, but got 143"},
-        {false, 3, NULL, OUTCOME_WRONG, "wrong: expected exit_code 0, but got 3"},
+        {true, 143, NULL, OUTCOME_SLOW, "program_cut_off lost {'count':0}"},
+        {true, 143, "stop_if lag >1s", OUTCOME_SLOW,
+         "stopped {'why':'stop_if lag >1s'} !program_cut_off"},
+        {false, 143, NULL, OUTCOME_WRONG, "limit_broken {'label':'exit_code 0','figure':143}"},
+        {false, 3, NULL, OUTCOME_WRONG, "limit_broken {'label':'exit_code 0','figure':3}"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct made made;
@@ -274,7 +279,7 @@ static void test_program_cut_off(void **state)
         made.outcome.exit_code = cases[i].code;
         made.outcome.stopped = cases[i].stopped;
         judge(&made);
-        expect_exit(&made, cases[i].exit, cases[i].part);
+        expect_exit(&made, cases[i].exit, cases[i].notes);
         free_run(&made);
     }
 }
@@ -285,12 +290,12 @@ static void test_no_write(void **state)
     (void)state;
     static const struct {
         struct journal_tally tally;
-        const char *part;
+        const char *notes;
     } cases[] = {
-        {{.requests = 2, .good = 1}, "unknown: all 3 writes went straight to a Region's port"},
-        {{.requests = 4, .good = 1, .doubtful = 3}, "no write of your program was acknowledged"},
-        {{.requests = 4, .good = 4, .left_out = 3}, "nothing to the tables of `workload.tables`"},
-        {{.has_gap = true, .missing = 3}, "unknown: the journal lacks 3 requests"},
+        {{.requests = 2, .good = 1}, "all_direct {'count':3}"},
+        {{.requests = 4, .good = 1, .doubtful = 3}, "no_write !all_direct"},
+        {{.requests = 4, .good = 4, .left_out = 3}, "only_reads {'left_out':true} !all_direct"},
+        {{.has_gap = true, .missing = 3}, "journal_gap {'count':3} !all_direct"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct made made;
@@ -298,7 +303,7 @@ static void test_no_write(void **state)
         made.outcome.tally = cases[i].tally;
         made.outcome.logged_writes = 3;
         judge(&made);
-        expect_exit(&made, OUTCOME_UNKNOWN, cases[i].part);
+        expect_exit(&made, OUTCOME_UNKNOWN, cases[i].notes);
         free_run(&made);
     }
 }
@@ -346,14 +351,14 @@ static void test_strong(void **state)
     add(&made.outcome.history, &op);
     judge(&made);
     expect_exit(&made, OUTCOME_PASS,
-                "pass: RPO 0 writes, no write took longer than 5 ms, linearizable");
+                "lost {'count':0} slowest_write {'duration':0.005} linearizable");
     free_run(&made);
 
     make_run(&made, "strong", SWAP, "{linearizable: true}");
     make_clean(&made);
     get(&made.outcome.history, 0, 0, 4 * SECOND_NS, 4 * SECOND_NS + 1, 1); /* stale */
     judge(&made);
-    expect_exit(&made, OUTCOME_WRONG, "wrong: chain: ");
+    expect_exit(&made, OUTCOME_WRONG, "check_failed {'check':'chain'} not_linearizable");
     assert_true(actual(&made, 0) == 0);
     assert_int_equal(measure_check(&made.outcome, "staleness")->verdict.kind, VERDICT_WRONG);
     free_run(&made);
@@ -363,7 +368,7 @@ static void test_strong(void **state)
     make_clean(&made);
     get(&made.outcome.history, 0, 0, 4 * SECOND_NS, 4 * SECOND_NS + 1, 1);
     judge(&made);
-    expect_exit(&made, OUTCOME_PASS, "pass");
+    expect_exit(&made, OUTCOME_PASS, "passed");
     free_run(&made);
 }
 
@@ -391,7 +396,7 @@ static void test_staleness_and_lag(void **state)
     made.outcome.scans[1].region = 1;
     made.outcome.scan_count = made.outcome.rescan_count = 2;
     judge(&made);
-    expect_exit(&made, OUTCOME_PASS, "pass");
+    expect_exit(&made, OUTCOME_PASS, "passed");
     free_run(&made);
 }
 
@@ -411,7 +416,7 @@ static void test_sums_lists_and_sets(void **state)
     uint32_t look = list(history, HISTORY_READ, 0, 400, 401, one, 1);
     history->ops[look].final = true;
     judge(&made);
-    expect_exit(&made, OUTCOME_WRONG, "wrong: append: ");
+    expect_exit(&made, OUTCOME_WRONG, "check_failed {'check':'append'}");
     assert_true(actual(&made, 1) == 1);
     free_run(&made);
 
@@ -424,7 +429,7 @@ static void test_sums_lists_and_sets(void **state)
     }
     last_look(&made.outcome.history, 0, 0, 500, 2);
     judge(&made);
-    expect_exit(&made, OUTCOME_PASS, ", linearizable");
+    expect_exit(&made, OUTCOME_PASS, "linearizable");
     free_run(&made);
 
     make_run(&made, "strong", "{kind: set, keys: 1}", "{linearizable: true, phantoms: 1}");
@@ -434,7 +439,7 @@ static void test_sums_lists_and_sets(void **state)
     look = list(&made.outcome.history, HISTORY_SCAN, 0, 300, 301, both, 2);
     made.outcome.history.ops[look].final = true;
     judge(&made);
-    expect_exit(&made, OUTCOME_WRONG, "wrong: set: ");
+    expect_exit(&made, OUTCOME_WRONG, "check_failed {'check':'set'}");
     assert_true(actual(&made, 1) == 1);
     free_run(&made);
 }

@@ -25,9 +25,10 @@ static void an_answer_of_the_old_owner_is_wrong(void **state)
     verdict_deinit(&verdict);
 
     outcome_event(&made.outcome, 4, 0, OUTCOME_TWO_OWNERS, "it answered");
-    outcome_judge(&made.outcome, NULL);
-    assert_int_equal(made.outcome.exit, OUTCOME_WRONG);
-    assert_non_null(strstr(made.outcome.verdict, "us-east-1 had two owners: it answered"));
+    judge(&made);
+    expect_exit(
+        &made, OUTCOME_WRONG,
+        "check_failed {'check':'owners','finding':'*us-east-1 had two owners: it answered'}");
     free_run(&made);
 }
 

@@ -3,7 +3,6 @@
 
 #include "tests/lib/outcome_make.h"
 
-#include "chaos/judge/judge.h"
 #include "chaos/judge/measure.h"
 
 static void write_at(struct made *made, uint8_t region, uint32_t key, uint64_t ms, bool good)
@@ -33,36 +32,35 @@ static void bounds_decide_or_not(void **state)
     static const struct {
         const char *expect;
         bool decided, holds;
-        const char *words;
+        const char *notes;
     } cases[] = {
-        {"{rto: {eu-west-1: 0s}}", true, true, ""},
+        {"{rto: {eu-west-1: 0s}}", true, true, "limit_kept !region_not_asked"},
         {"{rto: <=9s}", false, false,
-         "at least 110 ms: nobody asked the Region again for long enough to see it recover"},
-        {"{rto: <=100ms}", true, false, "at least 110 ms"},
-        {"{catch_up: <=1s}", false, false, "at least 0 ms: nobody asked"},
-        {"{failover: <=3s}", true, true, ""},
-        {"{failover: <=1s}", false, false, "at least 110 ms and at most 3 s: a write after"},
-        {"{failover: <=100ms}", true, false, ""},
-        {"{item_failover: <=4s}", false, false, "at least 3 s: 1 item was never written again"},
-        {"{item_failover: <=2s}", true, false, ""},
-        {"{error_span: <=10ms}", true, true, ""},
-        {"{error_span: <10ms}", true, false, ""},
+         "limit_unknown {'figure':{'at_least':0.11,'at_most':null}} region_not_asked"},
+        {"{rto: <=100ms}", true, false, "limit_broken {'figure':{'at_least':0.11,'at_most':null}}"},
+        {"{catch_up: <=1s}", false, false, "limit_unknown region_not_asked"},
+        {"{failover: <=3s}", true, true, "limit_kept"},
+        {"{failover: <=1s}", false, false,
+         "limit_unknown failover {'duration':{'at_least':0.11,'at_most':3}} perhaps_retry"},
+        {"{failover: <=100ms}", true, false, "limit_broken"},
+        {"{item_failover: <=4s}", false, false,
+         "limit_unknown {'figure':{'at_least':3,'at_most':null}} items_not_written {'count':1}"},
+        {"{item_failover: <=2s}", true, false, "limit_broken"},
+        {"{error_span: <=10ms}", true, true, "limit_kept"},
+        {"{error_span: <10ms}", true, false, "limit_broken {'figure':{'at_least':0.01}}"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct made made;
-        struct buf said = {0};
         double value;
         fail_over(&made, cases[i].expect);
-        measure_service(&made.outcome);
+        judge(&made);
         const struct scenario_expect *expect = &made.scenario.expect.at[0];
         const struct measure_bounds bounds = measure_bounds(&made.outcome, expect);
         bool decided = measure_decides(bounds, expect, &value);
-        judge_say_bounds(&made.outcome, expect, &said);
         if (!bounds.measured || decided != cases[i].decided ||
-            (decided && scenario_expect_holds(expect, value) != cases[i].holds) ||
-            !bytes_starts_with(buf_view(&said), bytes_text(cases[i].words)))
+            (decided && scenario_expect_holds(expect, value) != cases[i].holds))
             fail_msg("%s: %g", cases[i].expect, value);
-        buf_deinit(&said);
+        assert_notes(&made.outcome, cases[i].notes);
         free_run(&made);
     }
 }
@@ -85,41 +83,24 @@ static void a_region_that_the_program_left_in_time_has_no_rto(void **state)
     }
 }
 
+static void says(struct made *made, const char *notes)
+{
+    rto_table_deinit(&made->outcome.rto);
+    measure_service(&made->outcome);
+    assert_summary(&made->outcome, notes);
+}
+
 static void the_verdict_tells_both_bounds_of_a_wait(void **state)
 {
     (void)state;
     struct made made;
-    struct buf said = {0};
     fail_over(&made, "{}");
-    measure_service(&made.outcome);
-    judge_say_service(&made.outcome, &said);
-    buf_append_u8(&said, 0);
-    assert_string_equal(said.at, ", failover time between 110 ms and 3 s, "
-                                 "errors over 10 ms, 1 failed write without a retry");
+    says(&made, "failover {'duration':{'at_least':0.11,'at_most':3}} errors {'duration':0.01} "
+                "no_retry {'count':1}");
     write_at(&made, 1, 2, 8090, true);
-    rto_table_deinit(&made.outcome.rto);
-    measure_service(&made.outcome);
-    buf_reset(&said);
-    judge_say_service(&made.outcome, &said);
-    assert_string_equal(buf_text(&said),
-                        ", failover time between 110 ms and 3 s, errors over 10 ms");
-    buf_deinit(&said);
+    says(&made,
+         "failover {'duration':{'at_least':0.11,'at_most':3}} errors {'duration':0.01} !no_retry");
     free_run(&made);
-}
-
-static void says(struct made *made, const char *verdict, const char *bounds)
-{
-    struct buf said = {0};
-    rto_table_deinit(&made->outcome.rto);
-    measure_service(&made->outcome);
-    judge_say_service(&made->outcome, &said);
-    buf_append_u8(&said, 0);
-    assert_string_equal(said.at, verdict);
-    buf_reset(&said);
-    judge_say_bounds(&made->outcome, &made->scenario.expect.at[0], &said);
-    buf_append_u8(&said, 0);
-    assert_string_equal(said.at, bounds);
-    buf_deinit(&said);
 }
 
 static void the_verdict_tells_why_a_wait_is_not_exact(void **state)
@@ -130,18 +111,16 @@ static void the_verdict_tells_why_a_wait_is_not_exact(void **state)
     make_fault(&made, VERB_PROCESS_KILL, 5, 9);
     write_at(&made, 0, 1, 4000, true);
     write_at(&made, 1, 1, 7990, true);
-    says(&made, ", failover time between 10 ms and 3 s",
-         "at least 10 ms and at most 3 s: the program sent no write for a while, and may have had "
-         "none to send");
+    says(&made, "failover {'duration':{'at_least':0.01,'at_most':3}} perhaps_idle !errors");
     made.outcome.faults[0].verb = VERB_LINK_CUT;
-    says(&made, ", no write took longer than 10 ms", "");
+    says(&made, "failover {'duration':0.01} no_errors !perhaps_idle");
     made.outcome.faults[0].verb = VERB_PROCESS_PAUSE;
     add_read(&made, 0, 6000, false, false);
-    says(&made, ", failover time 2 s, errors over 0.001 ms", "");
+    says(&made, "failover {'duration':2} errors {'count':1} !perhaps_idle");
     add_read(&made, 1, 8001, false, false);
     add_read(&made, 1, 9002, false, false);
-    says(&made, ", failover time at least 2 s, errors over 3.002 s",
-         "at least 2 s: no write has succeeded since a request failed or hung");
+    says(&made, "failover {'duration':{'at_least':2,'at_most':null}} errors {'duration':3.002001} "
+                "no_write_since");
     free_run(&made);
 }
 
@@ -276,7 +255,8 @@ static void clients_that_stay(void **state)
     }
     make_fault(&made, VERB_CLIENT_BLOCK, 5, 6);
     judge(&made);
-    expect_exit(&made, OUTCOME_PASS, "pass: no write was acknowledged, RTO 1.002 s");
+    expect_exit(&made, OUTCOME_PASS,
+                "no_write limit_kept {'label':'rto*us-east-1*','figure':1.002}");
     for (uint32_t i = 0; i < made.outcome.expect_count; i++)
         assert_true(made.outcome.expects[i].holds);
     assert_true(actual(&made, 0) == 1.002e9);

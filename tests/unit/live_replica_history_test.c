@@ -88,12 +88,12 @@ static void begin_global(struct story *story, int replicated)
     hear(story, OTHER, (struct shown){.count = replicated});
 }
 
-static void end(struct story *story, enum outcome_exit exit, const char *part)
+static void end(struct story *story, enum outcome_exit exit, const char *notes)
 {
     replica_history_conclude(&story->replicas, BOTH, &story->made.outcome);
     replica_history_deinit(&story->replicas);
     judge(&story->made);
-    expect_exit(&story->made, exit, part);
+    expect_exit(&story->made, exit, notes);
     free_run(&story->made);
 }
 
@@ -140,11 +140,13 @@ static void test_replica_removed_with_its_writes(void **state)
     static const struct {
         int handed_over;
         bool outlived, deleted;
-        const char *part;
-    } cases[] = {{10, true, false, NULL},
-                 {4, false, true, NULL},
-                 {4, true, false, "removed with 6 writes that it had not handed over"},
-                 {4, true, true, "RPO unknown"}};
+        const char *notes;
+    } cases[] = {
+        {10, true, false, NULL},
+        {4, false, true, NULL},
+        {4, true, false,
+         "check_unknown {'finding':'*removed with 6 writes that it had not handed over*'}"},
+        {4, true, true, "lost_unknown"}};
     (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct story story;
@@ -155,8 +157,8 @@ static void test_replica_removed_with_its_writes(void **state)
             hear(&story, OTHER, other);
         other.removed = cases[i].deleted;
         hear(&story, OTHER, other);
-        end(&story, cases[i].part ? OUTCOME_UNKNOWN : OUTCOME_PASS,
-            cases[i].part ? cases[i].part : "RPO 0");
+        end(&story, cases[i].notes ? OUTCOME_UNKNOWN : OUTCOME_PASS,
+            cases[i].notes ? cases[i].notes : "lost {'count':0}");
     }
 }
 
@@ -234,7 +236,8 @@ static void test_told_with_the_fault(void **state)
     assert_int_equal(outcome->event_count, 1);
     assert_non_null(strstr(outcome->events[0].text, "it is lost, with at least 3 writes"));
     hear(&story, HOME, (struct shown){.absent = true});
-    end(&story, OUTCOME_UNKNOWN, "RPO unknown: table orders has no replica outside us-east-1");
+    end(&story, OUTCOME_UNKNOWN,
+        "lost_unknown table_lost {'table':'orders','regions':['us-east-1']}");
 }
 
 static void test_gone_without_a_deletion(void **state)
@@ -250,13 +253,15 @@ static void test_gone_without_a_deletion(void **state)
             hear(&story, region, (struct shown){.absent = true});
         }
         end(&story, wiped ? OUTCOME_WRONG : OUTCOME_UNKNOWN,
-            wiped ? "table orders was lost with us-east-1, eu-west-1 (RPO unknown"
-                  : "may have deleted it just before (RPO unknown");
+            wiped ? "lost_unknown check_failed {'finding':'table orders was lost with us-east-1, "
+                    "eu-west-1'}"
+                  : "lost_unknown check_unknown {'finding':'*may have deleted it just before'}");
     }
     begin_global(&story, 5);
     wipe(&story, HOME);
     hear(&story, HOME, (struct shown){.absent = true});
-    end(&story, OUTCOME_WRONG, "table orders has not reached its replica in us-east-1");
+    end(&story, OUTCOME_WRONG,
+        "check_failed {'finding':'table orders has not reached its replica in us-east-1*'}");
 }
 
 static void test_difference_names_table_and_key(void **state)
@@ -268,7 +273,8 @@ static void test_difference_names_table_and_key(void **state)
     begin_global(&story, 5);
     story.made.outcome.scans = scans;
     story.made.outcome.scan_count = 2;
-    end(&story, OUTCOME_WRONG, "table orders, key {\"id\":{\"S\":\"a\"}}: the regions differ");
+    end(&story, OUTCOME_WRONG,
+        "check_failed {'finding':'table orders, key {?id?:{?S?:?a?}}: the regions differ*'}");
 }
 
 /* The run waits for the tables of the replica history, and scans them. */

@@ -49,22 +49,6 @@ static struct facts_range figure(const struct replicas *model, enum scenario_met
     return facts_figure(&model->outcome, metric, SCENARIO_REGION_ALL);
 }
 
-static void has_headline(const struct replicas *model, const char *part)
-{
-    struct buf text cleanup(buf_deinit) = {0};
-    report_headline(&model->outcome, &text);
-    buf_append_u8(&text, 0);
-    if (strstr((const char *)text.at, part) == NULL)
-        fail_msg("%s lacks %s", (const char *)text.at, part);
-}
-
-static bool says(const struct replicas *model, enum report_topic topic, const char *part)
-{
-    struct buf text cleanup(buf_deinit) = {0};
-    report_sentence(&model->outcome, topic, &text);
-    return strstr(buf_text(&text), part) != NULL;
-}
-
 /* The answer to a repeated token names the item, and neither an effect nor a version. */
 static void repeat_token(struct replicas *model, const struct replicas_row *first)
 {
@@ -87,8 +71,8 @@ static void a_token_acknowledges_a_version_that_no_answer_named(void **state)
         assert_int_equal(model->outcome.tally.promised, 1);
         assert_int_equal(missing->count, !shipped);
         assert_true(shipped || (version_is_none(missing->at->version) && !missing->at->doubtful));
-        has_headline(model,
-                     shipped ? "Lost 0 writes. Overwritten 0." : "Lost 1 write (RPO 1.0 ms).");
+        assert_notes(&model->outcome, shipped ? "lost {'count':0} overwritten {'count':0}"
+                                              : "lost {'count':1,'rpo':0.001}");
         replicas_free(model);
     }
 }
@@ -229,7 +213,7 @@ static void an_older_journal_leaves_unknown_what_it_lacks(void **state)
     assert_true(isnan(figure(model, METRIC_GRANTED_TWICE).least));
     assert_true(isnan(figure(model, METRIC_REPEATED_WRITES).most));
     assert_true(figure(model, METRIC_RESURRECTED).most == 0);
-    has_headline(model, "Overwritten between 0 and 1.");
+    assert_notes(&model->outcome, "overwritten {'count':{'at_least':0,'at_most':1}}");
     replicas_free(model);
 }
 
@@ -249,7 +233,9 @@ static void stale_reads_count_only_where_they_are_known(void **state)
     model->outcome.shortened = false;
     journal_tally_gap(tally, &(struct journal_gap){JOURNAL_GAP_FULL, 1});
     assert_true(isnan(figure(model, METRIC_STALE_READS).most));
-    assert_true(says(model, REPORT_SERVICE, "At least 1 stale read missed"));
+    assert_summary(
+        &model->outcome,
+        "stale_reads {'count':{'at_least':1,'at_most':null}} journal_gap !reads_in_doubt");
     model->outcome.marks_stale = false;
     assert_true(isnan(figure(model, METRIC_STALE_READS).least));
     replicas_free(model);
@@ -378,7 +364,8 @@ static void an_equal_request_is_a_retry_only_within_30_s(void **state)
         put(model, US, JOURNAL_DONE)->row.digest = first->row.digest;
         judge(model);
         assert_true(figure(model, METRIC_REPEATED_WRITES).most == (seconds < 30));
-        assert_int_equal(says(model, REPORT_SERVICE, "on 1 in table orders"), seconds < 30);
+        assert_notes(&model->outcome,
+                     seconds < 30 ? "repeated {'item':{'key':'1','table':'orders'}}" : "!repeated");
         replicas_free(model);
     }
 }
@@ -402,7 +389,9 @@ static void a_lost_write_is_named_if_its_retry_failed_on_it(void **state)
             ship(model, US, EU);
         replicas_wipe(model, US);
         assert_int_equal(judge(model)->count, 0);
-        assert_int_equal(says(model, REPORT_MISSING, "may rely on: 1 in table orders"), !shipped);
+        assert_notes(&model->outcome,
+                     shipped ? "!self_refused"
+                             : "self_refused {'count':1,'item':{'key':'1','table':'orders'}}");
         replicas_free(model);
     }
 }

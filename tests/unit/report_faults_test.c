@@ -19,7 +19,6 @@ static void many_faults_do_not_hide_the_one_at_the_outage(void **state)
 {
     (void)state;
     struct sample_run run cleanup(outcomes_free);
-    struct buf text cleanup(buf_deinit) = {0};
     program_begin(&run, "{}");
     struct outcome_fault *faults = run.outcome.faults;
     for (int outage = 0; outage < 2; outage++) {
@@ -35,9 +34,9 @@ static void many_faults_do_not_hide_the_one_at_the_outage(void **state)
         faults[4].scope = "zone a";
         run.outcome.failover.standstill.most = (struct failover_wait){
             2000 * MS, outage ? FAILOVER_OF_TABLE : 0, .from.at_ns = 5010 * MS};
-        report_sentence(&run.outcome, REPORT_FAULTS, &text);
-        assert_non_null(strstr(buf_text(&text), "zone a of us-east-1 was stopped"));
-        buf_reset(&text);
+        assert_summary(
+            &run.outcome,
+            "fault {'verb':'zone.stop','regions':['us-east-1'],'scope':'zone a'} more_faults");
     }
 }
 

@@ -102,15 +102,16 @@ static void pages_say_what_it_is_about(void **state)
          {"✓ Pass", "process.kill</td>", "12 connections reset", "▲<title>leader leads 4 of 4",
           "class=\"leads\"", "tidemark chaos run chaos/scenarios/made.yaml --seed 2"}},
         {OUTCOMES_LOST,
-         {"✗ Wrong", "overwritten by <code>write", "before the Region was lost", "F1 partition",
-          "data-name=\"lag\"", "data-name=\"clock\"", "Staleness curve", "more</summary>"}},
+         {"✗ Wrong", ">By value<", ">Age at the loss<", "F1 partition", "data-name=\"lag\"",
+          "data-name=\"clock\"", "Staleness curve",
+          "Of 300 overwritten and late writes, 200 are shown"}},
         {OUTCOMES_ILLEGAL,
          {"What is wrong", "<li class=\"culprit\">", "class=\"ring\"", "class=\"bar ok\""}},
-        {OUTCOMES_SLOW, {"Too slow", "timed out", "✗ broken"}},
+        {OUTCOMES_SLOW, {"Too slow", "timed out", "<dd class=\"bad\">BROKEN"}},
         {OUTCOMES_DUD, {"! Harness", "! no effect", "no process ended"}},
-        {OUTCOMES_UNKNOWN, {"? Unknown", "? unknown"}},
+        {OUTCOMES_UNKNOWN, {"? Unknown", "<dd class=\"warning\">UNKNOWN"}},
         {OUTCOMES_EMPTY,
-         {"No request was measured.", "No fault was injected.", "Nothing was written"}},
+         {"No request was measured.", "no fault was injected", "<dt>Overwritten</dt><dd>unknown<"}},
         {OUTCOMES_MANY,
          {"more, listed under Faults", "Of 600 faults, 200 are shown.",
           "What is not on this page"}},
@@ -220,6 +221,8 @@ static void a_program_has_its_items_named(void **state)
     expect(&page, "us-east-1 writes</th><td class=\"n\">398<");
     run.outcome.ongoing = true;
     run.outcome.exit = OUTCOME_PASS;
+    run.outcome.expect_count = 0;
+    notes_summarize(&run.outcome);
     page_of(&run.outcome, &page);
     expect(&page, "GET /v1/lost");
     assert_int_equal(count_of(&page, "chaos run") + count_of(&page, "✓ Pass"), 0);

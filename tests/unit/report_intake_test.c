@@ -47,12 +47,8 @@ static int64_t figure(const struct replicas *replicas, enum scenario_metric metr
     return measure_known(&replicas->outcome, metric, &value) ? (int64_t)value : UNKNOWN;
 }
 
-static void assert_verdict(const struct replicas *replicas, enum outcome_exit exit,
-                           const char *part)
-{
-    if (replicas->outcome.exit != exit || strstr(replicas->outcome.verdict, part) == NULL)
-        fail_msg("expected %d and \"%s\", got: %s", exit, part, replicas->outcome.verdict);
-}
+#define assert_verdict(replicas, code, terms)                                                      \
+    (assert_notes(&(replicas)->outcome, terms), assert_int_equal((replicas)->outcome.exit, code))
 
 /* Item 0 has one write that is shipped. Then each of four items gets one that is lost. */
 static struct replicas *lose_four(const char *more)
@@ -80,9 +76,9 @@ static void each_lost_write_tells_what_its_item_is_now(void **state)
         assert_int_equal(replicas->outcome.missing.at[i].now, states[i]);
     assert_string_equal(replicas->outcome.missing.at[1].key, "{\"id\":{\"N\":\"1\"}}");
     assert_int_equal(figure(replicas, METRIC_RPO_BYTES), 40);
-    assert_verdict(
-        replicas, OUTCOME_WRONG,
-        "RPO 4 writes of 4 items (7 ms), 2 items not written again, 1 item deleted later");
+    assert_verdict(replicas, OUTCOME_WRONG,
+                   "lost {'count':4,'rpo':0.007} items_now "
+                   "{'count':4,'gone':1,'older':1,'written_again':1,'deleted_later':1}");
 }
 
 static void the_requests_of_a_unit_share_its_number(void **state)
@@ -124,7 +120,7 @@ static void deleting_the_table_hides_no_loss(void **state)
     replicas->final->deleted = true;
     replicas_judge(replicas);
     assert_int_equal(replicas->outcome.missing.at[0].now, MISSING_DELETED_LATER);
-    assert_verdict(replicas, OUTCOME_PASS, "RPO 4 writes of 4 items");
+    assert_verdict(replicas, OUTCOME_PASS, "lost {'count':4} items_now {'count':4}");
 }
 
 static void half_a_snapshot_is_settled_only_by_the_items(void **state)
@@ -138,7 +134,7 @@ static void half_a_snapshot_is_settled_only_by_the_items(void **state)
         replicas->final->listed = listed;
         replicas_judge(replicas);
         assert_verdict(replicas, listed ? OUTCOME_PASS : OUTCOME_UNKNOWN,
-                       listed ? "RPO 3 writes" : "RPO between 0 and 4 writes");
+                       listed ? "lost {'count':3}" : "lost {'count':{'at_least':0,'at_most':4}}");
     }
 }
 
@@ -157,7 +153,8 @@ static void a_forgotten_epoch_is_settled_by_the_items_or_by_its_former_count(voi
         replicas->final->logs->former = &replicas->writes[1].version;
         replicas->final->logs->former_count = evidence == 2;
         replicas_judge(replicas);
-        assert_verdict(replicas, OUTCOME_PASS, evidence ? "RPO 4 writes" : "RPO between 1 and 4");
+        assert_verdict(replicas, OUTCOME_PASS,
+                       evidence ? "lost {'count':4}" : "lost {'count':{'at_least':1,'at_most':4}}");
     }
 }
 
@@ -183,9 +180,11 @@ static void a_write_that_vanishes_is_wrong_unless_it_can_have_been_deleted(void 
         replicas->outcome.direct_writes = direct;
         finish(replicas);
         assert_int_equal(figure(replicas, METRIC_LOST_OTHER), !direct);
-        assert_verdict(replicas, direct ? OUTCOME_PASS : OUTCOME_WRONG,
-                       direct ? "1 write did not pass the front door"
-                              : "table orders, key {\"id\":{\"N\":\"1\"}}: an acknowledged write");
+        assert_verdict(
+            replicas, direct ? OUTCOME_PASS : OUTCOME_WRONG,
+            direct ? "direct_writes {'count':1}"
+                   : "unexplained_items {'table':'orders','keys':['1']} check_failed "
+                     "{'finding':'*table orders, key {?id?:{?N?:?1?}}: an acknowledged write*'}");
     }
 }
 
@@ -195,7 +194,7 @@ static void a_lost_disk_that_tells_another_count_is_our_fault(void **state)
     (void)state;
     replicas->outcome.region_rpo_count = 5;
     finish(replicas);
-    assert_verdict(replicas, OUTCOME_HARNESS, "tell of 5 lost writes");
+    assert_verdict(replicas, OUTCOME_HARNESS, "check_failed {'finding':'*tell of 5 lost writes*'}");
 }
 
 static void a_lost_update_needs_a_ledger_row(void **state)
@@ -210,7 +209,8 @@ static void a_lost_update_needs_a_ledger_row(void **state)
         replicas_judge(replicas);
         assert_int_equal(figure(replicas, METRIC_LEDGER_COMPLETE), rows);
         assert_verdict(replicas, rows ? OUTCOME_PASS : OUTCOME_WRONG,
-                       rows ? "1 overwritten write" : "1.0-us-east-1-1 was overwritten");
+                       rows ? "overwritten {'count':1}"
+                            : "check_failed {'finding':'*1.0-us-east-1-1 was overwritten*'}");
     }
 }
 
@@ -227,7 +227,7 @@ static void a_write_that_only_lost_regions_saw_needs_no_ledger_row(void **state)
     replicas_wipe(replicas, EU);
     replicas->outcome.conflict_count = 0;
     replicas_judge(replicas);
-    assert_verdict(replicas, OUTCOME_PASS, "1 overwritten write");
+    assert_verdict(replicas, OUTCOME_PASS, "overwritten {'count':1}");
 }
 
 static void a_retry_is_a_repeated_write_if_both_tries_were_carried_out(void **state)
@@ -245,7 +245,8 @@ static void a_retry_is_a_repeated_write_if_both_tries_were_carried_out(void **st
     }
     finish(replicas);
     assert_verdict(replicas, OUTCOME_PASS,
-                   "failover time 40 s, errors over 80.01 s, at least 2 repeated writes");
+                   "failover {'duration':40.003} errors {'duration':80.009} repeated "
+                   "{'count':{'at_least':2}}");
 }
 
 static void a_consistent_read_of_an_old_absence_is_not_linearizable(void **state)
@@ -290,7 +291,7 @@ static void a_table_that_was_emptied_may_become_strong(void **state)
     put(replicas, US, 0)->item.version.hlc = 1;
     replicas->writes[3].version.hlc = 1;
     finish(replicas);
-    assert_verdict(replicas, OUTCOME_PASS, ", linearizable");
+    assert_verdict(replicas, OUTCOME_PASS, "linearizable");
 }
 
 static void requests_beyond_the_budget_leave_all_figures_unknown(void **state)
@@ -301,7 +302,7 @@ static void requests_beyond_the_budget_leave_all_figures_unknown(void **state)
     finish(replicas);
     assert_int_equal(figure(replicas, METRIC_RPO_COUNT), UNKNOWN);
     assert_int_equal(replicas->outcome.history.count, 0);
-    assert_verdict(replicas, OUTCOME_UNKNOWN, "raise `budgets.operations`");
+    assert_verdict(replicas, OUTCOME_UNKNOWN, "too_many_items {'limit':4}");
 }
 
 static void a_running_cluster_is_judged_within_its_time(void **state)
@@ -351,7 +352,8 @@ static void a_teardown_is_told(void **state)
     for (uint32_t key = 0; key < 4; key++)
         erase(replicas, EU, key);
     finish(replicas);
-    assert_verdict(replicas, OUTCOME_PASS, "(7 ms), 4 items deleted later");
+    assert_verdict(replicas, OUTCOME_PASS,
+                   "lost {'rpo':0.007} items_now {'count':4,'deleted_later':4}");
 }
 
 static void a_write_of_the_restarted_region_was_not_delayed(void **state)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* result.json says of losses what the sentence says, and null where that says that nobody knows;
+/* result.json says of losses what the notes say, and null where they say that nobody knows;
  * and what is kept of a run makes both again. */
 
 #include "tests/lib/outcome_make.h"
@@ -14,7 +14,7 @@ static json_t *result_of(struct made *made)
 {
     struct buf text = {0};
     made->outcome.version = made->outcome.scenario_file = made->outcome.scenario_text = "";
-    outcome_judge(&made->outcome, NULL);
+    judge(made);
     report_result(&made->outcome, &text);
     json_t *result = json_loadb((const char *)text.at, text.len, 0, NULL);
     assert_non_null(result);
@@ -42,7 +42,8 @@ static void test_unknown_is_null(void **state)
             put(&made.outcome.history, 0, 0, SECOND_NS, 2 * SECOND_NS, 1, 0);
         outcome_lost(&made.outcome, 5 * SECOND_NS, 0, OUTCOME_LOSS_DISCARDED, false);
         json_t *result = result_of(&made);
-        assert_non_null(strstr(made.outcome.verdict, "RPO unknown"));
+        assert_notes(&made.outcome,
+                     i == 0 ? "lost {'count':{'at_least':0,'at_most':1}}" : "lost_unknown");
         assert_true(json_is_null(place(result, "rpo", "count")));
         assert_true(json_is_null(place(result, "rpo", "ns")));
         assert_true(json_is_null(place(result, "rpo", "bytes")));
@@ -52,39 +53,26 @@ static void test_unknown_is_null(void **state)
     }
 }
 
-/* The sentence and the page tell that lost updates were not counted, not that there were none. */
+/* The notes and the page tell that lost updates were not counted, not that there were none. */
 static void test_uncounted_updates(void **state)
 {
     (void)state;
-    static const char *const claims[] = {"Nothing was written", "None was seen",
-                                         "No acknowledged write is missing"};
-    static const struct {
-        const char *workload, *has[5];
-    } cases[] = {
-        {"{kind: exec, exec: [x]}",
-         {"overwrote each other were not counted",
-          "or came late</span></th><td class=\"n\">unknown"}},
-        {"{kind: ycsb-a, keys: 4}", {"overwritten writes were not counted"}},
-    };
-    for (size_t i = 0; i < array_len(cases); i++) {
+    static const char *const workloads[] = {"{kind: exec, exec: [x]}", "{kind: ycsb-a, keys: 4}"};
+    for (size_t i = 0; i < array_len(workloads); i++) {
         struct made made;
         struct buf page = {0};
         struct converge_scan scans[] = {{.region = 0}, {.region = 1}};
-        make_run(&made, "eventual", cases[i].workload, "{converge: '<=99s'}");
+        make_run(&made, "eventual", workloads[i], "{converge: '<=99s'}");
         if (i == 1)
             put(&made.outcome.history, 0, 0, SECOND_NS, 2 * SECOND_NS, 1, 0);
         made.outcome.scans = scans;
         made.outcome.scan_count = 2;
         json_decref(result_of(&made));
-        if (i == 1 && strstr(made.outcome.verdict, ", overwritten writes not counted") == NULL)
-            fail_msg("%s", made.outcome.verdict);
+        assert_notes(&made.outcome, "overwritten {'count':{'at_most':null}}");
+        assert_notes(&made.outcome,
+                     i == 0 ? "losses_uncounted" : "not_of_workload {'metric':'lost_updates'}");
         report_html(&made.outcome, &page);
-        buf_append_u8(&page, 0);
-        for (size_t j = 0; j < array_len(claims); j++)
-            assert_null(strstr((const char *)page.at, claims[j]));
-        for (size_t j = 0; j < array_len(cases[i].has) && cases[i].has[j] != NULL; j++)
-            if (strstr((const char *)page.at, cases[i].has[j]) == NULL)
-                fail_msg("the page does not say %s", cases[i].has[j]);
+        assert_non_null(strstr(buf_text(&page), "<dt>Overwritten</dt><dd>unknown<"));
         buf_deinit(&page);
         free_run(&made);
     }
@@ -112,9 +100,7 @@ static void make_losses(struct made *made)
 static void expect_losses(struct made *made)
 {
     json_t *result = result_of(made);
-    if (strstr(made->outcome.verdict, "pass: RPO 1 write (2 s), ") == NULL ||
-        strstr(made->outcome.verdict, ", 2 overwritten writes") == NULL)
-        fail_msg("%s", made->outcome.verdict);
+    expect_exit(made, OUTCOME_PASS, "lost {'count':1,'rpo':2} overwritten {'count':2}");
     assert_int_equal(json_integer_value(place(result, "rpo", "count")), 1);
     assert_int_equal(json_integer_value(place(result, "lost_updates", "count")), 2);
     assert_int_equal(json_integer_value(place(result, "lost_updates", "late")), 1);

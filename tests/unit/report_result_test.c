@@ -236,8 +236,8 @@ static void junit_tells_wrong_from_broken_from_unknown(void **state)
         {OUTCOMES_PASS, 0, 0, 0, "tests=\"8\""},
         {OUTCOMES_ILLEGAL, 3, 0, 0, "message=\"table 0, key"},
         {OUTCOMES_SLOW, 2, 0, 0, "<failure type=\"slow\""},
-        {OUTCOMES_DUD, 0, 1, 0, "fault loss (process.kill) did not take effect"},
-        {OUTCOMES_UNKNOWN, 0, 0, 1, ": there was nothing to measure"},
+        {OUTCOMES_DUD, 0, 1, 0, "<error type=\"harness\" message=\"fault loss (process.kill "},
+        {OUTCOMES_UNKNOWN, 0, 0, 1, "<skipped message=\"catch_up"},
         {OUTCOMES_EMPTY, 0, 0, 0, "failures=\"0\""},
     };
     struct buf text = {0};

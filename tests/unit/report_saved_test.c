@@ -120,6 +120,7 @@ static void check_round(enum outcomes_kind kind)
     assert_int_equal(error.len, 0);
     assert_int_equal(outcome.history.count, run.outcome.history.count);
     outcome_judge(&outcome, NULL);
+    notes_summarize(&outcome);
     assert_int_equal(outcome.exit, run.outcome.exit);
     if (kind != OUTCOMES_HOSTILE) /* its texts are cleaned on the way */
         assert_string_equal(outcome.verdict, run.outcome.verdict);
@@ -492,10 +493,12 @@ static void client_errors_are_good_and_counted_apart(void **state)
         user_log_add(&outcome.user_log, i % 2 ? USER_CLIENT_ERROR : USER_GOOD, 0, i, i);
     assert_int_equal(outcome.user_log.count, 2);
     outcome_judge(&outcome, NULL);
+    notes_summarize(&outcome);
     save(&outcome, made.path);
     if (!report_read(made.path, &read_scenario, &read, &text))
         fail_msg("%s", buf_text(&text));
     outcome_judge(&read, NULL);
+    assert_summary(&read, "client_errors {'count':3} users_served {'requests':5}");
     assert_int_equal(read.users.counts[USER_CLIENT_ERROR], 3);
     assert_int_equal(read.users.good, 5);
     assert_int_equal(read.users.bad + read.users.period_count, 0);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The summary, word for word, and the files that name a program's missing writes. */
+/* The notes of a program's run, and the files that name its missing writes. */
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,7 +12,6 @@
 #include "chaos/journal/row.h"
 #include <stdlib.h>
 
-#include "chaos/judge/judge.h"
 #include "chaos/report/facts.h"
 #include "chaos/report/report.h"
 #include "conflict/base/alloc.h"
@@ -21,20 +20,12 @@
 #include "tests/lib/scratch.h"
 
 #define MS UINT64_C(1000000)
-#define WIPED "us-east-1 went down and lost all data on disk. "
 
 static const char *text_of(struct buf *text)
 {
     buf_append_u8(text, 0);
     text->len = 0;
     return (const char *)text->at;
-}
-
-static void says(const struct sample_run *run, enum report_topic topic, const char *wanted)
-{
-    struct buf text cleanup(buf_deinit) = {0};
-    report_sentence(&run->outcome, topic, &text);
-    assert_string_equal(text_of(&text), wanted);
 }
 
 static void has(const char *text, const char *part)
@@ -49,17 +40,21 @@ static void faults_are_told(void **state)
     struct sample_run run cleanup(outcomes_free);
     struct outcome *outcome = &run.outcome;
     program_begin(&run, "{}");
-    says(&run, REPORT_FAULTS, "At 5.0 s, " WIPED "It was back at 8.2 s.");
+    assert_summary(&run.outcome, "fault {'verb':'disk.wipe','regions':['us-east-1'],'label':'5.0 "
+                                 "s'} back {'regions':['us-east-1'],'label':'8.2 s'} !still_down");
     outcome->event_count = 0;
     outcome->down_regions = 1;
-    says(&run, REPORT_FAULTS, "At 5.0 s, " WIPED "us-east-1 did not come back.");
+    assert_summary(&run.outcome, "fault {'verb':'disk.wipe','regions':['us-east-1'],'label':'5.0 "
+                                 "s'} still_down {'regions':['us-east-1']} !back");
     outcome->ongoing = true;
-    says(&run, REPORT_FAULTS, "At 12:00:05 UTC, " WIPED "us-east-1 is still down.");
+    assert_summary(&run.outcome,
+                   "fault {'verb':'disk.wipe','regions':['us-east-1'],'label':'12:00:05.0'} "
+                   "still_down {'regions':['us-east-1']} !back");
     outcome->down_regions = 0;
     outcome->faults[0].effective = false;
-    says(&run, REPORT_FAULTS, "1 fault had no effect.");
+    assert_summary(&run.outcome, "idle_faults {'count':1} !fault !no_fault");
     outcome->faults[0].verb = VERB_HEAL_ALL;
-    says(&run, REPORT_FAULTS, "No fault was injected.");
+    assert_summary(&run.outcome, "no_fault !fault !idle_faults");
 }
 
 static void many_faults_do_not_hide_a_lost_disk(void **state)
@@ -74,16 +69,13 @@ static void many_faults_do_not_hide_a_lost_disk(void **state)
         faults[i].regions = 3;
     }
     faults[1].to_ns = 0;
-    says(
-        &run, REPORT_FAULTS,
-        "At 5.0 s, a network cut began between us-east-1 and eu-west-1. This fault ended at 8.0 s. "
-        "At 5.0 s, the fault link.flap struck us-east-1 and eu-west-1. This fault lasted to the "
-        "end. At 5.0 s, " WIPED "It was back at 8.2 s. 7 more faults took effect.");
+    assert_summary(
+        &run.outcome,
+        "fault {'verb':'link.cut','label':'5.0 s'} fault_ended {'verb':'link.cut','label':'8.0 s'} "
+        "fault {'verb':'link.flap','regions':['us-east-1','eu-west-1']} fault "
+        "{'verb':'disk.wipe','regions':['us-east-1'],'label':'5.0 s'} back {'label':'8.2 s'} "
+        "more_faults {'count':6,'wipes':0}");
 }
-
-#define COUNTED "1 of 398 requests failed or got no answer. Batches left 1 item unprocessed. "
-#define PUT_3 "the start of a put (us-east-1, 0.030 s)"
-#define PUT_4 "the end of a put (us-east-1, 0.042 s)"
 
 static void service_is_told(void **state)
 {
@@ -97,16 +89,18 @@ static void service_is_told(void **state)
     *least = *most = (struct failover_wait){
         14 * MS, FAILOVER_OF_REQUEST, .from = {ops[3].intended_ns, .op = &ops[3]},
         .to = {ops[4].return_ns, .op = &ops[4]}, .history = &run.outcome.history};
-    says(&run, REPORT_SERVICE,
-         "0 of 400 requests failed or got no answer. The slowest write took 14 ms.");
+    assert_summary(&run.outcome, "failover {'duration':0.014} no_errors !errors !wait");
     ops[1].outcome = ops[2].outcome = ops[3].outcome = HISTORY_FAILED;
     ops[1].role = HISTORY_FURTHER;
     run.outcome.tally.unprocessed = 1;
     ops[2].role = HISTORY_EVIDENCE;
-    failover->error_span_ns = 12 * MS;
-    says(&run, REPORT_SERVICE,
-         COUNTED "The failover time was 14 ms. That is the wait of a request, from " PUT_3
-                 " to " PUT_4 ". Errors spanned 12 ms.");
+    failover->error_span_ns = 1200 * MS;
+    assert_summary(&run.outcome,
+                   "failover {'duration':0.014} errors {'count':1,'requests':398,'duration':1.2} "
+                   "unprocessed {'count':1} wait "
+                   "{'bound':null,'from':{'code':'request_failed','operation':'put','region':'us-"
+                   "east-1'},'to':{'code':'request_good','operation':'put','region':'us-east-1'}} "
+                   "wait_ended {'at_ns':42000000} !no_retry");
     failover->unretried = 1;
     least->ns = 300 * MS;
     most->ns = 3000 * MS;
@@ -114,20 +108,21 @@ static void service_is_told(void **state)
     most->doubt = FAILOVER_PERHAPS_IDLE;
     most->from = (struct failover_mark){run.outcome.began_ns + 5000 * MS,
                                         .stop = {.regions = 2, true, .verb = "disk.wipe"}};
-    says(&run, REPORT_SERVICE,
-         COUNTED
-         "The failover time was between 300 ms and 3.000 s: the program sent no write for "
-         "a while, and may have had none to send. The lower bound is the wait of a request, "
-         "from " PUT_3 " to " PUT_4 ". The upper bound is the wait of the program, from the "
-         "start of the fault disk.wipe (eu-west-1, 5.000 s) to " PUT_4 ". Errors spanned "
-         "12 ms. 1 failed write had no retry.");
+    assert_summary(&run.outcome,
+                   "failover {'duration':{'at_least':0.3,'at_most':3}} perhaps_idle errors "
+                   "{'count':1,'requests':398,'duration':1.2} unprocessed {'count':1} wait "
+                   "{'bound':{'code':'at_least'},'from':{'code':'request_failed'},'to':{'code':'"
+                   "request_good'}} wait "
+                   "{'bound':{'code':'at_most'},'from':{'code':'stop_began','verb':'disk.wipe','"
+                   "region':'eu-west-1'},'to':{'code':'request_good'}} no_retry {'count':1}");
     failover->unretried = 0;
     *least = *most = (struct failover_wait){RTO_NEVER, FAILOVER_OF_TABLE, .from = least->from,
                                             .history = least->history};
-    says(&run, REPORT_SERVICE,
-         COUNTED
-         "Writes were not seen to recover from a failure. No end is known for the wait of a "
-         "table, from " PUT_3 ". Errors spanned 12 ms.");
+    assert_summary(
+        &run.outcome,
+        "failover_endless not_recovered errors {'count':1,'requests':398,'duration':1.2} "
+        "unprocessed {'count':1} wait_open "
+        "{'from':{'code':'request_failed','operation':'put','region':'us-east-1'}} !wait");
 }
 
 static void denied_requests_are_counted(void **state)
@@ -141,10 +136,9 @@ static void denied_requests_are_counted(void **state)
     journal_tally_mistake(&run.outcome.tally, &row, &wrong);
     journal_tally_mistake(&run.outcome.tally, &row, &denied);
     run.outcome.failover.writes = 0;
-    says(&run, REPORT_SERVICE,
-         "0 of 400 requests failed or got no answer. 2 further requests were refused as the "
-         "program's own mistakes. 1 of them was denied by a policy. The first refusal was: "
-         "GetItem, ValidationException.");
+    assert_summary(
+        &run.outcome,
+        "mistakes {'count':2,'denied':1,'first':'GetItem, ValidationException'} !errors");
 }
 
 static void losses_are_named(void **state)
@@ -160,14 +154,14 @@ static void losses_are_named(void **state)
     run.outcome.history.ops[update->op].table = 1;
     update->key = "{\"a\":{\"S\":\"ada\\u001b\\n\"},\"b\":{\"N\":\"17\"}}";
     program_end(&run);
-    says(&run, REPORT_MISSING,
-         "28 acknowledged writes of 27 items in table orders are lost (expected <=300: kept; "
-         "expected <5: broken): order-2, order-4, order-5 and 24 more. Of these items, 25 are gone "
-         "and 2 "
-         "have later writes, made without the lost ones. "
-         "2 acknowledged writes were overwritten by "
-         "writes that had not seen them: 1 in table carts (ada\uFFFD\uFFFD / 17) and 1 in table "
-         "orders (order-29).");
+    assert_summary(
+        &run.outcome,
+        "lost {'count':28} lost_items "
+        "{'table':'orders','count':28,'keys':['order-2','order-4','order-5'],'more':24} items_now "
+        "{'count':27,'gone':25,'written_again':2} limit_kept {'label':'rpo_count <=300'} "
+        "limit_broken {'label':'rpo_count <5'} overwritten {'count':2} overwritten_items "
+        "{'table':'carts','count':1,'keys':['ada\uFFFD\uFFFD / 17']} overwritten_items "
+        "{'table':'orders','count':1,'keys':['order-29']}");
 }
 
 static void nothing_is_missing_only_if_that_is_known(void **state)
@@ -175,19 +169,18 @@ static void nothing_is_missing_only_if_that_is_known(void **state)
     (void)state;
     struct sample_run run cleanup(outcomes_free);
     program_begin(&run, "{}");
-    says(&run, REPORT_MISSING, "It is not known whether any writes are lost.");
+    assert_summary(&run.outcome, "lost_unknown losses_uncounted");
     assert_false(report_has_lost(&run.outcome));
     program_end(&run);
-    says(&run, REPORT_MISSING, "No acknowledged write is missing.");
+    assert_summary(&run.outcome, "lost {'count':0} overwritten {'count':0} !lost_items");
     assert_true(report_has_lost(&run.outcome));
     run.outcome.tally.has_gap = true;
-    says(&run, REPORT_MISSING,
-         "It is not known whether any writes are lost, because the journal is not whole.");
+    run.outcome.versions = &(struct versions){0};
+    assert_summary(&run.outcome, "lost_unknown journal_gap");
     assert_false(report_has_lost(&run.outcome));
+    run.outcome.versions = NULL;
     run.outcome.tally = (struct journal_tally){0};
-    says(&run, REPORT_MISSING,
-         "Tidemark saw no acknowledged write that changed an item, so it could not look for "
-         "losses.");
+    assert_summary(&run.outcome, "lost_unknown no_request");
 }
 
 static void missing_writes_come_before_what_is_not_lost(void **state)
@@ -197,9 +190,8 @@ static void missing_writes_come_before_what_is_not_lost(void **state)
     program_begin(&run, "{}");
     program_lose(&run, 1, MISSING_OVERWRITTEN, MISSING_OLDER);
     program_end(&run);
-    says(&run, REPORT_MISSING,
-         "1 acknowledged write in table orders was overwritten by a write that had not seen it: "
-         "order-0. No write was lost through the failure of a Region.");
+    assert_summary(&run.outcome, "lost {'count':0} overwritten {'count':1} overwritten_items "
+                                 "{'table':'orders','keys':['order-0']} !lost_items");
 }
 
 static void doubt_gives_bounds(void **state)
@@ -210,10 +202,10 @@ static void doubt_gives_bounds(void **state)
     program_begin(&run, "{}");
     program_lose(&run, 2, MISSING_DISK, MISSING_GONE)->doubtful = true;
     program_end(&run);
-    says(&run, REPORT_MISSING,
-         "At least 1 acknowledged write in table orders is lost: order-1. This item is gone. Up to "
-         "1 more write may "
-         "be missing: order-0.");
+    assert_summary(
+        &run.outcome,
+        "lost {'count':{'at_least':1,'at_most':2}} lost_items {'count':1,'keys':['order-1']} "
+        "items_now {'gone':1} doubtful_items {'count':1,'keys':['order-0']}");
     report_figures(&run.outcome, &text);
     const char *json = text_of(&text);
     has(json, "\"rpo_count\": null");
@@ -227,12 +219,14 @@ static void a_running_cluster_may_get_writes_back(void **state)
     program_begin(&run, "{}");
     program_lose(&run, 1, MISSING_DOWN, MISSING_GONE);
     program_end(&run);
-    says(&run, REPORT_MISSING,
-         "1 acknowledged write in table orders is lost: order-0. This item is gone.");
+    assert_summary(&run.outcome,
+                   "lost {'count':1} lost_items {'table':'orders','keys':['order-0']} items_now "
+                   "{'gone':1} !stranded");
     run.outcome.ongoing = true;
     run.outcome.down_regions = 1;
-    says(&run, REPORT_MISSING,
-         "1 acknowledged write in table orders is only in us-east-1, which is down: order-0.");
+    assert_summary(&run.outcome, "lost {'count':0} stranded {'count':1} stranded_items "
+                                 "{'table':'orders','keys':['order-0']} held_by "
+                                 "{'holders':[{'region':'us-east-1','state':'down'}]} !lost_items");
 }
 
 static void files_name_the_losses(void **state)
@@ -251,8 +245,8 @@ static void files_name_the_losses(void **state)
         "[],\"lost_in\":\"us-east-1\"}");
     report_junit(&run.outcome, "a&b", &text);
     const char *junit = text_of(&text);
-    has(junit, "in table orders: order-0, &lt;img");
-    has(junit, "order-49 and 70 more. These items are gone.</failure>");
+    has(junit, "\norders: order-0, &lt;img");
+    has(junit, "order-49 and 70 more</failure>");
     has(junit, "name=\"report\" value=\"a&amp;b/report.html\"");
     has(junit, "name=\"lost\" value=\"a&amp;b/lost.ndjson\"");
     report_figures(&run.outcome, &text);
@@ -273,12 +267,11 @@ static void a_journal_gives_names(void **state)
     facts_operation(&replicas->outcome, 0, &text);
     has(text_of(&text), "3 in orders: us-east-1 put 1.0-us-east-1-1, found no item");
     replicas->outcome.missing.at[0].key = "{\"day\":{\"S\":\"Monday\"},\"id\":{\"N\":\"3\"}}";
-    outcomes_summary(&replicas->outcome, &text);
-    has(text_of(&text), "is lost: 3 / Monday. "); /* the partition key comes first */
+    assert_summary(&replicas->outcome,
+                   "lost_items {'keys':['3 / Monday']}"); /* the partition key comes first */
     replicas->outcome.tables[0].fate = OUTCOME_TABLE_GONE_ALONE;
     replicas->outcome.tables[0].regions = 1;
-    outcomes_summary(&replicas->outcome, &text);
-    has(text_of(&text), "Table orders had no replica outside us-east-1, and is lost");
+    assert_summary(&replicas->outcome, "table_lost {'table':'orders','regions':['us-east-1']}");
     replicas_free(replicas);
 }
 
@@ -303,22 +296,20 @@ static void a_running_cluster_tells_its_newest_faults(void **state)
 {
     (void)state;
     struct sample_run run cleanup(outcomes_free);
-    struct buf text cleanup(buf_deinit) = {0};
     program_begin(&run, "{}");
     run.outcome.ongoing = true;
     struct outcome_fault *faults = run.outcome.faults;
-    for (int i = 1; i < 4; i++) {
+    for (int i = 1; i < 5; i++) {
         *outcome_fault(&run.outcome) = faults[i - 1];
         faults[i].from_ns += 1000 * MS;
     }
-    outcomes_summary(&run.outcome, &text);
-    has(text_of(&text),
-        "At 12:00:08 UTC, " WIPED
-        "It was back at 12:00:08 UTC. 1 more fault was injected, including 1 lost disk.");
+    assert_summary(&run.outcome,
+                   "fault {'verb':'disk.wipe','regions':['us-east-1'],'label':'12:00:09.0'} !fault "
+                   "{'verb':'disk.wipe','regions':['us-east-1'],'label':'12:00:05.0'} more_faults "
+                   "{'count':1,'wipes':1}");
     faults[0].verb = VERB_PARTITION;
     faults[1].verb = VERB_LINK_DELAY;
-    outcomes_summary(&run.outcome, &text);
-    has(text_of(&text), "us-east-1 was isolated.");
+    assert_summary(&run.outcome, "fault {'verb':'partition','what':'us-east-1 was isolated'}");
 }
 
 static void a_large_table_hides_no_other(void **state)
@@ -334,18 +325,18 @@ static void a_large_table_hides_no_other(void **state)
     }
     program_end(&run);
     report_junit(&run.outcome, ".", &text);
-    has(text_of(&text), "order-47 and 152 more) and 2 in table orders (order-200 and order-201).");
+    has(text_of(&text), "order-24 and 175 more\norders: order-200, order-201<");
     report_html(&run.outcome, &text);
     const char *page = text_of(&text);
-    has(page,
-        "200 in table sessions (order-0, order-1, order-2 and 197 more) and 2 in table orders");
+    has(page, ">sessions: order-0, order-1, order-2 and 197 more<");
+    has(page, ">orders: order-200, order-201<");
     has(page, "<th scope=\"row\">order-201 ");
     has(page, "100 are shown");
-    has(page, "those of the worst Region");
+    has(page, "id=\"method\"");
     for (uint16_t i = 0; i < 200; i++)
         run.outcome.history.ops[i].table = i + 1;
-    outcomes_summary(&run.outcome, &text);
-    has(text_of(&text), "(order-5) and 196 in 195 more tables.");
+    assert_summary(&run.outcome,
+                   "lost_items {'keys':['order-5']} more_items {'count':196,'tables':195}");
 }
 
 static void items_are_told_as_before_their_table_was_deleted(void **state)
@@ -362,8 +353,8 @@ static void items_are_told_as_before_their_table_was_deleted(void **state)
     replicas->final->deleted = true;
     replicas_judge(replicas);
     report_junit(&replicas->outcome, ".", &text);
-    has(text_of(&text),
-        "orders: 2. This item is gone. That was the state before table orders was deleted.<");
+    has(text_of(&text), "\norders: 2<");
+    assert_notes(&replicas->outcome, "items_now {'gone':1,'table':'orders'}");
     report_html(&replicas->outcome, &text);
     has(text_of(&text), "<td>gone; then its table was deleted");
     replicas_free(replicas);
@@ -372,24 +363,20 @@ static void items_are_told_as_before_their_table_was_deleted(void **state)
 static void a_refusal_outside_the_count_is_explained(void **state)
 {
     (void)state;
-    struct buf text cleanup(buf_deinit) = {0};
     struct replicas *replicas = replicas_new(TABLE_EVENTUAL, "");
     replicas_request(replicas, 0, OP_GET_ITEM, 1, JOURNAL_DONE);
     replicas_settle(replicas);
     replicas_judge(replicas);
     snprintf(replicas->outcome.tally.refusal, TALLY_REFUSAL_MAX,
              "CreateBackup, InternalServerError");
-    outcomes_summary(&replicas->outcome, &text);
-    has(text_of(&text),
-        "0 of 1 request failed or got no answer. That counts only reads and writes of items. "
-        "The first refusal was: CreateBackup");
+    assert_summary(&replicas->outcome,
+                   "all_refused {'requests':1,'good':1,'first':'CreateBackup, *'} !errors");
     replicas_free(replicas);
 }
 
 static void mistakes_and_a_stuck_table_are_told(void **state)
 {
     (void)state;
-    struct buf text cleanup(buf_deinit) = {0};
     struct replicas *replicas = replicas_new(TABLE_EVENTUAL, "");
     struct replicas_row *early = replicas_request(replicas, 0, OP_GET_ITEM, 1, JOURNAL_NOT_DONE);
     early->row.status = 400;
@@ -398,13 +385,9 @@ static void mistakes_and_a_stuck_table_are_told(void **state)
     replicas_request(replicas, 0, OP_PUT_ITEM, 2, JOURNAL_NOT_DONE);
     replicas_settle(replicas);
     replicas_judge(replicas);
-    outcomes_summary(&replicas->outcome, &text);
-    judge_say_service(&replicas->outcome, &text);
-    const char *told = text_of(&text);
-    has(told, "1 further request was refused as the program's own mistake. The first refusal was: "
-              "GetItem, ResourceNotFoundException.");
-    has(told, "Writes to table orders were not seen to recover from a failure.");
-    has(told, ", writes to table orders did not recover");
+    assert_summary(&replicas->outcome,
+                   "mistakes {'count':1,'first':'GetItem, ResourceNotFoundException'} "
+                   "failover_endless not_recovered {'table':'orders'}");
     replicas_free(replicas);
 }
 
@@ -416,17 +399,15 @@ static void bounds_and_tables_left_out_are_told(void **state)
     struct rto_row row = {.region = 1, .rto_ns = 3000 * MS, .rto_least_ns = 80 * MS};
     program_begin(&run, "{rto: {eu-west-1: <=1s}}");
     run.outcome.rto = (struct rto_table){&row, 1};
+    run.outcome.tally.tables = (const char *const[]){"orders"};
     run.outcome.tally.table_count = 1;
     run.outcome.tally.left_out = 9;
     program_end(&run);
-    says(&run, REPORT_MISSING,
-         "None of the judged writes is missing. Only the tables of workload.tables were judged, "
-         "which "
-         "leaves out 9 acknowledged writes.");
-    outcomes_summary(&run.outcome, &text);
-    has(text_of(&text), "Clients of eu-west-1 waited up to 3.000 s for normal service there.");
+    assert_summary(&run.outcome, "lost {'count':0} only_tables {'tables':['orders'],'count':9}");
+    assert_notes(&run.outcome,
+                 "limit_unknown {'figure':{'at_least':0.08,'at_most':3}} region_not_asked");
     report_junit(&run.outcome, ".", &text);
-    has(text_of(&text), "at least 80 ms and at most 3 s: nobody asked the Region in between");
+    has(text_of(&text), "between 80 ms and 3.0 s");
     run.outcome.rto = (struct rto_table){0};
 }
 
@@ -434,33 +415,29 @@ static void each_of_several_denials_is_told_from_its_start(void **state)
 {
     (void)state;
     struct sample_run run cleanup(outcomes_free);
-    struct buf text cleanup(buf_deinit) = {0};
     program_begin(&run, "{}");
     for (int i = 0; i < 6; i++)
         outcome_event(&run.outcome, run.outcome.began_ns, 1, i < 3 ? "denied" : "allowed",
                       "Change %d.", i);
-    outcomes_summary(&run.outcome, &text);
-    const char *told = text_of(&text);
-    has(told, "Change 0.");
-    has(told, "Change 5.");
+    assert_summary(&run.outcome,
+                   "cluster_event {'event':'Change 0.'} cluster_event {'event':'Change 5.'}");
 }
 
 static void service_that_is_not_normal_is_explained(void **state)
 {
     (void)state;
     struct sample_run run cleanup(outcomes_free);
-    struct buf text cleanup(buf_deinit) = {0};
-    struct rto_row row = {.region = 1, .rto_ns = RTO_NEVER};
-    program_begin(&run, "{}");
+    struct rto_row row = {.region = 1, .rto_ns = RTO_NEVER, .rto_least_ns = RTO_NEVER};
+    program_begin(&run, "{rto: <=1ms}");
     run.outcome.rto = (struct rto_table){&row, 1};
-    outcomes_summary(&run.outcome, &text);
-    has(text_of(&text),
-        "Clients of eu-west-1 were not seen to get normal service again: their last write "
-        "failed or got no answer.");
+    program_end(&run);
+    assert_notes(&run.outcome, "limit_broken {'figure':{'at_least':'never'}}");
     struct rto_row rows[] = {{1, .rto_ns = MS}, {.rto_ns = RTO_UNKNOWN, .rto_least_ns = 2 * MS}};
     run.outcome.rto = (struct rto_table){rows, 2};
-    outcomes_summary(&run.outcome, &text);
-    has(text_of(&text), "there. The outage of us-east-1 was longer, and was not seen to end.");
+    run.outcome.expect_count = run.outcome.check_count = 0;
+    program_end(&run);
+    assert_notes(&run.outcome,
+                 "limit_broken {'figure':{'at_least':0.002,'at_most':null}} region_not_asked");
     run.outcome.rto = (struct rto_table){0};
 }
 

@@ -10,101 +10,114 @@
 #include <cmocka.h>
 
 #include "chaos/judge/measure.h"
-#include "chaos/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "tests/lib/report/notes.h"
 
 #define STEP_NS UINT64_C(500000000)
 #define ZERO_NS (100 * STEP_NS)
+#define NO_OVERLAP "!both_wrote !move_untried !move_unended"
 
 /* By enum user_kind. Beside these, ! begins a fault that lasts. */
 static const char letters[USER_KIND_COUNT + 1] = "g4^5x#lwpfHU+-RDudc";
 
 static const struct drawing {
-    const char *told; /* or, after a !, not told */
+    const char *notes; /* the policy is `manual` if they have that word, or nobody_moved */
     const char *users[2];
     const char *table[2]; /* w: a write; W: one of 3 s; v: one to another table; e: an error */
 } drawings[] = {
-    {"for 3.0 s: 2.0 s until the health check of us-east-1 failed, and 1.0 s until the last user "
-     "had moved. 6 of their 10",
+    {"failover {'duration':3} found_unhealthy {'region':'us-east-1','duration':2} users_moved "
+     "{'duration':1} user_errors {'count':6,'requests':10}",
      {"g!xxxxUxxD", "       gg g"},
      {0}},
-    {"1.0 s until us-east-1 was switched off, and 500 ms after that",
+    {"switched_off {'region':'us-east-1','duration':1} errors_went_on {'duration':0.5}",
      {"g55-5ggggD", "          g"},
      {0}},
-    {"2.0 s until the health check of us-east-1 failed", {"x-+xUxD", "       g"}, {0}},
-    {"!unhealthy already", {"-x+xUxD", "       g"}, {0}},
-    {"in 2 periods", {"5-5D   R5g", "    ggg"}, {0}}, /* a failback that comes too early */
-    {"These errors were in us-east-1 and eu-west-1", {"xxUxD", "    55ggg"}, {0}},
-    {"took us-east-1 for healthy", {"g5555555g"}, {0}},
-    {"in us-east-1. Health checks can miss errors that last less than 3.0 s. 2 of", {"g55gg"}, {0}},
-    {"us-east-1 was off or unhealthy already", {"-xxD", "    g"}, {0}},
-    {"!for healthy", {"U55g"}, {0}},
-    {"in 2 periods within 3.5 s. The longest lasted 1.0 s", {"55ggg555gggggggg"}, {0}},
-    {"errors for 4.0 s", {"xU      xD", "  gggggg  g"}, {0}}, /* a straggler */
-    {"not seen to end", {"g!xxUx", "      g"}, {0}},
-    {"not seen to end", {"g!5g5g"}, {0}},
-    {"not seen to end", {"g!xUD", "    5g5g"}, {0}}, /* the standby fails some users */
-    {"not seen to end", {"5ggg5ggg5ggg"}, {0}},
-    {"!not seen to end", {"5ggg5gggggggg"}, {0}},
-    {"!not seen to end", {"gdxxug"}, {0}},
-    {"not known: no user sent a request when the fault process.kill struck us-east-1",
-     {"gg!"},
+    {"found_unhealthy {'region':'us-east-1','duration':2}", {"x-+xUxD", "       g"}, {0}},
+    {"!stragglers", {"-x+xUxD", "       g"}, {0}},
+    {"user_errors {'periods':2}",
+     {"5-5D   R5g", "    ggg"},
+     {0}}, /* a failback that comes too early */
+    {"user_period {'regions':['us-east-1','eu-west-1']}", {"xxUxD", "    55ggg"}, {0}},
+    {"stayed_healthy {'region':'us-east-1'}", {"g5555555g"}, {0}},
+    {"user_period {'regions':['us-east-1']} too_brief {'duration':3} user_errors {'count':2}",
+     {"g55gg"},
      {0}},
-    {"Failover at least 500 ms", {"g!xx  U D", "          g"}, {0}},
-    {"for over a second after errors in us-east-1", {"g55   g"}, {0}},
-    {"for over a second", {"g!5g   gggg"}, {0}},
-    {"!for over a second", {"g5   5g   g"}, {0}},
-    {"!for over a second", {"g!xUxD", "          g"}, {0}},
-    {"Failover unknown", {"Rg! UD", "      g"}, {0}},
-    {"Users had no errors", {"Rg    g", "  !"}, {0}}, /* a standby */
-    {"still waiting", {"ggw"}, {0}},
-    {"Failover 1.0 s.", {"55ggg555gggggggg"}, {"wwwwwwwww"}},
-    {"Failover at least 1.5 s.", {"g!xxxx"}, {"w"}},
-    {"no Region was both healthy and switched on", {"xUxx", "-"}, {0}},
-    {"!no Region was", {"xUxx", "-+"}, {0}},
-    {"Users had no errors", {"ggl"}, {0}},
-    {"1 of their 4", {"gglg"}, {0}},
-    {"Failover none (slowest request 0 ms).", {"Rggg", "D"}, {0}},
-    {"Failover 0 ms.", {"Rg-gD", "D Rggg"}, {0}},
-    {"`manual`, users stay in us-east-1 until it is switched off", {"g!xxUx"}, {0}},
+    {"stragglers {'region':'us-east-1'}", {"-xxD", "    g"}, {0}},
+    {"!stayed_healthy", {"U55g"}, {0}},
+    {"user_errors {'periods':2,'duration':3.5} failover {'duration':1}", {"55ggg555gggggggg"}, {0}},
+    {"failover {'duration':4}", {"xU      xD", "  gggggg  g"}, {0}}, /* a straggler */
+    {"errors_unended", {"g!xxUx", "      g"}, {0}},
+    {"errors_unended", {"g!5g5g"}, {0}},
+    {"errors_unended", {"g!xUD", "    5g5g"}, {0}}, /* the standby fails some users */
+    {"errors_unended", {"5ggg5ggg5ggg"}, {0}},
+    {"!errors_unended", {"5ggg5gggggggg"}, {0}},
+    {"!errors_unended", {"gdxxug"}, {0}},
+    {"users_untried {'verb':'process.kill','regions':['us-east-1']}", {"gg!"}, {0}},
+    {"failover {'duration':{'at_least':0.5,'at_most':null}}", {"g!xx  U D", "          g"}, {0}},
+    {"users_paused {'region':'us-east-1'}", {"g55   g"}, {0}},
+    {"users_paused", {"g!5g   gggg"}, {0}},
+    {"!users_paused", {"g5   5g   g"}, {0}},
+    {"!users_paused", {"g!xUxD", "          g"}, {0}},
+    {"failover {'duration':{'text':'unknown'}}", {"Rg! UD", "      g"}, {0}},
+    {"users_served !user_errors !users_untried", {"Rg    g", "  !"}, {0}}, /* a standby */
+    {"still_waiting users_unjudged {'waiting':1}", {"ggw"}, {0}},
+    {"failover {'duration':1}", {"55ggg555gggggggg"}, {"wwwwwwwww"}},
+    {"failover {'duration':{'at_least':1.5,'at_most':null}}", {"g!xxxx"}, {"w"}},
+    {"no_region_left", {"xUxx", "-"}, {0}},
+    {"!no_region_left", {"xUxx", "-+"}, {0}},
+    {"users_served !user_errors !users_untried", {"ggl"}, {0}},
+    {"user_errors {'count':1,'requests':4}", {"gglg"}, {0}},
+    {"failover_none", {"Rggg", "D"}, {0}},
+    {"failover {'duration':0}", {"Rg-gD", "D Rggg"}, {0}},
+    {"errors_unended {'region':'us-east-1','manual':true}", {"g!xxUx"}, {0}},
 
-    {"eu-west-1 was switched off. It had no users, so nobody moved", {"Rggg", "D+-"}, {0}},
-    {"!switched off", {"Rggg", "-D"}, {0}}, /* it began so */
-    {"switched off. No other Region was both healthy and switched on", {"Rg-gg", "U"}, {0}},
-    {"switched off. Not all its users were seen to leave", {"Rg-+g"}, {0}},
-    {"Its users moved, and came back", {"Rg-gDRg"}, {0}},
-    {"Not all its users were seen to leave", {"Rg-gg", "- +"}, {0}}, /* one call swaps both */
-    {"It had no users, so nobody moved", {"R - D", "Rggggg"}, {0}},
-    {"Failover none", {"R - D", "Rggggg"}, {0}},
-    {"!periods", {"g!5gg5gg5ggg"}, {0}}, /* orders fail, and browsing works */
-    {"took writes for 2.0 s", {"Rg   g", "    -"}, {" w   w", "wwwwwww"}}, /* its user never left */
-    {"took writes for 3.0 s", {"R 5  5  5"}, {" w  w  w", "wwwwwwwww"}},
-    {"1 health check of us-east-1 failed. That did not change", {"Rgfpg"}, {0}},
-    {"3 health checks of us-east-1 failed. Its users moved", {"RgfffUgD", "        g"}, {0}},
-    {"failed. Under the policy `manual`", {"RgfffUg"}, {0}},
+    {"route_off {'region':'eu-west-1','effect':{'code':'had_no_users'}}", {"Rggg", "D+-"}, {0}},
+    {"!route_off !switched_off", {"Rggg", "-D"}, {0}}, /* it began so */
+    {"route_off {'region':'us-east-1','effect':{'code':'nowhere_to_go'}}", {"Rg-gg", "U"}, {0}},
+    {"route_off {'region':'us-east-1','effect':{'code':'users_stayed'}}", {"Rg-+g"}, {0}},
+    {"route_off {'region':'us-east-1','effect':{'code':'users_returned'}}", {"Rg-gDRg"}, {0}},
+    {"route_off {'region':'us-east-1','effect':{'code':'users_stayed'}}",
+     {"Rg-gg", "- +"},
+     {0}}, /* one call swaps both */
+    {"route_off {'region':'us-east-1','effect':{'code':'had_no_users'}}", {"R - D", "Rggggg"}, {0}},
+    {"failover_none", {"R - D", "Rggggg"}, {0}},
+    {"user_errors {'periods':1}", {"g!5gg5gg5ggg"}, {0}}, /* orders fail, and browsing works */
+    {"both_wrote {'duration':2}",
+     {"Rg   g", "    -"},
+     {" w   w", "wwwwwww"}}, /* its user never left */
+    {"both_wrote {'duration':3}", {"R 5  5  5"}, {" w  w  w", "wwwwwwwww"}},
+    {"checks_failed {'count':1,'region':'us-east-1','effect':{'code':'health_unchanged'}}",
+     {"Rgfpg"},
+     {0}},
+    {"checks_failed {'count':3,'region':'us-east-1','effect':{'code':'users_left'}}",
+     {"RgfffUgD", "        g"},
+     {0}},
+    {"checks_failed {'count':3,'region':'us-east-1','effect':{'code':'nobody_moved'}}",
+     {"RgfffUg"},
+     {0}},
 
-    {"Both us-east-1 and eu-west-1 took writes for 1.0 s.", {"g"}, {"wwww", " w www"}},
-    {"No table took writes", {"g"}, {"wwww", " vvv"}},
-    {"No table took writes", {"g"}, {"w     W", "  www"}},
-    {"No table took writes", {"RgD  Rg"}, {" w    w", "   ww"}},
-    {"No table took writes", {"R 5"}, {" w    w", "   ww"}},
-    {"cost of moving is not known", {"gg-gD"}, {"ww w"}},
-    {"!No table took writes", {"gg-gD"}, {"ww w"}},
-    {"no user sent a request during a move", {"Rg- D", "D  R g"}, {" w", "     w"}},
-    {"!No table took writes", {"Rg- D", "D  R g"}, {" w", "     w"}},
-    {"!No table took writes", {"R- D", "D R g"}, {"", "    w"}},
-    {"No table took writes", {"R-D +Rg g", "DR g   D"}, {"      w", "   w"}}, /* a preparation */
-    {"took writes for 500 ms", {"R"}, {" w    w", "   ww"}},
+    {"both_wrote {'regions':['us-east-1','eu-west-1'],'duration':1}", {"g"}, {"wwww", " w www"}},
+    {NO_OVERLAP, {"g"}, {"wwww", " vvv"}},
+    {NO_OVERLAP, {"g"}, {"w     W", "  www"}},
+    {NO_OVERLAP, {"RgD  Rg"}, {" w    w", "   ww"}},
+    {NO_OVERLAP, {"R 5"}, {" w    w", "   ww"}},
+    {"move_unended", {"gg-gD"}, {"ww w"}},
+    {"move_unended !both_wrote", {"gg-gD"}, {"ww w"}},
+    {"move_untried", {"Rg- D", "D  R g"}, {" w", "     w"}},
+    {"move_untried !both_wrote", {"Rg- D", "D  R g"}, {" w", "     w"}},
+    {"move_untried !both_wrote", {"R- D", "D R g"}, {"", "    w"}},
+    {NO_OVERLAP, {"R-D +Rg g", "DR g   D"}, {"      w", "   w"}}, /* a preparation */
+    {"both_wrote {'duration':0.5}", {"R"}, {" w    w", "   ww"}},
     /* Only the model has stragglers; then a real one reads. */
-    {"No table took writes", {"Rg-   +g", "   ggg"}, {" w     w", "   www"}},
-    {"No table took writes", {"Rg     g", "  +ggg-"}, {" w     w", "   www"}},
-    {"took writes for 1.0 s", {"Rg-ggg+g", "   ggg"}, {" w     w", "   www"}},
+    {NO_OVERLAP, {"Rg-   +g", "   ggg"}, {" w     w", "   www"}},
+    {NO_OVERLAP, {"Rg     g", "  +ggg-"}, {" w     w", "   www"}},
+    {"both_wrote {'duration':1}", {"Rg-ggg+g", "   ggg"}, {" w     w", "   www"}},
 
-    {"stayed green for 1.5 s while 100 %", {"pppppp"}, {"weeeew"}},
-    {"stayed green for 2.0 s while 60 %", {"pppppp"}, {"ewewe"}},
-    {"!green", {"pppfpp"}, {"weeeew"}},
-    {"!green", {"pppppp"}, {"wewwww"}},
+    {"false_green {'percent':100,'duration':1.5}", {"pppppp"}, {"weeeew"}},
+    {"false_green {'percent':60,'duration':2}", {"pppppp"}, {"ewewe"}},
+    {"!false_green", {"pppfpp"}, {"weeeew"}},
+    {"!false_green", {"pppppp"}, {"wewwww"}},
 };
 
 static char letter_at(const char *line, size_t step)
@@ -149,17 +162,15 @@ static void each_drawing_is_told_as_it_was(void **state)
         &text));
     for (const struct drawing *at = drawings; at < drawings + array_len(drawings); at++) {
         struct outcome outcome cleanup(outcome_deinit);
-        scenario.service.policy = strstr(at->told, "`manual`") ? SERVICE_MANUAL : SERVICE_FAILOVER;
+        scenario.service.policy = strstr(at->notes, "manual") || strstr(at->notes, "nobody_moved")
+                                      ? SERVICE_MANUAL
+                                      : SERVICE_FAILOVER;
         outcome_init(&outcome, &scenario);
         for (size_t i = 0; i < 64; i++)
             draw(&outcome, at, i % 2, i / 2);
         measure_service(&outcome);
         measure_users(&outcome);
-        buf_reset(&text);
-        report_headline(&outcome, &text);
-        report_users(&outcome, &text);
-        if ((strstr(buf_text(&text), at->told + (*at->told == '!')) == NULL) != (*at->told == '!'))
-            fail_msg("%s: expected '%s', came: %s", at->users[0], at->told, buf_text(&text));
+        assert_summary(&outcome, at->notes);
     }
 }
 

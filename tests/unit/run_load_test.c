@@ -62,7 +62,7 @@ static void test_nothing_to_measure(void **state)
 }
 
 /* Beside the verdict, and never a part of it. */
-static void test_sentence(void **state)
+static void test_note(void **state)
 {
     struct made made;
     (void)state;
@@ -73,11 +73,9 @@ static void test_sentence(void **state)
         last_look(&made.outcome.history, 0, 1, 20 * SECOND_NS, 1);
         made.outcome.asked_per_s = 100000;
         made.outcome.begun_per_s = short_of ? 20300 : 99000;
-        outcome_judge(&made.outcome, NULL);
-        assert_int_equal(made.outcome.exit, OUTCOME_PASS);
-        const char *said = strstr(made.outcome.verdict,
-                                  "; asked 100000/s, 20300/s were begun, writes in 1 of 2 Regions");
-        assert_int_equal(said != NULL, short_of);
+        judge(&made);
+        expect_exit(&made, OUTCOME_PASS,
+                    short_of ? "low_load {'asked':100000,'begun':20300}" : "!low_load");
         free_run(&made);
     }
 }
@@ -103,7 +101,7 @@ static void test_kept(void **state)
         fail_msg("%.*s", (int)why.len, (const char *)why.at);
     assert_int_equal(again.asked_per_s, 100000);
     assert_int_equal(again.begun_per_s, 20300);
-    outcome_judge(&made.outcome, NULL);
+    judge(&made);
     report_result(&made.outcome, &result);
     buf_append_u8(&result, 0);
     assert_non_null(strstr((const char *)result.at, "\"asked_per_s\": 100000"));
@@ -116,9 +114,9 @@ static void test_kept(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_measured_while_calm), cmocka_unit_test(test_ticks),
-        cmocka_unit_test(test_nothing_to_measure), cmocka_unit_test(test_sentence),
-        cmocka_unit_test(test_kept)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_measured_while_calm),
+                                       cmocka_unit_test(test_ticks),
+                                       cmocka_unit_test(test_nothing_to_measure),
+                                       cmocka_unit_test(test_note), cmocka_unit_test(test_kept)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -19,6 +19,7 @@
 #include "conflict/base/alloc.h"
 #include "region/op/error.h"
 #include "region/op/op.h"
+#include "tests/lib/report/notes.h"
 
 struct played {
     struct scenario scenario;
@@ -60,6 +61,7 @@ static void play_with(struct played *played, const char *mode, const char *workl
     assert_true(play_accepts(&played->scenario, &error));
     outcome_init(&played->outcome, &played->scenario);
     play_scenario(&played->scenario, &replay, &played->outcome, &played->figures);
+    notes_summarize(&played->outcome);
 }
 
 static void play(struct played *played, const char *mode, const char *workload, const char *faults)
@@ -389,7 +391,7 @@ static void all_disks_wiped_is_wrong(void **state)
     assert_int_equal(played.outcome.gone_regions, 7);
     assert_int_equal(played.outcome.disk_loss_count, 3);
     assert_int_equal(played.outcome.exit, OUTCOME_WRONG);
-    assert_non_null(strstr(played.outcome.verdict, "the table itself is gone"));
+    assert_notes(&played.outcome, "check_failed {'check':'tables','finding':'*itself is gone*'}");
     assert_int_equal(played.outcome.converged_ns, 0);
     drop(&played);
 }

@@ -10,6 +10,9 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 #include "chaos/history/history.h"
 #include "chaos/history/verdict.h"
@@ -107,11 +110,20 @@ static inline const char *said(struct verdict *verdict)
     return text;
 }
 
+/* `part` is of its text. A verdict that is OK has only figures: "items=1 lost=0". */
 static inline void expect_verdict(struct verdict *verdict, enum verdict_kind kind, const char *part)
 {
-    if (verdict->kind != kind || !strstr(said(verdict), part))
+    if (verdict->kind != kind || (kind != VERDICT_OK && !strstr(said(verdict), part)))
         fail_msg("expected %s \"%s\", got %s \"%s\"", verdict_text(kind), part,
                  verdict_text(verdict->kind), said(verdict));
+    for (char *end; kind == VERDICT_OK && *part != 0; part = end + strspn(end, " ")) {
+        char name[32];
+        assert_non_null(strchr(part, '='));
+        snprintf(name, sizeof(name), "%.*s", (int)strcspn(part, "="), part);
+        uint64_t wanted = strtoull(strchr(part, '=') + 1, &end, 10);
+        if (verdict_get(verdict, name) != wanted)
+            fail_msg("%s is %" PRIu64 ", not %" PRIu64, name, verdict_get(verdict, name), wanted);
+    }
 }
 
 static inline bool names_op(const struct verdict *verdict, uint32_t op)

@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "chaos/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/rng.h"
@@ -666,18 +665,11 @@ void outcomes_make(enum outcomes_kind kind, struct sample_run *run)
     if (!model.strong)
         fill_ledger(&run->outcome, plan.delay_ns);
     outcome_judge(&run->outcome, NULL);
+    notes_summarize(&run->outcome);
 }
 
 void outcomes_free(struct sample_run *run)
 {
     outcome_deinit(&run->outcome);
     scenario_deinit(&run->scenario);
-}
-
-void outcomes_summary(const struct outcome *outcome, struct buf *to)
-{
-    for (enum report_topic topic = 0; topic < REPORT_TOPIC_COUNT; topic++) {
-        report_sentence(outcome, topic, to);
-        buf_append_u8(to, '\n');
-    }
 }

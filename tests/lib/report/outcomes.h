@@ -6,6 +6,7 @@
  * what its clients saw. The same kind gives the same outcome each time. */
 
 #include "chaos/judge/outcome.h"
+#include "tests/lib/report/notes.h"
 
 #define SAMPLES(X)                                                                                 \
     X(PASS, "pass")       /* strong; the leader's Region is killed, and nothing is lost */         \
@@ -30,8 +31,5 @@ struct sample_run {
 const char *outcomes_name(enum outcomes_kind kind);
 void outcomes_make(enum outcomes_kind kind, struct sample_run *run);
 void outcomes_free(struct sample_run *run);
-
-/* The three topics of the summary, one line each. */
-void outcomes_summary(const struct outcome *outcome, struct buf *to);
 
 #endif

@@ -95,12 +95,14 @@ void program_end(struct sample_run *run)
     for (uint32_t i = 0; i < expects->count; i++) {
         struct outcome_expect *found = &outcome->expects[outcome->expect_count++];
         *found = (struct outcome_expect){.expect = &expects->at[i]};
-        found->known = measure_expect(outcome, found->expect, &found->actual);
+        const struct measure_bounds bounds = measure_bounds(outcome, found->expect);
+        found->known = bounds.measured ? measure_decides(bounds, found->expect, &found->actual)
+                                       : measure_expect(outcome, found->expect, &found->actual);
         found->holds = found->known && scenario_expect_holds(found->expect, found->actual);
         if (!found->holds)
             outcome->exit = OUTCOME_WRONG;
     }
-    outcome->verdict = "made up";
+    notes_summarize(outcome);
 }
 
 void program_make(struct sample_run *run)

@@ -14,7 +14,7 @@ void program_begin(struct sample_run *run, const char *expect);
 /* The next `count` writes are missing. Returns the first of them. */
 struct missing_write *program_lose(struct sample_run *run, uint32_t count,
                                    enum missing_reason reason, enum missing_state now);
-/* Fills the checks and expectations to match the losses. */
+/* Fills the checks and expectations to match the losses, and summarizes the run. */
 void program_end(struct sample_run *run);
 /* All three steps: 120 lost orders, one with a hostile key, and broken limits. */
 void program_make(struct sample_run *run);

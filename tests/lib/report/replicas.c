@@ -248,4 +248,5 @@ void replicas_judge(struct replicas *replicas)
         intake_row(intake, &rows[i].row, &rows[i].tail);
     intake_end(intake);
     outcome_judge(outcome, NULL);
+    notes_summarize(outcome);
 }

@@ -24,6 +24,15 @@ const fails = (promise, message) => assert.rejects(promise, { name: 'TidemarkErr
 const fresh = (name, body) => it(name, () => cluster.reset().then(body));
 const links = async () => (await cluster.status()).links.map((link) => `${link.state} ${link.delay_ms}`);
 
+/** The error has the reason and the advice of that note, and those of no other. Gives its message. */
+async function explains(code, read) {
+  const error = await Promise.resolve().then(read).then(() => assert.fail('nothing was thrown'), (thrown) => thrown);
+  assert.ok(error instanceof TidemarkError);
+  const told = error.answer.notes.filter(({ text, advice }) => error.message.includes(`${text} ${advice}`));
+  assert.deepEqual(told.map((note) => note.code), [code]);
+  return error.message;
+}
+
 /** Writes versions of one item, which are in one shard. */
 async function count(first, last) {
   for (let n = first; n <= last; n++) await put(usa, 'counter', { n: { N: `${n}` } });
@@ -117,7 +126,7 @@ describe('faults', () => {
     await cluster.waitConverged({ regions: [USA, EUROPE] });
     assert.deepEqual(ids(await cluster.conflicts()), ['a']);
     assert.equal((await cluster.keys('orders', { limit: 1 })).counts[0].mode, null);
-    await fails(cluster.lost({ sinceMs: Date.now() + 1 }), /acknowledged no write/);
+    await explains('no_request', () => cluster.lost({ sinceMs: Date.now() + 1 }));
     assert.deepEqual(await cluster.lost({ sinceMs: Date.now() + 1, partial: true }), []);
   });
 
@@ -167,23 +176,32 @@ describe('what happened', () => {
 
   fresh('an unknown figure throws', async () => {
     let report = await cluster.report();
-    assert.throws(() => report.rpoCount, /acknowledged no write/);
-    assert.throws(() => report.missing, /acknowledged no write/);
-    assert.throws(() => report.failoverSeconds, /failover is unknown/);
+    for (const name of ['rpoCount', 'rpoSeconds', 'missing', 'failoverSeconds']) {
+      await explains('no_request', () => report[name]);
+    }
+    assert.throws(() => report.figure('rto'), /: rto is unknown: the cluster did not measure it/);
     assert.throws(() => report.figure('rpo'), /no measurement rpo/);
     await put(usa, 'a');
     report = await cluster.report();
     assert.deepEqual([report.rpoCount, report.rpoSeconds, report.figure('error_rate', USA)], [0, 0, 0]);
     const { address } = (await cluster.status()).regions[0];
     await put(new DynamoDB({ ...cluster.clientConfig(), endpoint: `http://${address}` }), 'unseen');
-    await fails(cluster.lost(), /straight to a Region's port/);
+    await explains('direct_writes', () => cluster.lost());
     assert.deepEqual(await cluster.lost({ partial: true }), []);
-    await fails(cluster.report().then(({ rpoCount }) => rpoCount), /rpo_count is unknown/);
     report = await cluster.report();
-    assert.throws(() => report.missing, /missing is unknown/);
+    assert.match(await explains('direct_writes', () => report.rpoCount), /^rpo_count is unknown/);
+    assert.match(await explains('direct_writes', () => report.missing), /^missing is unknown/);
     for (const name of ['resurrected', 'torn_transactions', 'granted_twice']) {
-      assert.throws(() => report.findings(name), new RegExp(`${name} is unknown`));
+      assert.match(await explains('direct_writes', () => report.findings(name)), new RegExp(`^${name} is unknown`));
     }
+  });
+
+  fresh('a report without notes, as 0.3.0 gives it', async () => {
+    const { constructor: Report, answer } = await cluster.report();
+    const old = { ...answer, notes: undefined, text: undefined }, report = new Report(old);
+    assert.deepEqual([report.notes, `${report}`], [[], `${report.headline}\n${report.summary}\n`]);
+    assert.throws(() => report.missing, /acknowledged no write/);
+    assert.throws(() => new Report({ ...old, complete: false, why_incomplete: 'a gap' }).missing, /unknown: a gap/);
   });
 
   fresh('overwritten writes, findings and lost tables', async () => {
@@ -192,7 +210,8 @@ describe('what happened', () => {
     for (const db of [usa, europe]) await db.putItem(lock);
     const report = await cluster.report();
     assert.deepEqual([report.missing, report.rpoCount, report.lostTables], [1, 0, []]);
-    assert.match(report.headline, /1 write will be overwritten/);
+    assert.equal(report.notes.find(({ code }) => code === 'pending').count, 1);
+    assert.deepEqual([report.headline, `${report}`], [report.answer.headline, report.answer.text]);
     assert.deepEqual([ids(report.findings('granted_twice')), report.findings('resurrected')], [['lock'], []]);
     const [write] = await cluster.lost();
     assert.deepEqual([write.late, write.held_by], [false, [{ region: write.region, state: 'serving' }]]);
@@ -208,7 +227,8 @@ describe('what happened', () => {
     await put(europe, 'b');
     const report = await cluster.report();
     assert.equal(report.failoverSeconds, report.answer.bounds.failover.at_most);
-    assert.throws(() => report.figure('failover'), /failover is unknown/);
+    const message = await explains('perhaps_idle', () => report.figure('failover'));
+    assert.deepEqual(JSON.parse(message.slice(message.indexOf('{'))), report.answer.bounds.failover);
   });
 
   fresh('a failover that never ends is infinite', async () => {

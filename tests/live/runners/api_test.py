@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The pip package's API, from a project that has installed it. api.test.mjs has the same cases for JavaScript."""
 
+import json
 import math
 import os
 import socket
@@ -13,7 +14,7 @@ import boto3
 import pytest
 from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
-from tidemark import TidemarkError, attach, start
+from tidemark import Report, TidemarkError, attach, start
 
 USA, EUROPE = "us-east-1", "eu-west-1"
 
@@ -60,6 +61,14 @@ def fails(pattern, function, *arguments, **options):
     with pytest.raises(TidemarkError, match=pattern) as raised:
         function(*arguments, **options)
     return raised.value
+
+
+def explains(code, function, *arguments, **options):
+    """The error has the reason and the advice of that note, and those of no other."""
+    error = fails(None, function, *arguments, **options)
+    assert [note["code"] for note in error.answer["notes"]
+            if f"{note['text']} {note.get('advice')}" in str(error)] == [code]
+    return str(error)
 
 
 def latest(cluster, handler=lambda event, context: None, **options):
@@ -159,7 +168,7 @@ def test_faults_of_links(tidemark, usa, europe):
     tidemark.wait_converged(regions=[USA, EUROPE])
     assert ids(tidemark.conflicts()) == ["a"]
     assert {each["mode"] for each in tidemark.keys("orders", limit=1)["counts"]} == {None}
-    fails("acknowledged no write", tidemark.lost, since_ms=int(time.time() * 1000) + 1)
+    explains("no_request", tidemark.lost, since_ms=int(time.time() * 1000) + 1)
     assert tidemark.lost(since_ms=int(time.time() * 1000) + 1, partial=True) == []
 
 
@@ -206,21 +215,30 @@ def test_strays_and_moves(tidemark):
 
 def test_an_unknown_figure_raises(tidemark, usa):
     report = tidemark.report()
-    fails("acknowledged no write", lambda: report.rpo_count)
-    fails("acknowledged no write", lambda: report.missing)
-    fails("failover is unknown", lambda: report.failover_seconds)
+    for name in "rpo_count", "rpo_seconds", "missing", "failover_seconds":
+        explains("no_request", getattr, report, name)
+    fails("^rto is unknown: the cluster did not measure it", report.figure, "rto")
     fails("no measurement rpo", report.figure, "rpo")
     put(usa, "a")
     report = tidemark.report()
     assert (report.rpo_count, report.rpo_seconds, report.figure("error_rate", USA)) == (0, 0, 0)
     address = tidemark.status()["regions"][0]["address"]
     put(boto3.client("dynamodb", **{**tidemark.client_config(), "endpoint_url": f"http://{address}"}), "unseen")
-    fails("straight to a Region's port", tidemark.lost)
+    explains("direct_writes", tidemark.lost)
     assert tidemark.lost(partial=True) == []
-    fails("rpo_count is unknown", lambda: tidemark.report().rpo_count)
-    fails("missing is unknown", lambda: tidemark.report().missing)
+    report = tidemark.report()
+    for name in "rpo_count", "missing":
+        assert explains("direct_writes", getattr, report, name).startswith(f"{name} is unknown")
     for name in "resurrected", "torn_transactions", "granted_twice":
-        fails(f"{name} is unknown", tidemark.report().findings, name)
+        assert explains("direct_writes", report.findings, name).startswith(f"{name} is unknown")
+
+
+def test_a_report_without_notes_as_0_3_0_gives_it(tidemark):
+    answer = {name: value for name, value in tidemark.report().answer.items() if name not in ("notes", "text")}
+    report = Report(answer)
+    assert (report.notes, str(report)) == ([], f"{report.headline}\n{report.summary}\n")
+    fails("acknowledged no write", lambda: report.missing)
+    fails("missing is unknown: a gap", lambda: Report({**answer, "complete": False, "why_incomplete": "a gap"}).missing)
 
 
 def test_overwritten_writes_findings_and_lost_tables(tidemark, usa, europe):
@@ -229,7 +247,8 @@ def test_overwritten_writes_findings_and_lost_tables(tidemark, usa, europe):
         client.put_item(TableName="orders", Item={"id": {"S": "lock"}}, ConditionExpression="attribute_not_exists(id)")
     report = tidemark.report()
     assert (report.missing, report.rpo_count, report.lost_tables) == (1, 0, [])
-    assert "1 write will be overwritten" in report.headline
+    assert [note["count"] for note in report.notes if note["code"] == "pending"] == [1]
+    assert (report.headline, str(report)) == (report.answer["headline"], report.answer["text"])
     assert (ids(report.findings("granted_twice")), report.findings("resurrected")) == (["lock"], [])
     write, = tidemark.lost()
     assert (write["late"], write["held_by"]) == (False, [{"region": write["region"], "state": "serving"}])
@@ -245,7 +264,8 @@ def test_of_a_range_failover_seconds_is_the_upper_bound(tidemark, usa, europe):
     put(europe, "b")
     report = tidemark.report()
     assert report.failover_seconds == report.answer["bounds"]["failover"]["at_most"]
-    fails("failover is unknown", report.figure, "failover")
+    bounds = explains("perhaps_idle", report.figure, "failover").partition("{")[2]
+    assert json.loads("{" + bounds) == report.answer["bounds"]["failover"]
 
 
 def test_a_failover_that_never_ends_is_infinite(tidemark, usa):

@@ -331,9 +331,9 @@ const struct command command_table[] = {
      EXIT_CODES "\n\nVerbs and their keys:",
      .help_end = fault_command_help, .run = fault_command,
      .overview = {"fault VERB|list|end", "begin, list or end faults of any kind"}},
-    {"fault list", "list the faults that this command has begun", GET("/v1/faults"),
+    {"fault list", "list all faults, also those of other commands", GET("/v1/faults"),
      .render = render_faults},
-    {"fault end [ID]", "end one of them, or all", .render = render_faults,
+    {"fault end [ID]", "end one, or all that were begun by verbs", .render = render_faults,
      .run = fault_end_command},
 
     {"heal", "end all faults, and keep the data",

@@ -194,7 +194,7 @@ static void take_clock(struct fault_target *target, const json_t *body)
     if (json_get_integer(body, "offset_ms") != target->asked_offset_ms ||
         json_get_integer(body, "rate_ppm") != target->asked_rate_ppm)
         return;
-    uint8_t bit = bit_of(target);
+    uint16_t bit = bit_of(target);
     for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
         if ((fault->asked & bit) == 0)
             continue;
@@ -202,7 +202,7 @@ static void take_clock(struct fault_target *target, const json_t *body)
             fault->clock_ms[0] = target->read_offset_ms;
             fault->clock_ms[1] = target->asked_offset_ms;
         }
-        fault->asked &= (uint8_t)~bit;
+        fault->asked &= (uint16_t)~bit;
         fault->seen = true;
         fault->times++;
     }
@@ -212,13 +212,13 @@ static void take_clock(struct fault_target *target, const json_t *body)
 
 static void take_setting(struct fault_target *target, const json_t *body)
 {
-    uint8_t bit = bit_of(target);
+    uint16_t bit = bit_of(target);
     const json_t *ms = json_object_get(body, "ms");
     if (!json_is_integer(ms) || (uint64_t)json_integer_value(ms) != target->asked_ms)
         return;
     for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
         fault->seen |= (fault->asked & bit) != 0;
-        fault->asked &= (uint8_t)~bit;
+        fault->asked &= (uint16_t)~bit;
     }
     target->known[target->topic] = target->asked_version;
 }
@@ -311,12 +311,12 @@ static void ask(struct fault_target *target, enum topic topic, const char *path,
 
 static void ask_clock(struct fault_target *target)
 {
-    uint8_t bit = bit_of(target);
+    uint16_t bit = bit_of(target);
     target->asked_offset_ms =
         clock_ahead_ms(&target->region->clock, target->region->cluster->loop->wall_ms);
     target->asked_rate_ppm = target->region->clock.rate_ppm;
     for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
-        fault->asked &= (uint8_t)~bit;
+        fault->asked &= (uint16_t)~bit;
         if (active_faults_moves_clock(&target->inject->faults, &fault->active, target->index))
             fault->asked |= bit;
     }
@@ -327,10 +327,10 @@ static void ask_clock(struct fault_target *target)
 
 static void ask_setting(struct fault_target *target, enum setting setting)
 {
-    uint8_t bit = bit_of(target);
+    uint16_t bit = bit_of(target);
     const struct active_fault *by = fault_target_setting_fault(target, setting);
     for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
-        fault->asked &= (uint8_t)~bit;
+        fault->asked &= (uint16_t)~bit;
         if (&fault->active == by)
             fault->asked |= bit;
     }

@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "chaos/base/os/handle.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/inject/inject_internal.h"
 #include "chaos/live/stack/stacks.h"
@@ -31,7 +32,7 @@ struct fault_target *fault_target(struct inject *inject, uint8_t region)
 
 const char *inject_name(const struct inject *inject, uint8_t region)
 {
-    return scenario_region_name(&inject->config.scenario->cluster, region);
+    return inject->config.cluster->regions[region].name;
 }
 
 struct cluster_link *inject_link(struct inject *inject, uint32_t from, uint32_t to)
@@ -117,16 +118,24 @@ static bool aim(struct fault *fault)
                              &fault->note);
 }
 
-static void record_fault(struct fault *fault, struct outcome_fault *record)
+void fault_note_target(struct fault *fault)
 {
     struct buf target cleanup(buf_deinit) = {0};
     active_faults_print_target(&fault->inject->faults, &fault->active, &target);
+    fault->record->target = keep(fault, &target);
+    fault->record->regions = fault->active.regions;
+}
+
+static void record_fault(struct fault *fault, struct outcome_fault *record)
+{
     *record = (struct outcome_fault){.id = fault->active.spec->id,
                                      .verb = fault->active.spec->verb,
-                                     .target = keep(fault, &target),
-                                     .regions = fault->active.regions,
                                      .from_ns = fault->active.began_ns,
                                      .evidence = ""};
+    fault->record = record;
+    fault_note_target(fault);
+    if (record->verb == VERB_LINK_DELAY)
+        record->setting = fault->active.spec->delay_ns / NS_PER_MS;
     if (record->verb == VERB_API_THROTTLE || record->verb == VERB_API_ERROR) {
         const struct scenario_fault *spec = fault->active.spec;
         const struct throttle_aim aim = throttle_aim_make(spec->reason, spec->index, spec->key);
@@ -149,7 +158,6 @@ static void record_fault(struct fault *fault, struct outcome_fault *record)
         record->scope = zone_part_name(active_fault_part(&fault->active));
     else if (fault->active.spec->zone != 0)
         record->scope = zone_part_name((uint32_t)__builtin_ctz(fault->active.spec->zone));
-    fault->record = record;
 }
 
 static void free_fault(struct fault *fault)
@@ -160,6 +168,8 @@ static void free_fault(struct fault *fault)
         if (fault->inject->targets[i].asking == fault)
             fault->inject->targets[i].asking = NULL;
     buf_deinit(&fault->note);
+    arena_deinit(&fault->own.arena);
+    free(fault->command);
     free(fault);
 }
 
@@ -173,7 +183,7 @@ static void refuse(struct fault *fault)
 
 static void add_targets(struct inject *inject)
 {
-    for (; inject->target_count < inject->faults.cluster->region_count; inject->target_count++)
+    for (; inject->target_count < inject->config.cluster->region_count; inject->target_count++)
         fault_target_init(&inject->targets[inject->target_count], inject,
                           (uint8_t)inject->target_count);
 }
@@ -200,8 +210,7 @@ static bool begin_verb(struct fault *fault)
     return true;
 }
 
-/* Ends it now, if it holds. */
-static void fault_end(struct fault *fault)
+void fault_end(struct fault *fault)
 {
     if (!fault->active.lasts)
         return;
@@ -218,26 +227,39 @@ static void fault_end(struct fault *fault)
     inject_wake(fault->inject);
 }
 
-void inject_begin(struct inject *inject, const struct scenario_fault *spec)
-{
-    struct outcome_fault *record = outcome_fault(inject->config.outcome);
-    if (record != NULL) /* where there is no room to tell of it, it does not happen */
-        inject_begin_with(inject, spec, record, &inject->config.outcome->arena);
-}
-
-void inject_begin_with(struct inject *inject, const struct scenario_fault *spec,
-                       struct outcome_fault *record, struct arena *arena)
+struct fault *fault_new(struct inject *inject, const struct verb *verb)
 {
     add_targets(inject);
     struct fault *fault = xcalloc(1, sizeof(*fault));
     fault->inject = inject;
+    fault->verb = verb;
+    fault->since_ms = inject->config.loop->wall_ms;
+    fault->ends_ns = fault->next_ns = NEVER;
+    memset(fault->rule, -1, sizeof(fault->rule));
+    return fault;
+}
+
+/* A verb ends whole faults, which a user who names one Region would not expect. */
+static bool ends_no_more(struct fault *fault)
+{
+    for (struct fault *other = NULL; inject_next_fault(fault->inject, &other);)
+        if (active_fault_ends(&fault->active, &other->active) &&
+            (other->active.regions & ~fault->active.regions) != 0)
+            return fault_refuse(fault,
+                                "this would end %s for its other Regions too: use `tidemark fault "
+                                "end`, or begin one fault for each Region",
+                                other->active.spec->id);
+    return true;
+}
+
+static void begin(struct inject *inject, const struct scenario_fault *spec,
+                  struct outcome_fault *record, struct arena *arena, const char *command)
+{
+    struct fault *fault = fault_new(inject, verb_of(spec));
     fault->arena = arena;
     fault->active.spec = spec;
-    fault->verb = verb_of(spec);
-    fault->ends_ns = fault->next_ns = NEVER;
-    for (uint32_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
-        fault->rule[i] = -1;
-    bool good = aim(fault) && (inject->config.ticked == NULL || manual_faults_allow(fault));
+    fault->command = command == NULL ? NULL : xstrdup(command);
+    bool good = aim(fault) && (command == NULL || ends_no_more(fault));
     active_faults_begin(&inject->faults, &fault->active, inject_now(inject));
     fault_set_outage(fault, good);
     good = good && begin_verb(fault);
@@ -246,6 +268,8 @@ void inject_begin_with(struct inject *inject, const struct scenario_fault *spec,
         refuse(fault);
         return;
     }
+    if (command != NULL && !scenario_verb_has(spec->verb, VERB_ENDS_OTHERS))
+        fault_log_begin(fault, command);
     enum scenario_lasting lasting = scenario_verb_info(spec->verb)->lasting;
     if (spec->for_ns > 0)
         fault->ends_ns = fault->active.began_ns + spec->for_ns;
@@ -254,10 +278,43 @@ void inject_begin_with(struct inject *inject, const struct scenario_fault *spec,
     inject_wake(inject);
 }
 
+void inject_begin(struct inject *inject, const struct scenario_fault *spec)
+{
+    struct outcome_fault *record = outcome_fault(inject->config.outcome);
+    if (record != NULL) /* where there is no room to tell of it, it does not happen */
+        begin(inject, spec, record, &inject->config.outcome->arena, NULL);
+}
+
+void inject_begin_live(struct inject *inject, const struct scenario_fault *spec,
+                       struct outcome_fault *record, struct arena *arena, const char *command)
+{
+    begin(inject, spec, record, arena, command);
+}
+
+/* Why nothing here can end it; NULL: something can. */
+static const char *why_it_stays(const struct fault *fault)
+{
+    if (!fault->of_command || !fault->active.lasts)
+        return NULL;
+    if (fault->active.spec->verb == VERB_KMS_DISABLE)
+        return "it ends when its keys are usable again, as after `tidemark kms enable`";
+    const struct region_process *region = fault->inject->targets[fault->own.spec.region].region;
+    return fault->verb == &verb_kill && region_is_forgotten(region)
+               ? "its Region was forgotten: `tidemark region restart --empty` starts that"
+               : NULL;
+}
+
+static bool outlasts_healing(const struct fault *fault)
+{
+    return why_it_stays(fault) != NULL ||
+           (fault->of_command && fault->active.lasts && fault->active.spec->verb == VERB_ROUTE_OFF);
+}
+
 void fault_end_others(struct fault *fault)
 {
     for (struct fault *other = NULL; inject_next_fault(fault->inject, &other);) {
-        if (!active_fault_ends(&fault->active, &other->active))
+        if (!active_fault_ends(&fault->active, &other->active) ||
+            (fault->verb == &verb_heal ? outlasts_healing(other) : why_it_stays(other) != NULL))
             continue;
         if (fault->active.spec->verb == VERB_UNDO)
             fault->active.regions = other->active.regions;
@@ -268,14 +325,16 @@ void fault_end_others(struct fault *fault)
 
 static void finish(struct fault *fault)
 {
-    fault->verb->evidence(fault);
+    if (!fault->of_command)
+        fault->verb->evidence(fault);
+    fault_log_end(fault);
     /* What was over at once by the scenario took until now in truth. */
     if (fault->verb == &verb_restart || fault->verb == &verb_start ||
         fault->verb == &verb_transfer || fault->verb == &verb_split)
         fault->ended_ns = inject_now(fault->inject);
     fault->record->to_ns = fault->ended_ns;
     fault->record->evidence = keep(fault, &fault->note);
-    fault->record->effective = fault->seen;
+    fault->record->effective = fault->seen || fault->lost_part;
     free_fault(fault);
 }
 
@@ -297,25 +356,79 @@ static void step_fault(struct fault *fault, uint64_t now_ns)
         finish(fault);
 }
 
-void fault_end_at_once(struct fault *fault)
+/* ---- The list ---- */
+
+static bool is_awaited(const struct fault *fault)
 {
-    fault_end(fault);
-    step_fault(fault, inject_now(fault->inject));
+    enum scenario_verb verb = fault->active.spec->verb;
+    return !fault->of_command ||
+           !(scenario_verb_has(verb, VERB_KILLS) || verb == VERB_KMS_DISABLE ||
+             scenario_verb_target(verb) == TARGET_SERVICE);
 }
 
 uint32_t inject_active(struct inject *inject)
 {
-    uint32_t count = manual_faults_count(inject);
+    uint32_t count = 0;
     for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)
-        count += fault->active.lasts;
+        count += fault->active.lasts && is_awaited(fault);
     return count;
 }
 
-void inject_undo(struct inject *inject, const char *id)
+struct fault *inject_find(const struct inject *inject, const char *id)
 {
     for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)
-        if (strcmp(fault->active.spec->id, id) == 0)
-            fault_end(fault);
+        if (fault->active.lasts && strcmp(fault->active.spec->id, id) == 0)
+            return fault;
+    return NULL;
+}
+
+bool inject_is_ending(const struct inject *inject, const char *id)
+{
+    for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)
+        if (!fault->active.lasts && strcmp(fault->active.spec->id, id) == 0)
+            return true;
+    return false;
+}
+
+const char *inject_holder(const struct inject *inject, const struct region_process *region,
+                          const struct region_process *to)
+{
+    const struct command_fault wanted = {.region = region, .to = to};
+    for (struct fault *fault = NULL; inject != NULL && inject_next_fault(inject, &fault);)
+        if (!fault->of_command && fault_is_on_part(fault, &wanted) &&
+            (to != NULL ? fault->verb == &verb_cut
+                        : scenario_verb_target(fault->active.spec->verb) == TARGET_CLIENTS))
+            return fault->active.spec->id;
+    return NULL;
+}
+
+json_t *inject_list(const struct inject *inject)
+{
+    json_t *all = json_array();
+    for (struct fault *fault = NULL; inject_next_fault(inject, &fault);) {
+        const struct outcome_fault *record = fault->record;
+        if (fault->of_command && !fault->active.lasts)
+            continue;
+        size_t at = json_array_size(all); /* a fault that was set anew has moved in the list */
+        while (at > 0 && json_get_whole(json_array_get(all, at - 1), "since_ms") > fault->since_ms)
+            at--;
+        json_array_insert_new(all, at,
+                              json_pack("{s:s, s:s, s:s, s:I, s:s, s:s*, s:s*}", "id", record->id,
+                                        "verb", scenario_verb_info(record->verb)->name, "target",
+                                        record->target, "since_ms", (json_int_t)fault->since_ms,
+                                        "evidence", record->evidence, "command", fault->command,
+                                        "scope", outcome_fault_scope(record)));
+    }
+    return all;
+}
+
+const char *inject_undo(struct inject *inject, const char *id, const char *command)
+{
+    struct fault *fault = inject_find(inject, id);
+    const char *refusal = fault == NULL ? NULL : why_it_stays(fault);
+    if (fault != NULL && refusal == NULL)
+        fault_end_by(fault, command);
+    return refusal;
 }
 
 void inject_serves(struct inject *inject, uint8_t region)
@@ -325,9 +438,31 @@ void inject_serves(struct inject *inject, uint8_t region)
 
 /* ---- Time ---- */
 
+/* Ends what commands have begun, also since healing began. Returns whether no fault is left. */
+static bool heal_commands(struct inject *inject)
+{
+    struct outcome *outcome = inject->config.outcome;
+    bool whole = true;
+    for (struct fault *fault = NULL; inject_next_fault(inject, &fault);) {
+        if (outlasts_healing(fault))
+            continue;
+        whole = false;
+        if (!fault->active.lasts || (!fault->of_command && fault->command == NULL))
+            continue;
+        if (!outcome->ongoing)
+            outcome_event(outcome, inject_now(inject), SCENARIO_REGION_NONE, "note",
+                          "%s on %s was no fault of the scenario; healed all the same",
+                          scenario_verb_info(fault->record->verb)->name, fault->record->target);
+        fault_end(fault);
+    }
+    if (whole)
+        inject_clean_links(inject);
+    return whole;
+}
+
 static void heal_step(struct inject *inject, uint64_t now_ns)
 {
-    bool whole = list_empty(&inject->faults.list);
+    bool whole = heal_commands(inject);
     struct buf waits cleanup(buf_deinit) = {0};
     for (uint32_t i = 0; i < inject->target_count; i++) {
         struct fault_target *target = &inject->targets[i];
@@ -359,8 +494,6 @@ static void tick(struct inject *inject)
     {
         step_fault(container_of(link, struct fault, active.link), now_ns);
     }
-    if (inject->healing && list_empty(&inject->faults.list))
-        manual_faults_heal(inject);
     if (inject->healing)
         heal_step(inject, now_ns);
 }
@@ -400,8 +533,10 @@ void inject_heal(struct inject *inject, uint64_t timeout_ns,
 {
     check(!inject->healing);
     add_targets(inject);
+    heal_commands(inject);
     for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)
-        fault_end(fault);
+        if (!fault->of_command)
+            fault_end(fault);
     stacks_heal(inject->config.cluster->stacks);
     inject->healing = true;
     inject->heal_until_ns = inject_now(inject) + timeout_ns;
@@ -412,34 +547,17 @@ void inject_heal(struct inject *inject, uint64_t timeout_ns,
 
 /* ---- The whole ---- */
 
-void inject_shape_links(struct inject *inject)
-{
-    const struct scenario_cluster *cluster = &inject->config.scenario->cluster;
-    for (uint32_t i = 0; i < inject->target_count; i++) {
-        for (uint32_t j = 0; j < inject->target_count; j++) {
-            const struct scenario_link *shape = &cluster->link[i][j];
-            if (i == j)
-                continue;
-            struct cluster_link *link = inject_link(inject, i, j);
-            link_shape(link, shape->delay_ns, shape->jitter_ns,
-                       (enum delay_distribution)shape->distribution);
-            link_limit(link, shape->rate_bytes);
-        }
-    }
-}
-
 struct inject *inject_new(const struct inject_config *config)
 {
     struct inject *inject = xcalloc(1, sizeof(*inject));
     inject->config = *config;
-    check(config->scenario->cluster.region_count == config->cluster->region_count);
     active_faults_init(&inject->faults, &config->scenario->cluster);
     rng_init(&inject->rng, config->seed);
     inject->undo = config->undo == NULL ? NULL : undo_open(config->undo);
     add_targets(inject);
     inject_arm_disks(inject);
-    if (config->ticked == NULL)
-        inject_shape_links(inject);
+    if (!config->outcome->ongoing)
+        inject_clean_links(inject);
     check(uv_timer_init(&config->loop->uv, &inject->timer) == 0);
     inject->timer.data = inject;
     return inject;
@@ -453,9 +571,14 @@ void inject_free(struct inject *inject)
     list_each(link, spare, &inject->faults.list)
     {
         struct fault *fault = container_of(link, struct fault, active.link);
+        if (fault->of_command && fault->active.lasts) { /* it lasts to the end */
+            free_fault(fault);
+            continue;
+        }
         fault_end(fault);
         finish(fault);
     }
+    fault_log_deinit(inject);
     for (uint32_t i = 0; i < inject->target_count; i++)
         fault_target_deinit(&inject->targets[i]);
     undo_close(inject->undo);

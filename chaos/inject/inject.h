@@ -9,7 +9,10 @@
  *
  * A fault proves itself: connections that a cut has reset, bytes that a black hole holds, calls of
  * the disk that failed, an offset read back from the Region. One that shows nothing by its end is
- * `ineffective`, and fails the run. */
+ * `ineffective`, and fails the run.
+ *
+ * One list has all faults of a cluster: the scenario's, those of `tidemark fault`, and those of the
+ * other commands (commands.h). */
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -21,6 +24,8 @@
 #include "chaos/scenario/scenario.h"
 #include "net/loop.h"
 
+#define INJECT_COMMAND_ID "command:" /* begins the id of a command's fault */
+
 struct inject;
 
 struct inject_config {
@@ -29,27 +34,16 @@ struct inject_config {
     struct cluster *cluster;        /* it has the scenario's Regions, in their order */
     const struct pg_stores *stores; /* NULL: all Regions use LevelDB */
     const struct scenario *scenario;
-    struct outcome *outcome; /* faults and events go there */
-    const char *undo;        /* path of the file with what is to be undone */
+    /* Faults and events go there. If it is `ongoing`, the cluster is one of `tidemark up`: its
+     * links keep their shapes, and its Regions may grow in number. */
+    struct outcome *outcome;
+    const char *undo; /* path of the file with what is to be undone */
     uint64_t seed;
     uint64_t (*leaders)(void *context); /* bits: Regions that lead a group now */
     uint8_t (*leader_of)(void *context, const char *table); /* NULL: of most groups */
-    /* Only for `tidemark up`, whose links keep their shapes and whose Regions may grow in number.
-     * It is called after each tick. */
+    /* Called after each tick; may be NULL. With it, a tick comes at once when something changes. */
     void (*ticked)(void *context);
     void *context;
-};
-
-/* The parts of a cluster that both faults and the commands of the control API change. */
-enum inject_part {
-    INJECT_LINK = 1 << 0,
-    INJECT_KILL = 1 << 1,
-    INJECT_PAUSE = 1 << 2,
-    INJECT_CLOCK = 1 << 3,
-    INJECT_SETTINGS = 1 << 4,
-    INJECT_CLIENTS = 1 << 5, /* no obstacle: a Region keeps the rules of `tidemark api` apart */
-    INJECT_ZONES = 1 << 6,   /* and metadata */
-    INJECT_PROCESS = INJECT_KILL | INJECT_PAUSE
 };
 
 /* Between cluster_init and cluster_start: gives links the shapes that the scenario says, and, if
@@ -59,27 +53,27 @@ struct inject *inject_new(const struct inject_config *config);
 void inject_free(struct inject *inject);
 /* Begins one; it ends by itself after for_ns. Whatever happens is in outcome->faults. */
 void inject_begin(struct inject *inject, const struct scenario_fault *fault);
-/* The same, with the caller's record and an arena for its texts. All three must last until the
- * record's to_ns is set. */
-void inject_begin_with(struct inject *inject, const struct scenario_fault *spec,
-                       struct outcome_fault *record, struct arena *arena);
+/* The same for `tidemark fault`, with the caller's record and an arena for its texts. All three
+ * must last until the record's to_ns is set. */
+void inject_begin_live(struct inject *inject, const struct scenario_fault *spec,
+                       struct outcome_fault *record, struct arena *arena, const char *command);
+/* All faults, oldest first, as /v1/faults lists them. */
+json_t *inject_list(const struct inject *inject);
 /* Whether the fault lasts, and has reached all its Regions that run. */
 bool inject_holds(const struct inject *inject, const char *id);
-/* The id of a fault that has one of these parts of the Region or, with `to`, of its link to that
- * one. A fault has its parts until they are restored. NULL: none has. */
-const char *inject_holder(const struct inject *inject, unsigned parts,
-                          const struct region_process *region, const struct region_process *to);
-/* A command has acted on these parts during a run. Ends each fault of which it has left nothing,
- * and notes each that it has met. */
-void inject_meet_command(struct inject *inject, unsigned parts, const struct region_process *region,
-                         const struct region_process *to, const char *command);
+/* The id of a verb's fault that strikes the Region's clients or, with `to`, cuts its link to that
+ * one. NULL: there is none. */
+const char *inject_holder(const struct inject *inject, const struct region_process *region,
+                          const struct region_process *to);
 /* The calls that a fault of the verb `request` has struck so far; 0 once it is over. */
 uint64_t inject_struck_calls(const struct inject *inject, const char *id);
-void inject_undo(struct inject *inject, const char *id);
-/* Ends all, also what somebody else has done to links and Regions by the control API, which is then
- * noted as an event. done once nothing holds any more and every Region that should run does, or the
- * timeout is over.
- */
+/* `command` has asked for it, or is NULL. Returns NULL, or why the fault goes on. */
+const char *inject_undo(struct inject *inject, const char *id, const char *command);
+/* Whether a fault of that id has ended, and its parts are not restored yet. */
+bool inject_is_ending(const struct inject *inject, const char *id);
+/* Ends all but those that outlast healing: a disabled key, a routing control that a command has
+ * switched off, and the death of a forgotten Region. `done` is called once nothing else holds and
+ * every Region that should run does, or the timeout is over. */
 void inject_heal(struct inject *inject, uint64_t timeout_ns,
                  void (*done)(void *context, bool good, const char *error), void *context);
 /* Its process serves: before that is noted as an event. Notes in the outcome what the Region has
@@ -87,9 +81,14 @@ void inject_heal(struct inject *inject, uint64_t timeout_ns,
 void inject_serves(struct inject *inject, uint8_t region);
 /* The manager of the Region's PostgreSQL servers has carried out an order. */
 void inject_hear_store(struct inject *inject, uint8_t region, const struct pg_report *report);
-/* How many hold, those included that somebody else has brought about by the control API. */
+/* How many hold. A run does not wait for those that a command has begun on a process, on the user's
+ * service or on a key, so these are left out. */
 uint32_t inject_active(struct inject *inject);
 /* Those of them that have the verb `request`, and so do nothing once the program has ended. */
 uint32_t inject_active_requests(const struct inject *inject);
+/* The latest end of a fault that the outcome had to forget; 0: none. */
+uint64_t inject_forgotten_ns(const struct inject *inject);
+/* The evidence of a stop that still lasts is its effect so far. The caller frees the text. */
+char *inject_copy_evidence(const struct cluster *cluster, const struct outcome_fault *fault);
 
 #endif

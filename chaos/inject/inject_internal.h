@@ -28,6 +28,8 @@ enum {
     STARTING_MS_MAX = 30000, /* nor one that does not come up */
     POLL_MS = 500            /* between two looks at what a Region's faults have hit */
 };
+_Static_assert((int)ACTIVE_REGIONS_MAX == CLUSTER_MAX, "a command may strike any Region");
+
 #define NS_PER_MS UINT64_C(1000000)
 #define NEVER UINT64_MAX
 
@@ -40,13 +42,23 @@ struct fault {
     struct inject *inject;
     const struct verb *verb;
     struct outcome_fault *record;
-    struct arena *arena; /* of the record's texts */
+    struct arena *arena;          /* of the record's texts */
+    char *command;                /* that has begun it; NULL: none has */
+    struct outcome_fault *logged; /* fault_log.c's copy of `record`; NULL: it has none */
+    bool has_long_evidence;       /* that copy tells no further change */
+    bool of_command;              /* no verb has begun it, and its pointers lead into `own` */
+    struct {
+        struct scenario_fault spec;
+        struct outcome_fault record;
+        struct arena arena;
+    } own;
+    uint64_t since_ms;
     uint64_t ends_ns, next_ns;
     uint64_t ended_ns;    /* it was undone; told when the evidence is whole */
     uint64_t patience_ns; /* so long it may take to settle after its end */
     bool seen;            /* it has taken effect */
     bool is_outage;       /* it counts in region_service.faults of its Regions */
-    bool met;             /* by a command, which has not ended it */
+    bool lost_part;       /* to a command, so it need not show an effect any more */
     bool phase;           /* of a restart: all its Regions are dead */
     uint64_t times;       /* that it came */
     struct traffic before;
@@ -55,18 +67,18 @@ struct fault {
         uint64_t now, before;
         uint64_t closed_now, closed_before; /* link.corrupt: streams that ended by it */
         uint64_t door;                      /* client.block: counted by the front door */
-    } hits[SCENARIO_REGIONS_MAX];
-    int8_t rule[SCENARIO_REGIONS_MAX]; /* of the disk; -1: none */
-    uint8_t asked; /* bits: Regions whose clock was told with its share in it, not read back */
+    } hits[ACTIVE_REGIONS_MAX];
+    int8_t rule[ACTIVE_REGIONS_MAX]; /* of the disk; -1: none */
+    uint16_t asked; /* bits: Regions whose clock was told with its share in it, not read back */
     int64_t clock_ms[2]; /* the clock's offset, as it was read back before it and with it */
-    uint8_t down;        /* bits: Regions that it has ended */
-    uint8_t seen_down;   /* and that were seen dead */
+    uint16_t down;       /* bits: Regions that it has ended */
+    uint16_t seen_down;  /* and that were seen dead */
     uint8_t to;          /* leader.transfer */
-    uint8_t answered;    /* bits: Regions that have split or handed over, or whose server is back */
+    uint16_t answered;   /* bits: Regions that have split or handed over, or whose server is back */
     uint32_t ticket;     /* of its orders to the managers of PostgreSQL servers */
-    uint64_t starts[SCENARIO_REGIONS_MAX]; /* the processes that ran when it struck their servers */
-    struct door_rule door_rule;            /* request */
-    struct buf note;                       /* for the evidence */
+    uint64_t starts[ACTIVE_REGIONS_MAX]; /* the processes that ran when it struck their servers */
+    struct door_rule door_rule;          /* request */
+    struct buf note;                     /* for the evidence */
 };
 
 struct verb {
@@ -125,8 +137,12 @@ struct inject {
     struct inject_config config;
     struct active_faults faults;
     uint32_t target_count;
-    struct fault_target targets[SCENARIO_REGIONS_MAX];
-    bool cut[SCENARIO_REGIONS_MAX][SCENARIO_REGIONS_MAX]; /* [from][to]: by the faults */
+    struct fault_target targets[ACTIVE_REGIONS_MAX];
+    struct {
+        uint32_t count;     /* in a run, of the faults that the scenario did not begin */
+        uint64_t latest_ns; /* of their beginnings */
+        uint64_t forgotten_ns;
+    } log;
     struct undo_list *undo;
     struct rng rng;
     uv_timer_t timer;
@@ -145,9 +161,9 @@ static inline int64_t round_ms(int64_t ns)
     return (ns + (ns < 0 ? -half : half)) / (int64_t)NS_PER_MS;
 }
 
-static inline uint8_t bit_of(const struct fault_target *target)
+static inline uint16_t bit_of(const struct fault_target *target)
 {
-    return (uint8_t)(1u << target->index);
+    return (uint16_t)(1u << target->index);
 }
 
 uint64_t inject_now(struct inject *inject);
@@ -158,8 +174,14 @@ const char *inject_name(const struct inject *inject, uint8_t region);
 struct cluster_link *inject_link(struct inject *inject, uint32_t from, uint32_t to);
 /* Ends the faults that this one undoes, and counts them in `times`. */
 void fault_end_others(struct fault *fault);
-/* Frees the fault, if its parts are restored already. */
-void fault_end_at_once(struct fault *fault);
+/* It is in no list yet, and has no target. */
+struct fault *fault_new(struct inject *inject, const struct verb *verb);
+/* The one of that id that lasts; NULL: none does. */
+struct fault *inject_find(const struct inject *inject, const char *id);
+/* Ends it now, if it lasts. */
+void fault_end(struct fault *fault);
+/* Writes its present Regions and links into its record. */
+void fault_note_target(struct fault *fault);
 bool fault_refuse(struct fault *fault, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* "ms", "s", for evidence. */
@@ -202,16 +224,50 @@ void fault_target_serves(struct fault_target *target);
  * fault's hits count groups or shards. `answered`: it leads no more, or it has split. */
 void fault_target_ask(struct fault_target *target, struct fault *fault);
 
-/* Gives the links the delays and rates of the scenario's cluster. */
-void inject_shape_links(struct inject *inject);
+/* verbs_link.c. The usual shape of a link is that of the scenario, or of `up --config`. */
+struct scenario_link inject_usual_shape(const struct inject *inject,
+                                        const struct cluster_link *link);
+void inject_shape_link(struct inject *inject, struct cluster_link *link);
+/* Gives each link its usual shape, and takes all other toxics away. */
+void inject_clean_links(struct inject *inject);
+bool toxic_is_of_verb(const struct toxic *toxic);
+/* Whether the fault had put a toxic on the link, which a user has removed. */
+bool fault_lacks_toxic(const struct fault *fault, const struct cluster_link *link);
+/* The evidence of `fault` keeps what has passed the links of `part` so far. */
+void fault_leave_links(struct fault *fault, struct fault *part);
 
-/* manual_faults.c: what others than faults do to the cluster: how much of it there is, and an end
- * of it.
- */
-uint32_t manual_faults_count(struct inject *inject);
-void manual_faults_heal(struct inject *inject);
-/* Refuses a fault that would undo some of it. */
-bool manual_faults_allow(struct fault *fault);
+/* command_fault.c. What a command wants of one Region or link, which is its `part`. */
+struct command_fault {
+    enum scenario_verb verb;
+    const struct verb *undo; /* its `apply` or `end` restores the part; NULL: nothing does */
+    const struct region_process *region, *to;
+    const char *command, *text; /* without a command, the text says what has happened */
+    const char *scope;          /* tells apart several faults of one verb on the part */
+    struct scenario_fault spec; /* the values that overlap with those of verbs */
+    uint64_t setting;           /* as in struct outcome_fault */
+    uint64_t from_ns;           /* 0: now */
+    bool holds_process;         /* dead or paused, so that the end of another fault leaves it so */
+};
+/* Whether the fault lasts on that part. */
+bool fault_is_on_part(const struct fault *fault, const struct command_fault *wanted);
+/* The command's own fault; NULL: it does not last. */
+struct fault *command_fault_find(struct inject *inject, const struct command_fault *wanted);
+/* Begins that fault, or sets it anew. The part is as the command wants it already. */
+struct fault *command_fault_hold(struct inject *inject, const struct command_fault *wanted);
+void command_fault_rename(struct fault *fault, const struct command_fault *wanted);
+/* Ends a command's fault whose part is restored already. Takes NULL. */
+void command_fault_drop(struct fault *fault);
+/* Ends any fault on that part alone. */
+void fault_end_on_part(struct fault *fault, const struct command_fault *wanted);
+/* As fault_end. A run tells that its scenario was not played as written. */
+void fault_end_by(struct fault *fault, const char *command);
+
+/* fault_log.c. All but the first do nothing for a fault that is not logged. */
+void fault_log_begin(struct fault *fault, const char *cause);
+void fault_log_update(struct fault *fault);
+void fault_log_amend(struct fault *fault, const char *cause);
+void fault_log_end(struct fault *fault);
+void fault_log_deinit(struct inject *inject);
 
 /* verbs_disk.c: gives the Regions the shim if the scenario needs it, or sets disk_trouble. */
 void inject_arm_disks(struct inject *inject);

@@ -17,11 +17,12 @@ struct link_at {
 /* For a loop over the fault's links, or those to its stores' servers. It begins with zeros. */
 static bool next_link(const struct fault *fault, struct link_at *at)
 {
-    _Static_assert(SCENARIO_STORE_MEMBERS_MAX <= SCENARIO_REGIONS_MAX, "`to` reaches each server");
+    _Static_assert((int)SCENARIO_STORE_MEMBERS_MAX <= ACTIVE_REGIONS_MAX,
+                   "`to` reaches each server");
     bool of_store = scenario_verb_target(fault->active.spec->verb) == TARGET_STORE;
-    for (at->proxy = NULL; !at->proxy && at->next < SCENARIO_REGIONS_MAX * SCENARIO_REGIONS_MAX;) {
-        at->from = at->next / SCENARIO_REGIONS_MAX;
-        at->to = at->next++ % SCENARIO_REGIONS_MAX;
+    for (at->proxy = NULL; !at->proxy && at->next < ACTIVE_REGIONS_MAX * ACTIVE_REGIONS_MAX;) {
+        at->from = at->next / ACTIVE_REGIONS_MAX;
+        at->to = at->next++ % ACTIVE_REGIONS_MAX;
         const struct pg_store *store = fault->inject->targets[at->from].store;
         if (fault->active.pairs[at->from] >> at->to & 1)
             at->proxy = inject_link(fault->inject, at->from, at->to)->proxy;
@@ -29,6 +30,38 @@ static bool next_link(const struct fault *fault, struct link_at *at)
             at->proxy = store->proxies[at->to];
     }
     return at->proxy != NULL;
+}
+
+/* ---- Shapes ---- */
+
+struct scenario_link inject_usual_shape(const struct inject *inject,
+                                        const struct cluster_link *link)
+{
+    if (!inject->config.outcome->ongoing)
+        return inject->config.scenario->cluster.link[link->from->index][link->to->index];
+    const struct link_config set = link_configured(link);
+    return (struct scenario_link){.delay_ns = set.delay_ms * NS_PER_MS,
+                                  .jitter_ns = set.jitter_ms * NS_PER_MS,
+                                  .distribution = DELAY_UNIFORM};
+}
+
+void inject_shape_link(struct inject *inject, struct cluster_link *link)
+{
+    const struct scenario_link shape = inject_usual_shape(inject, link);
+    link_shape(link, shape.delay_ns, shape.jitter_ns, (enum delay_distribution)shape.distribution);
+}
+
+void inject_clean_links(struct inject *inject)
+{
+    cluster_each_link(link, inject->config.cluster) {
+        for (int stream = TOXIC_UPSTREAM; stream <= TOXIC_DOWNSTREAM; stream++)
+            list_each_of(struct toxic, toxic, &link->proxy->toxics[stream])
+                if (strcmp(toxic->name, LINK_DELAY_TOXIC) != 0 &&
+                    strcmp(toxic->name, LINK_LIMIT_TOXIC) != 0)
+                    proxy_remove_toxic(link->proxy, toxic);
+        inject_shape_link(inject, link);
+        link_limit(link, inject_usual_shape(inject, link).rate_bytes);
+    }
 }
 
 /* ---- Evidence ---- */
@@ -50,6 +83,14 @@ static struct traffic since(struct fault *fault)
     struct traffic now = measure(fault);
     return (struct traffic){now.resets - fault->before.resets, now.blocked - fault->before.blocked,
                             now.passed - fault->before.passed};
+}
+
+void fault_leave_links(struct fault *fault, struct fault *part)
+{
+    const struct traffic left = measure(part);
+    fault->before.resets -= left.resets;
+    fault->before.blocked -= left.blocked;
+    fault->before.passed -= left.passed;
 }
 
 static void cut_evidence(struct fault *fault)
@@ -83,10 +124,8 @@ static void match_cuts(struct fault *fault)
 {
     struct inject *inject = fault->inject;
     for (struct link_at at = {0}; next_link(fault, &at);) {
-        bool cut = active_faults_link(&inject->faults, at.from, at.to).cut;
-        if (cut != inject->cut[at.from][at.to])
-            link_cut(inject_link(fault->inject, at.from, at.to), cut);
-        inject->cut[at.from][at.to] = cut;
+        link_cut(inject_link(inject, at.from, at.to),
+                 active_faults_link(&inject->faults, at.from, at.to).cut);
     }
     const struct scenario_fault *spec = fault->active.spec;
     bool flaps_down = spec->verb == VERB_LINK_FLAP && active_fault_is_on(&fault->active);
@@ -156,9 +195,25 @@ const struct verb verb_store_cut = {
 
 /* ---- Toxics ---- */
 
+#define TOXIC_STEM "fault "
+
+bool toxic_is_of_verb(const struct toxic *toxic)
+{
+    return bytes_starts_with(bytes_text(toxic->name), bytes_literal(TOXIC_STEM));
+}
+
 static void toxic_name(const struct fault *fault, char ret[TOXIC_NAME_MAX + 1])
 {
-    snprintf(ret, TOXIC_NAME_MAX + 1, "fault %s", fault->active.spec->id);
+    snprintf(ret, TOXIC_NAME_MAX + 1, TOXIC_STEM "%s", fault->active.spec->id);
+}
+
+bool fault_lacks_toxic(const struct fault *fault, const struct cluster_link *link)
+{
+    char name[TOXIC_NAME_MAX + 1];
+    toxic_name(fault, name);
+    return (fault->verb == &verb_blackhole || fault->verb == &verb_delay ||
+            fault->verb == &verb_bandwidth || fault->verb == &verb_pause_replication) &&
+           proxy_find_toxic(link->proxy, name) == NULL;
 }
 
 /* Adds a toxic with the type, stream and values of `like` to each link. */

@@ -325,7 +325,6 @@ static bool pause_all(struct fault *fault)
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         if (target->region->process != NULL)
             undo_add_process(fault->inject->undo, process_pid(target->region->process));
-        /* The hold comes first: the report takes a pause that no fault holds for a command's. */
         active_faults_hold(&fault->inject->faults, &fault->active, target->index);
         if (target->region->state == REGION_PAUSED || region_pause(target->region, &error))
             fault->seen = fault->seen || is_stopped(target);

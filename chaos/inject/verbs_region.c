@@ -15,7 +15,7 @@
 static json_t *message_rule(const struct fault *fault, const char *kind, uint8_t from)
 {
     const struct inject *inject = fault->inject;
-    uint8_t to = fault->active.pairs[from], peer = (uint8_t)__builtin_ctz(to);
+    uint8_t to = (uint8_t)fault->active.pairs[from], peer = (uint8_t)__builtin_ctz(to);
     json_t *rule = json_pack("{s:s, s:f, s:f}", "kind", kind, "share", fault->active.spec->share,
                              "correlation", fault->active.spec->correlation);
     if (to == 1u << peer) /* else it is all of them: nobody can name two */
@@ -90,10 +90,8 @@ bool fault_targets_settled(struct fault *fault)
 
 bool inject_holds(const struct inject *inject, const char *id)
 {
-    struct fault *fault = NULL;
-    while (inject_next_fault(inject, &fault) && strcmp(fault->active.spec->id, id) != 0)
-        continue;
-    if (fault == NULL || !fault->active.lasts)
+    struct fault *fault = inject_find(inject, id);
+    if (fault == NULL)
         return false;
     if (fault->verb->settled == fault_targets_settled)
         return fault_targets_settled(fault);

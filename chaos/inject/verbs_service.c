@@ -42,7 +42,7 @@ static bool route_on(struct fault *fault)
     fault_end_others(fault);
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         fault->times += stacks_find(target->region) != NULL && stacks_find(target->region)->off;
-    return stacks_set_controls(stacks, fault->active.regions, 0, true, NULL, &fault->note);
+    return stacks_set_controls(stacks, (uint8_t)fault->active.regions, 0, true, NULL, &fault->note);
 }
 
 static void route_on_evidence(struct fault *fault)

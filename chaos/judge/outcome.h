@@ -46,7 +46,7 @@ struct outcome_fault {
     uint64_t regions;        /* bits: whose lanes it shades */
     uint64_t from_ns, to_ns; /* to: 0 while it lasts */
     const char *evidence; /* "14 connections reset, 3120 bytes held", "offset read back: 200 ms" */
-    uint64_t setting;     /* for recorder_faults.c; of link.delay, its milliseconds */
+    uint64_t setting;     /* changes with its values; of link.delay, its milliseconds */
     bool amended;         /* the setting has changed since the fault began */
     bool effective;       /* it was seen to take effect */
     bool refused;         /* it could not be begun; evidence says why */
@@ -80,7 +80,8 @@ struct outcome_event {
 #define OUTCOME_AWS_UNSEEN "aws-unseen"
 /* Commands began more faults than an outcome holds. */
 #define OUTCOME_FAULTS_UNSEEN "faults-unseen"
-/* A command has ended a fault of the scenario; or has acted on a part that such a fault held. */
+/* A command has ended a fault of the scenario. The second is only in the files of earlier releases:
+ * a command has acted on a part that such a fault held, with an unknown effect. */
 #define OUTCOME_FAULT_ENDED "fault-ended"
 #define OUTCOME_FAULT_MET "fault-met"
 /* Marks that nobody can read some table, and that it is not known whether its items have another

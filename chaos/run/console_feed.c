@@ -1,39 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the console of a run's cluster shows of the run: the faults that hold just now, and
- * the scenario's faults and the run's notes as events. */
-
-#include <jansson.h>
+/* What the console of a run's cluster shows of the run: its faults and notes, as events. */
 
 #include "chaos/run/run_internal.h"
 #include "conflict/base/alloc.h"
 
-static json_t *fault_of(const struct run *run, const struct outcome_fault *fault)
-{
-    const struct outcome *outcome = &run->outcome;
-    uint64_t since_ms = (fault->from_ns - outcome->began_ns) / RUN_MS_NS + outcome->began_wall_ms;
-    return json_pack("{s:s, s:s, s:s, s:I, s:s, s:s*}", "id", fault->id, "verb",
-                     scenario_verb_info((enum scenario_verb)fault->verb)->name, "target",
-                     fault->target == NULL ? "" : fault->target, "since_ms", (json_int_t)since_ms,
-                     "evidence", fault->evidence == NULL ? "" : fault->evidence, "scope",
-                     outcome_fault_scope(fault));
-}
-
-static json_t *faults(void *context)
-{
-    const struct run *run = context;
-    json_t *all = json_array();
-    for (uint32_t i = 0; i < run->outcome.fault_count; i++) {
-        const struct outcome_fault *fault = &run->outcome.faults[i];
-        if (fault->to_ns == 0 && !fault->refused)
-            json_array_append_new(all, fault_of(run, fault));
-    }
-    return all;
-}
-
 void console_feed_init(struct run *run)
 {
-    run->feed.control = (struct control_run){faults, run};
-    run->control->run = &run->feed.control;
     const char *refusal =
         run->journal != NULL ? NULL : "a built-in workload is judged only when its run has ended";
     run->feed.report = live_report_new(

@@ -198,14 +198,15 @@ static bool open_cluster(struct run *run, struct buf *error)
     return aws_open(&run->cluster, run->door, aws_services, error) && service_open(run, error);
 }
 
-static uint64_t leaders(void *context)
+static void on_event(void *context, const struct cluster_event *event)
 {
-    return watch_leaders(((struct run *)context)->watch);
+    commands_hear(((struct run *)context)->inject, event);
 }
 
-static uint8_t leader_of(void *context, const char *table)
+void run_end_faults(struct run *run)
 {
-    return watch_leader_of(((struct run *)context)->watch, table);
+    run->inject = NULL;
+    fault_api_close(steal(&run->fault_api));
 }
 
 static void open_parts(struct run *run)
@@ -222,6 +223,7 @@ static void open_parts(struct run *run)
                                              .output = run->program_log,
                                              .history = &run->outcome.history,
                                              .seed = run->options->seed};
+    run->watch = watch_new(&run->cluster, &run->outcome);
     const struct inject_config inject = {.loop = &run->loop,
                                          .cluster = &run->cluster,
                                          .stores = run->stores,
@@ -229,13 +231,13 @@ static void open_parts(struct run *run)
                                          .door = run->door,
                                          .outcome = &run->outcome,
                                          .undo = run->output.undo,
-                                         .seed = run->options->seed,
-                                         .leaders = leaders,
-                                         .leader_of = leader_of,
-                                         .context = run};
-    run->watch = watch_new(&run->cluster, &run->outcome);
+                                         .seed = run->options->seed};
     run->workload = workload_new(&workload);
-    run->inject = inject_new(&inject);
+    run->control->of_run = true;
+    run->fault_api = fault_api_open(run->control, run->watch, inject);
+    run->inject = run->control->faults.inject;
+    run->cluster.events.listener = on_event;
+    run->cluster.events.context = run;
 }
 
 /* Regions then fail at what they would not fail at, so what was seen proves nothing. */
@@ -257,7 +259,8 @@ static void on_tick(uv_timer_t *timer)
         watch_tick(run->watch, run->loop.mono_ns);
     if (run->space_ticks++ % SPACE_TICKS == 0 && run->outcome.harness == NULL)
         check_space(run);
-    commanded_faults_tick(run);
+    commands_look_at_keys(run->inject, run->ticked_ns);
+    run->ticked_ns = run->loop.mono_ns;
     stage_tick(run);
     console_feed_tick(run);
     progress_tick(run);
@@ -275,7 +278,6 @@ static void close_log(const struct run *run)
 
 static void close_all(struct run *run)
 {
-    commanded_faults_end(run);
     ledger_free(run->ledger);
     listing_end(run);
     recount_free(run->recount);
@@ -283,7 +285,7 @@ static void close_all(struct run *run)
     region_call_cancel(&run->aging);
     live_report_close(run->feed.report);
     watch_free(run->watch);
-    inject_free(run->inject);
+    run_end_faults(run);
     load_free(run->table_load);
     stacks_close(run->cluster.stacks);
     aws_close(&run->cluster);

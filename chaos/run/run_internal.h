@@ -15,6 +15,7 @@
 #include "chaos/live/cluster/region_call.h"
 #include "chaos/live/control/control.h"
 #include "chaos/live/door/door.h"
+#include "chaos/live/monitor/fault_api.h"
 #include "chaos/live/monitor/ledger.h"
 #include "chaos/live/monitor/live_report.h"
 #include "chaos/live/monitor/recount.h"
@@ -87,7 +88,6 @@ struct progress {
 };
 
 struct console_feed {
-    struct control_run control;
     struct live_report *report;
     uint32_t events, faults, losses; /* of the outcome that are among the cluster's events */
     bool ended[SCENARIO_FAULTS_MAX];
@@ -122,7 +122,6 @@ struct run {
     struct door *door;
     struct control *control;
     struct console_feed feed;
-    struct commanded_faults *commanded; /* from the first phase on */
     char door_address[ADDRESS_MAX], control_address[ADDRESS_MAX];
     const char *addresses[SCENARIO_REGIONS_MAX];
     struct workload *workload;
@@ -132,6 +131,8 @@ struct run {
     uint32_t mapping_steps; /* each Region gets a stream, and then each gets its triggers */
     uint64_t settled_ns;    /* since when the run waits only for its triggers; 0: it does not */
     struct inject *inject;
+    struct fault_api *fault_api; /* owns `inject` */
+    uint64_t ticked_ns;
     struct watch *watch;
     struct ledger_reading *ledger;
     struct listing *listing;
@@ -172,6 +173,8 @@ void run_fail(struct run *run, const char *format, ...) __attribute__((format(pr
 void run_note(struct run *run, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Once every process has ended, the loop does. */
 void run_end_loop(struct run *run);
+/* Ends all faults without starting a Region. It may be called twice. */
+void run_end_faults(struct run *run);
 
 bool run_start_cluster(struct run *run, struct buf *error);
 
@@ -252,11 +255,6 @@ bool home_counts_answered(const struct run *run);
 /* After the recount: notes the answers, and that of a lost disk, in the outcome. */
 void home_counts_conclude(struct run *run);
 void home_counts_end(struct run *run);
-
-/* commanded_faults.c */
-void commanded_faults_begin(struct run *run);
-void commanded_faults_tick(struct run *run);
-void commanded_faults_end(struct run *run);
 
 /* console_feed.c: lets the control API tell of the run. */
 void console_feed_init(struct run *run);

@@ -178,7 +178,6 @@ static void begin_phases(struct run *run)
     outcome->began_wall_ms = run->loop.wall_ms;
     outcome->sample_count = outcome->event_count = 0;
     progress_begin(run);
-    commanded_faults_begin(run);
     timeline_begin(run);
 }
 
@@ -217,10 +216,7 @@ static void end(struct run *run)
     run->outcome.ended_ns = run->loop.mono_ns;
     load_conclude(&run->load, &run->outcome);
     note_down(run);
-    inject_free(run->inject);
-    run->inject = NULL;
-    if (run->control != NULL)
-        run->control->faults.inject = NULL;
+    run_end_faults(run);
     listing_end(run);
     recount_stop(run->recount);
     load_cancel(run->table_load);

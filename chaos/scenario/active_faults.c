@@ -39,12 +39,12 @@ static uint8_t set_of(uint32_t count, uint8_t region)
 /* False: there is no such link. */
 static bool aim_at_links(struct active_fault *fault, uint8_t senders, uint8_t receivers, bool both)
 {
-    uint8_t any = 0;
+    uint16_t any = 0;
     for (uint32_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
         fault->pairs[i] = (senders >> i & 1) != 0 ? receivers : 0;
         if (both && (receivers >> i & 1) != 0)
             fault->pairs[i] |= senders;
-        fault->pairs[i] &= (uint8_t) ~(1u << i);
+        fault->pairs[i] &= (uint16_t) ~(1u << i);
         any |= fault->pairs[i];
     }
     return any != 0;
@@ -64,6 +64,15 @@ static bool name_leader(struct scenario_fault *spec, uint8_t leader, uint8_t lea
         *names[i] = leader;
     }
     return spec->shape != SCENARIO_PRIMARIES || leader_set != 0;
+}
+
+uint16_t active_fault_link_ends(const struct active_fault *fault)
+{
+    uint16_t ends = 0;
+    for (uint32_t i = 0; i < ACTIVE_REGIONS_MAX; i++)
+        if (fault->pairs[i] != 0)
+            ends |= (uint16_t)(1u << i | fault->pairs[i]);
+    return ends;
 }
 
 uint8_t active_fault_part(const struct active_fault *fault)
@@ -90,6 +99,7 @@ bool active_faults_aim(const struct active_faults *faults, struct active_fault *
     if (!name_leader(&spec, leader, leader_set))
         return text_fail(refusal, "no Region is known to lead");
     uint8_t senders = set_of(count, spec.from), receivers = set_of(count, spec.to);
+    uint8_t cuts[SCENARIO_REGIONS_MAX];
     fault->regions = set_of(count, spec.region);
     switch (scenario_verb_target(spec.verb)) {
     case TARGET_LINKS:
@@ -99,14 +109,13 @@ bool active_faults_aim(const struct active_faults *faults, struct active_fault *
         return text_fail(refusal, "a link joins two Regions, and %s was named twice",
                          scenario_region_name(cluster, spec.from));
     case TARGET_PARTITION:
-        scenario_partition(cluster, &spec, leader_set, fault->pairs);
-        fault->regions = 0;
+        scenario_partition(cluster, &spec, leader_set, cuts);
         for (uint32_t i = 0; i < count; i++)
-            if (fault->pairs[i] != 0)
-                fault->regions |= (uint8_t)(1u << i | fault->pairs[i]);
+            fault->pairs[i] = cuts[i];
+        fault->regions = active_fault_link_ends(fault);
         return true;
     case TARGET_REPLICATION:
-        aim_at_links(fault, fault->regions, set_of(count, SCENARIO_REGION_ALL), true);
+        aim_at_links(fault, (uint8_t)fault->regions, set_of(count, SCENARIO_REGION_ALL), true);
         break;
     case TARGET_CLIENTS:
     case TARGET_SERVICE:
@@ -177,7 +186,7 @@ void active_faults_hold(struct active_faults *faults, struct active_fault *fault
         for (struct active_fault *other = NULL; next(faults, &other);)
             if (scenario_verb_has(other->spec->verb, VERB_PAUSES))
                 active_fault_release(other, index);
-    fault->held |= (uint8_t)(1u << index);
+    fault->held |= (uint16_t)(1u << index);
 }
 
 void active_fault_narrow(struct active_fault *fault)
@@ -190,7 +199,7 @@ void active_fault_narrow(struct active_fault *fault)
 bool active_fault_release(struct active_fault *fault, uint32_t index)
 {
     bool held = (fault->held >> index & 1) != 0;
-    fault->held &= (uint8_t) ~(1u << index);
+    fault->held &= (uint16_t) ~(1u << index);
     return held;
 }
 
@@ -264,7 +273,9 @@ struct wanted_clock active_faults_clock(const struct active_faults *faults, uint
 struct wanted_link active_faults_link(const struct active_faults *faults, uint32_t from,
                                       uint32_t to)
 {
-    struct wanted_link link = {.rate_bytes = faults->cluster->link[from][to].rate_bytes};
+    bool shaped = from < SCENARIO_REGIONS_MAX && to < SCENARIO_REGIONS_MAX;
+    struct wanted_link link = {.rate_bytes =
+                                   shaped ? faults->cluster->link[from][to].rate_bytes : 0};
     for (struct active_fault *fault = NULL; next(faults, &fault);) {
         const struct scenario_fault *spec = fault->spec;
         if (!active_fault_on_link(fault, from, to))

@@ -15,14 +15,17 @@
 #include "conflict/base/list.h"
 #include "conflict/zone.h"
 
+/* A scenario has fewer, but a command may strike any Region of a running cluster. */
+enum { ACTIVE_REGIONS_MAX = 16 };
+
 struct active_fault {
     struct list link;
     const struct scenario_fault *spec;
-    uint8_t regions;                     /* set of indexes, as are the next two */
-    uint8_t pairs[SCENARIO_REGIONS_MAX]; /* [from]: the receivers of its links */
-    uint8_t held;                        /* it keeps them dead or paused; a restart, past its end */
-    bool lasts;                          /* it has begun and not ended */
-    uint32_t steps;                      /* its beginning is the first */
+    uint16_t regions;                   /* set of indexes, as are the next two */
+    uint16_t pairs[ACTIVE_REGIONS_MAX]; /* [from]: the receivers of its links */
+    uint16_t held;                      /* it keeps them dead or paused; a restart, past its end */
+    bool lasts;                         /* it has begun and not ended */
+    uint32_t steps;                     /* its beginning is the first */
     uint64_t began_ns;
     uint64_t luck; /* of a swizzle; the back end draws it */
 };
@@ -52,6 +55,8 @@ struct active_fault *active_faults_next(const struct active_faults *faults,
  * `leader_set` has all that lead any. False: it has no target, and `refusal` says why. */
 bool active_faults_aim(const struct active_faults *faults, struct active_fault *fault,
                        uint8_t leader, uint8_t leader_set, struct buf *refusal);
+/* The Regions at either end of its links. */
+uint16_t active_fault_link_ends(const struct active_fault *fault);
 /* "us-east-1, eu-west-1"; of links, "us-east-1 -> eu-west-1, eu-west-1 -> us-east-1". */
 void active_faults_print_target(const struct active_faults *faults,
                                 const struct active_fault *fault, struct buf *to);

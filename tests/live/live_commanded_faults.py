@@ -100,13 +100,30 @@ command("region", "kill", EUROPE); command("region", "restart", EUROPE)""", PASS
                 self.assertEqual([(at["id"], at["effective"]) for at in faults], [("f1", True), ("command#1", None)])
                 self.assertLessEqual(faults[0]["to_ns"], faults[1]["from_ns"])
 
-    def test_a_fault_that_is_undone_in_part_has_no_known_end(self):
+    def test_a_part_that_a_command_ends_is_a_fault_by_itself(self):
         cut = {"do": "link.cut", "from": "all", "to": "all"}
-        report, _ = self.play_during([cut], """
+        report, (rest, part) = self.play_during([cut], """
 command("link", "heal", USA, EUROPE); await_event("f1 is over"); time.sleep(0.3)
-client.put("orders", pk="b")""", UNKNOWN, expect={"catch_up": {USA: "<1m"}})
-        self.assertIn("f1 may have been changed or lifted by `tidemark link heal",
+client.put("orders", pk="b")""", expect={"catch_up": {USA: "<1m"}})
+        self.assertIn(f"f1 was ended early for {USA}->{EUROPE} by `tidemark link heal",
                       notes.one(report, "command_met_fault")["event"])
+        self.assertEqual((rest["target"], part["target"], part["from_ns"]),
+                         (f"{EUROPE} -> {USA}", f"{USA}->{EUROPE}", rest["from_ns"]))
+        self.assertLess(part["to_ns"], rest["to_ns"])
+
+    def test_a_program_has_the_list_the_verbs_and_the_clocks(self):
+        _, faults = self.play_during([{"do": "index.delay", "region": USA, "delay": "5ms"}], """
+import json
+command("clock", "offset", EUROPE, "-1s"); command("fault", "client.block", "region=" + EUROPE)
+listed = lambda: [fault["id"] for fault in json.loads(control.http("GET", "/v1/faults")[2])["faults"]]
+assert listed() == ["f1", "command:clock.offset:" + EUROPE, "live-1"], listed()
+command("fault", "end")
+assert len(listed()) == 2
+command("fault", "api.error", "region=" + EUROPE)
+assert subprocess.run([TIDEMARK, "request", "region-loss"]).returncode == 1""")
+        self.assertEqual([(fault["id"], fault["verb"], fault["to_ns"] is None) for fault in faults],
+                         [("f1", "index.delay", False), ("command#1", "clock.offset", False),
+                          ("command#2", "client.block", False), ("command#3", "api.error", False)])
 
     def test_a_like_fault_of_the_scenario_hides_none(self):
         like = [{"do": "kms.disable", "region": USA, "table": "other"}, {"do": "link.cut", "from": USA, "to": EUROPE}]

@@ -359,8 +359,8 @@ class Console(ClusterTest):
     def test_tab_order_follows_the_page(self):
         self.see("#last-run", "loss")
         order = self.tab_to(f"Cut {JAPAN} to {EUROPE}")
-        self.assertRegex(order.pop(4), "^loss, report of ")
-        wanted = ["Skip to the regions", "Heal everything", "Judge now", "What the report says",
+        self.assertRegex(order.pop(5), "^loss, report of ")
+        wanted = ["Skip to the regions", "Heal everything", "Judge now", "What the report says", "Faults",
                   "Report: missing writes and failover times", "What happened"]
         controls = ("Kill", "Pause", "Isolate", "Wipe", "Percent of requests to", "Fail the API of",
                     "Throttle the API of", "Heal the API of")

@@ -186,7 +186,7 @@ class Faults(ClusterTest):
         self.fault("link.cut", from_=USA, to=EUROPE, for_="50ms")
         wait_until("its time is over", lambda: not self.held() and self.link()["state"] == "up")
 
-    def test_a_kill_is_judged_as_that_of_the_old_command(self):
+    def test_a_kill_is_judged_as_that_of_the_command(self):
         def judge(kill):
             self.cluster.make_global(self.table, (USA, EUROPE))
             self.helper.isolate(USA)
@@ -220,9 +220,8 @@ class Faults(ClusterTest):
         self.fault("process.kill", region=USA).end()
         self.assertEqual([fault["target"] for fault in self.helper.request("GET", "/v1/faults")["faults"]],
                          [f"{EUROPE}, {THIRD}"])
-        self.assertEqual([fault["verb"] for fault in self.reported()], ["process.pause", "process.kill"])
-        self.helper.pause(USA)
-        self.refusal(409, "holds there", self.helper.resume, EUROPE)
+        self.assertEqual([(fault["verb"], fault["target"]) for fault in self.reported()],
+                         [("process.pause", f"{EUROPE}, {THIRD}"), ("process.kill", USA), ("process.pause", USA)])
 
     def test_refusals(self):
         for verb, keys, text in (
@@ -241,22 +240,8 @@ class Faults(ClusterTest):
         self.refusal(409, "the limit", self.fault, "api.error", region=USA)
         self.assertEqual(len(self.helper.request("DELETE", "/v1/faults")["faults"]), 32)
 
-    def test_old_commands_and_faults_do_not_undo_each_other(self):
+    def test_the_faults_of_commands_outlast_a_restart(self):
         helper = self.helper
-        for verb, keys, old, undo in (
-                ("link.cut", LINK, lambda: helper.cut(USA, EUROPE), lambda: helper.heal(USA, EUROPE)),
-                ("process.kill", {"region": USA}, lambda: helper.kill(USA), lambda: helper.restart(USA)),
-                ("process.pause", {"region": USA}, lambda: helper.pause(USA), lambda: helper.resume(USA)),
-                ("clock.step", {"region": USA, "offset": "1s"}, lambda: helper.set_clock(USA, offset_ms=9),
-                 lambda: helper.set_clock(USA, offset_ms=0))):
-            with self.fault(verb, **keys) as fault:
-                self.refusal(409, f"tidemark fault end {fault.id}", undo)
-            old()
-            self.refusal(409, "`tidemark ", self.fault, verb, **keys)
-            undo()
-        with self.fault("link.blackhole", **LINK):
-            self.refusal(409, "holds there", helper.request, "POST", "/reset")
-            helper.cut(EUROPE, USA)
         helper.set_clock(USA, offset_ms=9)
         helper.fail_api(USA)
         self.fault("process.restart", region=USA, down="1ms")
@@ -264,9 +249,9 @@ class Faults(ClusterTest):
         self.assertEqual(self.own("status")["clock"]["offset_ms"], 9)
         self.assertEqual(self.fails(self.write), "InternalServerError")
 
-    def test_old_commands_name_a_fault_that_goes_on(self):
-        errors, cut = self.fault("api.error", region=USA), self.fault("link.cut", **LINK)
-        self.assertIn(f"`tidemark fault end {errors.id}`", self.cluster.command("api", "heal", USA))
+    def test_ending_commands_name_a_fault_that_goes_on(self):
+        block, cut = self.fault("client.block", region=USA), self.fault("link.cut", **LINK)
+        self.assertIn(f"`tidemark fault end {block.id}`", self.cluster.command("api", "heal", USA))
         self.assertIn(f"`tidemark fault end {cut.id}`", self.cluster.command("region", "rejoin", USA))
 
     def test_a_pause_ends_with_its_process(self):
@@ -366,9 +351,6 @@ class Faults(ClusterTest):
         for end, body in ("", {"both": 1}), ("", {"Both": True}), ("", {"direction": "both"}), ("?both=true", None):
             self.refusal(400, "true or false", self.helper.request, "POST", f"/v1/links/{USA}/{EUROPE}/cut{end}", body)
         self.cluster.command("region", "kill", USA, "--both", status=2)
-        with self.fault("link.cut", from_=EUROPE, to=USA):
-            self.cluster.command("link", "cut", "--both", USA, EUROPE, status=1)
-            self.refusal(409, "holds there", lambda: self.helper.cut(USA, EUROPE, both=True))
         self.assertEqual({link["state"] for link in self.cluster.command("status", "--json")["links"]}, {"up"})
 
     def test_a_write_of_an_earlier_process_lags_from_its_commit(self):

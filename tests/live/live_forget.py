@@ -125,7 +125,7 @@ class Cases(LedgerWrites, ForgetTest):
         page = self.data / "report.html"
         told = cluster.command("report", "--json", "--out", str(page), status=3)
         self.assertIn(notes.one(told, "data_lost", region=JAPAN, why="forgotten")["text"], page.read_text())
-        self.assertIn(f"{JAPAN}->{USA}", notes.one(told, "fault", verb="link.cut")["what"])
+        self.assertIn(f"{JAPAN} -> {USA}", notes.one(told, "fault", verb="link.cut")["what"])
         self.assertRegex(cluster.command("strays", status=3), r"(?s)missing \(forgotten\).*--reset")
         cluster.client(USA).delete(TABLE, pk="k1")
 

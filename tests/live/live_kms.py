@@ -216,13 +216,12 @@ class Keys(KeyTest):
             self.cluster.command("region", "kill", USA)
         self.assertIn("had lost its KMS key when that Region last answered", self.shown("status"))
 
-    def test_enabling_a_key_does_not_end_the_fault(self):
+    def test_the_command_that_enables_a_key_ends_the_fault_too(self):
         self.create("alias/here")
         self.helper.fault("kms.disable", region=USA, table=self.table)
-        done = subprocess.run([TIDEMARK, "kms", "enable", USA, self.table, "--control", self.cluster.control],
-                              text=True, capture_output=True, check=True, timeout=DEADLINE)
-        self.assertIn("still stops this table", done.stderr)
         self.fails()
+        self.cluster.command("kms", "enable", USA, self.table)
+        self.client().put(self.table, pk="a")
 
     def test_the_fault_needs_no_key(self):
         self.client().create(self.table)

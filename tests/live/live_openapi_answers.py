@@ -129,7 +129,6 @@ class Answers(unittest.TestCase):
         self.put(USA, "ahead")
         self.output("ClockOutput", "clock")
         fault = self.ask("POST", "/v1/faults", {"do": "link.cut", "from": USA, "to": EUROPE, "for": "1h"})
-        self.ask("POST", f"/v1/links/{USA}/{EUROPE}/heal", status=409)
         self.assertTrue(self.act(USA, "rejoin")["cut"])
         self.ask("POST", "/v1/faults", {"do": "client.block", "region": JAPAN})
         self.act(JAPAN, "api-heal")

@@ -70,11 +70,18 @@ class Fate(unittest.TestCase):
         self.assertEqual(self.cluster.about(USA)["pids"], pids)
 
     def test_a_fault_holds_until_it_ends(self):
-        for verb, refused in ("service.kill", "service-restart"), ("route.off", "route-on"):
+        for verb, ending in (("service.kill", "fault end"), ("service.kill", f"service restart {USA}"),
+                             ("route.off", f"fault route.on region={USA}"), ("route.off", f"route on {USA}")):
             self.cluster.command("fault", verb, f"region={USA}")
             self.users_go_to(EUROPE)
-            self.assertIn(verb, self.cluster.act(USA, refused, status=409)["error"])
-            self.cluster.command("fault", *(["end"] if verb == "service.kill" else ["route.on", f"region={USA}"]))
+            self.cluster.command(*ending.split())
+            self.users_go_to(USA)
+
+    def test_the_fault_of_a_command_ends_by_its_id(self):
+        for verb in "service.kill", "route.off":
+            self.cluster.command(*verb.split("."), USA)
+            self.users_go_to(EUROPE)
+            self.cluster.command("fault", "end", f"command:{verb}:{USA}")
             self.users_go_to(USA)
 
     def test_a_kept_connection_moves_after_its_next_answer(self):

@@ -114,10 +114,9 @@ class Zones(Orders):
         put = self.pool.submit(self.put, self.stalled_keys()[0])
         wait_until("it waits", self.waits)
         self.db.call("DeleteTable", TableName="orders")
-        self.command("zone", "start", USA, "c", status=1)
         for words in ("fault", "list"), ("status",):
             self.assertIn(f"zone.stop  {USA}  zone c", self.command(*words))
-        self.command("fault", "end")
+        self.command("zone", "start", USA, "c")
         self.assertEqual(put.exception(DEADLINE).type, "ResourceNotFoundException")
         self.assertIn("and 1 request waited", self.effect("zone c"))
 

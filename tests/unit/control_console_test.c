@@ -102,7 +102,6 @@ struct fixture {
     struct loop loop;
     struct region_process region;
     struct cluster cluster;
-    struct control_run run;
     struct control *control;
     struct client *client;
     char runs[64]; /* directory; made by the test that needs it */
@@ -134,7 +133,6 @@ static int set_up(void **state)
                                         .config = &defaults,
                                         .regions = &fixture->region,
                                         .region_count = 1};
-    fixture->run = (struct control_run){.faults = show_faults, .context = fixture};
     fixture->control = control_open(&fixture->cluster, "127.0.0.1:0", &error);
     assert_non_null(fixture->control);
     address_print(&fixture->control->address, address);
@@ -219,7 +217,8 @@ static void a_run_is_shown(void **state)
     json_t *region = json_array_get(json_object_get(told, "regions"), 0);
     assert_true(json_is_null(json_object_get(region, "clock_offset_ms")));
     json_decref(told);
-    fixture->control->run = &fixture->run;
+    fixture->control->of_run = true;
+    fixture->control->faults.list = show_faults;
     told = console_answer(fixture);
     json_t *fault = json_array_get(json_object_get(told, "faults"), 0);
     assert_string_equal(json_string_value(json_object_get(fault, "verb")), "link_cut");

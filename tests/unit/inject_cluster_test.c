@@ -13,6 +13,7 @@
 
 #include <cmocka.h>
 
+#include "chaos/inject/commands.h"
 #include "tests/lib/inject/grounds.h"
 
 #define HEAD(mode, durability)                                                                     \
@@ -156,7 +157,13 @@ static void what_others_did_is_healed(void **state)
     proxy_add_toxic(link->proxy, toxic_new(TOXIC_TIMEOUT, TOXIC_UPSTREAM, "theirs"));
     region_isolate(&cluster->regions[2], true);
     assert_true(region_pause(&cluster->regions[1], &error));
-    assert_true(inject_active(grounds.inject) >= 3); /* so that the run's end heals it */
+    commands_cut(grounds.inject, link, true, "cut");
+    commands_toxics(grounds.inject, link, false, "toxic");
+    commands_isolate(grounds.inject, &cluster->regions[2], "isolate");
+    commands_hear(grounds.inject, &(struct cluster_event){.kind = "paused",
+                                                          .region = &cluster->regions[1],
+                                                          .command = (char[]){"pause"}});
+    assert_int_equal(inject_active(grounds.inject), 4); /* so that the run's end heals it */
     grounds_heal(&grounds);
     assert_true(link_is_up(link));
     assert_null(proxy_find_toxic(link->proxy, "theirs"));

@@ -240,10 +240,10 @@ static void command(const struct control *control, const char *verb, const char 
 static void a_run_heals_errors_of_commands_and_refuses_a_wipe(void **state)
 {
     (void)state;
-    static const struct control_run run;
     struct buf error cleanup(buf_deinit) = {0};
     struct control *control = control_open(&grounds.cluster, "127.0.0.1:0", &error);
-    control->run = &run;
+    control->of_run = true;
+    control->faults.inject = grounds.inject;
     command(control, "wipe", "disk.wipe");
     command(control, "api-fail", "InternalServerError");
     block("cut");

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "chaos/inject/commands.h"
 #include "tests/lib/inject/grounds.h"
 
 #define FAULT(id, rest) "      - {at: 0s, id: " id ", " rest "}\n"
@@ -107,12 +108,13 @@ static void what_others_set_is_healed(void **state)
     struct region_process *region = &grounds.cluster.regions[1];
     uint32_t told = 0;
     region->settings[SETTING_TRANSACTION_HOLD].ms = 700;
+    commands_setting(grounds.inject, region, SETTING_TRANSACTION_HOLD, "tidemark transaction hold");
     assert_int_equal(inject_active(grounds.inject), 1);
     grounds_heal(&grounds);
     assert_int_equal(region->settings[SETTING_TRANSACTION_HOLD].ms, 0);
     for (uint32_t i = 0; i < grounds.outcome.event_count; i++)
-        told += strstr(grounds.outcome.events[i].text, "us-east-2 was told to hold its "
-                                                       "transactions, which was no fault") != NULL;
+        told += strstr(grounds.outcome.events[i].text,
+                       "transaction.hold on us-east-2 was no fault") != NULL;
     assert_int_equal(told, 1);
 }
 

@@ -282,14 +282,14 @@ void region_isolate(struct region_process *region, bool isolated);
 #define LINK_DELAY_TOXIC "delay"
 #define LINK_LIMIT_TOXIC "limit"
 void link_cut(struct cluster_link *link, bool cut);
-/* The same for a user, with an event. */
-void link_cut_by_command(struct cluster_link *link, bool cut);
 bool link_is_up(const struct cluster_link *link);
 /* It is not up, or its toxics on the way there are more than the configured delay. */
 bool link_has_fault(const struct cluster_link *link);
 /* Sets, changes or (0, 0) removes the latency of the way from `from` to `to`. */
 void link_delay(struct cluster_link *link, uint64_t delay_ms, uint64_t jitter_ms);
-/* Gives the link the delay that the cluster's configuration has for it, or none. */
+/* The delay that the cluster's configuration has for the link, or none. The second gives it that.
+ */
+struct link_config link_configured(const struct cluster_link *link);
 void link_configure(struct cluster_link *link);
 /* As link_delay, of any distribution. */
 void link_shape(struct cluster_link *link, uint64_t delay_ns, uint64_t jitter_ns,
@@ -301,8 +301,6 @@ uint64_t link_delay_ms(const struct cluster_link *link);
 /* Every proxy enabled, every toxic gone, nothing isolated. Returns 0 or the first negative errno.
  */
 int cluster_reset(struct cluster *cluster);
-/* A link's proxy was enabled or disabled by its Toxiproxy name. */
-void cluster_proxy_switched(struct cluster *cluster, struct proxy *proxy, bool enabled);
 
 /* ---- cluster_ports.c makes Regions and links, for cluster.c and on_demand.c ---- */
 

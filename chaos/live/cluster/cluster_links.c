@@ -5,7 +5,6 @@
 
 #include <string.h>
 
-#include "chaos/base/text/text.h"
 #include "chaos/live/cluster/cluster.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -37,17 +36,6 @@ void link_cut(struct cluster_link *link, bool cut)
 {
     link->cut = cut;
     link_settle(link);
-}
-
-void link_cut_by_command(struct cluster_link *link, bool cut)
-{
-    const char *from = link->from->name, *to = link->to->name;
-    char *command cleanup(text_release) =
-        text_new("tidemark link %s %s %s", cut ? "cut" : "heal", from, to);
-    link_cut(link, cut);
-    const char *healed = link_is_up(link) ? "is up" : "stays cut while one of them is isolated";
-    events_add(link->from->cluster, "link", link->from, command, "The link from %s to %s %s.", from,
-               to, cut ? "is cut" : healed);
 }
 
 void region_isolate(struct region_process *region, bool isolated)
@@ -95,7 +83,7 @@ void link_delay(struct cluster_link *link, uint64_t delay_ms, uint64_t jitter_ms
     link_shape(link, delay_ms * NS_PER_MS, jitter_ms * NS_PER_MS, DELAY_UNIFORM);
 }
 
-static struct link_config configured(const struct cluster_link *link)
+struct link_config link_configured(const struct cluster_link *link)
 {
     const struct config *config = link->from->cluster->config;
     struct link_config found = {0};
@@ -109,7 +97,7 @@ static struct link_config configured(const struct cluster_link *link)
 
 void link_configure(struct cluster_link *link)
 {
-    const struct link_config found = configured(link);
+    const struct link_config found = link_configured(link);
     link_delay(link, found.delay_ms, found.jitter_ms);
 }
 
@@ -118,7 +106,7 @@ bool link_has_fault(const struct cluster_link *link)
     list_each_of(const struct toxic, toxic, &link->proxy->toxics[TOXIC_UPSTREAM])
         if (toxic->type != TOXIC_LATENCY && toxic->type != TOXIC_NOOP)
             return true;
-    return !link_is_up(link) || link_delay_ms(link) > configured(link).delay_ms;
+    return !link_is_up(link) || link_delay_ms(link) > link_configured(link).delay_ms;
 }
 
 void link_limit(struct cluster_link *link, uint64_t rate_bytes)
@@ -135,13 +123,6 @@ uint64_t link_delay_ms(const struct cluster_link *link)
         if (toxic->type == TOXIC_LATENCY)
             total += (uint64_t)toxic->value[TOXIC_LATENCY_MS];
     return total;
-}
-
-void cluster_proxy_switched(struct cluster *cluster, struct proxy *proxy, bool enabled)
-{
-    cluster_each_link(link, cluster)
-        if (link->proxy == proxy)
-            link_cut_by_command(link, !enabled);
 }
 
 int cluster_reset(struct cluster *cluster)

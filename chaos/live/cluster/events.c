@@ -10,7 +10,6 @@ static struct cluster_event *clear_slot(struct event_log *log, uint64_t id)
     struct cluster_event *event = &log->ring[id % EVENTS_KEPT_MAX];
     free(steal(&event->text));
     free(steal(&event->command));
-    free(steal(&event->scope));
     return event;
 }
 
@@ -28,8 +27,16 @@ void events_deinit(struct event_log *log)
     *log = (struct event_log){0};
 }
 
-void events_take(struct cluster *cluster, struct cluster_event event)
+void events_add(struct cluster *cluster, const char *kind, const struct region_process *region,
+                const char *command, const char *format, ...)
 {
+    va_list arguments;
+    va_start(arguments, format);
+    struct cluster_event event = {.kind = kind,
+                                  .region = region,
+                                  .text = text_new_list(format, arguments),
+                                  .command = command == NULL ? NULL : xstrdup(command)};
+    va_end(arguments);
     struct event_log *log = &cluster->events;
     if (log->ring == NULL)
         log->ring = xcalloc(EVENTS_KEPT_MAX, sizeof(*log->ring));
@@ -40,19 +47,6 @@ void events_take(struct cluster *cluster, struct cluster_event event)
     *slot = event;
     if (log->listener != NULL)
         log->listener(log->context, slot);
-}
-
-void events_add(struct cluster *cluster, const char *kind, const struct region_process *region,
-                const char *command, const char *format, ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    events_take(cluster,
-                (struct cluster_event){.kind = kind,
-                                       .region = region,
-                                       .text = text_new_list(format, arguments),
-                                       .command = command == NULL ? NULL : xstrdup(command)});
-    va_end(arguments);
 }
 
 uint64_t events_first(const struct event_log *log)

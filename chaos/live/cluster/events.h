@@ -19,7 +19,6 @@ struct cluster_event {
     const struct region_process *region; /* NULL: it is not about one Region */
     char *text;
     char *command; /* as a user would type it; NULL: nobody commanded it */
-    char *scope;   /* what a fault without a lasting state struck, such as "zone a"; else NULL */
 };
 
 struct event_log { /* all zero: empty */
@@ -37,8 +36,6 @@ void events_clear(struct event_log *log);
 /* The event happens now. `command` is copied. */
 void events_add(struct cluster *cluster, const char *kind, const struct region_process *region,
                 const char *command, const char *format, ...) __attribute__((format(printf, 5, 6)));
-/* Likewise, but it takes the event's texts. */
-void events_take(struct cluster *cluster, struct cluster_event event);
 /* The id of the oldest event that is kept; log->last + 1 if there is none. */
 uint64_t events_first(const struct event_log *log);
 const struct cluster_event *events_get(const struct event_log *log, uint64_t id);

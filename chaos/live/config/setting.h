@@ -16,11 +16,9 @@ struct setting_info {
     const char *route;   /* of the Region: PUT {"ms": N} */
     const char *limit;   /* of the Region's command line: --set NAME=N */
     const char *field;   /* in answers of the control API */
-    const char *command; /* that sets it too; NULL: none does */
     const char *subject; /* in a fault's evidence */
     const char *note[2]; /* in `tidemark status`, before and behind the number */
     const char *event;   /* of its route, between the Region and the number */
-    const char *order;   /* in the event of healing, after "was told" */
     /* Like `limit` and `field`, if it takes a share. Its route then also takes "percent". */
     const char *percent_limit, *percent_field;
 };
@@ -33,17 +31,15 @@ struct setting_value {
 /* The enumerator, which is also the verb's, and the members from `route` on. */
 #define SETTING_MAP(SETTING)                                                                       \
     SETTING(INDEX_DELAY, "/tidemark/index-delay", "index-delay-ms", "index_delay_ms",              \
-            "index delay", "delay of indexes", {"indexes", "ms late"},                             \
-            .event = "delays its global indexes by", .order = "to delay its indexes")              \
+            "delay of indexes", {"indexes", "ms late"}, .event = "delays its global indexes by")   \
     SETTING(TRANSACTION_HOLD, "/tidemark/transaction-hold", "transaction-hold-ms",                 \
-            "transaction_hold_ms", "transaction hold", "hold of transactions",                     \
-            {"transactions held", "ms"}, .event = "holds its transactions for",                    \
-            .order = "to hold its transactions")                                                   \
-    SETTING(TTL_DELAY, "/tidemark/ttl-delay", "ttl-delay-ms", "ttl_delay_ms", NULL,                \
-            "delay of TTL", {"TTL", "ms late"})                                                    \
-    SETTING(READ_DELAY, "/tidemark/read-delay", "read-delay-ms", "read_delay_ms", "read delay",    \
+            "transaction_hold_ms", "hold of transactions", {"transactions held", "ms"},            \
+            .event = "holds its transactions for")                                                 \
+    SETTING(TTL_DELAY, "/tidemark/ttl-delay", "ttl-delay-ms", "ttl_delay_ms", "delay of TTL",      \
+            {"TTL", "ms late"})                                                                    \
+    SETTING(READ_DELAY, "/tidemark/read-delay", "read-delay-ms", "read_delay_ms",                  \
             "delay of reads", {"reads", "ms late"},                                                \
-            .event = "delays eventually consistent reads by", .order = "to delay its reads",       \
+            .event = "delays eventually consistent reads by",                                      \
             .percent_limit = "read-delay-percent", .percent_field = "read_delay_percent")
 
 #define SETTING(name, ...) SETTING_##name,

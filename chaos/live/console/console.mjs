@@ -329,7 +329,7 @@ function showFaults({ faults }) {
   while (list.children.length > Math.max(1, faults.length)) list.lastChild.remove();
   while (list.children.length < Math.max(1, faults.length)) list.append(make("li"));
   mark(list.children[0], "class", faults.length ? "" : "soft");
-  if (faults.length === 0) say(list.children[0], "No fault of a scenario or of \"tidemark fault\" is active.");
+  if (faults.length === 0) say(list.children[0], "No fault is active.");
   faults.forEach((fault, i) => {
     const since = fault.since_ms ? ` for ${formatMs(Math.max(0, Date.now() - fault.since_ms))}` : "";
     const target = [fault.target, fault.scope].filter(Boolean).join(", ");

@@ -5,7 +5,7 @@
 
 #include "chaos/aws/lambda/lambda.h"
 #include "chaos/base/text/json_get.h"
-#include "chaos/inject/inject.h"
+#include "chaos/base/text/text.h"
 #include "chaos/live/cluster/traffic.h"
 #include "chaos/live/cluster/wipe.h"
 #include "chaos/live/control/console.h"
@@ -111,11 +111,23 @@ static void reply_link(struct control_request *request)
     control_reply(request, json);
 }
 
+void cluster_api_set_cut(struct control *control, struct cluster_link *link, bool cut)
+{
+    const char *from = link->from->name, *to = link->to->name;
+    char *command cleanup(text_release) =
+        text_new("tidemark link %s %s %s", cut ? "cut" : "heal", from, to);
+    commands_cut(control->faults.inject, link, cut, command);
+    link_cut(link, cut);
+    const char *healed = link_is_up(link) ? "is up" : "stays cut while one of them is isolated";
+    events_add(control->cluster, "link", link->from, command, "The link from %s to %s %s.", from,
+               to, cut ? "is cut" : healed);
+}
+
 void cluster_api_cut(struct control_request *request)
 {
-    link_cut_by_command(request->link, request->route->variant);
+    cluster_api_set_cut(request->control, request->link, request->route->variant);
     if (request->back != NULL)
-        link_cut_by_command(request->back, request->route->variant);
+        cluster_api_set_cut(request->control, request->back, request->route->variant);
     reply_link(request);
 }
 
@@ -134,6 +146,8 @@ void cluster_api_delay(struct control_request *request)
     for (size_t i = 0; i < array_len(links) && links[i] != NULL; i++) {
         struct cluster_link *link = links[i];
         link_delay(link, (uint64_t)delay_ms, (uint64_t)jitter_ms);
+        commands_toxics(request->control->faults.inject, link, delay_ms + jitter_ms == 0,
+                        control_command(request));
         control_note(request, "link", link->from, "The link from %s to %s has a delay of %llu ms.",
                      link->from->name, link->to->name, (unsigned long long)link_delay_ms(link));
     }
@@ -162,19 +176,23 @@ static void on_reached(struct cluster_wait *wait, bool reached)
 }
 
 /* The change of state that follows, at once or later, is noted with this request's command. */
-static bool command_region(const struct control_request *request,
+static bool command_region(struct control_request *request,
                            bool (*act)(struct region_process *region, struct buf *error),
                            struct buf *error)
 {
     struct region_process *region = request->region;
     char *unused = region->command;
-    region->command = request_command_write(request);
+    region->command = xstrdup(control_command(request));
     bool done = act(region, error);
     if (!done || act == region_resume) { /* no later change comes of it */
         free(region->command);
         region->command = steal(&unused);
     }
     free(unused);
+    if (done && act != region_kill && act != region_pause)
+        commands_undo(request->control->faults.inject, region,
+                      act == region_resume ? VERB_PROCESS_RESUME : VERB_PROCESS_START,
+                      control_command(request));
     return done;
 }
 
@@ -196,15 +214,14 @@ static void on_wiped(void *context, const char *failure)
 void cluster_api_wipe(struct control_request *request)
 {
     struct buf error cleanup(buf_deinit) = {0};
-    if (request->control->run != NULL) {
+    if (request->control->of_run) {
         control_refuse(request, 409,
                        "a run can count only the losses that its scenario causes: use `do: "
                        "disk.wipe` there");
         return;
     }
     (void)command_region(request, region_kill, &error); /* it may be dead already */
-    char *command cleanup(text_release) = request_command_write(request);
-    wipe_begin(request->region, command, on_wiped, request);
+    wipe_begin(request->region, control_command(request), on_wiped, request);
 }
 
 /* Rejoining undoes isolating and nothing else, so it says what else keeps links cut. */
@@ -215,10 +232,9 @@ static json_t *cut_links(const struct region_process *region, const struct injec
     cluster_each_link(link, cluster) {
         if ((link->from != region && link->to != region) || link_is_up(link))
             continue;
-        json_array_append_new(cut,
-                              json_pack("{s:s, s:s, s:o, s:s*}", "from", link->from->name, "to",
-                                        link->to->name, "held_by", held_by(link), "fault",
-                                        inject_holder(inject, INJECT_LINK, link->from, link->to)));
+        json_array_append_new(cut, json_pack("{s:s, s:s, s:o, s:s*}", "from", link->from->name,
+                                             "to", link->to->name, "held_by", held_by(link),
+                                             "fault", inject_holder(inject, link->from, link->to)));
     }
     return cut;
 }
@@ -228,6 +244,7 @@ void cluster_api_isolate(struct control_request *request)
     struct region_process *region = request->region;
     bool isolated = request->route->variant;
     region_isolate(region, isolated);
+    commands_isolate(request->control->faults.inject, region, control_command(request));
     control_note(request, "link", region, "%s %s.", region->name,
                  isolated ? "is isolated: its links are cut" : "has joined again");
     struct loop *loop = region->cluster->loop;

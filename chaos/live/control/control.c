@@ -100,6 +100,7 @@ static void release(struct control_request *request)
         return;
     json_decref(request->body);
     json_decref(request->partial);
+    free(request->command);
     free(request);
 }
 
@@ -143,7 +144,6 @@ void control_reply_as(struct control_request *request, struct control_head head,
 void control_reply(struct control_request *request, json_t *json)
 {
     int status = request->route->status;
-    router_tell_run(request);
     control_reply_as(request, (struct control_head){.status = status != 0 ? status : 200}, json);
 }
 

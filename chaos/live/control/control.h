@@ -11,7 +11,7 @@
 
 #include "chaos/base/os/backlog.h"
 #include "chaos/base/text/table_name.h"
-#include "chaos/inject/inject.h"
+#include "chaos/inject/commands.h"
 #include "chaos/live/cluster/baseline.h"
 #include "chaos/live/cluster/cluster.h"
 #include "net/server.h"
@@ -19,14 +19,6 @@
 enum { CONTROL_PATH_MAX = 6, CONTROL_SEGMENT_MAX = 256 };
 enum { CONTROL_BODY_MAX = 1 << 20, CONTROL_LARGE_BODY_MAX = 16 << 20 }; /* ROUTE_LARGE_BODY */
 enum { CONTROL_INQUIRIES_MAX = 64, CONTROL_WAIT_MS_DEFAULT = 30000, CONTROL_WAIT_MS_MAX = 3600000 };
-
-/* What a chaos run lets the console show while it goes on. */
-struct control_run {
-    /* What holds now: an array of {id, verb, target, since_ms (wall clock), evidence}; the
-     * caller's. */
-    json_t *(*faults)(void *context);
-    void *context;
-};
 
 struct control_request;
 
@@ -42,11 +34,11 @@ struct control_monitor {
     void *context;
 };
 
-/* The faults of `tidemark fault`, which the monitor keeps too. */
+/* The cluster's faults. The monitor serves their routes. */
 struct control_faults {
-    struct inject *inject;                                         /* a run sets only this */
+    struct inject *inject;
     void (*serve)(void *context, struct control_request *request); /* /v1/faults, /v1/heal */
-    json_t *(*list)(void *context); /* as control_run's; the caller's */
+    json_t *(*list)(void *context); /* as /v1/faults has them; the caller's */
     /* Heals as /v1/heal does. It refuses the request, or leaves the answer to `then`. */
     void (*heal)(void *context, struct control_request *request,
                  void (*then)(struct control_request *request));
@@ -78,8 +70,8 @@ struct control {
     struct control_monitor monitor; /* zero: none */
     struct control_explore explore; /* zero: the cluster belongs to a run */
     struct cluster *cluster;
-    const struct control_run *run; /* the runner's, who sets it; NULL: no chaos here */
-    const char *runs;              /* the directory of finished runs (runs.h) */
+    bool of_run;      /* else of `tidemark up` */
+    const char *runs; /* the directory of finished runs (runs.h) */
     struct server *server;
     struct address address;      /* as bound */
     const char *allowed_hosts;   /* as in config.h */
@@ -106,6 +98,7 @@ struct control_request {
     uint32_t path_len;
     json_t *body; /* NULL: there was none, or it isn't JSON; body_error says which */
     char body_error[160];
+    char *command;   /* see control_command */
     json_t *partial; /* members that a refusal adds to its body; owned; NULL: none */
     uint32_t holders;
     bool was_held; /* by the monitor */
@@ -178,9 +171,10 @@ const char *control_table(const struct control_request *request);
 /* Whether the body is absent, or an object with so many members. */
 bool control_body_has(const struct control_request *request, size_t member_count);
 
-/* The command that does the same as a request whose values have been checked. The caller frees it.
- */
+/* The command that does the same as a request whose values have been checked. The caller frees the
+ * first; the second lasts as long as the request. */
 char *request_command_write(const struct control_request *request);
+const char *control_command(struct control_request *request);
 /* Notes the event that a request has caused, with that command. */
 void control_note(const struct control_request *request, const char *kind,
                   const struct region_process *region, const char *format, ...)
@@ -210,6 +204,8 @@ json_t *status_api_copy(json_t *to, const json_t *from, const char *names);
 json_t *cluster_api_region(const struct region_process *region);
 json_t *cluster_api_all_regions(const struct cluster *cluster);
 json_t *cluster_api_link(const struct cluster_link *link);
+/* Cuts or heals it, with the fault and the event of `tidemark link`. */
+void cluster_api_set_cut(struct control *control, struct cluster_link *link, bool cut);
 
 /* Also for `tidemark keys` and `tidemark access`. */
 enum { WATCH_LEASE_MS = 60000, KEYS_LIMIT_DEFAULT = 10 };

@@ -196,7 +196,7 @@ void forget_api(struct control_request *request)
     uint64_t wait_ms = FORGET_WAIT_MS_DEFAULT;
     if (!control_query_whole(request, "wait_ms", 0, FORGET_WAIT_MS_MAX, &wait_ms))
         return;
-    if (request->control->run != NULL)
+    if (request->control->of_run)
         buf_append_text(&error, "a run can count only the losses that its scenario causes");
     else if (region->forgetting != NULL)
         buf_printf(&error, "another `tidemark region forget %s` has not ended yet", region->name);

@@ -208,10 +208,8 @@ routes:
   # ---- Faults by the verbs of scenarios ----
 
   GET /v1/faults:
-    description: It lists those that hold.
+    description: It lists those of verbs, of commands and of a run's scenario.
     answer: {$ref: "#/components/schemas/Faults"}
-    errors:
-      409: The cluster belongs to a run, or has more than 8 Regions.
 
   POST /v1/faults:
     description: It answers once the fault holds. A verb that is over at once is answered when it is done.
@@ -228,22 +226,19 @@ routes:
       additionalProperties: true
     answer: {$ref: "#/components/schemas/Fault"}
     errors:
-      409: 32 faults hold, a command has left a change that the fault would undo, or the fault had no effect. Or as for
-        GET.
+      409: 32 faults of this route hold, the fault had no effect, or the cluster has more than 8 Regions.
       503: The cluster is starting, or the fault did not hold within 10 s and was ended.
 
   DELETE /v1/faults:
     description: It answers with the faults that it has ended, once they are over.
     answer: {$ref: "#/components/schemas/Faults"}
-    errors:
-      409: As for GET.
 
   DELETE /v1/faults/{id}:
-    description: The list is empty if the fault was over already.
+    description: The list is empty if a fault of `POST /v1/faults` was over already.
     answer: {$ref: "#/components/schemas/Faults"}
     errors:
-      404: No fault has had this id.
-      409: As for `GET /v1/faults`.
+      404: No fault has this id.
+      409: The fault is a disabled KMS key, or the death of a forgotten Region.
 
   POST /v1/heal:
     description: It takes no body, and answers when the Regions run and the replicas have caught up. If they have not
@@ -262,7 +257,7 @@ routes:
           items: {type: string}
           description: What is left of earlier faults, such as a forgotten Region or versions from a clock that was ahead.
     errors:
-      409: As for `GET /v1/faults`, or another such request is under way.
+      409: The cluster belongs to a run, or another such request is under way.
       503: A Region does not serve after 30 s, or the cluster is starting, stopping or being reset.
 
   # ---- Faults of links ----
@@ -501,14 +496,14 @@ routes:
     answer: {$ref: "#/components/schemas/ServiceCopy"}
     errors:
       400: There is a body.
-      409: The Region has no copy of a service or does not run, or the fault service.kill holds.
+      409: The Region has no copy of a service, or does not run.
       500: The copy ended, or did not answer in time.
 
   POST /v1/regions/{region}/route-on:
     answer: {$ref: "#/components/schemas/ServiceCopy"}
     errors:
       400: There is a body.
-      409: The Region has no copy of a service, or the fault route.off holds.
+      409: The Region has no copy of a service.
 
   POST /v1/regions/{region}/route-off:
     answer: {$ref: "#/components/schemas/ServiceCopy"}
@@ -1129,7 +1124,6 @@ components:
         - 403: the request may come from a foreign web page, or names a host that `up --allow-host` does not.
         - 404: there is no such route, or the path names a Region, proxy or toxic that does not exist.
         - 405: the path does not take this method.
-        - 409: a fault of `/v1/faults` holds the link, process, clock or setting that the request would change.
         - 413: the body has more than 1 MiB.
         - 503: a stop or a reset has interrupted the request, or the Region that must carry it out gave no answer.
           During a reset, up to 10,000 new requests wait, and further ones get this status.
@@ -1464,16 +1458,18 @@ components:
         back: {$ref: "#/components/schemas/ChangedLink", description: "With `both`: the link back."}
 
     Fault:
-      description: A fault that was begun by its verb, through `/v1/faults` or by a scenario.
+      description: A fault of a verb, of a command or of a scenario.
       type: object
       required: [id, verb, target, since_ms, evidence]
       properties:
-        id: {type: string, description: "Its id, such as `live-1`."}
+        id: {type: string, description: "Its id, such as `live-1` or `command:process.kill:us-east-1`."}
         verb: {type: string, description: "Its verb, such as `client.block`."}
         target: {type: string, description: "The Regions or links that it strikes, in words."}
         scope: {type: string, description: "Present if it strikes only a part of them, such as `zone a`."}
         since_ms: {type: integer, description: When it began.}
-        evidence: {type: string, description: What effect it had. Empty until it is over.}
+        evidence:
+          type: string
+          description: What effect it had. Empty until it is over, unless nobody began it. Then it tells the cause.
         command:
           type: string
           description: The command that begins the same fault. The faults of a scenario have none.
@@ -1580,8 +1576,8 @@ components:
         faults:
           type: array
           items: {$ref: "#/components/schemas/Fault"}
-          description: The faults that hold. The status has those of `/v1/faults`, while there are any. The console
-            always has the list, and in a run it has the scenario's faults.
+          description: The faults that hold. The status has those of `POST /v1/faults`, while there are any, and none
+            in a run. The console always has the list of `GET /v1/faults`.
 
     DaxClusters:
       type: object

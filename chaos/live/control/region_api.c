@@ -8,7 +8,6 @@
 #include "chaos/base/text/table_name.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/inject/inject.h"
 #include "chaos/live/cluster/region_call.h"
 #include "chaos/live/control/region_ask.h"
 #include "chaos/live/control/routes.h"
@@ -20,16 +19,12 @@
 
 enum { SPLIT_MS_MAX = 60000 }; /* a split waits for the disk */
 
-/* Notes a fault that leaves no state behind. Takes both texts. */
-static void note_fault(const struct control_request *request, const char *kind, char *scope,
-                       char *text)
+/* Notes a fault that leaves no state behind. Its scope is the body's member `name`. */
+static void note_action(struct control_request *request, enum scenario_verb verb, const char *name)
 {
-    events_take(request->control->cluster,
-                (struct cluster_event){.kind = kind,
-                                       .region = request->region,
-                                       .text = text,
-                                       .command = request_command_write(request),
-                                       .scope = scope});
+    char *scope cleanup(text_release) = text_new("%s %s", name, json_get_text(request->body, name));
+    commands_action(request->control->faults.inject, request->region, verb, scope,
+                    control_command(request));
 }
 
 /* The body's only member is `name`; NULL: it is not. */
@@ -46,8 +41,9 @@ static json_t *on_split(struct control_request *request, const json_t *response)
     json_t *json = cluster_api_region(request->region);
     json_object_set_new(json, "table", json_string(table));
     json_object_set(json, "shards", json_object_get(response, "shards"));
-    note_fault(request, "stream", text_new("table %s", table),
-               text_new("The stream of table %s in %s is split.", table, request->region->name));
+    note_action(request, VERB_STREAM_SPLIT, "table");
+    control_note(request, "stream", request->region, "The stream of table %s in %s is split.",
+                 table, request->region->name);
     return json;
 }
 
@@ -80,11 +76,11 @@ void region_api_ranges(struct control_request *request)
 static json_t *on_range_split(struct control_request *request, const json_t *response)
 {
     const char *table = json_get_text(request->body, "table"), *name = request->region->name;
-    if (json_get_whole(response, "split") > 0)
-        note_fault(request, "split", text_new("table %s", table),
-                   text_new("%s has split %s of table %s.", name,
-                            text_counted(json_get_whole(response, "split"), "key range").text,
-                            table));
+    if (json_get_whole(response, "split") > 0) {
+        note_action(request, VERB_RANGE_SPLIT, "table");
+        control_note(request, "split", request->region, "%s has split %s of table %s.", name,
+                     text_counted(json_get_whole(response, "split"), "key range").text, table);
+    }
     return status_api_copy(json_pack("{s:s, s:s, s:s*}", "region", name, "table", table, "why",
                                      json_get_text(response, "why")),
                            response, "split");
@@ -111,14 +107,19 @@ enum { KEY_LOOKUP_MS_MAX = 5000 };
 static void on_key_told(void *context, bool told)
 {
     struct control_request *request = context;
-    json_t *struck = told ? view_rows(aws_region_of(request->region), RESOURCE_TABLE) : NULL;
-    bool held = request->route->variant &&
-                json_object_get(struck, json_get_text(request->body, "table")) != NULL;
-    const char *note = held ? "the fault kms.disable still stops this table; outside a scenario, "
-                              "`tidemark fault end` ends it"
-                            : "";
-    control_reply_as(request, (struct control_head){200, .note = bytes_text(note)},
-                     cluster_api_region(request->region));
+    (void)told;
+    control_reply(request, cluster_api_region(request->region));
+}
+
+/* Returns NULL, or why it is refused. The verb stops any table, also one without a key of its own.
+ */
+static const char *switch_key(struct control_request *request, const char *table, const char *key)
+{
+    bool enables = request->route->variant;
+    bool ended = enables && commands_end(request->control->faults.inject, request->region,
+                                         VERB_KMS_DISABLE, table, control_command(request));
+    const char *refusal = kms_switch(aws_region_of(request->region), key, enables);
+    return ended && key == NULL ? NULL : refusal;
 }
 
 static void on_key_found(void *context, const struct http_answer *answer)
@@ -132,8 +133,7 @@ static void on_key_found(void *context, const struct http_answer *answer)
         control_refuse(request, 503, "region %s gave no answer: ask again", request->region->name);
     else if (table == NULL)
         control_refuse(request, 404, "region %s has no table %s", region->name, name);
-    else if ((refusal = kms_switch(region, json_get_text(table, "kms_key"),
-                                   request->route->variant)) != NULL)
+    else if ((refusal = switch_key(request, name, json_get_text(table, "kms_key"))) != NULL)
         control_refuse(request, 409, "table %s in %s: %s", name, region->name, refusal);
     else if (view_is_settled(region))
         on_key_told(request, true);
@@ -170,6 +170,7 @@ static json_t *on_set(struct control_request *request, const json_t *response)
     enum setting setting = (enum setting)request->route->variant;
     uint64_t ms = json_get_whole(request->body, "ms");
     region->settings[setting] = setting_value(setting, ms, (uint32_t)percent_of(request));
+    commands_setting(request->control->faults.inject, region, setting, control_command(request));
     control_note(request, "setting", region, "%s %s %llu ms.", region->name,
                  setting_info(setting)->event, (unsigned long long)ms);
     json_t *json = cluster_api_region(region); /* which leaves out what is 0 */
@@ -212,6 +213,7 @@ static json_t *on_zones(struct control_request *request, const json_t *response)
     region_set_stopped(
         region, zones_any_runs(stopped) ? stopped : (uint8_t)json_get_whole(response, "stopped"));
     region_keep_stop_effects(region, response, parts);
+    commands_zone(request->control->faults.inject, region, parts, control_command(request));
     control_note(request, "setting", region, "In %s, %s %s.", region->name,
                  zone_part_name((uint32_t)__builtin_ctz(parts)), stops ? "is stopped" : "runs");
     return cluster_api_region(region);
@@ -250,9 +252,9 @@ static json_t *on_wiped(struct control_request *request, const json_t *response)
 {
     json_t *json = cluster_api_region(request->region);
     json_object_set_new(json, "copies", json_deep_copy(response));
-    note_fault(request, "zone_wipe", text_new("zone %s", json_get_text(request->body, "zone")),
-               text_new("In %s, the copy in zone %s is wiped.", request->region->name,
-                        json_get_text(request->body, "zone")));
+    note_action(request, VERB_ZONE_WIPE, "zone");
+    control_note(request, "zone_wipe", request->region, "In %s, the copy in zone %s is wiped.",
+                 request->region->name, json_get_text(request->body, "zone"));
     return json;
 }
 
@@ -287,8 +289,7 @@ void region_api_scrub(struct control_request *request)
 /* `tidemark fault` may strike the same requests. */
 static json_t *describe_faults(const struct control_request *request)
 {
-    const char *id =
-        inject_holder(request->control->faults.inject, INJECT_CLIENTS, request->region, NULL);
+    const char *id = inject_holder(request->control->faults.inject, request->region, NULL);
     json_t *json = cluster_api_region(request->region);
     json_object_set_new(json, "fault", json_string(id));
     return json;
@@ -350,6 +351,8 @@ void region_api_faults(struct control_request *request)
         return;
     }
     region->api.untold = true;
+    commands_api(request->control->faults.inject, region, verb == API_FAULT_HEAL ? &fault : NULL,
+                 control_command(request));
     note_faults(request, region, verb);
     request->region_wait = (struct cluster_wait){.done = on_faults_sent};
     region_api_tell(region, &request->region_wait);

@@ -112,3 +112,10 @@ char *request_command_write(const struct control_request *request)
     buf_append_u8(&to, 0);
     return (char *)to.at;
 }
+
+const char *control_command(struct control_request *request)
+{
+    if (request->command == NULL)
+        request->command = request_command_write(request);
+    return request->command;
+}

@@ -260,46 +260,6 @@ static bool is_held(struct control_request *request)
     return monitor->hold(monitor->context, request);
 }
 
-static bool acts_on(const struct control_request *request, const struct cluster_link *link)
-{
-    return link == request->link || link == request->back || link->proxy == request->proxy ||
-           request->path_len == 1;
-}
-
-void router_tell_run(const struct control_request *request)
-{
-    struct inject *inject = request->control->faults.inject;
-    unsigned parts = request->route->parts;
-    if (parts == 0 || inject == NULL || request->control->run == NULL)
-        return;
-    char *command cleanup(text_release) = request_command_write(request);
-    if (parts != INJECT_LINK)
-        inject_meet_command(inject, parts, request->region, NULL, command);
-    cluster_each_link(link, request->control->cluster)
-        if (parts == INJECT_LINK && acts_on(request, link))
-            inject_meet_command(inject, parts, link->from, link->to, command);
-}
-
-/* Refuses a request that would undo a fault of `tidemark fault`, or be undone by its end. */
-static bool meets_fault(struct control_request *request)
-{
-    const struct cluster *cluster = request->control->cluster;
-    const struct inject *inject = request->control->faults.inject;
-    unsigned parts = request->control->run == NULL ? request->route->parts : 0;
-    const char *id = NULL;
-    if (parts != 0 && parts != INJECT_LINK)
-        id = inject_holder(inject, parts, request->region, NULL);
-    for (uint32_t i = 0; parts == INJECT_LINK && id == NULL && i < cluster->link_count; i++) {
-        const struct cluster_link *link = &cluster->links[i];
-        if (acts_on(request, link))
-            id = inject_holder(inject, parts, link->from, link->to);
-    }
-    if (id != NULL)
-        control_refuse(request, 409, "the fault %s holds there: `tidemark fault end %s` ends it",
-                       id, id);
-    return id != NULL;
-}
-
 void router_serve(struct control_request *request)
 {
     struct bytes method = exchange_request(request->exchange)->method;
@@ -325,6 +285,6 @@ void router_serve(struct control_request *request)
         refuse_method(request);
     else if (request->control->starting && route->flags & ROUTE_AFTER_START)
         control_refuse(request, 503, "the cluster is starting");
-    else if (!is_held(request) && !meets_fault(request))
+    else if (!is_held(request))
         route->serve(request);
 }

@@ -37,7 +37,6 @@ struct route {
     int variant;    /* tells apart the rows that share a function */
     int status;     /* of success; 0: 200 */
     unsigned flags; /* enum route_flag */
-    unsigned parts; /* enum inject_part: it is refused while a fault has these of its target */
 };
 
 extern const struct route routes[];
@@ -47,8 +46,6 @@ extern const size_t route_count;
 
 /* Answers the request by its route, or refuses it. */
 void router_serve(struct control_request *request);
-/* The request has succeeded. In a run, it may have acted on a fault of the scenario. */
-void router_tell_run(const struct control_request *request);
 /* Counts from 0. Its `at` is NULL after the last one. */
 struct bytes router_segment(const struct route *route, uint32_t index);
 /* Takes the next word off a text of the table. It is empty after the last one. */

@@ -2,7 +2,6 @@
 /* Serves the routes of the user's service. None of them reads a body, so none can name a command or
  * an address. */
 
-#include "chaos/base/text/text.h"
 #include "chaos/live/control/routes.h"
 #include "chaos/live/stack/stacks.h"
 #include "conflict/base/alloc.h"
@@ -44,14 +43,13 @@ void service_api_restart(struct control_request *request)
     if (region->state != REGION_RUNNING) {
         control_refuse(request, 409, "region %s is %s, and its service runs only with it",
                        region->name, region_state_name(region->state));
-    } else if (stack->kill_faults > 0) {
-        control_refuse(request, 409, "the fault service.kill holds in %s: end that fault first",
-                       region->name);
     } else {
         stack->killed |=
             stack->state != COPY_DEAD; /* so that the report has the restart as a fault */
         control_note(request, "service", region, "The service in %s is restarted.", region->name);
         stack_restart(stack);
+        commands_end(request->control->faults.inject, region, VERB_SERVICE_KILL, NULL,
+                     control_command(request));
         request->region_wait.done = on_settled;
         stacks_wait(stack->stacks, &request->region_wait);
     }
@@ -75,8 +73,10 @@ void service_api_route(struct control_request *request)
     struct stack *stack = find_stack(request);
     if (stack == NULL)
         return;
-    char *command cleanup(text_release) = request_command_write(request);
+    const char *command = control_command(request);
     uint8_t bit = (uint8_t)(1u << stack->region->index), on = request->route->variant ? bit : 0;
+    if (on != 0)
+        commands_end(request->control->faults.inject, stack->region, VERB_ROUTE_OFF, NULL, command);
     if (stacks_set_controls(stack->stacks, on, bit ^ on, false, command, &error))
         control_reply(request, stack_describe(stack));
     else

@@ -114,10 +114,14 @@ static json_t *describe(const struct status_poll *poll, bool console)
     }
     for (uint32_t i = 0; i < poll->region_count * (poll->region_count - 1); i++)
         json_array_append_new(links, cluster_api_link(&cluster->links[i]));
-    if (control->faults.list != NULL)
-        faults = control->faults.list(control->faults.context);
-    else if (console)
-        faults = control->run == NULL ? json_array() : control->run->faults(control->run->context);
+    faults =
+        control->faults.list != NULL ? control->faults.list(control->faults.context) : json_array();
+    /* The status has only those of `tidemark fault`: its other members show the commands'. */
+    for (size_t i = json_array_size(faults); !console && i-- > 0;)
+        if (control->of_run ||
+            bytes_starts_with(bytes_text(json_get_text(json_array_get(faults, i), "id")),
+                              bytes_literal(INJECT_COMMAND_ID)))
+            json_array_remove(faults, i);
     if (!console && json_array_size(faults) == 0)
         json_decref(steal(&faults));
     return json_pack("{s:o, s:o, s:o, s:o, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "regions", regions,

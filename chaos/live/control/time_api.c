@@ -48,6 +48,9 @@ static json_t *on_clock(struct control_request *request, const json_t *response)
     struct clock clock = region->clock;
     (void)clock_set_json(&clock, region->cluster->loop->wall_ms, setting);
     region_set_clock(region, clock);
+    commands_clock(request->control->faults.inject, region,
+                   json_object_get(request->body, "offset_ms") != NULL,
+                   json_object_get(request->body, "rate_ppm") != NULL, control_command(request));
     json_object_set_new(json, "clock", time_api_clock(region));
     return note(request, "clock", json, render_clock);
 }
@@ -57,9 +60,6 @@ void time_api_set_clock(struct control_request *request)
     struct clock trial = {0};
     if (json_object_size(request->body) == 0 || !clock_set_json(&trial, 0, request->body))
         control_refuse(request, 400, "expected " CLOCK_JSON_EXPECTED ", or one of them");
-    else if (request->control->run != NULL)
-        control_refuse(request, 409,
-                       "the scenario of a run sets its clocks: use `do: clock.offset` there");
     else
         ask_or_keep(request,
                     (struct region_ask){"/tidemark/clock", request->body, .done = on_clock});

@@ -40,9 +40,22 @@ static void note_proxy(const struct control_request *request, const struct proxy
     control_note(request, "proxy", NULL, "Proxy %s is %s.", proxy->name, change);
 }
 
-static void note_toxic(const struct control_request *request, const char *toxic, const char *change)
+/* NULL: the proxy is a user's. */
+static struct cluster_link *link_of(const struct control_request *request,
+                                    const struct proxy *proxy)
+{
+    cluster_each_link(link, request->control->cluster)
+        if (link->proxy == proxy)
+            return link;
+    return NULL;
+}
+
+static void note_toxic(struct control_request *request, const char *toxic, const char *change)
 {
     const struct proxy *proxy = request->proxy;
+    if (proxy->is_link)
+        commands_toxics(request->control->faults.inject, link_of(request, proxy), false,
+                        control_command(request));
     control_note(request, proxy->is_link ? "link" : "proxy", NULL, "Toxic %s of %s is %s.", toxic,
                  proxy->name, change);
 }
@@ -146,7 +159,7 @@ static bool read_new_proxy(struct control_request *request, json_t *body, size_t
 static bool switch_proxy(struct control_request *request, struct proxy *proxy, bool enabled)
 {
     if (proxy->is_link) {
-        cluster_proxy_switched(request->control->cluster, proxy, enabled);
+        cluster_api_set_cut(request->control, link_of(request, proxy), !enabled);
         return true;
     }
     if (enabled == proxy->enabled)
@@ -274,6 +287,7 @@ void toxiproxy_api_version(struct control_request *request)
 
 void toxiproxy_api_reset(struct control_request *request)
 {
+    commands_reset_links(request->control->faults.inject, control_command(request));
     int failed = cluster_reset(request->control->cluster);
     control_note(request, "link", NULL, "All links are up, and all toxics are removed.");
     if (failed == 0)

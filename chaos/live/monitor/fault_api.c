@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Keeps each fault until chaos/inject has restored its targets. Requests wait, and are looked at
  * after each tick: a POST until its fault holds or is over, a DELETE until its faults are over.
- * POST /v1/heal also ends the faults of the other routes, and waits until the Regions serve.
+ * POST /v1/heal ends the faults of all routes, and waits until the Regions serve.
  * A reset closes this module and opens it anew. A fault with `keep` begins again then. */
 
-#include "chaos/live/monitor/recorder_faults.h"
+#include "chaos/live/monitor/fault_api.h"
 
 #include <inttypes.h>
 
@@ -48,7 +48,7 @@ struct fault_api {
     struct control *control;
     struct inject *inject;
     struct watch *watch;
-    struct recorder_faults *recorder;
+    const struct scenario *scenario;
     struct list faults, endings;
     uint32_t count;
     struct control_request *healing; /* NULL: no POST /v1/heal is under way */
@@ -62,17 +62,6 @@ static void free_fault(struct live_fault *fault)
     free(fault->command);
     free(fault->end_command);
     free(fault);
-}
-
-/* A kill ends a pause for its Region, so a pause that holds may have fewer than it had at first. */
-static json_t *list_target(const struct cluster *cluster, const struct live_fault *fault)
-{
-    struct buf names cleanup(buf_deinit) = {0};
-    cluster_each(region, cluster)
-        if (fault->spec.verb == VERB_PROCESS_PAUSE && region->state == REGION_PAUSED &&
-            fault->record.regions >> region->index & 1)
-            buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", region->name);
-    return json_string(names.len > 0 ? buf_text(&names) : fault->record.target);
 }
 
 static json_t *describe(const struct fault_api *api, const struct live_fault *fault)
@@ -90,28 +79,38 @@ static json_t *describe(const struct fault_api *api, const struct live_fault *fa
     return json;
 }
 
+static struct live_fault *find_live(struct fault_api *api, const char *id)
+{
+    list_each_of(struct live_fault, fault, &api->faults)
+        if (strcmp(fault->id, id) == 0)
+            return fault;
+    return NULL;
+}
+
 static json_t *list_faults(void *context)
 {
     struct fault_api *api = context;
-    json_t *all = json_array();
-    list_each_of(struct live_fault, fault, &api->faults) {
-        json_t *json = describe(api, fault);
-        json_object_set_new(json, "target", list_target(api->control->cluster, fault));
-        json_array_append_new(all, json);
+    json_t *all = inject_list(api->inject);
+    json_each(json, all) {
+        const struct live_fault *fault = find_live(api, json_get_text(json, "id"));
+        if (fault != NULL)
+            json_object_update_new(json, describe(api, fault));
     }
     return all;
 }
 
+/* A run notes the events of all its faults itself. */
 static void note(struct fault_api *api, const struct live_fault *fault, bool over)
 {
     struct cluster *cluster = api->control->cluster;
     uint64_t regions = fault->record.regions;
     bool one = __builtin_popcountll(regions) == 1;
-    events_add(cluster, over ? "fault_over" : "fault",
-               one ? &cluster->regions[__builtin_ctzll(regions)] : NULL,
-               over ? fault->end_command : fault->command, "Fault %s %s: %s %s.", fault->id,
-               over ? "is over" : "begins", scenario_verb_info(fault->spec.verb)->name,
-               fault->record.target);
+    if (!api->control->of_run)
+        events_add(cluster, over ? "fault_over" : "fault",
+                   one ? &cluster->regions[__builtin_ctzll(regions)] : NULL,
+                   over ? fault->end_command : fault->command, "Fault %s %s: %s %s.", fault->id,
+                   over ? "is over" : "begins", scenario_verb_info(fault->spec.verb)->name,
+                   fault->record.target);
 }
 
 /* A fault has the links that there were at its start. These two kinds speak of all links. */
@@ -131,8 +130,8 @@ static struct live_fault *new_fault(const struct fault_api *api, json_t *body)
 {
     struct live_fault *fault = xcalloc(1, sizeof(*fault));
     scenario_init(&fault->scenario);
-    fault->scenario.cluster = api->recorder->record->scenario->cluster;
-    fault->scenario.service = api->recorder->record->scenario->service;
+    fault->scenario.cluster = api->scenario->cluster;
+    fault->scenario.service = api->scenario->service;
     fault->scenario.cluster.mode = SCENARIO_STRONG; /* any table may be a strong one */
     fault->body = json_incref(body);
     return fault;
@@ -163,25 +162,18 @@ static bool read_fault(struct control_request *request, struct live_fault *fault
 }
 
 /* False: the request has been refused. */
-static bool can_inject(const struct fault_api *api, struct control_request *request)
-{
-    if (api->control->cluster->region_count > SCENARIO_REGIONS_MAX)
-        return control_refuse(request, 409, "this needs a cluster of at most %d Regions",
-                              SCENARIO_REGIONS_MAX);
-    return api->healing == NULL || control_refuse(request, 409, "`tidemark heal` is under way");
-}
-
-/* False: the request has been refused. */
 static bool inject_fault(struct fault_api *api, struct control_request *request,
                          struct live_fault *fault)
 {
-    if (!can_inject(api, request))
-        return false;
+    if (api->healing != NULL)
+        return control_refuse(request, 409, "`tidemark heal` is under way");
     if (api->count >= HELD_MAX && !scenario_verb_has(fault->spec.verb, VERB_ENDS_OTHERS))
         return control_refuse(request, 409, "%d faults hold, which is the limit", HELD_MAX);
     snprintf(fault->id, sizeof(fault->id), ID_STEM "%" PRIu64, api->control->fault_count + 1);
     fault->spec.id = fault->id;
-    inject_begin_with(api->inject, &fault->spec, &fault->record, &fault->scenario.arena);
+    fault->command = request_command_write(request);
+    inject_begin_live(api->inject, &fault->spec, &fault->record, &fault->scenario.arena,
+                      fault->command);
     return !fault->record.refused ||
            control_refuse(request, 409, "%s: %s", scenario_verb_info(fault->spec.verb)->name,
                           fault->record.evidence);
@@ -192,14 +184,15 @@ static void add(struct fault_api *api, struct live_fault *fault)
     api->count++;
     list_append(&api->faults, &fault->link);
     close_to_new_regions(api);
-    struct outcome_fault record = fault->record;
-    record.evidence = fault->command;
-    if (!scenario_verb_has(fault->spec.verb, VERB_ENDS_OTHERS))
-        recorder_faults_begin(api->recorder, record);
 }
 
 static void begin(struct fault_api *api, struct control_request *request)
 {
+    if (api->control->cluster->region_count > SCENARIO_REGIONS_MAX) {
+        control_refuse(request, 409, "a verb needs a cluster of at most %d Regions",
+                       SCENARIO_REGIONS_MAX);
+        return;
+    }
     struct live_fault *fault = new_fault(api, request->body);
     if (!read_fault(request, fault) || !inject_fault(api, request, fault)) {
         free_fault(fault);
@@ -207,7 +200,6 @@ static void begin(struct fault_api *api, struct control_request *request)
     }
     api->control->fault_count++;
     fault->request = request;
-    fault->command = request_command_write(request);
     fault->since_ms = api->control->cluster->loop->wall_ms;
     add(api, fault);
     note(api, fault, false);
@@ -239,7 +231,8 @@ static void begin_again(struct fault_api *api, const json_t *kept)
     bool good = read_body(fault, &error);
     fault->spec.id = fault->id;
     if (good)
-        inject_begin_with(api->inject, &fault->spec, &fault->record, &fault->scenario.arena);
+        inject_begin_live(api->inject, &fault->spec, &fault->record, &fault->scenario.arena,
+                          fault->command);
     if (good && !fault->record.refused) {
         add(api, fault);
         return;
@@ -251,27 +244,42 @@ static void begin_again(struct fault_api *api, const json_t *kept)
 
 /* ---- Ending ---- */
 
-/* An id of a fault that is over is no error: its time may have run out a moment ago. */
+static bool was_live(const struct fault_api *api, const char *id)
+{
+    uint64_t number;
+    return bytes_starts_with(bytes_text(id), bytes_literal(ID_STEM)) &&
+           text_parse_whole(id + strlen(ID_STEM), UINT32_MAX, &number) && number > 0 &&
+           number <= api->control->fault_count;
+}
+
+/* Without an id it ends those of `tidemark fault`. The id of such a fault is no error when the
+ * fault is over: its time may have run out a moment ago. */
 static void end(struct fault_api *api, struct control_request *request)
 {
-    const char *id = request->path_len > 2 ? request->path[2] : NULL;
-    uint64_t number = 0;
-    if (id != NULL && (!bytes_starts_with(bytes_text(id), bytes_literal(ID_STEM)) ||
-                       !text_parse_whole(id + strlen(ID_STEM), UINT32_MAX, &number) ||
-                       number == 0 || number > api->control->fault_count)) {
-        control_refuse(request, 404, "no fault has this id: `tidemark fault list` shows them");
-        return;
-    }
-    struct ending *ending = xmalloc(sizeof(*ending));
-    *ending = (struct ending){.request = request, .faults = json_array()};
-    list_append(&api->endings, &ending->link);
-    list_each_of(struct live_fault, fault, &api->faults) {
-        if (id != NULL && strcmp(id, fault->id) != 0)
+    const char *id = request->path_len > 2 ? request->path[2] : NULL, *refusal = NULL;
+    json_t *all cleanup(json_decrefp) = list_faults(api),
+                *ended cleanup(json_decrefp) = json_array();
+    json_each(json, all) {
+        const char *own = json_get_text(json, "id");
+        struct live_fault *fault = find_live(api, own);
+        if (id != NULL ? strcmp(id, own) != 0 : fault == NULL)
             continue;
-        if (fault->end_command == NULL)
+        if (fault != NULL && fault->end_command == NULL)
             fault->end_command = request_command_write(request);
-        json_array_append_new(ending->faults, describe(api, fault));
-        inject_undo(api->inject, fault->id);
+        json_array_append(ended, json);
+        refusal = inject_undo(api->inject, own, control_command(request));
+        if (fault == NULL && refusal == NULL && !api->control->of_run)
+            control_note(request, "fault_over", NULL, "Fault %s is over: %s %s.", own,
+                         json_get_text(json, "verb"), json_get_text(json, "target"));
+    }
+    if (refusal != NULL) {
+        control_refuse(request, 409, "%s", refusal);
+    } else if (id != NULL && json_array_size(ended) == 0 && !was_live(api, id)) {
+        control_refuse(request, 404, "no fault has this id: `tidemark fault list` shows them");
+    } else {
+        struct ending *ending = xmalloc(sizeof(*ending));
+        *ending = (struct ending){.request = request, .faults = steal(&ended)};
+        list_append(&api->endings, &ending->link);
     }
 }
 
@@ -280,8 +288,6 @@ static void finish(struct fault_api *api, struct live_fault *fault)
 {
     const struct scenario_verb_info *verb = scenario_verb_info(fault->spec.verb);
     bool failed = verb->lasting == VERB_ONCE && !fault->record.effective;
-    recorder_faults_end(api->recorder, fault->id, failed && !(verb->flags & VERB_KILLS),
-                        !fault->record.effective);
     list_remove(&fault->link);
     close_to_new_regions(api);
     api->count--;
@@ -311,7 +317,12 @@ static void heal(void *context, struct control_request *request, route_serve *th
     struct fault_api *api = context;
     if (!control_body_has(request, 0)) {
         control_refuse(request, 400, "expected no body: healing is for the whole cluster");
-    } else if (can_inject(api, request)) {
+    } else if (api->control->of_run) {
+        control_refuse(request, 409,
+                       "in a run, the scenario heals: `tidemark fault end ID` ends one fault");
+    } else if (api->healing != NULL) {
+        control_refuse(request, 409, "`tidemark heal` is under way");
+    } else {
         api->healing = request;
         api->after_healing = then;
         inject_heal(api->inject, HEAL_MS_MAX * NS_PER_MS, on_healed, api);
@@ -320,30 +331,19 @@ static void heal(void *context, struct control_request *request, route_serve *th
 
 /* ---- Waiting ---- */
 
-/* A pause ends with the processes that it has stopped. */
-static bool is_spent(const struct cluster *cluster, const struct live_fault *fault)
-{
-    for (uint64_t rest = fault->record.regions; rest != 0; rest &= rest - 1)
-        if (cluster->regions[__builtin_ctzll(rest)].state == REGION_PAUSED)
-            return false;
-    return fault->spec.verb == VERB_PROCESS_PAUSE && fault->request == NULL;
-}
-
 static void follow(struct fault_api *api, struct live_fault *fault)
 {
     const struct cluster *cluster = api->control->cluster;
     bool late = cluster->loop->mono_ns > fault->record.from_ns + WAIT_MS_MAX * NS_PER_MS;
     if (cluster->stopping) {
-        inject_undo(api->inject, fault->id); /* fault_api_close answers */
+        inject_undo(api->inject, fault->id, NULL); /* fault_api_close answers */
     } else if (fault->record.to_ns != 0) {
         finish(api, fault);
-    } else if (is_spent(cluster, fault)) {
-        inject_undo(api->inject, fault->id);
     } else if (fault->request != NULL && inject_holds(api->inject, fault->id)) {
         control_reply(steal(&fault->request), describe(api, fault));
     } else if (fault->request != NULL && late &&
                scenario_verb_info(fault->spec.verb)->lasting != VERB_ONCE) {
-        inject_undo(api->inject, fault->id);
+        inject_undo(api->inject, fault->id, NULL);
         control_refuse(steal(&fault->request), 503,
                        "the fault did not hold within %d s, so it was ended", WAIT_MS_MAX / 1000);
     }
@@ -351,10 +351,9 @@ static void follow(struct fault_api *api, struct live_fault *fault)
 
 static bool is_awaited(struct fault_api *api, const struct ending *ending)
 {
-    list_each_of(struct live_fault, fault, &api->faults)
-        json_each(awaited, ending->faults)
-            if (json_has_text(awaited, "id", fault->id))
-                return true;
+    json_each(awaited, ending->faults)
+        if (api->inject != NULL && inject_is_ending(api->inject, json_get_text(awaited, "id")))
+            return true;
     return false;
 }
 
@@ -405,24 +404,18 @@ static uint8_t leader_of(void *context, const char *table)
     return watch_leader_of(((struct fault_api *)context)->watch, table);
 }
 
-struct fault_api *fault_api_open(struct control *control, struct door *door, struct watch *watch,
-                                 struct recorder_faults *recorder)
+struct fault_api *fault_api_open(struct control *control, struct watch *watch,
+                                 struct inject_config config)
 {
     struct fault_api *api = xmalloc(sizeof(*api));
-    *api = (struct fault_api){.control = control, .watch = watch, .recorder = recorder};
+    *api = (struct fault_api){.control = control, .watch = watch, .scenario = config.scenario};
     list_init(&api->faults);
     list_init(&api->endings);
-    api->inject = inject_new(&(struct inject_config){.loop = control->cluster->loop,
-                                                     .door = door,
-                                                     .cluster = control->cluster,
-                                                     .scenario = recorder->record->scenario,
-                                                     .outcome = recorder->record,
-                                                     .seed = control->cluster->config->seed,
-                                                     .leaders = leaders,
-                                                     .leader_of = leader_of,
-                                                     .ticked = on_tick,
-                                                     .context = api});
-    recorder->inject = api->inject;
+    config.leaders = leaders;
+    config.leader_of = leader_of;
+    config.ticked = on_tick;
+    config.context = api;
+    api->inject = inject_new(&config);
     control->faults = (struct control_faults){api->inject, serve, list_faults, heal, api};
     json_each(kept, control->kept_faults)
         begin_again(api, kept);
@@ -432,11 +425,13 @@ struct fault_api *fault_api_open(struct control *control, struct door *door, str
 
 void fault_api_close(struct fault_api *api)
 {
-    api->control->kept_faults = list_kept(api);
+    if (api == NULL)
+        return;
+    if (!api->control->of_run)
+        api->control->kept_faults = list_kept(api);
     api->control->faults = (struct control_faults){0};
     api->control->cluster->closed_by = NULL;
-    api->recorder->inject = NULL;
-    inject_free(api->inject);
+    inject_free(steal(&api->inject));
     if (api->healing != NULL)
         control_refuse(api->healing, 503, "%s", cluster_interruption(api->control->cluster));
     for (struct list *link; (link = list_take(&api->faults)) != NULL;) {

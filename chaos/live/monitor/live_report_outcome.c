@@ -8,7 +8,6 @@
 #include "chaos/base/text/text.h"
 #include "chaos/history/items.h"
 #include "chaos/live/monitor/live_report_internal.h"
-#include "chaos/live/monitor/recorder_faults.h"
 #include "chaos/live/stack/stacks.h"
 #include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
@@ -33,7 +32,7 @@ static void copy_faults(const struct cluster *cluster, const struct outcome *rec
         copy->id = copy_text(outcome, fault->id);
         copy->target = copy_text(outcome, fault->target);
         copy->scope = copy_text(outcome, fault->scope);
-        char *evidence cleanup(text_release) = recorder_faults_copy_evidence(cluster, fault);
+        char *evidence cleanup(text_release) = inject_copy_evidence(cluster, fault);
         copy->evidence = copy_text(outcome, evidence);
         copy->effective |= fault->to_ns == 0; /* a run finds that out at the fault's end */
     }

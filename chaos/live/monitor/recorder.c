@@ -14,8 +14,8 @@
 #include "chaos/base/os/option.h"
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
+#include "chaos/live/monitor/fault_api.h"
 #include "chaos/live/monitor/live_report.h"
-#include "chaos/live/monitor/recorder_faults.h"
 #include "conflict/base/alloc.h"
 
 enum {
@@ -37,9 +37,9 @@ struct recorder {
     struct cluster *cluster;
     struct scenario scenario;
     struct outcome record;
-    struct recorder_faults faults;
-    struct watch *watch;         /* NULL: the cluster has too many Regions */
-    struct fault_api *fault_api; /* likewise */
+    struct inject *inject;
+    struct fault_api *fault_api;
+    struct watch *watch; /* NULL: the cluster has too many Regions */
     struct live_report *report;
     struct watch_wait wait;
     uv_timer_t timer;
@@ -92,19 +92,14 @@ static uint64_t pause_ms(const struct recorder *recorder)
            (1 + watch_answer_bytes(recorder->watch) / ROUND_BYTES);
 }
 
-static void update_keys(struct recorder *recorder, uint64_t since_ns, uint64_t now_ns)
-{
-    recorder_faults_update_keys(&recorder->faults, since_ns != 0 ? since_ns : now_ns, now_ns);
-    live_report_forget(recorder->report, recorder->faults.forgotten_ns);
-}
-
 static void on_heard(struct watch_wait *wait, bool heard)
 {
     struct recorder *recorder = container_of(wait, struct recorder, wait);
     if (!heard)
         return;
     uint64_t now_ns = recorder->cluster->loop->mono_ns;
-    update_keys(recorder, recorder->heard_ns, now_ns);
+    commands_look_at_keys(recorder->inject, recorder->heard_ns != 0 ? recorder->heard_ns : now_ns);
+    live_report_forget(recorder->report, inject_forgotten_ns(recorder->inject));
     recorder->heard_ns = now_ns;
     take_sample(recorder);
     live_report_forget(recorder->report,
@@ -159,6 +154,8 @@ static void compare_store(struct recorder *recorder, const struct region_process
 static void describe_regions(const struct cluster *cluster, struct scenario_cluster *to)
 {
     const struct config *config = cluster->config;
+    if (cluster->region_count > SCENARIO_REGIONS_MAX)
+        return;
     to->region_count = (uint8_t)cluster->region_count;
     to->data_count = (uint8_t)config->region_count;
     to->added_count =
@@ -170,13 +167,11 @@ static void describe_regions(const struct cluster *cluster, struct scenario_clus
 static void add_region(struct recorder *recorder, const struct region_process *region)
 {
     if (region->index >= SCENARIO_REGIONS_MAX) {
-        recorder->cluster->events.listener = NULL;
         live_report_give_up(recorder->report, too_many);
         return;
     }
     describe_regions(recorder->cluster, &recorder->scenario.cluster);
     watch_add_regions(recorder->watch);
-    recorder_faults_add_links(&recorder->faults);
     for (uint32_t i = 0; i < recorder->record.sample_count; i++)
         recorder->record.samples[i].region[region->index].absent = true;
 }
@@ -195,19 +190,19 @@ static void on_event(void *context, const struct cluster_event *event)
     struct recorder *recorder = context;
     struct bytes kind = bytes_text(event->kind);
     bool of_process = bytes_is(kind, "up") || bytes_is(kind, "down") || bytes_is(kind, "paused");
-    if (bytes_is(kind, NEWCOMER_EVENT))
+    commands_hear(recorder->inject, event);
+    if (recorder->watch != NULL && bytes_is(kind, NEWCOMER_EVENT))
         add_region(recorder, event->region);
-    if (bytes_is(kind, OUTCOME_AWS) && event->region != NULL && !recorder->cluster->stopping) {
-        update_keys(recorder, event->at_ns, event->at_ns);
-        if (kms_find_outage(event->region, NULL).changed_ns > recorder->heard_ns)
-            ask_within(recorder, 0); /* a table that is new since then may have the key */
-    }
-    if (recorder->cluster->stopping ||
-        (event->command == NULL && !of_process &&
-         !option_is_among(event->kind, bytes_literal("fault_over|service|route"))))
+    if (recorder->cluster->region_count > SCENARIO_REGIONS_MAX || recorder->watch == NULL ||
+        recorder->cluster->stopping)
         return;
-    recorder_faults_update(&recorder->faults, event);
-    live_report_forget(recorder->report, recorder->faults.forgotten_ns);
+    live_report_forget(recorder->report, inject_forgotten_ns(recorder->inject));
+    if (bytes_is(kind, OUTCOME_AWS) && event->region != NULL &&
+        kms_find_outage(event->region, NULL).changed_ns > recorder->heard_ns)
+        ask_within(recorder, 0); /* a table that is new since then may have the key */
+    if (event->command == NULL && !of_process &&
+        !option_is_among(event->kind, bytes_literal("fault_over|service|route")))
+        return;
     if (bytes_is(kind, "wipe"))
         note_loss(recorder, event->region, OUTCOME_LOSS_WIPED);
     else if (bytes_is(kind, "forget"))
@@ -268,11 +263,10 @@ static void begin_record(struct recorder *recorder)
     record->began_wall_ms = cluster->loop->wall_ms;
     for (uint32_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
         recorder->stores[i] = -1;
-    recorder_faults_init(&recorder->faults, cluster, record);
+    if (cluster->region_count > SCENARIO_REGIONS_MAX)
+        return;
     recorder->watch = watch_new(cluster, record);
     recorder->wait.done = on_heard;
-    cluster->events.listener = on_event;
-    cluster->events.context = recorder;
     uv_timer_start(&recorder->timer, ask, SLOW_MS, 0);
 }
 
@@ -286,14 +280,22 @@ struct recorder *recorder_open(struct control *control, struct door *door)
         refusal = "the journal is off; start `tidemark up` without `--journal off`";
     if (control->cluster->region_count > SCENARIO_REGIONS_MAX)
         refusal = too_many;
-    else
-        begin_record(recorder);
-    if (recorder->watch != NULL)
-        recorder->fault_api = fault_api_open(control, door, recorder->watch, &recorder->faults);
+    begin_record(recorder);
+    recorder->fault_api =
+        fault_api_open(control, recorder->watch,
+                       (struct inject_config){.loop = control->cluster->loop,
+                                              .door = door,
+                                              .cluster = control->cluster,
+                                              .scenario = &recorder->scenario,
+                                              .outcome = &recorder->record,
+                                              .seed = control->cluster->config->seed});
+    recorder->inject = control->faults.inject;
     for (uint32_t i = 0; i < control->cluster->region_count && control->resets == 0; i++)
         recorder->record.resumed |= region_has_store(&control->cluster->regions[i]);
     recorder->report = live_report_new(
         &(struct live_report_config){control, door, recorder->watch, &recorder->record, refusal});
+    control->cluster->events.listener = on_event;
+    control->cluster->events.context = recorder;
     return recorder;
 }
 
@@ -301,13 +303,10 @@ void recorder_close(struct recorder *recorder)
 {
     recorder->cluster->events.listener = NULL;
     live_report_close(recorder->report);
-    if (recorder->watch != NULL) {
-        fault_api_close(recorder->fault_api);
-        for (uint32_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
-            file_close(&recorder->stores[i]);
-        watch_free(recorder->watch);
-        recorder_faults_deinit(&recorder->faults);
-        outcome_deinit(&recorder->record);
-    }
+    fault_api_close(recorder->fault_api);
+    for (uint32_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
+        file_close(&recorder->stores[i]);
+    watch_free(recorder->watch);
+    outcome_deinit(&recorder->record);
     handle_close(&recorder->timer, recorder);
 }

@@ -240,7 +240,7 @@ static bool reset_links(struct play *play, struct play_fault *fault)
 static bool block_clients(struct play *play, struct play_fault *fault)
 {
     if (fault->active.spec->how == SCENARIO_CUT || fault->active.spec->how == SCENARIO_RESET)
-        play_requests_cut(play, fault->active.regions);
+        play_requests_cut(play, (uint8_t)fault->active.regions);
     return true;
 }
 

@@ -217,7 +217,7 @@ static const struct outcome_fault *await_over(struct grounds *grounds, const cha
 
 const struct outcome_fault *grounds_undo(struct grounds *grounds, const char *id)
 {
-    inject_undo(grounds->inject, id);
+    inject_undo(grounds->inject, id, NULL);
     return await_over(grounds, id);
 }
 

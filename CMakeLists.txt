@@ -141,7 +141,7 @@ tm_library(text DIRS chaos/base/text LINKS base PkgConfig::YAML PkgConfig::JANSS
 tm_library(os DIRS chaos/base/os LINKS text net)
 tm_library(scenario DIRS chaos/scenario chaos/scenario/import LINKS text conflict)
 include(chaos/base/text/embed.cmake)
-tm_embed(scenario shipped_scenario FILES chaos/scenarios/*.yaml)
+tm_embed(scenario shipped_scenario FILES chaos/scenario/shipped/*.yaml)
 tm_library(check DIRS chaos/history chaos/check/availability chaos/check LINKS conflict)
 tm_library(journal DIRS chaos/journal LINKS check net region_api text)
 tm_library(judge DIRS chaos/judge LINKS check scenario)

@@ -14,7 +14,7 @@ foreach(program ${programs})
   install(FILES ${CMAKE_BINARY_DIR}/links/${program} TYPE BIN)
 endforeach()
 
-install(DIRECTORY chaos/scenarios DESTINATION ${CMAKE_INSTALL_DATADIR}/tidemark)
+install(DIRECTORY chaos/scenario/shipped/ DESTINATION ${CMAKE_INSTALL_DATADIR}/tidemark/scenarios)
 install(FILES chaos/scenario/scenario.schema.json chaos/report/result.schema.json
         DESTINATION ${CMAKE_INSTALL_DATADIR}/tidemark/schemas)
 
@@ -31,7 +31,8 @@ install(FILES ${CMAKE_CURRENT_LIST_DIR}/tidemark.service ${region_unit} ${CMAKE_
 # The manual keeps the folders of the source, because its pages link to each other.
 file(GLOB pages LIST_DIRECTORIES false RELATIVE ${CMAKE_SOURCE_DIR} CONFIGURE_DEPENDS
      README.md CHANGELOG.md compose.yaml docs/* docs/*/* chaos/chart/* chaos/chart/templates/*
-     CONTRIBUTING.md chaos/*.md chaos/*/*.md chaos/*/*/README.md conflict/README.md net/README.md
+     CONTRIBUTING.md chaos/*.md chaos/*/*.md chaos/*/*/README.md chaos/*/*/*/README.md
+     conflict/README.md net/README.md
      region/README.md region/*/README.md region/*/*/README.md replicator/README.md witness/README.md
      tests/bench/README.md
      chaos/clients/examples/* chaos/run/example/* chaos/run/example/shop/*)

@@ -2,7 +2,7 @@
 #ifndef SCENARIO_SHIPPED_H
 #define SCENARIO_SHIPPED_H
 
-/* The scenarios of chaos/scenarios, which are built into the program, so that they
+/* The scenarios of chaos/scenario/shipped, which are built into the program, so that they
  * can be named without a path wherever it is installed. */
 
 #include "chaos/base/text/embedded.h"

@@ -120,11 +120,11 @@ class Chaos(unittest.TestCase):
 
     def test_texts(self):
         listed = self.chaos("list")[0].splitlines()
-        shipped = [name[:-5] for name in sorted(os.listdir(os.path.join(ROOT, "chaos", "scenarios")))]
+        shipped = [name[:-5] for name in sorted(os.listdir(os.path.join(ROOT, "chaos/scenario/shipped")))]
         self.assertEqual([line.split()[0] for line in listed], shipped)
         self.assertIn("region-loss-eventual: region-loss-eventual, 3 phases",
                       self.chaos("check", *shipped)[0])
-        with open(os.path.join(ROOT, "chaos", "scenarios", "disk-full.yaml")) as file:
+        with open(os.path.join(ROOT, "chaos/scenario/shipped", "disk-full.yaml")) as file:
             self.assertEqual(self.chaos("show", "disk-full")[0], file.read())
         with open(os.path.join(ROOT, "chaos", "scenario", "scenario.schema.json")) as file:
             self.assertEqual(self.chaos("schema")[0], file.read())

@@ -27,7 +27,7 @@ PASS = 0
 
 
 def shipped(name):
-    with open(os.path.join(ROOT, "chaos", "scenarios", name + ".yaml"), encoding="utf-8") as file:
+    with open(os.path.join(ROOT, "chaos/scenario/shipped", name + ".yaml"), encoding="utf-8") as file:
         return file.read()
 
 

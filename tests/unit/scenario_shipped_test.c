@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What is in chaos/scenarios: each file is read, says what it teaches, and is short enough for a
- * laptop; and the published schema is the one that the reader's tables make. With REWRITE=1 in the
- * environment the schema and the manual's lists of verbs and keys are written anew. */
+/* What is in chaos/scenario/shipped: each file is read, says what it teaches, and is short enough
+ * for a laptop; and the published schema is the one that the reader's tables make. With REWRITE=1
+ * in the environment the schema and the manual's lists of verbs and keys are written anew. */
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -64,7 +64,7 @@ static void check_comment(const char *path)
 static void check_shipped(const char *name)
 {
     char path[512];
-    snprintf(path, sizeof(path), "chaos/scenarios/%s", name);
+    snprintf(path, sizeof(path), "chaos/scenario/shipped/%s", name);
     struct scenario scenario;
     struct buf error = {0};
     scenario_init(&scenario);
@@ -88,7 +88,7 @@ static void check_shipped(const char *name)
 static void every_shipped_scenario_is_sound(void **state)
 {
     (void)state;
-    DIR *directory = opendir("chaos/scenarios");
+    DIR *directory = opendir("chaos/scenario/shipped");
     assert_non_null(directory);
     uint32_t count = 0, found = 0;
     for (struct dirent *entry = readdir(directory); entry != NULL; entry = readdir(directory)) {

@@ -149,7 +149,7 @@ tm_library(report DIRS chaos/report chaos/report/html chaos/report/record LINKS 
 tm_embed(report page_style COMPACT FILES chaos/report/html/page.css)
 tm_embed(report page_script COMPACT FILES chaos/report/html/page.js)
 tm_library(tables DIRS chaos/tables chaos/tables/sources LINKS scenario net region_format)
-tm_library(access DIRS chaos/access LINKS scenario region_format)
+tm_library(access DIRS chaos/tables/access LINKS scenario region_format)
 tm_library(workload DIRS chaos/workload LINKS os check scenario)
 tm_library(explore DIRS chaos/explore LINKS report)
 set(live_rooms proxy config status render cluster stack door)

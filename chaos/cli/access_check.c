@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `tidemark access check`: finds the key schemas, reads the files, and prints the verdicts. */
 
-#include "chaos/access/verdict.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/cli/command_table.h"
 #include "chaos/live/render/render_internal.h"
+#include "chaos/tables/access/verdict.h"
 #include "chaos/tables/sources/sources.h"
 #include "chaos/tables/text_file.h"
 #include "conflict/base/alloc.h"

@@ -3,12 +3,12 @@
 
 #include <inttypes.h>
 
-#include "chaos/access/condition.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
 #include "chaos/cli/command_table.h"
 #include "chaos/cli/tables_command.h"
 #include "chaos/live/render/render_internal.h"
+#include "chaos/tables/access/condition.h"
 #include "chaos/tables/caller.h"
 #include "conflict/base/alloc.h"
 #include "conflict/region_id.h"

@@ -2,8 +2,8 @@
 /* Any text as a file of access patterns, and each of its lines as a Region's sighting. Every row
  * that is read gets a verdict. */
 
-#include "chaos/access/survey.h"
-#include "chaos/access/verdict.h"
+#include "chaos/tables/access/survey.h"
+#include "chaos/tables/access/verdict.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"

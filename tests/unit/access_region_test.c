@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "chaos/access/survey.h"
-#include "chaos/access/verdict.h"
+#include "chaos/tables/access/survey.h"
+#include "chaos/tables/access/verdict.h"
 #include "conflict/base/rng.h"
 #include "region/cloudwatch/key_report.h"
 #include "region/monitor/sighting.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The table of access patterns that a watch makes. */
 
-#include "chaos/access/survey.h"
+#include "chaos/tables/access/survey.h"
 #include "tests/lib/access/verdicts.h"
 
 static void see(struct survey *survey, const char *members)

@@ -9,12 +9,12 @@
 #include <signal.h>
 #include <stdio.h>
 
-#include "chaos/access/survey.h"
 #include "chaos/base/os/paths.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/cluster/positions_wait.h"
 #include "chaos/live/cluster/store_action.h"
 #include "chaos/live/cluster/traffic.h"
+#include "chaos/tables/access/survey.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/monitor/sighting.h"

@@ -6,11 +6,11 @@
 
 #include <inttypes.h>
 
-#include "chaos/access/survey.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/control/region_ask.h"
 #include "chaos/live/control/routes.h"
+#include "chaos/tables/access/survey.h"
 #include "conflict/base/alloc.h"
 #include "region/api/harness/home_board.h"
 #include "region/api/json/json.h"

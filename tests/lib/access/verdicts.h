@@ -11,8 +11,8 @@
 
 #include <cmocka.h>
 
-#include "chaos/access/catalog.h"
-#include "chaos/access/verdict.h"
+#include "chaos/tables/access/catalog.h"
+#include "chaos/tables/access/verdict.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"

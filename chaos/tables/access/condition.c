@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-#include "chaos/access/condition.h"
+#include "chaos/tables/access/condition.h"
 
 #include <ctype.h>
 #include <strings.h>
 
-#include "chaos/access/option.h"
-#include "chaos/access/pattern.h"
-#include "chaos/access/token.h"
+#include "chaos/tables/access/option.h"
+#include "chaos/tables/access/pattern.h"
+#include "chaos/tables/access/token.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef ACCESS_OPTION_H
-#define ACCESS_OPTION_H
+#ifndef TABLES_ACCESS_OPTION_H
+#define TABLES_ACCESS_OPTION_H
 
 /* The options of a read, such as Limit=10, stand among its conditions. An attribute may have the
  * same name, so the value tells them apart. Each `word` is folded by pattern_fold. */
 
 #include <stdbool.h>
 
-#include "chaos/access/pattern.h"
+#include "chaos/tables/access/pattern.h"
 
 enum option_reading { OPTION_NONE, OPTION_SURE, OPTION_DOUBTFUL };
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-#include "chaos/access/fit.h"
+#include "chaos/tables/access/fit.h"
 
 #include <ctype.h>
 #include <strings.h>
 
-#include "chaos/access/token.h"
 #include "chaos/base/text/json_get.h"
+#include "chaos/tables/access/token.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
 

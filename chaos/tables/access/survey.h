@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef ACCESS_SURVEY_H
-#define ACCESS_SURVEY_H
+#ifndef TABLES_ACCESS_SURVEY_H
+#define TABLES_ACCESS_SURVEY_H
 
 /* `tidemark access watch`: sums up the sightings of all Regions (region/monitor/sighting.h) as a
  * table of access patterns with findings. Both forms of the result are input for pattern.h. */

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-#include "chaos/access/claim.h"
+#include "chaos/tables/access/claim.h"
 
 #include <ctype.h>
 #include <strings.h>
 
-#include "chaos/access/option.h"
-#include "chaos/access/token.h"
+#include "chaos/tables/access/option.h"
+#include "chaos/tables/access/token.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

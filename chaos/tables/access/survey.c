@@ -2,11 +2,11 @@
 /* Users' texts stand in code spans. Names of tables and indexes have only harmless characters, and
  * condition.h escapes all others, so no text can end its span or its cell. */
 
-#include "chaos/access/survey.h"
+#include "chaos/tables/access/survey.h"
 
-#include "chaos/access/condition.h"
-#include "chaos/access/verdict.h"
 #include "chaos/base/text/json_get.h"
+#include "chaos/tables/access/condition.h"
+#include "chaos/tables/access/verdict.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"

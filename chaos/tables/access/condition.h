@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef ACCESS_CONDITION_H
-#define ACCESS_CONDITION_H
+#ifndef TABLES_ACCESS_CONDITION_H
+#define TABLES_ACCESS_CONDITION_H
 
 /* A key condition as people write it in a table: DynamoDB's own syntax, or forms such as
  * `PK=USER#<id>, SK begins with ORDER#`. Only the attributes and their tests matter. */

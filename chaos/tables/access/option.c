@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-#include "chaos/access/option.h"
+#include "chaos/tables/access/option.h"
 
 #include <ctype.h>
 

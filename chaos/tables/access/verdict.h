@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef ACCESS_VERDICT_H
-#define ACCESS_VERDICT_H
+#ifndef TABLES_ACCESS_VERDICT_H
+#define TABLES_ACCESS_VERDICT_H
 
 /* `tidemark access check`: what serves each pattern. The words of a row say so first. With key
  * schemas, the row's key condition must also fit the table or the index that the row names. If it
@@ -8,7 +8,7 @@
 
 #include <jansson.h>
 
-#include "chaos/access/pattern.h"
+#include "chaos/tables/access/pattern.h"
 
 enum { FILTER_READ_MIN = 10 }; /* fewer items say nothing about a filter */
 

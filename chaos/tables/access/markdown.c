@@ -6,7 +6,7 @@
 #include <ctype.h>
 #include <strings.h>
 
-#include "chaos/access/pattern.h"
+#include "chaos/tables/access/pattern.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef ACCESS_CLAIM_H
-#define ACCESS_CLAIM_H
+#ifndef TABLES_ACCESS_CLAIM_H
+#define TABLES_ACCESS_CLAIM_H
 
 /* What the words of a row say: its operation, its table and index, and its condition. */
 
-#include "chaos/access/condition.h"
-#include "chaos/access/pattern.h"
+#include "chaos/tables/access/condition.h"
+#include "chaos/tables/access/pattern.h"
 
 enum { CLAIM_NAMES_MAX = 16 };
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef ACCESS_PATTERN_H
-#define ACCESS_PATTERN_H
+#ifndef TABLES_ACCESS_PATTERN_H
+#define TABLES_ACCESS_PATTERN_H
 
 /* A table of access patterns, as people write it in Markdown, JSON or a spreadsheet. This file
  * finds the columns and gives each row as texts. verdict.h says what the texts mean. */

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef ACCESS_FIT_H
-#define ACCESS_FIT_H
+#ifndef TABLES_ACCESS_FIT_H
+#define TABLES_ACCESS_FIT_H
 
 /* How a row's condition fits the keys of tables and indexes. The rules are those of a Region
  * (region/expr), applied to terms that have no values. */
 
 #include <jansson.h>
 
-#include "chaos/access/catalog.h"
+#include "chaos/tables/access/catalog.h"
 
 #define FIT_NOT_CONSISTENT "A global secondary index has no strongly consistent reads."
 

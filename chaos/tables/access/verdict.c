@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-#include "chaos/access/verdict.h"
+#include "chaos/tables/access/verdict.h"
 
 #include <ctype.h>
 
-#include "chaos/access/fit.h"
 #include "chaos/base/text/json_get.h"
+#include "chaos/tables/access/fit.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
 

@@ -5,7 +5,7 @@
 
 #include <ctype.h>
 
-#include "chaos/access/pattern.h"
+#include "chaos/tables/access/pattern.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/format/csv_scan.h"

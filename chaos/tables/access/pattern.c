@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-#include "chaos/access/pattern.h"
+#include "chaos/tables/access/pattern.h"
 
 #include <ctype.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-#include "chaos/access/catalog.h"
+#include "chaos/tables/access/catalog.h"
 
 #include <ctype.h>
 #include <strings.h>

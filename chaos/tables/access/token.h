@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef ACCESS_TOKEN_H
-#define ACCESS_TOKEN_H
+#ifndef TABLES_ACCESS_TOKEN_H
+#define TABLES_ACCESS_TOKEN_H
 
 /* Reads the names, tests and groups of a key condition's text. A function that takes something
  * moves *at behind it; one that skips returns the place behind it. */
 
-#include "chaos/access/condition.h"
+#include "chaos/tables/access/condition.h"
 
 struct test_spelling {
     const char *text;

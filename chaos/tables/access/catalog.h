@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef ACCESS_CATALOG_H
-#define ACCESS_CATALOG_H
+#ifndef TABLES_ACCESS_CATALOG_H
+#define TABLES_ACCESS_CATALOG_H
 
 /* The tables and indexes, by their names and by those of their keys. A row is compared only with a
  * few of them, so its cost does not grow with the number of tables. Names are found in any case. */
 
 #include <jansson.h>
 
-#include "chaos/access/claim.h"
+#include "chaos/tables/access/claim.h"
 
 enum { CATALOG_SPELLINGS_MAX = 1000000 }; /* comparisons of a word with a name, for all rows */
 

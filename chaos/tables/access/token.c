@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-#include "chaos/access/token.h"
+#include "chaos/tables/access/token.h"
 
 #include <ctype.h>
 #include <strings.h>
